@@ -170,9 +170,31 @@ async function own_messages(mara, jonas, { http, program }) {
 
   await perform(mara, http[2], [{ archive: { room, on: true } }]);
   await jonas.shows("#log .acts", /^CopyCopy linkDelete\nCopyCopy link\n/);
+  await page.waitForSelector("#text[placeholder$='is archived and read-only']");
+  await jonas.pictured("archived");
   await act(jonas, "hunter2", "Delete", "Confirm delete");
   await jonas.sees("This message was deleted.");
   program("syncnetctl", ["config", "set", "edit_window", "1h", "--config", "cluster.toml", "--timeout", "60"]);
+}
+
+/**
+ * @param {any} mara
+ * @param {any} jonas
+ * @param {any} servers
+ */
+async function limit_warning(mara, jonas, { http, program }) {
+  const [{ room }] = await perform(mara, http[2], [{ create: { room: "pinboard" } }]);
+  const acks = await perform(mara, http[2], lines(room, 0, 40));
+  await perform(
+    mara,
+    http[2],
+    acks.map(({ seq }) => ({ pin: { room, seq, on: true } })),
+  );
+  program("syncnetctl", ["user", "promote", "mara", "--config", "cluster.toml", "--timeout", "60"]);
+  await mara.page.reload();
+  await mara.shows("#sentence", /Warning: at least 80% of the quota from limits\.pins_per_room is used/);
+  await jonas.page.reload();
+  await jonas.shows("#sentence", /All 3 servers are healthy\.$/);
 }
 
 /** @returns {Promise<void>} */
@@ -184,6 +206,7 @@ export default async function history() {
     const jonas = await person("jonas", http[0], { password: PASSWORD, room: "lobby", init: count_received });
     await own_messages(mara, jonas, servers);
     await old_page(mara, jonas, servers);
+    await limit_warning(mara, jonas, servers);
   } finally {
     await end();
   }

@@ -39,9 +39,13 @@ export class Servers {
     if (!this.chat.link.is_up) return;
     // Only what they do now: of what was before, nothing.
     const [past, status] = await Promise.all([this.chat.ask({ type: "past", since: Number.MAX_SAFE_INTEGER }), this.chat.ask({ type: "status" })]);
-    this.warnings = status.warnings ?? [];
+    /** @type {Problem[]} */
+    const problems = status.problems ?? [];
+    // Only an operator can raise a limit, and the warning can last for months.
+    const hidden = problems.filter(({ code }) => code === "limit_near" && !this.chat.is_administrator);
+    this.warnings = (status.warnings ?? []).filter((/** @type {string} */ text) => !hidden.some(({ cause }) => cause === text));
     this.quorum = status.quorum;
-    this.problems = status.problems ?? [];
+    this.problems = problems.filter((problem) => !hidden.includes(problem));
     if (past.changes) this.doing = new Map(past.changes.map((/** @type {any} */ change) => [change.server, change.does]));
     if (past.changes && this.chat.is_ready) this.failover.check(this.chat.link, (id) => ["leads", "follows"].includes(this.doing.get(id) ?? ""));
     this.draw();

@@ -186,7 +186,9 @@ export class Composer {
       make("bdi", {}, reply.excerpt),
     ];
     const context = edit ? ["Editing a message"] : this.#awaited ? [`Opening ${this.#awaited}…`] : (replying ?? []);
-    text.placeholder = `Message ${destination}`.trim();
+    text.placeholder = room?.archived
+      ? `${room.title(this.#chat.me)} is archived and read-only`
+      : `Message ${destination}`.trim();
     text.setAttribute("aria-label", text.placeholder);
     text.dir = direction(text.value);
     text.style.setProperty("height", "auto");
@@ -194,7 +196,7 @@ export class Composer {
     at("drop").textContent = `Drop files to attach them in ${destination}`;
     at("context").replaceChildren(...context);
     at("context").hidden = at("cancel").hidden = !context.length;
-    at("attach").hidden = Boolean(edit || this.#awaited);
+    at("attach").hidden = Boolean(edit || this.#awaited || room?.archived);
     at("state").textContent = edit ? "editing" : text.value ? "draft" : "";
   }
 

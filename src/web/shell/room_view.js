@@ -26,6 +26,7 @@ export class RoomView {
   #notes = [];
   /** Counts the jumps to the room's alerts. */
   #jumps = 0;
+  #was_archived = false;
   #pending;
   #upload_rows;
   #chat;
@@ -184,6 +185,8 @@ export class RoomView {
     messages.refresh();
     messages.bar();
     this.panel.draw();
+    if (this.#was_archived !== room.archived) this.composer.draw();
+    this.#was_archived = room.archived;
   }
 
   /** Shows the messages and uploads that are not stored yet. */
