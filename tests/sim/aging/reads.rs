@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use syncnet::model::{
     AccountResponse, Hits, MessagePage, MessageQuery, Request, Response, RoomEvent, Selection, StartAt,
 };
-use syncnet::types::{Lamport, LogIndex, Position};
+use syncnet::types::{Lamport, LogIndex, Position, Seq};
 
 use super::model::Model;
 use super::pages::{self, without_text};
@@ -86,8 +86,9 @@ fn selection(model: &Model, query: &MessageQuery, page: &MessagePage, at: Moment
         }
         _ => {
             let mut pinned = room.pinned(at, |index| model.moment(index).trimmed);
-            pinned.retain(|seq| !room.has_expired_link(*seq, at));
-            pinned.extend(page.events.iter().map(RoomEvent::subject).filter(|seq| room.has_expired_link(*seq, at)));
+            let is_uncertain = |seq: &Seq| room.has_expired_link(*seq, at) || room.has_expired_unpin(*seq, at);
+            pinned.retain(|seq| !is_uncertain(seq));
+            pinned.extend(page.events.iter().map(RoomEvent::subject).filter(is_uncertain));
             ("pins read", pinned)
         }
     };

@@ -155,13 +155,23 @@ impl Room {
         expired.any(|it| it.links.iter().any(|later| key_of(&self.messages[later].event) == it.id))
     }
 
-    /// Returns whether a deletion names an expired version and hides a retained one. The log then no longer shows where
-    /// the deleted message ends, so servers and clients may group the later versions differently.
+    /// Returns whether only expired messages connect a hidden version with its deletion. The log then no longer shows
+    /// where the deleted message ends, so servers and clients may group its versions differently.
     pub fn has_expired_deletion(&self, seq: Seq, at: Moment) -> bool {
         let versions = self.all_versions(seq, at);
-        let retained = versions.iter().filter_map(|seq| self.messages.get(seq)).filter(|it| at.has(it.index));
-        let mut deletions = retained.filter_map(|it| self.event(it.deleted_event?));
-        deletions.any(|deletion| self.messages[&deletion.subject()].index <= at.trimmed)
+        let messages = versions.iter().filter_map(|seq| self.messages.get(seq));
+        messages.filter(|it| at.has(it.index) && it.quotes.is_none()).any(|it| {
+            let deletion = it.deleted_event.and_then(|position| self.event(position));
+            deletion.is_some_and(|deletion| !self.versions(deletion.subject(), at).contains(&it.event.seq))
+        })
+    }
+
+    /// Returns whether a user has unpinned a version that has expired. Servers may or may not have known its later ones.
+    pub fn has_expired_unpin(&self, seq: Seq, at: Moment) -> bool {
+        let mut versions = self.all_versions(seq, at);
+        versions.retain(|seq| self.messages[seq].index <= at.trimmed);
+        self.retained(at)
+            .any(|it| amendment_of(it) == Some(&Amendment::Pinned(false)) && versions.contains(&it.subject()))
     }
 
     pub fn retained(&self, at: Moment) -> impl DoubleEndedIterator<Item = &RoomEvent<'static>> {
