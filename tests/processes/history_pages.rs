@@ -87,6 +87,24 @@ fn an_alert_that_fires_again_is_listed_beside_its_resolved_occurrence() {
 }
 
 #[test]
+fn an_alert_that_fires_again_by_id_is_not_resolved_by_a_version_of_the_earlier_occurrence() {
+    let cluster = single_server();
+    let send = |key: &str, priority, text| {
+        syncnet(&cluster, &["send", "--replace", key, "--priority", priority, "lobby", text]).code(0);
+        get(&cluster, "before=end&limit=1")["messages"][0]["id"].as_str().unwrap().to_string()
+    };
+    let first = send("db", "5", "down");
+    let (resolution, update) = (send("db", "3", "up"), send("db", "3", "still up"));
+    send(&resolution, "5", "down again");
+    // The page lacks the version that this one names.
+    send(&update, "3", "was up");
+    let request = json!({"type": "messages", "id": 9, "room": 1, "select": {"history": {"at": "end", "before": 2}}});
+    let page = log_in(&cluster, "ann", "1").request(&request, "messages");
+    assert_eq!(field(&page["items"], "text"), json!(["", "", "down again", "was up"]));
+    assert_eq!(field(&page["items"], "key"), json!(["db", "db", resolution, first]));
+}
+
+#[test]
 fn each_stream_of_a_renamed_room_has_the_name_that_it_asked_for() {
     let cluster = single_server();
     let mut ann = log_in(&cluster, "ann", "1");
