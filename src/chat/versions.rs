@@ -16,7 +16,6 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use super::actor::KeyId;
-use super::alerts::Alerts;
 use super::shares::{Entry, Owner, SharedTable};
 use crate::limits;
 use crate::model::Name;
@@ -44,6 +43,9 @@ pub(crate) fn with_author_suffix(key: &str, author: KeyId, salt: Lamport) -> Str
     let suffix = format!("~{:016x}", u64::from_be_bytes(std::array::from_fn(|n| hash[n])));
     key[..key.floor_char_boundary(limits::NOTICE_KEY_BYTES_MAX - suffix.len())].to_string() + &suffix
 }
+
+/// A room, and the author of its alert in a slot. An alert keeps its key after its messages have expired.
+pub(super) type KeyScope<'a> = (RoomId, &'a dyn Fn(Slot) -> Option<KeyId>);
 
 /// Up to which messages of a room the table is incomplete. The order of fields is part of the checkpoint format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -183,16 +185,16 @@ impl Versions {
 
     /// Returns whether clients could interpret `key` as replacing another author's message. `newest` is the id of the
     /// latest message.
-    pub fn is_foreign(&self, room: (RoomId, &Alerts), name: &Name, author: KeyId, key: &str, newest: Lamport) -> bool {
+    pub fn is_foreign(&self, scope: KeyScope<'_>, name: &Name, author: KeyId, key: &str, newest: Lamport) -> bool {
         let precedes_tenure = |id| id <= newest && self.tenure_start(name, author).is_none_or(|since| id < since);
         (!self.recalls && Lamport::from_message_id(key).is_some_and(precedes_tenure))
-            || self.author_of(room, name, key).is_some_and(|other| other != author)
+            || self.author_of(scope, name, key).is_some_and(|other| other != author)
     }
 
     /// Returns an author-specific key to store instead of `key`, or `None` if `key` is safe to store as is.
     pub fn qualify(
         &self,
-        room: (RoomId, &Alerts),
+        scope: KeyScope<'_>,
         name: &Name,
         author: KeyId,
         key: &str,
@@ -201,21 +203,20 @@ impl Versions {
         let with_suffix = |salt| with_author_suffix(key, author, salt);
         let qualified = with_suffix(Lamport(0));
         let is_reused = self.tenures.get(&name.folded).is_some_and(|tenure| tenure.is_reused);
-        let is_needed = self.is_foreign(room, name, author, key, newest)
+        let is_needed = self.is_foreign(scope, name, author, key, newest)
             || (is_reused && Lamport::from_message_id(key).is_none())
-            || self.author_of(room, name, &qualified) == Some(author);
+            || self.author_of(scope, name, &qualified) == Some(author);
         // If another author has used the qualified key too, fall back to a fresh key. The message then replaces
         // nothing, but it is not rejected.
         is_needed.then(|| {
-            if self.is_foreign(room, name, author, &qualified, newest) { with_suffix(newest) } else { qualified }
+            if self.is_foreign(scope, name, author, &qualified, newest) { with_suffix(newest) } else { qualified }
         })
     }
 
-    /// An alert keeps its key after its messages have expired.
-    fn author_of(&self, (room, alerts): (RoomId, &Alerts), name: &Name, key: &str) -> Option<KeyId> {
+    fn author_of(&self, (room, alert_author): KeyScope<'_>, name: &Name, key: &str) -> Option<KeyId> {
         let slot = Slot::of(&name.shown, key);
         let latest = self.in_slot(room, slot).next().and_then(|seq| self.get((room, seq)));
-        latest.map(|version| version.author).or_else(|| alerts.author_of(room, slot))
+        latest.map(|version| version.author).or_else(|| alert_author(slot))
     }
 
     /// Returns the tracked messages of a slot, newest first.

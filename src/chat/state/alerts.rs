@@ -1,11 +1,10 @@
 //! Opens, updates and closes alerts when messages are posted and amended, and escalates them.
 
 use super::super::alerts::{Alert, AlertId, Displacements, Status, excerpt};
-use super::super::command::LeaderCommand;
+use super::super::command::{KeyId, LeaderCommand};
 use super::super::dedup::PostedMessage;
 use super::super::shares::Owner;
 use super::super::versions::Slot;
-use super::posts::Author;
 use super::reports::GroupUpdate;
 use super::{EventLocations, State};
 use crate::limits;
@@ -61,7 +60,7 @@ impl State {
     /// Updates the alerts for a notice that was just posted. `update` is given if the notice describes an alert group.
     pub(super) fn track_alert(
         &mut self,
-        (user, Author { id: author, owner }): (&str, Author),
+        (user, author, owner): (&str, KeyId, Owner),
         posted: &PostedMessage,
         notice: &Notice<'_>,
         update: Option<GroupUpdate>,

@@ -50,7 +50,8 @@ impl State {
             return None;
         }
         let (session, author) = self.author_in(session).ok()?;
-        self.versions.qualify((room, &self.alerts), &session.name, author.id, key, self.clock.lamport)
+        let alert_author = |slot| self.alerts.author_of(room, slot);
+        self.versions.qualify((room, &alert_author), &session.name, author.id, key, self.clock.lamport)
     }
 
     /// Appends a message to a room, or finds the one that was posted with the same idempotency key.
@@ -86,8 +87,9 @@ impl State {
         let replacement = notice.filter(|notice| is_hardened && !notice.key.is_empty());
         // Admission rewrites keys that could match another author's message (see `qualified_key`). Such a key can still
         // get here if the name passed to another user while the message was in flight.
+        let alert_author = |slot| self.alerts.author_of(room, slot);
         let is_foreign =
-            |key| self.versions.is_foreign((room, &self.alerts), &session.name, author.id, key, self.clock.lamport);
+            |key| self.versions.is_foreign((room, &alert_author), &session.name, author.id, key, self.clock.lamport);
         if replacement.is_some_and(|notice| is_foreign(&notice.key)) {
             return Err(ErrorCode::NotAuthor);
         }
@@ -131,7 +133,7 @@ impl State {
             if replacement.is_some() {
                 self.add_version(&user, (id, author), &posted, notice);
             }
-            self.track_alert((&user, author), &posted, notice, update)
+            self.track_alert((&user, author.id, author.owner), &posted, notice, update)
         });
         if !self.accounts.is_unused() {
             let text = operation.message_text().unwrap_or_default();
