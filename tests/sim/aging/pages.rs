@@ -45,9 +45,9 @@ pub fn compare(room: &Room, range: &HistoryRange, page: &MessagePage, at: Moment
             notice.key = key_of(event).to_string().into();
         }
         // An edit of a message that is not on the page is outdated only by a later edit.
+        let is_grouped = partial.get(event.subject()).is_some() && !room.has_expired_deletion(event.subject(), at);
         let is_outdated = logged.what.text().is_some_and(|text| match whole.get(event.subject()) {
-            _ if room.has_expired_deletion(event.subject(), at) => false,
-            Some(shown) if partial.get(event.subject()).is_some() => shown.text != text,
+            Some(shown) if is_grouped => shown.text != text,
             _ => room.current(event.subject(), at).position != event.position,
         });
         let is_right = match room.is_deleted(event.subject(), at) {
