@@ -1,28 +1,24 @@
-//! Replaces the emoji shortcodes that are common in status messages. Others stay readable as `:name:`.
+//! Replaces emoji shortcodes. Unknown ones, such as a workspace's custom emoji, stay readable as `:name:`.
 
-/// Pairs of a shortcode and its emoji, sorted by shortcode.
-#[rustfmt::skip]
-const EMOJI: &[(&str, &str)] = &[
-    ("+1", "👍"), ("-1", "👎"), ("alarm_clock", "⏰"), ("ambulance", "🚑"), ("arrow_down", "⬇️"),
-    ("arrow_right", "➡️"), ("arrow_up", "⬆️"), ("arrows_counterclockwise", "🔄"), ("bangbang", "‼️"),
-    ("bar_chart", "📊"), ("bell", "🔔"), ("black_circle", "⚫"), ("bomb", "💣"), ("boom", "💥"),
-    ("broken_heart", "💔"), ("bug", "🐛"), ("bulb", "💡"), ("calendar", "📆"),
-    ("chart_with_downwards_trend", "📉"), ("chart_with_upwards_trend", "📈"), ("checkered_flag", "🏁"),
-    ("clap", "👏"), ("cloud", "☁️"), ("computer", "💻"), ("construction", "🚧"), ("exclamation", "❗"),
-    ("eyes", "👀"), ("fire", "🔥"), ("floppy_disk", "💾"), ("gear", "⚙️"), ("ghost", "👻"), ("green_heart", "💚"),
-    ("hammer_and_wrench", "🛠️"), ("heart", "❤️"), ("heavy_check_mark", "✔️"), ("heavy_exclamation_mark", "❗"),
-    ("heavy_multiplication_x", "✖️"), ("hourglass", "⌛"), ("hourglass_flowing_sand", "⏳"),
-    ("information_source", "ℹ️"), ("key", "🔑"), ("large_blue_circle", "🔵"), ("large_green_circle", "🟢"),
-    ("large_orange_circle", "🟠"), ("large_yellow_circle", "🟡"), ("link", "🔗"), ("lock", "🔒"),
-    ("loudspeaker", "📢"), ("mag", "🔍"), ("mega", "📣"), ("memo", "📝"), ("no_entry", "⛔"),
-    ("no_entry_sign", "🚫"), ("ok", "🆗"), ("ok_hand", "👌"), ("package", "📦"), ("point_right", "👉"),
-    ("question", "❓"), ("recycle", "♻️"), ("red_circle", "🔴"), ("robot_face", "🤖"), ("rocket", "🚀"),
-    ("rotating_light", "🚨"), ("scream", "😱"), ("shield", "🛡️"), ("skull", "💀"),
-    ("slightly_smiling_face", "🙂"), ("smile", "😄"), ("sos", "🆘"), ("sparkles", "✨"), ("star", "⭐"),
-    ("stopwatch", "⏱️"), ("sunny", "☀️"), ("tada", "🎉"), ("thumbsdown", "👎"), ("thumbsup", "👍"),
-    ("unlock", "🔓"), ("warning", "⚠️"), ("wave", "👋"), ("white_check_mark", "✅"), ("white_circle", "⚪"),
-    ("wrench", "🔧"), ("x", "❌"), ("zap", "⚡"),
+/// Slack's shortcodes that are common in status messages and differ from GitHub's, which the `emojis` crate has.
+const SLACK_ALIASES: &[(&str, &str)] = &[
+    ("helmet_with_white_cross", "⛑️"),
+    ("large_green_circle", "🟢"),
+    ("large_green_square", "🟩"),
+    ("large_orange_circle", "🟠"),
+    ("large_orange_square", "🟧"),
+    ("large_purple_circle", "🟣"),
+    ("large_red_square", "🟥"),
+    ("large_yellow_circle", "🟡"),
+    ("large_yellow_square", "🟨"),
+    ("robot_face", "🤖"),
+    ("thinking_face", "🤔"),
 ];
+
+fn find(name: &str) -> Option<&'static str> {
+    let alias = SLACK_ALIASES.iter().find(|(alias, _)| *alias == name).map(|(_, emoji)| *emoji);
+    alias.or_else(|| emojis::get_by_shortcode(name).map(emojis::Emoji::as_str))
+}
 
 /// Replaces shortcodes, except inside words such as `root:x:0`.
 pub fn replace(text: &str) -> String {
@@ -33,9 +29,9 @@ pub fn replace(text: &str) -> String {
         let is_word = |c: char| c.is_ascii_alphanumeric();
         let code =
             tail.split_once(':').filter(|(_, after)| !replaced.ends_with(is_word) && !after.starts_with(is_word));
-        let emoji = code.and_then(|(name, after)| {
-            Some((EMOJI[EMOJI.binary_search_by_key(&name, |(name, _)| name).ok()?].1, after))
-        });
+        // Several shortcodes are also groups of an IPv6 address, as in `fd00::100::`.
+        let code = code.filter(|(name, _)| !(replaced.ends_with(':') && name.chars().all(|c| c.is_ascii_hexdigit())));
+        let emoji = code.and_then(|(name, after)| Some((find(name)?, after)));
         let (piece, after) = emoji.unwrap_or((":", tail));
         replaced.push_str(piece);
         rest = after;
@@ -49,7 +45,8 @@ mod tests {
 
     #[test]
     fn replaces_only_known_shortcodes_outside_of_words() {
-        assert!(EMOJI.iter().all(|(name, emoji)| replace(&format!(":{name}:")) == *emoji));
+        assert_eq!(replace(":+1: :100: :hedgehog: :warning: :robot_face: :large_green_circle:"), "👍 💯 🦔 ⚠️ 🤖 🟢");
+        assert_eq!(replace("fd00::100::/64"), "fd00::100::/64");
         assert_eq!(replace("db1: :fire::fire: :unknown: root:x:0 10:00:"), "db1: 🔥🔥 :unknown: root:x:0 10:00:");
     }
 }
