@@ -1,10 +1,9 @@
-//! Notices shared by GitHub and GitLab: user activity, pushes and builds.
+//! Notices shared by GitHub and GitLab: user activity and pushes.
 
-use super::Post;
 use super::payload::text;
-use super::text::{and_more, duration, line, time_ms};
-use crate::limits::{PUSH_COMMITS_SHOWN, WEBHOOK_SUMMARY_BYTES_MAX};
-use crate::model::{Notice, Report};
+use super::text::{and_more, line, lines};
+use crate::limits::{MESSAGE_BYTES_CEILING, PUSH_COMMITS_SHOWN, WEBHOOK_SUMMARY_BYTES_MAX};
+use crate::model::Notice;
 use crate::protocol::json::Json;
 
 /// Builds a notice about a user's action, such as `acme/shop: ann merged #12 Fix the login`.
@@ -114,69 +113,22 @@ impl Push<'_> {
     }
 }
 
-/// A build, check or deployment. It is posted as one notice, which is updated in place when it finishes.
-#[derive(Default)]
-pub struct Build<'a> {
-    pub place: &'a str,
-    /// The name of the job, such as `test` or `deployment to production`.
-    pub name: &'a str,
-    /// Empty if not applicable.
-    pub branch: &'a str,
-    /// The state as reported by GitHub or GitLab, such as `in_progress` or `failed`.
-    pub state: &'a str,
-    pub seconds: Option<u64>,
-    pub text: String,
-    pub link: &'a str,
-    pub key: String,
-    /// Whether a failure affects the whole team. True for the default branch, for example, but not for a personal
-    /// branch.
-    pub is_shared: bool,
-    /// When the build entered this state, as Unix time in milliseconds.
-    pub time_ms: Option<u64>,
-    /// A number that grows with each retry.
-    pub attempt: u64,
-}
-
-/// Returns the latest of the timestamps at these paths.
-pub fn latest(json: Json<'_>, paths: &[&str]) -> Option<u64> {
-    paths.iter().filter_map(|path| time_ms(text(json, path))).max()
-}
-
-impl Build<'_> {
-    /// Returns `None` for a queued build.
-    pub fn post(self) -> Option<Post> {
-        let (state, tag, priority) = match self.state {
-            "in_progress" | "running" => ("is running", "running", 2),
-            "success" | "neutral" => ("succeeded", "succeeded", 2),
-            "failure" | "failed" | "error" | "timed_out" | "startup_failure" => {
-                ("failed", "failed", if self.is_shared { 4 } else { 3 })
+/// Rewrites a notice so that it mentions no one. Anyone may have written its text, and the names in it are those of the
+/// code host. An `@` that could start a mention becomes a full-width `＠`, or `%40` in a URL.
+pub fn remove_mentions(notice: &mut Notice<'_>) {
+    for field in [&mut notice.title, &mut notice.text].into_iter().filter(|field| field.contains('@')) {
+        // Sanitize first, because removing a control sequence can move an `@` to the start of a word.
+        let text = lines(field, 2 * MESSAGE_BYTES_CEILING);
+        let (mut quoted, mut is_url) = (String::with_capacity(text.len()), false);
+        for c in text.chars() {
+            is_url = !c.is_whitespace() && (is_url || quoted.ends_with("://"));
+            if c == '@' && !quoted.ends_with(|c: char| c.is_ascii_alphanumeric()) {
+                quoted.push_str(if is_url { "%40" } else { "＠" });
+            } else {
+                quoted.push(c);
             }
-            "cancelled" | "canceled" | "stale" => ("was canceled", "cancelled", 2),
-            "skipped" => ("was skipped", "skipped", 1),
-            "completed" => ("finished", "finished", 2),
-            "action_required" | "manual" => ("needs manual action", "waiting", 3),
-            _ => return None,
-        };
-        let branch = if self.branch.is_empty() { String::new() } else { format!(" on {}", self.branch) };
-        let seconds = self.seconds.filter(|seconds| *seconds > 0);
-        let after = seconds.map(|seconds| format!(" after {}", duration(seconds))).unwrap_or_default();
-        // Timestamps often have a resolution of one second, so the attempt and the stage break ties.
-        let stage = match tag {
-            "running" => 0,
-            "waiting" => 1,
-            _ => 2,
-        };
-        let version = |time_ms: u64| time_ms.min(u64::MAX >> 16) << 16 | self.attempt.min(0x3FFF) << 2 | stage;
-        let report = self.time_ms.map(version).map(Report::Version);
-        let notice = Notice {
-            title: format!("{}: {} {state}{branch}{after}", self.place, self.name).into(),
-            text: self.text.into(),
-            link: self.link.to_string().into(),
-            tags: tag.into(),
-            key: self.key.into(),
-            priority,
-        };
-        Some(Post { notice, report })
+        }
+        *field = quoted.into();
     }
 }
 

@@ -1,13 +1,19 @@
 //! GitLab webhooks. GitLab only sends event types that the user has explicitly enabled, so almost every event is
 //! posted, in some cases as just one short line.
 
+use std::collections::BTreeSet;
+
 use super::Post;
-use super::code_host::{Build, Commits, Push, activity, excerpt, is_null_hash, latest, subject};
+use super::builds::{Build, Series, latest};
+use super::code_host::{Commits, Push, activity, excerpt, is_null_hash, subject};
 use super::payload::{first, list, scalar, text};
 use super::text::{and_more, key, line};
 use crate::limits::{WEBHOOK_ITEMS_SHOWN, WEBHOOK_SUMMARY_BYTES_MAX};
 use crate::model::Notice;
 use crate::protocol::json::Json;
+
+/// Describes an event without an action, such as those of the webhook's **Test** button.
+const UNKNOWN_ACTION: &str = "sent an event about";
 
 /// Converts an event into a notice. Returns `None` if it is filtered out.
 ///
@@ -104,6 +110,7 @@ impl GitlabEvent<'_> {
             // GitLab sends `approval` when more approvals are still required, and `approved` for the final one.
             "approval" | "approved" => ("approved", String::new()),
             "unapproval" | "unapproved" => ("revoked approval of", String::new()),
+            "" => (UNKNOWN_ACTION, body),
             // Ignore new commits, labels and assignments.
             _ => return None,
         };
@@ -116,6 +123,7 @@ impl GitlabEvent<'_> {
             "open" => Some(self.activity_on("opened", "#", &body)),
             "close" => Some(self.activity_on("closed", "#", "")),
             "reopen" => Some(self.activity_on("reopened", "#", "")),
+            "" => Some(self.activity_on(UNKNOWN_ACTION, "#", &body)),
             _ => None,
         }
     }
@@ -168,12 +176,33 @@ impl GitlabEvent<'_> {
             key: self.key("pipeline", &id),
             time_ms,
             attempt: 0,
-            is_shared: pipeline.get("tag") == true || self.is_main(branch),
+            series: self.pipeline_series(pipeline),
         };
         build.post()
     }
 
-    /// Reports a job. A retry updates the same notice.
+    /// Returns the series of a pipeline for a tag or the default branch.
+    fn pipeline_series(&self, pipeline: Json<'_>) -> Option<Series> {
+        let (branch, source, is_tag) = (text(pipeline, "ref"), text(pipeline, "source"), pipeline.get("tag") == true);
+        let is_default = !branch.is_empty() && branch == text(self.json, "project.default_branch");
+        // The branch of a merge request can have the name of the default branch.
+        let is_request = source.ends_with("_request_event") || self.json.get("merge_request").is_object();
+        if is_request || !(is_tag || is_default) {
+            return None;
+        }
+        // Schedules, triggers and child pipelines run jobs of their own on the same branch, and nothing else in the
+        // event tells them apart.
+        let jobs = list(self.json, "builds").filter(|_| !matches!(source, "" | "push"));
+        let jobs: BTreeSet<&str> = jobs.map(|job| text(job, "name")).collect();
+        let id: Vec<&str> = [branch, source].into_iter().chain(jobs).collect();
+        Some(Series {
+            key: self.key(if is_tag { "tag" } else { "branch" }, &key(&id)),
+            created_ms: latest(pipeline, &["created_at"]),
+            number: pipeline.get("iid").as_u64().or_else(|| pipeline.get("id").as_u64()),
+        })
+    }
+
+    /// Reports a job. A retry updates the same notice. A failure opens no alert, because that of its pipeline does.
     fn job(&self) -> Option<Post> {
         let (name, branch) = (text(self.json, "build_name"), text(self.json, "ref"));
         // Every failure skips the jobs of all later stages. They never started, so there is no notice to replace.
@@ -187,7 +216,6 @@ impl GitlabEvent<'_> {
             "" | "unknown_failure" => {}
             reason => body += &format!("\nreason: {}", line(reason, 80).replace('_', " ")),
         }
-        let is_needed = self.json.get("build_allow_failure") != true;
         let page = format!("{}/-/jobs/{}", text(self.json, "project.web_url"), scalar(self.json, "build_id"));
         let build = Build {
             place: self.place,
@@ -200,7 +228,7 @@ impl GitlabEvent<'_> {
             key: self.key(name, &scalar(self.json, "pipeline_id")),
             time_ms: latest(self.json, &["build_created_at", "build_started_at", "build_finished_at"]),
             attempt: self.json.get("retries_count").as_u64().unwrap_or(0),
-            is_shared: is_needed && self.is_main(branch),
+            series: None,
         };
         build.post()
     }
@@ -215,7 +243,11 @@ impl GitlabEvent<'_> {
             link: first(self.json, &["deployable_url", "environment_external_url", "commit_url"]),
             key: self.key("deployment", &scalar(self.json, "deployment_id")),
             time_ms: latest(self.json, &["status_changed_at"]),
-            is_shared: text(self.json, "environment_tier") == "production",
+            series: (text(self.json, "environment_tier") == "production").then(|| Series {
+                key: self.key("environment", environment),
+                created_ms: None,
+                number: self.json.get("deployment_id").as_u64(),
+            }),
             ..Build::default()
         };
         build.post()
@@ -252,11 +284,6 @@ impl GitlabEvent<'_> {
             link: first(self.json, &["object_attributes.url", "project.web_url"]).to_string().into(),
             ..Notice::default()
         }
-    }
-
-    /// Returns true for the default branch.
-    fn is_main(&self, branch: &str) -> bool {
-        !branch.is_empty() && branch == text(self.json, "project.default_branch")
     }
 
     /// Builds a replacement key. It includes the project URL, because IDs are only unique per GitLab instance.

@@ -3,10 +3,12 @@
 //!
 //! `reader` drives the conversion: `body` unwraps forms, and `splitter` hands out alerts and commits one at a time.
 //! There is one submodule per service, which decides which events are worth posting. All of them use `payload` to read
-//! untrusted JSON and `text` to sanitize and truncate text. GitHub and GitLab also share `code_host`.
+//! untrusted JSON and `text` to sanitize and truncate text. GitHub and GitLab also share `code_host` and
+//! `builds`. `monitor` pairs the failures and recoveries of tools that have no format of their own.
 
 mod alerts;
 mod body;
+mod builds;
 mod code_host;
 mod github;
 mod gitlab;

@@ -1,7 +1,7 @@
 //! Reads a webhook's body, either at once or as it arrives.
 
 use super::alerts::{self, AlertFold};
-use super::code_host::Commits;
+use super::code_host::{Commits, remove_mentions};
 use super::splitter::Splitter;
 use super::text::{self, KeyHasher};
 use super::{Post, WebhookDelivery, WebhookSender, body, github, gitlab, payload, slack};
@@ -137,12 +137,16 @@ impl WebhookReader {
     fn finish_streamed(self) -> Result<WebhookDelivery, String> {
         let envelope = self.splitter.finish()?;
         let json = envelope.root();
-        let post = match (self.elements, self.sender) {
+        let is_code_host = matches!(self.elements, Elements::Commits(_));
+        let mut post = match (self.elements, self.sender) {
             (Elements::Alerts(fold), WebhookSender::Grafana) => alerts::grafana::read(json, *fold)?,
             (Elements::Alerts(fold), _) => alerts::read(json, *fold)?,
             (Elements::Commits(commits), WebhookSender::Github) => github::read(&self.event, json, &commits)?,
             (Elements::Commits(commits), _) => gitlab::read(json, &commits)?,
         };
+        if let Some(post) = post.as_mut().filter(|_| is_code_host) {
+            remove_mentions(&mut post.notice);
+        }
         deliver(post, self.id, self.message_bytes_max)
     }
 }

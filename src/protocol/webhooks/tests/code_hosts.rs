@@ -2,8 +2,10 @@
 
 use serde_json::{Value, json};
 
-use super::{Sample, check, notice};
+use super::{Sample, check, deliver, notice};
+use crate::chat::mentions;
 use crate::protocol::webhooks::WebhookSender;
+use crate::util::rng::Rng;
 
 pub const GITHUB: &[Sample] = &[
     ("ping", r#"{"zen": "Keep it simple.", "hook_id": 1, "hook": {"type": "Repository"}}"#, ""),
@@ -120,6 +122,53 @@ pub const GITHUB: &[Sample] = &[
         "security_advisory": {"summary": "Pads to the right", "severity": "high"}, "html_url": "https://github.com/acme/shop/security/1"}}"#,
         "! acme/shop: dependabot alert: Pads to the right: left-pad <https://github.com/acme/shop/security/1> #high",
     ),
+    (
+        "dependabot_alert",
+        r#"{"action": "fixed", "repository": {"full_name": "acme/shop"}, "alert": {"number": 1, "updated_at": "2026-03-01T10:00:00Z",
+        "security_advisory": {"summary": "Pads to the right", "severity": "high"}}}"#,
+        "acme/shop: dependabot alert fixed: Pads to the right #resolved",
+    ),
+    (
+        "code_scanning_alert",
+        r#"{"action": "created", "ref": "refs/pull/12/merge", "repository": {"full_name": "acme/shop", "default_branch": "main"},
+        "alert": {"number": 2, "rule": {"description": "SQL injection", "severity": "error"}}}"#,
+        "acme/shop: code scanning alert: SQL injection #error",
+    ),
+    (
+        "workflow_run",
+        r#"{"action": "completed", "repository": {"full_name": "acme/shop", "default_branch": "main"}, "workflow_run": {"name": "test",
+        "head_branch": "main", "conclusion": "failure", "event": "pull_request", "head_repository": {"full_name": "eve/shop"}}}"#,
+        "acme/shop: test failed on eve:main #failed",
+    ),
+    (
+        "workflow_run",
+        r#"{"action": "in_progress", "repository": {"full_name": "acme/shop", "default_branch": "main"}, "workflow_run": {"name": "test",
+        "head_branch": "main", "status": "in_progress", "conclusion": "", "run_number": 7, "created_at": "2026-03-01T10:00:00Z"}}"#,
+        "acme/shop: test started on main #running",
+    ),
+    (
+        "issue_comment",
+        r#"{"action": "created", "sender": {"login": "eve"}, "issue": {"number": 4, "title": "Update @bob/utils@2"},
+        "comment": {"body": "Thanks @all, see https://npm.example.org/@bob/utils or ask eve@example.org"}}"#,
+        "eve commented on #4 Update ＠bob/utils@2: Thanks ＠all, see https://npm.example.org/%40bob/utils or ask eve@example.org",
+    ),
+    // Gitea's reviews.
+    (
+        "pull_request_approved",
+        r#"{"action": "reviewed", "sender": {"login": "bob"}, "review": {"type": "pull_request_review_approved", "content": "Good."},
+        "pull_request": {"number": 12, "title": "Fix the login", "html_url": "https://git.example.org/acme/shop/pulls/12"}}"#,
+        "bob approved #12 Fix the login: Good. <https://git.example.org/acme/shop/pulls/12>",
+    ),
+    (
+        "pull_request_rejected",
+        r#"{"action": "reviewed", "sender": {"login": "bob"}, "review": {"content": "No test."}, "pull_request": {"number": 12}}"#,
+        "bob requested changes to #12: No test.",
+    ),
+    (
+        "pull_request_comment",
+        r#"{"action": "reviewed", "sender": {"login": "bob"}, "review": {"content": "Why?"}, "pull_request": {"number": 12}}"#,
+        "bob reviewed #12: Why?",
+    ),
     ("star", r#"{"action": "created", "repository": {"full_name": "acme/shop"}, "sender": {"login": "ann"}}"#, ""),
 ];
 
@@ -129,6 +178,12 @@ pub const GITLAB: &[Sample] = &[
         r#"{"object_kind": "build", "build_name": "test", "build_status": "failed", "build_failure_reason": "runner_system_failure",
         "project_name": "shop"}"#,
         "shop: job test failed: reason: runner system failure #failed",
+    ),
+    // The test event.
+    (
+        "",
+        r#"{"object_kind": "issue", "user": {"username": "ann"}, "object_attributes": {"iid": 4, "title": "Nobody can log in"}}"#,
+        "ann sent an event about #4 Nobody can log in",
     ),
     // A job of a later stage, which never started.
     ("", r#"{"object_kind": "build", "build_status": "skipped", "build_created_at": "2026-03-01 10:00:00 UTC"}"#, ""),
@@ -220,6 +275,37 @@ pub const GITLAB: &[Sample] = &[
 fn code_host_events_are_rendered() {
     check(WebhookSender::Github, GITHUB);
     check(WebhookSender::Gitlab, GITLAB);
+}
+
+/// Appends random text to the strings of a payload.
+fn add_noise(json: &mut Value, rng: &mut Rng) {
+    let pieces = [
+        "@all", " @ann", "@", " ", "\n", "`", "x", "é", "。", "://", "www.", "\x1b[0m", "\x1b", "\u{7}", "<!--", "-->",
+    ];
+    match json {
+        Value::Object(fields) => fields.values_mut().for_each(|value| add_noise(value, rng)),
+        Value::Array(items) => items.iter_mut().for_each(|value| add_noise(value, rng)),
+        Value::String(text) if rng.chance(30) => text.extend((0..rng.below(6)).map(|_| *rng.pick(&pieces).unwrap())),
+        _ => {}
+    }
+}
+
+#[test]
+fn no_field_of_a_code_host_mentions_anyone() {
+    let (mut rng, mut quoted) = (Rng::new(0xA7), 0);
+    for (sender, samples) in [(WebhookSender::Github, GITHUB), (WebhookSender::Gitlab, GITLAB)] {
+        for (event, body, _) in samples.iter().cycle().take(100 * samples.len()) {
+            let mut json: Value = serde_json::from_str(body).unwrap();
+            add_noise(&mut json, &mut rng);
+            let delivery = deliver(sender, event, json.to_string().as_bytes());
+            let Some(notice) = delivery.ok().and_then(|delivery| delivery.notice) else { continue };
+            for text in [&notice.title, &notice.text] {
+                assert!(mentions::find(text, |_| true).is_empty(), "{text} from {json}");
+                quoted += usize::from(text.contains('＠'));
+            }
+        }
+    }
+    assert!(quoted > 500, "only {quoted} texts had a mention");
 }
 
 #[test]
