@@ -9,7 +9,7 @@ use super::{HttpAccess, HttpStage, OK, Outgoing, PLAIN, publish, stage_after};
 use crate::model::KeySecret;
 use crate::model::proxy::ProxyMessage;
 use crate::protocol::ClientMessage;
-use crate::protocol::webhooks::{WebhookDelivery, WebhookSender};
+use crate::protocol::webhooks::{WebhookDelivery, WebhookSender, restrict_key};
 use crate::types::Origin;
 
 /// An authenticated request.
@@ -42,6 +42,15 @@ impl Call<'_> {
         if let Credential::ClusterToken(id) = self.credential { id.origin() } else { self.origin }
     }
 
+    /// Returns a secret that is the same for all requests with this credential, or nothing if there is none.
+    pub fn sender_id(&self) -> String {
+        match self.credential {
+            Credential::ClusterToken(id) => id.origin().0.to_string(),
+            Credential::Key => hex::encode(self.key.0),
+            Credential::None | Credential::UnverifiedSignature => String::new(),
+        }
+    }
+
     pub fn with_caller(&self, message: ProxyMessage) -> ProxyMessage {
         ProxyMessage { key: self.key, origin: self.quota_owner(), ..message }
     }
@@ -65,10 +74,14 @@ impl Call<'_> {
         out: &mut Vec<u8>,
     ) -> Result<HttpStage, HttpError> {
         let delivery = read.map_err(|text| HttpError::new(400, "bad_hook", &text))?;
-        let Some(notice) = delivery.notice else {
+        let Some(mut notice) = delivery.notice else {
             self.responder.bytes(PLAIN, OK, out);
             return Ok(stage_after(self.responder));
         };
+        // The state machine separates the credentials of alert groups itself.
+        if !matches!(sender, WebhookSender::Alertmanager | WebhookSender::Grafana) {
+            restrict_key(&mut notice, &self.sender_id());
+        }
         let dedup = delivery.once.map(|once| publish::idempotency_key(&[sender.name(), room, &once]));
         let posting = ProxyMessage {
             author: sender.name(),

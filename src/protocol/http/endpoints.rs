@@ -71,7 +71,8 @@ pub(super) fn serve(
             });
         }
         Route::PublishJson => {
-            let posting = publish::read_json(request)?;
+            let mut posting = publish::read_json(request)?;
+            publish::monitors::pair(&mut posting.notice, &request.body, &call.sender_id(), access.message_bytes_max);
             inbox::check_not_topic(&posting.room)?;
             return Ok(call.publish(posting, outgoing));
         }

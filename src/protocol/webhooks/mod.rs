@@ -12,6 +12,7 @@ mod builds;
 mod code_host;
 mod github;
 mod gitlab;
+mod monitor;
 mod payload;
 mod reader;
 mod slack;
@@ -21,6 +22,7 @@ mod text;
 #[cfg(test)]
 mod tests;
 
+pub(in crate::protocol) use self::monitor::{MonitorState, restrict_key};
 pub(in crate::protocol) use self::payload::repair as repair_json;
 pub(crate) use self::reader::WebhookReader;
 use crate::model::{Notice, Report};

@@ -10,6 +10,7 @@ mod charset;
 mod draft;
 mod json;
 mod lenient_json;
+pub(super) mod monitors;
 mod parameters;
 #[cfg(test)]
 mod tests;

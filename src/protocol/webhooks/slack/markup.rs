@@ -25,11 +25,26 @@ pub fn plain(markup: &str, main_link: &mut String) -> String {
             }
             None => inside,
         };
-        append_reference(inside, &mut plain, main_link);
+        match inside.split('|').next() {
+            Some("!channel" | "!everyone" | "!group") => append_mention("@all", &mut plain, tail),
+            Some("!here") => append_mention("@here", &mut plain, tail),
+            _ => append_reference(inside, &mut plain, main_link),
+        }
         rest = tail;
     }
     plain.push_str(rest);
     super::emoji::replace(&unescaped(&plain))
+}
+
+/// Appends a mention, apart from adjacent words. Unlike Slack's brackets, a mention inside a word notifies no one.
+fn append_mention(mention: &str, plain: &mut String, following: &str) {
+    if plain.ends_with(|c: char| !c.is_whitespace() && !"([*_~\"'".contains(c)) {
+        plain.push(' ');
+    }
+    plain.push_str(mention);
+    if following.strip_prefix(['-', '_', '.']).unwrap_or(following).starts_with(char::is_alphanumeric) {
+        plain.push(' ');
+    }
 }
 
 /// Appends the plain text of a reference, which is the part between `<` and `>`.
@@ -50,7 +65,7 @@ fn append_reference(inside: &str, plain: &mut String, main_link: &mut String) {
                 plain.push_str(&format!(" ({target})"));
             }
         }
-        // `<@U1>`, `<#C1|ops>`, `<!here>`, `<!subteam^S1|@ops>`, `<!date^…|today>`.
+        // `<@U1>`, `<#C1|ops>`, `<!subteam^S1|@ops>`, `<!date^…|today>`.
         Some(sign @ ('@' | '#' | '!')) => {
             let label = if name.is_empty() { &target[1..] } else { name };
             let sign = if sign == '!' { '@' } else { sign };

@@ -5,6 +5,7 @@ mod blocks;
 mod builder;
 mod emoji;
 mod markup;
+mod monitors;
 
 use jiff::Timestamp;
 
@@ -41,7 +42,11 @@ pub fn read(json: Json<'_>) -> Result<Notice<'static>, String> {
     let more = and_more(list(json, "attachments").count().saturating_sub(limits::SLACK_ATTACHMENTS_MAX));
     builder.add_text(&more.map(|more| more + " attachments").unwrap_or_default());
     let is_alarm = all.into_iter().any(|part| is_red(text(part, "color")));
-    Ok(builder.notice(text(json, "username"), if is_alarm { 4 } else { Notice::DEFAULT_PRIORITY }))
+    let mut notice = builder.notice(text(json, "username"), if is_alarm { 4 } else { Notice::DEFAULT_PRIORITY });
+    if let Some(state) = monitors::recognize(json) {
+        state.apply(&mut notice);
+    }
+    Ok(notice)
 }
 
 /// Appends an attachment, in the order in which Slack displays its parts.

@@ -36,7 +36,19 @@ pub const SLACK: &[Sample] = &[
         {"type": "mrkdwn", "text": "*Time (UTC)*\n2026-03-01 10:00:00"}]},
         {"type": "actions", "elements": [{"type": "button", "text": {"type": "plain_text", "text": "Visit Uptime Kuma"}, "value": "Uptime-Kuma",
         "url": "https://status.example.org/dashboard/3"}]}]}]}"##,
-        "! Uptime Kuma Alert: Message: [shop] [🔴 Down] timeout @channel\nTime (UTC): 2026-03-01 10:00:00 <https://status.example.org/dashboard/3>",
+        "! Uptime Kuma Alert: Message: [shop] [🔴 Down] timeout @all\nTime (UTC): 2026-03-01 10:00:00 <https://status.example.org/dashboard/3> #firing",
+    ),
+    // Gatus and Healthchecks.
+    (
+        "",
+        r##"{"attachments": [{"title": ":helmet_with_white_cross: Gatus", "color": "#36A64F", "text":
+        "An alert for *shop* has been resolved after passing successfully 2 time(s) in a row"}]}"##,
+        "⛑️ Gatus: An alert for *shop* has been resolved after passing successfully 2 time(s) in a row #resolved",
+    ),
+    (
+        "",
+        r#"{"attachments": [{"color": "danger", "title": "“backup” is DOWN.", "title_link": "https://hc.example.org/cloaked/1f/"}]}"#,
+        "! “backup” is DOWN. <https://hc.example.org/cloaked/1f/> #firing",
     ),
     // Blocks with a fallback text for notifications.
     (
@@ -99,6 +111,29 @@ fn many_parts_are_kept_until_the_message_is_full() {
 }
 
 #[test]
+fn only_a_certain_recovery_has_the_key_of_its_failure() {
+    let read = |json| notice(WebhookSender::Slack, "", &json);
+    let kuma = |text: &str| read(json!({"text": text}));
+    let down = kuma("_prod_\ndb\n[db] [🔴 Down] the response was [db] [✅ Up]\n[db] [✅ Up]");
+    assert!(down.is_firing() && down.key == kuma("_prod_\ndb\n[db] [✅ Up] OK").key);
+    assert_ne!(down.key, kuma("_staging_\ndb\n[db] [✅ Up] OK").key);
+
+    let url = "http://alerts.example.org/#/alerts?receiver=chat";
+    let group = |subject: &str| json!({"title": "[RESOLVED] Monitoring", "fallback": format!("{subject} | {url}")});
+    let key = |subject: &str| read(json!({"attachments": [group(subject)]})).key;
+    assert_eq!(key("[FIRING:2] Disk (critical)"), key("[RESOLVED] Disk (critical)"));
+    assert_ne!(key("[FIRING:2] Disk (critical)"), key("[RESOLVED] Disk (warning)"));
+    for unknown in [
+        json!({"attachments": [group("[RESOLVED]  ")]}),
+        json!({"attachments": [group("[RESOLVED] Disk"), group("[FIRING:1] Load")]}),
+        json!({"attachments": [{"title": "db1", "color": "good", "title_link": "http://db1/"}]}),
+        json!({"text": "db1 is up"}),
+    ] {
+        assert_eq!(read(unknown.clone()).key, "", "{unknown}");
+    }
+}
+
+#[test]
 fn form_encoded_payloads_are_accepted() {
     assert_eq!(render(WebhookSender::Slack, "", "payload=%7B%22text%22%3A%22a+b%22%7D"), "a b");
     assert_eq!(render(WebhookSender::Slack, "", r#"payload={"text": "1 + 1 & more"}"#), "1 + 1 & more");
@@ -114,6 +149,9 @@ fn references_are_resolved_and_other_brackets_preserved() {
             "ops@example.org #ops @team today",
         ),
         ("<http://example.org|example.org>", "http://example.org"),
+        ("<!channel>, (<!everyone|everyone>) <!here|here>.", "@all, (@all) @here."),
+        ("down<!channel>now <!here>-ish", "down @all now @here -ish"),
+        ("&lt;!channel&gt;", "<!channel>"),
         ("open <", "open <"),
         ("<>", "<>"),
         ("&amp;lt;", "&lt;"),
