@@ -51,6 +51,7 @@ mod retention;
 mod returning;
 mod second_cluster;
 mod send_options;
+mod senders;
 mod settings;
 mod setup;
 mod subscribers;
