@@ -3,6 +3,7 @@
 pub(crate) mod address;
 pub mod build;
 pub(crate) mod file_name;
+pub(crate) mod json_line;
 pub mod machine;
 pub mod mailbox;
 pub(crate) mod ordered_set;

@@ -8,6 +8,7 @@ use serde::Serialize;
 use super::time::rfc3339;
 use crate::model::{Amendment, Attachment, EventKind, InboxItem, InboxReason, Notice, RoomEvent, RoomRole, is_bot};
 use crate::types::{FileId, Lamport, Seq};
+use crate::util::json_line;
 
 /// The file of a message. Fields that are `None` or empty are omitted.
 #[derive(Serialize)]
@@ -261,8 +262,7 @@ pub(super) fn history_changed(room: Option<&str>) -> String {
 
 /// Serializes `value` as JSON.
 pub(super) fn to_json<T: Serialize>(value: &T) -> String {
-    // Serializing numbers, strings and lists cannot fail.
-    serde_json::to_string(value).unwrap_or_default()
+    json_line::to_string(value)
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ use crate::limits;
 use crate::model::{OpenAlert, Request, Response};
 use crate::protocol::ClientMessage;
 use crate::types::{RoomId, Seq};
+use crate::util::json_line;
 
 /// A list of alerts that is being read. A long list is sent as it is read, at the pace of the client.
 #[derive(Clone, Debug)]
@@ -93,7 +94,7 @@ impl AlertList {
                 self.json.push(',');
             }
             // Serializing strings and numbers cannot fail.
-            self.json += &serde_json::to_string(alert).unwrap_or_default();
+            self.json += &json_line::to_string(alert);
         }
         alerts.last().map(|alert| (alert.room_id, alert.first_seq))
     }

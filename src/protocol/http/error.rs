@@ -3,6 +3,7 @@
 use serde::Serialize;
 
 use crate::model::ErrorCode;
+use crate::util::json_line;
 
 /// An HTTP error with a machine-readable code and a human-readable message.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -67,8 +68,7 @@ impl HttpError {
             error: &'a str,
         }
         let body = ErrorBody { code: &self.code, http: self.status, error: &self.text };
-        // Serializing strings and a number cannot fail.
-        serde_json::to_string(&body).unwrap_or_default()
+        json_line::to_string(&body)
     }
 }
 

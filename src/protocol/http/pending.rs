@@ -6,6 +6,7 @@ use super::{OK, PLAIN, monitoring, stream};
 use crate::model::proxy::ProxyMessage;
 use crate::model::{Attachment, EventKind, FileMessage, Notice, Outcome, Response, RoomEvent, StatusRow};
 use crate::types::{ClientSeq, SessionId};
+use crate::util::json_line;
 
 /// The ntfy CLI reads at most this many bytes of a response and treats a longer one as a failure.
 const RESPONSE_BYTES_MAX: usize = 4096;
@@ -49,8 +50,7 @@ impl PendingResponse {
                 outcome => Ok(outcome.is_some_and(|outcome| self.write_post_result(responder, outcome, out))),
             },
             Response::OwnFiles { page, .. } if *self == PendingResponse::OwnFiles => {
-                // Serializing strings and numbers cannot fail.
-                responder.json(200, &serde_json::to_string(page).unwrap_or_default(), out);
+                responder.json(200, &json_line::to_string(page), out);
                 Ok(true)
             }
             Response::Refused { code, text, .. } => Err(HttpError::from_code(*code, text)),

@@ -19,6 +19,7 @@ use crate::limits;
 use crate::model::FILES_PATH;
 use crate::protocol::websocket::frame;
 use crate::types::Lamport;
+use crate::util::json_line;
 
 /// What precedes the URL of a file in a message object. Users cannot write this, because their quotes are escaped.
 const BEFORE_URL: &str = r#","attachment":{"url":""#;
@@ -83,7 +84,8 @@ pub(crate) struct Rewriter<'a> {
 impl Rewriter<'_> {
     /// Appends the first few `events` to `out`. Returns the number of bytes consumed, which is at an event boundary.
     pub fn rewrite(&self, events: &[u8], out: &mut Vec<u8>) -> usize {
-        let fields = self.topics.map(|topics| topics.map(|topic| format!(",\"topic\":{}", Value::from(topic))));
+        let fields =
+            self.topics.map(|topics| topics.map(|topic| format!(",\"topic\":{}", json_line::to_string(&topic))));
         let mut rest = events;
         while !rest.is_empty() && events.len() - rest.len() < limits::STREAM_REWRITE_BYTES {
             let Some((payload, after)) = self.encoding.format.split_first(rest) else {
@@ -118,13 +120,14 @@ fn split_message(line: &[u8]) -> Option<Vec<String>> {
     const PART_FIELDS_BYTES: usize = r#"-999,"part":999,"parts":999"#.len();
     let mut object: Value = serde_json::from_slice(line).ok()?;
     let (id, message) = (object.get("id")?.as_str()?.to_string(), object.get_mut("message")?.take());
-    let capacity = limits::STREAM_LINE_BYTES_MAX.checked_sub(object.to_string().len() + PART_FIELDS_BYTES)?;
+    let capacity =
+        limits::STREAM_LINE_BYTES_MAX.checked_sub(json_line::to_string(&object).len() + PART_FIELDS_BYTES)?;
     let texts = split_text(message.as_str()?, capacity);
     object["parts"] = texts.len().into();
     let line = |(part, text): (usize, &&str)| {
         object["id"] = if part == texts.len() { id.clone() } else { format!("{id}-{part}") }.into();
         (object["part"], object["message"]) = (part.into(), (*text).into());
-        format!("{object}\n")
+        json_line::to_string(&object) + "\n"
     };
     Some((1..).zip(&texts).map(line).collect())
 }
@@ -141,11 +144,7 @@ fn split_text(text: &str, capacity: usize) -> Vec<&str> {
     while !rest.is_empty() {
         let mut length = 0;
         let overflow = rest.char_indices().find(|&(at, c)| {
-            length += match c {
-                '"' | '\\' | '\n' | '\t' => 2,
-                ..' ' => 6,
-                c => c.len_utf8(),
-            };
+            length += json_line::escaped_len(c);
             length > capacity && at > 0
         });
         let end = overflow
@@ -193,7 +192,7 @@ mod tests {
     }
 
     fn random_text(rng: &mut Rng, pieces: u64) -> String {
-        let all = ["a", "é", "😀", "\"", "\\", "\n", "\u{1}", "\r\n0\r\n", ",\"topic\":\"ops\""];
+        let all = ["a", "é", "😀", "\"", "\\", "\n", "\u{1}", "\u{2028}", "\r\n0\r\n", ",\"topic\":\"ops\""];
         (0..=rng.below(pieces)).map(|_| all[rng.below(all.len() as u64) as usize]).collect()
     }
 
@@ -224,6 +223,7 @@ mod tests {
         for text in [random_text(&mut rng, 30_000) + &"\"".repeat(40_000), "é".repeat(100_000)] {
             let body = String::from_utf8(rewrite(encoding, ["ops"; 2], std::slice::from_ref(&text))).unwrap();
             assert!(body.lines().all(|line| line.len() < limits::STREAM_LINE_BYTES_MAX));
+            assert!(!body.contains('\u{2028}'));
             let parts: Vec<Value> = body.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
             assert!(parts.iter().map(|part| part["message"].as_str().unwrap()).collect::<String>() == text);
             let (last, earlier) = parts.split_last().unwrap();

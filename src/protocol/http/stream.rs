@@ -8,6 +8,7 @@ use serde::Serialize;
 use crate::model::{Attachment, EventKind, InboxItem, InboxReason, Notice, RoomEvent, is_bot};
 use crate::protocol::websocket::frame;
 use crate::types::{Lamport, Seq};
+use crate::util::json_line;
 
 /// Distinguishes an inbox item's id from that of its room event. The ntfy app drops a message whose id it has seen in
 /// any topic.
@@ -162,7 +163,7 @@ impl StreamFormat {
         match self {
             StreamFormat::Json => text(&sent) + "\n",
             StreamFormat::Sse => format!("id: {id}\ndata: {}\n\n", text(&sent)),
-            StreamFormat::Raw => format!("{title}: {message}").replace('\n', " ") + "\n",
+            StreamFormat::Raw => json_line::unbroken(&format!("{title}: {message}")) + "\n",
             StreamFormat::Socket => text(&sent),
         }
     }
@@ -240,12 +241,11 @@ fn inbox_title(InboxItem { reason, user, room, title, .. }: &InboxItem) -> Strin
 }
 
 fn text(sent: &NtfyEvent<'_>) -> String {
-    // Serializing strings and numbers cannot fail.
-    serde_json::to_string(sent).unwrap_or_default()
+    json_line::to_string(sent)
 }
 
 fn raw(text: &str, out: &mut Vec<u8>) {
-    chunk(&[&*text.replace('\n', " "), "\n"], out);
+    chunk(&[&*json_line::unbroken(text), "\n"], out);
 }
 
 /// Appends one chunk of a chunked body.
@@ -315,6 +315,19 @@ mod tests {
         let text = written(StreamFormat::Json, EventKind::Notice(notice.into()));
         let rest = r#""title":"disk","message":"disk","priority":5,"tags":["a","b"],"click":"http://db1/","sequence_id":"k","user":"ann","seq":2}"#;
         assert!(text.ends_with(&format!("{rest}\n\r\n")), "{text}");
+    }
+
+    #[test]
+    fn no_format_has_a_unicode_line_break_within_a_message() {
+        let (text, breaks) = ("a\u{2028}b\u{2029}c\u{85}d", ['\u{2028}', '\u{2029}', '\u{85}']);
+        for form in [StreamFormat::Json, StreamFormat::Sse, StreamFormat::Raw, StreamFormat::Socket] {
+            let notice = Notice { title: text.into(), text: text.into(), ..Notice::default() };
+            let item = InboxItem { title: text.into(), text: text.into(), ..InboxItem::default() };
+            let expected = if form == StreamFormat::Raw { "a b c d" } else { r"a\u2028b\u2029c\u0085d" };
+            for sent in [written(form, EventKind::Notice(notice.into())), form.inbox_item("t", &item)] {
+                assert!(sent.matches(expected).count() == 2 && !sent.contains(breaks), "{sent:?}");
+            }
+        }
     }
 
     #[test]

@@ -2,6 +2,8 @@
 
 use serde::{Serialize, Serializer};
 
+use crate::util::json_line;
+
 /// The value of a field.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[serde(untagged)]
@@ -75,7 +77,7 @@ impl Fields {
     #[must_use]
     pub fn json(&self) -> String {
         // Serializing numbers and strings cannot fail.
-        serde_json::to_string(self).unwrap_or_default()
+        json_line::to_string(self)
     }
 }
 
