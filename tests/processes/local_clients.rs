@@ -62,7 +62,7 @@ fn a_server_on_one_address_also_serves_its_machine_on_loopback() {
     run(cluster.bare_command("syncnet", &["send", "--only", "-s", &address, "ops", "hello"]), "").code(0);
     let read = |address| get(&cluster, &inside, (address, address), "/ops/json?poll=1", "");
     assert_eq!(read(LOOPBACK), Some(200));
-    assert_eq!(read(SERVER), Some(403), "a proxy on this machine may connect to this address");
+    assert_eq!(read(SERVER), Some(401), "a proxy on this machine may connect to this address");
     if inside.enter(|| TcpListener::bind("[::1]:0").is_ok()) {
         assert_eq!(read("::1"), Some(200));
     }
@@ -79,7 +79,7 @@ fn a_closed_cluster_shows_its_health_on_loopback_without_tls_or_a_token() {
     launch(&mut cluster, "server1");
     let request = |address, path| get(&cluster, &inside, (address, address), path, "");
     wait_until("the server is healthy", || request(LOOPBACK, "/healthz") == Some(200));
-    assert_eq!(request(LOOPBACK, "/lobby/json?poll=1"), Some(403));
+    assert_eq!(request(LOOPBACK, "/lobby/json?poll=1"), Some(401));
     assert!(request(SERVER, "/healthz").is_some_and(|status| status >= 400));
 }
 
@@ -152,12 +152,13 @@ fn local_addresses_are_local_http_clients_under_the_usual_conditions() {
     for (from, headers, status) in [
         (GATEWAY, "", 200),
         (LISTED, "", 200),
-        (NEIGHBOR, "", 403),
-        (GATEWAY, PROXIED, 403),
+        (NEIGHBOR, "", 401),
+        (GATEWAY, PROXIED, 401),
         (GATEWAY, "Host: rebound.example\r\n", 421),
         (GATEWAY, "Host: x\r\nOrigin: http://other.example\r\n", 403),
     ] {
-        for path in ["/", "/lobby/json?poll=1"] {
+        // The web UI needs `remote_page` instead of a token.
+        for (path, status) in [("/", if status == 401 { 403 } else { status }), ("/lobby/json?poll=1", status)] {
             assert_eq!(get(&cluster, &outside, (from, SERVER), path, headers), Some(status), "{from} {path} {headers}");
         }
     }

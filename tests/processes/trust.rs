@@ -154,7 +154,7 @@ fn reloading_the_token_file_revokes_removed_tokens_including_the_last() {
     second.read_until("yes");
     reload("");
     second.await_close();
-    assert_eq!(reused.get("/lobby/auth", &headers[1]), 403);
+    assert_eq!(reused.get("/lobby/auth", &headers[1]), 401);
 }
 
 #[test]
@@ -167,7 +167,7 @@ fn one_closed_server_closes_open_connections_elsewhere_and_status_warns() {
     cluster.kill("server3");
     cluster.launch("server3");
     stream.await_close();
-    assert_eq!(reused.get("/lobby/publish?message=x", ""), 403);
+    assert_eq!(reused.get("/lobby/publish?message=x", ""), 401);
     let warning = "auth differs between servers (server1: open, server2: open, server3: closed)";
     wait_until("status warns", || cluster.status(&[]).stdout.contains(warning));
     wait_until("the change is logged", || cluster.log("server1").contains("from \"open\" to \"closed\""));

@@ -83,6 +83,8 @@ pub(super) fn admit<'a>(
         }
         let text = "an inbox topic needs a token of its account (`syncnet token new`): send it as `Authorization: \
                     Bearer TOKEN`, or as the password with any username";
+        let is_password = tokens::has_password(request) && access.tokens.find(request, sources).is_none();
+        let text = if is_password { tokens::PASSWORD_REFUSED } else { text };
         return Err(guard.unwrap_or_else(|| HttpError::new(401, "no_token", text)));
     } else if let Some(id) = access.tokens.find(request, sources) {
         (Credential::ClusterToken(id), None)

@@ -26,6 +26,8 @@ pub struct Responder {
     /// Whether the client is a browser that accepts HTML.
     wants_html: bool,
     is_options: bool,
+    /// Whether a page has sent the request. A Basic challenge would make the browser ask for a password on that page.
+    is_from_page: bool,
     /// Whether the client is an `EventSource` that is reconnecting.
     is_sse_reconnect: bool,
     /// Whether a page of any origin may read the response. Set only for a request with an explicit valid token.
@@ -52,6 +54,7 @@ impl Responder {
             is_http_10: !request.is_modern,
             wants_html: accepts.contains("text/html"),
             is_options: request.method == "OPTIONS",
+            is_from_page: is_from_page(request),
             is_sse_reconnect: accepts == "text/event-stream"
                 && request.method == "GET"
                 && request.header("Last-Event-ID").is_some()
@@ -159,6 +162,7 @@ impl Responder {
             header("Content-Range", &format!("bytes */{size}"));
         }
         match status {
+            401 if self.is_from_page => header("WWW-Authenticate", "Bearer realm=\"SyncNet\""),
             401 => header("WWW-Authenticate", "Basic realm=\"SyncNet\""),
             426 => {
                 header("Upgrade", "websocket");
@@ -172,6 +176,19 @@ impl Responder {
         self.end_head(out);
         if !self.is_head {
             out.extend_from_slice(body.as_bytes());
+        }
+    }
+}
+
+/// Returns true for a browser's request for a script or an element, as opposed to one that opens a URL.
+fn is_from_page(request: &HttpRequest) -> bool {
+    match request.header("Sec-Fetch-Dest") {
+        Some(destination) => destination != "document",
+        // Browsers send that header only over HTTPS and to loopback addresses, and not always for a WebSocket.
+        None => {
+            (request.header("Origin").is_some() || request.header("Referer").is_some())
+                && request.header("User-Agent").is_some_and(|agent| agent.starts_with("Mozilla/"))
+                && !request.header("Accept").is_some_and(|kinds| kinds.contains("text/html"))
         }
     }
 }
@@ -193,6 +210,7 @@ fn reason(status: u16) -> &'static str {
         405 => "Method Not Allowed",
         408 => "Request Timeout",
         409 => "Conflict",
+        412 => "Precondition Failed",
         413 => "Content Too Large",
         415 => "Unsupported Media Type",
         416 => "Range Not Satisfiable",

@@ -318,9 +318,47 @@ fn local_clients_have_guest_permissions() {
     };
     let (read, write) = (get("/ops/json"), post("/ops", "", "x"));
     for (auth, reads, writes) in
-        [(AuthMode::Open, "200", ""), (AuthMode::Accounts, "200", "403"), (AuthMode::Closed, "403", "403")]
+        [(AuthMode::Open, "200", ""), (AuthMode::Accounts, "200", "401"), (AuthMode::Closed, "401", "401")]
     {
         assert_eq!((&*status(auth, read.clone()), &*status(auth, write.clone())), (reads, writes), "{auth:?}");
+    }
+}
+
+/// Returns the response of a closed cluster without cluster tokens.
+fn closed_response(path: &str, headers: &str) -> String {
+    let conversation = HttpProtocol::new(Arc::default(), (Ipv4Addr::LOCALHOST.into(), Origin(0)), AuthMode::Closed);
+    let mut connection = TestConnection { conversation, out: Vec::new() };
+    connection.send(&format!("GET {path} HTTP/1.1\r\nHost: localhost\r\n{headers}\r\n"));
+    connection.take_output()
+}
+
+#[test]
+fn only_the_requests_of_a_page_get_no_basic_challenge() {
+    let browser = "User-Agent: Mozilla/5.0\r\n";
+    for (headers, scheme) in [
+        (String::new(), "Basic"),
+        ("Authorization: Bearer wrong\r\n".to_string(), "Basic"),
+        // PowerShell
+        (browser.to_string(), "Basic"),
+        (format!("{browser}Sec-Fetch-Dest: document\r\nSec-Fetch-Site: same-origin\r\n"), "Basic"),
+        (format!("{browser}Referer: http://localhost/\r\nAccept: text/html\r\n"), "Basic"),
+        (format!("{browser}Sec-Fetch-Dest: image\r\nSec-Fetch-Site: same-origin\r\n"), "Bearer"),
+        (format!("{browser}Sec-Fetch-Dest: empty\r\nSec-Fetch-Site: same-origin\r\n"), "Bearer"),
+        (format!("{browser}Referer: http://localhost/\r\nAccept: */*\r\n"), "Bearer"),
+        (format!("{browser}Origin: http://localhost\r\n"), "Bearer"),
+    ] {
+        let response = closed_response("/api/v1/files/7", &headers);
+        let challenges = Vec::from_iter(response.lines().filter_map(|line| line.strip_prefix("WWW-Authenticate: ")));
+        assert!(response.starts_with("HTTP/1.1 401 "), "{headers}{response}");
+        assert_eq!(challenges, [format!("{scheme} realm=\"SyncNet\"")], "{headers}");
+    }
+}
+
+#[test]
+fn a_refused_password_says_to_use_a_token() {
+    for path in ["/ops/json", "/-inbox-0123/json"] {
+        let says_so = |headers| closed_response(path, headers).contains("accepts no account passwords: create a token");
+        assert!(says_so("Authorization: Basic YW5uOmNvcnJlY3QgaG9yc2U=\r\n") && !says_so(""), "{path}");
     }
 }
 

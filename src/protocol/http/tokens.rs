@@ -15,6 +15,12 @@ use crate::types::Origin;
 
 pub(super) const SIGNATURE: &str = "X-Hub-Signature-256";
 
+/// What ntfy's tokens start with. Some of its clients insist on that, so any token may be sent with this prefix.
+const NTFY_PREFIX: &str = "tk_";
+
+pub(super) const PASSWORD_REFUSED: &str = "the password is not a valid token, and the HTTP API accepts no account \
+    passwords: create a token with `syncnet token new` or in the web UI, and send it as the password";
+
 /// The cluster's tokens.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tokens(pub Vec<Secret>);
@@ -78,6 +84,8 @@ impl Tokens {
         let text = if request.header(SIGNATURE).is_some() {
             "the signature matches no cluster token. An account token cannot be the webhook secret, because the servers \
              store only its hash: append `?token=TOKEN` to the webhook URL instead"
+        } else if has_password(request) {
+            PASSWORD_REFUSED
         } else if self.0.is_empty() {
             "authentication required: use an account token (`syncnet token new`), or set `token_file` in the [http] \
              section of the server configuration and use a cluster token"
@@ -85,7 +93,7 @@ impl Tokens {
             "authentication required: send an account token or cluster token as `Authorization: Bearer TOKEN`, as the \
              password with any username, or, for GitHub, as `?token=TOKEN` in the URL"
         };
-        if self.0.is_empty() { HttpError::new(403, "no_tokens", text) } else { HttpError::new(401, "no_token", text) }
+        HttpError::new(401, if self.0.is_empty() { "no_tokens" } else { "no_token" }, text)
     }
 
     /// Removes the cluster tokens, and anything that looks like an account token, from a text.
@@ -131,20 +139,35 @@ pub(super) fn claims_account(request: &HttpRequest) -> bool {
         .any(|token| KeySecret::resembles_token(token))
 }
 
-/// Returns all candidate tokens in a request.
-fn candidates(request: &HttpRequest, sources: TokenSources) -> Vec<String> {
-    let in_query = |name: &str| request.query.iter().find(|(other, _)| other == name).map(|(_, value)| value.clone());
-    let decoded = |text: &str| {
-        let text = text.trim().trim_end_matches('=');
-        let bytes = STANDARD_NO_PAD.decode(text).or_else(|_| URL_SAFE_NO_PAD.decode(text)).ok()?;
-        String::from_utf8(bytes).ok()
-    };
+/// Returns whether the request uses Basic authentication with something that does not look like an account token.
+pub(super) fn has_password(request: &HttpRequest) -> bool {
+    let is_basic = |header: String| header.split_once(' ').is_some_and(|(kind, _)| kind.eq_ignore_ascii_case("basic"));
+    authorization(request, TokenSources::All).is_some_and(is_basic) && !claims_account(request)
+}
+
+fn in_query(request: &HttpRequest, name: &str) -> Option<String> {
+    request.query.iter().find(|(other, _)| other == name).map(|(_, value)| value.clone())
+}
+
+fn decoded(text: &str) -> Option<String> {
+    let text = text.trim().trim_end_matches('=');
+    let bytes = STANDARD_NO_PAD.decode(text).or_else(|_| URL_SAFE_NO_PAD.decode(text)).ok()?;
+    String::from_utf8(bytes).ok()
+}
+
+/// Returns the value of the `Authorization` header.
+fn authorization(request: &HttpRequest, sources: TokenSources) -> Option<String> {
     let is_bearer = |header: &str| header.split_once(' ').is_some_and(|(kind, _)| kind.eq_ignore_ascii_case("bearer"));
     let header = request.header("Authorization").filter(|header| sources == TokenSources::All || is_bearer(header));
     // ntfy clients that cannot set headers put the header value in the query string.
-    let header = header.or_else(|| decoded(&in_query("auth")?));
+    header.or_else(|| decoded(&in_query(request, "auth")?))
+}
+
+/// Returns all candidate tokens in a request.
+fn candidates(request: &HttpRequest, sources: TokenSources) -> Vec<String> {
+    let header = authorization(request, sources);
     // Query decoding turns an unescaped `+` into a space, so change it back.
-    let token = in_query("token").map(|token| token.replace(' ', "+"));
+    let token = in_query(request, "token").map(|token| token.replace(' ', "+"));
     let mut candidates: Vec<String> = request.header("X-Gitlab-Token").into_iter().chain(token).collect();
     match header.as_deref().and_then(|header| header.split_once(' ')) {
         Some((kind, text)) if kind.eq_ignore_ascii_case("basic") => {
@@ -154,6 +177,9 @@ fn candidates(request: &HttpRequest, sources: TokenSources) -> Vec<String> {
         Some((_, token)) => candidates.push(token.trim().to_string()),
         None => {}
     }
+    // A cluster token may itself have the prefix, so both forms are candidates.
+    let bare = Vec::from_iter(candidates.iter().filter_map(|it| it.strip_prefix(NTFY_PREFIX)).map(str::to_string));
+    candidates.extend(bare);
     candidates
 }
 
@@ -224,7 +250,17 @@ mod tests {
             assert_eq!(check(&[header], &[]), Err(401), "{header:?}");
         }
         let rejection = Tokens::default().check(&HttpRequest::default()).unwrap_err();
-        assert!(rejection.status == 403 && rejection.text.contains("token_file"), "{rejection:?}");
+        assert_eq!((rejection.status, &*rejection.code), (401, "no_tokens"));
+        assert!(rejection.text.contains("token_file"), "{rejection:?}");
+    }
+
+    #[test]
+    fn any_token_may_have_the_prefix_of_ntfy() {
+        assert_eq!(check(&[("Authorization", &format!("Bearer tk_{TOKEN}"))], &[]), Ok(()));
+        assert_eq!(check(&[("Authorization", "Bearer tk_")], &[]), Err(401));
+        let secret = KeySecret([7; 32]);
+        let query = vec![("token".to_string(), format!("tk_{}", secret.token()))];
+        assert_eq!(key(&HttpRequest { query, ..HttpRequest::default() }, TokenSources::Explicit), Some(secret));
     }
 
     #[test]
