@@ -17,9 +17,13 @@ pub(super) fn is_proxied(request: &HttpRequest) -> bool {
 
 /// Returns `public_url` if it has a path and the request appears to have been sent to it.
 pub(super) fn sub_path_url<'a>(request: &HttpRequest, public_url: Option<&'a PublicUrl>) -> Option<&'a PublicUrl> {
-    let url = public_url.filter(|url| url.path() != "/")?;
+    public_url.filter(|url| url.path() != "/" && is_sent_to(request, url))
+}
+
+/// Returns true if the request appears to have been sent to `url`, and not directly to this server.
+pub(super) fn is_sent_to(request: &HttpRequest, url: &PublicUrl) -> bool {
     let host = request.header("Host").unwrap_or_default().to_lowercase();
-    (is_proxied(request) || host == url.host() || url.origin().ends_with(&format!("//{host}"))).then_some(url)
+    is_proxied(request) || host == url.host() || url.origin().ends_with(&format!("//{host}"))
 }
 
 /// Rejects a request that still seems to have the public URL's path, instead of posting it to the wrong room.

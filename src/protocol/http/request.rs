@@ -38,6 +38,13 @@ impl HttpRequest {
         found.map(|(_, value)| String::from_utf8_lossy(value).trim().to_string())
     }
 
+    /// Returns the value of a comma-separated header, which may have several lines.
+    pub(super) fn header_list(&self, name: &str) -> Option<String> {
+        let lines = self.headers.iter().filter(|(other, _)| other.eq_ignore_ascii_case(name));
+        let values = Vec::from_iter(lines.map(|(_, value)| String::from_utf8_lossy(value)));
+        (!values.is_empty()).then(|| values.join(","))
+    }
+
     /// Returns true if a comma-separated header contains `word`.
     #[must_use]
     pub fn header_contains(&self, name: &str, word: &str) -> bool {

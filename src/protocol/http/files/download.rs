@@ -23,6 +23,7 @@ pub(in crate::protocol::http) struct FileDownload {
     is_head: bool,
     range: Option<ByteRange>,
     if_range: Option<String>,
+    if_match: Option<String>,
     if_none_match: String,
     /// The head of the response. It waits for the first piece, so that an unreadable file gets an error status.
     head: Vec<u8>,
@@ -41,7 +42,8 @@ impl FileDownload {
             is_head,
             range: request.header("Range").filter(|_| !is_head).and_then(|header| ByteRange::parse(&header)),
             if_range: request.header("If-Range"),
-            if_none_match: request.header("If-None-Match").unwrap_or_default(),
+            if_match: request.header_list("If-Match"),
+            if_none_match: request.header_list("If-None-Match").unwrap_or_default(),
             head: Vec::new(),
             has_sent_head: false,
             unsent: 0..0,
@@ -58,6 +60,12 @@ impl FileDownload {
             ("Content-Security-Policy", headers::POLICY.to_string()),
             ("Cross-Origin-Resource-Policy", if is_cross_origin { "cross-origin" } else { "same-origin" }.to_string()),
         ];
+        // The comparison is strong, so a weak tag never matches.
+        let is_expected = |tags: &String| tags.split(',').map(str::trim).any(|known| known == "*" || known == tag);
+        if !self.if_match.as_ref().is_none_or(is_expected) {
+            let text = format!("If-Match does not list the file's entity tag, which is {tag}");
+            return Err(HttpError::new(412, "precondition_failed", &text));
+        }
         let mut cached = self.if_none_match.split(',').map(|cached| cached.trim().trim_start_matches("W/"));
         if cached.any(|cached| cached == "*" || cached == tag) {
             self.responder.head(304, &fields, &mut self.head);

@@ -18,14 +18,23 @@ pub(super) use download::FileDownload;
 pub(super) use list::list;
 pub(super) use upload::FileUpload;
 
+use super::proxy;
 use super::request::HttpRequest;
 use crate::config::PublicUrl;
 
-/// Returns the start of the file URLs for this client: `public_url`, or else the address that it sent its request to.
+/// Headers that only a proxy sets, besides those that name the client.
+const PROXY_HEADERS: [&str; 4] = ["X-Forwarded-Host", "X-Forwarded-Proto", "X-Forwarded-Prefix", "Via"];
+
+/// Returns the start of the file URLs for this client, which is the address that it sent its request to. ntfy's apps
+/// send their credentials only there. Behind a proxy, that is `public_url` if it is set.
 pub(super) fn base_url(request: &HttpRequest, public_url: Option<&PublicUrl>) -> Option<String> {
-    if let Some(url) = public_url {
-        return Some(url.to_string().trim_end_matches('/').to_string());
-    }
+    let has_proxy_header = PROXY_HEADERS.iter().any(|name| request.header(name).is_some());
+    let is_direct = public_url.is_none_or(|url| !has_proxy_header && !proxy::is_sent_to(request, url));
+    let direct = is_direct.then(|| requested_origin(request)).flatten();
+    direct.or_else(|| Some(public_url?.to_string().trim_end_matches('/').to_string()))
+}
+
+fn requested_origin(request: &HttpRequest) -> Option<String> {
     // These headers need no trust, because only their sender gets the result. It is inserted into JSON as it is.
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._:[]".contains(&byte);
     let host = request.header("Host").filter(|host| !host.is_empty() && host.bytes().all(is_plain))?;

@@ -250,3 +250,51 @@ fn no_name_or_type_makes_a_file_active_or_adds_a_header() {
         assert!(text.contains(&headers) && connection.http.is_idle(), "{text}");
     }
 }
+
+#[test]
+fn a_part_of_a_file_is_not_stored_as_the_file() {
+    for (range, is_accepted) in
+        [("bytes 2-3/4", false), ("bytes 0-1/4", false), ("bytes 0-1/*", false), ("bytes 0-1/2", true)]
+    {
+        let head = format!("PUT /ops?f=a HTTP/1.1\r\nContent-Length: 2\r\nContent-Range: {range}");
+        let connection = Connection::new(AuthMode::Open, &head);
+        assert_eq!(connection.steps.len(), usize::from(is_accepted), "{range}");
+        assert_eq!(connection.text().starts_with("HTTP/1.1 400 "), !is_accepted, "{range}");
+    }
+}
+
+#[test]
+fn a_download_needs_a_strong_match_of_if_match() {
+    let tag = format!("\"7-{}\"", "0".repeat(24));
+    for (conditions, status) in [
+        (format!("If-Match: \"a\", {tag}"), "200"),
+        (format!("If-Match: \"a\"\r\nIf-Match: {tag}"), "200"),
+        ("If-Match: *".to_string(), "200"),
+        (format!("If-Match: {tag}\r\nIf-None-Match: {tag}"), "304"),
+        (format!("If-Match: W/{tag}"), "412"),
+        (format!("If-Match: \"a\"\r\nIf-None-Match: {tag}"), "412"),
+    ] {
+        let mut connection = Connection::new(AuthMode::Open, &format!("HEAD /api/v1/files/7 HTTP/1.1\r\n{conditions}"));
+        connection.respond_with(FileResponse::Info(Attachment { id: FileId(7), size: 3, ..Attachment::default() }));
+        assert_eq!(connection.text().split(' ').nth(1), Some(status), "{conditions}");
+    }
+}
+
+#[test]
+fn file_urls_start_with_the_address_that_the_client_used() {
+    let (public, direct) = ("https://www.example.org/chat", "http://10.0.0.1:8010");
+    for (headers, expected) in [
+        (&[("Host", "10.0.0.1:8010")][..], direct),
+        (&[("Host", "www.example.org:8010")], "http://www.example.org:8010"),
+        (&[("Host", "www.example.org")], public),
+        (&[("Host", "10.0.0.1:8010"), ("X-Forwarded-For", "192.0.2.7")], public),
+        (&[("Host", "10.0.0.1:8010"), ("X-Forwarded-Proto", "https")], public),
+        (&[("Host", "a\"b")], public),
+        (&[], public),
+    ] {
+        let headers = headers.iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect();
+        let request = super::HttpRequest { headers, is_modern: true, ..Default::default() };
+        let base_url = super::base_url(&request, format!("{public}/").parse().ok().as_ref());
+        assert_eq!(base_url.as_deref(), Some(expected), "{request:?}");
+    }
+}

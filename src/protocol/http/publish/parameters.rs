@@ -58,8 +58,12 @@ impl Unsupported {
 /// Reads the parameters of a publish request.
 ///
 /// # Errors
-/// Fails if the request uses an unsupported feature.
+/// Fails if the request uses an unsupported feature, or has only a part of its body.
 pub fn read(request: &HttpRequest) -> Result<Draft, HttpError> {
+    if request.header("Content-Range").is_some_and(|range| !is_whole(&range)) {
+        let text = "an upload cannot be resumed or sent in parts: remove Content-Range, and send the whole body";
+        return Err(HttpError::new(400, "bad_range", text));
+    }
     let get = |names: &[&str]| parameter(request, names).unwrap_or_default();
     for feature in &UNSUPPORTED {
         feature.check(&get(feature.names))?;
@@ -77,6 +81,12 @@ pub fn read(request: &HttpRequest) -> Result<Draft, HttpError> {
         filename: get(FILENAME),
         has_file: false,
     })
+}
+
+/// Returns true for a `Content-Range` from the first to the last byte, which `curl -C -` sends for a new upload.
+fn is_whole(range: &str) -> bool {
+    let Some((last, size)) = range.strip_prefix("bytes 0-").and_then(|rest| rest.split_once('/')) else { return false };
+    last.parse::<u64>().is_ok_and(|last| size.parse::<u64>().is_ok_and(|size| size.checked_sub(1) == Some(last)))
 }
 
 /// Returns true if the request has a name for its body. With `Attach`, the name belongs to that URL.
