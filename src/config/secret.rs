@@ -92,7 +92,9 @@ fn decode(text: &str) -> Result<Secret, String> {
 pub fn tokens(text: &str) -> Result<Vec<Secret>, String> {
     let min = limits::TOKEN_BYTES_MIN;
     let mut tokens = Vec::new();
-    for (n, line) in text.strip_prefix('\u{FEFF}').unwrap_or(text).lines().enumerate() {
+    // A line may also end with only a carriage return, which must end its comment too.
+    let lines = text.strip_prefix('\u{FEFF}').unwrap_or(text).lines().flat_map(|line| line.split('\r'));
+    for (n, line) in lines.enumerate() {
         let words: Vec<&str> = line.split_whitespace().take_while(|word| !word.starts_with('#')).collect();
         let typed = match words[..] {
             [] => continue,
@@ -199,6 +201,7 @@ mod tests {
         let read = |text: &str| tokens(text).map(|all| all.into_iter().map(|token| token.0).collect::<Vec<_>>());
         let all = read("\u{FEFF}# new\r\n0123456789abcdef\r\n\r\n  fedcba9876543210 \n");
         assert_eq!(all, Ok(vec![b"0123456789abcdef".to_vec(), b"fedcba9876543210".to_vec()]));
+        assert_eq!(read("# new\r0123456789abcdef # a\rfedcba9876543210\r"), all);
         assert_eq!((read(""), read("# none\n")), (Ok(Vec::new()), Ok(Vec::new())));
         assert_eq!(read("0123456789#bcdef\t# grafana"), Ok(vec![b"0123456789#bcdef".to_vec()]));
         assert_eq!(read("'0123456789abcdef'"), Ok(vec![b"0123456789abcdef".to_vec(), b"'0123456789abcdef'".to_vec()]));
