@@ -1,12 +1,15 @@
 //! Private items that this repository's tests and benchmarks need. Only the unsupported `internals` feature compiles this
 //! module, and no release freezes it.
 
+use std::sync::Arc;
+
 use crate::chat::State;
 use crate::cli::commands::chat::paste::PasteFilter;
 use crate::client::core::proxy_pool::ProxyPool;
 use crate::consensus::{JoinPlan, JoinStage};
 use crate::limits;
-use crate::model::proxy::{NewFile, ProxyMessage, UploadStep};
+use crate::model::presentation::{Button, ExternalFile, Presentation};
+use crate::model::proxy::{NewFile, PresentedMessage, ProxyMessage, UploadStep};
 use crate::model::{AuthMode, Membership, MessagePage};
 use crate::node::{JoinEvent, Node, Setup};
 pub use crate::protocol::wire::clocks::ClockMessage;
@@ -47,7 +50,26 @@ pub fn set_disk_full(node: &mut Node, is_full: bool) {
 
 /// Reserves a file of one byte for an HTTP client.
 pub fn start_http_upload(pool: &mut ProxyPool, now: Tick, requester: ConnId, message: ProxyMessage) {
-    pool.upload(now, requester, UploadStep::Start(message.into(), NewFile { name: "a".into(), size: Some(1) }), None);
+    let file = NewFile { name: "a".into(), size: Some(1) };
+    pool.upload(now, requester, UploadStep::Start(Box::new(message.into()), file), None);
+}
+
+/// Returns a presentation for ntfy clients that has each of its parts.
+pub fn presentation() -> Arc<Presentation> {
+    let (url, headers) = ("http://a/".to_string(), vec![("b".to_string(), "c".to_string())]);
+    Arc::new(Presentation {
+        buttons: vec![Button { label: "d".into(), url: url.clone(), headers, ..Button::default() }],
+        attachment: Some(ExternalFile { name: "e".into(), url: url.clone() }),
+        icon: url,
+        is_markdown: true,
+        text_bytes: Some(1),
+        replaces_link: true,
+    })
+}
+
+/// Posts a message with [`presentation`] for an HTTP client.
+pub fn post_presented(pool: &mut ProxyPool, now: Tick, requester: ConnId, message: ProxyMessage) {
+    pool.post_as(now, requester, PresentedMessage { message, presentation: Some(presentation()) }, None);
 }
 
 /// Sends that byte, and posts the file.

@@ -17,6 +17,8 @@ mod home_samples;
 mod json;
 #[path = "decoders/message_samples.rs"]
 mod message_samples;
+#[path = "decoders/presentation_samples.rs"]
+mod presentation_samples;
 #[path = "decoders/samples.rs"]
 mod samples;
 

@@ -1,4 +1,4 @@
-//! Interoperability tests with unmodified third-party programs: curl, Python's websockets, Apprise, ntfy's CLI,
+//! Interoperability tests with unmodified third-party programs: curl, wget, Python's websockets, Apprise, ntfy's CLI,
 //! Alertmanager, promtool, nginx and haproxy. `scripts/check` installs them. Outside CI, a test whose program is missing
 //! is skipped with a message.
 
@@ -312,4 +312,28 @@ fn an_alertmanager_alert_survives_a_server_crash_and_resolves_in_place() {
     alert(&api, Some(SystemTime::now()));
     wait_until("the alert is resolved", || shown(&cluster).iter().all(|line| line.contains("RESOLVED: DiskFull")));
     assert_eq!(shown(&cluster).len(), 1, "the alert must be updated in place");
+}
+
+/// wget sends credentials only after a challenge.
+#[test]
+fn wget_logs_in_with_a_token_as_the_password() {
+    if !is_installed("wget", &["--version"]) {
+        return;
+    }
+    let settings = "[http]\ntrust_loopback = false";
+    let cluster = Cluster::start(Options { cluster: settings, single_server: true, ..Options::default() });
+    let mut login = cluster.command("syncnet", &["login", "--new", "ann"]);
+    login.env("SYNCNET_PASSWORD", "correct horse");
+    run(login, "").code(0);
+    let token = cluster.syncnet(&["token", "new", "ci"], "").code(0).stdout.trim().to_string();
+    let wget = |password: &str, text: &str| {
+        let mut wget = Command::new("wget");
+        wget.args(["--no-config", "--no-proxy", "-O-", "--user", "ann", "--password", password, "--post-data", text]);
+        wget.arg(format!("http://{}/ops", cluster.http("server1")));
+        run(wget, "")
+    };
+    wget(&token, "plain").code(0);
+    wget(&format!("tk_{token}"), "prefixed").code(0);
+    wget("correct horse", "refused").code(6);
+    assert_eq!(texts(&cluster, "server1", "ops"), ["plain", "prefixed"]);
 }

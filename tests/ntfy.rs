@@ -102,5 +102,7 @@ fn the_ntfy_command_publishes_with_files_and_buttons_and_polls_the_result() {
     let file = polled.json().remove(0)["attachment"].take();
     assert_eq!((&file["name"], &file["size"]), (&"a.log".into(), &14.into()));
     assert_eq!(syncnet.cluster.get("server1", file["url"].as_str().unwrap()), "no space left\n");
-    assert_eq!(polled.json()[1]["click"], "http://127.0.0.1/db1");
+    let presented = polled.json().remove(1);
+    assert_eq!(presented["actions"][0]["url"], "http://127.0.0.1/db1");
+    assert_eq!(presented["content_type"], "text/markdown");
 }

@@ -40,6 +40,7 @@ mod old_messages;
 mod operator_channel;
 mod operator_credentials;
 mod operator_messages;
+mod presentation;
 mod private_rooms;
 mod readiness;
 mod rejections;

@@ -27,6 +27,15 @@ pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<boo
             let name = safe_file_name(&attachment.name);
             Ok(std::mem::replace(&mut attachment.name, name) != attachment.name)
         }
+        Operation::Presented { post, .. } if !post.kind().is_presentable() => Err(ErrorCode::Malformed),
+        Operation::Presented { post, presentation } => {
+            let bytes = presentation.size_bound();
+            if bytes > limits::PRESENTATION_BYTES_MAX || post.text_bytes() + bytes > limits::PRESENTED_MESSAGE_BYTES_MAX
+            {
+                return Err(ErrorCode::TextTooLong);
+            }
+            check(post, text_bytes_max)
+        }
         Operation::Post { text, .. } => check_text(text, text_bytes_max).map(|()| false),
         Operation::Notify { notice, .. } => check_notice(notice, text_bytes_max).map(|()| false),
         Operation::Report { notice, report, .. } => {

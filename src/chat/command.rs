@@ -17,8 +17,9 @@ use super::recall::Recall;
 use super::retention::RetentionCommand;
 use crate::config::{Setting, SettingSet};
 use crate::limits;
+use crate::model::presentation::Presentation;
 use crate::model::{
-    AccountRole, AuthMode, ErrorCode, EventKind, OperationHeader, RoomEvent, SequencedOperation, TokenScope,
+    AccountRole, AuthMode, ErrorCode, EventKind, Operation, OperationHeader, RoomEvent, SequencedOperation, TokenScope,
 };
 use crate::types::{
     AccountId, ClientSeq, FeatureLevel, Lamport, LogIndex, Network, Origin, Position, RoomId, Seq, ServerId, SessionId,
@@ -385,6 +386,11 @@ impl<'a> Command<'a> {
             Command::Recalled(recalled) => Some(&recalled.0),
             Command::Open(_) | Command::Server(_) | Command::Leader(_) | Command::Account(_) => None,
         }
+    }
+
+    /// Returns what only ntfy clients show of the message that the command posts.
+    pub(crate) fn presentation(&self) -> Option<&Arc<Presentation>> {
+        if let Operation::Presented { presentation, .. } = &self.operation()?.act { Some(presentation) } else { None }
     }
 
     /// Returns the operation header (session and sequence number), if the command belongs to a session.

@@ -81,8 +81,8 @@ const _: () = assert!(
     INBOX_ITEMS_PER_PAGE * (INBOX_TEXT_BYTES_MAX + super::NOTICE_LINK_BYTES_MAX + super::NOTICE_LINE_BYTES_MAX + 512)
         < super::CLIENT_FRAME_BYTES_MAX
 );
-/// Maximum cached contents of inbox items, at up to 9 KiB each, so that an alert for many users is not read from the
-/// log for each of them.
+/// Maximum cached contents of inbox items, at up to 9 KiB and a presentation each, so that an alert for many users is not
+/// read from the log for each of them.
 pub(crate) const INBOX_CACHED_MAX: usize = 512;
 /// Maximum log reads in flight for inboxes. Further requests wait their turn.
 pub(crate) const INBOX_READS_MAX: usize = 8;

@@ -12,6 +12,12 @@ pub(crate) const JSON_MEMBERS_MAX: usize = 4096;
 pub(crate) const SLACK_ATTACHMENTS_MAX: usize = 4096;
 /// Maximum action buttons read from a published message, each of which adds a line to its text. ntfy allows three.
 pub(crate) const PUBLISH_ACTIONS_MAX: usize = 16;
+/// Maximum size of a message's buttons, icon and external attachment together, in bytes of JSON. That is twice what ntfy
+/// accepts for a whole JSON message. Every part of a split message repeats them, so they must leave most of a line free.
+pub(crate) const PRESENTATION_BYTES_MAX: usize = 16 * 1024;
+const _: () = assert!(PRESENTATION_BYTES_MAX < STREAM_LINE_BYTES_MAX / 3);
+/// Maximum size of a message together with its presentation, which leaves space for a file or a report in the log entry.
+pub(crate) const PRESENTED_MESSAGE_BYTES_MAX: usize = super::MESSAGE_BYTES_CEILING - 4096;
 /// Maximum size of a published text before it is decoded and its control sequences are removed, in bytes. This allows
 /// the largest message in UTF-16. Anything longer is rejected, or treated as a file, without being scanned.
 pub(crate) const PUBLISH_TEXT_BYTES_MAX: usize = 2 * super::MESSAGE_BYTES_CEILING;

@@ -91,6 +91,7 @@ impl MessagePage {
             self.is_in_range(message.latest) || (is_around && message.versions().any(|event| self.is_in_range(event)))
         };
         let events = self.fold().into_iter().filter(is_listed).flat_map(|message| [Some(message.latest), message.edit]);
-        MessagePage { events: events.flatten().cloned().collect(), fresh: self.fresh, ..MessagePage::default() }
+        let (events, presentations) = (events.flatten().cloned().collect(), self.presentations.clone());
+        MessagePage { events, presentations, fresh: self.fresh, ..MessagePage::default() }
     }
 }

@@ -1,8 +1,11 @@
 //! An account's inbox, and the settings that determine what reaches it.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use super::FileMessage;
+use super::presentation::Presentation;
 use crate::types::{Lamport, Position, RoomId, Seq};
 
 /// Why an item is in an inbox. The order of variants is part of the checkpoint format and the native protocol.
@@ -53,6 +56,9 @@ pub struct InboxItem {
     /// that the native protocol carries.
     #[serde(skip)]
     pub(crate) file: Option<Box<FileMessage<'static>>>,
+    /// The message's presentation, unless it has been edited. Only for ntfy clients.
+    #[serde(skip)]
+    pub(crate) presentation: Option<Arc<Presentation>>,
 }
 
 /// Consecutive items of an inbox, oldest first.

@@ -40,6 +40,7 @@ mod name;
 mod notice;
 mod operation;
 mod own_files;
+pub(crate) mod presentation;
 mod problem;
 pub(crate) mod proxy;
 mod quorum;

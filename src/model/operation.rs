@@ -1,9 +1,11 @@
 //! Operations that a client performs in a session.
 
 use std::borrow::Cow;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::presentation::Presentation;
 use super::{
     Amendment, Attachment, EventKind, FileMessage, Name, Notice, NotificationLevel, Report, RoomChange, RoomRole,
     format_delay,
@@ -115,6 +117,12 @@ pub enum Operation<'a> {
     /// Abandons an upload of the caller's key. The outcome is `Done`, also if there is no such upload.
     CancelFile {
         file: FileId,
+    },
+    /// Performs `post`, which is a `Post`, `Notify`, `Report` or `PostFile`, and stores what ntfy clients show of its
+    /// message. Below feature level 8, a server submits only `post`.
+    Presented {
+        post: Box<Operation<'a>>,
+        presentation: Arc<Presentation>,
     },
 }
 
@@ -249,6 +257,9 @@ operations! {
         weight: SizedChange, needs_name: true, room: RoomUse::History(*room), text_bytes: notice.len();
     CancelFile {} = 25, level: FeatureLevel::FILES,
         weight: SizedChange, needs_name: false, room: RoomUse::None, text_bytes: 0;
+    Presented { post, presentation } = 26, level: FeatureLevel::AGING,
+        weight: SizedChange, needs_name: true, room: post.room_use(),
+        text_bytes: post.text_bytes() + presentation.size_bound();
 }
 
 fn amendment_level(amendment: &Amendment<'_>) -> FeatureLevel {
@@ -268,10 +279,26 @@ fn name_bytes(names: &[Name]) -> usize {
     names.iter().map(|name| name.shown.len()).sum()
 }
 
+impl OperationKind {
+    /// Returns whether an operation of this kind can be the `post` of [`Operation::Presented`].
+    pub(crate) fn is_presentable(self) -> bool {
+        matches!(self, OperationKind::Post | OperationKind::Notify | OperationKind::Report | OperationKind::PostFile)
+    }
+}
+
 impl<'a> Operation<'a> {
+    /// Returns the operation without its presentation. Code that looks for a kind of post must match on this.
+    pub(crate) fn bare(&self) -> &Operation<'a> {
+        if let Operation::Presented { post, .. } = self { post } else { self }
+    }
+
+    pub(crate) fn bare_mut(&mut self) -> &mut Operation<'a> {
+        if let Operation::Presented { post, .. } = self { post } else { self }
+    }
+
     /// Returns the room and the notice that this operation posts, if any.
     pub(crate) fn notice(&self) -> Option<(RoomId, &Notice<'a>)> {
-        match self {
+        match self.bare() {
             Operation::Notify { room, notice, .. }
             | Operation::Report { room, notice, .. }
             | Operation::PostFile { room, notice, .. } => Some((*room, notice)),
@@ -280,7 +307,7 @@ impl<'a> Operation<'a> {
     }
 
     pub(crate) fn notice_mut(&mut self) -> Option<&mut Notice<'a>> {
-        match self {
+        match self.bare_mut() {
             Operation::Notify { notice, .. }
             | Operation::Report { notice, .. }
             | Operation::PostFile { notice, .. } => Some(notice),
@@ -314,7 +341,7 @@ impl Operation<'_> {
     /// Returns the text of the message that this operation posts, if any.
     #[must_use]
     pub fn message_text(&self) -> Option<&str> {
-        match self {
+        match self.bare() {
             Operation::Post { text, .. } => Some(text),
             other => other.notice().map(|(_, notice)| &*notice.text),
         }
@@ -322,7 +349,7 @@ impl Operation<'_> {
 
     /// Returns the room and the texts in which this operation can mention users.
     pub(crate) fn mentioning_texts(&self) -> Option<(RoomId, [&str; 2])> {
-        match self {
+        match self.bare() {
             Operation::Post { room, text, .. } | Operation::Amend { room, amendment: Amendment::Text(text), .. } => {
                 Some((*room, ["", text]))
             }
@@ -343,6 +370,7 @@ impl Operation<'_> {
                 let (notice, attachment) = (notice.by_ref(), (**attachment).clone());
                 EventKind::File(FileMessage { notice, attachment, url: String::new() }.into())
             }
+            Operation::Presented { post, .. } => post.event_kind(),
             // These texts are part of the replicated history, so they must not change.
             Operation::SetEscalation { users, .. } if users.is_empty() => {
                 EventKind::Message("turned off the escalation of alerts".into())

@@ -1,5 +1,9 @@
 //! What a server posts on behalf of clients that have no outbox, such as HTTP clients.
 
+use std::ops::Deref;
+use std::sync::Arc;
+
+use super::presentation::Presentation;
 use super::{IdempotencyKey, KeySecret, Notice, Operation, Report};
 use crate::types::{Blob, Origin, RoomId};
 
@@ -38,12 +42,47 @@ impl ProxyMessage {
     }
 }
 
+/// A [`ProxyMessage`], and what only ntfy clients show of it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PresentedMessage {
+    pub(crate) message: ProxyMessage,
+    pub(crate) presentation: Option<Arc<Presentation>>,
+}
+
+impl PresentedMessage {
+    pub(crate) fn presentation_bytes(&self) -> usize {
+        self.presentation.as_deref().map_or(0, Presentation::size_bound)
+    }
+
+    /// Adds the presentation to the operation that posts this message.
+    pub(crate) fn present(&self, post: Operation<'static>) -> Operation<'static> {
+        match self.presentation.clone() {
+            Some(presentation) => Operation::Presented { post: post.into(), presentation },
+            None => post,
+        }
+    }
+}
+
+impl From<ProxyMessage> for PresentedMessage {
+    fn from(message: ProxyMessage) -> PresentedMessage {
+        PresentedMessage { message, presentation: None }
+    }
+}
+
+impl Deref for PresentedMessage {
+    type Target = ProxyMessage;
+
+    fn deref(&self) -> &ProxyMessage {
+        &self.message
+    }
+}
+
 /// What a client without an outbox does to upload a file. At any time, the client may get `Response::Refused` or the
 /// acknowledgment of its message, which ends the upload.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum UploadStep {
     /// The client must then wait for the acknowledgment `Outcome::Reserved`.
-    Start(Box<ProxyMessage>, NewFile),
+    Start(Box<PresentedMessage>, NewFile),
     /// The next bytes. At most `limits::FILE_WINDOW_BYTES` may be unconfirmed by `FileResponse::Written`.
     Write(Blob),
     /// Posts the message once the file is durable.

@@ -1,8 +1,11 @@
 //! Queries for particular messages, wherever they are in a room's history, and for the user directory.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use super::RoomEvent;
+use super::presentation::Presentation;
 use crate::types::{Position, RoomId, Seq};
 
 /// Which messages of a room to read. The order of variants is part of the native protocol, and their names are those
@@ -109,6 +112,8 @@ pub struct MessagePage {
     pub fresh: bool,
     /// Set for [`Selection::History`].
     pub(crate) history: Option<Box<HistoryInfo>>,
+    /// The presentations of `events`, if the page is for an ntfy client.
+    pub(crate) presentations: Vec<(Position, Arc<Presentation>)>,
 }
 
 impl MessagePage {

@@ -181,12 +181,12 @@ impl Node {
             if self.watchers.record_change(&self.view, command, stamp, (room, position, seq))
                 && let Some(event) = event_of(&self.view, command, stamp, (room, position, seq))
             {
-                self.inboxes.cache((room, event.subject(), position), Some(&event));
+                self.inboxes.cache((room, event.subject(), position), Some(&event), command.presentation());
             }
             if self.fanout.has_subscribers(room)
                 && let Some(event) = event_of(&self.view, command, stamp, (room, position, seq))
             {
-                self.fanout.publish(&event);
+                self.fanout.publish_presented(&event, command.presentation().map(|it| &**it));
             }
         }
         if let Some(operation) = command.operation()
@@ -375,20 +375,25 @@ impl Node {
             return self.read_events(token, channel, from);
         }
         let decoded: Vec<_> = found.iter().map_while(command_of).collect();
-        let events: Vec<RoomEvent<'_>> = found
+        let (events, presentations): (Vec<RoomEvent<'_>>, Vec<_>) = found
             .iter()
             .zip(&decoded)
             .map_while(|(found, (stamp, command))| {
                 let event = event_of(&self.view, command, stamp, (channel.0, found.position, found.seq))?;
-                Some(if self.view.state.is_redacted(command, &event) { event.redacted() } else { event })
+                let presentation = command.presentation().map(|it| &**it);
+                Some(if self.view.state.is_redacted(command, &event) {
+                    (event.redacted(), None)
+                } else {
+                    (event, presentation)
+                })
             })
-            .collect();
+            .unzip();
         if events.len() < found.len() {
             self.output.log_event(
                 LogLevel::Error,
                 format!("room {}: cannot read the event at position {}", channel.0, start.0 + events.len() as u64),
             );
         }
-        self.fanout.complete_read(token, channel, start, before, &events);
+        self.fanout.complete_presented_read(token, channel, (start, before), &events, &presentations);
     }
 }

@@ -126,6 +126,11 @@ impl Node {
         SequencedOperation { head, user, act: operation }: &mut SequencedOperation<'_>,
     ) -> Result<bool, ErrorCode> {
         let mut changed = false;
+        // During an upgrade, ntfy clients get the links that other clients get.
+        if matches!(operation, Operation::Presented { .. }) && operation.level() > self.view.state.level() {
+            *operation = operation.bare().clone();
+            changed = true;
+        }
         // During an upgrade, a webhook's notice is posted without its report.
         if let Operation::Report { room, notice, dedup, .. } = operation
             && !self.view.state.has_notifications()
@@ -146,13 +151,13 @@ impl Node {
         self.view.confusables.check(&self.view.state, || self.view.account_on(conn), operation)?;
         // All cluster tokens post with the same key id, and differ only in their origin. The session lacks the origin
         // if it was opened before the cluster had accounts.
-        if let Operation::Report { report, .. } = operation
+        if let Operation::Report { report, .. } = operation.bare_mut()
             && let Report::Alerts(group) = &mut **report
             && self.view.origin_of(conn).is_cluster_token()
         {
             group.group ^= self.view.origin_of(conn).0;
         }
-        changed |= name_target(&self.view, head.session, operation);
+        changed |= name_target(&self.view, head.session, operation.bare_mut());
         if let Operation::Rename { .. } = operation {
             let rooms = self.view.state.session(head.session).map_or(0, |session| session.rooms().len());
             if !self.view.connections.try_charge_rename(self.view.now.tick, conn, rooms) {

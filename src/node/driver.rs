@@ -157,6 +157,11 @@ impl Node {
         self.view.config.files.size_max > 0 && (has_level || !self.view.is_serving())
     }
 
+    /// Returns false while presentations wait for an upgrade. In doubt it returns true, and admission decides.
+    pub(crate) fn stores_presentations(&self) -> bool {
+        self.view.state.level().max(self.view.common_level()) >= FeatureLevel::AGING || !self.view.is_serving()
+    }
+
     /// Returns why live HTTP subscriptions must end and be rejected, if this server has been unable to serve for too long.
     pub(crate) fn live_stream_outage(&self) -> Option<&'static str> {
         let is_long = self.view.now.tick.since(self.view.unavailable_since?) >= limits::LIVE_STREAM_OUTAGE_MAX;

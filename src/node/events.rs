@@ -1,12 +1,15 @@
 //! Builds the room events that this server sends, from applied commands or from what the log reader has found.
 
+use std::sync::Arc;
+
 use super::view::View;
 use crate::chat::EventLocation;
 use crate::chat::command::{Command, Stamp};
+use crate::model::presentation::Presentation;
 use crate::model::{EventKind, RoomEvent};
 use crate::protocol::wire::entry;
 use crate::storage::log::FoundEvent;
-use crate::types::RoomId;
+use crate::types::{Position, RoomId};
 
 /// Decodes the command that has produced an event.
 pub(super) fn command_of(found: &FoundEvent) -> Option<(Stamp, Command<'_>)> {
@@ -35,6 +38,18 @@ pub(super) fn visible_event(view: &View, room: RoomId, found: &FoundEvent) -> Op
     let event = event_of(view, &command, &stamp, (room, found.position, found.seq))?;
     let is_visible = found.entry.index > view.state.trimmed() && !view.state.is_redacted(&command, &event);
     is_visible.then(|| event.into_owned())
+}
+
+/// Returns the presentation of a message that was not deleted, with the message's position.
+pub(super) fn visible_presentation(
+    view: &View,
+    room: RoomId,
+    found: &FoundEvent,
+) -> Option<(Position, Arc<Presentation>)> {
+    let (stamp, command) = command_of(found)?;
+    let presentation = command.presentation()?;
+    let event = command.event(&stamp, (room, found.position, found.seq))?;
+    (!view.state.is_redacted(&command, &event)).then(|| (found.position, Arc::clone(presentation)))
 }
 
 /// Returns the size of an event's texts in a response.

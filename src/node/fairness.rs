@@ -94,7 +94,7 @@ pub(super) fn command_cost(view: &View, command: &Command<'_>) -> usize {
 /// Estimates the part of an operation's cost that grows with the size of the state. The unit is the cost of
 /// applying one message.
 fn extra_cost(view: &View, operation: &Operation<'_>) -> usize {
-    match operation {
+    match operation.bare() {
         Operation::Report { report, .. } => {
             return if let Report::Alerts(group) = &**report { group.members.len() } else { 0 };
         }

@@ -24,6 +24,7 @@ use stream::{RoomStream, SliceSource};
 
 use crate::limits;
 use crate::model::RoomEvent;
+use crate::model::presentation::Presentation;
 use crate::protocol::Codec;
 use crate::storage::log::ReadFrom;
 use crate::types::{ConnId, Lamport, Position, RoomId, Seq};
@@ -207,11 +208,15 @@ impl Fanout {
 
     /// Appends a new event to the room's tails, and marks its subscribers as ready.
     pub fn publish(&mut self, event: &RoomEvent<'_>) {
+        self.publish_presented(event, None);
+    }
+
+    pub(super) fn publish_presented(&mut self, event: &RoomEvent<'_>, presentation: Option<&Presentation>) {
         let max_bytes = limits::TAIL_BYTES_MAX.min(limits::BLOCKS_BYTES_MAX / 2 / self.streams.len().max(1));
         for (&channel, stream) in self.streams.range_mut(channels_of(event.room)) {
             assert_eq!(stream.tail.next(), event.position, "room events must be published in order");
             let before = stream.tail.weight();
-            stream.tail.push(channel.1, &stream.name, event);
+            stream.tail.push(channel.1, &stream.name, event, presentation);
             if stream.tail.weight() > max_bytes {
                 // Trim to half, so that bytes are rarely moved.
                 stream.tail.trim(max_bytes / 2);
@@ -275,6 +280,18 @@ impl Fanout {
         before: Seq,
         events: &[RoomEvent<'_>],
     ) {
+        self.complete_presented_read(token, channel, (start, before), events, &[]);
+    }
+
+    /// Like [`Self::complete_read`], with the presentation of each event at the same index.
+    pub(super) fn complete_presented_read(
+        &mut self,
+        token: u64,
+        channel: Channel,
+        (start, before): (Position, Seq),
+        events: &[RoomEvent<'_>],
+        presentations: &[Option<&Presentation>],
+    ) {
         self.reads_in_flight.remove(&token);
         self.blocked_reads.remove(&token);
         let Some(stream) = self.streams.get_mut(&channel) else {
@@ -299,8 +316,8 @@ impl Fanout {
         }
         if !events.is_empty() {
             let mut block = Block::new(start);
-            for event in events {
-                block.push(channel.1, &stream.name, event);
+            for (at, event) in events.iter().enumerate() {
+                block.push(channel.1, &stream.name, event, presentations.get(at).copied().flatten());
             }
             self.clock += 1;
             block.last_used = self.clock;

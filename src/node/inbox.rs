@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::RangeBounds;
+use std::sync::Arc;
 
 use super::alerts::reject_notification_query;
 use super::context::Context;
@@ -14,6 +15,7 @@ use super::view::View;
 use super::watchers::Watchers;
 use crate::chat::inbox::Reference;
 use crate::limits;
+use crate::model::presentation::Presentation;
 use crate::model::{
     ErrorCode, EventKind, FileMessage, InboxItem, InboxPage, InboxReason, Notice, Response, RoomEvent, StartAt, Watched,
 };
@@ -23,6 +25,8 @@ use crate::util::truncate::shorten;
 
 /// The room, message and event of an item.
 type TextKey = (RoomId, Seq, Position);
+
+type Content = (RoomEvent<'static>, Option<Arc<Presentation>>);
 
 fn text_key(item: &Reference) -> TextKey {
     (item.room, item.seq, item.position)
@@ -42,7 +46,7 @@ struct InboxRequest {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Inboxes {
     /// The events or their latest edits, as notices or file messages with shortened texts. `None` if expired.
-    cached: BTreeMap<TextKey, Option<RoomEvent<'static>>>,
+    cached: BTreeMap<TextKey, Option<Content>>,
     /// The keys of `cached`, oldest first.
     cache_order: VecDeque<TextKey>,
     waiting: BTreeMap<ConnId, InboxRequest>,
@@ -67,7 +71,7 @@ impl Inboxes {
         }
     }
 
-    pub fn cache(&mut self, key: TextKey, event: Option<&RoomEvent<'_>>) {
+    pub fn cache(&mut self, key: TextKey, event: Option<&RoomEvent<'_>>, presentation: Option<&Arc<Presentation>>) {
         let content = event.map(|event| {
             let notice = event.what.notice().map(Notice::by_ref).unwrap_or_default();
             let text = shorten(event.what.text().unwrap_or_default(), limits::INBOX_TEXT_BYTES_MAX).into();
@@ -78,7 +82,7 @@ impl Inboxes {
             } else {
                 EventKind::Notice(notice.into())
             };
-            RoomEvent { what, user: event.user.as_ref().into(), ..*event }.into_owned()
+            (RoomEvent { what, user: event.user.as_ref().into(), ..*event }.into_owned(), presentation.cloned())
         });
         if self.cached.insert(key, content).is_none() {
             self.cache_order.push_back(key);
@@ -196,7 +200,7 @@ impl Inboxes {
                 let event = command.as_ref().zip(found.as_ref()).and_then(|((stamp, command), found)| {
                     event_of(cx, command, stamp, (key.0, found.position, found.seq))
                 });
-                self.cache(key, event.as_ref());
+                self.cache(key, event.as_ref(), command.as_ref().and_then(|(_, command)| command.presentation()));
             }
             (_, LinkResult::Unavailable) if let Some(request) = self.waiting.remove(&conn) => {
                 return cx.reject(conn, request.id, ErrorCode::Busy);
@@ -225,7 +229,7 @@ fn inbox_item(
     view: &View,
     account: AccountId,
     (id, item): (Lamport, &Reference),
-    event: &RoomEvent<'static>,
+    (event, presentation): &Content,
 ) -> Option<InboxItem> {
     let (notice, file) = match &event.what {
         EventKind::File(message) => {
@@ -261,5 +265,6 @@ fn inbox_item(
         },
         unread: view.state.read_markers().is_unread(account, item.room, item.seq),
         file,
+        presentation: presentation.clone(),
     })
 }

@@ -5,12 +5,13 @@
 use std::collections::BTreeMap;
 
 use super::context::Context;
-use super::events::{command_of, encoded_len, event_of, visible_event};
+use super::events::{command_of, encoded_len, event_of, visible_event, visible_presentation};
 use super::fairness::{User, has_share, user_of};
 use super::output::PendingRead;
 use super::view::View;
 use crate::limits;
 use crate::model::{ErrorCode, HistoryAnchor, HistoryInfo, MessagePage, MessageQuery, Response, RoomEvent, Selection};
+use crate::protocol::Codec;
 use crate::storage::log::{FoundEvent, LinkQuery, LinkResult, PageEvent, Wanted};
 use crate::types::{ConnId, FeatureLevel, Lamport, LogIndex, RoomId};
 use crate::util::truncate::shorten;
@@ -77,22 +78,26 @@ impl Selections {
         if let Err(code) = authorize(cx, conn, room) {
             return cx.reject(conn, id, code);
         }
+        let is_ntfy = matches!(cx.connections.get(conn).and_then(|connection| connection.codec), Some(Codec::Web(_)));
+        let presentation = |found: &FoundEvent| is_ntfy.then(|| visible_presentation(cx, room, found)).flatten();
         let page = match result {
             LinkResult::Incomplete => return self.read(cx, conn, active),
             // The result may depend on messages that have expired since, and the state may have forgotten their deletions.
             _ if active.trimmed < cx.state.trimmed() => return self.read(cx, conn, active),
             LinkResult::Messages { messages, more } => {
                 let events = messages.iter().filter_map(|(message, edit)| with_edit(cx, room, message, edit.as_ref()));
-                MessagePage { events: events.flatten().collect(), more, fresh, history: None }
+                let presentations = messages.iter().filter_map(|(message, _)| presentation(message)).collect();
+                MessagePage { events: events.flatten().collect(), more, fresh, history: None, presentations }
             }
             LinkResult::Page { events, mut info } => {
+                let presentations = events.iter().filter_map(|event| presentation(&event.found)).collect();
                 let mut events = events.iter().filter_map(|event| page_event(cx, room, event)).collect();
                 fit_in_frame(&mut events, &info);
                 info.replies.retain_mut(|(_, replies)| {
                     replies.retain(|seq| !cx.state.is_deleted(room, *seq));
                     !replies.is_empty()
                 });
-                MessagePage { events, more: None, fresh, history: Some(info.into()) }
+                MessagePage { events, more: None, fresh, history: Some(info.into()), presentations }
             }
             _ => return cx.reject(conn, id, ErrorCode::Busy),
         };

@@ -141,7 +141,7 @@ impl Watchers {
 }
 
 fn may_change_alerts(command: &Command<'_>) -> bool {
-    match command.operation().map(|operation| &operation.act) {
+    match command.operation().map(|operation| operation.act.bare()) {
         Some(
             Operation::Notify { notice, .. } | Operation::Report { notice, .. } | Operation::PostFile { notice, .. },
         ) => !notice.key.is_empty() || notice.is_firing(),

@@ -470,7 +470,14 @@ impl Server {
     fn run_local_requests(&mut self) -> bool {
         for (requester, local_request) in std::mem::take(&mut self.clients.errands) {
             match local_request {
-                LocalRequest::Post(message) => {
+                LocalRequest::Post(message) => proxy_sessions::post(
+                    &mut self.proxy_sessions,
+                    self.now.tick,
+                    requester,
+                    (*message).into(),
+                    &self.node,
+                ),
+                LocalRequest::PostPresented(message) => {
                     proxy_sessions::post(&mut self.proxy_sessions, self.now.tick, requester, *message, &self.node)
                 }
                 LocalRequest::Metrics => {

@@ -135,6 +135,10 @@ fn object(json: &Value) -> String {
         // ntfy omits the size of an empty file.
         file.entry("size").or_insert(0.into());
     }
+    // ntfy draws the ID of an action at random.
+    for action in json.get_mut("actions").and_then(Value::as_array_mut).into_iter().flatten() {
+        assert!(action.as_object_mut().and_then(|action| action.remove("id")).is_some(), "{action}");
+    }
     let fields = json.as_object().into_iter().flatten();
     let fields = fields.filter(|(name, value)| !IGNORED.contains(&name.as_str()) && !is_default(name, value));
     format!("{{{}}}", fields.map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join(" "))

@@ -123,6 +123,7 @@ const STANDARD: &[(&str, u64)] = &[
     ("logs corrupted while offline", 65),
     ("messages acknowledged", 270_000),
     ("HTTP messages acknowledged", 50_000),
+    ("messages with a presentation", 15_000),
     ("leadership transfers requested", 500),
     ("messages resent with their keys", 22_000),
     ("messages submitted", 280_000),

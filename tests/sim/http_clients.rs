@@ -55,12 +55,17 @@ impl World {
         let running = self.servers[server].process.is_some();
         let wait = if running { RESPONSE_TIMEOUT } else { PAUSE }.draw(&mut client.rng);
         let (next, posting) = (SimEvent::HttpRequest { client: at, generation: client.generation }, client.posting(at));
+        let is_presented = client.number.is_multiple_of(3);
         self.schedule_after(wait, next);
         self.coverage.increment("HTTP messages submitted");
         self.log_trace(|| format!("HTTP client {at} sends to {}: {}", server_id(server), posting.notice.text));
         let now = self.servers[server].clock.now(self.now).tick;
         if let Some(process) = &mut self.servers[server].process {
-            process.proxy_sessions.post(now, conn, posting);
+            if is_presented {
+                syncnet::internals::post_presented(&mut process.proxy_sessions, now, conn, posting);
+            } else {
+                process.proxy_sessions.post(now, conn, posting);
+            }
             self.wake_server(server);
         }
     }

@@ -13,7 +13,9 @@ use syncnet::model::{EventKind, Notice, Operation, Outcome, RoomEvent};
 use syncnet::node::Node;
 use syncnet::protocol::wire::entry;
 use syncnet::protocol::wire::peer::PeerMessage;
-use syncnet::types::{ClientSeq, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId, Term};
+use syncnet::types::{
+    ClientSeq, FeatureLevel, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId, Term,
+};
 
 use super::accounts::{PrivateRoomAccess, check_author};
 use super::coverage::Coverage;
@@ -367,6 +369,12 @@ impl Oracle {
         let is_fenced = self.homes.apply((index, leader), command, (&self.model, &applied), coverage)?;
         let is_returned = is_fenced || SequenceChecker::needs_readmission(command, &applied, coverage);
         self.sequences.check_applied((index, command), has_session && !is_returned, &applied, &self.model)?;
+        if let Some(Operation::Presented { .. }) = command.operation().map(|operation| &operation.act) {
+            if self.model.level() < FeatureLevel(8) {
+                return Err(format!("entry {index} has a presentation, which an older server cannot decode"));
+            }
+            coverage.increment("messages with a presentation");
+        }
         let keyed = match command.operation().map(|operation| &operation.act) {
             // These operations, and other commands such as an operator's, may repeat a text.
             Some(Operation::Report { .. } | Operation::SetEscalation { .. }) | None => true,

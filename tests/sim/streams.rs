@@ -233,7 +233,10 @@ impl World {
                         (Ok(Input::Client(ConnId(id), request)), consumed)
                     }
                     DecodeResult::Complete(
-                        other @ (None | Some(ClientMessage::Post(_) | ClientMessage::Metrics)),
+                        other @ (None
+                        | Some(
+                            ClientMessage::Post(_) | ClientMessage::PostPresented(_) | ClientMessage::Metrics,
+                        )),
                         _,
                     ) => {
                         let text = format!("unexpected client request: {other:?}");

@@ -126,6 +126,10 @@ impl State {
             | Operation::Report { room, dedup, .. } => {
                 self.post((id, author), stamp, (*room, *dedup), (operation, mentions), events)
             }
+            // The target's versions have been restored above, and only amendments need it further.
+            Operation::Presented { post, .. } => {
+                self.execute(index, stamp, (id, author), (post, mentions, None), events)
+            }
             Operation::ReserveFile { room, size, dedup } => self.reserve_file((id, author), *room, *size, *dedup),
             Operation::PostFile { .. } => self.post_file((id, author), stamp, (operation, mentions), events),
             Operation::CancelFile { file } => {

@@ -44,6 +44,7 @@ impl State {
             | Operation::Report { room, .. }
             | Operation::ReserveFile { room, .. }
             | Operation::PostFile { room, .. } => Permission::Post(room_ref(*room)?),
+            Operation::Presented { post, .. } => return self.authorize_operation((key, principal), post),
             Operation::CancelFile { .. } | Operation::Close => return Ok(()),
             // A bot only finds the room, with `room_for_bot`.
             Operation::Create { or_find: true, .. } if is_bot => Permission::OpenSession,

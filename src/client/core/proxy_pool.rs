@@ -7,7 +7,7 @@ use sha2::{Digest, Sha256};
 
 use super::proxy_session::{ProxyAction, ProxyMessage, ProxySession};
 use crate::limits;
-use crate::model::proxy::UploadStep;
+use crate::model::proxy::{PresentedMessage, UploadStep};
 use crate::model::{ErrorCode, Response};
 use crate::types::{AccountId, ConnId, LogIndex, Origin, Tick};
 
@@ -56,13 +56,19 @@ impl ProxyPool {
 
     /// Posts a message. `requester` always receives a response.
     pub fn post(&mut self, now: Tick, requester: ConnId, message: ProxyMessage) {
-        self.post_as(now, requester, message, None);
+        self.post_as(now, requester, message.into(), None);
     }
 
     /// Like [`ProxyPool::post`], but counts the message against the quota of `account`, which owns the message's key.
-    pub(crate) fn post_as(&mut self, now: Tick, requester: ConnId, message: ProxyMessage, account: Option<AccountId>) {
+    pub(crate) fn post_as(
+        &mut self,
+        now: Tick,
+        requester: ConnId,
+        message: PresentedMessage,
+        account: Option<AccountId>,
+    ) {
         if let Some(at) = self.admit(now, requester, &message, account) {
-            self.with_session(at, |proxy| proxy.post(now, requester, message));
+            self.with_session(at, |proxy| proxy.post_presented(now, requester, message));
         }
     }
 
@@ -197,7 +203,7 @@ mod tests {
             key: KeySecret([key; 32]),
             origin,
         };
-        pool.post_as(Tick(0), ConnId(1), message, account.map(AccountId));
+        pool.post_as(Tick(0), ConnId(1), message.into(), account.map(AccountId));
         std::iter::from_fn(|| pool.poll()).last().map(|(_, action)| action)
     }
 

@@ -8,7 +8,7 @@ use super::calls::{Call, DeliveryStatus, Event, Input, Options, Output, Query, T
 use super::proxy_uploads::{ProxyUploads, RESERVATION_LOST, ReservedFile, TransferEnd};
 use super::{ClientCore, QUERY_ID_BASE};
 use crate::limits;
-use crate::model::proxy::{NewFile, UploadStep};
+use crate::model::proxy::{NewFile, PresentedMessage, UploadStep};
 use crate::model::{Ack, Attachment, ErrorCode, KeySecret, Operation, Outcome, Request, Response};
 use crate::types::{ClientSeq, ConnId, Origin, RoomId, Tick};
 
@@ -26,7 +26,7 @@ enum FileStage {
 #[derive(Clone, Debug)]
 struct PendingMessage {
     requester: ConnId,
-    message: ProxyMessage,
+    message: PresentedMessage,
     /// When to stop waiting and report a timeout to the client.
     deadline: Tick,
     /// The room that the message was sent to, kept so that a rejected notice can be resent as a plain message.
@@ -35,8 +35,12 @@ struct PendingMessage {
 }
 
 impl PendingMessage {
-    fn new(now: Tick, requester: ConnId, message: ProxyMessage, file: Option<FileStage>) -> PendingMessage {
+    fn new(now: Tick, requester: ConnId, message: PresentedMessage, file: Option<FileStage>) -> PendingMessage {
         PendingMessage { requester, message, deadline: now.after(limits::PROXY_TIMEOUT), sent: None, file }
+    }
+
+    fn bytes(&self) -> usize {
+        self.message.notice.len() + self.message.presentation_bytes()
     }
 
     fn is_reserving(&self) -> bool {
@@ -44,16 +48,17 @@ impl PendingMessage {
     }
 
     fn to_operation(&self, room: RoomId, is_plain: bool) -> Operation<'static> {
-        let ProxyMessage { notice, dedup, .. } = &self.message;
+        let ProxyMessage { notice, dedup, .. } = &*self.message;
         match &self.file {
-            None => self.message.to_operation(room, is_plain),
+            None if is_plain => self.message.to_operation(room, true),
+            None => self.message.present(self.message.to_operation(room, false)),
             Some(FileStage::Reserving(file)) => Operation::ReserveFile { room, size: file.size, dedup: *dedup },
-            Some(FileStage::Posting(_, attachment)) => Operation::PostFile {
+            Some(FileStage::Posting(_, attachment)) => self.message.present(Operation::PostFile {
                 room,
                 notice: notice.clone().into(),
                 attachment: attachment.clone(),
                 dedup: *dedup,
-            },
+            }),
         }
     }
 }
@@ -156,7 +161,7 @@ impl ProxySession {
     }
 
     fn take_waiting(&mut self, ticket: Ticket) -> Option<PendingMessage> {
-        self.waiting.remove(&ticket).inspect(|waiting| self.waiting_bytes -= waiting.message.notice.len())
+        self.waiting.remove(&ticket).inspect(|waiting| self.waiting_bytes -= waiting.bytes())
     }
 
     /// Returns when the session was last used, or `None` if a client is still uploading or waiting for an outcome.
@@ -173,6 +178,10 @@ impl ProxySession {
 
     /// Posts a message. `requester` always receives a response.
     pub fn post(&mut self, now: Tick, requester: ConnId, message: ProxyMessage) {
+        self.post_presented(now, requester, message.into());
+    }
+
+    pub(super) fn post_presented(&mut self, now: Tick, requester: ConnId, message: PresentedMessage) {
         self.accept(now, PendingMessage::new(now, requester, message, None));
     }
 
@@ -321,7 +330,7 @@ impl ProxySession {
     fn register(&mut self, waiting: PendingMessage) -> Ticket {
         self.last_ticket += 1;
         let ticket = Ticket(self.last_ticket);
-        self.waiting_bytes += waiting.message.notice.len();
+        self.waiting_bytes += waiting.bytes();
         self.waiting.insert(ticket, waiting);
         ticket
     }

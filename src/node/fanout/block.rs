@@ -2,6 +2,7 @@
 
 use crate::limits;
 use crate::model::RoomEvent;
+use crate::model::presentation::Presentation;
 use crate::protocol::Codec;
 use crate::types::{Lamport, Position};
 
@@ -40,10 +41,13 @@ impl Block {
     }
 
     /// Encodes and appends an event. `room` is the name of its room.
-    pub fn push(&mut self, codec: Codec, room: &str, event: &RoomEvent<'_>) {
+    pub fn push(&mut self, codec: Codec, room: &str, event: &RoomEvent<'_>, presentation: Option<&Presentation>) {
         self.starts.push(self.bytes.len());
         self.lamports.push(event.lamport);
-        codec.encode_event(room, event, &mut self.bytes);
+        match codec {
+            Codec::Web(format) => format.encode_presented(room, event, presentation, &mut self.bytes),
+            Codec::Native(_) | Codec::WebUi => codec.encode_event(room, event, &mut self.bytes),
+        }
     }
 
     /// Returns the offset of the event at `at`, or the end of the bytes for the position after the last event.

@@ -80,7 +80,7 @@ impl Team {
                 move |&EventRef { position, seq, index, part, .. }| {
                     let entry = self.server.node.cluster().entry(index)?.clone();
                     Some((
-                        links::event(&entry.payload, part, (room, position, seq))?,
+                        links::event(&entry.payload, part, (room, position, seq))?.0,
                         FoundEvent { position, seq, entry, part },
                     ))
                 },

@@ -7,7 +7,7 @@ use super::reply::Responder;
 use super::request::HttpRequest;
 use super::{HttpAccess, HttpStage, OK, Outgoing, PLAIN, publish, stage_after};
 use crate::model::KeySecret;
-use crate::model::proxy::ProxyMessage;
+use crate::model::proxy::{PresentedMessage, ProxyMessage};
 use crate::protocol::ClientMessage;
 use crate::protocol::webhooks::{WebhookDelivery, WebhookSender, restrict_key};
 use crate::types::Origin;
@@ -51,18 +51,23 @@ impl Call<'_> {
         }
     }
 
-    pub fn with_caller(&self, message: ProxyMessage) -> ProxyMessage {
-        ProxyMessage { key: self.key, origin: self.quota_owner(), ..message }
+    pub fn with_caller(&self, mut posting: PresentedMessage) -> PresentedMessage {
+        (posting.message.key, posting.message.origin) = (self.key, self.quota_owner());
+        posting
     }
 
     pub fn author(&self, message: &ProxyMessage) -> &str {
         if self.account.is_empty() { message.author } else { self.account }
     }
 
-    pub fn publish(&self, posting: ProxyMessage, outgoing: &mut Outgoing) -> HttpStage {
+    pub fn publish(&self, posting: PresentedMessage, outgoing: &mut Outgoing) -> HttpStage {
         let posting = self.with_caller(posting);
         let pending = PendingResponse::Message(posting.clone().into(), self.author(&posting).into());
-        self.wait_for(ClientMessage::Post(posting.into()), pending, outgoing)
+        let message = match posting.presentation {
+            Some(_) => ClientMessage::PostPresented(posting.into()),
+            None => ClientMessage::Post(posting.message.into()),
+        };
+        self.wait_for(message, pending, outgoing)
     }
 
     /// Posts a webhook that has been read, or only acknowledges it if its event is not shown.

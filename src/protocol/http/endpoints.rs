@@ -72,7 +72,12 @@ pub(super) fn serve(
         }
         Route::PublishJson => {
             let mut posting = publish::read_json(request)?;
-            publish::monitors::pair(&mut posting.notice, &request.body, &call.sender_id(), access.message_bytes_max);
+            publish::monitors::pair(
+                &mut posting.message.notice,
+                &request.body,
+                &call.sender_id(),
+                access.message_bytes_max,
+            );
             inbox::check_not_topic(&posting.room)?;
             return Ok(call.publish(posting, outgoing));
         }

@@ -59,6 +59,7 @@ impl HttpProtocol {
 
     fn read_request(&mut self, bytes: &[u8], gate: &mut dyn Gate, out: &mut Vec<u8>) -> DecodeResult<'static> {
         (self.endpoint, self.parser.stores_files) = (NO_ENDPOINT, gate.stores_files());
+        self.parser.stores_presentations = gate.stores_presentations();
         match self.parser.read(bytes) {
             Ok(ParseResult::Incomplete) => DecodeResult::Incomplete,
             Ok(ParseResult::ExpectsContinue) => {

@@ -94,7 +94,8 @@ impl MessageList {
             if let (EventKind::File(file), Some(base_url)) = (&mut message.what, &self.base_url) {
                 file.url = format!("{base_url}{}", file.attachment.path());
             }
-            stream::json_with_editor(&self.room, &message, editor)
+            let presentation = page.presentations.iter().find(|(position, _)| *position == message.position);
+            stream::json(&self.room, &message, presentation.map(|(_, it)| &**it), editor)
         });
         Vec::from_iter(messages).join(",")
     }

@@ -10,7 +10,7 @@
 //! - `admission`: whether it is served, based on `source`, `hosts` and `tokens`.
 //! - `endpoints`: what each endpoint does with a `call`, with the parameters from `publish` and `subscribe`.
 //! - `authorizing`, `pending`, `alerts`: waiting for the node. `files`: uploads and downloads.
-//! - `reply`, `stream`, `rewrite`, `inbox`: the response. `upgrade`, `chat`: WebSockets.
+//! - `reply`, `stream`, `presented`, `rewrite`, `inbox`: the response. `upgrade`, `chat`: WebSockets.
 //! - `rejected`: what is counted and logged about a rejection.
 
 mod admission;
@@ -31,6 +31,7 @@ mod monitoring;
 mod output;
 mod parser;
 mod pending;
+mod presented;
 mod proxy;
 mod publish;
 mod rejected;

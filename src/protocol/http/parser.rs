@@ -29,6 +29,7 @@ pub struct HttpParser {
     head: Option<Head>,
     /// The values of these fields in the next request.
     pub(super) stores_files: bool,
+    pub(super) stores_presentations: bool,
     pub(super) is_tls: bool,
 }
 
@@ -125,6 +126,7 @@ impl HttpParser {
             unread_body: None,
             awaits_continue: false,
             stores_files: self.stores_files,
+            stores_presentations: self.stores_presentations,
             is_tls: self.is_tls,
             is_modern: is_http_11,
             stays: is_http_11,

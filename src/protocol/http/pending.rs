@@ -3,7 +3,8 @@
 use super::error::HttpError;
 use super::reply::Responder;
 use super::{OK, PLAIN, monitoring, stream};
-use crate::model::proxy::ProxyMessage;
+use crate::model::presentation::Presentation;
+use crate::model::proxy::PresentedMessage;
 use crate::model::{Attachment, EventKind, FileMessage, Notice, Outcome, Response, RoomEvent, StatusRow};
 use crate::types::{ClientSeq, SessionId};
 use crate::util::json_line;
@@ -23,7 +24,7 @@ pub(super) enum PendingResponse {
     /// Prometheus metrics.
     Metrics,
     /// The posted message and its author's name.
-    Message(Box<ProxyMessage>, Box<str>),
+    Message(Box<PresentedMessage>, Box<str>),
     /// The fixed body that webhook senders expect.
     Webhook,
     OwnFiles,
@@ -94,13 +95,13 @@ impl PendingResponse {
 /// file's URL. Returns false if `outcome` is not that of a posted message.
 pub(super) fn write_message(
     responder: Responder,
-    (message, author): (&ProxyMessage, &str),
+    (message, author): (&PresentedMessage, &str),
     outcome: &Outcome,
     file: Option<(&Attachment, &str)>,
     out: &mut Vec<u8>,
 ) -> bool {
     let &Outcome::Posted { room, seq, position, lamport, time_ms } = outcome else { return false };
-    let to_json = |notice: Notice<'_>| {
+    let to_json = |notice: Notice<'_>, presentation: Option<&Presentation>| {
         let (session, client_seq, user) = (SessionId(0), ClientSeq(0), author.into());
         let what = match file {
             Some((attachment, base_url)) => {
@@ -109,16 +110,19 @@ pub(super) fn write_message(
             }
             None => EventKind::Notice(notice.into()),
         };
-        stream::json(
-            &message.room,
-            &RoomEvent { room, position, seq, lamport, time_ms, session, client_seq, user, what },
-        )
+        let event = RoomEvent { room, position, seq, lamport, time_ms, session, client_seq, user, what };
+        stream::json(&message.room, &event, presentation, None)
     };
-    let mut json = to_json(message.notice.by_ref());
+    let presentation = message.presentation.as_deref();
+    let mut json = to_json(message.notice.by_ref(), presentation);
     if json.len() >= RESPONSE_BYTES_MAX {
         // Truncate the echoed text, which the client already has.
         let text: String = message.notice.text.chars().take(200).chain(['…']).collect();
-        json = to_json(Notice { text: text.into(), ..message.notice.by_ref() });
+        let short = Notice { text: text.into(), ..message.notice.by_ref() };
+        json = to_json(short.by_ref(), presentation);
+        if json.len() >= RESPONSE_BYTES_MAX {
+            json = to_json(short, None);
+        }
     }
     responder.json(200, &json, out);
     true

@@ -18,6 +18,8 @@ pub struct HttpRequest {
     pub(super) awaits_continue: bool,
     /// Whether the cluster stored files when the request arrived.
     pub(super) stores_files: bool,
+    /// Whether it stored presentations then.
+    pub(super) stores_presentations: bool,
     pub(super) is_tls: bool,
     /// Whether the request is HTTP/1.1, which allows a chunked response.
     pub is_modern: bool,

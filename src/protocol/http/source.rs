@@ -34,6 +34,11 @@ pub(crate) trait Gate {
     fn requires_host(&self) -> bool;
     /// Returns whether an uploaded file is stored. Otherwise its message is posted with a note.
     fn stores_files(&self) -> bool;
+    /// Returns whether a message's presentation is stored. Otherwise ntfy clients get links, like all others.
+    fn stores_presentations(&self) -> bool {
+        false
+    }
+
     /// Returns why the server cannot tell yet what guests may do.
     fn provisional_reason(&self) -> Option<&'static str> {
         None

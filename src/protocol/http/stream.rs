@@ -5,6 +5,8 @@ use std::borrow::Cow;
 
 use serde::Serialize;
 
+use super::presented::PresentedFields;
+use crate::model::presentation::Presentation;
 use crate::model::{Attachment, EventKind, InboxItem, InboxReason, Notice, RoomEvent, is_bot};
 use crate::protocol::websocket::frame;
 use crate::types::{Lamport, Seq};
@@ -50,6 +52,8 @@ struct NtfyEvent<'a> {
     sequence_id: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
     attachment: Option<NtfyAttachment<'a>>,
+    #[serde(flatten)]
+    presented: Option<PresentedFields<'a>>,
     /// The author.
     #[serde(skip_serializing_if = "str::is_empty")]
     user: &'a str,
@@ -90,7 +94,27 @@ impl<'a> NtfyAttachment<'a> {
 
 /// Returns the text of a message with a file. If the author wrote none, it is the one that ntfy substitutes.
 fn file_text<'a>(text: &'a str, file: &Attachment) -> Cow<'a, str> {
-    if text.is_empty() { format!("You received a file: {}", file.name).into() } else { text.into() }
+    if text.is_empty() { received(&file.name).into() } else { text.into() }
+}
+
+fn received(file_name: &str) -> String {
+    format!("You received a file: {file_name}")
+}
+
+/// Serializes a message with its presentation, in place of the links that stand in for that. `title` and `body` are
+/// those of the stored message.
+fn presented(sent: NtfyEvent<'_>, (title, body): (&str, &str), presentation: Option<&Presentation>) -> String {
+    let Some(presentation) = presentation else { return text(&sent) };
+    let own = if sent.edited_by.is_some() { body } else { presentation.own_text(body) };
+    let external = presentation.attachment.as_ref().map(|file| &*file.name);
+    let message: Cow<'_, str> = match (own, sent.attachment.as_ref().map(|file| file.name).or(external)) {
+        ("", Some(name)) => received(name).into(),
+        ("", None) => title.into(),
+        _ => own.into(),
+    };
+    let click = if presentation.replaces_link { "" } else { sent.click };
+    let presented = Some(PresentedFields::new(presentation, sent.id, sent.attachment.is_some()));
+    text(&NtfyEvent { message: &message, click, presented, ..sent })
 }
 
 impl StreamFormat {
@@ -108,17 +132,29 @@ impl StreamFormat {
 
     /// Appends an event if it is a message or an edit.
     pub fn encode_event(self, room: &str, item: &RoomEvent<'_>, out: &mut Vec<u8>) {
+        self.encode_presented(room, item, None, out);
+    }
+
+    /// Like [`StreamFormat::encode_event`], for an event that may have a presentation. `Raw` has no place for one.
+    pub(crate) fn encode_presented(
+        self,
+        room: &str,
+        item: &RoomEvent<'_>,
+        presentation: Option<&Presentation>,
+        out: &mut Vec<u8>,
+    ) {
         let Some(text) = item.what.text() else { return };
+        let object = || json(room, item, presentation, None);
         match (self, &item.what) {
-            (StreamFormat::Json, _) => chunk(&[&*json(room, item), "\n"], out),
-            (StreamFormat::Sse, _) => chunk(&["id: ", &item.id(), "\ndata: ", &json(room, item), "\n\n"], out),
+            (StreamFormat::Json, _) => chunk(&[&*object(), "\n"], out),
+            (StreamFormat::Sse, _) => chunk(&["id: ", &item.id(), "\ndata: ", &object(), "\n\n"], out),
             (StreamFormat::Raw, EventKind::Notice(notice)) => raw(&notice.plain(), out),
             (StreamFormat::Raw, EventKind::File(file)) => {
                 let notice = Notice { text: file_text(text, &file.attachment), ..file.notice.by_ref() };
                 raw(format!("{} {}", notice.plain(), file.url).trim_end(), out);
             }
             (StreamFormat::Raw, _) => raw(text, out),
-            (StreamFormat::Socket, _) => frame::text(json(room, item).as_bytes(), out),
+            (StreamFormat::Socket, _) => frame::text(object().as_bytes(), out),
         }
     }
 
@@ -160,11 +196,13 @@ impl StreamFormat {
             bot: is_bot(&item.user),
             ..NtfyEvent::default()
         };
+        let body = file.map_or(&*item.text, |file| &*file.notice.text);
+        let object = || presented(sent, (&item.title, body), item.presentation.as_deref());
         match self {
-            StreamFormat::Json => text(&sent) + "\n",
-            StreamFormat::Sse => format!("id: {id}\ndata: {}\n\n", text(&sent)),
+            StreamFormat::Json => object() + "\n",
+            StreamFormat::Sse => format!("id: {id}\ndata: {}\n\n", object()),
             StreamFormat::Raw => json_line::unbroken(&format!("{title}: {message}")) + "\n",
-            StreamFormat::Socket => text(&sent),
+            StreamFormat::Socket => object(),
         }
     }
 
@@ -192,23 +230,23 @@ impl StreamFormat {
     }
 }
 
-/// Serializes a message as one JSON object, without a trailing newline.
-#[must_use]
-pub fn json(room: &str, item: &RoomEvent<'_>) -> String {
-    json_with_editor(room, item, None)
-}
-
-pub(super) fn json_with_editor(room: &str, item: &RoomEvent<'_>, editor: Option<&str>) -> String {
+/// Serializes a message as one JSON object, without a trailing newline. `editor` is who has replaced its text.
+pub(super) fn json(
+    room: &str,
+    item: &RoomEvent<'_>,
+    presentation: Option<&Presentation>,
+    editor: Option<&str>,
+) -> String {
     let none = Notice::default();
     let (notice, file) = match &item.what {
         EventKind::Notice(notice) => (&**notice, None),
         EventKind::File(file) => (&file.notice, Some(file)),
         _ => (&none, None),
     };
-    let body = item.what.text().unwrap_or_default();
-    let body = file.map_or(body.into(), |file| file_text(body, &file.attachment));
-    text(&NtfyEvent {
-        id: &item.id(),
+    let (id, stored) = (item.id(), item.what.text().unwrap_or_default());
+    let body = file.map_or(stored.into(), |file| file_text(stored, &file.attachment));
+    let sent = NtfyEvent {
+        id: &id,
         time: item.time_ms / 1000,
         event: "message",
         topic: room,
@@ -220,6 +258,7 @@ pub(super) fn json_with_editor(room: &str, item: &RoomEvent<'_>, editor: Option<
         click: &notice.link,
         sequence_id: &notice.key,
         attachment: file.map(|file| NtfyAttachment::new(&file.attachment, &file.url)),
+        presented: None,
         user: &item.user,
         bot: is_bot(&item.user),
         seq: Some(item.subject()),
@@ -227,7 +266,8 @@ pub(super) fn json_with_editor(room: &str, item: &RoomEvent<'_>, editor: Option<
         edited_by: editor,
         edited: !item.what.is_message(),
         history_changed: false,
-    })
+    };
+    presented(sent, (&notice.title, stored), presentation)
 }
 
 /// Returns a title that says who wrote an item and where, after the message's own title.

@@ -34,6 +34,7 @@ impl TestConnection {
                     messages.extend(next.map(|next| match next {
                         ClientMessage::Ask(fetch) => ClientMessage::Ask(fetch),
                         ClientMessage::Post(posting) => ClientMessage::Post(posting),
+                        ClientMessage::PostPresented(posting) => ClientMessage::PostPresented(posting),
                         ClientMessage::Metrics => ClientMessage::Metrics,
                         ClientMessage::Hello(codec) => ClientMessage::Hello(codec),
                         ClientMessage::Act(..) => panic!("unexpected operation over HTTP"),
@@ -268,6 +269,10 @@ fn the_openapi_document_matches_the_routes() {
             let request = HttpRequest { method: method.to_uppercase(), path, ..HttpRequest::default() };
             let route =
                 route(&request).unwrap_or_else(|rejection| panic!("{method} {:?}: {rejection:?}", request.path));
+            let responses = &operations[method]["responses"];
+            assert!(responses["403"].is_object(), "{method} {:?} lacks 403", request.path);
+            let needs_token = !route.is_public(false, AuthMode::Closed);
+            assert_eq!(responses["401"].is_object(), needs_token, "401 of {method} {:?}", request.path);
             found.insert(match route {
                 Route::Text(HOME) => "home".to_string(),
                 Route::Publish(_, key) => format!("publish {}", key.is_some()),

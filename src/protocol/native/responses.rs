@@ -354,7 +354,10 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
         MESSAGES if version >= RECORDS_VERSION => {
             let (id, more, fresh) = fields.field()?;
             let events = fields.records(read_nested_event)?.into_iter().flatten().collect();
-            Response::Messages { id, page: MessagePage { events, more, fresh, history: fields.field()? } }
+            Response::Messages {
+                id,
+                page: MessagePage { events, more, fresh, history: fields.field()?, presentations: Vec::new() },
+            }
         }
         ALERT_CHUNKS if version >= RECORDS_VERSION => {
             Response::AlertChunks { id: fields.field()?, page: fields.field()? }

@@ -122,7 +122,10 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
 
 /// Encodes an operation as clients send it, appending it to `out`.
 pub fn encode_operation(operation: &SequencedOperation<'_>, out: &mut Vec<u8>) {
-    let SequencedOperation { head, user, act: operation } = operation;
+    encode_parts(&operation.head, &operation.user, &operation.act, out);
+}
+
+fn encode_parts(head: &OperationHeader, user: &str, operation: &Operation<'_>, out: &mut Vec<u8>) {
     let kind = operation.kind() as u16;
     match operation {
         Operation::Post { room, text, dedup } => write_command(kind, (head, room, user, text, dedup), out),
@@ -139,6 +142,11 @@ pub fn encode_operation(operation: &SequencedOperation<'_>, out: &mut Vec<u8>) {
             let Notice { title, text, link, tags, key, priority } = &**notice;
             let details = (title, link, tags, key, priority);
             write_command(kind, (head, room, user, text, dedup, details, attachment), out);
+        }
+        Operation::Presented { post, presentation } => {
+            let mut inner = Vec::new();
+            encode_parts(head, user, post, &mut inner);
+            write_command(kind, (presentation, Blob::new(&inner)), out);
         }
         Operation::CancelFile { file } => write_command(kind, (head, user, file), out),
         Operation::SetNotificationLevel { room, level } => write_command(kind, (head, user, room, level), out),
@@ -311,6 +319,7 @@ fn parse_operation(kind: u16, body: &[u8]) -> Result<Option<SequencedOperation<'
             let (head, room, user, text, dedup, details, attachment) = read_body(body, "post file")?;
             (head, user, Operation::PostFile { room, notice: notice(text, details), attachment, dedup })
         }
+        OperationKind::Presented => return parse_presented(body).map(Some),
         OperationKind::CancelFile => {
             let (head, user, file) = read_body(body, "cancel file")?;
             (head, user, Operation::CancelFile { file })
@@ -365,6 +374,17 @@ fn parse_operation(kind: u16, body: &[u8]) -> Result<Option<SequencedOperation<'
         }
     };
     Ok(Some(SequencedOperation { head, user: user.into(), act: operation }))
+}
+
+fn parse_presented(body: &[u8]) -> Result<SequencedOperation<'_>, Error> {
+    let (presentation, inner): (_, &[u8]) = read_body(body, "presented")?;
+    // Checking the kind first also bounds the recursion.
+    let (kind, _) = split_envelope(inner)?;
+    if !OperationKind::from_number(kind).is_some_and(OperationKind::is_presentable) {
+        return Err(Error::Malformed { what: "presented", why: format!("command kind {kind} posts no message") });
+    }
+    let SequencedOperation { head, user, act: post } = decode_operation(inner)?;
+    Ok(SequencedOperation { head, user, act: Operation::Presented { post: post.into(), presentation } })
 }
 
 fn notice<'a>(
@@ -712,6 +732,34 @@ mod tests {
             let golden = format!("{kind:02x}000100{:02x}000000{body}", body.len() / 2);
             assert_eq!(hex::encode(&*encode(&command)), golden);
             assert_eq!(decode(&encode(&command)), Ok(command));
+        }
+    }
+
+    #[test]
+    fn golden_bytes_of_a_presented_post() {
+        use crate::model::presentation::{Button, ButtonKind, ExternalFile, Presentation};
+        let [label, url, method, body, intent, value] = ["l", "u", "m", "b", "i", "v"].map(String::from);
+        let [headers, extras] = ["h", "e"].map(|name| vec![(name.to_string(), String::new())]);
+        let button =
+            Button { kind: ButtonKind::Http, label, clear: true, url, method, headers, body, intent, extras, value };
+        let presentation = std::sync::Arc::new(Presentation {
+            buttons: vec![button],
+            attachment: Some(ExternalFile { name: "n".into(), url: "u".into() }),
+            icon: "i".into(),
+            is_markdown: true,
+            text_bytes: Some(2),
+            replaces_link: false,
+        });
+        let presented =
+            |post: Operation<'static>| Operation::Presented { post: post.into(), presentation: presentation.clone() };
+        let post = Operation::Post { room: RoomId(1), text: "t".into(), dedup: None };
+        let command = operation_command(presented(post.clone()));
+        let golden = "1a000100 3d000000 01 01 016c 01 0175 016d 01016800 0162 0169 01016500 0176 01016e0175 0169 01 0102 00 \
+                      1a 01000100 12000000 fb2c010705fc70110100 01 03416e6e 0174 00";
+        assert_eq!(hex::encode(&*encode(&command)), golden.replace(' ', ""));
+        assert_eq!(decode(&encode(&command)), Ok(command));
+        for inner in [Operation::Close, presented(post)] {
+            assert!(matches!(decode(&encode(&operation_command(presented(inner)))), Err(Error::Malformed { .. })));
         }
     }
 

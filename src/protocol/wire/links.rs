@@ -181,8 +181,12 @@ fn describe(user: &str, amendment: &Amendment<'_>) -> (LinkKind, u64) {
     (kind, 0)
 }
 
-/// Builds the event that a command of an entry has produced.
-pub(crate) fn event(payload: &[u8], part: Part, location: (RoomId, Position, Seq)) -> Option<RoomEvent<'static>> {
+/// Builds the event that a command of an entry has produced. Also returns the size of its presentation, in bytes.
+pub(crate) fn event(
+    payload: &[u8],
+    part: Part,
+    location: (RoomId, Position, Seq),
+) -> Option<(RoomEvent<'static>, usize)> {
     let (stamp, command) = command_at(payload, part)?;
-    command.event(&stamp, location).map(RoomEvent::into_owned)
+    Some((command.event(&stamp, location)?.into_owned(), command.presentation().map_or(0, |it| it.size_bound())))
 }

@@ -187,7 +187,7 @@ fn searchable<'a>(command: &'a Command<'_>) -> Option<Searchable<'a>> {
         user,
         texts: [&notice.title, &notice.text, notice.other_tags(), file],
     };
-    Some(match operation {
+    Some(match operation.bare() {
         Operation::Post { room, text, .. } | Operation::Amend { room, amendment: Amendment::Text(text), .. } => {
             Searchable { room: *room, user, texts: [text, "", "", ""] }
         }

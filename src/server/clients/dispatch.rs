@@ -100,15 +100,23 @@ pub(super) fn dispatch_next(
             }
             1
         }
-        ClientMessage::Post(_) | ClientMessage::Metrics if !has_query_budget => return Dispatch::OverBudget,
+        ClientMessage::Post(_) | ClientMessage::PostPresented(_) | ClientMessage::Metrics if !has_query_budget => {
+            return Dispatch::OverBudget;
+        }
         ClientMessage::Post(posting) => {
             conn.input.consume(consumed);
-            let writer = (id, origin, node.account_on(id));
-            if rate_limiter.charge_write(now.tick, writer, weight_of_text(posting.notice.text.len())).is_err() {
-                conn.queue_response(&too_fast());
-                return Dispatch::Consumed { cost: 1 };
-            }
-            return Dispatch::Local(LocalRequest::Post(posting));
+            let (writer, weight) = ((id, origin, node.account_on(id)), weight_of_text(posting.notice.text.len()));
+            return post(
+                conn,
+                rate_limiter.charge_write(now.tick, writer, weight).is_ok(),
+                LocalRequest::Post(posting),
+            );
+        }
+        ClientMessage::PostPresented(posting) => {
+            conn.input.consume(consumed);
+            let weight = weight_of_text(posting.notice.text.len() + posting.presentation_bytes());
+            let is_allowed = rate_limiter.charge_write(now.tick, (id, origin, node.account_on(id)), weight).is_ok();
+            return post(conn, is_allowed, LocalRequest::PostPresented(posting));
         }
         ClientMessage::Metrics => {
             conn.input.consume(consumed);
@@ -117,4 +125,13 @@ pub(super) fn dispatch_next(
     };
     conn.input.consume(consumed);
     Dispatch::Consumed { cost: cost + parse_cost(consumed) }
+}
+
+/// Passes on a message for a proxy session, if the rate limit allows it.
+fn post(conn: &mut Connection<TcpStream>, is_allowed: bool, request: LocalRequest) -> Dispatch {
+    if is_allowed {
+        return Dispatch::Local(request);
+    }
+    conn.queue_response(&too_fast());
+    Dispatch::Consumed { cost: 1 }
 }

@@ -91,6 +91,10 @@ impl Gate for RequestGate<'_> {
         self.node.stores_files()
     }
 
+    fn stores_presentations(&self) -> bool {
+        self.node.stores_presentations()
+    }
+
     fn provisional_reason(&self) -> Option<&'static str> {
         self.node.provisional_reason()
     }

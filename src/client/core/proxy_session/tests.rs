@@ -223,7 +223,7 @@ impl ProxyFixture {
     /// Returns a fixture whose client has started an upload, and sent the bytes `ab` and `c`.
     fn uploading() -> ProxyFixture {
         let mut fixture = ProxyFixture::new(true, &[]);
-        fixture.upload(UploadStep::Start(message("").into(), NewFile { name: String::new(), size: None }));
+        fixture.upload(UploadStep::Start(Box::new(message("").into()), NewFile { name: String::new(), size: None }));
         assert!(matches!(fixture.outcome(), Some(Outcome::Reserved { .. })), "{:?}", fixture.responses);
         fixture.upload(UploadStep::Write(Blob::new(b"ab")));
         fixture.upload(UploadStep::Write(Blob::new(b"c")));
@@ -292,7 +292,7 @@ fn an_upload_without_progress_fails_and_is_cancelled() {
 #[test]
 fn a_reservation_is_cancelled_if_its_client_has_left() {
     let mut fixture = posted(true);
-    let start = UploadStep::Start(message("").into(), NewFile { name: "a".into(), size: Some(1) });
+    let start = UploadStep::Start(Box::new(message("").into()), NewFile { name: "a".into(), size: Some(1) });
     fixture.proxy.upload(Tick(0), REQUESTER, start);
     fixture.upload(UploadStep::Cancel);
     assert_eq!((&fixture.operation_names()[2..], fixture.responses.len()), (&["reserve", "cancel"][..], 1));

@@ -16,25 +16,26 @@ use crate::util::plain_text::{self, InvalidText};
 /// Fails if the message is invalid.
 pub fn read(
     request: &HttpRequest,
-    mut draft: Draft,
+    draft: &mut Draft,
     bytes_max: usize,
 ) -> Result<(Notice<'static>, Option<NewFile>), HttpError> {
     let is_named = parameters::names_file(request);
     let name = if is_named { plain_text::repair_line(&draft.filename).into_owned() } else { String::new() };
     if !request.stores_files || (!is_named && request.body.is_empty() && request.unread_body.is_none()) {
-        add_body(request, &mut draft, &name, bytes_max)?;
-        return Ok((draft.into_notice()?, None));
+        add_body(request, draft, &name, bytes_max)?;
+        return Ok((draft.to_notice()?, None));
     }
     if !is_named && request.unread_body.is_none() {
         let mut with_text = draft.clone();
         if add_body(request, &mut with_text, "", bytes_max) == Ok(true)
-            && let Ok(notice) = with_text.into_notice()
+            && let Ok(notice) = with_text.to_notice()
             && notice.len() <= bytes_max
         {
             return Ok((notice, None));
         }
     }
-    let notice = Draft { has_file: true, ..draft }.into_notice()?;
+    draft.has_file = true;
+    let notice = draft.to_notice()?;
     // The node would reject the message only after the upload.
     if notice.len() > bytes_max {
         return Err(draft::rejection(InvalidText::TooLong));

@@ -1,7 +1,7 @@
 //! Converts the parts of an ntfy message to a notice. Whatever does not fit the notice's title, tags or single link
 //! moves to its text.
 
-use super::actions::{self, Action};
+use super::actions::{self, Actions, Link};
 use crate::limits;
 use crate::model::decoration::{self, add_line, tags, title};
 use crate::model::{Notice, with_reply_tag};
@@ -24,7 +24,11 @@ pub struct Draft {
     pub key: String,
     /// The number of the message that this one replies to. Any other value, such as an email address, is ignored.
     pub reply_to: String,
-    pub actions: Vec<Action>,
+    pub actions: Actions,
+    /// The URL of an icon.
+    pub icon: String,
+    /// Whether the text is Markdown, as one of ntfy's booleans.
+    pub markdown: String,
     /// The URL of an attachment.
     pub attach: String,
     pub filename: String,
@@ -36,7 +40,7 @@ impl Draft {
     /// Returns the size of everything that the notice will show, in bytes.
     fn len(&self) -> usize {
         let fields = [&self.title, &self.message, &self.tags, &self.click, &self.key, &self.attach, &self.filename];
-        let actions = self.actions.iter().flat_map(|action| [&action.label, &action.url]);
+        let actions = self.actions.links.iter().flat_map(|action| [&action.label, &action.url]);
         fields.into_iter().chain(actions).map(String::len).sum()
     }
 
@@ -49,7 +53,7 @@ impl Draft {
     ///
     /// # Errors
     /// Fails if the priority is invalid, or if the key or the whole message is too long.
-    pub fn into_notice(self) -> Result<Notice<'static>, HttpError> {
+    pub fn to_notice(&self) -> Result<Notice<'static>, HttpError> {
         if self.len() > limits::PUBLISH_TEXT_BYTES_MAX {
             return Err(rejection(InvalidText::TooLong));
         }
@@ -62,7 +66,7 @@ impl Draft {
         let title = title(&self.title, &mut text);
         add_line(&mut text, &[&repair(&self.message)]);
         if title.is_empty() && text.is_empty() && !self.has_file {
-            text = self.attachment().map_or(TRIGGERED.to_string(), |file| format!("File: {}", file.label));
+            text = self.attachment_text().unwrap_or(TRIGGERED.to_string());
         }
         let link = self.link(&mut text);
         let parent = self.reply_to.trim().parse().ok().filter(|parent| *parent > 0).map(Seq);
@@ -83,20 +87,25 @@ impl Draft {
         Ok(notice)
     }
 
+    /// Returns the text of a message that has only an attachment.
+    pub fn attachment_text(&self) -> Option<String> {
+        self.attachment().map(|file| format!("File: {}", file.label))
+    }
+
     /// Returns the attachment as a link that is labeled with the file name.
-    fn attachment(&self) -> Option<Action> {
+    pub fn attachment(&self) -> Option<Link> {
         let url = actions::web_url(&self.attach)?;
         let path = url.split(['?', '#']).next().unwrap_or_default();
         let names = [&*self.filename, path.split('/').skip(3).last().unwrap_or_default()].map(repair_line);
         let label = names.into_iter().find(|name| !name.is_empty()).unwrap_or("attachment".into()).into_owned();
-        Some(Action { label, url, is_view: true })
+        Some(Link { label, url, is_view: true })
     }
 
     /// Returns the notice's link: the click URL, or else the first page that a button or the attachment opens. If that
     /// leaves out any URL, lists the buttons and the attachment in `text`.
     fn link(&self, text: &mut String) -> String {
         let attachment = self.attachment();
-        let buttons = self.actions.iter().chain(&attachment);
+        let buttons = self.actions.links.iter().chain(&attachment);
         let click = repair_line(&self.click).into_owned();
         // The URL of an `http` action is never the link, because opening a notification must not trigger the action.
         let pages = buttons.clone().filter(|button| button.is_view).map(|button| &button.url);
@@ -105,13 +114,21 @@ impl Draft {
         if click != link {
             add_line(text, &[&click]);
         }
+        add_line(text, &[&self.listed_links(&link)]);
+        link
+    }
+
+    /// Returns a line for each button and the attachment, unless `link` is their only URL.
+    pub fn listed_links(&self, link: &str) -> String {
+        let (attachment, mut lines) = (self.attachment(), String::new());
+        let buttons = self.actions.links.iter().chain(&attachment);
         if buttons.clone().any(|button| button.url != link) {
             for button in buttons {
                 let label = repair_line(&button.label);
-                add_line(text, &[&label, if label.is_empty() { "" } else { ": " }, &button.url]);
+                add_line(&mut lines, &[&label, if label.is_empty() { "" } else { ": " }, &button.url]);
             }
         }
-        link
+        lines
     }
 }
 

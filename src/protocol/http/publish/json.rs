@@ -36,6 +36,8 @@ pub fn read(body: &[u8], draft: &mut Draft) -> Result<String, HttpError> {
         ("click", CLICK, &mut draft.click),
         ("sequence_id", SEQUENCE, &mut draft.key),
         ("reply_to", &[], &mut draft.reply_to),
+        ("icon", &[], &mut draft.icon),
+        ("markdown", &[], &mut draft.markdown),
         ("attach", &[], &mut draft.attach),
         ("filename", &[], &mut draft.filename),
     ] {
@@ -54,7 +56,7 @@ pub fn read(body: &[u8], draft: &mut Draft) -> Result<String, HttpError> {
     }
     let given = field(message, "actions");
     let given = given.as_str().map_or_else(|| actions::from_json(given), actions::parse);
-    if !given.is_empty() {
+    if !given.links.is_empty() || !given.buttons.is_empty() {
         draft.actions = given;
     }
     Ok(room)

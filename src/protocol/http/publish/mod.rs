@@ -2,7 +2,8 @@
 //! or the query string, or the body is a JSON object that contains both.
 //!
 //! A message is never rejected for its decoration, and its content is never dropped silently. `parameters`, `json` and
-//! `body` read the request into a `Draft`, which `draft` converts to a notice.
+//! `body` read the request into a `Draft`, which `draft` converts to a notice. `presentation` adds what only ntfy clients
+//! show.
 
 mod actions;
 mod body;
@@ -12,6 +13,7 @@ mod json;
 mod lenient_json;
 pub(super) mod monitors;
 mod parameters;
+mod presentation;
 #[cfg(test)]
 mod tests;
 
@@ -20,9 +22,10 @@ use sha2::{Digest, Sha256};
 use super::error::HttpError;
 use super::request::HttpRequest;
 use crate::limits;
-use crate::model::proxy::{NewFile, ProxyMessage};
+use crate::model::proxy::{NewFile, PresentedMessage, ProxyMessage};
 use crate::model::{IdempotencyKey, KeySecret, Notice};
 use crate::types::Origin;
+use draft::Draft;
 pub(super) use parameters::{MESSAGE, PRIORITY, TAGS, TITLE, parameter};
 
 /// The author of messages posted without an account.
@@ -38,13 +41,14 @@ pub fn read(
     room: &str,
     key: Option<&str>,
     bytes_max: usize,
-) -> Result<(ProxyMessage, Option<NewFile>), HttpError> {
+) -> Result<(PresentedMessage, Option<NewFile>), HttpError> {
     let mut draft = parameters::read(request)?;
     if let Some(key) = key {
         draft.key = key.to_string();
     }
-    let (notice, file) = body::read(request, draft, bytes_max)?;
-    Ok((posting(request, room, notice, file.as_ref())?, file))
+    let (notice, file) = body::read(request, &mut draft, bytes_max)?;
+    let message = posting(request, room, notice, file.as_ref())?;
+    Ok((present(request, message, draft)?, file))
 }
 
 /// Returns the size above which the body of a request to `/ROOM` is certain to be a file.
@@ -56,10 +60,18 @@ pub fn text_bytes_max(request: &HttpRequest) -> usize {
 ///
 /// # Errors
 /// Fails if the message is invalid or uses an unsupported feature.
-pub fn read_json(request: &HttpRequest) -> Result<ProxyMessage, HttpError> {
+pub fn read_json(request: &HttpRequest) -> Result<PresentedMessage, HttpError> {
     let mut draft = parameters::read(request)?;
     let room = json::read(&request.body, &mut draft)?;
-    posting(request, &room, draft.into_notice()?, None)
+    let message = posting(request, &room, draft.to_notice()?, None)?;
+    present(request, message, draft)
+}
+
+fn present(request: &HttpRequest, message: ProxyMessage, draft: Draft) -> Result<PresentedMessage, HttpError> {
+    if !request.stores_presentations {
+        return Ok(message.into());
+    }
+    Ok(PresentedMessage { presentation: presentation::build(draft, &message.notice)?, message })
 }
 
 fn posting(

@@ -3,6 +3,7 @@
 use super::draft::Draft;
 use super::{actions, charset};
 use crate::protocol::http::error::HttpError;
+use crate::protocol::http::presented;
 use crate::protocol::http::request::HttpRequest;
 use crate::util::plain_text;
 
@@ -14,6 +15,9 @@ pub const TAGS: &[&str] = &["x-tags", "tags", "tag", "ta"];
 pub const CLICK: &[&str] = &["x-click", "click"];
 const ACTIONS: &[&str] = &["x-actions", "actions", "action"];
 const ATTACH: &[&str] = &["x-attach", "attach", "a"];
+const ICON: &[&str] = &["x-icon", "icon"];
+const MARKDOWN: &[&str] = &["x-markdown", "markdown", "md"];
+const CONTENT_TYPE: &[&str] = &["content-type", "content_type"];
 const FILENAME: &[&str] = &["x-filename", "filename", "file", "f"];
 const REPLY_TO: &[&str] = &["x-reply-to", "reply-to", "reply_to"];
 pub const SEQUENCE: &[&str] = &["x-sequence-id", "sequence-id", "sequence_id", "sid"];
@@ -68,6 +72,7 @@ pub fn read(request: &HttpRequest) -> Result<Draft, HttpError> {
     for feature in &UNSUPPORTED {
         feature.check(&get(feature.names))?;
     }
+    let is_markdown_type = get(CONTENT_TYPE).eq_ignore_ascii_case(presented::MARKDOWN);
     Ok(Draft {
         title: get(TITLE),
         message: get(MESSAGE).replace("\\n", "\n"),
@@ -77,6 +82,8 @@ pub fn read(request: &HttpRequest) -> Result<Draft, HttpError> {
         key: get(SEQUENCE),
         reply_to: get(REPLY_TO),
         actions: actions::parse(&get(ACTIONS)),
+        icon: get(ICON),
+        markdown: if is_markdown_type { "yes".to_string() } else { get(MARKDOWN) },
         attach: get(ATTACH),
         filename: get(FILENAME),
         has_file: false,

@@ -17,7 +17,11 @@ fn request(headers: &[(&str, &str)], query: &[(&str, &str)], body: &str) -> Http
 }
 
 fn read(request: &HttpRequest, room: &str, key: Option<&str>) -> Result<ProxyMessage, HttpError> {
-    super::read(request, room, key, limits::MESSAGE_BYTES_DEFAULT).map(|(message, _)| message)
+    super::read(request, room, key, limits::MESSAGE_BYTES_DEFAULT).map(|(posted, _)| posted.message)
+}
+
+fn read_json(request: &HttpRequest) -> Result<ProxyMessage, HttpError> {
+    super::read_json(request).map(|posted| posted.message)
 }
 
 #[test]
@@ -191,4 +195,51 @@ fn any_decoration_yields_a_valid_notice_that_keeps_every_word() {
         let shown: std::collections::BTreeSet<&str> = all.split(['<', '>']).collect();
         assert!(words.iter().all(|word| shown.contains(word.trim_matches(['<', '>']))), "seed {seed}");
     }
+}
+
+fn present_json(mut message: Value, stores_presentations: bool) -> Result<PresentedMessage, HttpError> {
+    message["topic"] = "ops".into();
+    super::read_json(&HttpRequest { stores_presentations, ..request(&[], &[], &message.to_string()) })
+}
+
+#[test]
+fn a_presentation_leaves_the_notice_unchanged_and_marks_what_the_sender_wrote() {
+    let view = json!({"action": "view", "label": "Open", "url": "http://db1/"});
+    let http = json!({"action": "http", "label": "Stop", "url": "http://db1/stop", "body": "secret"});
+    let copy = json!({"action": "copy", "label": "Copy", "value": "secret"});
+    let mut rng = Rng::new(1);
+    for _ in 0..500 {
+        let actions = Vec::from_iter([&view, &http, &copy].into_iter().filter(|_| rng.chance(50)));
+        let text = *rng.pick(&["é", "a\n\nb", "a\nOpen: http://db1/", ""]).unwrap();
+        let [click, attach] = [(); 2].map(|()| *rng.pick(&["", "http://db1/", "http://db1/a.png"]).unwrap());
+        let message = json!({"title": "t", "message": text, "click": click, "attach": attach, "actions": actions, "markdown": true});
+        let [old, new] = [false, true].map(|stores| present_json(message.clone(), stores).unwrap());
+        assert_eq!((&old.message, &old.presentation), (&new.message, &None));
+        assert!(!new.notice.texts().concat().contains("secret"), "{message}");
+        let presentation = new.presentation.as_deref().unwrap();
+        let link = if presentation.replaces_link { "" } else { &new.notice.link };
+        let sent = (presentation.own_text(&new.notice.text), link, presentation.buttons.len());
+        assert_eq!(sent, (text, click, actions.len()), "{message}");
+    }
+}
+
+#[test]
+fn a_link_without_a_button_stays_for_ntfy_clients() {
+    let posted = present_json(json!({"message": "a", "actions": "view, , http://b/; copy, C, d"}), true).unwrap();
+    let presentation = posted.presentation.as_deref().unwrap();
+    assert_eq!((presentation.buttons.len(), presentation.replaces_link, &*posted.notice.link), (1, false, "http://b/"));
+}
+
+#[test]
+fn the_size_of_a_presentation_is_limited_as_json() {
+    let limit = limits::PRESENTATION_BYTES_MAX;
+    let message = |value: String| json!({"actions": [{"action": "copy", "label": "a", "value": value}]});
+    assert!(present_json(message("a".repeat(limit - 500)), true).unwrap().presentation.is_some());
+    for value in ["a".repeat(limit), "\u{1}".repeat(limit / 6)] {
+        let error = present_json(message(value.clone()), true).unwrap_err();
+        assert!(error.status == 413 && error.text.contains(&format!("limit of {limit}")), "{error:?}");
+        assert!(present_json(message(value), false).is_ok(), "before the upgrade, the action is dropped");
+    }
+    let longest = json!({"message": "a".repeat(limits::MESSAGE_BYTES_CEILING), "markdown": true});
+    assert_eq!(present_json(longest, true).unwrap().presentation, None);
 }

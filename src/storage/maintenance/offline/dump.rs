@@ -250,6 +250,11 @@ fn command(command: &Command) -> Fields {
                     let fields = by("post-file").number("room", room.0).and(file_commands::attachment(attachment));
                     dedup.iter().fold(fields.and(notice_fields(notice)), |fields, dedup| fields.hex("dedup", &dedup.0))
                 }
+                // The content is omitted, because a button can hold credentials.
+                Operation::Presented { post, presentation } => {
+                    let post = SequencedOperation { head: *head, user: user.clone(), act: (**post).clone() };
+                    self::command(&Command::Act(post)).number("presentation_bytes", presentation.size_bound() as u64)
+                }
                 Operation::CancelFile { file } => by("cancel-file").number("file_id", file.0),
                 Operation::Post { room, text, dedup } => {
                     let fields = by("post").number("room", room.0).text("text", &**text);

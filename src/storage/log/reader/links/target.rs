@@ -83,7 +83,7 @@ fn quotes<D: Disk>(
 }
 
 /// Returns `None` while the author index is being rebuilt.
-fn author<D: Disk>(log: &LogReader<D>, Loaded { found, event }: &Loaded) -> Result<Option<Authorship>, ReadError> {
+fn author<D: Disk>(log: &LogReader<D>, Loaded { found, event, .. }: &Loaded) -> Result<Option<Authorship>, ReadError> {
     let file = AuthorFile::list(&log.disk)?.into_iter().find(|file| file.covers(found.entry.index));
     let author = file.and_then(|file| file.find(&log.disk, log.directory, event.session, event.lamport).ok());
     if author.is_none() {

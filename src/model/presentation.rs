@@ -1,0 +1,79 @@
+//! What only ntfy clients show of a message: buttons, an external file, an icon and the content type.
+//!
+//! The message itself has the URLs as links, for all other clients. A presentation is stored beside it in the log, and is
+//! part of neither the state nor a room event. So it reaches only the encoders that ask for it, which matters because a
+//! button can hold credentials. The order of variants and fields is part of the log format.
+
+use serde::{Deserialize, Serialize};
+
+use crate::util::json_line::escaped_len;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Presentation {
+    pub(crate) buttons: Vec<Button>,
+    pub(crate) attachment: Option<ExternalFile>,
+    /// A URL, or empty.
+    pub(crate) icon: String,
+    pub(crate) is_markdown: bool,
+    /// The length of the sender's own text, if the rest of the message's text only stands in for this presentation.
+    pub(crate) text_bytes: Option<u32>,
+    /// Whether the message's link only stands in for a button or the attachment.
+    pub(crate) replaces_link: bool,
+}
+
+/// A file that is not stored in the cluster. Only clients fetch it.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct ExternalFile {
+    pub name: String,
+    pub url: String,
+}
+
+/// One of ntfy's action buttons. Empty fields are unset.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Button {
+    pub kind: ButtonKind,
+    pub label: String,
+    /// Whether pressing the button dismisses the notification.
+    pub clear: bool,
+    pub url: String,
+    pub method: String,
+    pub headers: Vec<(String, String)>,
+    pub body: String,
+    pub intent: String,
+    pub extras: Vec<(String, String)>,
+    pub value: String,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum ButtonKind {
+    /// Opens `url`.
+    #[default]
+    View,
+    /// Sends a request to `url`, with `method`, `headers` and `body`.
+    Http,
+    /// Sends the Android broadcast `intent`, with `extras`.
+    Broadcast,
+    /// Copies `value` to the clipboard.
+    Copy,
+}
+
+impl Presentation {
+    /// Returns the part of its message's text that the sender wrote.
+    pub(crate) fn own_text<'a>(&self, text: &'a str) -> &'a str {
+        self.text_bytes.and_then(|bytes| text.get(..bytes as usize)).unwrap_or(text)
+    }
+
+    /// Returns an upper bound of the size in bytes, both in the log and as JSON.
+    pub(crate) fn size_bound(&self) -> usize {
+        const FIELD_NAMES: usize = 192;
+        const PUNCTUATION: usize = 6;
+        let size = |text: &String| text.chars().map(escaped_len).sum::<usize>();
+        let button = |Button { label, url, method, headers, body, intent, extras, value, .. }: &Button| {
+            let pairs = headers.iter().chain(extras).map(|(name, value)| size(name) + size(value) + PUNCTUATION);
+            FIELD_NAMES + [label, url, method, body, intent, value].into_iter().map(size).chain(pairs).sum::<usize>()
+        };
+        let attachment = self.attachment.as_ref().map_or(0, |file| size(&file.name) + size(&file.url));
+        FIELD_NAMES + size(&self.icon) + attachment + self.buttons.iter().map(button).sum::<usize>()
+    }
+}
