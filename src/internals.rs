@@ -9,13 +9,16 @@ use crate::client::core::proxy_pool::ProxyPool;
 use crate::consensus::{JoinPlan, JoinStage};
 use crate::limits;
 use crate::model::presentation::{Button, ExternalFile, Presentation};
-use crate::model::proxy::{NewFile, PresentedMessage, ProxyMessage, UploadStep};
+use crate::model::proxy::{NewFile, ProxyMessage, ProxyOperation, Submission, UploadStep};
 use crate::model::{AuthMode, Membership, MessagePage};
 use crate::node::{JoinEvent, Node, Setup};
 pub use crate::protocol::wire::clocks::ClockMessage;
 use crate::types::{Blob, ConnId, LogIndex, Now, RoomId, Seq, Tick};
 
+pub use crate::chat::cluster_notice::ClusterNotice;
 pub use crate::chat::retention::RetentionCommand;
+pub use crate::model::alert_settings::{AlertChange, AlertSettings};
+pub use crate::model::monitor::{MonitorChange, MonitorState, Ping, PingSignal};
 pub use crate::model::selection::{HistoryAnchor, HistoryInfo, HistoryRange};
 pub use crate::storage::log::link_query::LinkResult;
 pub use crate::util::table_size::shrink_tables;
@@ -48,6 +51,11 @@ pub fn set_disk_full(node: &mut Node, is_full: bool) {
     node.set_disk_full(is_full);
 }
 
+/// Submits an HTTP client's ping. The message names the room and the credential.
+pub fn submit_http_ping(pool: &mut ProxyPool, now: Tick, requester: ConnId, message: ProxyMessage, ping: Ping) {
+    pool.post_as(now, requester, Submission::of_operation(message, ProxyOperation::Ping(ping)), None);
+}
+
 /// Reserves a file of one byte for an HTTP client.
 pub fn start_http_upload(pool: &mut ProxyPool, now: Tick, requester: ConnId, message: ProxyMessage) {
     let file = NewFile { name: "a".into(), size: Some(1) };
@@ -69,7 +77,7 @@ pub fn presentation() -> Arc<Presentation> {
 
 /// Posts a message with [`presentation`] for an HTTP client.
 pub fn post_presented(pool: &mut ProxyPool, now: Tick, requester: ConnId, message: ProxyMessage) {
-    pool.post_as(now, requester, PresentedMessage { message, presentation: Some(presentation()) }, None);
+    pool.post_as(now, requester, Submission { message, presentation: Some(presentation()), operation: None }, None);
 }
 
 /// Sends that byte, and posts the file.

@@ -3,6 +3,8 @@
 //! `SYNCNET_DECODER_RUNS` sets the number of runs per decoder. Past fuzzer findings in `tests/fuzz/corpus` are replayed
 //! too.
 
+#[path = "decoders/alert_samples.rs"]
+mod alert_samples;
 #[path = "decoders/bot_samples.rs"]
 mod bot_samples;
 #[path = "decoders/mod.rs"]

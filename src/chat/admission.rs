@@ -8,7 +8,9 @@ use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
 
 use crate::limits;
-use crate::model::{Amendment, ErrorCode, Name, Notice, Operation, Report, RoomChange};
+use crate::model::{
+    AlertChange, Amendment, ErrorCode, MonitorChange, Name, Notice, Operation, Ping, PingSignal, Report, RoomChange,
+};
 use crate::util::file_name::safe_file_name;
 
 /// Validates an operation and case-folds the names in it. Returns whether that modified the operation.
@@ -42,6 +44,7 @@ pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<boo
             check_notice(notice, text_bytes_max)?;
             let Report::Alerts(group) = &mut **report else { return Ok(false) };
             let is_valid = group.members.len() <= limits::REPORT_MEMBERS_MAX
+                && group.subjects.len() <= limits::REPORT_SUBJECTS_MAX
                 && group.members.is_sorted_by(|a, b| a.fingerprint < b.fingerprint);
             let hash = Sha256::digest(notice.key.as_bytes());
             group.group = u64::from_le_bytes(std::array::from_fn(|n| hash[n]));
@@ -49,17 +52,16 @@ pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<boo
         }
         Operation::SetNotificationLevel { .. } => Ok(false),
         Operation::SetEscalation { after_ms, users, .. } => {
-            let (min, max) = limits::ESCALATION_DELAY_RANGE;
             if users.len() > limits::ESCALATION_USERS_MAX {
                 return Err(ErrorCode::TooManyPeople);
             }
-            if !users.is_empty() && !(min.as_ms()..=max.as_ms()).contains(after_ms) {
-                return Err(ErrorCode::BadDelay);
+            if !users.is_empty() {
+                check_delay(*after_ms)?;
             }
-            users.iter_mut().try_fold(false, |is_changed, user| {
-                Ok(fold_user(&user.shown).map(|folded| fold(user, folded))? | is_changed)
-            })
+            fold_users(users)
         }
+        Operation::ConfigureAlerts { change, .. } => check_alert_change(change).map(|()| true),
+        Operation::Ping { ping, .. } => check_ping(ping),
         Operation::Topic { text, .. } => check_topic(text).map(|()| false),
         Operation::Create { room, .. } | Operation::Join { room } => {
             fold_room(&room.shown).map(|folded| fold(room, folded))
@@ -87,9 +89,12 @@ pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<boo
         Operation::Amend { amendment, .. } => match amendment {
             Amendment::Text(text) => check_text(text, text_bytes_max).map(|()| false),
             Amendment::Reaction(reaction, _) => check_reaction(reaction).map(|()| false),
-            Amendment::Deleted | Amendment::Taken | Amendment::Settled | Amendment::Released | Amendment::Pinned(_) => {
-                Ok(false)
-            }
+            Amendment::Deleted
+            | Amendment::Taken
+            | Amendment::Settled
+            | Amendment::Released
+            | Amendment::Reopened
+            | Amendment::Pinned(_) => Ok(false),
             Amendment::Reminder { text, every_ms } => {
                 let (min, max) = limits::REMINDER_INTERVAL_RANGE;
                 if !(min.as_ms()..=max.as_ms()).contains(every_ms) {
@@ -99,6 +104,66 @@ pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<boo
             }
         },
     }
+}
+
+/// Case-folds user names. Returns whether that changed any.
+fn fold_users(users: &mut [Name]) -> Result<bool, ErrorCode> {
+    users.iter_mut().try_fold(false, |is_changed, user| {
+        let folded = fold_user(&user.shown)?;
+        Ok((std::mem::replace(user, folded) != *user) | is_changed)
+    })
+}
+
+fn check_delay(ms: u64) -> Result<(), ErrorCode> {
+    let (min, max) = limits::ESCALATION_DELAY_RANGE;
+    if (min.as_ms()..=max.as_ms()).contains(&ms) { Ok(()) } else { Err(ErrorCode::BadDelay) }
+}
+
+/// Validates a change to a room's alert settings, and case-folds the names in it.
+pub(crate) fn check_alert_change(change: &mut AlertChange) -> Result<(), ErrorCode> {
+    match change {
+        AlertChange::Escalation { steps, repeat_ms } => {
+            let is_valid = steps.len() <= limits::ESCALATION_STEPS_MAX
+                && steps.is_sorted_by(|a, b| a.0 < b.0)
+                && steps.iter().all(|(_, users)| (1..=limits::ESCALATION_USERS_MAX).contains(&users.len()));
+            if !is_valid {
+                return Err(ErrorCode::BadSteps);
+            }
+            repeat_ms.map_or(Ok(()), check_delay)?;
+            steps.iter_mut().try_for_each(|(after_ms, users)| check_delay(*after_ms).and(fold_users(users)).map(drop))
+        }
+        AlertChange::OnCall(users) if users.len() > limits::ESCALATION_USERS_MAX => Err(ErrorCode::TooManyOnCall),
+        AlertChange::OnCall(users) => fold_users(users).map(drop),
+        AlertChange::Monitor(name, change) => {
+            *name = fold_monitor(&name.shown)?;
+            let MonitorChange::Schedule { every_ms, grace_ms } = *change else { return Ok(()) };
+            check_schedule(Some(every_ms), grace_ms)
+        }
+    }
+}
+
+/// Validates a ping, and case-folds the name of its monitor. Returns whether that changed it.
+pub(crate) fn check_ping(ping: &mut Ping) -> Result<bool, ErrorCode> {
+    check_schedule(ping.every_ms, ping.grace_ms)?;
+    if let PingSignal::Failure { output, .. } = &ping.signal
+        && !output.is_empty()
+    {
+        check_text(output, limits::MONITOR_OUTPUT_BYTES_MAX)?;
+    }
+    let folded = fold_monitor(&ping.monitor.shown)?;
+    Ok(std::mem::replace(&mut ping.monitor, folded) != ping.monitor)
+}
+
+/// Validates the parts of a monitor's schedule that are given.
+fn check_schedule(every_ms: Option<u64>, grace_ms: Option<u64>) -> Result<(), ErrorCode> {
+    let (min, max) = limits::MONITOR_PERIOD_RANGE;
+    let is_valid = every_ms.is_none_or(|ms| (min.as_ms()..=max.as_ms()).contains(&ms)) && grace_ms <= Some(max.as_ms());
+    if is_valid { Ok(()) } else { Err(ErrorCode::BadPeriod) }
+}
+
+/// Validates and case-folds the name of a monitor, which is one segment of a URL's path.
+fn fold_monitor(text: &str) -> Result<Name, ErrorCode> {
+    fold(text, limits::MONITOR_NAME_BYTES_MAX).filter(|name| !name.shown.contains('/')).ok_or(ErrorCode::BadMonitorName)
 }
 
 /// Validates and case-folds a room name, so that "Ops" and "ops" are the same room.

@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::cluster_notice::ClusterNotice;
 use super::files::{LeaderFileCommand, ServerFileCommand};
 use super::homes::{LeaderHomeCommand, RoomAction, ServerHomeCommand};
 use super::mentions::Mentions;
@@ -19,7 +20,8 @@ use crate::config::{Setting, SettingSet};
 use crate::limits;
 use crate::model::presentation::Presentation;
 use crate::model::{
-    AccountRole, AuthMode, ErrorCode, EventKind, Operation, OperationHeader, RoomEvent, SequencedOperation, TokenScope,
+    AccountRole, AuthMode, ErrorCode, EventKind, Notice, Operation, OperationHeader, RoomEvent, SequencedOperation,
+    TokenScope,
 };
 use crate::types::{
     AccountId, ClientSeq, FeatureLevel, Lamport, LogIndex, Network, Origin, Position, RoomId, Seq, ServerId, SessionId,
@@ -374,6 +376,8 @@ pub enum LeaderCommand<'a> {
     Homes(LeaderHomeCommand),
     /// A step of retention by age. Requires feature level 8.
     Retention(RetentionCommand),
+    /// Posts a notice that opens or closes an alert, unless that is no longer due. Requires feature level 8.
+    Notice(Box<ClusterNotice>),
 }
 
 impl<'a> Command<'a> {
@@ -391,6 +395,15 @@ impl<'a> Command<'a> {
     /// Returns what only ntfy clients show of the message that the command posts.
     pub(crate) fn presentation(&self) -> Option<&Arc<Presentation>> {
         if let Operation::Presented { presentation, .. } = &self.operation()?.act { Some(presentation) } else { None }
+    }
+
+    /// Returns the room, the author and the notice that the command posts, if any.
+    pub(crate) fn notice(&self) -> Option<(RoomId, &str, Notice<'_>)> {
+        if let Command::Leader(LeaderCommand::Notice(posted)) = self {
+            return Some((posted.room, &posted.user, posted.notice()));
+        }
+        let operation = self.operation()?;
+        operation.act.notice().map(|(room, notice)| (room, &*operation.user, notice.by_ref()))
     }
 
     /// Returns the operation header (session and sequence number), if the command belongs to a session.
@@ -420,7 +433,7 @@ impl<'a> Command<'a> {
     #[must_use]
     pub fn event(&self, stamp: &Stamp, (room, position, seq): (RoomId, Position, Seq)) -> Option<RoomEvent<'_>> {
         let none = (SessionId(0), ClientSeq(0));
-        let (session, client_seq, user, kind) = match self {
+        let (session, client_seq, user, kind): (_, _, &str, _) = match self {
             Command::Act(_) | Command::Mentioning(_) | Command::Recalled(_) => {
                 let SequencedOperation { head, user, act: operation } = self.operation()?;
                 (head.session, head.seq, user, operation.event_kind())
@@ -434,6 +447,9 @@ impl<'a> Command<'a> {
                 | LeaderCommand::AuditMembers { author: user, text, .. }
                 | LeaderCommand::Restored { user, text, .. },
             ) => (none.0, none.1, user, EventKind::Message(text.as_ref().into())),
+            Command::Leader(LeaderCommand::Notice(posted)) => {
+                (none.0, none.1, &posted.user, EventKind::Notice(posted.notice().into()))
+            }
             // An account command produces a message in the audit log or in account notices, and elsewhere a leave event.
             Command::Account(command) if seq != Seq(0) => {
                 (none.0, none.1, &command.author, EventKind::Message(command.audit_text().into()))
@@ -455,17 +471,7 @@ impl<'a> Command<'a> {
             | Command::Server(_) => return None,
         };
         let (lamport, time_ms) = (stamp.lamport, stamp.time_ms);
-        Some(RoomEvent {
-            room,
-            position,
-            seq,
-            lamport,
-            time_ms,
-            session,
-            client_seq,
-            user: user.as_ref().into(),
-            what: kind,
-        })
+        Some(RoomEvent { room, position, seq, lamport, time_ms, session, client_seq, user: user.into(), what: kind })
     }
 }
 

@@ -31,13 +31,23 @@ pub(crate) struct Reference {
     pub position: Position,
     /// The message that the event posts or edits, or 0 for an invitation.
     pub seq: Seq,
-    /// The message whose text the event contains. It differs from `seq` for an escalation.
+    /// The message whose text the event contains. It differs from `seq` for an escalation. For a resolution,
+    /// it is the version that has last notified.
     pub quotes: Seq,
     pub reason: InboxReason,
     /// The account that wrote the message and is therefore not notified.
     pub author: Option<AccountId>,
     /// Unix time in milliseconds.
     pub time_ms: u64,
+}
+
+impl Reference {
+    /// Returns the message whose notification this item replaces, if it is the resolution of an alert. Such an item is in
+    /// the table for followers, where it cannot evict alerts. Its reason is `Message` if it is also an item for them.
+    pub fn replaces(&self) -> Option<Seq> {
+        Some(self.quotes)
+            .filter(|seq| *seq != self.seq && matches!(self.reason, InboxReason::Message | InboxReason::Alert))
+    }
 }
 
 /// An item with its id and the log entry that added it.
@@ -79,6 +89,8 @@ pub(crate) struct Inbox {
     tables: [Table; 3],
     /// The random value from which the accounts' topics are derived. 0 until there is an account.
     pub(super) topic_seed: u64,
+    /// The messages whose title may mention users. Empty below feature level 8.
+    pub(super) title_mentions: SharedTable<(RoomId, Seq), ()>,
 }
 
 /// Returns the index of an audience's table, the account in its keys, and its capacity.
@@ -164,6 +176,11 @@ impl Inbox {
     /// Returns the audiences of the items that the event with this Lamport time has added for a message.
     pub fn added_by(&self, id: Lamport, room: RoomId, seq: Seq) -> impl Iterator<Item = Audience> {
         self.of_message(room, seq).filter(move |(_, other, _)| *other == id).map(|(audience, ..)| audience)
+    }
+
+    /// Returns whether a message has the item of a resolution.
+    pub fn has_resolution(&self, room: RoomId, seq: Seq) -> bool {
+        self.tables[locate(Audience::Followers).0].of_message(room, seq).any(|(_, item)| item.replaces().is_some())
     }
 
     /// Returns the number of messages after `seq` in which another user mentions everyone.

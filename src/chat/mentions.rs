@@ -8,6 +8,7 @@ use unicode_normalization::char::is_combining_mark;
 
 use super::admission::fold_user;
 use crate::limits;
+use crate::model::ON_CALL_NAME;
 use crate::types::AccountId;
 use crate::util::plain_text::code_length;
 
@@ -15,16 +16,58 @@ use crate::util::plain_text::code_length;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Mentions {
-    /// In ascending order. At most `limits::MENTIONS_PER_MESSAGE_MAX`.
+    /// In ascending order. From feature level 8 on, the id 0 stands for the users on call. At most `limits::MENTIONS_PER_MESSAGE_MAX`.
     pub accounts: Vec<AccountId>,
     /// Whether the message mentions all accounts that may read the room.
     pub everyone: bool,
 }
 
-/// Mentions the users who are in the room and online.
-pub(crate) const HERE: &str = "here";
-/// Mentions everyone who may read the room.
-pub(crate) const ALL: &str = "all";
+/// A mention of several users.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum GroupMention {
+    /// The users who are online and follow the room.
+    Here,
+    /// Everyone who may read the room.
+    All,
+    OnCall,
+}
+
+impl GroupMention {
+    /// Returns the group that a case-folded name stands for. An account takes precedence, except over `here` and `all`.
+    pub fn named(name: &str, is_account: bool) -> Option<GroupMention> {
+        match name {
+            "here" => Some(GroupMention::Here),
+            "all" => Some(GroupMention::All),
+            _ if is_account => None,
+            "channel" | "everyone" => Some(GroupMention::All),
+            ON_CALL_NAME => Some(GroupMention::OnCall),
+            _ => None,
+        }
+    }
+}
+
+/// Returns the first few words that are probably mistyped mentions. Only a word of its own counts, so that package names
+/// and the fields of a pasted log do not.
+pub(crate) fn find_unknown(text: &str, is_name: impl Fn(&str) -> bool) -> Vec<String> {
+    let is_plain = |name: &&str| {
+        name.len() <= limits::NAME_BYTES_MAX
+            && name.starts_with(char::is_alphabetic)
+            && name.chars().all(|c| is_word_char(c) || "-_.".contains(c))
+    };
+    let words =
+        text.split_whitespace().filter_map(|word| word.strip_prefix('@')).take(limits::MENTIONS_PER_MESSAGE_MAX);
+    let names = words.map(|word| word.trim_end_matches([',', ':', ';', '.', '!', '?'])).filter(is_plain);
+    let folded = names.filter_map(|name| Some(fold_user(name).ok()?.folded));
+    let unknown: Vec<_> = folded.filter(|name| !is_name(name)).collect();
+    if unknown.is_empty() {
+        return Vec::new();
+    }
+    // This leaves out those in code.
+    let mut found = find(text, |name| unknown.iter().any(|other| **other == *name));
+    found.dedup();
+    found.truncate(limits::UNKNOWN_MENTIONS_MAX);
+    found
+}
 
 /// Returns the case-folded names that `text` mentions, in order. Only names for which `is_name` is true count. Where
 /// several match, such as `ann` and `ann/ops`, the longest wins.
@@ -134,6 +177,12 @@ mod tests {
         let line = r#"{"@timestamp":"2026-01-01T00:00:00Z","@version":"1","level":"error","message":"disk full"}"#;
         let text = format!("{line}\n").repeat(limits::MESSAGE_BYTES_DEFAULT / line.len() / 2) + "@ann look";
         assert_eq!(find(&text, |name| name == "ann"), ["ann"]);
+    }
+
+    #[test]
+    fn only_a_word_of_its_own_is_a_mistyped_mention() {
+        let text = r#"@Jonsa, ask @ann: `@Override` ``` @Test ``` @types/node {"@timestamp":1} a@b.org @ @3pm @zoë!"#;
+        assert_eq!(find_unknown(text, |name| name == "ann"), ["jonsa", "zoë"]);
     }
 
     #[test]

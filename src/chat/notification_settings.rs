@@ -1,4 +1,4 @@
-//! The accounts' notification levels and the rooms' escalation policies.
+//! The accounts' notification levels and the rooms' escalation policies and users on call.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,11 +9,27 @@ use crate::limits;
 use crate::model::{ErrorCode, NotificationLevel};
 use crate::types::{AccountId, RoomId};
 
+/// Stands for the users on call, in the mentions of a message and in an escalation step. No account has this id.
+pub(crate) const ON_CALL: AccountId = AccountId(0);
+
 /// The order of the fields is part of the checkpoint format.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct EscalationPolicy {
-    pub after_ms: u64,
-    pub accounts: Vec<AccountId>,
+    /// For how long an alert is untaken, and whom to notify then. Not empty, and in ascending order of time.
+    pub steps: Vec<(u64, Vec<AccountId>)>,
+    pub repeat_ms: Option<u64>,
+}
+
+impl EscalationPolicy {
+    pub(super) fn is_valid(&self) -> bool {
+        let delay_max = limits::ESCALATION_DELAY_RANGE.1.as_ms();
+        (1..=limits::ESCALATION_STEPS_MAX).contains(&self.steps.len())
+            && self
+                .steps
+                .iter()
+                .all(|(ms, accounts)| *ms <= delay_max && accounts.len() <= limits::ESCALATION_USERS_MAX)
+            && self.repeat_ms.is_none_or(|ms| ms <= delay_max)
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -23,6 +39,7 @@ pub(crate) struct NotificationTable {
     by_room: BTreeSet<(RoomId, bool, AccountId)>,
     pub(super) counts: Counts<AccountId>,
     pub(super) escalations: BTreeMap<RoomId, EscalationPolicy>,
+    pub(super) on_call: BTreeMap<RoomId, Vec<AccountId>>,
 }
 
 impl NotificationTable {
@@ -30,7 +47,7 @@ impl NotificationTable {
         self.levels.len()
     }
 
-    pub(super) fn level(&self, account: AccountId, room: RoomId) -> Option<NotificationLevel> {
+    pub fn level(&self, account: AccountId, room: RoomId) -> Option<NotificationLevel> {
         self.levels.get(&(account, room)).copied()
     }
 
@@ -49,6 +66,15 @@ impl NotificationTable {
 
     pub fn escalation(&self, room: RoomId) -> Option<&EscalationPolicy> {
         self.escalations.get(&room)
+    }
+
+    pub fn on_call(&self, room: RoomId) -> &[AccountId] {
+        self.on_call.get(&room).map_or(&[], Vec::as_slice)
+    }
+
+    pub(super) fn set_on_call(&mut self, room: RoomId, accounts: Vec<AccountId>) {
+        self.on_call.remove(&room);
+        self.on_call.extend((!accounts.is_empty()).then_some((room, accounts)));
     }
 
     /// Checks that an account may set its level for a room.
@@ -77,6 +103,7 @@ impl NotificationTable {
             self.set_level(account, room, None);
         }
         self.escalations.remove(&room);
+        self.on_call.remove(&room);
     }
 
     pub(super) fn forget_account(&mut self, account: AccountId) {

@@ -22,6 +22,9 @@ pub struct ReadMarkers {
     mentioned_in: BTreeMap<AccountId, VecDeque<(RoomId, Seq)>>,
     /// The number of mentions per room and account, so that deleting a room does not require a full scan.
     by_room: Counts<(RoomId, AccountId)>,
+    /// Those of the mentions that an edit has added to a message that was already read. They are unread until the account
+    /// marks the room as read again. Empty below feature level 8.
+    pub(super) late_mentions: BTreeSet<(AccountId, RoomId, Seq)>,
 }
 
 impl ReadMarkers {
@@ -41,6 +44,16 @@ impl ReadMarkers {
     pub fn mentions(&self, account_id: AccountId, room: RoomId) -> usize {
         let after = self.of(account_id, room).unwrap_or_default();
         self.mentions_in(account_id, room).filter(|seq| *seq > after).count()
+            + self.late_mentions_in(account_id, room).count()
+    }
+
+    pub(crate) fn late_mentions_in(&self, account: AccountId, room: RoomId) -> impl Iterator<Item = Seq> {
+        self.late_mentions.range((account, room, Seq(0))..=(account, room, Seq(u64::MAX))).map(|(.., seq)| *seq)
+    }
+
+    /// Marks the late mentions up to `seq` as read.
+    pub(super) fn clear_late_mentions(&mut self, account: AccountId, room: RoomId, seq: Seq) {
+        self.late_mentions.extract_if((account, room, Seq(0))..=(account, room, seq), |_| true).for_each(drop);
     }
 
     /// Returns an account's read marker, or the value that stands in for an evicted one.
@@ -52,6 +65,7 @@ impl ReadMarkers {
     /// Returns whether an inbox item is unread. An invitation has the number 0.
     pub(crate) fn is_unread(&self, account: AccountId, room: RoomId, seq: Seq) -> bool {
         self.last_read(account, room).is_none_or(|read| read < seq)
+            || self.late_mentions.contains(&(account, room, seq))
             || (self.of(account, room).is_none() && self.mentions_in(account, room).any(|other| other == seq))
     }
 
@@ -65,7 +79,7 @@ impl ReadMarkers {
         seq.max(before.unwrap_or_default())
     }
 
-    fn mentions_in(&self, account: AccountId, room: RoomId) -> impl Iterator<Item = Seq> {
+    pub(super) fn mentions_in(&self, account: AccountId, room: RoomId) -> impl Iterator<Item = Seq> {
         let mentions = self.mentioned_in.get(&account).into_iter().flatten();
         mentions.filter(move |(other, _)| *other == room).map(|(_, seq)| *seq)
     }
@@ -90,8 +104,9 @@ impl ReadMarkers {
     pub(super) fn add_mention(&mut self, account_id: AccountId, room: RoomId, seq: Seq) {
         let mentions = self.mentioned_in.entry(account_id).or_default();
         if mentions.len() >= limits::MENTIONS_MAX
-            && let Some((oldest, _)) = mentions.pop_front()
+            && let Some((oldest, seq)) = mentions.pop_front()
         {
+            self.late_mentions.remove(&(account_id, oldest, seq));
             self.by_room.decrement((oldest, account_id));
         }
         mentions.push_back((room, seq));
@@ -103,6 +118,7 @@ impl ReadMarkers {
         let Some(mentions) = self.mentioned_in.get_mut(&account_id) else { return };
         if let Some(at) = mentions.iter().position(|mention| *mention == (room, seq)) {
             mentions.remove(at);
+            self.late_mentions.remove(&(account_id, room, seq));
             self.by_room.decrement((room, account_id));
         }
         if mentions.is_empty() {
@@ -130,7 +146,8 @@ impl ReadMarkers {
     pub(super) fn forget_account(&mut self, account: AccountId) {
         let rooms: Vec<_> = self.rooms(account).collect();
         self.table.remove(account, &rooms);
-        for (room, _) in self.mentioned_in.remove(&account).into_iter().flatten() {
+        for (room, seq) in self.mentioned_in.remove(&account).into_iter().flatten() {
+            self.late_mentions.remove(&(account, room, seq));
             self.by_room.clear((room, account));
         }
         self.own.forget_account(account);
@@ -138,6 +155,7 @@ impl ReadMarkers {
     }
 
     fn forget_mentions(&mut self, account: AccountId, room: RoomId) {
+        self.clear_late_mentions(account, room, Seq(u64::MAX));
         if let Some(mentions) = self.mentioned_in.get_mut(&account) {
             mentions.retain(|(other, _)| *other != room);
             if mentions.is_empty() {

@@ -16,11 +16,13 @@ mod alerts;
 mod amendments;
 mod capacities;
 mod commands;
+mod escalations;
 mod files;
 mod homes;
 mod inbox;
 mod invitations;
 mod members;
+mod monitors;
 mod notifications;
 mod operations;
 mod permissions;
@@ -53,6 +55,7 @@ use super::event_locations::EventLocations;
 use super::files::{Files, LeaderFileCommand};
 use super::homes::Homes;
 use super::inbox::Inbox;
+use super::monitors::Monitors;
 use super::names::Names;
 use super::notification_settings::NotificationTable;
 use super::read_markers::ReadMarkers;
@@ -108,6 +111,7 @@ pub struct State {
     pub(super) read_markers: ReadMarkers,
     pub(super) reminders: Reminders,
     pub(super) alerts: Alerts,
+    pub(super) monitors: Monitors,
     pub(super) inbox: Inbox,
     pub(super) notification_settings: NotificationTable,
     pub(super) sessions: Sessions,
@@ -168,6 +172,7 @@ impl State {
             read_markers: ReadMarkers::default(),
             reminders: Reminders::default(),
             alerts: Alerts::default(),
+            monitors: Monitors::default(),
             inbox: Inbox::default(),
             notification_settings: NotificationTable::default(),
             sessions: Sessions::default(),
@@ -248,7 +253,7 @@ impl State {
             }
             Command::Open(open) => Reply::Opened { secret: open.secret, result: self.open_session(index, open) },
             Command::Server(command) => self.server_command(command),
-            Command::Leader(command) => self.leader_command(index, command, events),
+            Command::Leader(command) => self.leader_command(index, stamp, command, events),
             Command::Account(command) => self.account_command(index, command, events),
         }
     }
@@ -318,7 +323,8 @@ impl State {
             ("outcomes", self.stored_outcomes, limits::OUTCOMES_MAX),
             ("invitations", invitations.count(), limits::INVITATIONS_MAX),
             ("bans", self.active_bans(), self.capacity(Capacity::Bans)),
-            ("alerts", self.alerts.open_count(), limits::ALERTS_MAX),
+            ("alerts", self.alerts.limited_count(), limits::ALERTS_MAX),
+            ("monitors", self.monitors.len(), limits::MONITORS_MAX),
             (
                 "notification_levels",
                 self.notification_settings.level_count(),
@@ -359,6 +365,10 @@ impl State {
     /// Returns whether the state has open alerts and inboxes.
     pub(crate) fn has_notifications(&self) -> bool {
         self.level >= FeatureLevel::NOTIFICATIONS
+    }
+
+    pub(crate) fn has_alerting(&self) -> bool {
+        self.level >= FeatureLevel::ALERTING
     }
 
     pub(crate) fn alerts(&self) -> &Alerts {
@@ -513,7 +523,7 @@ impl State {
 
     // --- Commands for the leader to propose ---
 
-    /// Returns up to `max` commands for the timeouts, expiries, reminders and escalations that are due at `age_ms`, a
+    /// Returns up to `max` commands for the timeouts, expiries, reminders, escalations and notices that are due at `age_ms`, a
     /// timestamp on the log's monotonic clock. The same commands are returned until they have been applied, so the leader
     /// waits for them to be applied before calling this again.
     #[must_use]
@@ -541,6 +551,7 @@ impl State {
         let expires_files = self.file_expiry_due().is_some_and(|due_ms| due_ms <= age_ms);
         // Repeating the settings changes nothing but the clock.
         let records_age = self.age_record_due().is_some_and(|due_ms| due_ms <= age_ms);
+        let notices = self.due_monitor_notices(age_ms).chain(self.superseded_notices());
         self.due_aborts(age_ms)
             .chain(releases)
             .chain(expiries)
@@ -548,6 +559,7 @@ impl State {
             .chain(expires_files.then_some(LeaderCommand::Files(LeaderFileCommand::Expire)))
             .chain(reminders)
             .chain(self.due_escalations(age_ms))
+            .chain(notices.map(|notice| LeaderCommand::Notice(notice.into())))
             .chain(records_age.then_some(LeaderCommand::Settings(self.settings)))
             .take(max)
             .map(Command::Leader)
@@ -567,12 +579,25 @@ impl State {
             self.file_expiry_due(),
             self.reminders.next().map(|(at_ms, ..)| at_ms),
             self.alerts.escalations().next().map(|(at_ms, _)| at_ms),
+            self.monitors.timers().next().map(|(at_ms, _)| *at_ms),
+            self.alerts.superseded().next().map(|_| 0),
             self.age_record_due(),
             self.homes.transactions.all().map(|transaction| transaction.deadline_ms).min(),
         ]
         .into_iter()
         .flatten()
         .min()
+    }
+
+    /// Returns the log age at which the leader must write an entry for the sake of a pending timer. A new leader continues
+    /// from the age of the last entry, so an idle cluster would otherwise lose the time since then.
+    fn age_record_due(&self) -> Option<u64> {
+        let interval = match self.alerts.escalations().next() {
+            Some(_) => limits::ESCALATION_AGE_INTERVAL,
+            None if self.monitors.timers().next().is_some() || self.reminders.count() > 0 => limits::TIMER_AGE_INTERVAL,
+            None => return None,
+        };
+        Some(self.clock.age_ms.saturating_add(interval.as_ms()))
     }
 
     /// Returns when to remove expired idempotency keys. This is a little after the oldest key expires, so that a single

@@ -5,12 +5,15 @@ use crate::types::tick::Span;
 /// Maximum open alerts. Each takes up to 2 KiB, and 32 bytes per tracked member of its group. A further alert
 /// displaces one of its sender's. If it cannot, it is posted but not listed, and the cluster reports itself as degraded.
 pub(crate) const ALERTS_MAX: usize = 4096;
-/// Maximum closed alert groups that are remembered in order to recognize outdated notifications.
+/// Maximum closed alerts that are remembered: groups, in order to recognize outdated notifications, and those that were
+/// marked as done, so that they can be reopened.
 pub(crate) const CLOSED_ALERTS_MAX: usize = 2048;
 /// Maximum alerts with the same group key and sender. Each notification is compared with all of them.
 pub(crate) const ALERTS_PER_GROUP_MAX: usize = 64;
 /// Maximum alerts that one notification names in the log, at about 20 bytes each. Further alerts are only counted.
 pub(crate) const REPORT_MEMBERS_MAX: usize = 128;
+/// Maximum subjects that one notification names in the log, at 9 bytes each. A group remembers twice as many.
+pub(crate) const REPORT_SUBJECTS_MAX: usize = 16;
 /// Maximum tracked members of an alert group.
 pub(crate) const GROUP_MEMBERS_MAX: usize = 2 * REPORT_MEMBERS_MAX;
 /// Maximum sender URLs remembered for an alert group. A high-availability setup has two or three.
@@ -51,8 +54,34 @@ pub(crate) const ESCALATION_DELAY_RANGE: (Span, Span) = (Span::from_ms(1_000), S
 /// While an escalation is pending, an idle leader writes an entry this often. A failover delays the escalation by at most
 /// this much, plus the election.
 pub(crate) const ESCALATION_AGE_INTERVAL: Span = Span::from_ms(2_000);
-/// Maximum users that an escalation notifies.
+/// The same interval while only a monitor or a reminder is pending. These are always pending in some clusters.
+pub(crate) const TIMER_AGE_INTERVAL: Span = Span::from_ms(10_000);
+/// Maximum users that an escalation step names, and that are on call in a room.
 pub(crate) const ESCALATION_USERS_MAX: usize = 16;
+pub(crate) const ESCALATION_STEPS_MAX: usize = 5;
+/// How often an escalation repeats after its last step. A forgotten alert must not ring forever.
+pub(crate) const ESCALATION_REPEATS_MAX: usize = 20;
+/// Alerts up to this priority are informational: they keep their priority in the inbox, and do not escalate.
+pub(crate) const QUIET_PRIORITY_MAX: u8 = 2;
+
+/// Maximum job monitors, at about 300 bytes each. Each also has a place in the table of alerts, beyond `ALERTS_MAX`.
+pub(crate) const MONITORS_MAX: usize = 4096;
+/// Maximum length of the list of open alerts.
+pub(crate) const LISTED_ALERTS_MAX: usize = ALERTS_MAX + MONITORS_MAX;
+/// Maximum length of a monitor's name, which leaves space for the prefix of its alert's key.
+pub(crate) const MONITOR_NAME_BYTES_MAX: usize = 56;
+/// Minimum and maximum period of a monitor. The maximum also applies to its grace time.
+pub(crate) const MONITOR_PERIOD_RANGE: (Span, Span) = (Span::from_ms(10_000), Span::from_ms(366 * 24 * 3_600_000));
+/// The default grace time is a tenth of the period, within this range, and at most the period.
+pub(crate) const MONITOR_GRACE_DEFAULT_RANGE: (Span, Span) = (Span::from_ms(60_000), Span::from_ms(3_600_000));
+/// How much of the end of a failed job's output its alert shows.
+pub(crate) const MONITOR_OUTPUT_BYTES_MAX: usize = 2048;
+/// Maximum outages of one monitor that wait for the leader to post them. A further one is merged with the last.
+pub(crate) const MONITOR_PENDING_OUTAGES_MAX: usize = 4;
+/// If the log age has lagged behind the wall clock by this much since a job's last ping, its alert says so.
+pub(crate) const MONITOR_OUTAGE_NOTED: Span = Span::from_ms(30_000);
+/// Maximum monitors per response, at up to 200 bytes each.
+pub(crate) const MONITORS_PER_PAGE: usize = 256;
 
 /// Maximum accounts that one message mentions by name or with `@here`. Their ids must fit into the log entry beside the
 /// longest message. Beyond this, the message mentions everyone.
@@ -61,6 +90,12 @@ pub(crate) const MENTIONS_PER_MESSAGE_MAX: usize = 128;
 /// a line of a JSON log with `@timestamp` about ten. A name outside ASCII counts as `UNICODE_LOOKUP_COST` lookups.
 pub(crate) const MENTION_LOOKUPS_MAX: usize = 8192;
 pub(crate) const UNICODE_LOOKUP_COST: usize = 8;
+/// Maximum connected users that `@here` examines. Beyond this, it mentions everyone.
+pub(crate) const HERE_SCANNED_MAX: usize = 4096;
+/// Maximum mistyped names in one message that its writer is told about.
+pub(crate) const UNKNOWN_MENTIONS_MAX: usize = 3;
+/// Maximum messages that are remembered to have a mention in their title, at about 150 bytes each.
+pub(crate) const TITLE_MENTIONS_MAX: usize = 4096;
 /// Adding one inbox item costs about as much as applying this many messages.
 pub(crate) const MESSAGES_PER_MENTION: usize = 2;
 /// Maximum inbox items addressed to single accounts, at about 400 bytes each. Read items are evicted first, and then

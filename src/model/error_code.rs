@@ -235,6 +235,29 @@ error_codes! {
     Aborted = 61, "aborted", "the transaction was aborted, and the room is unchanged; the server log has the cause";
     /// The room, or the cluster, has no space for another pinned message.
     PinsFull = 62, "pins_full", "too many messages are pinned, by default 50 per room; unpin one first";
+    /// The room has no monitor with that name.
+    NoSuchMonitor = 63, "no_such_monitor",
+        "no such monitor in that room; check the name, or give a period such as 24h to create it";
+    /// The monitor's name is empty, too long, or contains invalid characters.
+    BadMonitorName = 64, "bad_monitor_name",
+        "invalid monitor name: it must be 1 to 56 bytes long, must not start with -, and must not contain /, spaces, \
+         control characters or invisible characters";
+    /// The period or the grace time of a monitor is out of range.
+    BadPeriod = 65, "bad_period",
+        "the period of a monitor must be between 10 seconds and 366 days, and its grace time at most 366 days";
+    /// The table of monitors is full, or the caller has used up their quota.
+    MonitorsFull = 66, "monitors_full",
+        "your monitor quota is used up (the cluster allows 4096 in total); remove the monitors of jobs that no longer run";
+    /// The steps of an escalation are too many, out of order, or without users.
+    BadSteps = 67, "bad_steps",
+        "an escalation has at most 5 steps, each with 1 to 16 users and a longer time than the step before";
+    /// The message is not an alert that can be reopened.
+    CannotReopen = 68, "cannot_reopen",
+        "only an alert that was recently marked as done, and has not been resolved since, can be reopened";
+    /// The alert's sender is at its limit of open alerts.
+    AlertsFull = 69, "alerts_full", "the alert's sender has too many open alerts; mark some of them as done first";
+    /// Too many users would be on call.
+    TooManyOnCall = 70, "too_many_on_call", "at most 16 users can be on call in a room; list fewer";
 }
 
 impl From<ErrorCode> for u32 {
@@ -310,6 +333,11 @@ mod tests {
             (ErrorCode::TooManyPeople, limits::MEMBERS_PER_ROOM_MAX),
             (ErrorCode::RemindersFull, limits::REMINDERS_MAX),
             (ErrorCode::PinsFull, limits::PINS_PER_ROOM_MAX),
+            (ErrorCode::MonitorsFull, limits::MONITORS_MAX),
+            (ErrorCode::BadMonitorName, limits::MONITOR_NAME_BYTES_MAX),
+            (ErrorCode::BadSteps, limits::ESCALATION_STEPS_MAX),
+            (ErrorCode::BadSteps, limits::ESCALATION_USERS_MAX),
+            (ErrorCode::TooManyOnCall, limits::ESCALATION_USERS_MAX),
             (ErrorCode::DeletionsFull, limits::DELETED_MAX),
         ] {
             assert!(code.message().split(' ').any(|word| word == limit.to_string()), "{code}");

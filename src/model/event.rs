@@ -94,6 +94,7 @@ impl RoomEvent<'_> {
                 | Amendment::Taken
                 | Amendment::Settled
                 | Amendment::Released
+                | Amendment::Reopened
                 | Amendment::Pinned(_) => {}
             },
             // Keep the replacement key, so that clients still collapse all versions of the message into one.

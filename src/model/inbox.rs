@@ -59,6 +59,9 @@ pub struct InboxItem {
     /// The message's presentation, unless it has been edited. Only for ntfy clients.
     #[serde(skip)]
     pub(crate) presentation: Option<Arc<Presentation>>,
+    /// For the resolution of an alert: the message whose notification it replaces. Only ntfy clients get such items.
+    #[serde(skip)]
+    pub(crate) replaces: Option<Seq>,
 }
 
 /// Consecutive items of an inbox, oldest first.

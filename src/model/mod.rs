@@ -21,10 +21,12 @@
 
 mod account;
 mod alert;
+pub(crate) mod alert_settings;
 mod backup;
 mod bot;
 mod continuity;
 pub(crate) mod decoration;
+mod duration;
 mod error_code;
 mod event;
 mod file;
@@ -36,6 +38,7 @@ mod homes;
 mod inbox;
 mod member_list;
 mod membership;
+pub(crate) mod monitor;
 mod name;
 mod notice;
 mod operation;
@@ -60,10 +63,12 @@ pub use account::{
 };
 pub(crate) use alert::{AlertChunks, FIRING_TAG, MARKED_DONE_TAG, RESOLVED_TAG};
 pub use alert::{AlertState, OpenAlert};
+pub(crate) use alert_settings::{AlertChange, AlertSettings, MonitorCursor, ON_CALL_NAME, describe_steps};
 pub use backup::{BackupHead, BackupRequest, BackupResponse};
 pub(crate) use bot::{POST_SCOPE, bot_label, bot_name, is_bot};
 pub(crate) use continuity::KeyPins;
 pub use continuity::{ClusterInfo, EventMark, EventTime, HistoryCheck, ServerInfo};
+pub(crate) use duration::{format_period, parse_duration};
 pub use error_code::ErrorCode;
 pub(crate) use error_code::INVALID_TOKEN;
 pub use event::{EventKind, RoomEvent};
@@ -80,6 +85,7 @@ pub use inbox::{Escalation, InboxItem, InboxPage, InboxReason, NotificationLevel
 pub(crate) use inbox::{INBOX_TOPIC_PREFIX, format_delay};
 pub use member_list::{MemberList, MemberState, MembershipStatus};
 pub use membership::{ChangeError, ChangeRecord, Member, MemberAddress, MemberChange, MemberRole, Membership};
+pub(crate) use monitor::{MonitorChange, MonitorInfo, MonitorState, Ping, PingSignal};
 pub use name::Name;
 pub use notice::Notice;
 pub use operation::{IdempotencyKey, Operation, OperationHeader, SequencedOperation};

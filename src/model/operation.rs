@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use super::presentation::Presentation;
 use super::{
-    Amendment, Attachment, EventKind, FileMessage, Name, Notice, NotificationLevel, Report, RoomChange, RoomRole,
-    format_delay,
+    AlertChange, Amendment, Attachment, EventKind, FileMessage, Name, Notice, NotificationLevel, Ping, PingSignal,
+    Report, RoomChange, RoomRole, format_delay,
 };
 use crate::types::{ClientSeq, FeatureLevel, FileId, Lamport, RoomId, Seq, SessionId};
 
@@ -123,6 +123,16 @@ pub enum Operation<'a> {
     Presented {
         post: Box<Operation<'a>>,
         presentation: Arc<Presentation>,
+    },
+    /// Reports a job's run to one of the room's monitors. It posts no message, and the outcome is `Done`.
+    Ping {
+        room: RoomId,
+        ping: Box<Ping>,
+    },
+    /// Changes a room's alert settings, and posts a message that says so. The outcome is `Done`.
+    ConfigureAlerts {
+        room: RoomId,
+        change: Box<AlertChange>,
     },
 }
 
@@ -260,6 +270,11 @@ operations! {
     Presented { post, presentation } = 26, level: FeatureLevel::AGING,
         weight: SizedChange, needs_name: true, room: post.room_use(),
         text_bytes: post.text_bytes() + presentation.size_bound();
+    Ping { room, ping } = 29, level: FeatureLevel::ALERTING,
+        weight: Message, needs_name: true, room: RoomUse::Reference(*room),
+        text_bytes: if let PingSignal::Failure { output, .. } = &ping.signal { output.len() } else { 0 };
+    ConfigureAlerts { room, change } = 30, level: FeatureLevel::ALERTING,
+        weight: SizedChange, needs_name: true, room: RoomUse::History(*room), text_bytes: change.text_bytes();
 }
 
 fn amendment_level(amendment: &Amendment<'_>) -> FeatureLevel {
@@ -272,6 +287,7 @@ fn amendment_level(amendment: &Amendment<'_>) -> FeatureLevel {
         | Amendment::Reminder { .. } => FeatureLevel(5),
         Amendment::Released => FeatureLevel::NOTIFICATIONS,
         Amendment::Pinned(_) => FeatureLevel::PINS,
+        Amendment::Reopened => FeatureLevel::ALERTING,
     }
 }
 
@@ -338,6 +354,14 @@ impl Operation<'_> {
         }
     }
 
+    /// Returns whether the operation reschedules the escalations of all alerts in its room.
+    pub(crate) fn sets_escalation(&self) -> bool {
+        match self {
+            Operation::ConfigureAlerts { change, .. } => matches!(**change, AlertChange::Escalation { .. }),
+            other => matches!(other, Operation::SetEscalation { .. }),
+        }
+    }
+
     /// Returns the text of the message that this operation posts, if any.
     #[must_use]
     pub fn message_text(&self) -> Option<&str> {
@@ -380,10 +404,12 @@ impl Operation<'_> {
                 let (names, delay) = (names.join(", "), format_delay(*after_ms));
                 EventKind::Message(format!("set alerts to escalate to {names} if no one takes them for {delay}").into())
             }
+            Operation::ConfigureAlerts { change, .. } => EventKind::Message(change.text().into()),
             // Never delivered: the operation produces no event.
-            Operation::SetNotificationLevel { .. } | Operation::ReserveFile { .. } | Operation::CancelFile { .. } => {
-                EventKind::Joined
-            }
+            Operation::Ping { .. }
+            | Operation::SetNotificationLevel { .. }
+            | Operation::ReserveFile { .. }
+            | Operation::CancelFile { .. } => EventKind::Joined,
             Operation::Create { .. } => EventKind::Created,
             Operation::Join { .. } => EventKind::Joined,
             Operation::Leave { .. } | Operation::Close => EventKind::Left,

@@ -4,7 +4,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use super::presentation::Presentation;
-use super::{IdempotencyKey, KeySecret, Notice, Operation, Report};
+use super::{AlertChange, IdempotencyKey, KeySecret, Notice, Operation, Ping, Report};
 use crate::types::{Blob, Origin, RoomId};
 
 /// A message from a client that has no outbox. Its room is created if it does not exist.
@@ -42,16 +42,41 @@ impl ProxyMessage {
     }
 }
 
-/// A [`ProxyMessage`], and what only ntfy clients show of it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PresentedMessage {
-    pub(crate) message: ProxyMessage,
-    pub(crate) presentation: Option<Arc<Presentation>>,
+/// What a proxy session submits in place of a [`ProxyMessage`], which then supplies only the room and the credential.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum ProxyOperation {
+    Ping(Ping),
+    /// The client has looked up the room, because a change must not create one.
+    ConfigureAlerts(RoomId, AlertChange),
 }
 
-impl PresentedMessage {
-    pub(crate) fn presentation_bytes(&self) -> usize {
+impl ProxyOperation {
+    pub(crate) fn to_operation(&self, room: RoomId) -> Operation<'static> {
+        match self.clone() {
+            ProxyOperation::Ping(ping) => Operation::Ping { room, ping: ping.into() },
+            ProxyOperation::ConfigureAlerts(_, change) => Operation::ConfigureAlerts { room, change: change.into() },
+        }
+    }
+}
+
+/// A [`ProxyMessage`] with the parts that were added after that struct was released.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Submission {
+    pub(crate) message: ProxyMessage,
+    /// What only ntfy clients show of the message.
+    pub(crate) presentation: Option<Arc<Presentation>>,
+    pub(crate) operation: Option<Box<ProxyOperation>>,
+}
+
+impl Submission {
+    pub(crate) fn of_operation(message: ProxyMessage, operation: ProxyOperation) -> Submission {
+        Submission { message, presentation: None, operation: Some(operation.into()) }
+    }
+
+    /// Returns the size of everything but the message.
+    pub(crate) fn extra_bytes(&self) -> usize {
         self.presentation.as_deref().map_or(0, Presentation::size_bound)
+            + self.operation.as_ref().map_or(0, |operation| operation.to_operation(RoomId::default()).text_bytes())
     }
 
     /// Adds the presentation to the operation that posts this message.
@@ -63,13 +88,13 @@ impl PresentedMessage {
     }
 }
 
-impl From<ProxyMessage> for PresentedMessage {
-    fn from(message: ProxyMessage) -> PresentedMessage {
-        PresentedMessage { message, presentation: None }
+impl From<ProxyMessage> for Submission {
+    fn from(message: ProxyMessage) -> Submission {
+        Submission { message, presentation: None, operation: None }
     }
 }
 
-impl Deref for PresentedMessage {
+impl Deref for Submission {
     type Target = ProxyMessage;
 
     fn deref(&self) -> &ProxyMessage {
@@ -82,7 +107,7 @@ impl Deref for PresentedMessage {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum UploadStep {
     /// The client must then wait for the acknowledgment `Outcome::Reserved`.
-    Start(Box<PresentedMessage>, NewFile),
+    Start(Box<Submission>, NewFile),
     /// The next bytes. At most `limits::FILE_WINDOW_BYTES` may be unconfirmed by `FileResponse::Written`.
     Write(Blob),
     /// Posts the message once the file is durable.

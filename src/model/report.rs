@@ -3,15 +3,46 @@
 use serde::{Deserialize, Serialize};
 
 /// The facts with which the state machine orders the notices of one replacement key.
-///
-/// The order of variants and fields is part of the log format.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(from = "ReportFormat", into = "ReportFormat")]
 #[non_exhaustive]
 pub enum Report {
     /// The notice is not posted if one with the same key and a higher version was posted before.
     Version(u64),
     /// The notice describes a group of alerts, and its key identifies the group.
     Alerts(AlertGroup),
+}
+
+/// The log format of a [`Report`], including the order of variants and fields.
+#[derive(Serialize, Deserialize)]
+enum ReportFormat {
+    Version(u64),
+    Alerts(AlertGroup),
+    /// Requires feature level 8.
+    AlertsWithSubjects(AlertGroup, Vec<u64>),
+}
+
+impl From<Report> for ReportFormat {
+    fn from(report: Report) -> ReportFormat {
+        match report {
+            Report::Version(version) => ReportFormat::Version(version),
+            Report::Alerts(group) if group.subjects.is_empty() => ReportFormat::Alerts(group),
+            Report::Alerts(mut group) => {
+                let subjects = std::mem::take(&mut group.subjects);
+                ReportFormat::AlertsWithSubjects(group, subjects)
+            }
+        }
+    }
+}
+
+impl From<ReportFormat> for Report {
+    fn from(format: ReportFormat) -> Report {
+        match format {
+            ReportFormat::Version(version) => Report::Version(version),
+            ReportFormat::Alerts(group) => Report::Alerts(group),
+            ReportFormat::AlertsWithSubjects(group, subjects) => Report::Alerts(AlertGroup { subjects, ..group }),
+        }
+    }
 }
 
 /// One notification about a group of alerts, from Alertmanager or Grafana.
@@ -37,6 +68,10 @@ pub struct AlertGroup {
     /// A hash of the sender's URL and of the labels that do not name a host. It connects consecutive truncated
     /// notifications that have no alert in common.
     pub site: u64,
+    /// For some of the alerts, a hash of their labels without `severity`. It connects a warning with the critical alert
+    /// that inhibits it. At most `limits::REPORT_SUBJECTS_MAX`.
+    #[serde(skip)]
+    pub(crate) subjects: Vec<u64>,
 }
 
 /// One alert of a group.

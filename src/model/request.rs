@@ -93,6 +93,9 @@ pub enum Request {
     /// Like `Rooms`, but may omit the rooms that are not in `include` and had no event at this server in the last
     /// `within_ms` milliseconds.
     ChangedRooms { id: u64, after: RoomId, within_ms: u64, include: Vec<RoomId> },
+    /// Requests the alert settings of `room`, or without one, the monitors of all rooms that the caller may read. `after`
+    /// is the `more` of the previous page. The response is `AlertSettings`.
+    AlertSettings { id: u64, room: Option<RoomId>, after: Option<(RoomId, String)> },
 }
 
 /// Where a subscription starts.

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AccountResponse, AlertChunks, AuthMode, BackupResponse, ChangeError, ClusterHistory, ClusterInfo, ErrorCode,
-    FileResponse, HistoryCheck, Hits, InboxPage, MemberHealth, MemberList, MemberRole, MessagePage,
+    AccountResponse, AlertChunks, AlertSettings, AuthMode, BackupResponse, ChangeError, ClusterHistory, ClusterInfo,
+    ErrorCode, FileResponse, HistoryCheck, Hits, InboxPage, MemberHealth, MemberList, MemberRole, MessagePage,
     NotificationSettings, OpenAlert, OwnFiles, Privacy, Problem, QuorumJson, QuorumStatus, RoomEvent, RoomRole,
     ServerHealth, Severity, UserInfo,
 };
@@ -214,6 +214,16 @@ pub enum Response {
     OwnFiles {
         id: u64,
         page: OwnFiles,
+    },
+    /// The response to `AlertSettings`.
+    AlertSettings {
+        id: u64,
+        settings: Box<AlertSettings>,
+    },
+    /// A message that the client has just sent has these mentions, without their `@`, which notify no one.
+    Unmatched {
+        room: RoomId,
+        mentions: Vec<String>,
     },
 }
 

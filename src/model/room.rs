@@ -96,6 +96,8 @@ pub enum Amendment<'a> {
     Released,
     /// Pins (true) or unpins (false) the message in its room. Requires feature level 7.
     Pinned(bool),
+    /// Undoes `Settled` for an alert, which is then untaken. Requires feature level 8.
+    Reopened,
 }
 
 impl Amendment<'_> {
@@ -109,6 +111,7 @@ impl Amendment<'_> {
             Amendment::Taken => Amendment::Taken,
             Amendment::Settled => Amendment::Settled,
             Amendment::Released => Amendment::Released,
+            Amendment::Reopened => Amendment::Reopened,
             Amendment::Pinned(is_on) => Amendment::Pinned(*is_on),
             Amendment::Reminder { text, every_ms } => {
                 Amendment::Reminder { text: text.as_ref().into(), every_ms: *every_ms }
@@ -126,6 +129,7 @@ impl Amendment<'_> {
             Amendment::Taken => Amendment::Taken,
             Amendment::Settled => Amendment::Settled,
             Amendment::Released => Amendment::Released,
+            Amendment::Reopened => Amendment::Reopened,
             Amendment::Pinned(is_on) => Amendment::Pinned(is_on),
             Amendment::Reminder { text, every_ms } => Amendment::Reminder { text: text.into_owned().into(), every_ms },
         }

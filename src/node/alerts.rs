@@ -6,11 +6,13 @@ use super::context::Context;
 use super::view::View;
 use super::watchers::Watchers;
 use crate::chat::alerts::{Alert, AlertId};
+use crate::chat::notification_settings::ON_CALL;
 use crate::limits;
 use crate::model::{
-    AlertChunks, ErrorCode, Escalation, NotificationSettings, OpenAlert, Problem, Response, Severity, Watched,
+    AlertChunks, ErrorCode, Escalation, NotificationSettings, ON_CALL_NAME, OpenAlert, Problem, Response, Severity,
+    Watched,
 };
-use crate::types::{ConnId, FeatureLevel, RoomId};
+use crate::types::{AccountId, ConnId, FeatureLevel, RoomId};
 use crate::util::rng::mix;
 
 /// Rejects a request about alerts or notifications that this server cannot answer for this client. Returns whether
@@ -105,16 +107,18 @@ pub(super) fn send_notification_settings(cx: &mut Context<'_>, conn: ConnId, id:
         NotificationSettings {
             topic: account.map(|account| cx.state.inbox_topic(account)),
             levels: levels.filter(|(room, _)| is_readable(*room)).collect(),
-            escalation: escalation.map(|policy| {
-                let accounts = policy.accounts.iter().filter_map(|account| cx.state.accounts().get(*account));
-                Escalation {
-                    after_ms: policy.after_ms,
-                    users: accounts.map(|account| account.name.shown.to_string()).collect(),
-                }
-            }),
+            escalation: escalation.and_then(|policy| policy.steps.first()).map(|step| describe_step(cx, step)),
         }
     };
     cx.reply(conn, Response::NotificationSettings { id, settings });
+}
+
+pub(super) fn describe_step(view: &View, (after_ms, accounts): &(u64, Vec<AccountId>)) -> Escalation {
+    let name = |id: &AccountId| match view.state.accounts().get(*id) {
+        Some(account) => Some(account.name.shown.to_string()),
+        None => (*id == ON_CALL).then(|| ON_CALL_NAME.to_string()),
+    };
+    Escalation { after_ms: *after_ms, users: accounts.iter().filter_map(name).collect() }
 }
 
 /// Returns whether an alert has recently been posted without being added to the full table of open alerts.

@@ -36,10 +36,8 @@ impl CommandMetadata {
             }
             // These can be expensive, and apply can only pause between entries.
             Command::Act(operation)
-                if matches!(
-                    operation.act,
-                    Operation::Place { .. } | Operation::Change { .. } | Operation::SetEscalation { .. }
-                ) =>
+                if matches!(operation.act, Operation::Place { .. } | Operation::Change { .. })
+                    || operation.act.sets_escalation() =>
             {
                 (operation.head.lamport, false)
             }

@@ -138,6 +138,12 @@ impl Node {
             *operation = Operation::Notify { room: *room, notice: std::mem::take(notice), dedup: *dedup };
             changed = true;
         }
+        if let Operation::Report { report, .. } = operation
+            && let Report::Alerts(group) = &mut **report
+            && !self.view.state.has_alerting()
+        {
+            changed |= !std::mem::take(&mut group.subjects).is_empty();
+        }
         if operation.level() > self.view.state.level() {
             let text = self.view.upgrade_needed_message(operation.level());
             self.reply(conn, Response::Refused { id: head.seq.0, code: ErrorCode::NotYet, text });
@@ -187,6 +193,10 @@ fn name_target(view: &View, session: SessionId, operation: &mut Operation<'_>) -
         Operation::Amend { room, seq, amendment: Amendment::Taken | Amendment::Released | Amendment::Settled } => {
             view.state.alert_of(*room, *seq).is_some_and(|(_, alert)| std::mem::replace(seq, alert.seq) != alert.seq)
         }
+        Operation::Amend { room, seq, amendment: Amendment::Reopened } => view
+            .state
+            .any_alert_of(*room, *seq)
+            .is_some_and(|(_, alert)| std::mem::replace(seq, alert.seq) != alert.seq),
         _ => false,
     }
 }

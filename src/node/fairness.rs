@@ -98,7 +98,7 @@ fn extra_cost(view: &View, operation: &Operation<'_>) -> usize {
         Operation::Report { report, .. } => {
             return if let Report::Alerts(group) = &**report { group.members.len() } else { 0 };
         }
-        Operation::SetEscalation { .. } => return view.state.alerts().open_count() * limits::MESSAGES_PER_MEMBER,
+        _ if operation.sets_escalation() => return view.state.alerts().open_count() * limits::MESSAGES_PER_MEMBER,
         _ => {}
     }
     let (Operation::Place { room, .. } | Operation::Change { room, .. }) = operation else { return 0 };
@@ -118,8 +118,10 @@ fn extra_cost(view: &View, operation: &Operation<'_>) -> usize {
 /// Returns the extra cost to charge to the rate limit. It is zero if the sender cannot read the room, because the
 /// resulting delay would reveal that the room exists.
 pub(super) fn extra_weight(view: &View, conn: ConnId, operation: &Operation<'_>) -> u64 {
-    let (Operation::Place { room, .. } | Operation::Change { room, .. } | Operation::SetEscalation { room, .. }) =
-        operation
+    let (Operation::Place { room, .. }
+    | Operation::Change { room, .. }
+    | Operation::SetEscalation { room, .. }
+    | Operation::ConfigureAlerts { room, .. }) = operation
     else {
         return 0;
     };
@@ -135,6 +137,7 @@ pub(super) fn query_cost(view: &View, request: &Request) -> usize {
         // These can scan thousands of entries that the caller may not read.
         Request::Alerts { .. }
         | Request::AlertChunks { .. }
+        | Request::AlertSettings { .. }
         | Request::Inbox { .. }
         | Request::NotificationSettings { .. } => limits::WHO_QUERY_COST,
         // This scans the user's private rooms.

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use super::accounts::DeferredRequest;
 use crate::chat::command::{KeyId, OpenCommand};
-use crate::model::{EventMark, FileCursor, FileRequest, MemberChange, MessageQuery, Request, Search, StartAt};
+use crate::model::{
+    EventMark, FileCursor, FileRequest, MemberChange, MessageQuery, MonitorCursor, Request, Search, StartAt,
+};
 use crate::types::{Lamport, LogIndex, RoomId, Seq, SessionId, Span};
 
 /// How long to wait before retrying a query for which no leader could be confirmed.
@@ -69,6 +71,11 @@ pub(super) enum FreshQuery {
         id: u64,
         after: Option<FileCursor>,
     },
+    AlertSettings {
+        id: u64,
+        room: Option<RoomId>,
+        after: Option<MonitorCursor>,
+    },
     Inbox {
         id: u64,
         from: StartAt,
@@ -104,6 +111,7 @@ impl FreshQuery {
             | FreshQuery::Alerts { id, .. }
             | FreshQuery::AlertChunks { id, .. }
             | FreshQuery::OwnFiles { id, .. }
+            | FreshQuery::AlertSettings { id, .. }
             | FreshQuery::Inbox { id, .. }
             | FreshQuery::NotificationSettings { id, .. }
             | FreshQuery::Search { id, .. }

@@ -19,6 +19,7 @@ use crate::model::presentation::Presentation;
 use crate::model::{
     ErrorCode, EventKind, FileMessage, InboxItem, InboxPage, InboxReason, Notice, Response, RoomEvent, StartAt, Watched,
 };
+use crate::protocol::Codec;
 use crate::storage::log::{LinkQuery, LinkResult};
 use crate::types::{AccountId, ConnId, Lamport, Position, RoomId, Seq};
 use crate::util::truncate::shorten;
@@ -119,8 +120,8 @@ impl Inboxes {
             StartAt::After(after) => after,
             StartAt::Last(0) => latest,
             StartAt::Last(count) => {
-                let last =
-                    cx.state.select_inbox(account, (Lamport(0)..=latest, true), count as usize, cx.read_filter(conn));
+                let limit = (count as usize, wants_resolutions(cx, conn));
+                let last = cx.state.select_inbox(account, (Lamport(0)..=latest, true), limit, cx.read_filter(conn));
                 // If the scan ended early, start at the beginning rather than skip items.
                 last.items
                     .last()
@@ -152,7 +153,9 @@ impl Inboxes {
         let Some(account) = cx.account_on(conn) else { return cx.reject(conn, request.id, ErrorCode::LoginNeeded) };
         let latest = cx.state.clock().lamport;
         let range = (request.after.next()..=latest, false);
-        let selection = cx.state.select_inbox(account, range, limits::INBOX_ITEMS_PER_PAGE, cx.read_filter(conn));
+        let has_resolutions = wants_resolutions(cx, conn);
+        let limit = (limits::INBOX_ITEMS_PER_PAGE, has_resolutions);
+        let selection = cx.state.select_inbox(account, range, limit, cx.read_filter(conn));
         let cached = &self.cached;
         let events = selection.items.iter().map(|(_, item)| text_key(item));
         let missing = events.enumerate().find(|(_, key)| !cached.contains_key(key));
@@ -164,9 +167,9 @@ impl Inboxes {
             }
             Some((_, key)) => return self.wait_for_event(cx, conn, request, Some(key).filter(|_| may_read)),
         };
-        let items = selection.items[..count]
-            .iter()
-            .filter_map(|(id, item)| inbox_item(cx, account, (*id, item), cached.get(&text_key(item))?.as_ref()?));
+        let items = selection.items[..count].iter().filter_map(|(id, item)| {
+            inbox_item(cx, (account, has_resolutions), (*id, item), cached.get(&text_key(item))?.as_ref()?)
+        });
         let cursor = stopped_at.unwrap_or(latest.max(request.after));
         let page = InboxPage { items: items.collect(), cursor, more: stopped_at.is_some(), fresh: request.fresh };
         if request.watch && !page.more {
@@ -225,9 +228,14 @@ impl Inboxes {
     }
 }
 
+/// Returns whether a client is an ntfy app, which replaces a notification. Others would take a resolution for a new item.
+fn wants_resolutions(view: &View, conn: ConnId) -> bool {
+    view.connections.get(conn).is_some_and(|connection| matches!(connection.codec, Some(Codec::Web(_))))
+}
+
 fn inbox_item(
     view: &View,
-    account: AccountId,
+    (account, has_resolutions): (AccountId, bool),
     (id, item): (Lamport, &Reference),
     (event, presentation): &Content,
 ) -> Option<InboxItem> {
@@ -246,6 +254,7 @@ fn inbox_item(
     let room = view.state.room_name(Some(account), view.state.room(item.room)?).to_string();
     let text =
         if item.reason == InboxReason::Invitation { format!("invited you to {room}") } else { notice.text.to_string() };
+    let replaces = item.replaces().filter(|_| has_resolutions);
     Some(InboxItem {
         id,
         reason: item.reason,
@@ -259,12 +268,17 @@ fn inbox_item(
         text,
         link: notice.link.to_string(),
         priority: match item.reason {
+            _ if replaces.is_some() => notice.priority.min(limits::QUIET_PRIORITY_MAX),
             InboxReason::Escalation => 5,
+            // An escalation that has reached none of its users.
+            InboxReason::Mention if item.quotes != item.seq => 5,
+            InboxReason::Alert if notice.priority <= limits::QUIET_PRIORITY_MAX => notice.priority,
             InboxReason::Mention | InboxReason::Direct | InboxReason::Alert => notice.priority.max(4),
             InboxReason::Invitation | InboxReason::Message => notice.priority,
         },
         unread: view.state.read_markers().is_unread(account, item.room, item.seq),
         file,
         presentation: presentation.clone(),
+        replaces,
     })
 }

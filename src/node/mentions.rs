@@ -4,17 +4,18 @@ use std::collections::BTreeSet;
 
 use super::context::Context;
 use super::presence::Presence;
+use super::view::View;
 use crate::chat::Room;
-use crate::chat::admission::fold_user;
 use crate::chat::authorization::{Permission, authorize};
-use crate::chat::mentions::{self, Mentions};
+use crate::chat::mentions::{self, GroupMention, Mentions};
+use crate::chat::notification_settings::ON_CALL;
 use crate::limits;
 use crate::model::{Operation, Privacy, Response, RoomRole, SequencedOperation};
 use crate::protocol::Codec;
 use crate::types::{AccountId, ConnId};
 
-/// Returns the mentions of an operation, or `None` if it cannot have any. Tells the sender about mentioned users
-/// who cannot read the room, and about a direct message that has no reader.
+/// Returns the mentions of an operation, or `None` if it cannot have any. Tells the sender about mentioned users who cannot
+/// read the room, about mentions that reach no one, and about a direct message that has no reader.
 pub(super) fn resolve_mentions(
     cx: &mut Context<'_>,
     presence: &Presence,
@@ -32,45 +33,79 @@ pub(super) fn resolve_mentions(
     if !has_mentions && departed.is_none() {
         return None;
     }
-    let is_name = |name: &str| name == mentions::HERE || name == mentions::ALL || accounts.named(name).is_some();
-    let mut names: BTreeSet<String> = texts.into_iter().flat_map(|text| mentions::find(text, is_name)).collect();
-    let mut everyone = names.contains(mentions::ALL);
+    let group_of = |name: &str| GroupMention::named(name, accounts.named(name).is_some());
+    let is_name = |name: &str| accounts.named(name).is_some() || group_of(name).is_some();
+    let names: BTreeSet<String> = texts.into_iter().flat_map(|text| mentions::find(text, is_name)).collect();
 
     let principal = accounts.principal(&cx.state.session(operation.head.session)?.key, cx.now.wall_ms);
-    let writable = room.filter(|room| authorize(cx.auth(), principal, Permission::Write((*room).into())).is_ok());
-    let departed = departed.into_iter().flatten().filter_map(|id| accounts.get(id));
-    let departed = departed.filter(|account| !names.contains(&*account.name.folded));
-    let named = names.iter().filter_map(|name| accounts.named(name)).chain(departed);
-    let unreached = named.filter(|account| writable.is_some_and(|room| !cx.state.can_read(account.id, room)));
-    let users: Vec<String> = unreached.map(|account| account.name.shown.to_string()).collect();
-    let unreached = writable.filter(|_| !users.is_empty()).map(|room| Response::Unreached { room: room.id, users });
-
-    if names.contains(mentions::HERE) {
-        match room.filter(|room| room.members() <= limits::MENTIONS_PER_MESSAGE_MAX) {
-            Some(room) => {
-                let online = presence.online_members(cx, room).0;
-                names.extend(online.iter().filter_map(|name| Some(fold_user(name).ok()?.folded.to_string())));
-            }
-            None => everyone = true,
+    let writable = room.filter(|room| authorize(cx.auth(), principal, Permission::Post((*room).into())).is_ok());
+    let writer = principal.account_id();
+    let named = names.iter().filter_map(|name| accounts.named(name));
+    let mut resolved = Mentions { accounts: named.map(|account| account.id).collect(), everyone: false };
+    let mut unmatched: Vec<String> = texts.into_iter().flat_map(|text| mentions::find_unknown(text, is_name)).collect();
+    for (name, group) in names.iter().filter_map(|name| Some((name, group_of(name)?))) {
+        if !add_group(cx, presence, (room, writer), group, &mut resolved) {
+            unmatched.push(name.clone());
         }
     }
-    let mut ids: Vec<_> = names.iter().filter_map(|name| accounts.named(name)).map(|account| account.id).collect();
     // An edit does not withdraw `@here` from the users who have gone offline since.
     if let Operation::Amend { room, seq, .. } = operation.act
-        && names.contains(mentions::HERE)
+        && names.iter().any(|name| group_of(name) == Some(GroupMention::Here))
     {
-        ids.extend(cx.state.inbox().mentioned_in(room, seq));
+        resolved.accounts.extend(cx.state.inbox().mentioned_in(room, seq));
     }
-    ids.sort_unstable();
-    ids.dedup();
-    everyone |= ids.len() > limits::MENTIONS_PER_MESSAGE_MAX;
-    ids.truncate(limits::MENTIONS_PER_MESSAGE_MAX);
+    resolved.accounts.sort_unstable();
+    resolved.accounts.dedup();
+    resolved.everyone |= resolved.accounts.len() > limits::MENTIONS_PER_MESSAGE_MAX;
+    resolved.accounts.truncate(limits::MENTIONS_PER_MESSAGE_MAX);
 
     let codec = cx.connections.get(conn).and_then(|connection| connection.codec);
-    if let (Some(response), Some(Codec::Native(2..) | Codec::WebUi)) = (unreached, codec) {
-        cx.reply(conn, response);
+    if let (Some(room), Some(Codec::Native(2..) | Codec::WebUi)) = (writable, codec) {
+        let departed = departed.into_iter().flatten().filter_map(|id| accounts.get(id));
+        let departed = departed.filter(|account| !names.contains(&*account.name.folded));
+        let named = names.iter().filter_map(|name| accounts.named(name)).chain(departed);
+        // A bot may not learn who can read the room.
+        let may_know = authorize(cx.auth(), principal, Permission::Write(room.into())).is_ok();
+        let unreached = named.filter(|account| may_know && !cx.state.can_read(account.id, room));
+        let (room, users) = (room.id, Vec::from_iter(unreached.map(|account| account.name.shown.to_string())));
+        unmatched.retain(|name| may_know || group_of(name) == Some(GroupMention::OnCall));
+        if !users.is_empty() {
+            cx.reply(conn, Response::Unreached { room, users });
+        }
+        if !unmatched.is_empty() {
+            cx.reply(conn, Response::Unmatched { room, mentions: unmatched });
+        }
     }
-    has_mentions.then_some(Mentions { accounts: ids, everyone })
+    has_mentions.then_some(resolved)
+}
+
+/// Adds the accounts that a group stands for. Returns false if that is known to be no one, except for the writer.
+fn add_group(
+    view: &View,
+    presence: &Presence,
+    (room, writer): (Option<&Room>, Option<AccountId>),
+    group: GroupMention,
+    resolved: &mut Mentions,
+) -> bool {
+    let is_other = |account: &AccountId| Some(*account) != writer;
+    match group {
+        // Resolving it in `apply` takes into account a change that is still in flight.
+        GroupMention::OnCall => {
+            resolved.accounts.extend(view.state.has_alerting().then_some(ON_CALL));
+            room.is_none_or(|room| !view.state.readers_among(room.id, &[ON_CALL]).is_empty())
+        }
+        GroupMention::Here if let Some(online) = room.and_then(|room| presence.online_followers(view, room)) => {
+            resolved.accounts.extend(&online);
+            online.iter().any(is_other)
+        }
+        GroupMention::Here | GroupMention::All => {
+            resolved.everyone = true;
+            match room.filter(|room| room.privacy() != Privacy::Everybody) {
+                Some(room) => room.private_members().any(|member| is_other(&member)),
+                None => view.state.accounts().count() > usize::from(writer.is_some()),
+            }
+        }
+    }
 }
 
 /// Returns the users who have left a direct conversation, if only one user remains in it.

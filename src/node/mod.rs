@@ -35,6 +35,7 @@
 //! - `presence`: who is connected.
 
 mod accounts;
+mod alert_settings;
 mod alerts;
 mod appender;
 mod apply;

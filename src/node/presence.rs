@@ -12,10 +12,10 @@ use super::view::View;
 use crate::chat::Room;
 use crate::chat::authorization::Permission;
 use crate::limits;
-use crate::model::{Name, Privacy, Response, UserInfo};
+use crate::model::{Name, NotificationLevel, Privacy, Response, UserInfo};
 use crate::protocol::Codec;
 use crate::protocol::wire::peer::PeerMessage;
-use crate::types::{ConnId, RoomId, ServerId, SessionId, Tick};
+use crate::types::{AccountId, ConnId, RoomId, ServerId, SessionId, Tick};
 use crate::util::ordered_table::OrderedTable;
 
 /// A set of case-folded usernames.
@@ -130,7 +130,7 @@ impl Presence {
     }
 
     /// Returns the users who have joined a room as two lists: online and offline.
-    pub fn online_members(&self, view: &View, room: &Room) -> (Vec<String>, Vec<String>) {
+    fn online_members(&self, view: &View, room: &Room) -> (Vec<String>, Vec<String>) {
         // Servers of earlier releases do not report presence.
         let is_complete =
             view.cluster.peer_statuses().all(|peer| !peer.is_here || supports_presence(view, peer.server));
@@ -139,6 +139,31 @@ impl Presence {
             if !is_complete || is_connected(folded) { &mut here } else { &mut away }.push(shown.to_string());
         }
         (here, away)
+    }
+
+    /// Returns the connected accounts that have joined a room, or can read it and have neither left nor muted it. Returns
+    /// `None` if there are too many to mention.
+    pub fn online_followers(&self, view: &View, room: &Room) -> Option<Vec<AccountId>> {
+        let (accounts, settings) = (view.state.accounts(), view.state.notification_settings());
+        let is_connected = self.connection_check(view);
+        let joined = room.user_names().map(|(folded, _)| folded);
+        let members = room.private_members().filter_map(|id| accounts.get(id)).map(|account| &*account.name.folded);
+        let uncounted = view.connections.presence_changes.iter().filter_map(|session| view.state.session(*session));
+        let connected = self.local_counts.keys().chain(self.remote.values().flatten()).map(|name| &**name);
+        let public = connected.chain(uncounted.map(|session| &*session.name.folded));
+        let others = members.chain(public.take_while(|_| room.privacy() == Privacy::Everybody));
+        let mut candidates = joined.map(|name| (name, true)).chain(others.map(|name| (name, false)));
+        let mut followers = BTreeSet::new();
+        for (name, has_joined) in candidates.by_ref().take(limits::HERE_SCANNED_MAX) {
+            let Some(account) = accounts.named(name).filter(|_| is_connected(name)) else { continue };
+            let has_left =
+                matches!(settings.level(account.id, room.id), Some(NotificationLevel::Left | NotificationLevel::Muted));
+            if (has_joined || !has_left) && view.state.can_read(account.id, room) {
+                followers.insert(account.id);
+            }
+        }
+        (candidates.next().is_none() && followers.len() <= limits::MENTIONS_PER_MESSAGE_MAX)
+            .then(|| followers.into_iter().collect())
     }
 
     /// Returns a function that says whether a case-folded name has a session at this server or a reachable one.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::Node;
+use super::alert_settings::send_alert_settings;
 use super::alerts::{list_alert_chunks, list_alerts, send_notification_settings};
 use super::backup::send_backup_head;
 use super::connections::Caller;
@@ -204,6 +205,9 @@ impl Node {
             }
             FreshQuery::ChangeMembers { id, base, change } => {
                 self.members.forward(context!(self), (conn, id), base, change, fresh)
+            }
+            FreshQuery::AlertSettings { id, room, after } => {
+                send_alert_settings(context!(self), conn, id, (room, after), fresh)
             }
             FreshQuery::OwnFiles { id, after } => list_own_files(context!(self), conn, id, after, fresh),
             FreshQuery::AlertChunks { id, after, known, watch } => {

@@ -70,7 +70,8 @@ impl PendingMarkers {
         let markers = std::mem::take(&mut self.unsent).into_iter().filter_map(|((account, room), seq)| {
             let seq = seq.min(state.room(room)?.seq);
             // A marker at 0 makes the first messages of an empty room count as unread.
-            let is_new = state.read_markers().of(account, room) < Some(seq);
+            let is_new = state.read_markers().of(account, room) < Some(seq)
+                || state.read_markers().late_mentions_in(account, room).any(|mention| mention <= seq);
             (is_new && state.accepts_marker(account, room, seq)).then_some((account, room, seq))
         });
         let markers: Vec<_> = markers.collect();

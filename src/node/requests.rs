@@ -13,6 +13,7 @@ use crate::model::{AccountRequest, AuthMode, ErrorCode, KeySecret, MessageQuery,
 use crate::protocol::Codec;
 use crate::protocol::wire::{auth, command};
 use crate::types::{ConnId, Origin, ServerId};
+use crate::util::truncate::shorten;
 
 /// Returns the request's id if it reads replicated data without waiting, so that staleness must be checked on arrival.
 /// Lookups and subscriptions may wait for an election first, and are checked when they complete.
@@ -148,6 +149,10 @@ impl Node {
                 let deferred = self.accounts.receive(context!(self), conn, id, once, *request);
                 self.route_account_changes();
                 return deferred.map(|request| FreshQuery::Account(request.into()));
+            }
+            Request::AlertSettings { id, room, mut after } => {
+                after.iter_mut().for_each(|(_, name)| *name = shorten(name, limits::ROOM_NAME_BYTES_MAX));
+                return Some(FreshQuery::AlertSettings { id, room, after });
             }
             Request::OwnFiles { id, after } => return Some(FreshQuery::OwnFiles { id, after }),
             Request::AlertChunks { id, after, mut known, watch } => {

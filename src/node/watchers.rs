@@ -119,8 +119,11 @@ impl Watchers {
         for audience in view.state.inbox().added_by(stamp.lamport, room, seq) {
             is_added = true;
             match audience {
-                Audience::Account(account) => drop(inbox.changed_accounts.insert(account)),
-                Audience::Readers => drop(inbox.changed_rooms.insert(room)),
+                Audience::Account(account) => inbox.changed_accounts.extend([account]),
+                Audience::Readers => inbox.changed_rooms.extend([room]),
+                Audience::Followers if view.state.inbox().has_resolution(room, seq) => {
+                    inbox.changed_rooms.extend([room])
+                }
                 Audience::Followers => {
                     inbox.changed_accounts.extend(view.state.notification_settings().followers(room))
                 }
@@ -149,6 +152,6 @@ fn may_change_alerts(command: &Command<'_>) -> bool {
             !matches!(amendment, Amendment::Reaction(..) | Amendment::Pinned(_))
         }
         Some(_) => false,
-        None => matches!(command, Command::Leader(LeaderCommand::Escalate { .. })),
+        None => matches!(command, Command::Leader(LeaderCommand::Escalate { .. } | LeaderCommand::Notice(_))),
     }
 }

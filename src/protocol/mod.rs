@@ -12,7 +12,7 @@ pub mod wire;
 use std::borrow::Cow;
 
 use crate::limits;
-use crate::model::proxy::{PresentedMessage, ProxyMessage};
+use crate::model::proxy::{ProxyMessage, Submission};
 use crate::model::{Request, Response, RoomEvent, SequencedOperation};
 use crate::types::Span;
 
@@ -86,8 +86,8 @@ pub enum ClientMessage<'a> {
     Post(Box<ProxyMessage>),
     /// A request for the server's metrics, to be answered through [`ClientProtocol::write_metrics`].
     Metrics,
-    /// Like `Post`, for a message with a presentation for ntfy clients.
-    PostPresented(Box<PresentedMessage>),
+    /// Like `Post`, for a message with a presentation for ntfy clients, or for another operation.
+    Submit(Box<Submission>),
 }
 
 /// The action to take when a client has not completed a request in time.

@@ -477,7 +477,7 @@ impl Server {
                     (*message).into(),
                     &self.node,
                 ),
-                LocalRequest::PostPresented(message) => {
+                LocalRequest::Submit(message) => {
                     proxy_sessions::post(&mut self.proxy_sessions, self.now.tick, requester, *message, &self.node)
                 }
                 LocalRequest::Metrics => {

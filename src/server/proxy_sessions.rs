@@ -4,12 +4,12 @@ use super::ConnIdAllocator;
 use super::clients::Clients;
 use crate::client::core::proxy_pool::ProxyPool;
 use crate::client::core::proxy_session::{ProxyAction, ProxyMessage};
-use crate::model::proxy::{PresentedMessage, UploadStep};
+use crate::model::proxy::{Submission, UploadStep};
 use crate::node::{Input, Node};
 use crate::protocol::wire::auth::key_id;
 use crate::types::{AccountId, ConnId, Now, Tick};
 
-pub(super) fn post(pool: &mut ProxyPool, now: Tick, requester: ConnId, message: PresentedMessage, node: &Node) {
+pub(super) fn post(pool: &mut ProxyPool, now: Tick, requester: ConnId, message: Submission, node: &Node) {
     let account = prepare_post(pool, &message, node);
     pool.post_as(now, requester, message, account);
 }

@@ -176,6 +176,8 @@ impl FeatureLevel {
     pub(crate) const GUARDED_ROOMS: FeatureLevel = FeatureLevel(8);
     /// Starting at this level, full tables free themselves, and commands carry the facts that tables have evicted.
     pub(crate) const AGING: FeatureLevel = FeatureLevel(8);
+    /// Starting at this level, rooms have escalation steps, users on call and job monitors.
+    pub(crate) const ALERTING: FeatureLevel = FeatureLevel(8);
 }
 
 impl Lamport {

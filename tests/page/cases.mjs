@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import process from "node:process";
 import { find_links } from "../../src/web/base/links.js";
 import { parse_time } from "../../src/web/base/parse_time.js";
+import * as settings from "../../src/web/commands/alert_settings.js";
 import { ALIASES, COMMANDS, parse_direct_message, parse_input } from "../../src/web/commands/parse.js";
 import { find_terms } from "../../src/web/search/highlight.js";
 import { parse_query } from "../../src/web/search/query.js";
@@ -79,10 +80,22 @@ assert.deepEqual(find_terms("Größe  der Straße", ["strasse", "grösse der", "
   [11, 17],
 ]);
 
-const { commands, aliases, direct_messages } = load("commands");
+const { commands, aliases, direct_messages, alert_settings } = load("commands");
 assert.deepEqual(Object.keys(COMMANDS).sort(), commands.sort());
 assert.deepEqual(ALIASES, aliases);
 for (const [rest, expected] of direct_messages) assert.deepEqual(parse_direct_message(rest), expected, rest);
+/** @type {Record<string, (text: string) => object | null>} */
+const parsers = {
+  escalate: settings.parse_escalation,
+  oncall: settings.parse_on_call,
+  monitor: settings.parse_monitor,
+};
+for (const [input, expected] of alert_settings) {
+  const [, command, rest] = /^\/(\S+) (.*)$/.exec(input) ?? [];
+  assert.deepEqual(parsers[command](rest), expected, input);
+  if (expected?.steps?.length)
+    assert.deepEqual(settings.parse_escalation(settings.format_escalation(expected)), expected, input);
+}
 for (const [input, expected] of [
   ["hello /join", { text: "hello /join" }],
   ["//etc is full", { text: "/etc is full" }],

@@ -73,10 +73,9 @@ export default async function inbox() {
     // A muted room notifies only of an escalation.
     await page.click("#title");
     await page.selectOption("#level", "muted");
-    await page.fill("#escalation-users", "@mara");
-    await page.fill("#escalation-delay", "0.02");
+    await page.fill("#escalation", "1s @mara");
     await mara.pictured("room-dialog");
-    await page.click(".escalation button");
+    await page.click("form:has(#escalation) button");
     await mara.shows("#log > li:last-child", /escalat/i);
     await mara.attention("hidden");
     await post("deploys", "@mara the deploy failed", { Priority: "high" });

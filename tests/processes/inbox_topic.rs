@@ -51,7 +51,7 @@ fn next(socket: &mut WebSocket<TcpStream>, field: &str, value: &str) -> Value {
     objects.find_map(|object| object.ok().filter(|object| object[field] == value)).unwrap()
 }
 
-fn poll(cluster: &Cluster, id: &str, topics: &str, token: &str, since: &str) -> Vec<Value> {
+pub fn poll(cluster: &Cluster, id: &str, topics: &str, token: &str, since: &str) -> Vec<Value> {
     let body = cluster.get(id, &format!("/{topics}/json?poll=1&token={token}&since={since}"));
     body.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
@@ -94,7 +94,8 @@ fn only_its_account_reads_an_inbox_and_no_one_posts_to_it() {
     post(&cluster, "db", "full&title=Disk&priority=5&click=http://db1/&sid=disk");
     let item: Value = serde_json::from_str(&lines.next().unwrap()).unwrap();
     let expected = json!({"id": item["id"], "time": item["time"], "event": "message", "topic": spelling, "user": "web",
-        "title": "Disk (web in db)", "message": "full", "priority": 5, "click": "http://db1/"});
+        "title": "Disk (web in db)", "message": "full", "priority": 5, "click": "http://db1/",
+        "sequence_id": item["sequence_id"].as_str().unwrap()});
     assert_eq!(item, expected);
     let raw = cluster.get("server1", &format!("/{topic}/raw?poll=1&since=latest&token={token}"));
     assert_eq!(raw, "Disk (web in db): full\n");

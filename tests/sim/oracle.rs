@@ -377,7 +377,8 @@ impl Oracle {
         }
         let keyed = match command.operation().map(|operation| &operation.act) {
             // These operations, and other commands such as an operator's, may repeat a text.
-            Some(Operation::Report { .. } | Operation::SetEscalation { .. }) | None => true,
+            Some(Operation::Report { .. } | Operation::SetEscalation { .. } | Operation::ConfigureAlerts { .. })
+            | None => true,
             Some(operation) => expiry::key_of(operation).is_some(),
         };
         for &(room, position, seq) in applied.items.iter() {

@@ -234,9 +234,7 @@ impl World {
                     }
                     DecodeResult::Complete(
                         other @ (None
-                        | Some(
-                            ClientMessage::Post(_) | ClientMessage::PostPresented(_) | ClientMessage::Metrics,
-                        )),
+                        | Some(ClientMessage::Post(_) | ClientMessage::Submit(_) | ClientMessage::Metrics)),
                         _,
                     ) => {
                         let text = format!("unexpected client request: {other:?}");

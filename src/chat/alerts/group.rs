@@ -1,6 +1,7 @@
 //! The members of an alert group at one site, merged from notifications that can be repeated, delayed or truncated.
 //!
-//! Whenever the evidence is unclear, the group keeps firing.
+//! Whenever the evidence is unclear, the group keeps firing. A sender stops naming an alert that is silenced or inhibited,
+//! and does not report its end. From feature level 8 on, such a member is *unreported*, and does not keep the group open.
 
 use serde::{Deserialize, Serialize};
 
@@ -20,6 +21,18 @@ pub(in crate::chat) struct GroupState {
     latest_ms: u64,
     /// The log age at which the group stopped firing, unless it has fired since.
     resolved_at: Option<u64>,
+    /// Empty below feature level 8. It has its own checkpoint record.
+    #[serde(skip)]
+    pub(super) details: GroupDetails,
+}
+
+/// The order of the fields is part of the checkpoint format.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(in crate::chat) struct GroupDetails {
+    /// The latest values of [`AlertGroup::subjects`].
+    subjects: Vec<u64>,
+    /// The fingerprints of the members that became unreported during the latest incident.
+    unreported: Vec<u64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -57,6 +70,8 @@ pub(in crate::chat) struct Merged {
     pub has_new_alert: bool,
     /// Whether a newer notification contradicts this one.
     pub is_contradicted: bool,
+    /// Whether an alert has started, and all that fired before have ended or become unreported without a resolution.
+    pub starts_incident: bool,
 }
 
 impl GroupState {
@@ -67,6 +82,8 @@ impl GroupState {
     pub fn is_valid(&self) -> bool {
         self.members.len() <= limits::GROUP_MEMBERS_MAX
             && self.sites.len() <= limits::GROUP_SITES_MAX
+            && self.details.subjects.len() <= 2 * limits::REPORT_SUBJECTS_MAX
+            && self.details.unreported.len() <= limits::GROUP_MEMBERS_MAX
             && self.members.is_sorted_by(|a, b| a.alert.fingerprint < b.alert.fingerprint)
     }
 
@@ -74,9 +91,15 @@ impl GroupState {
         self.members.binary_search_by_key(&fingerprint, |member| member.alert.fingerprint)
     }
 
-    /// Returns whether the notification names an alert of this group, which proves that it is from the same site.
+    pub fn unreported_count(&self) -> usize {
+        self.details.unreported.len()
+    }
+
+    /// Returns whether the notification names an alert of this group, with any severity. That proves that it is from the
+    /// same site.
     pub fn overlaps(&self, report: &AlertGroup) -> bool {
         report.members.iter().any(|alert| self.position(alert.fingerprint).is_ok())
+            || report.subjects.iter().any(|subject| self.details.subjects.contains(subject))
     }
 
     /// Returns whether the notification can be about alerts that earlier ones left out.
@@ -93,6 +116,7 @@ impl GroupState {
                 Err(at) => self.members.insert(at, *member),
             }
         }
+        self.add_subjects(&other.details.subjects);
         self.omitted = self.omitted.max(other.omitted);
         self.latest_ms = self.latest_ms.max(other.latest_ms);
         self.resolved_at = self.resolved_at.max(other.resolved_at);
@@ -134,13 +158,72 @@ impl GroupState {
         }
     }
 
+    fn add_subjects(&mut self, subjects: &[u64]) {
+        let known = &mut self.details.subjects;
+        known.retain(|subject| !subjects.contains(subject));
+        known.splice(..0, subjects.iter().copied());
+        known.truncate(2 * limits::REPORT_SUBJECTS_MAX);
+    }
+
+    /// Like [`GroupState::merge`], with the rules for unreported members.
+    pub fn merge_with_silences(&mut self, report: &AlertGroup, now: u64) -> Merged {
+        let was_firing: Vec<_> =
+            self.members.iter().map(|member| member.alert).filter(|alert| alert.is_firing).collect();
+        let (was_complete, was_resolved) = (self.omitted.is_none(), !self.is_firing());
+        // A delayed copy must not bring back a member that a newer notification has left out.
+        let is_delayed = self.lacks_newer(report, now) || self.ended_until(report, now) > 0;
+        let is_ignored =
+            |alert: &GroupMember| is_delayed && alert.is_firing && self.details.unreported.contains(&alert.fingerprint);
+        let ignored: Vec<u64> =
+            report.members.iter().filter(|alert| is_ignored(alert)).map(|alert| alert.fingerprint).collect();
+        let mut merged = self.merge_except(report, &ignored, now);
+
+        // The end of an unreported member is news, although it had stopped counting as firing.
+        merged.has_news |=
+            report.members.iter().any(|it| !it.is_firing && self.details.unreported.contains(&it.fingerprint));
+        let is_new_incident = was_resolved && self.is_firing();
+        let is_named = |fingerprint: &u64| lists(report, *fingerprint) && !ignored.contains(fingerprint);
+        let mut unreported = std::mem::take(&mut self.details.unreported);
+        unreported.retain(|it| {
+            !is_new_incident && !is_named(it) && self.position(*it).is_ok_and(|at| !self.members[at].alert.is_firing)
+        });
+        // A copy has no news, and may be older than the notification that has last named a member.
+        if merged.has_news && !merged.is_contradicted && !omits_firing(report) {
+            let is_older =
+                |member: &&mut Member| member.alert.is_firing && (1..report.time_ms).contains(&member.alert.time_ms);
+            for member in self.members.iter_mut().filter(is_older).filter(|member| !names(report, member)) {
+                // With an end before its start, the member fires again as soon as a notification names it.
+                (member.alert.is_firing, member.alert.time_ms, member.changed_at) =
+                    (false, member.alert.time_ms - 1, now);
+                unreported.push(member.alert.fingerprint);
+            }
+        }
+        let has_restarted = |old: &GroupMember| {
+            let new = self.position(old.fingerprint).map(|at| self.members[at].alert);
+            new.is_ok_and(|new| new.is_firing && old.time_ms > 0 && is_later_occurrence(new.time_ms, old.time_ms))
+        };
+        merged.starts_incident = merged.has_new_alert
+            && was_complete
+            && !was_resolved
+            && was_firing.iter().all(|old| unreported.contains(&old.fingerprint) || has_restarted(old));
+        self.details.unreported = if merged.starts_incident { Vec::new() } else { unreported };
+        self.add_subjects(&report.subjects);
+        self.resolved_at = if self.is_firing() { None } else { self.resolved_at.or(Some(now)) };
+        merged
+    }
+
     /// Merges a notification that arrives at the log age `now`.
     pub fn merge(&mut self, report: &AlertGroup, now: u64) -> Merged {
+        self.merge_except(report, &[], now)
+    }
+
+    fn merge_except(&mut self, report: &AlertGroup, ignored: &[u64], now: u64) -> Merged {
         let mut merged = Merged::default();
         let superseded_until = self.superseded_until(report, now);
         let is_superseded = |time_ms: u64| (1..=superseded_until).contains(&time_ms);
         merged.is_contradicted = superseded_until > 0;
-        for alert in report.members.iter().filter(|alert| !alert.is_firing || !is_superseded(alert.time_ms)) {
+        let is_current = |alert: &&GroupMember| !alert.is_firing || !is_superseded(alert.time_ms);
+        for alert in report.members.iter().filter(is_current).filter(|alert| !ignored.contains(&alert.fingerprint)) {
             self.merge_member(*alert, now, &mut merged);
         }
         let is_status_complete = self.omitted.is_some_and(|omitted| omitted.is_status_complete);
@@ -152,11 +235,7 @@ impl GroupState {
             // The notification names all of its firing alerts, but not all of the resolved ones.
             self.resolve_unnamed(report, now, &mut merged);
         }
-        // A complete notification that lacks an alert that has just started was written before that.
-        let is_newer = |member: &Member| member.alert.time_ms > report.time_ms && is_recent(member.changed_at, now);
-        merged.is_contradicted |= !omits_firing(report)
-            && self.members.iter().any(|member| member.alert.is_firing && is_newer(member) && !names(report, member));
-
+        merged.is_contradicted |= self.lacks_newer(report, now);
         self.latest_ms = self.latest_ms.max(report.time_ms);
         if !self.sites.contains(&report.site) {
             self.sites.insert(0, report.site);
@@ -167,14 +246,23 @@ impl GroupState {
         merged
     }
 
+    /// Returns whether a complete notification lacks an alert that has just started, and was therefore written before that.
+    fn lacks_newer(&self, report: &AlertGroup, now: u64) -> bool {
+        let is_newer = |member: &Member| member.alert.time_ms > report.time_ms && is_recent(member.changed_at, now);
+        !omits_firing(report)
+            && self.members.iter().any(|member| member.alert.is_firing && is_newer(member) && !names(report, member))
+    }
+
     /// Returns the time up to which a newer notification has replaced the firing alerts of a delayed one, or 0.
     ///
     /// In a large group, the delayed notification can name alerts whose resolution the newer one only counted. They
     /// would fire forever. If they do still fire, the newer one has named them or has set `omitted`.
     fn superseded_until(&self, report: &AlertGroup, now: u64) -> u64 {
-        if self.members.len() < limits::REPORT_MEMBERS_MAX {
-            return 0;
-        }
+        if self.members.len() < limits::REPORT_MEMBERS_MAX { 0 } else { self.ended_until(report, now) }
+    }
+
+    /// Returns the latest end among the alerts that the notification names as firing although they have just ended, or 0.
+    fn ended_until(&self, report: &AlertGroup, now: u64) -> u64 {
         let ends = report.members.iter().filter(|alert| alert.is_firing).filter_map(|alert| {
             let known = self.members[self.position(alert.fingerprint).ok()?];
             let has_ended = !known.alert.is_firing && (1..=known.alert.time_ms).contains(&alert.time_ms);
@@ -197,7 +285,7 @@ impl GroupState {
         let is_change = if alert.is_firing == known.alert.is_firing {
             known.advance(alert, now);
             // The notifications in between were lost or are delayed.
-            time_ms > known_ms.saturating_add(ALERT_TIME_TOLERANCE.as_ms())
+            is_later_occurrence(time_ms, known_ms)
         } else {
             let is_current = match alert.is_firing {
                 _ if time_ms == 0 => true,
@@ -276,8 +364,16 @@ fn is_recent(at: u64, now: u64) -> bool {
     now.saturating_sub(at) < REORDER_WINDOW.as_ms()
 }
 
+fn is_later_occurrence(time_ms: u64, known_ms: u64) -> bool {
+    time_ms > known_ms.saturating_add(ALERT_TIME_TOLERANCE.as_ms())
+}
+
 fn names(report: &AlertGroup, member: &Member) -> bool {
-    report.members.binary_search_by_key(&member.alert.fingerprint, |alert| alert.fingerprint).is_ok()
+    lists(report, member.alert.fingerprint)
+}
+
+fn lists(report: &AlertGroup, fingerprint: u64) -> bool {
+    report.members.binary_search_by_key(&fingerprint, |alert| alert.fingerprint).is_ok()
 }
 
 fn total(report: &AlertGroup) -> u64 {

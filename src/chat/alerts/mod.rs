@@ -1,5 +1,5 @@
-//! The table of alerts. It holds every open alert, and recently closed alert groups, which are needed to recognize
-//! outdated notifications. `state::alerts` has the rules.
+//! The table of alerts. It holds every open alert, recently closed alert groups, which are needed to recognize outdated
+//! notifications, and the alerts that can be reopened. `state::alerts` has the rules.
 
 mod group;
 
@@ -14,7 +14,7 @@ use super::versions::Slot;
 use crate::limits;
 use crate::model::{AlertState, Notice};
 use crate::types::{LogIndex, Position, RoomId, Seq};
-pub(super) use group::{GroupState, Merged};
+pub(super) use group::{GroupDetails, GroupState, Merged};
 
 /// An alert's room and the number of the message that opened it.
 pub(crate) type AlertId = (RoomId, Seq);
@@ -45,7 +45,8 @@ pub(crate) struct Alert {
     pub position: Position,
     pub user: String,
     pub key: String,
-    /// Excerpts of the latest notice that was firing. Empty once the alert is closed or its message has expired.
+    /// Excerpts of the latest notice that was firing. Empty once its message has expired, and in a closed alert
+    /// that cannot be reopened.
     pub title: String,
     pub text: String,
     pub link: String,
@@ -59,7 +60,7 @@ pub(crate) struct Alert {
     /// When the alert was opened or last released.
     pub(super) untaken_at: u64,
     pub(super) escalate_at: Option<u64>,
-    /// The message that escalated the alert since `untaken_at`.
+    /// The latest message that escalated the alert since `untaken_at`.
     pub escalation: Option<Seq>,
     /// For an alert group: a hash of its key and of the sender's credential, and its members.
     pub(super) group: Option<(Slot, Box<GroupState>)>,
@@ -70,6 +71,24 @@ pub(crate) struct Alert {
     /// before feature level 8.
     #[serde(skip)]
     pub(super) author: Option<KeyId>,
+    /// Empty below feature level 8. It has its own checkpoint record.
+    #[serde(skip)]
+    pub(super) details: Details,
+}
+
+/// The order of the fields is part of the checkpoint format.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct Details {
+    /// The escalations before [`Alert::escalation`], oldest first.
+    pub earlier_escalations: Vec<Seq>,
+    /// The log age of the latest escalation.
+    pub escalated_at: u64,
+    /// A hash of the whole title and text of the latest notice, unless it was edited.
+    pub content: Option<Slot>,
+    /// The latest message that has notified the room's readers.
+    pub notified: Option<Seq>,
+    /// Whether a later incident of its group has closed the alert, and its message still says that it fires.
+    pub is_superseded: bool,
 }
 
 /// The alerts that newer ones have displaced. The order of the fields is part of the checkpoint format.
@@ -89,6 +108,23 @@ impl Alert {
             Status::Disputed => Some(AlertState::Done),
             Status::Done(_) | Status::Resolved(_) | Status::Displaced(_) => None,
         }
+    }
+
+    /// Returns the messages that have escalated the alert since it was opened or last released.
+    pub(super) fn escalations(&self) -> impl Iterator<Item = Seq> {
+        self.details.earlier_escalations.iter().copied().chain(self.escalation)
+    }
+
+    /// Makes the alert untaken, and restarts its escalation at the log age `now`.
+    pub(super) fn release(&mut self, now: u64) {
+        (self.status, self.assignee, self.untaken_at, self.escalation) = (Status::Open, None, now, None);
+        self.details.earlier_escalations.clear();
+    }
+
+    /// Removes and returns what has its own checkpoint record.
+    pub(super) fn take_details(&mut self) -> (Details, GroupDetails) {
+        let group = self.group.as_mut().map(|(_, group)| std::mem::take(&mut group.details));
+        (std::mem::take(&mut self.details), group.unwrap_or_default())
     }
 
     pub(super) fn closed_at(&self) -> Option<u64> {
@@ -119,6 +155,7 @@ impl Alert {
             && self.link.len() <= limits::ALERT_LINK_BYTES_MAX
             && self.key.len() <= limits::NOTICE_KEY_BYTES_MAX
             && self.assignee.iter().chain([&self.user]).all(|name| name.len() <= limits::NAME_BYTES_MAX)
+            && self.details.earlier_escalations.len() < limits::ESCALATION_STEPS_MAX + limits::ESCALATION_REPEATS_MAX
             && self.group.as_ref().is_none_or(|(_, group)| group.is_valid())
     }
 }
@@ -137,6 +174,7 @@ pub(crate) struct Alerts {
     by_escalation: BTreeMap<(RoomId, Seq), Seq>,
     closed: BTreeSet<(u64, AlertId)>,
     escalations: BTreeSet<(u64, AlertId)>,
+    superseded: BTreeSet<AlertId>,
     /// The untaken alerts without a key, by owner and age.
     unkeyed: BTreeSet<(Owner, u64, AlertId)>,
     /// The open, untaken alerts by owner, priority and age.
@@ -152,6 +190,16 @@ pub(crate) struct Alerts {
 impl Alerts {
     pub fn open_count(&self) -> usize {
         self.alerts.len() - self.closed.len()
+    }
+
+    /// Returns the number of open alerts that count against `limits::ALERTS_MAX`. Those of monitors have no owner, and
+    /// always fit.
+    pub(super) fn limited_count(&self) -> usize {
+        self.open_count() - self.open_counts.get(Owner::Unknown)
+    }
+
+    pub(super) fn superseded(&self) -> impl Iterator<Item = AlertId> {
+        self.superseded.iter().copied()
     }
 
     /// Returns the open alerts after `id`, in order of room and age.
@@ -204,7 +252,8 @@ impl Alerts {
     }
 
     pub(super) fn has_share(&self, owner: Owner) -> bool {
-        has_share(self.open_counts.get(owner), self.open_count(), limits::evicting(limits::ALERTS_MAX))
+        owner == Owner::Unknown
+            || has_share(self.open_counts.get(owner), self.limited_count(), limits::evicting(limits::ALERTS_MAX))
     }
 
     /// Returns an owner's oldest untaken alert that has at most this priority.
@@ -237,7 +286,8 @@ impl Alerts {
             self.untaken.insert((alert.owner, alert.priority, alert.first_ms, id));
         }
         self.by_group.extend(alert.group.as_ref().map(|(group, _)| (room, *group, seq)));
-        self.by_escalation.extend(alert.escalation.map(|message| ((room, message), seq)));
+        self.by_escalation.extend(alert.escalations().map(|message| ((room, message), seq)));
+        self.superseded.extend(alert.details.is_superseded.then_some(id));
         self.escalations.extend(alert.escalate_at.map(|at| (at, id)));
         match alert.closed_at() {
             Some(at) => drop(self.closed.insert((at, id))),
@@ -260,7 +310,8 @@ impl Alerts {
         if let Some((group, _)) = &alert.group {
             self.by_group.remove(&(room, *group, seq));
         }
-        if let Some(message) = alert.escalation {
+        self.superseded.remove(&id);
+        for message in alert.escalations() {
             self.by_escalation.remove(&(room, message));
         }
         if let Some(at) = alert.escalate_at {
@@ -289,6 +340,15 @@ impl Alerts {
     pub(super) fn set_source(&mut self, id: AlertId, index: LogIndex, author: Option<KeyId>) -> bool {
         let alert = self.alerts.get_mut(&id).filter(|alert| alert.index == LogIndex(0));
         alert.map(|alert| (alert.index, alert.author) = (index, author)).is_some()
+    }
+
+    /// Restores what [`Alert::take_details`] has removed. Returns `None` if the alert is missing, or the details are invalid.
+    pub(super) fn set_details(&mut self, id: AlertId, (details, of_group): (Details, GroupDetails)) -> Option<()> {
+        let mut alert = Alert { details, ..self.remove(id)? };
+        if let Some((_, group)) = &mut alert.group {
+            group.details = of_group;
+        }
+        alert.is_valid().then(|| self.insert(id, alert))
     }
 
     /// Erases the excerpts of the messages that retention has removed. Their alerts stay open.

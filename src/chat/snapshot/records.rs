@@ -5,12 +5,13 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::super::accounts::{FormerKey, Issuer};
-use super::super::alerts::{Alert, AlertId, Displacements};
+use super::super::alerts::{Alert, AlertId, Details, Displacements, GroupDetails};
 use super::super::command::KeyId;
 use super::super::files::{FileRecord, FileStage, Receiver};
 use super::super::grants::{Grant, waiting_name};
 use super::super::homes::{Lease, Outcomes, Transaction};
 use super::super::inbox::{Audience, Reference};
+use super::super::monitors::{Monitor, MonitorId};
 use super::super::notification_settings::EscalationPolicy;
 use super::super::recent::RecentMessage;
 use super::super::reminders::Creator;
@@ -56,7 +57,8 @@ enum Record {
     InboxItem(Audience, Lamport, Entry<Reference>),
     TopicSeed(u64),
     NotificationLevel(AccountId, RoomId, NotificationLevel),
-    Escalation(RoomId, EscalationPolicy),
+    /// A policy with one step, and without a repeat.
+    Escalation(RoomId, (u64, Vec<AccountId>)),
     LastBackup(LogIndex, u64),
     MemberAudit(MemberAudit),
     FileLimits(FileLimits),
@@ -79,6 +81,12 @@ enum Record {
     ForgottenVersions(RoomId, Forgotten),
     FollowedVersion((RoomId, Seq), Version),
     Unread(UnreadRecord),
+    AlertDetails(AlertId, Box<(Details, GroupDetails)>),
+    EscalationSteps(RoomId, EscalationPolicy),
+    OnCall(RoomId, Vec<AccountId>),
+    Monitor(MonitorId, Box<Monitor>),
+    TitleMention((RoomId, Seq), Entry<()>),
+    LateMention(AccountId, RoomId, Seq),
 }
 
 impl Records {
@@ -119,7 +127,19 @@ impl Records {
             .chain(state.inbox.all().map(|(audience, id, entry)| Record::InboxItem(audience, id, entry)))
             .chain(Some(state.inbox.topic_seed).filter(|seed| *seed != 0).map(Record::TopicSeed))
             .chain(settings.all_levels().map(|(account, room, level)| Record::NotificationLevel(account, room, level)))
-            .chain(settings.escalations.iter().map(|(room, policy)| Record::Escalation(*room, policy.clone())))
+            .chain(settings.escalations.iter().map(|(room, policy)| match (&policy.steps[..], policy.repeat_ms) {
+                ([step], None) => Record::Escalation(*room, step.clone()),
+                _ => Record::EscalationSteps(*room, policy.clone()),
+            }))
+            .chain(settings.on_call.iter().map(|(room, accounts)| Record::OnCall(*room, accounts.clone())))
+            .chain(each(state.inbox.title_mentions.iter(), Record::TitleMention))
+            .chain(
+                state
+                    .read_markers
+                    .late_mentions
+                    .iter()
+                    .map(|&(account, room, seq)| Record::LateMention(account, room, seq)),
+            )
             .chain((state.member_audit.audited > LogIndex(0)).then(|| Record::MemberAudit(state.member_audit.clone())))
             .chain(Some(state.files.limits()).filter(|it| *it != FileLimits::default()).map(Record::FileLimits))
             .chain(state.files.after(FileId(0)).map(|(id, record)| Record::File(id, record.clone().into())))
@@ -136,13 +156,18 @@ impl Records {
             .chain(state.accounts.issuers.iter().map(|(code, issuer)| Record::Issuer(*code, *issuer)))
             .chain(state.rooms.former_names.iter().map(|(room, names)| Record::RoomNames(*room, names.clone())))
             .chain(each(state.pins.iter(), Record::Pin));
-        // An alert can be much larger than the other records, so each has its own row.
+        // An alert or a monitor can be much larger than the other records, so each has its own row.
         let alerts = state.alerts.all().map(|(id, alert)| {
             let source = (alert.index > LogIndex(0)).then_some(Record::AlertSource(id, alert.index, alert.author));
-            let alert = Alert { index: LogIndex(0), author: None, ..alert.clone() };
-            [Record::Alert(id, alert.into())].into_iter().chain(source).collect()
+            let mut alert = Alert { index: LogIndex(0), author: None, ..alert.clone() };
+            let details = Some(alert.take_details()).filter(|details| *details != Default::default());
+            let details = details.map(|details| Record::AlertDetails(id, details.into()));
+            [Record::Alert(id, alert.into())].into_iter().chain(source).chain(details).collect()
         });
-        chunks(records.take_while(|_| state.is_hardened()), limits::SNAPSHOT_RECORDS_MAX).chain(alerts).map(Records)
+        let monitors =
+            state.monitors.all().map(|(id, monitor)| vec![Record::Monitor(id.clone(), monitor.clone().into())]);
+        let rows = chunks(records.take_while(|_| state.is_hardened()), limits::SNAPSHOT_RECORDS_MAX);
+        rows.chain(alerts).chain(monitors).map(Records)
     }
 
     /// Adds the records to a state in which all other rows have been restored.
@@ -227,7 +252,7 @@ impl Record {
                 // A due escalation without a policy would never be proposed.
                 let can_escalate =
                     alert.escalate_at.is_none() || state.notification_settings.escalation(id.0).is_some();
-                let fits = alert.closed_at().is_some() || state.alerts.open_count() < limits::ALERTS_MAX;
+                let fits = alert.closed_at().is_some() || state.alerts.open_count() < limits::LISTED_ALERTS_MAX;
                 (exists((id.0, alert.seq)) && alert.is_valid() && can_escalate && fits)
                     .then(|| state.alerts.insert(id, *alert))
             }
@@ -298,9 +323,27 @@ impl Record {
                 (fits && exists((room, Seq(0))) && state.accounts.get(account).is_some())
                     .then(|| state.notification_settings.set_level(account, room, Some(level)))
             }
-            Record::Escalation(room, policy) => (exists((room, Seq(0)))
-                && policy.accounts.len() <= limits::ESCALATION_USERS_MAX)
+            Record::Escalation(room, step) => {
+                Record::EscalationSteps(room, EscalationPolicy { steps: vec![step], repeat_ms: None }).restore(state)
+            }
+            Record::EscalationSteps(room, policy) => (exists((room, Seq(0))) && policy.is_valid())
                 .then(|| drop(state.notification_settings.escalations.insert(room, policy))),
+            Record::OnCall(room, accounts) => (exists((room, Seq(0)))
+                && accounts.len() <= limits::ESCALATION_USERS_MAX)
+                .then(|| state.notification_settings.set_on_call(room, accounts)),
+            Record::AlertDetails(id, details) => state.alerts.set_details(id, *details),
+            Record::Monitor(id, monitor) => {
+                let fits = state.monitors.len() < limits::MONITORS_MAX && id.1.len() <= limits::MONITOR_NAME_BYTES_MAX;
+                (fits && exists((id.0, Seq(0))) && monitor.is_valid()).then(|| state.monitors.insert(id, *monitor))
+            }
+            Record::TitleMention(message, entry) => {
+                state.inbox.title_mentions.insert_evicting(message, entry, limits::TITLE_MENTIONS_MAX);
+                Some(())
+            }
+            Record::LateMention(account, room, seq) => {
+                let is_mention = state.read_markers.mentions_in(account, room).any(|other| other == seq);
+                (is_mention && state.read_markers.late_mentions.insert((account, room, seq))).then_some(())
+            }
             Record::ReminderCreator(message, creator) => {
                 let is_set = state.reminders.all().any(|(_, room, seq, _)| (room, seq) == message);
                 (is_set && state.reminders.creators.insert(message, creator).is_none()).then_some(())

@@ -1,14 +1,14 @@
-//! Opens, updates and closes alerts when messages are posted and amended, and escalates them.
+//! Opens, updates and closes alerts when messages are posted and amended.
 
 use super::super::alerts::{Alert, AlertId, Displacements, Status, excerpt};
-use super::super::command::{KeyId, LeaderCommand};
+use super::super::command::KeyId;
 use super::super::dedup::PostedMessage;
 use super::super::shares::Owner;
 use super::super::versions::Slot;
+use super::State;
 use super::reports::GroupUpdate;
-use super::{EventLocations, State};
 use crate::limits;
-use crate::model::{Amendment, Notice, format_delay};
+use crate::model::{Amendment, ErrorCode, Notice};
 use crate::types::{FeatureLevel, Lamport, LogIndex, RoomId, Seq};
 
 /// What a notice means for the inboxes.
@@ -20,15 +20,22 @@ pub(super) enum Urgency {
     Alert,
     /// The notice repeats the text of an alert that users know about.
     Repeat,
+    /// The notice resolves the alert that this message has last notified users of.
+    Resolution(Seq),
 }
 
 impl State {
     /// Returns the open alert that a message belongs to: one of its versions, its escalation or a reminder of it.
     pub(crate) fn alert_of(&self, room: RoomId, seq: Seq) -> Option<(AlertId, &Alert)> {
+        self.any_alert_of(room, seq).filter(|(_, alert)| alert.state().is_some())
+    }
+
+    /// Like [`State::alert_of`], but also returns a closed alert.
+    pub(crate) fn any_alert_of(&self, room: RoomId, seq: Seq) -> Option<(AlertId, &Alert)> {
         self.alerts.in_room(room).next()?;
         let id = self.alerts.escalated_by(room, seq).or_else(|| self.alert_with_version(room, seq));
         let id = id.or_else(|| self.alert_with_version(room, self.reminders.original_of(room, seq)?))?;
-        self.alerts.get(id).filter(|alert| alert.state().is_some()).map(|alert| (id, alert))
+        self.alerts.get(id).map(|alert| (id, alert))
     }
 
     fn alert_with_version(&self, room: RoomId, seq: Seq) -> Option<AlertId> {
@@ -74,9 +81,15 @@ impl State {
             None => self.replaced_alert(room, user, &notice.key).into_iter().collect(),
         };
         let stays_done = update.as_ref().is_some_and(|update| update.stays_done);
+        let unresolved = replaced.iter().filter_map(|id| self.alerts.get(*id));
+        let notified =
+            unresolved.filter(|it| !matches!(it.status, Status::Resolved(_))).find_map(|it| it.details.notified);
+        let if_resolved = notified.map_or(Urgency::Ordinary, Urgency::Resolution);
         let (previous, assignee) = self.take_replaced(replaced, stays_done);
-        if !is_firing && update.is_none() {
-            return Urgency::Ordinary;
+        match &update {
+            Some(update) => self.supersede(&update.superseded),
+            None if !is_firing => return if_resolved,
+            None => {}
         }
 
         let key = if notice.key.is_empty() { posted.lamport.message_id().into() } else { notice.key.clone() };
@@ -94,7 +107,15 @@ impl State {
         if self.level >= FeatureLevel::AGING {
             (alert.index, alert.author) = (self.applied, Some(author));
         }
-        let is_repeat = notice.title == alert.title && notice.text == alert.text;
+        let content = self.has_alerting().then(|| Slot::of(&notice.title, &notice.text));
+        let is_repeat = match std::mem::replace(&mut alert.details.content, content) {
+            None => notice.title == alert.title && notice.text == alert.text,
+            previous => previous == content,
+        };
+        // The time as an informational alert does not count toward the escalation.
+        if self.has_alerting() && alert.priority <= limits::QUIET_PRIORITY_MAX {
+            alert.untaken_at = now;
+        }
         if update.as_ref().is_none_or(|update| update.describes_alert) || alert.title.len() + alert.text.len() == 0 {
             alert.describe(notice);
         }
@@ -110,10 +131,11 @@ impl State {
         let urgency = match alert.status {
             Status::Open if is_worse || is_overdue => Urgency::Alert,
             Status::Open | Status::Disputed if is_repeat => Urgency::Repeat,
+            Status::Resolved(_) => if_resolved,
             _ => Urgency::Ordinary,
         };
         if urgency == Urgency::Alert {
-            alert.notified_at = now;
+            (alert.notified_at, alert.details.notified) = (now, Some(posted.seq).filter(|_| self.has_alerting()));
         }
         let is_full = is_firing && !was_open && !self.alerts.has_share(owner);
         if fits && (!is_full || self.displace_alert(owner, alert.priority)) {
@@ -174,15 +196,15 @@ impl State {
             group: None,
             index: LogIndex(0),
             author: None,
+            details: Default::default(),
         }
     }
 
-    /// Stores an alert and schedules its escalation. Of a closed alert, only what orders later notifications is kept.
-    fn store_alert(&mut self, id: AlertId, mut alert: Alert) {
-        let is_waiting = alert.status == Status::Open && alert.assignee.is_none() && alert.escalation.is_none();
-        let policy = self.notification_settings.escalation(id.0).filter(|_| is_waiting);
-        alert.escalate_at = policy.map(|policy| alert.untaken_at.saturating_add(policy.after_ms));
-        if alert.closed_at().is_some() {
+    /// Stores an alert and schedules its escalation. Of most closed alerts, only what orders later notifications is kept.
+    pub(super) fn store_alert(&mut self, id: AlertId, mut alert: Alert) {
+        alert.escalate_at = self.next_escalation_at(id.0, &alert);
+        let can_reopen = self.has_alerting() && matches!(alert.status, Status::Done(_));
+        if alert.closed_at().is_some() && !can_reopen && !alert.details.is_superseded {
             if alert.group.is_none() {
                 return;
             }
@@ -197,15 +219,16 @@ impl State {
         if let Amendment::Reaction(..) | Amendment::Reminder { .. } | Amendment::Deleted = amendment {
             return;
         }
-        let Some((id, alert)) = self.alert_of(room, seq) else { return };
+        let Some((id, alert)) = self.any_alert_of(room, seq) else { return };
         let mut alert = alert.clone();
         match amendment {
-            Amendment::Text(text) if self.alert_with_version(room, seq) == Some(id) => alert.text = excerpt(text),
-            Amendment::Taken => (alert.status, alert.assignee) = (Status::Open, Some(user.to_string())),
-            Amendment::Released if alert.assignee.is_some() => {
-                (alert.status, alert.assignee) = (Status::Open, None);
-                (alert.untaken_at, alert.escalation) = (self.clock.age_ms, None);
+            // An alert that can be reopened must not keep text that was edited out.
+            Amendment::Text(text) if self.alert_with_version(room, seq) == Some(id) => {
+                (alert.text, alert.details.content) = (excerpt(text), None);
             }
+            _ if alert.state().is_none() => return,
+            Amendment::Taken => (alert.status, alert.assignee) = (Status::Open, Some(user.to_string())),
+            Amendment::Released if alert.assignee.is_some() => alert.release(self.clock.age_ms),
             Amendment::Settled => {
                 (alert.status, alert.assignee) = (Status::Done(self.clock.age_ms), Some(user.to_string()))
             }
@@ -225,75 +248,23 @@ impl State {
         self.store_alert(id, alert);
     }
 
+    /// Makes the alert of a message untaken again, after it was marked as done.
+    pub(super) fn reopen_alert(&mut self, room: RoomId, seq: Seq) -> Result<(), ErrorCode> {
+        let is_done = |(_, alert): &(AlertId, &Alert)| matches!(alert.status, Status::Done(_) | Status::Disputed);
+        let (id, alert) = self.any_alert_of(room, seq).filter(is_done).ok_or(ErrorCode::CannotReopen)?;
+        if alert.state().is_none() && !self.alerts.has_share(alert.owner) {
+            return Err(ErrorCode::AlertsFull);
+        }
+        let mut alert = self.alerts.remove(id).ok_or(ErrorCode::CannotReopen)?;
+        alert.release(self.clock.age_ms);
+        self.store_alert(id, alert);
+        Ok(())
+    }
+
     /// Removes the alert of a message that is being deleted, because it contains the message's text.
     pub(super) fn delete_alert(&mut self, room: RoomId, seq: Seq) {
         if let Some(id) = self.alert_with_version(room, seq) {
             self.alerts.remove(id);
         }
-    }
-
-    /// Reschedules the escalations of a room after its policy has changed.
-    pub(super) fn reschedule_escalations(&mut self, room: RoomId) {
-        for id in self.alerts.in_room(room).collect::<Vec<_>>() {
-            if let Some(alert) = self.alerts.remove(id) {
-                self.store_alert(id, alert);
-            }
-        }
-    }
-
-    /// Returns the commands for the escalations that are due at the log age `age_ms`.
-    pub(super) fn due_escalations(&self, age_ms: u64) -> impl Iterator<Item = LeaderCommand<'static>> {
-        self.alerts
-            .escalations()
-            .take_while(move |(at, _)| *at <= age_ms)
-            .filter_map(|(_, id)| self.escalation_command(id))
-    }
-
-    /// Returns the log age at which the leader must write an entry for the sake of a pending escalation. A new leader
-    /// continues from the age of the last entry, so an idle cluster would otherwise lose the time since then.
-    pub(super) fn age_record_due(&self) -> Option<u64> {
-        self.alerts
-            .escalations()
-            .next()
-            .map(|_| self.clock.age_ms.saturating_add(limits::ESCALATION_AGE_INTERVAL.as_ms()))
-    }
-
-    /// Builds the command that escalates an alert. Its text is part of the replicated history.
-    fn escalation_command(&self, id @ (room, first): AlertId) -> Option<LeaderCommand<'static>> {
-        let (alert, policy) = (self.alerts.get(id)?, self.notification_settings.escalation(room)?);
-        let names = policy.accounts.iter().filter_map(|account| self.accounts.get(*account));
-        let names: String = names.map(|account| format!("@{} ", account.name.shown)).collect();
-        let subject = if alert.title.is_empty() { alert.shown_text() } else { &alert.title };
-        let text = format!("{names}no one has taken this alert for {}: {subject}", format_delay(policy.after_ms));
-        Some(LeaderCommand::Escalate {
-            room,
-            alert: first,
-            seq: alert.seq,
-            user: alert.user.clone().into(),
-            text: text.into(),
-        })
-    }
-
-    /// Escalates an alert if that is still due. A command that two leaders proposed therefore takes effect only once.
-    /// If the alert has changed since the proposal, it stays due and the leader proposes it again.
-    pub(super) fn escalate(
-        &mut self,
-        id @ (room, _): AlertId,
-        command: &LeaderCommand<'_>,
-        events: &mut EventLocations,
-    ) {
-        let is_due = self.alerts.get(id).and_then(|alert| alert.escalate_at).is_some_and(|at| at <= self.clock.age_ms);
-        if !is_due || self.escalation_command(id).as_ref() != Some(command) {
-            return;
-        }
-        let (Some(mut alert), Some(target)) = (self.alerts.remove(id), self.rooms.get_mut(room)) else { return };
-        let location = target.next_event(true);
-        events.push(location);
-        self.messages += 1;
-        self.versions.mark_quoted((room, alert.seq), self.applied);
-        self.versions.mark_evicted((room, location.2));
-        self.notify_escalation(location, alert.owner, alert.seq);
-        alert.escalation = Some(location.2);
-        self.store_alert(id, alert);
     }
 }

@@ -74,6 +74,7 @@ impl State {
                 }
             }
             Amendment::Pinned(is_on) => self.set_pinned((room, seq), author.owner, *is_on, target)?,
+            Amendment::Reopened => self.reopen_alert(room, seq)?,
             Amendment::Reaction(..) | Amendment::Released => {}
         }
         if let Some(room) = self.rooms.get_mut(room) {

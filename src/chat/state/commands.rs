@@ -2,7 +2,8 @@
 
 use super::super::accounts::Principal;
 use super::super::authorization::{Permission, authorize};
-use super::super::command::{LeaderCommand, OpenCommand, ServerCommand};
+use super::super::cluster_notice::NoticeCause;
+use super::super::command::{LeaderCommand, OpenCommand, ServerCommand, Stamp};
 use super::super::shares::Quota;
 use super::{EventLocations, LastBackup, Reply, State};
 use crate::limits;
@@ -46,6 +47,7 @@ impl State {
     pub(super) fn leader_command(
         &mut self,
         index: LogIndex,
+        stamp: &Stamp,
         command: &LeaderCommand<'_>,
         events: &mut EventLocations,
     ) -> Reply {
@@ -75,6 +77,12 @@ impl State {
             }
             LeaderCommand::Remind { room, seq, user, text } => self.remind((*room, *seq), user, text, events),
             LeaderCommand::Escalate { room, alert, .. } => self.escalate((*room, *alert), command, events),
+            LeaderCommand::Notice(notice) => match &notice.cause {
+                NoticeCause::Monitor(name, cause) => {
+                    self.post_monitor_notice(stamp, ((notice.room, name.clone()), *cause), notice, events)
+                }
+                NoticeCause::Superseded(first) => self.close_superseded(stamp, (notice.room, *first), notice, events),
+            },
             LeaderCommand::Restored { first_id, revokes_credentials, .. } => {
                 self.restore(index, *first_id, *revokes_credentials, events)
             }

@@ -28,12 +28,12 @@ impl State {
     }
 
     /// Returns up to `count` items of an account's inbox with an id in the range, starting at the oldest or the newest.
-    /// `is_readable` says whether the caller may read a room.
+    /// `is_readable` says whether the caller may read a room. `has_resolutions` adds the resolutions of alerts.
     pub(crate) fn select_inbox(
         &self,
         account: AccountId,
         (ids, is_newest_first): (RangeInclusive<Lamport>, bool),
-        count: usize,
+        (count, has_resolutions): (usize, bool),
         is_readable: impl Fn(&Room) -> bool,
     ) -> Selection {
         let mut selection = Selection::default();
@@ -55,7 +55,9 @@ impl State {
             let items = sources.each_mut().map(|source| source.next_if(|(other, ..)| *other == id));
             let mut items =
                 items.into_iter().zip([true, false, false]).filter_map(|(item, is_own)| Some((item?, is_own)));
-            let shown = items.find(|(item, is_personal)| self.is_shown(account, (item, *is_personal), &is_readable));
+            let shown = items.find(|(item, is_personal)| {
+                self.is_shown(account, (item, *is_personal), has_resolutions, &is_readable)
+            });
             selection.items.extend(shown.map(|((id, _, reference), _)| (id, reference)));
             (scanned, last) = (scanned + 1, Some(id));
         }
@@ -65,6 +67,7 @@ impl State {
         &self,
         account: AccountId,
         ((_, index, item), is_personal): (&Item, bool),
+        has_resolutions: bool,
         is_readable: impl Fn(&Room) -> bool,
     ) -> bool {
         let Some(room) = self.rooms.get(item.room) else { return false };
@@ -72,6 +75,10 @@ impl State {
             if room.privacy() == Privacy::Direct { NotificationLevel::All } else { NotificationLevel::Mentions };
         let level = self.notification_settings.level(account, room.id).unwrap_or(default);
         let is_wanted = match item.reason {
+            _ if item.replaces().is_some() && has_resolutions => {
+                matches!(level, NotificationLevel::All | NotificationLevel::Mentions)
+            }
+            InboxReason::Alert if item.replaces().is_some() => false,
             InboxReason::Escalation => true,
             InboxReason::Mention | InboxReason::Alert if level == NotificationLevel::Left => is_personal,
             InboxReason::Mention | InboxReason::Alert | InboxReason::Invitation => level != NotificationLevel::Muted,

@@ -1,18 +1,27 @@
-//! Adds items to inboxes, and applies the operations that change notification settings.
+//! Adds items to inboxes, and sets notification levels.
 
 use super::super::accounts::Principal;
 use super::super::authorization::{Permission, authorize};
 use super::super::event_locations::EventLocation;
 use super::super::inbox::{Audience, Reference};
 use super::super::mentions::Mentions;
-use super::super::notification_settings::EscalationPolicy;
+use super::super::notification_settings::ON_CALL;
 use super::super::rooms::Room;
 use super::super::shares::Owner;
+use super::State;
 use super::alerts::Urgency;
-use super::{EventLocations, State};
 use crate::config::Capacity;
-use crate::model::{ErrorCode, InboxReason, Name, NotificationLevel, Outcome, Privacy, TokenScope};
+use crate::limits;
+use crate::model::{ErrorCode, InboxReason, NotificationLevel, Outcome, Privacy, TokenScope};
 use crate::types::{AccountId, RoomId, Seq, SessionId};
+
+/// Who has posted a message.
+#[derive(Clone, Copy)]
+pub(super) enum Poster {
+    Session(SessionId),
+    /// The leader, on the quota of this owner.
+    Cluster(Owner),
+}
 
 impl State {
     /// Returns whether an account may read a room with its login key.
@@ -46,18 +55,35 @@ impl State {
         })
     }
 
-    /// Returns the mentioned accounts that can read the room. An item that is never shown could evict others, which
-    /// would reveal activity in a private room.
-    fn reachable(&self, room: RoomId, mentions: &Mentions, sender: Sender) -> Vec<AccountId> {
+    /// Returns those of the accounts that can read the room, each once, with the users on call in place of `ON_CALL`. An
+    /// item that is never shown could evict others, which would reveal activity in a private room.
+    pub(crate) fn readers_among(&self, room: RoomId, accounts: &[AccountId]) -> Vec<AccountId> {
         let Some(room) = self.rooms.get(room) else { return Vec::new() };
-        let others = mentions.accounts.iter().copied().filter(|account| Some(*account) != sender.author);
-        others.filter(|account| self.can_read(*account, room)).collect()
+        let mut readers = Vec::new();
+        for account in accounts {
+            let named = if *account == ON_CALL {
+                self.notification_settings.on_call(room.id)
+            } else {
+                std::slice::from_ref(account)
+            };
+            for &account in named.iter().filter(|account| self.can_read(**account, room)) {
+                readers.extend(Some(account).filter(|account| !readers.contains(account)));
+            }
+        }
+        readers
+    }
+
+    /// Returns the accounts that a message mentions and can notify.
+    fn reachable(&self, room: RoomId, mentions: &Mentions, sender: Sender) -> Vec<AccountId> {
+        let mut readers = self.readers_among(room, &mentions.accounts);
+        readers.retain(|account| Some(*account) != sender.author);
+        readers
     }
 
     /// Notifies users of a new message.
     pub(super) fn notify_post(
         &mut self,
-        id: SessionId,
+        poster: Poster,
         location: EventLocation,
         mentions: &Mentions,
         urgency: Urgency,
@@ -68,10 +94,16 @@ impl State {
             if room.privacy() == Privacy::Direct { room.private_members().collect() } else { Vec::new() };
         let has_followers = self.notification_settings.followers(room_id).next().is_some();
         let is_urgent = urgency == Urgency::Alert || mentions.everyone;
-        if !is_urgent && !has_followers && participants.is_empty() && mentions.accounts.is_empty() {
+        let resolves = if let Urgency::Resolution(notified) = urgency { Some(notified) } else { None };
+        if !is_urgent && !has_followers && participants.is_empty() && mentions.accounts.is_empty() && resolves.is_none()
+        {
             return;
         }
-        let Some(sender) = self.sender(id) else { return };
+        let sender = match poster {
+            Poster::Session(id) => self.sender(id),
+            Poster::Cluster(owner) => Some(Sender { owner, author: None, quotes: None }),
+        };
+        let Some(sender) = sender else { return };
         let mentioned = self.reachable(room_id, mentions, sender);
         for &account in &mentioned {
             self.read_markers.add_mention(account, room_id, seq);
@@ -80,9 +112,12 @@ impl State {
         if is_urgent {
             let reason = if urgency == Urgency::Alert { InboxReason::Alert } else { InboxReason::Mention };
             self.add_item(Audience::Readers, location, sender, reason);
-        } else if participants.is_empty() && has_followers {
-            self.add_item(Audience::Followers, location, sender, InboxReason::Message);
         } else {
+            let is_followed = participants.is_empty() && has_followers;
+            if is_followed || resolves.is_some() {
+                let reason = if is_followed { InboxReason::Message } else { InboxReason::Alert };
+                self.add_item(Audience::Followers, location, Sender { quotes: resolves, ..sender }, reason);
+            }
             for account in participants {
                 if sender.owner != Owner::Account(account) && !mentioned.contains(&account) {
                     self.add_item(Audience::Account(account), location, sender, InboxReason::Direct);
@@ -101,7 +136,9 @@ impl State {
         let wanted: Vec<_> = accounts.chain(mentions.everyone.then_some(Audience::Readers)).collect();
         let existing = self.inbox.of_message(room, seq).filter(|(.., reason)| *reason == InboxReason::Mention);
         let existing: Vec<_> = existing.map(|(audience, item, _)| (audience, item)).collect();
-        for &(audience, item) in existing.iter().filter(|(audience, _)| !wanted.contains(audience)) {
+        // An edit replaces only the text, and nothing records which of the mentions are in the title.
+        let withdraws = self.inbox.title_mentions.get(&(room, seq)).is_none();
+        for &(audience, item) in existing.iter().filter(|(audience, _)| withdraws && !wanted.contains(audience)) {
             if let Audience::Account(account) = audience {
                 self.read_markers.remove_mention(account, room, seq);
             }
@@ -113,8 +150,26 @@ impl State {
         for audience in wanted.into_iter().filter(|audience| existing.iter().all(|(other, _)| other != audience)) {
             if let Audience::Account(account) = audience {
                 self.read_markers.add_mention(account, room, seq);
+                if self.has_alerting() && self.read_markers.of(account, room) >= Some(seq) {
+                    self.read_markers.late_mentions.insert((account, room, seq));
+                }
             }
             self.add_item(audience, location, sender, InboxReason::Mention);
+        }
+    }
+
+    /// Remembers a message if one of its mentions may be in its title.
+    pub(super) fn note_title_mentions(
+        &mut self,
+        owner: Owner,
+        message: (RoomId, Seq),
+        title: &str,
+        mentions: &Mentions,
+    ) {
+        let starts_word = |(at, _): (usize, &str)| !title[..at].ends_with(|c: char| c.is_ascii_alphanumeric());
+        if *mentions != Mentions::default() && title.match_indices('@').any(starts_word) {
+            let entry = self.entry(owner, ());
+            self.inbox.title_mentions.insert_evicting(message, entry, limits::TITLE_MENTIONS_MAX);
         }
     }
 
@@ -146,16 +201,30 @@ impl State {
         self.add_item(Audience::Account(account), location, sender, InboxReason::Direct);
     }
 
-    /// Notifies the users of a room's escalation policy. `alert` is the message that the escalation quotes.
-    pub(super) fn notify_escalation(&mut self, location: EventLocation, owner: Owner, alert: Seq) {
+    /// Notifies the users of an escalation step, or all readers if there are none. `alert` is the message that it quotes.
+    pub(super) fn notify_escalation(
+        &mut self,
+        location: EventLocation,
+        (owner, alert): (Owner, Seq),
+        accounts: Option<Vec<AccountId>>,
+    ) {
         let (room, _, seq) = location;
-        let accounts = self.notification_settings.escalation(room).map(|policy| policy.accounts.clone());
         let sender = Sender { owner, author: None, quotes: Some(alert) };
-        for account in
-            self.reachable(room, &Mentions { accounts: accounts.unwrap_or_default(), everyone: false }, sender)
-        {
+        let Some(accounts) = accounts else {
+            return self.add_item(Audience::Readers, location, sender, InboxReason::Mention);
+        };
+        for account in self.readers_among(room, &accounts) {
             self.read_markers.add_mention(account, room, seq);
             self.add_item(Audience::Account(account), location, sender, InboxReason::Escalation);
+        }
+    }
+
+    /// Tells the users on call that a session has put them there.
+    pub(super) fn notify_on_call(&mut self, id: SessionId, location @ (room, _, seq): EventLocation) {
+        let Some(sender) = self.sender(id) else { return };
+        for account in self.reachable(room, &Mentions { accounts: vec![ON_CALL], everyone: false }, sender) {
+            self.read_markers.add_mention(account, room, seq);
+            self.add_item(Audience::Account(account), location, sender, InboxReason::Mention);
         }
     }
 
@@ -177,37 +246,6 @@ impl State {
             self.notification_settings.check_share(account, room, self.capacity(Capacity::NotificationLevels))?;
         }
         self.notification_settings.set_level(account, room, level);
-        Ok(Outcome::Done)
-    }
-
-    /// Sets a room's escalation policy, or removes it if `users` is empty, and posts a message that says so.
-    pub(super) fn set_escalation(
-        &mut self,
-        id: SessionId,
-        room: RoomId,
-        (after_ms, users): (u64, &[Name]),
-        events: &mut EventLocations,
-    ) -> Result<Outcome, ErrorCode> {
-        self.account_of(id)?;
-        let target = self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
-        let mut accounts = Vec::new();
-        for user in users {
-            let account = self.accounts.named(&user.folded).ok_or(ErrorCode::NoSuchAccount)?.id;
-            if !self.can_read(account, target) {
-                return Err(ErrorCode::NotReader);
-            }
-            accounts.extend(Some(account).filter(|account| !accounts.contains(account)));
-        }
-        if accounts.is_empty() {
-            self.notification_settings.escalations.remove(&room);
-        } else {
-            self.notification_settings.escalations.insert(room, EscalationPolicy { after_ms, accounts });
-        }
-        self.reschedule_escalations(room);
-        if let Some(room) = self.rooms.get_mut(room) {
-            events.push(room.next_event(true));
-            self.messages += 1;
-        }
         Ok(Outcome::Done)
     }
 }

@@ -11,7 +11,9 @@ use super::posts::Author;
 use super::{EventLocations, OperationStatus, Reply, State};
 use crate::config::Setting;
 use crate::limits;
-use crate::model::{AuthMode, ErrorCode, Name, Operation, OperationHeader, Outcome, RoomRole, SequencedOperation};
+use crate::model::{
+    AlertChange, AuthMode, ErrorCode, Name, Operation, OperationHeader, Outcome, RoomRole, SequencedOperation,
+};
 use crate::types::{FeatureLevel, LogIndex, Position, RoomId, SessionId};
 
 /// An operation with what its admission has added.
@@ -138,8 +140,18 @@ impl State {
             }
             Operation::SetNotificationLevel { room, level } => self.set_notification_level(id, *room, *level),
             Operation::SetEscalation { room, after_ms, users } => {
-                self.set_escalation(id, *room, (*after_ms, users), events)
+                let steps = Vec::from_iter((!users.is_empty()).then(|| (*after_ms, users.clone())));
+                self.configure_alerts(
+                    (id, author.owner),
+                    *room,
+                    &AlertChange::Escalation { steps, repeat_ms: None },
+                    events,
+                )
             }
+            Operation::ConfigureAlerts { room, change } => {
+                self.configure_alerts((id, author.owner), *room, change, events)
+            }
+            Operation::Ping { room, ping } => self.ping(author.owner, *room, ping),
             Operation::Create { room, or_find } => self.create(id, RoomId(self.id_at(index)), room, *or_find, events),
             Operation::Join { room } => self.join(id, room, events),
             Operation::Leave { room } => self.leave(id, *room, events),

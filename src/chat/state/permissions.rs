@@ -42,6 +42,7 @@ impl State {
             Operation::Post { room, .. }
             | Operation::Notify { room, .. }
             | Operation::Report { room, .. }
+            | Operation::Ping { room, .. }
             | Operation::ReserveFile { room, .. }
             | Operation::PostFile { room, .. } => Permission::Post(room_ref(*room)?),
             Operation::Presented { post, .. } => return self.authorize_operation((key, principal), post),
@@ -76,9 +77,11 @@ impl State {
                 Permission::Resign(room_ref(*room)?)
             }
             Operation::Place { room, .. } => Permission::Moderate(room_ref(*room)?),
-            Operation::SetEscalation { room, .. } => {
-                authorize(auth, principal, Permission::Moderate(room_ref(*room)?))?;
-                // The operation posts a message.
+            Operation::SetEscalation { room, .. } | Operation::ConfigureAlerts { room, .. } => {
+                if operation.sets_escalation() {
+                    authorize(auth, principal, Permission::Moderate(room_ref(*room)?))?;
+                }
+                // The operation posts a message. A user who may do so can also take every alert.
                 Permission::Write(room_ref(*room)?)
             }
             // A token must not be able to silence its account.

@@ -3,6 +3,7 @@
 use super::super::accounts::{Principal, holder_of};
 use super::super::authorization::{Permission, authorize};
 use super::super::bots;
+use super::super::cluster_notice::ClusterNotice;
 use super::super::command::{KeyId, Stamp};
 use super::super::dedup::PostedMessage;
 use super::super::mentions::Mentions;
@@ -12,6 +13,7 @@ use super::super::sessions::Session;
 use super::super::shares::{Entry, Owner};
 use super::super::versions::{Slot, Version};
 use super::alerts::Urgency;
+use super::notifications::Poster;
 use super::{EventLocations, State};
 use crate::model::{Attachment, ErrorCode, IdempotencyKey, Notice, Operation, Outcome, Report};
 use crate::types::{AccountId, Lamport, RoomId, Seq, SessionId};
@@ -131,20 +133,47 @@ impl State {
         }
         let urgency = notice.map_or(Urgency::Ordinary, |(notice, user)| {
             if replacement.is_some() {
-                self.add_version(&user, (id, author), &posted, notice);
+                self.add_version(&user, (Some(id), author), &posted, notice);
             }
             self.track_alert((&user, author.id, author.owner), &posted, notice, update)
         });
         if !self.accounts.is_unused() {
             let text = operation.message_text().unwrap_or_default();
             if self.has_notifications() {
-                self.notify_post(id, location, &self.mentions_in(text, mentions), urgency);
+                let mentions = self.mentions_in(text, mentions);
+                self.notify_post(Poster::Session(id), location, &mentions, urgency);
+                if let Some((_, notice)) = operation.notice().filter(|_| self.has_alerting()) {
+                    self.note_title_mentions(author.owner, (room, seq), &notice.title, &mentions);
+                }
                 self.track_unread((id, author), (room, seq));
             } else if text.contains('@') {
                 self.count_mentions((room, seq), text);
             }
         }
         Ok(posted.outcome())
+    }
+
+    /// Posts a notice that no session has sent. It mentions no one.
+    pub(super) fn post_cluster_notice(
+        &mut self,
+        stamp: &Stamp,
+        (id, owner): (KeyId, Owner),
+        posted: &ClusterNotice,
+        events: &mut EventLocations,
+    ) {
+        let Some(target) = self.rooms.get_mut(posted.room) else { return };
+        let location @ (room, position, seq) = target.next_event(true);
+        target.last_post = self.applied;
+        events.push(location);
+        self.messages += 1;
+        let (user, notice) = (&posted.user, posted.notice());
+        let posted = PostedMessage { room, seq, position, lamport: stamp.lamport, time_ms: stamp.time_ms };
+        self.add_version(user, (None, Author { id, owner }), &posted, &notice);
+        let urgency = self.track_alert((user, id, owner), &posted, &notice, None);
+        if !self.accounts.is_unused() {
+            self.notify_post(Poster::Cluster(owner), location, &Mentions::default(), urgency);
+        }
+        self.evict_versions();
     }
 
     /// Records that an account may edit and delete a message.
@@ -197,7 +226,7 @@ impl State {
     fn add_version(
         &mut self,
         user: &str,
-        (session, author): (SessionId, Author),
+        (session, author): (Option<SessionId>, Author),
         posted: &PostedMessage,
         notice: &Notice<'_>,
     ) {
@@ -223,8 +252,9 @@ impl State {
             self.move_pin((room, posted.seq), key);
         }
         // Any message can be named by its id, so this would let a limited token erase all of its account's files.
-        let keeps_old =
-            self.recalls() && Lamport::from_message_id(&notice.key).is_some() && self.is_limited_token(session, room);
+        let keeps_old = self.recalls()
+            && Lamport::from_message_id(&notice.key).is_some()
+            && session.is_some_and(|session| self.is_limited_token(session, room));
         self.remove_replaced_files(author, posted, [named, key], keeps_old);
         self.versions.compact(room, key);
     }

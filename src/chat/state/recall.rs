@@ -75,6 +75,7 @@ impl State {
                 Amendment::Taken | Amendment::Released | Amendment::Settled => {
                     has_alerts() && self.alert_of(room, seq).is_none() && is_unknown()
                 }
+                Amendment::Reopened => has_alerts() && self.any_alert_of(room, seq).is_none() && is_unknown(),
                 Amendment::Text(_) => {
                     let has_dependents = has_alerts() || self.has_reminders(room) || self.deleted.has_slots(room);
                     lacks_author() || (has_dependents && is_unknown())

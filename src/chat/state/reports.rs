@@ -5,10 +5,12 @@
 //! changed the result in between, it rejects the operation as busy and the proxy session submits it anew.
 
 use super::super::alerts::{Alert, AlertId, GroupState, Merged, Status};
+use super::super::cluster_notice::{ClusterNotice, NoticeCause};
+use super::super::command::Stamp;
 use super::super::sessions::Session;
 use super::super::shares::Owner;
 use super::super::versions::Slot;
-use super::State;
+use super::{EventLocations, State};
 use crate::limits;
 use crate::model::{AlertGroup, ErrorCode, FIRING_TAG, MARKED_DONE_TAG, Notice, RESOLVED_TAG};
 use crate::types::{RoomId, SessionId};
@@ -20,6 +22,8 @@ pub(super) struct GroupUpdate {
     pub group: Slot,
     /// The alerts that the notification continues, with the one whose message it replaces first. Empty for a new site.
     pub linked: Vec<AlertId>,
+    /// The alerts of the group's previous incident, if the notification starts a new one. `linked` is then empty.
+    pub superseded: Vec<AlertId>,
     pub state: GroupState,
     pub merged: Merged,
     /// Whether a user has marked the group as done and nothing new fires.
@@ -59,15 +63,22 @@ impl State {
         let was_done =
             linked.first().is_some_and(|(_, alert)| matches!(alert.status, Status::Done(_) | Status::Disputed));
         state.correct_future_times(report, self.clock.age_ms, self.clock.time_ms);
-        let merged = state.merge(report, self.clock.age_ms);
+        let merge = if self.has_alerting() { GroupState::merge_with_silences } else { GroupState::merge };
+        let merged = merge(&mut state, report, self.clock.age_ms);
         if was_done && merged.has_new_alert {
             state.forget_unreported(report);
         }
+        let is_open = linked.first().is_some_and(|(_, alert)| alert.status == Status::Open);
+        let ids: Vec<AlertId> = linked.into_iter().map(|(id, _)| id).collect();
+        let fits = !ids.is_empty()
+            || sites().filter(|(_, alert)| alert.state().is_some()).count() < limits::ALERTS_PER_GROUP_MAX;
+        let (linked, superseded) =
+            if is_open && merged.starts_incident { (Vec::new(), ids) } else { (ids, Vec::new()) };
         GroupUpdate {
             group,
-            fits: !linked.is_empty()
-                || sites().filter(|(_, alert)| alert.state().is_some()).count() < limits::ALERTS_PER_GROUP_MAX,
-            linked: linked.into_iter().map(|(id, _)| id).collect(),
+            fits,
+            linked,
+            superseded,
             stays_done: was_done && !merged.has_new_alert && state.is_firing(),
             describes_alert: report.is_firing || report.truncated > 0,
             state,
@@ -131,6 +142,13 @@ impl State {
         if !is_firing {
             notice.priority = notice.priority.min(Notice::DEFAULT_PRIORITY);
         }
+        // The note qualifies a resolution, so there it comes first.
+        if let count @ 1.. = update.state.unreported_count() {
+            let alerts = if count == 1 { "1 more alert is".to_string() } else { format!("{count} more alerts are") };
+            let note = format!("{alerts} no longer reported: silenced, inhibited, or ended without a notification.");
+            notice.text =
+                if is_firing { format!("{}\n{note}", notice.text) } else { format!("{note}\n{}", notice.text) }.into();
+        }
         let is_state = |tag: &str| {
             [FIRING_TAG, RESOLVED_TAG, MARKED_DONE_TAG].iter().any(|state| tag.trim().eq_ignore_ascii_case(state))
         };
@@ -170,6 +188,48 @@ impl State {
         if is_current { Ok(Some(update)) } else { Err(ErrorCode::Busy) }
     }
 
+    /// Closes the alerts of a group's previous incident. Clients would show a new version of their message as the same
+    /// alert, with its assignee, so the new incident has another key, and the leader closes the old message.
+    pub(super) fn supersede(&mut self, ids: &[AlertId]) {
+        for &id in ids {
+            let Some(mut alert) = self.alerts.remove(id).filter(|alert| alert.state().is_some()) else { continue };
+            (alert.status, alert.group, alert.details.is_superseded) =
+                (Status::Resolved(self.clock.age_ms), None, true);
+            self.store_alert(id, alert);
+        }
+    }
+
+    pub(super) fn superseded_notices(&self) -> impl Iterator<Item = ClusterNotice> {
+        self.alerts.superseded().filter_map(|id @ (room, first)| {
+            let alert = self.alerts.get(id)?;
+            let subject = alert.title.strip_prefix("FIRING: ").unwrap_or(&alert.title);
+            Some(ClusterNotice {
+                room,
+                cause: NoticeCause::Superseded(first),
+                user: alert.user.clone(),
+                key: alert.key.clone(),
+                title: shorten(&format!("NO LONGER REPORTED: {subject}"), limits::NOTICE_LINE_BYTES_MAX),
+                text: SUPERSEDED.to_string(),
+                is_firing: false,
+            })
+        })
+    }
+
+    /// Closes the message of a superseded alert, unless that has happened or the alert has changed since the proposal.
+    pub(super) fn close_superseded(
+        &mut self,
+        stamp: &Stamp,
+        id: AlertId,
+        notice: &ClusterNotice,
+        events: &mut EventLocations,
+    ) {
+        if self.alerts.get(id).is_some_and(|alert| alert.details.is_superseded)
+            && let Some(alert) = self.alerts.remove(id)
+        {
+            self.post_cluster_notice(stamp, (alert.author.unwrap_or_default(), alert.owner), notice, events);
+        }
+    }
+
     /// Makes space for a group's new site by forgetting the one that was closed first.
     pub(super) fn limit_sites(&mut self, room: RoomId, group: Slot) {
         if self.alerts.in_group(room, group).count() > limits::ALERTS_PER_GROUP_MAX {
@@ -198,4 +258,6 @@ impl State {
     }
 }
 
+const SUPERSEDED: &str =
+    "It was silenced or inhibited, or ended without a notification. A newer alert of its group is open.";
 const STILL_FIRING: &str = "Not all alerts of this group have been reported as resolved.";

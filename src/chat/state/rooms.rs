@@ -328,6 +328,7 @@ impl State {
                     // would never end.
                     self.reminders.cancel_all(room);
                     self.alerts.forget_room(room);
+                    self.monitors.pause_room(room);
                 }
             }
             RoomChange::Deleted => {
@@ -364,6 +365,7 @@ impl State {
             self.read_markers.forget_room(id);
             self.reminders.cancel_all(id);
             self.alerts.forget_room(id);
+            self.monitors.forget_room(id);
             self.notification_settings.forget_room(id);
         }
     }

@@ -25,6 +25,7 @@ impl State {
         let tables = self.accounts.times_mut().chain(self.bans.times_mut()).chain(self.editable.times_mut());
         tables
             .chain(own)
+            .chain(self.monitors.times_mut())
             .chain(&mut self.homes.transactions.last_abort_ms)
             .for_each(|time_ms| *time_ms = to_ms.min(*time_ms));
         Ok(true)

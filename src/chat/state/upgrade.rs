@@ -22,7 +22,14 @@ impl State {
         if self.level < FeatureLevel::TIMED_RETENTION && level >= FeatureLevel::TIMED_RETENTION {
             self.retention.is_unconfirmed = self.messages > 0;
         }
+        let starts_alerting = !self.has_alerting() && level >= FeatureLevel::ALERTING;
         self.level = self.level.max(level);
+        if starts_alerting {
+            // Informational alerts no longer escalate.
+            for room in self.notification_settings.escalations.keys().copied().collect::<Vec<_>>() {
+                self.reschedule_escalations(room);
+            }
+        }
         if self.is_hardened() && !was_hardened {
             self.harden();
         }

@@ -5,12 +5,18 @@ use super::*;
 use crate::model::{AlertGroup, AlertState, Amendment, GroupMember, Notice, Report, RoomChange, RoomRole};
 use crate::types::FeatureLevel;
 
-const FIRING: bool = true;
-const RESOLVED: bool = false;
+pub(super) const FIRING: bool = true;
+pub(super) const RESOLVED: bool = false;
 
 pub(super) fn with_notifications() -> (TestLog, [SessionId; 3]) {
     let (mut log, sessions) = three_users();
     log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::NOTIFICATIONS }));
+    (log, sessions)
+}
+
+pub(super) fn at_level_8() -> (TestLog, [SessionId; 3]) {
+    let (mut log, sessions) = with_notifications();
+    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::AGING }));
     (log, sessions)
 }
 
@@ -41,7 +47,7 @@ pub(super) fn admitted(state: &State, session: SessionId, room: RoomId, group: A
 
 impl TestLog {
     /// Sends a notification. Returns the key and title of the message, or `None` if none was posted.
-    fn report(&mut self, session: SessionId, group: AlertGroup) -> Option<(String, String)> {
+    pub(super) fn report(&mut self, session: SessionId, group: AlertGroup) -> Option<(String, String)> {
         let operation = admitted(&self.state, session, LOBBY, group);
         let Operation::Report { notice, .. } = operation.clone() else { unreachable!() };
         match self.perform(session, operation) {
@@ -52,13 +58,13 @@ impl TestLog {
     }
 
     /// Returns the first message, state and assignee of each open alert.
-    fn open_alerts(&self) -> Vec<(u64, AlertState, Option<&str>)> {
+    pub(super) fn open_alerts(&self) -> Vec<(u64, AlertState, Option<&str>)> {
         let open = self.state.alerts().open_after(Default::default());
         open.map(|((_, first), alert)| (first.0, alert.state().unwrap(), alert.assignee.as_deref())).collect()
     }
 
     /// Advances the clock and returns the escalations that are due.
-    fn escalations_after(&mut self, ms: u64) -> Vec<Command<'static>> {
+    pub(super) fn escalations_after(&mut self, ms: u64) -> Vec<Command<'static>> {
         self.age_ms += ms;
         let due = self.state.due(self.age_ms, 100).into_iter();
         due.filter(|command| matches!(command, Command::Leader(LeaderCommand::Escalate { .. }))).collect()
@@ -259,10 +265,9 @@ fn an_untaken_alert_is_escalated_once() {
 
 /// Returns a log at feature level 8 in which a sender is at its limit with three alerts.
 fn with_small_table() -> (TestLog, [SessionId; 3]) {
-    let (mut log, sessions) = with_notifications();
-    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::AGING }));
+    let log = at_level_8();
     crate::internals::shrink_tables(Some(4));
-    (log, sessions)
+    log
 }
 
 #[test]

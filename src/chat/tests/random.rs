@@ -4,8 +4,8 @@ use super::*;
 use crate::chat::authorization::AUDIT_ROOM;
 use crate::chat::command::{LeaderCommand, OpenCommand, ServerCommand};
 use crate::model::{
-    AccountRole, Amendment, AuthMode, ErrorCode, IdempotencyKey, Notice, NotificationLevel, Operation, OperationHeader,
-    Outcome, RoomChange, RoomRole, Scope, SequencedOperation, TokenScope,
+    AccountRole, AlertChange, Amendment, AuthMode, ErrorCode, IdempotencyKey, MonitorChange, Notice, NotificationLevel,
+    Operation, OperationHeader, Outcome, Ping, PingSignal, RoomChange, RoomRole, Scope, SequencedOperation, TokenScope,
 };
 use crate::types::{AccountId, FeatureLevel, Network, Origin};
 use crate::util::rng::Rng;
@@ -41,9 +41,9 @@ pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
     let room = rng.pick(&rooms).copied().filter(|_| !rng.chance(3));
     let room = room.unwrap_or(RoomId(rng.draw()));
     let room_name = name(rng.pick(&["lobby", "Lobby", "ops", "dev", "x"]).copied().unwrap_or("ops"));
-    match rng.below(60) {
-        // Most runs upgrade to feature level 6 or 7 at some point, but some never do.
-        48 if rng.chance(30) => Command::Leader(LeaderCommand::Raise { level: FeatureLevel(rng.between(6, 7) as u16) }),
+    match rng.below(64) {
+        // Most runs upgrade to feature level 6, 7 or 8 at some point, but some never do.
+        48 if rng.chance(30) => Command::Leader(LeaderCommand::Raise { level: FeatureLevel(rng.between(6, 8) as u16) }),
         48 if rng.chance(15) => super::restore::restored(rng.draw() >> rng.below(64), rng.chance(30)),
         52..=54 if state.has_notifications() => {
             let members = [1, 2, 3].map(|n| rng.chance(50).then(|| (n, rng.chance(60), rng.below(5))));
@@ -125,6 +125,23 @@ fn random_operation(
             after_ms: 1_000,
             users: rng.chance(80).then_some(any_name).into_iter().collect(),
         },
+        60 | 61 if state.has_alerting() => {
+            let signals = [PingSignal::Success, PingSignal::Start, PingSignal::of_exit(Some(1))];
+            let signal = rng.pick(&signals).cloned().expect("list is not empty");
+            let ping = Ping { monitor: room_name, signal, every_ms: rng.chance(70).then_some(10_000), grace_ms: None };
+            Operation::Ping { room, ping: ping.into() }
+        }
+        62 | 63 if state.has_alerting() => {
+            let steps = vec![(1_000, vec![name("oncall")]), (2_000, vec![any_name.clone()])];
+            let changes = [
+                AlertChange::Escalation { steps, repeat_ms: rng.chance(50).then_some(1_000) },
+                AlertChange::OnCall(rng.chance(80).then_some(any_name).into_iter().collect()),
+                AlertChange::Monitor(room_name.clone(), MonitorChange::Schedule { every_ms: 20_000, grace_ms: None }),
+                AlertChange::Monitor(room_name.clone(), MonitorChange::Pause),
+                AlertChange::Monitor(room_name, MonitorChange::Remove),
+            ];
+            Operation::ConfigureAlerts { room, change: rng.pick(&changes).cloned().expect("list is not empty").into() }
+        }
         4..=6 => Operation::Create { room: room_name, or_find: rng.chance(50) },
         7..=12 => Operation::Join { room: room_name },
         13..=15 => Operation::Leave { room },
@@ -157,6 +174,7 @@ fn random_operation(
                 Amendment::Released,
                 Amendment::Pinned(rng.chance(70) && state.has_notifications()),
                 Amendment::Settled,
+                if state.has_alerting() { Amendment::Reopened } else { Amendment::Settled },
                 reminder,
             ];
             let amendment = rng.pick(&amendments).cloned().expect("list is not empty");
@@ -298,17 +316,25 @@ fn random_histories_are_deterministic_gapless_and_exactly_once() {
                 at.0 = at.0.next();
                 assert_eq!(*position, at.0, "seed {seed} entry {n}: gap in positions");
                 let is_audit_room = state.room(*room).is_some_and(|room| *room.name.folded == *AUDIT_ROOM);
+                // A password reset sends its user a direct message.
+                let is_reset = matches!(&command, Command::Account(it) if matches!(it.change, Change::Password { .. } | Change::PasswordAndRevoke { .. }));
                 let is_message = is_audit_room
+                    || is_reset
                     || matches!(
                         command,
                         Command::Act(SequencedOperation {
                             act: Operation::Post { .. }
                                 | Operation::Notify { .. }
                                 | Operation::Report { .. }
-                                | Operation::SetEscalation { .. },
+                                | Operation::SetEscalation { .. }
+                                | Operation::ConfigureAlerts { .. },
                             ..
                         }) | Command::Mentioning(_)
-                            | Command::Leader(LeaderCommand::Remind { .. } | LeaderCommand::Escalate { .. })
+                            | Command::Leader(
+                                LeaderCommand::Remind { .. }
+                                    | LeaderCommand::Escalate { .. }
+                                    | LeaderCommand::Notice(_)
+                            )
                     );
                 if is_message {
                     at.1 = at.1.next();

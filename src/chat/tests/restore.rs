@@ -25,7 +25,7 @@ impl TestLog {
     }
 
     fn inbox_size(&self, account: AccountId) -> usize {
-        self.state.select_inbox(account, (Lamport(0)..=Lamport(u64::MAX), false), 10, |_| true).items.len()
+        self.state.select_inbox(account, (Lamport(0)..=Lamport(u64::MAX), false), (10, false), |_| true).items.len()
     }
 }
 

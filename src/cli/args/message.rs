@@ -4,7 +4,7 @@ use std::ffi::OsString;
 
 use super::{LEADING_OPTIONS, Matches, Table, UsageError};
 use crate::limits;
-use crate::model::{Notice, RESOLVED_TAG, decoration, with_reply_tag};
+use crate::model::{Notice, Ping, RESOLVED_TAG, decoration, with_reply_tag};
 use crate::types::Seq;
 use crate::util::plain_text::{InvalidText, repair_line};
 
@@ -17,6 +17,8 @@ pub(crate) struct MessageOptions {
     pub parent: Option<Seq>,
     /// Whether all of stdin is one message.
     pub is_multiline: bool,
+    /// The ping to send instead of messages.
+    pub ping: Option<Ping>,
     /// Warnings about the command line.
     pub hints: Vec<String>,
 }
@@ -45,7 +47,7 @@ impl MessageOptions {
         if template.has_tag(RESOLVED_TAG) && !matches.flag("replace") {
             hints.push("no alert is resolved: give the alert and this message the same --replace KEY".to_string());
         }
-        Ok(MessageOptions { template, parent, is_multiline, hints })
+        Ok(MessageOptions { template, parent, is_multiline, ping: super::ping::parse(table, matches)?, hints })
     }
 
     pub fn has_title(&self) -> bool {

@@ -7,6 +7,7 @@ pub mod bench;
 mod completions;
 pub mod member;
 pub(crate) mod message;
+mod ping;
 pub mod restore;
 pub mod rooms;
 pub mod settings;
@@ -77,7 +78,21 @@ const CLIENT_OPTIONS: &[Opt] = &[
 
 /// Options that count only before the text can begin. A message that a script passes on must never upload a file, or
 /// lose words to an option that its release did not have.
-const LEADING_OPTIONS: [&str; 8] = ["file", "filename", "reply-to", "title", "priority", "tag", "link", "multiline"];
+const LEADING_OPTIONS: [&str; 13] = [
+    "file",
+    "filename",
+    "reply-to",
+    "title",
+    "priority",
+    "tag",
+    "link",
+    "multiline",
+    "monitor",
+    "every",
+    "grace",
+    "exit-code",
+    "start",
+];
 
 /// The options with which other programs select a server.
 const SERVER_SYNONYMS: [&str; 6] = ["--host", "--hostname", "--address", "--port", "--server-host", "--server-port"];

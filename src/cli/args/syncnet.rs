@@ -43,7 +43,12 @@ pub static CHAT: Table = Table {
 pub static SEND: Table = Table {
     name: "syncnet send",
     summary: "Send TEXT, or each line of stdin; exit with 0 only if every message is acknowledged",
-    usage: &["[OPTIONS] ROOM [TEXT...]", "[OPTIONS] --to NAME [TEXT...]", "[OPTIONS] --file FILE ROOM [TEXT...]"],
+    usage: &[
+        "[OPTIONS] ROOM [TEXT...]",
+        "[OPTIONS] --to NAME [TEXT...]",
+        "[OPTIONS] --file FILE ROOM [TEXT...]",
+        "[OPTIONS] --monitor NAME ROOM [TEXT...]",
+    ],
     options: &[
         &[
             Opt::value("title", "TEXT", "Title of each message; must precede ROOM or --to, like the next four"),
@@ -62,6 +67,11 @@ pub static SEND: Table = Table {
                 "Post one message with FILE attached, or stdin for -; must precede ROOM or --to",
             ),
             Opt::value("filename", "NAME", "Name of the attached file [default: its own name, or stdin]"),
+            Opt::value("monitor", "NAME", "Report that the job NAME has run; must precede ROOM, like the next four"),
+            Opt::value("every", "TIME", "Period of the job, such as 24h; creates the monitor"),
+            Opt::value("grace", "TIME", "How late a run may be [default: a tenth of the period, 1m to 1h]"),
+            Opt::value("exit-code", "N", "Exit code of the job; any but 0 opens an alert that shows TEXT"),
+            Opt::flag("start", "Report that the job has started, so it must end within the grace time"),
         ],
         CLIENT_OPTIONS,
     ],

@@ -60,6 +60,7 @@ impl Backlog {
             | Amendment::Taken
             | Amendment::Settled
             | Amendment::Released
+            | Amendment::Reopened
             | Amendment::Pinned(_)
             | Amendment::Reminder { .. } => false,
         }

@@ -187,6 +187,7 @@ fn format_event(room: &str, item: &RoomEvent, path: Option<&Path>, edited_by: Op
                 Amendment::Reaction(sign, true) => EventJson { of, sign: Some(sign), ..named("react") },
                 Amendment::Reaction(sign, false) => EventJson { of, sign: Some(sign), ..named("unreact") },
                 Amendment::Taken => EventJson { of, ..named("take") },
+                Amendment::Reopened => EventJson { of, ..named("unsettle") },
                 Amendment::Released => EventJson { of, ..named("release") },
                 Amendment::Pinned(is_on) => EventJson { of, ..named(if *is_on { "pin" } else { "unpin" }) },
                 Amendment::Settled => EventJson { of, ..named("settle") },

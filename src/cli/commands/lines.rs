@@ -72,6 +72,15 @@ impl LineSplitter {
     }
 }
 
+/// Reads all of stdin, and returns at least as much of its end as a monitor keeps.
+pub(super) fn end_of_stdin() -> io::Result<Vec<u8>> {
+    let (kept, mut end) = (4 * limits::MONITOR_OUTPUT_BYTES_MAX, Vec::new());
+    while io::stdin().take(kept as u64).read_to_end(&mut end)? > 0 {
+        end.drain(..end.len().saturating_sub(kept));
+    }
+    Ok(end)
+}
+
 /// Reads stdin on a separate thread. The channel closes at end of input or after delivering an error.
 ///
 /// # Errors

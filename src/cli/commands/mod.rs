@@ -89,6 +89,11 @@ pub(crate) fn unreached_warning(users: &[String]) -> String {
     format!("not notified, because they cannot read the room: {}", render::sanitize(&users.join(", ")))
 }
 
+pub(crate) fn unmatched_warning(mentions: &[String]) -> String {
+    let mentions: Vec<_> = mentions.iter().map(|name| format!("@{}", render::sanitize(name))).collect();
+    format!("no one was notified by {}", mentions.join(", "))
+}
+
 /// Returns the exit code for a rejection.
 #[must_use]
 pub fn rejection_code(code: ErrorCode) -> u8 {

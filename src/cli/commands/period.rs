@@ -1,4 +1,4 @@
-//! Parses times and durations as people type them, and as SyncNet prints them.
+//! Parses times as people type them, and as SyncNet prints them.
 //!
 //! A time names a period as long as its precision, such as a day or a minute. The web UI follows the same rules, and
 //! both pass the cases in `tests/cases/times.json`.
@@ -9,34 +9,11 @@ use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::{Offset, TimeZone};
 use jiff::{SignedDuration, Timestamp};
 
+use crate::model::parse_duration;
 use crate::types::Span;
 
 const MONTHS: &str = "january february march april may june july august september october november december";
 const WEEKDAYS: &str = "monday tuesday wednesday thursday friday saturday sunday";
-
-/// Parses a duration such as `10m`, `1h 30m` or `2 days`.
-pub(super) fn parse_duration(text: &str) -> Option<Span> {
-    let text = text.trim().to_lowercase();
-    let text =
-        ["a ", "an "].iter().find_map(|one| text.strip_prefix(one)).map_or(text.clone(), |unit| format!("1{unit}"));
-    let (mut rest, mut sum) = (text.as_str(), 0.0);
-    while !rest.is_empty() {
-        let (number, tail) = rest.split_at(rest.find(char::is_alphabetic)?);
-        let (unit, tail) = tail.split_at(tail.find(|c: char| !c.is_alphabetic()).unwrap_or(tail.len()));
-        let ms = match unit {
-            "ms" => 1.0,
-            "s" | "sec" | "secs" | "second" | "seconds" => 1e3,
-            "m" | "min" | "mins" | "minute" | "minutes" => 60e3,
-            "h" | "hr" | "hrs" | "hour" | "hours" => 3600e3,
-            "d" | "day" | "days" => 86_400e3,
-            "w" | "week" | "weeks" => 604_800e3,
-            _ => return None,
-        };
-        sum += number.trim().parse::<f64>().ok().filter(|number| *number >= 0.0)? * ms;
-        rest = tail.trim_start();
-    }
-    (!text.is_empty()).then_some(Span::from_ms(f64::min(sum, 1e15) as u64))
-}
 
 /// Parses a time into a period in Unix milliseconds. A time of day refers to its first occurrence that ends after
 /// `after` if that is given, and otherwise to its most recent occurrence.

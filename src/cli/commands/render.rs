@@ -156,6 +156,7 @@ impl Style {
                     write!(line, " * {name} took back {} {target}", sanitize(reaction))
                 }
                 Amendment::Taken => write!(line, " * {name} sees to {target}"),
+                Amendment::Reopened => write!(line, " * {name} reopened {target}"),
                 Amendment::Released => write!(line, " * {name} released {target}"),
                 Amendment::Pinned(true) => write!(line, " * {name} pinned {target}"),
                 Amendment::Pinned(false) => write!(line, " * {name} unpinned {target}"),
@@ -182,6 +183,7 @@ impl Style {
                 Amendment::Reaction(reaction, true) => format!("reacted with {} to {target}", sanitize(reaction)),
                 Amendment::Reaction(reaction, false) => format!("removed {} from {target}", sanitize(reaction)),
                 Amendment::Taken => format!("took on {target}"),
+                Amendment::Reopened => format!("reopened {target}"),
                 Amendment::Released => format!("released {target}"),
                 Amendment::Settled => format!("marked {target} as done"),
                 Amendment::Reminder { .. } => format!("set a reminder for {target}"),

@@ -10,6 +10,8 @@ use crossbeam_channel::{Receiver, after, never, select};
 use super::json;
 use super::lines::{self, InputLine};
 use super::render;
+use super::requester::Requester;
+use crate::chat::admission;
 use crate::cli::args::message::MessageOptions;
 use crate::cli::commands::{self, ConnectionStatus, Output, OutputError, print_error};
 use crate::client::core::calls::{DeliveryStatus, Event, Options, Query, Ticket, room_name, user_name};
@@ -17,9 +19,9 @@ use crate::client::core::notifications::NotificationEvent;
 use crate::client::key::idempotency_key;
 use crate::client::link::{Client, ClientStopped};
 use crate::limits;
-use crate::model::{ErrorCode, INVALID_TOKEN, Operation, Outcome};
+use crate::model::{ErrorCode, INVALID_TOKEN, Operation, Outcome, Ping};
 use crate::tls::trust::TlsConnector;
-use crate::types::{RoomId, Seq};
+use crate::types::{FeatureLevel, RoomId, Seq};
 use crate::util::plain_text::{InvalidText, PlainText, SEQUENCES_REMOVED};
 
 pub(super) const POSTED_ELSEWHERE: &str =
@@ -58,6 +60,9 @@ impl SendOptions {
     pub(super) fn explain(&self, code: ErrorCode) -> String {
         match code {
             ErrorCode::LoginNeeded if commands::remembering::uses_token() => INVALID_TOKEN.to_string(),
+            ErrorCode::NoSuchMonitor => {
+                "no such monitor in that room; check the name, or add --every to create it".into()
+            }
             ErrorCode::NoSuchAccount if !self.to.is_empty() => commands::account_rejection(code, &self.to),
             ErrorCode::NoSuchRoom if !self.create && !self.room.starts_with('@') => {
                 format!("{code} (`syncnet send ROOM` creates it, unless --no-create is given)")
@@ -112,8 +117,36 @@ pub fn run_reply(options: Options, trust: TlsConnector, send: SendOptions, paren
     run_with(options, trust, send, MessageOptions::replying_to(parent))
 }
 
-pub(crate) fn run_with(options: Options, trust: TlsConnector, send: SendOptions, message: MessageOptions) -> u8 {
+/// Rejects a ping that is invalid or that the cluster does not support, before its room is created.
+fn check_ping(
+    ping: &mut Ping,
+    options: &Options,
+    trust: &TlsConnector,
+    timeout: Option<Duration>,
+) -> Result<(), (u8, String)> {
+    admission::check_ping(ping).map_err(|code| (commands::EXIT_USAGE, code.message().to_string()))?;
+    Requester::start(Options { shows_key: true, ..options.clone() }, trust.clone(), timeout)?
+        .require_level(FeatureLevel::ALERTING, "syncnet send --monitor")
+}
+
+pub(crate) fn run_with(
+    options: Options,
+    trust: TlsConnector,
+    mut send: SendOptions,
+    mut message: MessageOptions,
+) -> u8 {
+    if let Some(ping) = &mut message.ping
+        && let Err((code, text)) = check_ping(ping, &options, &trust, send.timeout)
+    {
+        print_error(&text);
+        return code;
+    }
     let started = (|| {
+        // A ping takes the place of one empty line.
+        if let Some(ping) = &mut message.ping {
+            let text = send.text.replace(String::new()).unwrap_or_default();
+            ping.signal.set_output(&if message.is_multiline { lines::end_of_stdin()? } else { text.into_bytes() });
+        }
         let input = match &send.text {
             None if message.is_multiline => lines::whole_stdin()?,
             None => lines::stdin()?,
@@ -165,6 +198,8 @@ struct LineSender {
     exit_code: u8,
     connection: ConnectionStatus,
     warned_about_sequences: bool,
+    /// The mentions of the last warning that they notify no one.
+    unmatched: Vec<String>,
     /// `None` after a write to stdout has failed. Messages are still sent in that case.
     out: Option<Output>,
 }
@@ -183,6 +218,7 @@ impl LineSender {
             exit_code: commands::EXIT_OK,
             connection: ConnectionStatus::default(),
             warned_about_sequences: false,
+            unmatched: Vec::new(),
             out: Some(Output::default()),
         }
     }
@@ -294,7 +330,10 @@ impl LineSender {
         match self.room {
             RoomLookup::Resolved(room) => {
                 let dedup = self.send.id.as_deref().map(|id| idempotency_key(id, line.number));
-                let operation = Operation::posting(room, notice, dedup);
+                let operation = match &self.message.ping {
+                    Some(ping) => Operation::Ping { room, ping: ping.clone().into() },
+                    None => Operation::posting(room, notice, dedup),
+                };
                 let ticket = self.client.submit(operation, deadline).map_err(client_ended)?;
                 self.pending.push_back(PendingLine { line: line.number, status: LineStatus::InFlight(ticket, line) });
             }
@@ -390,6 +429,13 @@ impl LineSender {
                 print_error(&commands::unreached_warning(&users));
                 Ok(())
             }
+            // Every line of a log may have the same word.
+            Event::Notifications(NotificationEvent::Unmatched { mentions, .. }) => {
+                if std::mem::replace(&mut self.unmatched, mentions.clone()) != mentions {
+                    print_error(&commands::unmatched_warning(&mentions));
+                }
+                Ok(())
+            }
             // The room id is void. Lines that were never sent go to the room that now has this name.
             Event::HistoryChanged(_) if requested.is_none() => {
                 self.awaits_returns = true;
@@ -437,6 +483,10 @@ impl LineSender {
                 let text = json::sent(line, &self.send.room, *seq, *lamport);
                 self.print(&text);
             }
+            Outcome::Done if let Some(ping) = self.message.ping.as_ref().filter(|_| self.send.json) => {
+                let text = json::to_json(&serde_json::json!({"room": self.send.room, "monitor": &*ping.monitor.shown}));
+                self.print(&text);
+            }
             Outcome::Refused(code) => self.reject(line, *code),
             _ => {}
         }
@@ -482,6 +532,8 @@ impl LineSender {
         if self.send.json {
             let text = json::rejected(line, &self.send.room, code, message);
             self.print(&text);
+        } else if self.message.ping.is_some() {
+            print_error(message);
         } else if self.message.is_multiline {
             let is_long = code == ErrorCode::TextTooLong.name();
             print_error(&format!("{message}{}", if is_long { "; --file - attaches longer input" } else { "" }));
@@ -492,7 +544,7 @@ impl LineSender {
 
     fn timed_out(&self, status: DeliveryStatus) -> u8 {
         let (_, reason) = self.connection.failure();
-        let lines = lines_waiting(self.waiting());
+        let lines = if self.message.ping.is_some() { "the ping".to_string() } else { lines_waiting(self.waiting()) };
         match status {
             DeliveryStatus::Unreached => print_error(&format!("{reason}; {lines} not sent")),
             DeliveryStatus::NoQuorum => {

@@ -83,6 +83,9 @@ impl<U: TransferUi> TransferConnection<U> {
             Event::OpenRefused { code, text } => return Err(super::open_failure(*code, text)),
             Event::NoQuorum => Some("no reachable server has a quorum; waiting".to_string()),
             Event::Elsewhere { leader } => Some(super::leader_excluded_warning(leader)),
+            Event::Notifications(NotificationEvent::Unmatched { mentions, .. }) => {
+                Some(super::unmatched_warning(mentions))
+            }
             Event::Notifications(NotificationEvent::Unreached { users, .. }) => Some(super::unreached_warning(users)),
             Event::Remark(text) => Some(sanitize(text)),
             _ => outage,

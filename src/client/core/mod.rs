@@ -408,6 +408,7 @@ impl ClientCore {
             | Response::Users { .. }
             | Response::OwnFiles { .. }
             | Response::AlertChunks { .. }
+            | Response::AlertSettings { .. }
             | Response::Status { .. }
             | Response::Pong { .. }
             | Response::Account { .. }
@@ -417,6 +418,9 @@ impl ClientCore {
             // The core leaves it to the server to check sizes.
             Response::MessageLimit { .. } => {}
             Response::Changed(watched) => self.queries.on_changed(watched),
+            Response::Unmatched { room, mentions } => {
+                self.emit(Event::Notifications(NotificationEvent::Unmatched { room, mentions }));
+            }
             Response::Unreached { room, users } => {
                 self.emit(Event::Notifications(NotificationEvent::Unreached { room, users }));
             }

@@ -2,7 +2,10 @@
 
 use super::ticket::Ticket;
 use crate::limits;
-use crate::model::{EventTime, InboxPage, NotificationSettings, OpenAlert, Request, Response, StartAt, Watched};
+use crate::model::{
+    AlertSettings, EventTime, InboxPage, MonitorInfo, NotificationSettings, OpenAlert, Request, Response, StartAt,
+    Watched,
+};
 use crate::types::RoomId;
 
 /// A query about alerts or notifications. With `watch`, it stays active on every later connection, until it is rejected.
@@ -15,6 +18,8 @@ pub enum NotificationQuery {
     Inbox { from: StartAt, watch: bool },
     /// Get the user's notification settings, and the escalation of `room`.
     Settings { room: Option<RoomId> },
+    /// Get the alert settings of `room`, or the monitors of all rooms, starting after the monitor `after`.
+    AlertSettings { room: Option<RoomId>, after: Option<(RoomId, String)> },
 }
 
 /// An event about alerts or notifications.
@@ -29,6 +34,10 @@ pub enum NotificationEvent {
     Settings { ticket: Ticket, settings: NotificationSettings },
     /// A message that the client has sent mentions users who cannot read its room.
     Unreached { room: RoomId, users: Vec<String> },
+    /// A message that the client has sent has these mentions, without their `@`, which notify no one.
+    Unmatched { room: RoomId, mentions: Vec<String> },
+    /// The alert settings, with the monitors of all pages.
+    AlertSettings { ticket: Ticket, settings: Box<AlertSettings> },
 }
 
 impl NotificationQuery {
@@ -61,6 +70,7 @@ pub(super) enum Next {
 pub(super) struct Progress {
     /// The alerts of the pages so far.
     alerts: Vec<OpenAlert>,
+    monitors: Vec<MonitorInfo>,
     /// Whether any of those pages may be out of date.
     is_stale: bool,
     /// Whether something may have changed since the first page was requested.
@@ -79,7 +89,7 @@ impl Progress {
     /// Returns the next request. `is_anonymous` means that the server does not know the user yet, and will therefore
     /// leave out private rooms.
     pub fn request(&mut self, query: &NotificationQuery, id: u64, is_anonymous: bool) -> Request {
-        if self.alerts.is_empty() {
+        if self.alerts.is_empty() && self.monitors.is_empty() {
             (self.is_stale, self.is_changed) = (false, false);
         }
         self.is_stale |= is_anonymous;
@@ -89,6 +99,9 @@ impl Progress {
                 Request::Alerts { id, after: after.unwrap_or_default(), watch }
             }
             NotificationQuery::Inbox { from, watch } => Request::Inbox { id, from, watch },
+            NotificationQuery::AlertSettings { room, ref after } => {
+                Request::AlertSettings { id, room, after: after.clone() }
+            }
             NotificationQuery::Settings { room } => Request::NotificationSettings { id, room },
         }
     }
@@ -131,7 +144,8 @@ impl Progress {
             (Response::Alerts { alerts, more, fresh, .. }, NotificationQuery::Alerts { .. }) => {
                 let last = |alerts: &[OpenAlert]| alerts.last().map(|alert| (alert.room_id, alert.first_seq));
                 // A page that does not advance would be requested forever.
-                let continues = more && last(&alerts) > last(&self.alerts) && self.alerts.len() < limits::ALERTS_MAX;
+                let continues =
+                    more && last(&alerts) > last(&self.alerts) && self.alerts.len() < limits::LISTED_ALERTS_MAX;
                 self.alerts.extend(alerts);
                 self.is_stale |= !fresh || more != continues;
                 if continues {
@@ -156,6 +170,20 @@ impl Progress {
             }
             (Response::NotificationSettings { settings, .. }, NotificationQuery::Settings { .. }) => {
                 (NotificationEvent::Settings { ticket, settings }, false)
+            }
+            (Response::AlertSettings { settings, .. }, _) if !settings.fresh && !is_last_server => {
+                return (None, Next::Quorum);
+            }
+            (Response::AlertSettings { mut settings, .. }, NotificationQuery::AlertSettings { after, .. }) => {
+                self.monitors.append(&mut settings.monitors);
+                self.is_stale |= !settings.fresh;
+                // A page that does not advance would be requested forever.
+                if settings.more > *after && self.monitors.len() < limits::MONITORS_MAX {
+                    *after = settings.more;
+                    return (None, Next::Request);
+                }
+                (settings.monitors, settings.fresh) = (std::mem::take(&mut self.monitors), !self.is_stale);
+                (NotificationEvent::AlertSettings { ticket, settings }, false)
             }
             _ => return (None, Next::Retry),
         };

@@ -7,7 +7,7 @@ use sha2::{Digest, Sha256};
 
 use super::proxy_session::{ProxyAction, ProxyMessage, ProxySession};
 use crate::limits;
-use crate::model::proxy::{PresentedMessage, UploadStep};
+use crate::model::proxy::{Submission, UploadStep};
 use crate::model::{ErrorCode, Response};
 use crate::types::{AccountId, ConnId, LogIndex, Origin, Tick};
 
@@ -60,15 +60,9 @@ impl ProxyPool {
     }
 
     /// Like [`ProxyPool::post`], but counts the message against the quota of `account`, which owns the message's key.
-    pub(crate) fn post_as(
-        &mut self,
-        now: Tick,
-        requester: ConnId,
-        message: PresentedMessage,
-        account: Option<AccountId>,
-    ) {
+    pub(crate) fn post_as(&mut self, now: Tick, requester: ConnId, message: Submission, account: Option<AccountId>) {
         if let Some(at) = self.admit(now, requester, &message, account) {
-            self.with_session(at, |proxy| proxy.post_presented(now, requester, message));
+            self.with_session(at, |proxy| proxy.post_or_submit(now, requester, message));
         }
     }
 

@@ -7,8 +7,9 @@ use std::collections::{BTreeMap, VecDeque};
 use super::calls::{Call, DeliveryStatus, Event, Input, Options, Output, Query, Ticket, room_name};
 use super::proxy_uploads::{ProxyUploads, RESERVATION_LOST, ReservedFile, TransferEnd};
 use super::{ClientCore, QUERY_ID_BASE};
+use crate::chat::admission;
 use crate::limits;
-use crate::model::proxy::{NewFile, PresentedMessage, UploadStep};
+use crate::model::proxy::{NewFile, ProxyOperation, Submission, UploadStep};
 use crate::model::{Ack, Attachment, ErrorCode, KeySecret, Operation, Outcome, Request, Response};
 use crate::types::{ClientSeq, ConnId, Origin, RoomId, Tick};
 
@@ -26,7 +27,7 @@ enum FileStage {
 #[derive(Clone, Debug)]
 struct PendingMessage {
     requester: ConnId,
-    message: PresentedMessage,
+    message: Submission,
     /// When to stop waiting and report a timeout to the client.
     deadline: Tick,
     /// The room that the message was sent to, kept so that a rejected notice can be resent as a plain message.
@@ -35,12 +36,12 @@ struct PendingMessage {
 }
 
 impl PendingMessage {
-    fn new(now: Tick, requester: ConnId, message: PresentedMessage, file: Option<FileStage>) -> PendingMessage {
+    fn new(now: Tick, requester: ConnId, message: Submission, file: Option<FileStage>) -> PendingMessage {
         PendingMessage { requester, message, deadline: now.after(limits::PROXY_TIMEOUT), sent: None, file }
     }
 
     fn bytes(&self) -> usize {
-        self.message.notice.len() + self.message.presentation_bytes()
+        self.message.notice.len() + self.message.extra_bytes()
     }
 
     fn is_reserving(&self) -> bool {
@@ -50,6 +51,7 @@ impl PendingMessage {
     fn to_operation(&self, room: RoomId, is_plain: bool) -> Operation<'static> {
         let ProxyMessage { notice, dedup, .. } = &*self.message;
         match &self.file {
+            None if let Some(operation) = &self.message.operation => operation.to_operation(room),
             None if is_plain => self.message.to_operation(room, true),
             None => self.message.present(self.message.to_operation(room, false)),
             Some(FileStage::Reserving(file)) => Operation::ReserveFile { room, size: file.size, dedup: *dedup },
@@ -178,10 +180,17 @@ impl ProxySession {
 
     /// Posts a message. `requester` always receives a response.
     pub fn post(&mut self, now: Tick, requester: ConnId, message: ProxyMessage) {
-        self.post_presented(now, requester, message.into());
+        self.post_or_submit(now, requester, message.into());
     }
 
-    pub(super) fn post_presented(&mut self, now: Tick, requester: ConnId, message: PresentedMessage) {
+    pub(super) fn post_or_submit(&mut self, now: Tick, requester: ConnId, message: Submission) {
+        // An invalid operation must not create its room.
+        if let Some(operation) = &message.operation
+            && let Err(code) = admission::check(&mut operation.to_operation(RoomId::default()), 0)
+        {
+            let response = Response::Refused { id: 0, code, text: code.message().to_string() };
+            return self.actions.push_back(ProxyAction::Tell(requester, response));
+        }
         self.accept(now, PendingMessage::new(now, requester, message, None));
     }
 
@@ -258,7 +267,9 @@ impl ProxySession {
 
     /// Resolves the room of a message.
     fn resolve_room(&mut self, now: Tick, waiting: PendingMessage) {
-        if let Some(FileStage::Posting(room, _)) = waiting.file {
+        if let (&Some(FileStage::Posting(room, _)), _) | (_, Some(&ProxyOperation::ConfigureAlerts(room, _))) =
+            (&waiting.file, waiting.message.operation.as_deref())
+        {
             let ticket = self.register(waiting);
             return self.post_to_room(now, ticket, room, false);
         }
@@ -385,8 +396,9 @@ impl ProxySession {
             }
             Event::Done { ticket, seq, outcome, .. } => {
                 // Only a message without a file can be sent again in another form.
-                let sent =
-                    self.waiting.get(&ticket).and_then(|waiting| waiting.sent.filter(|_| waiting.file.is_none()));
+                let sent = self.waiting.get(&ticket).and_then(|waiting| {
+                    waiting.sent.filter(|_| waiting.file.is_none() && waiting.message.operation.is_none())
+                });
                 let has_time = self.waiting.get(&ticket).is_some_and(|waiting| now < waiting.deadline);
                 // While any server runs the first release, `NotYet` is reported as its legacy equivalent, because the
                 // log may only contain error codes that every server can decode.
@@ -495,7 +507,9 @@ impl ProxySession {
     }
 
     fn respond(&mut self, ticket: Ticket, seq: ClientSeq, outcome: Outcome) {
-        let Some(PendingMessage { requester, message, file, .. }) = self.take_waiting(ticket) else { return };
+        let Some(PendingMessage { requester, message, file, .. }) = self.take_waiting(ticket) else {
+            return;
+        };
         if outcome == Outcome::Refused(ErrorCode::NoSuchRoom) {
             self.rooms.remove(&message.room);
         }
@@ -503,7 +517,9 @@ impl ProxySession {
             return self.respond_busy(requester, RESERVATION_LOST);
         }
         let response = match self.explanations.remove(&seq.0) {
-            Some((code, text)) if file.is_some() && outcome == Outcome::Refused(code) => {
+            Some((code, text))
+                if (file.is_some() || message.operation.is_some()) && outcome == Outcome::Refused(code) =>
+            {
                 Response::Refused { id: 0, code, text }
             }
             _ => Response::Acks(vec![Ack { seq, outcome: outcome.clone() }]),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use super::proxy_action::ProxyAction;
 use crate::limits;
-use crate::model::proxy::PresentedMessage;
+use crate::model::proxy::Submission;
 use crate::model::{Attachment, ErrorCode, FileRequest, FileResponse, Request, Response};
 use crate::types::{Blob, ConnId, FileId, RoomId, Tick};
 
@@ -20,7 +20,7 @@ pub(super) const RESERVATION_LOST: &str =
 #[derive(Clone, Debug)]
 pub(super) struct ReservedFile {
     pub requester: ConnId,
-    pub message: PresentedMessage,
+    pub message: Submission,
     pub room: RoomId,
     pub id: FileId,
     pub name: String,

@@ -41,7 +41,7 @@ impl PendingQuery {
 
     /// Returns whether a server can know `WatchCluster` and the other new queries, but not this one.
     fn is_newest(&self) -> bool {
-        matches!(self.query, Query::OwnFiles(_))
+        matches!(self.query, Query::OwnFiles(_) | Query::Notifications(NotificationQuery::AlertSettings { .. }))
             || matches!(&self.query, Query::Messages(query) if matches!(query.selection, Selection::History(_)))
     }
 
@@ -111,7 +111,9 @@ impl ClientQueries {
         self.is_anonymous = is_anonymous;
         for entry in &mut self.pending {
             entry.is_held = match entry.query {
-                Query::Notifications(NotificationQuery::Alerts { watch: false })
+                Query::Notifications(
+                    NotificationQuery::Alerts { watch: false } | NotificationQuery::AlertSettings { .. },
+                )
                 | Query::Messages(_)
                 | Query::OwnFiles(_)
                 | Query::Users { .. } => is_anonymous && quorum,
@@ -225,6 +227,7 @@ impl ClientQueries {
             | Response::Pong { id }
             | Response::Account { id, .. }
             | Response::Alerts { id, .. }
+            | Response::AlertSettings { id, .. }
             | Response::Inbox { id, .. }
             | Response::NotificationSettings { id, .. }
             | Response::Refused { id, .. } => *id,

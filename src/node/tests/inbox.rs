@@ -1,6 +1,7 @@
 //! Tests of mentions, inboxes and watching, as clients see them.
 
 mod files;
+mod mentions;
 
 use super::*;
 use crate::chat::command::PasswordHash;
@@ -189,18 +190,6 @@ fn an_inbox_has_mentions_direct_messages_invitations_and_alerts() {
 
     team.submit(ANN, Operation::Place { room: private, person: Name::from("bob"), standing: Some(RoomRole::Banned) });
     assert_eq!(team.texts(BOB), ["@Bob’s turn", "psst"], "authorization is checked when the inbox is read");
-}
-
-#[test]
-fn here_mentions_the_users_who_have_joined_and_are_online() {
-    let mut team = Team::new();
-    team.submit(BOB, Operation::Join { room: Name::from("lobby") });
-    team.post(ANN, RoomId::LOBBY, "@here");
-    assert_eq!([BOB, CY].map(|conn| team.texts(conn).len()), [1, 0]);
-    team.submit(BOB, Operation::Leave { room: RoomId::LOBBY });
-    let amendment = Amendment::Text("@here!".into());
-    team.submit(ANN, Operation::Amend { room: RoomId::LOBBY, seq: Seq(1), amendment });
-    assert_eq!(team.texts(BOB), ["@here!"], "an edit keeps the users who were there");
 }
 
 #[test]

@@ -114,8 +114,11 @@ pub(super) fn admit<'a>(
 /// visitors' browsers.
 fn check_publish_by_get(request: &HttpRequest, route: &Route<'_>) -> Result<(), HttpError> {
     let is_browser = || request.header("User-Agent").is_some_and(|agent| agent.starts_with("Mozilla/"));
-    if request.method == "GET" && matches!(route, Route::Publish(..)) && is_browser() {
-        let text = "a client whose User-Agent starts with Mozilla/ cannot post with GET: use POST /ROOM, or send a \
+    if matches!(&*request.method, "GET" | "HEAD")
+        && matches!(route, Route::Publish(..) | Route::Ping(..))
+        && is_browser()
+    {
+        let text = "a client whose User-Agent starts with Mozilla/ cannot post with GET: use POST, or send a \
                     valid token as `Authorization: Bearer TOKEN` or `?token=TOKEN`";
         return Err(HttpError::new(403, "foreign_page", text));
     }

@@ -37,7 +37,7 @@ const SCRIPTS: &[(&str, &str)] = scripts!(
     "cluster/failover.js" "cluster/homes.js" "cluster/page.js" "cluster/problems.js"
     "cluster/servers.js" "cluster/tracks.js" "cluster/watch.js" "commands/parse.js"
     "commands/run.js" "commands/targets.js" "files/attachment.js" "files/card.js" "files/cards.js" "files/channel.js"
-    "around/close_alerts.js" "files/own_files.js"
+    "around/close_alerts.js" "files/own_files.js" "around/monitors.js" "commands/alert_settings.js"
     "files/image_preview.js" "files/parts.js" "files/socket.js" "files/staging.js" "files/text.js"
     "files/text_preview.js" "files/transfer.js" "files/upload_rows.js" "files/uploads.js" "messages/alert.js"
     "messages/composer.js" "messages/markup.js" "messages/messages.js" "messages/pending.js" "messages/pickers.js"

@@ -7,7 +7,7 @@ use super::reply::Responder;
 use super::request::HttpRequest;
 use super::{HttpAccess, HttpStage, OK, Outgoing, PLAIN, publish, stage_after};
 use crate::model::KeySecret;
-use crate::model::proxy::{PresentedMessage, ProxyMessage};
+use crate::model::proxy::{ProxyMessage, Submission};
 use crate::protocol::ClientMessage;
 use crate::protocol::webhooks::{WebhookDelivery, WebhookSender, restrict_key};
 use crate::types::Origin;
@@ -51,20 +51,26 @@ impl Call<'_> {
         }
     }
 
-    pub fn with_caller(&self, mut posting: PresentedMessage) -> PresentedMessage {
+    pub fn with_caller(&self, mut posting: Submission) -> Submission {
         (posting.message.key, posting.message.origin) = (self.key, self.quota_owner());
         posting
+    }
+
+    /// Returns a message that only names a room and the caller, for an operation that takes its place.
+    pub fn empty_message(&self, room: &str) -> Result<ProxyMessage, HttpError> {
+        let (author, room, key, origin) = (publish::AUTHOR, publish::room(room)?, self.key, self.quota_owner());
+        Ok(ProxyMessage { author, room, notice: Default::default(), report: None, dedup: None, key, origin })
     }
 
     pub fn author(&self, message: &ProxyMessage) -> &str {
         if self.account.is_empty() { message.author } else { self.account }
     }
 
-    pub fn publish(&self, posting: PresentedMessage, outgoing: &mut Outgoing) -> HttpStage {
+    pub fn publish(&self, posting: Submission, outgoing: &mut Outgoing) -> HttpStage {
         let posting = self.with_caller(posting);
         let pending = PendingResponse::Message(posting.clone().into(), self.author(&posting).into());
         let message = match posting.presentation {
-            Some(_) => ClientMessage::PostPresented(posting.into()),
+            Some(_) => ClientMessage::Submit(posting.into()),
             None => ClientMessage::Post(posting.message.into()),
         };
         self.wait_for(message, pending, outgoing)

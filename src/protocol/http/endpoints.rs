@@ -13,7 +13,8 @@ use super::pending::PendingResponse;
 use super::reply::METHODS;
 use super::routes::{OPENAPI, Route};
 use super::upload::Upload;
-use super::{HttpStage, Outgoing, assets, inbox, proxy, publish, stage_after, upgrade};
+use super::{HttpStage, Outgoing, alert_settings, assets, inbox, ping, proxy, publish, stage_after, upgrade};
+use crate::model::proxy::{ProxyOperation, Submission};
 use crate::model::{Request, is_bot};
 use crate::protocol::webhooks;
 use crate::protocol::{ClientMessage, Codec};
@@ -63,6 +64,17 @@ pub(super) fn serve(
             return MessageList::start(request, responder, base_url, outgoing);
         }
         Route::Alerts => return Ok(AlertList::start(request, responder, outgoing)),
+        Route::Ping(room, name, suffix) => {
+            inbox::check_not_topic(room)?;
+            let ping = ProxyOperation::Ping(ping::read(request, name, suffix)?);
+            let submitted = Submission::of_operation(call.empty_message(room)?, ping);
+            return Ok(call.wait_for(ClientMessage::Submit(submitted.into()), PendingResponse::Ping, outgoing));
+        }
+        Route::Monitors => return alert_settings::list_monitors(call, outgoing),
+        Route::ChangeMonitor(room, name, change) => {
+            return alert_settings::change_monitor(call, (room, name), change, outgoing);
+        }
+        Route::OnCall(room, _) => return alert_settings::on_call(call, room, outgoing),
         Route::Publish(room, key) => {
             inbox::check_not_topic(room)?;
             return Ok(match publish::read(request, room, key, access.message_bytes_max)? {

@@ -52,7 +52,7 @@ impl HttpError {
                 413
             }
             ErrorCode::FileDiskFull => 507,
-            ErrorCode::NoSuchRoom | ErrorCode::NoSuchFile => 404,
+            ErrorCode::NoSuchRoom | ErrorCode::NoSuchFile | ErrorCode::NoSuchMonitor => 404,
             ErrorCode::RoomMoved | ErrorCode::AmbiguousRoom | ErrorCode::ConfusableName => 409,
             _ => 400,
         };

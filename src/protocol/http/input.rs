@@ -45,6 +45,7 @@ impl HttpProtocol {
             HttpStage::Authenticating(_)
             | HttpStage::Authorizing(_)
             | HttpStage::Waiting(..)
+            | HttpStage::AlertSettings(_)
             | HttpStage::ListingAlerts(_)
             | HttpStage::ListingMessages(_)
             | HttpStage::SendingFile(_) => DecodeResult::Busy,
@@ -143,6 +144,7 @@ impl HttpProtocol {
         if matches!(
             stage,
             HttpStage::Authorizing(_)
+                | HttpStage::AlertSettings(_)
                 | HttpStage::ListingAlerts(_)
                 | HttpStage::ListingMessages(_)
                 | HttpStage::SendingFile(_)

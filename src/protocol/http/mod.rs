@@ -8,12 +8,13 @@
 //! - `parser`, `chunked`: from bytes to a `request`. `upload`: large webhook bodies.
 //! - `routes`: from the path to an endpoint. `proxy`: paths that a reverse proxy should have changed.
 //! - `admission`: whether it is served, based on `source`, `hosts` and `tokens`.
-//! - `endpoints`: what each endpoint does with a `call`, with the parameters from `publish` and `subscribe`.
-//! - `authorizing`, `pending`, `alerts`: waiting for the node. `files`: uploads and downloads.
+//! - `endpoints`: what each endpoint does with a `call`, with the parameters from `publish`, `subscribe` and `ping`.
+//! - `authorizing`, `pending`, `alerts`, `alert_settings`: waiting for the node. `files`: uploads and downloads.
 //! - `reply`, `stream`, `presented`, `rewrite`, `inbox`: the response. `upgrade`, `chat`: WebSockets.
 //! - `rejected`: what is counted and logged about a rejection.
 
 mod admission;
+mod alert_settings;
 mod alerts;
 pub mod assets;
 mod authorizing;
@@ -31,6 +32,7 @@ mod monitoring;
 mod output;
 mod parser;
 mod pending;
+mod ping;
 mod presented;
 mod proxy;
 mod publish;
@@ -68,6 +70,7 @@ use crate::protocol::{ClientMessage, TimeoutAction};
 use crate::tls::trust::TlsMode;
 use crate::types::{Origin, RoomId, ServerId, Span};
 use admission::{Authenticating, Credential};
+use alert_settings::SettingsRequest;
 use alerts::AlertList;
 use authorizing::Authorizing;
 use chat::ChatSocket;
@@ -161,6 +164,7 @@ enum HttpStage {
     /// Reading a large webhook body.
     Uploading(Box<Upload>),
     ListingAlerts(Box<AlertList>),
+    AlertSettings(Box<SettingsRequest>),
     ListingMessages(Box<MessageList>),
     ReceivingFile(Box<FileUpload>),
     SendingFile(Box<FileDownload>),
@@ -225,6 +229,7 @@ impl HttpProtocol {
             self.stage,
             HttpStage::Authorizing(_)
                 | HttpStage::ListingAlerts(_)
+                | HttpStage::AlertSettings(_)
                 | HttpStage::ListingMessages(_)
                 | HttpStage::Streaming(_)
                 | HttpStage::SendingFile(_)
@@ -257,6 +262,7 @@ impl HttpProtocol {
             HttpStage::Authenticating(_)
             | HttpStage::Authorizing(_)
             | HttpStage::Waiting(..)
+            | HttpStage::AlertSettings(_)
             | HttpStage::ListingAlerts(_)
             | HttpStage::ListingMessages(_)
             | HttpStage::SendingFile(_) => true,

@@ -52,6 +52,10 @@ impl HttpProtocol {
                 }
                 Err(rejection) => self.abort(list.responder, rejection, out),
             },
+            (HttpStage::AlertSettings(request), _) => match request.record(response, &mut self.outgoing, out) {
+                Ok(next) => next.unwrap_or(HttpStage::AlertSettings(request)),
+                Err(rejection) => self.abort(request.responder, rejection, out),
+            },
             (HttpStage::ListingMessages(mut list), _) => match list.record(response, &mut self.outgoing, out) {
                 Ok(next) => next.unwrap_or(HttpStage::ListingMessages(list)),
                 Err(rejection) => self.abort(list.responder, rejection, out),

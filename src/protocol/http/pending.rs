@@ -4,7 +4,7 @@ use super::error::HttpError;
 use super::reply::Responder;
 use super::{OK, PLAIN, monitoring, stream};
 use crate::model::presentation::Presentation;
-use crate::model::proxy::PresentedMessage;
+use crate::model::proxy::Submission;
 use crate::model::{Attachment, EventKind, FileMessage, Notice, Outcome, Response, RoomEvent, StatusRow};
 use crate::types::{ClientSeq, SessionId};
 use crate::util::json_line;
@@ -24,9 +24,11 @@ pub(super) enum PendingResponse {
     /// Prometheus metrics.
     Metrics,
     /// The posted message and its author's name.
-    Message(Box<PresentedMessage>, Box<str>),
+    Message(Box<Submission>, Box<str>),
     /// The fixed body that webhook senders expect.
     Webhook,
+    /// The fixed body that Healthchecks clients expect.
+    Ping,
     OwnFiles,
 }
 
@@ -72,6 +74,7 @@ impl PendingResponse {
             PendingResponse::Metrics
             | PendingResponse::Message(..)
             | PendingResponse::OwnFiles
+            | PendingResponse::Ping
             | PendingResponse::Webhook => return false,
         }
         true
@@ -82,6 +85,7 @@ impl PendingResponse {
         match (outcome, self) {
             // `Done` means that the notice was outdated, and that a newer one is stored.
             (Outcome::Posted { .. } | Outcome::Done, PendingResponse::Webhook) => responder.bytes(PLAIN, OK, out),
+            (Outcome::Done, PendingResponse::Ping) => responder.bytes(PLAIN, "OK", out),
             (_, PendingResponse::Message(message, author)) => {
                 return write_message(responder, (message, author), outcome, None, out);
             }
@@ -95,7 +99,7 @@ impl PendingResponse {
 /// file's URL. Returns false if `outcome` is not that of a posted message.
 pub(super) fn write_message(
     responder: Responder,
-    (message, author): (&PresentedMessage, &str),
+    (message, author): (&Submission, &str),
     outcome: &Outcome,
     file: Option<(&Attachment, &str)>,
     out: &mut Vec<u8>,

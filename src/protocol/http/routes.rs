@@ -6,7 +6,7 @@ use super::reply::METHODS;
 use super::request::HttpRequest;
 use super::stream::StreamFormat;
 use super::{OK, PendingResponse};
-use crate::model::{AuthMode, ErrorCode};
+use crate::model::{AuthMode, ErrorCode, MonitorChange};
 use crate::protocol::webhooks::WebhookSender;
 use crate::types::FileId;
 
@@ -23,6 +23,7 @@ curl -u :TOKEN HOST:PORT/api/v1/files         list your files
 curl HOST:PORT/ROOM/json                      subscribe to a room (also /sse, /raw and /ws)
 curl 'HOST:PORT/ROOM/json?poll=1&since=10m'   fetch the messages of the last ten minutes
 curl HOST:PORT/api/v1/alerts                  list the open alerts
+curl 'HOST:PORT/api/v1/ping/ROOM/JOB?every=24h' report that a job has run
 curl -u :TOKEN HOST:PORT/INBOX_TOPIC/json     subscribe to your inbox: see docs/alerts.md
 /hooks/alertmanager/ROOM                      webhooks (also grafana, github, gitlab, slack)
 /livez /readyz /healthz /metrics              health checks and metrics
@@ -48,6 +49,12 @@ pub enum Route<'a> {
     /// Describes the caller in the format of ntfy's `/v1/account`.
     Account,
     Alerts,
+    /// A job's ping: the room, the monitor and the rest of the path.
+    Ping(&'a str, &'a str, Option<&'a str>),
+    Monitors,
+    ChangeMonitor(&'a str, &'a str, MonitorChange),
+    /// Reads the users on call in a room, or changes them if the flag is set.
+    OnCall(&'a str, bool),
     /// A thread, or the pinned messages of a room.
     Messages,
     /// The files of the caller's account.
@@ -70,7 +77,8 @@ impl Route<'_> {
             Route::Text(_) | Route::OpenApi | Route::Options | Route::Account => "info",
             Route::WebUi | Route::File(_) => "web_ui",
             Route::Chat | Route::ChatCheck => "chat",
-            Route::Alerts => "alerts",
+            Route::Alerts | Route::Monitors | Route::ChangeMonitor(..) | Route::OnCall(..) => "alerts",
+            Route::Ping(..) => "ping",
             Route::Messages => "messages",
             Route::OwnFiles | Route::Download(_) => "files",
             Route::Status(_) | Route::Metrics => "monitoring",
@@ -97,6 +105,10 @@ impl Route<'_> {
             Route::OpenApi | Route::Options | Route::Status(_) | Route::Metrics => false,
             Route::Account
             | Route::Alerts
+            | Route::Ping(..)
+            | Route::Monitors
+            | Route::ChangeMonitor(..)
+            | Route::OnCall(..)
             | Route::Messages
             | Route::OwnFiles
             | Route::Download(_)
@@ -117,9 +129,13 @@ impl Route<'_> {
             Route::WebUi | Route::File(_) | Route::Chat | Route::ChatCheck => true,
             // Monitoring needs no token, unless the cluster hides its state from unauthenticated clients.
             Route::Status(_) | Route::Metrics => is_local || auth == AuthMode::Open,
-            Route::Subscribe(..) | Route::Account | Route::Alerts | Route::Messages | Route::Download(_) => {
-                is_local && auth != AuthMode::Closed
-            }
+            Route::Subscribe(..)
+            | Route::Account
+            | Route::Alerts
+            | Route::Monitors
+            | Route::OnCall(_, false)
+            | Route::Messages
+            | Route::Download(_) => is_local && auth != AuthMode::Closed,
             _ => is_local && auth == AuthMode::Open,
         }
     }
@@ -138,6 +154,12 @@ pub fn route(request: &HttpRequest) -> Result<Route<'_>, HttpError> {
         "OPTIONS" if path.len() <= 1 && path != ["livez"] => Ok(Route::Status(PendingResponse::TextIfReady(METHODS))),
         "OPTIONS" if path == ["api", "v1", "chat"] && request.header("Origin").is_some() => Ok(Route::ChatCheck),
         "OPTIONS" => Ok(Route::Options),
+        method
+            if let ["api", "v1", rest @ ..] = &path[..]
+                && let Some(route) = alert_route(method, rest) =>
+        {
+            route
+        }
         "GET" | "HEAD" => Ok(match path[..] {
             [] | ["cluster"] if is_browser => Route::WebUi,
             [] => Route::Text(HOME),
@@ -200,6 +222,24 @@ pub fn route(request: &HttpRequest) -> Result<Route<'_>, HttpError> {
         "DELETE" => Err(delete_unsupported()),
         _ => Err(HttpError::new(405, "bad_method", &format!("method not allowed: use {METHODS}"))),
     }
+}
+
+/// Routes the paths below `/api/v1` that belong to job monitors and to the users on call.
+fn alert_route<'a>(method: &str, path: &[&'a str]) -> Option<Result<Route<'a>, HttpError>> {
+    let usage = |text: &str| Some(Err(HttpError::new(404, "no_such_path", text)));
+    Some(Ok(match (method, path) {
+        ("GET" | "HEAD" | "POST" | "PUT", ["ping", room, name]) => Route::Ping(room, name, None),
+        ("GET" | "HEAD" | "POST" | "PUT", ["ping", room, name, suffix]) => Route::Ping(room, name, Some(suffix)),
+        (_, ["ping", ..]) => return usage("send GET or POST with a room and a monitor, as in /api/v1/ping/ops/backup"),
+        ("GET" | "HEAD", ["monitors"]) => Route::Monitors,
+        ("POST" | "PUT", ["monitors", room, name, "pause"]) => Route::ChangeMonitor(room, name, MonitorChange::Pause),
+        ("POST" | "PUT", ["monitors", room, name, "resume"]) => Route::ChangeMonitor(room, name, MonitorChange::Resume),
+        ("DELETE", ["monitors", room, name]) => Route::ChangeMonitor(room, name, MonitorChange::Remove),
+        ("GET" | "HEAD", ["oncall", room]) => Route::OnCall(room, false),
+        ("POST" | "PUT" | "DELETE", ["oncall", room]) => Route::OnCall(room, true),
+        (_, ["oncall", ..]) => return usage("send GET, PUT or DELETE with a room, as in /api/v1/oncall/ops"),
+        _ => return None,
+    }))
 }
 
 fn delete_unsupported() -> HttpError {

@@ -182,7 +182,12 @@ impl StreamFormat {
         // The item's own text and link name the file, which is redundant beside `attachment`.
         let file = item.file.as_deref();
         let own_text = file.map(|file| file_text(&file.notice.text, &file.attachment));
+        // The app does not ring for a notification that replaces another, so only a resolution shares its sequence id.
+        let can_resolve = matches!(item.reason, InboxReason::Alert | InboxReason::Mention | InboxReason::Direct);
+        let sequence =
+            item.replaces.or(can_resolve.then_some(item.seq)).map(|seq| format!("{}-{}", item.room_id.0, seq.0));
         let sent = NtfyEvent {
+            sequence_id: sequence.as_deref().unwrap_or_default(),
             id: &id,
             time: item.time / 1000,
             event: "message",

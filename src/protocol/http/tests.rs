@@ -34,7 +34,7 @@ impl TestConnection {
                     messages.extend(next.map(|next| match next {
                         ClientMessage::Ask(fetch) => ClientMessage::Ask(fetch),
                         ClientMessage::Post(posting) => ClientMessage::Post(posting),
-                        ClientMessage::PostPresented(posting) => ClientMessage::PostPresented(posting),
+                        ClientMessage::Submit(posting) => ClientMessage::Submit(posting),
                         ClientMessage::Metrics => ClientMessage::Metrics,
                         ClientMessage::Hello(codec) => ClientMessage::Hello(codec),
                         ClientMessage::Act(..) => panic!("unexpected operation over HTTP"),
@@ -277,12 +277,15 @@ fn the_openapi_document_matches_the_routes() {
                 Route::Text(HOME) => "home".to_string(),
                 Route::Publish(_, key) => format!("publish {}", key.is_some()),
                 Route::Subscribe(form, _) => format!("{form:?}"),
+                Route::Ping(_, _, signal) => format!("ping {}", signal.is_some()),
+                Route::ChangeMonitor(_, _, change) => format!("{change:?}"),
+                Route::OnCall(_, is_change) => format!("on call {is_change}"),
                 other => format!("{other:?}").chars().take(14).collect(),
             });
         }
     }
     // Expect one entry for each non-error match arm in `route`.
-    assert_eq!(found.len(), 23, "{found:?}");
+    assert_eq!(found.len(), 31, "{found:?}");
 }
 
 #[test]

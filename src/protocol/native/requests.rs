@@ -43,6 +43,7 @@ const HISTORY: u8 = 33;
 const CHANGED_ROOMS: u8 = 34;
 const ALERT_CHUNKS: u8 = 35;
 const OWN_FILES: u8 = 36;
+const ALERT_SETTINGS: u8 = 37;
 
 /// A decoded client frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -115,6 +116,7 @@ pub fn encode_request(request: &Request, out: &mut Vec<u8>) {
             Request::AlertChunks { id, after, known, watch } => {
                 out.field(ALERT_CHUNKS).field((id, after, known, watch))
             }
+            Request::AlertSettings { id, room, after } => out.field(ALERT_SETTINGS).field((id, room, after)),
             Request::OwnFiles { id, after } => out.field(OWN_FILES).field((id, after)),
             Request::Users { id, after } => out.field(USERS).field((id, after)),
             Request::File { id, request } => out.field(FILE).field((id, request)),
@@ -218,6 +220,9 @@ pub fn decode_request(version: u16, body: &[u8]) -> Result<RequestFrame<'_>, Err
         ALERT_CHUNKS if version >= RECORDS_VERSION => {
             let (id, after, known, watch) = fields.field()?;
             Request::AlertChunks { id, after, known, watch }
+        }
+        ALERT_SETTINGS if version >= RECORDS_VERSION => {
+            Request::AlertSettings { id: fields.field()?, room: fields.field()?, after: fields.field()? }
         }
         OWN_FILES if version >= RECORDS_VERSION => Request::OwnFiles { id: fields.field()?, after: fields.field()? },
         USERS if version >= RECORDS_VERSION => Request::Users { id: fields.field()?, after: fields.field()? },

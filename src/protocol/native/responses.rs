@@ -53,6 +53,8 @@ const MESSAGES: u8 = 35;
 const USERS: u8 = 36;
 const ALERT_CHUNKS: u8 = 37;
 const OWN_FILES: u8 = 38;
+const ALERT_SETTINGS: u8 = 39;
+const UNMATCHED: u8 = 40;
 
 /// A decoded server frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -172,6 +174,8 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
                 if page.history.is_some() { out.field(&page.history) } else { out }
             }
             Response::AlertChunks { id, page } => out.field((ALERT_CHUNKS, id, page)),
+            Response::AlertSettings { id, settings } => out.field((ALERT_SETTINGS, id, settings)),
+            Response::Unmatched { room, mentions } => out.field((UNMATCHED, room, mentions)),
             Response::OwnFiles { id, page } => out.field((OWN_FILES, id, page)),
             Response::Users { id, users, more } => out.field((USERS, id, more)).records(users, write_value),
             Response::File { id, response } => out.field((FILE, id, response)),
@@ -225,6 +229,10 @@ pub fn encode_event(version: u16, event: &RoomEvent<'_>, out: &mut Vec<u8>) {
         EventKind::Placed(principal, standing) => write_frame(version, (head, kind, principal, standing), out),
         EventKind::Archived(is_archived) => write_frame(version, (head, kind, is_archived), out),
         EventKind::Amended(seq, amendment) => match as_reaction(amendment) {
+            // Clients of the third release decode the field after the reaction, but not this amendment.
+            Some(reaction) if **amendment == Amendment::Reopened => {
+                write_frame(version, (head, kind, seq, reaction, None::<()>, Some(amendment)), out)
+            }
             Some(reaction) => write_frame(version, (head, kind, seq, reaction, Some(amendment)), out),
             None => write_frame(version, (head, kind, seq, amendment), out),
         },
@@ -235,6 +243,7 @@ pub fn encode_event(version: u16, event: &RoomEvent<'_>, out: &mut Vec<u8>) {
 fn as_reaction(amendment: &Amendment<'_>) -> Option<Amendment<'static>> {
     match amendment {
         Amendment::Released => Some(Amendment::Reaction("released".into(), true)),
+        Amendment::Reopened => Some(Amendment::Reaction("reopened".into(), true)),
         Amendment::Pinned(is_on) => Some(Amendment::Reaction("pinned".into(), *is_on)),
         _ => None,
     }
@@ -362,6 +371,12 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
         ALERT_CHUNKS if version >= RECORDS_VERSION => {
             Response::AlertChunks { id: fields.field()?, page: fields.field()? }
         }
+        ALERT_SETTINGS if version >= RECORDS_VERSION => {
+            Response::AlertSettings { id: fields.field()?, settings: fields.field()? }
+        }
+        UNMATCHED if version >= RECORDS_VERSION => {
+            Response::Unmatched { room: fields.field()?, mentions: fields.field()? }
+        }
         OWN_FILES if version >= RECORDS_VERSION => Response::OwnFiles { id: fields.field()?, page: fields.field()? },
         USERS if version >= RECORDS_VERSION => {
             let (id, more) = fields.field()?;
@@ -428,7 +443,8 @@ fn read_event(fields: &mut FieldReader<'_>) -> Result<Response, Error> {
         10 if fields.version >= RECORDS_VERSION => {
             let (seq, amendment): (_, Amendment<'static>) = fields.field()?;
             let exact: Option<Amendment<'static>> = fields.field()?;
-            EventKind::Amended(seq, exact.unwrap_or(amendment).into())
+            let newer: Option<Amendment<'static>> = fields.field()?;
+            EventKind::Amended(seq, exact.or(newer).unwrap_or(amendment).into())
         }
         _ if fields.version >= RECORDS_VERSION => {
             return Ok(Response::Gap { room, positions: (position, position), seqs: (Seq(1), Seq(0)) });

@@ -10,9 +10,10 @@ use super::accounts::{self, ChangeJson};
 use super::files::AttachmentJson;
 use crate::limits;
 use crate::model::{
-    AccountRequest, AdminRequest, Amendment, EventMark, FileCursor, FileRequest, KeySecret, KeySpec, MessageQuery,
-    Name, Notice, NotificationLevel, Operation, OperationHeader, POST_SCOPE, Request, RoomChange, RoomRole, Scope,
-    Search, SecretString, Selection, SequencedOperation, StartAt, StopAt, TokenScope,
+    AccountRequest, AdminRequest, AlertChange, Amendment, Escalation, EventMark, FileCursor, FileRequest, KeySecret,
+    KeySpec, MessageQuery, MonitorChange, MonitorCursor, Name, Notice, NotificationLevel, Operation, OperationHeader,
+    POST_SCOPE, Request, RoomChange, RoomRole, Scope, Search, SecretString, Selection, SequencedOperation, StartAt,
+    StopAt, TokenScope,
 };
 use crate::protocol::ClientMessage;
 use crate::protocol::json::{Document, nodes_at_most};
@@ -224,6 +225,11 @@ enum WebSocketRequest {
         id: u64,
         room: Option<RoomId>,
     },
+    AlertSettings {
+        id: u64,
+        room: Option<RoomId>,
+        after: Option<MonitorCursor>,
+    },
     FinishFile {
         id: u64,
         file: FileId,
@@ -301,10 +307,14 @@ enum WebSocketOperation {
     Take { room: RoomId, seq: Seq },
     Settle { room: RoomId, seq: Seq },
     Release { room: RoomId, seq: Seq },
+    Reopen { room: RoomId, seq: Seq },
     Pin { room: RoomId, seq: Seq, on: bool },
     Remind { room: RoomId, seq: Seq, text: String, every_ms: u64 },
     NotificationLevel { room: RoomId, level: Option<NotificationLevel> },
     Escalation { room: RoomId, after_ms: u64, users: Vec<String> },
+    EscalationSteps { room: RoomId, steps: Vec<Escalation>, repeat_ms: Option<u64> },
+    OnCall { room: RoomId, users: Vec<String> },
+    Monitor { room: RoomId, name: String, change: MonitorChange },
     ReserveFile { room: RoomId, size: Option<u64> },
     PostFile { room: RoomId, text: Option<String>, attachment: AttachmentJson, reply_to: Option<Seq> },
     CancelFile { file: FileId },
@@ -315,6 +325,8 @@ impl WebSocketOperation {
     fn into_operation(self) -> Result<Operation<'static>, String> {
         let name = |text: String| Name::from(text.as_str());
         let amend = |room, seq, amendment| Operation::Amend { room, seq, amendment };
+        let names = |users: Vec<String>| users.into_iter().map(name).collect();
+        let configure = |room, change| Operation::ConfigureAlerts { room, change: Box::new(change) };
         Ok(match self {
             WebSocketOperation::Post { room, text, reply_to } => Operation::post_or_reply(room, text.into(), reply_to),
             WebSocketOperation::Create { room, reuse_name } => {
@@ -343,13 +355,22 @@ impl WebSocketOperation {
             WebSocketOperation::Take { room, seq } => amend(room, seq, Amendment::Taken),
             WebSocketOperation::Settle { room, seq } => amend(room, seq, Amendment::Settled),
             WebSocketOperation::Release { room, seq } => amend(room, seq, Amendment::Released),
+            WebSocketOperation::Reopen { room, seq } => amend(room, seq, Amendment::Reopened),
             WebSocketOperation::Pin { room, seq, on } => amend(room, seq, Amendment::Pinned(on)),
             WebSocketOperation::Remind { room, seq, text, every_ms } => {
                 amend(room, seq, Amendment::Reminder { text: text.into(), every_ms })
             }
             WebSocketOperation::NotificationLevel { room, level } => Operation::SetNotificationLevel { room, level },
             WebSocketOperation::Escalation { room, after_ms, users } => {
-                Operation::SetEscalation { room, after_ms, users: users.into_iter().map(name).collect() }
+                Operation::SetEscalation { room, after_ms, users: names(users) }
+            }
+            WebSocketOperation::EscalationSteps { room, steps, repeat_ms } => {
+                let steps = steps.into_iter().map(|step| (step.after_ms, names(step.users))).collect();
+                configure(room, AlertChange::Escalation { steps, repeat_ms })
+            }
+            WebSocketOperation::OnCall { room, users } => configure(room, AlertChange::OnCall(names(users))),
+            WebSocketOperation::Monitor { room, name: monitor, change } => {
+                configure(room, AlertChange::Monitor(name(monitor), change))
             }
             WebSocketOperation::ReserveFile { room, size } => Operation::ReserveFile { room, size, dedup: None },
             WebSocketOperation::PostFile { room, text, attachment, reply_to } => {
@@ -463,6 +484,7 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
         WebSocketRequest::Past { id, since } => Request::Past { id, since_ms: since },
         WebSocketRequest::HandOver { id, to } => Request::HandOver { id, to },
         WebSocketRequest::Ping { id } => Request::Ping { id },
+        WebSocketRequest::AlertSettings { id, room, after } => Request::AlertSettings { id, room, after },
         WebSocketRequest::OwnFiles { id, after } => Request::OwnFiles { id, after },
         WebSocketRequest::Alerts { id, after, known: Some(known), watch } => {
             Request::AlertChunks { id, after, known, watch }

@@ -8,9 +8,10 @@ use super::accounts::AccountResponseJson;
 use super::files::{self, AttachmentJson, PostedFileJson};
 use super::markup;
 use crate::model::{
-    Ack, AlertChunks, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse, HistoryCheck, HistoryInfo, Hit,
-    HomesJson, InboxItem, InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome, OwnFiles,
-    OwnMessages, Privacy, Problem, QuorumJson, Response, RoomEvent, RoomInfo, RoomRole, UserInfo, Watched, is_bot,
+    Ack, AlertChunks, AlertSettings, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse, HistoryCheck,
+    HistoryInfo, Hit, HomesJson, InboxItem, InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome,
+    OwnFiles, OwnMessages, Privacy, Problem, QuorumJson, Response, RoomEvent, RoomInfo, RoomRole, UserInfo, Watched,
+    is_bot,
 };
 use crate::protocol::websocket::frame;
 use crate::types::{ClientSeq, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
@@ -191,6 +192,15 @@ enum WebSocketResponse<'a> {
     Unreached {
         room: RoomId,
         users: &'a [String],
+    },
+    Unmatched {
+        room: RoomId,
+        mentions: &'a [String],
+    },
+    AlertSettings {
+        id: u64,
+        #[serde(flatten)]
+        settings: &'a AlertSettings,
     },
     FileWritten {
         id: u64,
@@ -448,6 +458,8 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         Response::MessageLimit { bytes } => WebSocketResponse::MessageLimit { text_bytes_max: *bytes },
         Response::Changed(watched) => WebSocketResponse::Changed { watched: *watched },
         Response::Unreached { room, users } => WebSocketResponse::Unreached { room: *room, users },
+        Response::Unmatched { room, mentions } => WebSocketResponse::Unmatched { room: *room, mentions },
+        Response::AlertSettings { id, settings } => WebSocketResponse::AlertSettings { id: *id, settings },
         &Response::File { id, ref response } => match &**response {
             &FileResponse::Written { offset } => WebSocketResponse::FileWritten { id, offset },
             &FileResponse::Expected { offset } => WebSocketResponse::FileExpected { id, offset },
@@ -576,6 +588,7 @@ fn event_json<'a>(event: &'a RoomEvent<'_>) -> EventJson<'a> {
                 }
                 Amendment::Taken => EventJson { event: "taken", ..base },
                 Amendment::Released => EventJson { event: "released", ..base },
+                Amendment::Reopened => EventJson { event: "reopened", ..base },
                 Amendment::Pinned(on) => EventJson { event: "pinned", on: Some(*on), ..base },
                 Amendment::Settled => EventJson { event: "settled", ..base },
                 Amendment::Reminder { text, .. } => EventJson { event: "reminder", text: some(text), ..base },

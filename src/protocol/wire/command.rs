@@ -51,6 +51,7 @@ command_kinds! {
     LEADER_FILES = 52,
     RETENTION = 53,
     RECALLED = 56,
+    NOTICE = 60,
     ACCOUNT = 64,
 }
 
@@ -113,6 +114,7 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
             LeaderCommand::Settings(settings) => write_command(SETTINGS, settings, out),
             LeaderCommand::RecordSettings(settings) => write_command(RECORD_SETTINGS, settings, out),
             LeaderCommand::Retention(command) => write_command(RETENTION, command, out),
+            LeaderCommand::Notice(notice) => write_command(NOTICE, notice, out),
             LeaderCommand::Trim { index } => write_command(TRIM, index, out),
             LeaderCommand::Raise { level } => write_command(RAISE, level, out),
             LeaderCommand::Admit { auth } => write_command(ADMIT, auth, out),
@@ -153,6 +155,8 @@ fn encode_parts(head: &OperationHeader, user: &str, operation: &Operation<'_>, o
         Operation::SetEscalation { room, after_ms, users } => {
             write_command(kind, (head, user, room, after_ms, users), out)
         }
+        Operation::Ping { room, ping } => write_command(kind, (head, user, room, ping), out),
+        Operation::ConfigureAlerts { room, change } => write_command(kind, (head, user, room, change), out),
         Operation::Create { room, or_find } => write_command(kind, (head, user, room, or_find), out),
         Operation::Join { room } => write_command(kind, (head, user, room), out),
         Operation::Leave { room } => write_command(kind, (head, user, room), out),
@@ -222,6 +226,7 @@ pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
         SETTINGS => Command::Leader(LeaderCommand::Settings(read_body(body, "settings")?)),
         RECORD_SETTINGS => Command::Leader(LeaderCommand::RecordSettings(read_body(body, "recorded settings")?)),
         RETENTION => Command::Leader(LeaderCommand::Retention(read_body(body, "retention step")?)),
+        NOTICE => Command::Leader(LeaderCommand::Notice(read_body(body, "cluster notice")?)),
         TRIM => Command::Leader(LeaderCommand::Trim { index: read_body(body, "trim")? }),
         RAISE => Command::Leader(LeaderCommand::Raise { level: read_body(body, "level")? }),
         SEEN => Command::Server(ServerCommand::Seen { marks: read_body(body, "seen")? }),
@@ -331,6 +336,14 @@ fn parse_operation(kind: u16, body: &[u8]) -> Result<Option<SequencedOperation<'
         OperationKind::SetEscalation => {
             let (head, user, room, after_ms, users) = read_body(body, "escalation")?;
             (head, user, Operation::SetEscalation { room, after_ms, users })
+        }
+        OperationKind::Ping => {
+            let (head, user, room, ping) = read_body(body, "ping")?;
+            (head, user, Operation::Ping { room, ping })
+        }
+        OperationKind::ConfigureAlerts => {
+            let (head, user, room, change) = read_body(body, "alert settings")?;
+            (head, user, Operation::ConfigureAlerts { room, change })
         }
         OperationKind::Create => {
             let (head, user, room, or_find) = read_body(body, "create")?;
@@ -612,6 +625,7 @@ mod tests {
                 is_firing: true,
                 time_ms: 7,
                 site: 8,
+                subjects: Vec::new(),
             })),
             Command::Leader(LeaderCommand::Escalate {
                 room: RoomId(1),
@@ -761,6 +775,54 @@ mod tests {
         for inner in [Operation::Close, presented(post)] {
             assert!(matches!(decode(&encode(&operation_command(presented(inner)))), Err(Error::Malformed { .. })));
         }
+    }
+
+    #[test]
+    fn golden_bytes_of_alerting() {
+        use crate::chat::cluster_notice::{ClusterNotice, NoticeCause};
+        use crate::model::{AlertChange, MonitorChange, Ping, PingSignal};
+        let room = RoomId(1);
+        let ping = |signal| {
+            let ping = Ping { monitor: name("J"), signal, every_ms: Some(9), grace_ms: None }.into();
+            operation_command(Operation::Ping { room, ping })
+        };
+        let configure =
+            |change: AlertChange| operation_command(Operation::ConfigureAlerts { room, change: change.into() });
+        let notice = |cause| {
+            let [user, key, title, text] = ["u", "k", "T", "t"].map(String::from);
+            let notice = ClusterNotice { room, cause, user, key, title, text, is_firing: true };
+            Command::Leader(LeaderCommand::Notice(notice.into()))
+        };
+        let (steps, schedule) =
+            (vec![(7, vec![name("J")])], MonitorChange::Schedule { every_ms: 9, grace_ms: Some(2) });
+        for (command, kind, body) in [
+            (ping(PingSignal::Success), 29, "START 014a016a 00 0109 00"),
+            (ping(PingSignal::Start), 29, "START 014a016a 01 0109 00"),
+            (
+                ping(PingSignal::Failure { exit_code: Some(3), output: "o".into() }),
+                29,
+                "START 014a016a 02 0103 016f 0109 00",
+            ),
+            (configure(AlertChange::Escalation { steps, repeat_ms: Some(8) }), 30, "START 00 01 07 01014a016a 0108"),
+            (configure(AlertChange::OnCall(vec![name("J")])), 30, "START 01 01014a016a"),
+            (configure(AlertChange::Monitor(name("J"), schedule)), 30, "START 02 014a016a 00 09 0102"),
+            (configure(AlertChange::Monitor(name("J"), MonitorChange::Remove)), 30, "START 02 014a016a 03"),
+            (
+                operation_command(Operation::Amend { room, seq: Seq(7), amendment: Amendment::Reopened }),
+                13,
+                "START 07 08",
+            ),
+            (notice(NoticeCause::Monitor("j".into(), Lamport(5))), 60, "01 00 016a 05 0175 016b 0154 0174 01"),
+            (notice(NoticeCause::Superseded(Seq(5))), 60, "01 01 05 0175 016b 0154 0174 01"),
+        ] {
+            let body = body.replace("START", "fb2c010705fc70110100 03416e6e 01").replace(' ', "");
+            let golden = format!("{kind:02x}000100{:02x}000000{body}", body.len() / 2);
+            assert_eq!(hex::encode(&*encode(&command)), golden);
+            assert_eq!(decode(&encode(&command)), Ok(command));
+        }
+        let command = report(Report::Alerts(AlertGroup { group: 1, subjects: vec![9], ..AlertGroup::default() }));
+        assert!(hex::encode(&*encode(&command)).ends_with(&"02 01 00 000000 00 00 00 0109".replace(' ', "")));
+        assert_eq!(decode(&encode(&command)), Ok(command));
     }
 
     #[test]

@@ -76,6 +76,7 @@ pub(crate) enum LinkKind {
     Reply,
     /// An escalation or a reminder's post, which repeats the text.
     Quote,
+    Reopen,
 }
 
 impl LinkKind {
@@ -83,7 +84,7 @@ impl LinkKind {
         use LinkKind::*;
         let all = [
             Version, Firing, Disputed, Edit, Delete, React, Unreact, Take, Release, Settle, Remind, Pin, Unpin, Reply,
-            Quote,
+            Quote, Reopen,
         ];
         all.get(usize::from(number)).copied()
     }
@@ -147,14 +148,15 @@ pub(crate) fn links(payload: &[u8]) -> Vec<(Part, Link)> {
         {
             add(room, Reference::number(seq), LinkKind::Quote, 0);
         }
-        let Some(operation) = command.operation() else { continue };
-        if let Operation::Amend { room, seq, amendment } = &operation.act {
+        if let Some(operation) = command.operation()
+            && let Operation::Amend { room, seq, amendment } = &operation.act
+        {
             let (kind, detail) = describe(&operation.user, amendment);
             add(*room, Reference::number(*seq), kind, detail);
-        } else if let Some((room, notice)) = operation.act.notice() {
+        } else if let Some((room, user, notice)) = command.notice() {
             if !notice.key.is_empty() {
-                let to = Reference::key(&operation.user, &notice.key, stamp.lamport);
-                add(room, to, LinkKind::of_version(notice), stamp.lamport.0);
+                let to = Reference::key(user, &notice.key, stamp.lamport);
+                add(room, to, LinkKind::of_version(&notice), stamp.lamport.0);
             }
             if let Some(parent) = notice.reply_to() {
                 add(room, Reference::number(parent), LinkKind::Reply, 0);
@@ -173,6 +175,7 @@ fn describe(user: &str, amendment: &Amendment<'_>) -> (LinkKind, u64) {
         Amendment::Deleted => LinkKind::Delete,
         Amendment::Taken => LinkKind::Take,
         Amendment::Released => LinkKind::Release,
+        Amendment::Reopened => LinkKind::Reopen,
         Amendment::Settled => LinkKind::Settle,
         Amendment::Reminder { .. } => LinkKind::Remind,
         Amendment::Pinned(true) => LinkKind::Pin,

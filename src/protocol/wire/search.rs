@@ -10,7 +10,7 @@ use std::borrow::Cow;
 use unicode_normalization::UnicodeNormalization;
 
 use super::entry::{parse_commands, timestamps};
-use crate::chat::command::Command;
+use crate::chat::command::{Command, LeaderCommand};
 use crate::chat::time_resets::TimeResets;
 use crate::model::{Amendment, Notice, Operation, Search, SequencedOperation, bot_label};
 use crate::types::{Lamport, Part, RoomId};
@@ -181,6 +181,13 @@ struct Searchable<'a> {
 
 /// Returns the searchable content of a command, if it has any.
 fn searchable<'a>(command: &'a Command<'_>) -> Option<Searchable<'a>> {
+    if let Command::Leader(LeaderCommand::Notice(notice)) = command {
+        return Some(Searchable {
+            room: notice.room,
+            user: &notice.user,
+            texts: [&notice.title, &notice.text, "", ""],
+        });
+    }
     let SequencedOperation { user, act: operation, .. } = command.operation()?;
     let of_notice = |room, notice: &'a Notice<'_>, file: &'a str| Searchable {
         room,

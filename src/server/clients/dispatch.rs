@@ -100,7 +100,7 @@ pub(super) fn dispatch_next(
             }
             1
         }
-        ClientMessage::Post(_) | ClientMessage::PostPresented(_) | ClientMessage::Metrics if !has_query_budget => {
+        ClientMessage::Post(_) | ClientMessage::Submit(_) | ClientMessage::Metrics if !has_query_budget => {
             return Dispatch::OverBudget;
         }
         ClientMessage::Post(posting) => {
@@ -112,11 +112,11 @@ pub(super) fn dispatch_next(
                 LocalRequest::Post(posting),
             );
         }
-        ClientMessage::PostPresented(posting) => {
+        ClientMessage::Submit(posting) => {
             conn.input.consume(consumed);
-            let weight = weight_of_text(posting.notice.text.len() + posting.presentation_bytes());
+            let weight = weight_of_text(posting.notice.text.len() + posting.extra_bytes());
             let is_allowed = rate_limiter.charge_write(now.tick, (id, origin, node.account_on(id)), weight).is_ok();
-            return post(conn, is_allowed, LocalRequest::PostPresented(posting));
+            return post(conn, is_allowed, LocalRequest::Submit(posting));
         }
         ClientMessage::Metrics => {
             conn.input.consume(consumed);

@@ -32,7 +32,7 @@ impl FileUploads {
         let Some((origin, steps)) = conn.http().map(|http| (http.origin(), http.take_upload_steps())) else { return };
         for step in steps {
             if let UploadStep::Start(message, _) = &step {
-                let weight = rate_limit::weight_of_upload(message.notice.text.len() + message.presentation_bytes());
+                let weight = rate_limit::weight_of_upload(message.notice.text.len() + message.extra_bytes());
                 if rate_limiter.charge_write(now, (id, origin, node.account_on(id)), weight).is_err() {
                     return conn.queue_response(&rate_limit::too_fast());
                 }

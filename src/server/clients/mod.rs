@@ -36,7 +36,7 @@ use super::{LoopContext, TimerKey};
 use crate::client::core::proxy_session::ProxyMessage;
 use crate::config::Config;
 use crate::limits;
-use crate::model::proxy::PresentedMessage;
+use crate::model::proxy::Submission;
 use crate::model::{AuthMode, Response};
 use crate::node::{BANNED_MESSAGE, Input, Node};
 use crate::protocol::{self, ClientProtocol, TimeoutAction, http};
@@ -112,8 +112,8 @@ pub struct Clients {
 pub enum LocalRequest {
     /// Post a message through a proxy session.
     Post(Box<ProxyMessage>),
-    /// Like `Post`, for a message with a presentation.
-    PostPresented(Box<PresentedMessage>),
+    /// Like `Post`, for a message with a presentation, or for another operation.
+    Submit(Box<Submission>),
     /// Render the Prometheus metrics.
     Metrics,
 }

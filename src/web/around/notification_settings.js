@@ -1,10 +1,19 @@
-// The dialog sections for a room's notification level and escalation, and for notifications on a phone.
+// The dialog sections for a room's notification level, escalation and users on call, and for notifications on a phone.
 
 import { copyable, encode_token } from "../admin/parts.js";
 import { field, select } from "../base/dialog.js";
 import { button, make } from "../base/dom.js";
 import { SHARED_BASE } from "../base/site.js";
 import { random } from "../base/store.js";
+import {
+  ESCALATION_HELP,
+  describe_escalation,
+  describe_on_call,
+  escalation_operation,
+  format_escalation,
+  parse_escalation,
+  parse_on_call,
+} from "../commands/alert_settings.js";
 
 /** @typedef {import("../talk/chat.js").Chat} Chat */
 /** @typedef {import("../talk/rooms.js").Room} Room */
@@ -14,8 +23,6 @@ const LEVELS = [
   ["mentions", "Mentions and alerts"],
   ["muted", "Only escalations that name me"],
 ];
-const MINUTE_MS = 60_000;
-const DEFAULT_ESCALATION_MS = 10 * MINUTE_MS;
 
 /**
  * Returns a section that is filled when the server has sent the settings.
@@ -41,7 +48,7 @@ function section(chat, title, room, content) {
  * @returns {HTMLElement}
  */
 export function room_notifications(chat, room, submit) {
-  return section(chat, "Notifications", room.id, ({ levels, escalation }) => {
+  return section(chat, "Notifications", room.id, ({ levels }) => {
     const default_level = room.privacy === "direct" ? "all" : "mentions";
     const current = new Map(levels).get(room.id) ?? default_level;
     const options = current === "left" ? [...LEVELS, ["left", "Only mentions of my name (left)"]] : LEVELS;
@@ -51,48 +58,38 @@ export function room_notifications(chat, room, submit) {
     });
     return [
       make("p", { class: "line" }, make("label", { for: "level" }, "Notify me about"), choice),
-      room.privacy !== "direct" && make("p", { class: "small" }, describe_escalation(escalation)),
-      room.privacy !== "direct" && chat.moderates(room) && escalation_form(room, escalation, submit),
+      room.privacy !== "direct" && alert_settings(chat, room, submit),
     ];
   });
 }
 
-/** @type {(escalation: {after_ms: number, users: string[]} | null) => string} */
-export const describe_escalation = (escalation) =>
-  escalation
-    ? `Alerts that stay untaken for ${minutes(escalation.after_ms)} min are escalated to ${escalation.users.join(", ")}.`
-    : "Untaken alerts are not escalated.";
-
-/** @type {(ms: number) => number} */
-const minutes = (ms) => Number((ms / MINUTE_MS).toFixed(2));
-
 /**
+ * Returns an element that is filled when the server has sent the room's escalation and users on call.
+ * @param {Chat} chat
  * @param {Room} room
- * @param {{after_ms: number, users: string[]} | null} escalation
  * @param {(operation: object) => void} submit
  * @returns {HTMLElement}
  */
-function escalation_form(room, escalation, submit) {
-  const value = minutes(escalation?.after_ms ?? DEFAULT_ESCALATION_MS);
-  const range = { type: "number", min: 0.02, max: 24 * 60, step: "any", required: true };
-  const delay = /** @type {HTMLInputElement} */ (make("input", { id: "escalation-delay", value, ...range }));
-  const attributes = {
-    id: "escalation-users",
-    value: escalation?.users.join(" "),
-    placeholder: "Usernames, or empty to turn off",
-  };
-  const form = field("Escalate untaken alerts to", "Set", attributes, (text) => {
-    const users = text
-      .split(/[\s,]+/)
-      .map((name) => name.replace(/^@/, ""))
-      .filter(Boolean);
-    submit({
-      escalation: { room: room.id, after_ms: Math.round((delay.valueAsNumber * MINUTE_MS) / 1000) * 1000, users },
+function alert_settings(chat, room, submit) {
+  const element = make("div", {});
+  chat.ask({ type: "alert_settings", room: room.id }).then((settings) => {
+    if (settings.code) return element.append(make("p", { class: "fault" }, settings.text));
+    element.append(
+      make("p", { class: "small" }, `${describe_escalation(settings)} ${describe_on_call(settings.on_call)}`),
+    );
+    const steps = { id: "escalation", value: format_escalation(settings), placeholder: "5m ann, 15m bob, repeat 15m" };
+    const escalation_form = field("Escalate untaken alerts (empty to turn off)", "Set", steps, (text) => {
+      const escalation = parse_escalation(text || "off");
+      return escalation ? submit(escalation_operation(room.id, escalation)) : ESCALATION_HELP;
     });
+    const users = { id: "on-call", value: settings.on_call.join(" "), placeholder: "Usernames, or empty for no one" };
+    const on_call_form = field("On call (@oncall)", "Set", users, (text) => {
+      submit({ on_call: { room: room.id, users: parse_on_call(text)?.users ?? [] } });
+    });
+    if (chat.moderates(room)) element.append(escalation_form);
+    if (room.may_write) element.append(on_call_form);
   });
-  form.classList.add("escalation");
-  form.firstElementChild?.after(make("label", {}, make("span", {}, "After minutes"), delay));
-  return form;
+  return element;
 }
 
 /**

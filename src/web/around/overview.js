@@ -8,6 +8,7 @@ import { alert_body, alert_marker, handling_buttons } from "../messages/alert.js
 import { count_untaken, subject } from "../talk/alerts.js";
 import { handling_of_alert } from "../talk/handling.js";
 import { choose_alerts_to_close } from "./close_alerts.js";
+import { show_monitors } from "./monitors.js";
 
 /** @typedef {import("../talk/chat.js").Chat} Chat */
 /** @typedef {import("../talk/alerts.js").Alert} Alert */
@@ -48,6 +49,7 @@ export class Overview {
     this.chat = chat;
     this.link_to = link_to;
     at("overview-close").addEventListener("click", () => choose_alerts_to_close(chat));
+    at("overview-monitors").addEventListener("click", () => show_monitors(chat));
     at("overview-more").addEventListener("click", () => {
       this.#rows_max += ROWS_STEP;
       this.draw();
@@ -93,6 +95,7 @@ export class Overview {
     at("overview-status").textContent = warning || (count ? "" : empty);
     at("overview-status").className = warning ? "burns" : "";
     at("overview-close").hidden = !is_alerts || count < 2;
+    at("overview-monitors").hidden = !is_alerts;
     at("overview-more").hidden = !is_alerts || count <= this.#rows_max;
     this.#draw_rows(
       is_alerts

@@ -3,7 +3,7 @@
 import { confirm_leave } from "../around/about.js";
 import { close_alerts } from "../around/close_alerts.js";
 import { show_users } from "../around/directory.js";
-import { describe_escalation } from "../around/notification_settings.js";
+import { show_monitors } from "../around/monitors.js";
 import { browse_rooms } from "../around/room_dialogs.js";
 import { dialog } from "../base/dialog.js";
 import { at, make } from "../base/dom.js";
@@ -13,10 +13,20 @@ import { show_own_files } from "../files/own_files.js";
 import { invalid_time } from "../search/query.js";
 import { thread_of } from "../talk/operations.js";
 import { is_message } from "../talk/timeline.js";
+import {
+  ESCALATION_HELP,
+  SCHEDULE_HELP,
+  describe_escalation,
+  describe_on_call,
+  escalation_operation,
+  parse_escalation,
+  parse_monitor,
+  parse_on_call,
+} from "./alert_settings.js";
 import { COMMANDS, CommandError, command_named, parse_direct_message, split_word, usage, user_name } from "./parse.js";
 import { describe_alert, find_alert, find_message, find_messages, find_others, last_own_message } from "./targets.js";
 
-const [SECOND, MINUTE, DAY] = [1000, 60_000, 86_400_000];
+const [MINUTE, DAY] = [60_000, 86_400_000];
 const HISTORY_DEFAULT = 20;
 const ROLES = ["owner", "moderator", "member", "muted", "banned"];
 const LEVELS = ["all", "mentions", "muted", "left", "default"];
@@ -54,12 +64,10 @@ const named_room = ({ chat, room, rest }) =>
 /** @type {(call: Call) => void} */
 const require_account = ({ chat, name }) => void (chat.account || fail(`/${name} needs an account. See Settings.`));
 
-/** @type {(call: Call, text: string, min: number) => number} */
-const interval = (call, text, min) => {
+/** @type {(call: Call, text: string) => number} */
+const interval = (call, text) => {
   const ms = parse_duration(text) ?? 0;
-  return ms >= min && ms <= DAY
-    ? ms
-    : fail(`Usage: ${usage(call.name)}. TIME is ${span(min).replace("60 s", "1 min")} to 24 h.`);
+  return ms >= MINUTE && ms <= DAY ? ms : fail(`Usage: ${usage(call.name)}. TIME is 1 min to 24 h.`);
 };
 
 /** @type {(call: Call, person: string, standing: string | null) => void} */
@@ -141,7 +149,12 @@ const ROOM_COMMANDS = {
   },
   rename: (call) => call.chat.operations.submit({ title: { room: call.room.id, name: new_room_name(call) } }),
   archive: ({ chat, room }) => chat.operations.submit({ archive: { room: room.id, on: true } }),
-  reopen: ({ chat, room }) => chat.operations.submit({ archive: { room: room.id, on: false } }),
+  reopen: ({ chat, room, rest }) => {
+    const is_room = !rest || chat.rooms.typed(rest) === room;
+    if (is_room) return chat.operations.submit({ archive: { room: room.id, on: false } });
+    const { seq } = find_message(room, rest, (item) => item.is_alert === true && item.state === "done");
+    return chat.operations.submit({ reopen: { room: room.id, seq } });
+  },
   delete: ({ chat, room, rest }) =>
     chat.rooms.typed(rest) === room
       ? chat.operations.submit({ remove: { room: room.id } })
@@ -212,7 +225,7 @@ const MESSAGE_COMMANDS = {
   },
   remind: (call) => {
     const [time, words] = split_word(call.rest);
-    const every_ms = interval(call, time, MINUTE);
+    const every_ms = interval(call, time);
     call.chat.operations.remind(find_message(call.room, words), every_ms);
   },
   search: ({ views, rest }) => views.search(rest),
@@ -258,13 +271,21 @@ const ALERT_COMMANDS = {
     });
   },
   escalate: (call) => {
-    const { chat, room } = call;
-    const [time, ...users] = call.rest.split(/[\s,]+/).filter(Boolean);
-    const query = { type: "notification_settings", room: room.id };
-    if (!time) return report(call, query, ({ escalation }) => describe_escalation(escalation));
-    if ((time.toLowerCase() === "off") === users.length > 0) misused(call);
-    const after_ms = users.length ? interval(call, time, SECOND) : 0;
-    return chat.operations.submit({ escalation: { room: room.id, after_ms, users: users.map(user_name) } });
+    const { chat, room, rest } = call;
+    if (!rest) return report(call, { type: "alert_settings", room: room.id }, describe_escalation);
+    const escalation = parse_escalation(rest) ?? fail(`Usage: ${usage("escalate")}. ${ESCALATION_HELP}`);
+    return chat.operations.submit(escalation_operation(room.id, escalation));
+  },
+  oncall: (call) => {
+    const { chat, room, rest } = call;
+    if (!rest)
+      return report(call, { type: "alert_settings", room: room.id }, ({ on_call }) => describe_on_call(on_call));
+    return chat.operations.submit({ on_call: { room: room.id, ...(parse_on_call(rest) ?? misused(call)) } });
+  },
+  monitors: ({ chat }) => show_monitors(chat),
+  monitor: ({ chat, room, rest }) => {
+    const monitor = parse_monitor(rest) ?? fail(`Usage: ${usage("monitor")}. ${SCHEDULE_HELP}`);
+    chat.operations.submit({ monitor: { room: room.id, ...monitor } });
   },
 };
 

@@ -52,13 +52,14 @@ export function assignment({ state, assignee }) {
  */
 export function handling_buttons(handling, me, submit) {
   const { room, seq, state, assignee, is_alert } = handling;
-  if (!handling.may_write || handling.is_waiting || alert_class(handling).startsWith("over")) return [];
-  const [take, release, settle] = [
+  if (!handling.may_write || handling.is_waiting || alert_class(handling) === "over") return [];
+  const [take, release, settle, reopen] = [
     ["take", assignee && state !== "done" ? "Take over" : "Take"],
     ["release", "Release"],
     ["settle", "Mark done"],
+    ["reopen", "Reopen"],
   ].map(([action, label]) => button(label, () => submit({ [action]: { room, seq } }), { "data-action": action }));
-  if (state === "done") return [take];
+  if (state === "done") return !is_alert ? [take] : handling.is_disputed ? [take, reopen] : [reopen];
   if (!assignee) return is_alert ? [take, settle] : [take];
   return assignee === me ? [settle, release] : [take, release, settle];
 }

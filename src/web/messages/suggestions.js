@@ -6,7 +6,11 @@ import { matching_names } from "../talk/directory.js";
 
 const SHOWN_MAX = 8;
 /** @type {Record<string, string>} */
-const GROUPS = { here: "Everyone in this room who is online", all: "Everyone who can read this room" };
+const GROUPS = {
+  here: "Everyone in this room who is online",
+  all: "Everyone who can read this room",
+  oncall: "The users on call in this room",
+};
 
 /** @typedef {{word: string, label: string, remark: string}} Suggestion */
 

@@ -174,7 +174,7 @@ export class Chat {
     if (!this.link.is_up) return refusal("no_server", "Can’t reach any server. Try again in a moment.");
     if (!this.supports(query)) return refusal("not_yet", "This is unavailable until all servers are upgraded.");
     const id = (this.#last_id += 1);
-    if (query.select?.history || query.type === "own_files") this.#unsupported_id = id;
+    if (query.select?.history || ["own_files", "alert_settings"].includes(query.type)) this.#unsupported_id = id;
     this.link.send({ ...query, id });
     return new Promise((done) => this.#unanswered.set(id, done));
   }
@@ -332,7 +332,8 @@ export class Chat {
     else if (type === "unreached") {
       const room = this.rooms.get(message.room)?.title(this.me) ?? "the room";
       this.by.note(`Not notified, because they can’t read ${room}: ${message.users.join(", ")}.`);
-    } else if (type === "refused") this.on_refused(message);
+    } else if (type === "unmatched") this.by.note(`No one was notified by @${message.mentions.join(", @")}.`);
+    else if (type === "refused") this.on_refused(message);
   }
 
   /** @param {any} welcome */

@@ -51,7 +51,7 @@ export function handling_of_alert(chat, { room_id: room, seq, first_seq, state, 
  * @returns {{may_write: boolean, is_waiting: boolean}}
  */
 function own_part(chat, room, seqs) {
-  const targets = chat.outbox.waiting.map(({ act }) => act.take ?? act.release ?? act.settle);
+  const targets = chat.outbox.waiting.map(({ act }) => act.take ?? act.release ?? act.settle ?? act.reopen);
   return {
     may_write: chat.rooms.get(room)?.may_write ?? true,
     is_waiting: targets.some((target) => target?.room === room && seqs.includes(target.seq)),

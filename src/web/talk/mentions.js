@@ -49,7 +49,7 @@ export function find_mentions(text, names) {
  * Returns the mentions that address a user.
  * @type {(text: string, user: string) => ReturnType<typeof find_mentions>}
  */
-export const mentions_of = (text, user) => find_mentions(text, [user, "here", "all"]);
+export const mentions_of = (text, user) => find_mentions(text, [user, "here", "all", "channel", "everyone"]);
 
 /**
  * Returns whether another user's message addresses `user`.

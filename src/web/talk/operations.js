@@ -22,6 +22,9 @@ export const at_names = (names) => names.map((name) => `@${name}`).join(", ");
  */
 export const thread_of = (item) => item.reply_to ?? item.first_seq ?? item.seq;
 
+/** A server of the previous release rejects these without saying which operation it means, so a query precedes them. */
+const NEWEST = ["reopen", "escalation_steps", "on_call", "monitor"];
+
 export class Operations {
   /**
    * The room that the user has asked for and that does not exist yet. `people` are those of a direct message.
@@ -44,6 +47,10 @@ export class Operations {
    */
   submit(act, details = {}) {
     const { session, rooms, by, me } = this.#chat;
+    if (NEWEST.some((kind) => kind in act)) {
+      this.perform_if_supported(act).then(({ code, text = "" }) => code && by.note(text));
+      return;
+    }
     const message = act.post ?? act.edit;
     const why = this.check_length(message?.text ?? "");
     const room = rooms.get(message?.room);
@@ -61,6 +68,20 @@ export class Operations {
    */
   perform(act) {
     return new Promise((done) => this.#awaited.set(this.#chat.session.do(act), done));
+  }
+
+  /**
+   * Like `perform`, for one of the newest operations.
+   * @param {object} act
+   * @returns {Promise<{code?: string, text?: string}>}
+   */
+  async perform_if_supported(act) {
+    const { code, text } = await this.#chat.ask({ type: "alert_settings", after: [Number.MAX_SAFE_INTEGER, ""] });
+    if (code)
+      return { code, text: code === "malformed" ? "This is unavailable until all servers are upgraded." : text };
+    const outcome = this.perform(act);
+    this.#chat.by.sent();
+    return outcome;
   }
 
   /**

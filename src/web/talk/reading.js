@@ -68,6 +68,11 @@ export class ReadState {
     this.listed_mentions = 0;
   }
 
+  /** Records that the room was on screen again, which reads the mentions that edits have added to earlier messages. */
+  read_again() {
+    [this.listed_mentions, this.read_at, this.#saved] = [0, Date.now(), -1];
+  }
+
   /**
    * Makes a message and those after it count as unread, unless a marker says otherwise.
    * @param {number} seq

@@ -242,6 +242,10 @@ function amend(item, event) {
     case "released":
       if (!is_closed) Object.assign(item, { state: open_state, assignee: undefined });
       break;
+    case "reopened":
+      if (item.state === "resolved") break;
+      Object.assign(item, { state: "firing", is_disputed: false, assignee: undefined });
+      break;
     case "settled":
       if (is_closed) break;
       Object.assign(item, { state: "done", is_disputed: false, assignee: event.user, changed: event.time });

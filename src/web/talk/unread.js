@@ -43,9 +43,12 @@ export class Unread {
    * @param {InboxItem} item
    * @returns {boolean}
    */
-  includes({ room_id, seq, unread }) {
+  includes({ room_id, seq, unread, reason }) {
     const reading = this.#chat.rooms.get(room_id)?.reading;
-    return unread && reading !== undefined && (seq ? seq > reading.seq : !reading.read_at);
+    if (!unread || !reading) return false;
+    // Only the server counts a mention that an edit has added to a message that was read.
+    if (reason === "mention" && reading.listed_mentions > reading.known_mentions) return true;
+    return seq ? seq > reading.seq : !reading.read_at;
   }
 
   /** Forgets all read markers and the inbox, because the history has changed. */
@@ -66,7 +69,11 @@ export class Unread {
    * @param {number} seq
    */
   mark_read(room, seq) {
-    if (seq <= (room.reading.marker ?? -1) || this.#chat.rooms.get(room.id) !== room) return;
+    if (this.#chat.rooms.get(room.id) !== room) return;
+    if (seq <= (room.reading.marker ?? -1)) {
+      if (seq < room.seq || !room.reading.listed_mentions) return;
+      room.reading.read_again();
+    }
     // Looking at old history does not make the messages up to the baseline unread.
     room.reading.read(Math.max(seq, Number.isFinite(room.reading.seq) ? room.reading.seq : 0));
     if (!room.unread) room.is_anchored = false;
@@ -161,6 +168,7 @@ export class Unread {
     room.seq = Math.max(room.seq, item.seq);
     if (item.seq && item.unread) room.reading.count_from(item.seq);
     else if (item.seq) room.reading.advance(item.seq);
+    if (is_new && item.seq && item.seq <= room.reading.seq) this.#chat.rooms.look_up(room.name);
     if (is_new) this.#chat.by.notify(room, item);
   }
 

@@ -91,8 +91,10 @@ fn request(hook: &'static str, body: Value) -> Request {
 
 fn alert_group(event: Event) -> Value {
     let (status, labels) = (event.pick("firing", "resolved"), json!({"alertname": event.monitor}));
+    // A repeat has the start time of its failure, which is the test's second event.
+    let start = if event.state == State::StillDown { Event { run: 2, ..event } } else { event };
     let alert = json!({"status": status, "labels": labels, "annotations": {"summary": "no response"},
-        "startsAt": event.created(), "endsAt": event.pick("0001-01-01T00:00:00Z".to_string(), event.created())});
+        "startsAt": start.created(), "endsAt": event.pick("0001-01-01T00:00:00Z".to_string(), event.created())});
     json!({"version": "4", "receiver": "chat", "status": status, "alerts": [alert], "groupLabels": labels,
         "commonLabels": labels, "groupKey": format!("{{}}:{{alertname=\"{}\"}}", event.monitor), "truncatedAlerts": 0})
 }

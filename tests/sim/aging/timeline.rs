@@ -113,7 +113,7 @@ impl<'a> Shown<'a> {
             Amendment::Reminder { .. } => self.has_reminder = true,
             Amendment::Taken | Amendment::Released | Amendment::Settled if is_closed => {}
             Amendment::Taken => (self.stage, self.assignee) = (open, Some(user)),
-            Amendment::Released => (self.stage, self.assignee) = (open, None),
+            Amendment::Released | Amendment::Reopened => (self.stage, self.assignee) = (open, None),
             Amendment::Settled => (self.stage, self.assignee) = (Stage::Done, Some(user)),
         }
     }

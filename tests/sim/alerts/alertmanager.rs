@@ -1,6 +1,6 @@
-//! Models the senders: sites whose alerts start and end at random, and the Alertmanagers that report them.
+//! Models the senders: sites whose alerts start, end, and are silenced at random, and the Alertmanagers that report them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 use syncnet::model::KeySecret;
@@ -11,6 +11,18 @@ use syncnet::util::rng::Rng;
 pub const ACCOUNT_KEYS: [u8; 2] = [101, 102];
 /// The most alerts of one notification that the servers track individually.
 const TRACKED_MAX: u64 = syncnet::internals::REPORT_MEMBERS_MAX as u64;
+
+/// The first alerts have started this long before the run, so that later ones are clearly other occurrences.
+const BACKDATED_MS: u64 = 600_000;
+
+/// Why a site's Alertmanagers leave out alerts that fire. They do not report the end of such an alert either.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Muting {
+    Never,
+    Silences,
+    /// An even host is a warning, which the next host inhibits: the critical alert of the same instance.
+    Inhibition,
+}
 
 /// One occurrence of an alert, in Unix milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,6 +48,8 @@ pub struct Site {
     /// The longest time for which the network holds a notification back.
     pub delay_max: u64,
     pub max_alerts: Option<usize>,
+    pub muting: Muting,
+    silenced: BTreeSet<u64>,
     name: String,
     label: &'static str,
     hosts: u64,
@@ -71,6 +85,9 @@ pub fn draw_pair(group: usize, rooms: usize, rng: &mut Rng) -> [Site; 2] {
     let (room, difference, shares_url) = (rng.below(rooms as u64) as usize, rng.below(4), rng.chance(50));
     let hosts = if rng.chance(20) { rng.between(TRACKED_MAX + 1, 300) } else { rng.between(1, 6) };
     let max_alerts = rng.chance(25).then(|| rng.between(1, 3) as usize);
+    let mutings = [Muting::Never, Muting::Never, Muting::Silences, Muting::Inhibition];
+    let muting =
+        if hosts <= TRACKED_MAX && max_alerts.is_none() { *rng.pick(&mutings).expect("a kind") } else { Muting::Never };
     [0, 1].map(|side| {
         let cluster_token = |number: usize| (KeySecret::default(), Origin(0xFF << 56 | number as u64));
         let (label, credential) = match difference {
@@ -89,6 +106,8 @@ pub fn draw_pair(group: usize, rooms: usize, rng: &mut Rng) -> [Site; 2] {
             credential,
             delay_max: *rng.pick(&[0, 4_000, 15_000, 15_000, 45_000]).expect("a delay"),
             max_alerts,
+            muting,
+            silenced: BTreeSet::new(),
             name: format!("Group{group}"),
             label,
             hosts,
@@ -118,23 +137,32 @@ impl Site {
         if now < self.next_change {
             return;
         }
+        let start = if self.next_change == 0 { now - BACKDATED_MS } else { now };
         self.next_change = now + rng.between(500, 12_000);
+        if self.muting == Muting::Silences {
+            self.silenced = (0..self.hosts).filter(|_| rng.chance(35)).collect();
+            self.repeat();
+        }
         let (starts, ends) = *rng.pick(&[(0, 100), (0, 100), (100, 0), (40, 0), (0, 50), (30, 30)]).expect("rates");
         for host in 0..self.hosts {
             let episode = match self.firing.get(&host) {
                 Some(&start) if rng.chance(ends) => Episode { start, end: Some(now) },
-                None if rng.chance(starts) => Episode { start: now, end: None },
+                None if rng.chance(starts) => Episode { start, end: None },
                 _ => continue,
             };
             match episode.end {
                 Some(_) => self.firing.remove(&host),
-                None => self.firing.insert(host, now),
+                None => self.firing.insert(host, start),
             };
             for instance in &mut self.instances {
                 instance.alerts.insert(host, episode);
                 instance.has_changes = true;
             }
         }
+    }
+
+    pub fn lift_silences(&mut self) {
+        self.silenced.clear();
     }
 
     /// Makes every instance report the group again, as after its `repeat_interval`.
@@ -145,15 +173,23 @@ impl Site {
     /// Returns the notifications of the instances whose `group_interval` has passed.
     pub fn flush(&mut self, site: usize, now: u64, rng: &mut Rng) -> Vec<Notification> {
         let mut notifications = Vec::new();
+        let is_inhibited = |host: u64| {
+            self.muting == Muting::Inhibition && host.is_multiple_of(2) && self.firing.contains_key(&(host + 1))
+        };
+        let is_muted = |host: u64| self.silenced.contains(&host) || is_inhibited(host);
         for (number, instance) in self.instances.iter_mut().enumerate().filter(|(_, it)| it.next_flush <= now) {
             instance.next_flush = now + rng.between(1_000, 4_000);
-            if instance.alerts.is_empty() || !(instance.has_changes || rng.chance(8)) {
+            instance.alerts.retain(|host, episode| episode.end.is_none() || !is_muted(*host));
+            let all =
+                instance.alerts.iter().filter(|(host, _)| !is_muted(**host)).map(|(host, episode)| (*host, *episode));
+            let mut listed: Vec<_> = all.collect();
+            instance.has_changes &= !listed.is_empty();
+            if listed.is_empty() || !(instance.has_changes || rng.chance(8)) {
                 continue;
             }
-            let all = instance.alerts.iter().map(|(host, episode)| (*host, *episode));
-            let listed: Vec<_> = all.take(self.max_alerts.unwrap_or(usize::MAX)).collect();
-            let (truncated, is_abandoned) = (instance.alerts.len() - listed.len(), rng.chance(10));
-            let is_firing = !self.firing.is_empty();
+            let is_firing = listed.iter().any(|(_, episode)| episode.end.is_none());
+            let truncated = listed.drain(listed.len().min(self.max_alerts.unwrap_or(usize::MAX))..).count();
+            let is_abandoned = rng.chance(10);
             notifications.push(Notification {
                 site,
                 instance: number,
@@ -174,7 +210,14 @@ impl Site {
     pub fn payload(&self, notification: &Notification) -> String {
         let labels = |host: Option<u64>| {
             let mut labels = json!({"alertname": self.name, "severity": "critical", "site": self.label});
-            host.into_iter().for_each(|host| labels["instance"] = json!(format!("host{host:03}:9100")));
+            if let Some(mut host) = host {
+                if self.muting == Muting::Inhibition {
+                    (labels["severity"], host) = (json!(["warning", "critical"][host as usize % 2]), host / 2);
+                }
+                labels["instance"] = json!(format!("host{host:03}:9100"));
+            } else if self.muting == Muting::Inhibition {
+                labels.as_object_mut().expect("an object").remove("severity");
+            }
             labels
         };
         let status = |is_firing| if is_firing { "firing" } else { "resolved" };

@@ -7,23 +7,30 @@ use std::collections::{BTreeMap, BTreeSet};
 use syncnet::chat::command::{Command, LeaderCommand, Stamp};
 use syncnet::chat::{OperationStatus, Reply, State};
 use syncnet::consensus::message::{Entry, EntryKind};
+use syncnet::internals::{AlertChange, ClusterNotice, open_alert};
 use syncnet::model::{AlertState, Amendment, ErrorCode, Notice, OpenAlert, Operation, Outcome, RoomEvent};
 use syncnet::protocol::wire::entry;
 use syncnet::types::{ClientSeq, LogIndex, RoomId, Seq, SessionId};
 
-use super::ESCALATION_MS;
-use super::alertmanager::{Notification, Site};
+use super::USERS;
+use super::alertmanager::{Muting, Notification, Site};
+use super::escalation::Policy;
 use super::inboxes::Inboxes;
-use super::model::{Message, Model};
-use super::users::Rooms;
+use super::jobs::{JOBS, Monitor, PUNCTUAL};
+use super::model::{Alert, Message, Model};
+use super::users::{Rooms, Targets};
 use super::webhooks::LINK_PREFIX;
 use crate::sim::coverage::Coverage;
 
 /// A notification that is delayed for this long may reopen its alert.
 const REORDER_WINDOW_MS: u64 = 30_000;
-/// How much log age may pass between the due time of an escalation and its message. The leader proposes it again if the
+/// How much log age may pass between the due time of an escalation or a notice and its message. The leader proposes it again if the
 /// alert changes meanwhile, and a hung disk can delay that.
-const ESCALATION_SLACK_MS: u64 = 5_000;
+const TIMER_SLACK_MS: u64 = 5_000;
+/// A start time that is later by more than this is another occurrence.
+const TIME_TOLERANCE_MS: u64 = 60_000;
+/// The monitors count as the sites from this number on.
+pub const FIRST_JOB_SITE: usize = 100;
 
 /// What has been delivered of a site's notifications.
 #[derive(Default)]
@@ -33,6 +40,9 @@ struct Delivered {
     episodes: BTreeSet<(u64, u64)>,
     hosts: BTreeSet<u64>,
     was_late: bool,
+    was_reordered: bool,
+    /// What the newest notification has reported as firing.
+    firing: BTreeSet<(u64, u64)>,
 }
 
 /// The inputs that are not in the log.
@@ -49,7 +59,15 @@ pub struct Checker {
     pub index: LogIndex,
     /// The index from which all accounts and rooms exist.
     pub set_up_at: LogIndex,
-    pub last_escalation: Option<Seq>,
+    pub targets: Targets,
+    pub monitors: [Monitor; JOBS.len()],
+    /// Whether the punctual job has stopped, so that it may have an alert.
+    pub has_punctual_stopped: bool,
+    policy: Policy,
+    /// The room and slot of each superseded alert whose message has not been closed, and since when.
+    superseded: BTreeMap<(RoomId, (String, String)), u64>,
+    /// The same for alerts that may have been merged instead.
+    may_close: BTreeSet<(RoomId, (String, String))>,
     history: Vec<(LogIndex, Model)>,
     replica: State,
     operations: BTreeSet<(SessionId, ClientSeq)>,
@@ -59,16 +77,18 @@ pub struct Checker {
 }
 
 impl Checker {
-    pub fn new(rooms: Rooms, set_up_at: LogIndex) -> Checker {
+    pub fn new(rooms: Rooms, policy: Policy, set_up_at: LogIndex) -> Checker {
         let history = vec![(LogIndex(0), Model::default())];
-        let mut checker = Checker { history, set_up_at, replica: State::new(), ..Checker::default() };
+        let mut checker = Checker { history, policy, set_up_at, replica: State::new(), ..Checker::default() };
         checker.inboxes.rooms = rooms;
         checker
     }
 
     /// Returns whether the servers have enough information to tell when a site is resolved.
     pub fn is_decidable(&self, number: usize, site: &Site) -> bool {
-        site.max_alerts.is_none() && self.delivered.get(&number).is_none_or(|delivered| !delivered.was_late)
+        site.max_alerts.is_none()
+            && site.muting == Muting::Never
+            && self.delivered.get(&number).is_none_or(|delivered| !delivered.was_late)
     }
 
     pub fn apply(
@@ -88,7 +108,7 @@ impl Checker {
             let (stamp, command) = opened.map_err(|error| error.to_string())?;
             let result = self.command(&stamp, &command, senders, (counts, trace));
             result
-                .and_then(|()| self.check_escalations(ESCALATION_SLACK_MS))
+                .and_then(|()| self.check_timers(Some(TIMER_SLACK_MS)))
                 .map_err(|text| format!("entry {}: {text}", entry.index))?;
             if self.history.last().is_some_and(|(_, last)| *last != self.model) {
                 self.history.push((entry.index, self.model.clone()));
@@ -125,6 +145,39 @@ impl Checker {
                 }
                 self.report(number, senders, (stamp, notice), event.as_ref(), counts)?;
             }
+            (_, Some(Operation::Amend { room, seq, amendment: Amendment::Reopened }), Some(outcome), _) => {
+                if trace {
+                    println!(
+                        "reopening at {}: {outcome:?} {seq} of {:?}",
+                        stamp.time_ms,
+                        self.messages[&(*room, *seq)]
+                    );
+                }
+                // Admission names the alert's latest message, unless its server lags behind.
+                let alert = self.model.alerts.iter().find(|it| it.room == *room && it.messages.contains(seq));
+                let latest = alert.and_then(|it| it.messages.last()).unwrap_or(seq);
+                let is_retained = latest == seq || self.messages[&(*room, *seq)].2 > self.inboxes.trimmed;
+                if *outcome == Outcome::Done || (*outcome == Outcome::Refused(ErrorCode::CannotReopen) && is_retained) {
+                    counts.increment(self.model.reopen(
+                        (*room, *latest),
+                        event.is_some(),
+                        self.replica.clock().age_ms,
+                    )?);
+                }
+            }
+            (_, Some(Operation::Ping { ping, .. }), Some(Outcome::Done), _) => {
+                ensure!(event.is_none(), "a ping posted {event:?}");
+                let job = job_named(&ping.monitor.shown);
+                let has_alert =
+                    self.model.alerts.iter().any(|it| it.site == FIRST_JOB_SITE + job && it.state.is_some());
+                self.monitors[job].ping(job, &ping.signal, has_alert, self.replica.clock().age_ms);
+                counts.increment("pings applied");
+            }
+            (_, Some(Operation::ConfigureAlerts { change, .. }), _, Some(event)) => self.configure(change, event),
+            (Command::Leader(LeaderCommand::Notice(notice)), _, _, Some(event)) => {
+                counts.increment(self.cluster_notice(notice, event)?);
+            }
+            (Command::Leader(LeaderCommand::Notice(_)), ..) => counts.increment("notices discarded"),
             (_, Some(Operation::Amend { room, seq, amendment }), _, Some(event)) => {
                 if trace {
                     println!(
@@ -163,12 +216,33 @@ impl Checker {
         let has_new_host = is_newest && is_tracked && notification.firing().any(|it| !delivered.hosts.contains(&it.0));
         let is_repeat =
             is_tracked && !delivered.was_late && notification.firing().all(|it| delivered.episodes.contains(&it));
+        delivered.was_reordered |= !is_newest;
+        // After a reordering, a silence that was lifted cannot be told from one that was added.
+        let is_ambiguous = delivered.was_reordered && senders.sites[site].muting != Muting::Never;
+        let is_clear = is_tracked && !delivered.was_reordered;
+        let last_start = delivered.episodes.iter().map(|(_, start)| *start).max();
+        let ends_group = notification
+            .listed
+            .iter()
+            .any(|(host, it)| delivered.firing.contains(&(*host, it.start)) && it.end > last_start);
+        let must_resolve = is_clear && !notification.is_firing && ends_group;
+        let omits_firing =
+            delivered.firing.iter().any(|(host, _)| notification.listed.iter().all(|(other, _)| other != host));
+        let is_all_new = notification
+            .listed
+            .iter()
+            .all(|(host, it)| it.end.is_none() && !delivered.episodes.contains(&(*host, it.start)));
+        if is_newest {
+            delivered.firing = notification.firing().collect();
+        }
         delivered.newest = delivered.newest.max(number);
         delivered.hosts.extend(notification.firing().map(|(host, _)| host));
         delivered.episodes.extend(notification.firing());
-        if is_newest && notification.is_firing {
+        // A repeat that lacks a member because of a new silence looks like a delayed copy. It lists no done alert again.
+        let is_like_copy = is_repeat && omits_firing && event.is_none() && senders.sites[site].muting != Muting::Never;
+        if is_newest && notification.is_firing && !is_ambiguous && !is_like_copy {
             self.model.firing_sites.insert(site);
-        } else if is_newest && notification.truncated == 0 {
+        } else if is_ambiguous || (is_newest && !notification.is_firing && notification.truncated == 0) {
             self.model.firing_sites.remove(&site);
         }
         counts.add("notifications reordered", u64::from(!is_newest));
@@ -177,7 +251,7 @@ impl Checker {
 
         let Some(event) = event else {
             counts.increment("notifications outdated");
-            ensure!(!has_new_host, "a new alert was not posted: {notification:?}");
+            ensure!(!has_new_host && !must_resolve, "a change was not posted: {notification:?}");
             return Ok(());
         };
         let has_tag = |tag| notice.tags.split(',').any(|other| other == tag);
@@ -185,10 +259,21 @@ impl Checker {
         let state =
             has_tag("firing").then_some(if has_tag("marked-done") { AlertState::Done } else { AlertState::Firing });
         ensure!(state == Some(AlertState::Firing) || !has_new_host, "a new alert is {state:?}: {notification:?}");
+        ensure!(state.is_none() || !must_resolve, "an unreported alert keeps its group open: {notification:?}");
+        counts.add("groups resolved despite unreported alerts", u64::from(must_resolve && omits_firing));
         self.messages.insert((event.room, event.seq), (site, state.is_some(), self.index));
         let hosts = notification.listed.iter().map(|(host, _)| *host).filter(|_| is_tracked).collect();
         let slot = (event.user.to_string(), notice.key.to_string());
-        let message = Message { site, room: event.room, seq: event.seq, slot, state, hosts };
+        let message = Message {
+            site,
+            room: event.room,
+            seq: event.seq,
+            slot,
+            state,
+            hosts,
+            episodes: notification.firing().collect(),
+        };
+        self.check_incident(&message, is_clear && is_all_new, counts)?;
         // The servers can forget hosts that are no longer reported, so a repeat must match the alert's last message.
         let is_repeat =
             is_repeat && self.model.in_slot(&message).is_some_and(|it| it.is_certain && it.hosts == message.hosts);
@@ -206,10 +291,92 @@ impl Checker {
         Ok(())
     }
 
+    /// Checks whether a message continues the site's open alert or supersedes it. `is_all_new` says that it names only
+    /// occurrences that the servers have not heard of, and that they have had all notifications in order.
+    fn check_incident(&mut self, message: &Message, is_all_new: bool, counts: &mut Coverage) -> Result<(), String> {
+        if let Some(alert) = self.model.in_slot(message) {
+            let has_restarted = |(host, start): &(u64, u64)| {
+                message.episodes.iter().any(|(other, later)| other == host && *later > start + TIME_TOLERANCE_MS)
+            };
+            let is_over = !alert.episodes.is_empty() && alert.episodes.iter().all(has_restarted);
+            ensure!(
+                !(is_all_new && is_over && alert.is_active() && alert.is_certain),
+                "a new incident continues {alert:?}"
+            );
+            // The slot of a merged alert is free for a new incident.
+            if alert.is_certain {
+                return Ok(());
+            }
+        }
+        let is_gone = |it: &mut Alert| {
+            it.site == message.site
+                && it.slot != message.slot
+                && it.state.is_some()
+                && open_alert(&self.replica, it.room, it.messages[0]).is_none()
+        };
+        let (gone, now) = (Vec::from_iter(self.model.alerts.extract_if(.., is_gone)), self.replica.clock().age_ms);
+        for alert in gone {
+            if !alert.is_certain {
+                self.may_close.insert((alert.room, alert.slot));
+                continue;
+            }
+            let is_new = message.state == Some(AlertState::Firing) && alert.episodes.is_disjoint(&message.episodes);
+            ensure!(is_new, "a message with {:?} superseded {alert:?}", message.episodes);
+            counts.increment(if alert.assignee.is_some() {
+                "taken alerts superseded"
+            } else {
+                "other alerts superseded"
+            });
+            self.superseded.insert((alert.room, alert.slot), now);
+        }
+        Ok(())
+    }
+
+    fn configure(&mut self, change: &AlertChange, event: &RoomEvent<'_>) {
+        match change {
+            AlertChange::OnCall(users) => {
+                let users = (0..USERS.len()).filter(|user| users.iter().any(|name| *name.shown == *USERS[*user]));
+                self.inboxes.set_on_call(users.collect(), event, self.index);
+            }
+            AlertChange::Monitor(name, change) => {
+                let job = job_named(&name.shown);
+                self.monitors[job].change(job, *change, self.replica.clock().age_ms);
+            }
+            _ => {}
+        }
+    }
+
+    fn cluster_notice(&mut self, notice: &ClusterNotice, event: &RoomEvent<'_>) -> Result<&'static str, String> {
+        let (room, slot, now) = (event.room, (notice.user.clone(), notice.key.clone()), self.replica.clock().age_ms);
+        let Some(job) = notice.key.strip_prefix("monitor-").map(job_named) else {
+            let message = (room, slot);
+            let is_due = self.superseded.remove(&message).is_some() || self.may_close.remove(&message);
+            ensure!(is_due && !notice.is_firing, "{notice:?} closes no superseded alert");
+            return Ok("superseded messages closed");
+        };
+        ensure!(job != PUNCTUAL || self.has_punctual_stopped, "a punctual job has an alert");
+        let counter = self.monitors[job].post(notice.is_firing, now)?;
+        let (site, state) = (FIRST_JOB_SITE + job, notice.is_firing.then_some(AlertState::Firing));
+        self.messages.insert((room, event.seq), (site, notice.is_firing, self.index));
+        let (hosts, episodes) = Default::default();
+        let is_certain = self.model.alerts.iter().all(|alert| alert.site != site || alert.is_certain);
+        let is_new = self.model.post(Message { site, room, seq: event.seq, slot, state, hosts, episodes }, now)?;
+        if notice.is_firing {
+            self.model.firing_sites.insert(site);
+            self.inboxes.alert(event, self.index, is_new);
+            // A user can reopen the previous alert while a notice is in flight.
+            ensure!(is_new || !is_certain || self.targets.last_done.is_some(), "{notice:?} opened no alert");
+        } else {
+            self.model.firing_sites.remove(&site);
+        }
+        Ok(counter)
+    }
+
     fn amend(&mut self, target: (RoomId, Seq), user: &str, amendment: &Amendment<'_>) -> &'static str {
         let (site, _, index) = self.messages[&target];
         if *amendment == Amendment::Settled {
             self.model.firing_sites.remove(&site);
+            self.targets.last_done = Some(target);
         }
         // Retention removes the links between an alert and its earlier messages.
         if let Some(alert) = self.model.alert_of(target.0, target.1) {
@@ -223,21 +390,41 @@ impl Checker {
         let now = self.replica.clock().age_ms;
         let mut alerts = self.model.alerts.iter_mut().filter(|alert| alert.room == event.room);
         let alert = alerts.find(|alert| alert.messages.last() == Some(&seq)).ok_or("a closed alert was escalated")?;
-        let is_due = alert.awaits_escalation() && now >= alert.untaken_at + ESCALATION_MS;
-        ensure!(is_due || !alert.is_certain, "{alert:?} was escalated at the log age {now}");
-        (alert.escalation, self.last_escalation) = (Some(event.seq), Some(event.seq));
+        let text = event.what.text().unwrap_or_default();
+        let seconds = Policy::stated_ms(alert.escalations.len()) / 1000;
+        let is_due =
+            alert.escalation_due(self.policy).is_some_and(|at| at <= now) && text.contains(&format!(" for {seconds}s"));
+        ensure!(is_due || !alert.is_certain, "{alert:?} was escalated at the log age {now}: {text}");
+        alert.escalations.push(event.seq);
+        alert.escalated_at = now;
+        self.targets.escalations.push(event.seq);
         self.messages.insert((event.room, event.seq), (alert.site, false, self.index));
-        self.inboxes.escalation(event, self.index);
-        Ok(if alert.is_certain { "escalations checked" } else { "escalations of merged alerts" })
+        self.inboxes.escalation(&Policy::users(text, &self.inboxes.on_call), event, self.index);
+        Ok(match alert.escalations.len() {
+            _ if !alert.is_certain => "escalations of merged alerts",
+            1 => "escalations checked",
+            2 => "second escalation steps checked",
+            _ => "repeated escalations checked",
+        })
     }
 
-    /// Checks that no escalation is overdue by more than `slack_ms` of log age. `0` requires that none is pending.
-    pub fn check_escalations(&self, slack_ms: u64) -> Result<(), String> {
+    /// Checks that no escalation or notice is overdue by more than `slack_ms` of log age. `None` requires that none is
+    /// pending, except for the punctual job's.
+    pub fn check_timers(&self, slack_ms: Option<u64>) -> Result<(), String> {
         let (room, now) = (self.inboxes.rooms.public[0], self.replica.clock().age_ms);
-        let mut waiting =
-            self.model.alerts.iter().filter(|it| it.room == room && it.is_certain && it.awaits_escalation());
-        let overdue = waiting.find(|alert| slack_ms == 0 || now > alert.untaken_at + ESCALATION_MS + slack_ms);
-        overdue.map_or(Ok(()), |alert| Err(format!("{alert:?} was not escalated by the log age {now}")))
+        let is_overdue = |due: Option<u64>| due.is_some_and(|at| slack_ms.is_none_or(|slack_ms| now > at + slack_ms));
+        for alert in self.model.alerts.iter().filter(|it| it.room == room && it.is_certain) {
+            ensure!(!is_overdue(alert.escalation_due(self.policy)), "{alert:?} was not escalated by the log age {now}");
+        }
+        for (job, monitor) in self.monitors.iter().enumerate().filter(|(job, _)| *job != PUNCTUAL || slack_ms.is_some())
+        {
+            ensure!(
+                !is_overdue(monitor.due_at()),
+                "the monitor of job {job} has not posted by the log age {now}: {monitor:?}"
+            );
+        }
+        let open = self.superseded.iter().find(|(_, at)| is_overdue(Some(**at)));
+        open.map_or(Ok(()), |message| Err(format!("the superseded message {message:?} still fires")))
     }
 
     /// Returns the site of each listed alert, and checks that its latest message says that it fires.
@@ -256,4 +443,8 @@ impl Checker {
         let result = models.iter().map(|(_, model)| model.check_list(list, &sites)).reduce(Result::or);
         result.expect("a model").map_err(|text| format!("the list at entry {}: {text}", applied.1))
     }
+}
+
+fn job_named(name: &str) -> usize {
+    JOBS.iter().position(|job| *job == name).expect("the name of a job")
 }

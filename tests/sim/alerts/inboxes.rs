@@ -4,7 +4,7 @@ use syncnet::model::{InboxPage, InboxReason, RoomEvent};
 use syncnet::types::{Lamport, LogIndex, RoomId, Seq};
 
 use super::users::Rooms;
-use super::{ESCALATION_USERS, MUTING_USER, USERS};
+use super::{MUTING_USER, USERS};
 use crate::sim::coverage::Coverage;
 
 #[derive(Debug)]
@@ -22,6 +22,8 @@ pub struct Inboxes {
     pub rooms: Rooms,
     /// Retention may have removed the items up to this index.
     pub trimmed: LogIndex,
+    /// The users on call in the first room.
+    pub on_call: Vec<usize>,
     items: [Vec<Item>; USERS.len()],
 }
 
@@ -39,7 +41,10 @@ impl Inboxes {
     pub fn post(&mut self, event: &RoomEvent<'_>, index: LogIndex) {
         let names = event.what.text().unwrap_or_default().split(' ').filter_map(|word| word.strip_prefix('@'));
         for (user, own) in USERS.iter().enumerate() {
-            if names.clone().any(|name| name == *own || name == "all") {
+            let is_on_call = event.room == self.rooms.public[0] && self.on_call.contains(&user);
+            let means_user =
+                |name| name == *own || ["all", "channel"].contains(&name) || (name == "oncall" && is_on_call);
+            if names.clone().any(means_user) {
                 self.add(user, InboxReason::Mention, (event, index), true);
             } else if event.room == self.rooms.direct {
                 self.add(user, InboxReason::Direct, (event, index), true);
@@ -51,8 +56,17 @@ impl Inboxes {
         (0..USERS.len()).for_each(|user| self.add(user, InboxReason::Alert, (event, index), is_required));
     }
 
-    pub fn escalation(&mut self, event: &RoomEvent<'_>, index: LogIndex) {
-        ESCALATION_USERS.into_iter().for_each(|user| self.add(user, InboxReason::Escalation, (event, index), true));
+    /// Adds an escalation for its users, or for everyone if there are none.
+    pub fn escalation(&mut self, users: &[usize], event: &RoomEvent<'_>, index: LogIndex) {
+        users.iter().for_each(|user| self.add(*user, InboxReason::Escalation, (event, index), true));
+        (0..USERS.len())
+            .filter(|_| users.is_empty())
+            .for_each(|user| self.add(user, InboxReason::Mention, (event, index), true));
+    }
+
+    pub fn set_on_call(&mut self, users: Vec<usize>, event: &RoomEvent<'_>, index: LogIndex) {
+        users.iter().for_each(|user| self.add(*user, InboxReason::Mention, (event, index), true));
+        self.on_call = users;
     }
 
     fn after(&self, user: usize, cursor: Lamport) -> impl Iterator<Item = &Item> {

@@ -1,17 +1,20 @@
-//! The alerts mix: Alertmanagers report random alert histories, and users handle the alerts and mention each other,
+//! The alerts mix: Alertmanagers report random alert histories, jobs ping their monitors, and users handle the alerts and mention each other,
 //! while servers fail. The open alerts, the escalations and the inboxes are compared with reference models.
 //!
 //! | module | job |
 //! |---|---|
 //! | `alertmanager`, `webhooks` | generate notifications, and deliver them late, repeatedly and out of order |
 //! | `users`, `watchers`, `connection` | send operations, and follow the open alerts and the inboxes |
-//! | `model`, `inboxes` | the reference models |
+//! | `jobs` | sends pings, and has the reference model of a monitor |
+//! | `model`, `escalation`, `inboxes` | the reference models |
 //! | `checker` | applies the committed log to the models |
 
 mod alertmanager;
 mod checker;
 pub mod connection;
+mod escalation;
 mod inboxes;
+mod jobs;
 mod model;
 mod users;
 mod watchers;
@@ -23,16 +26,16 @@ use syncnet::util::rng::Rng;
 
 use super::world::{SimEvent, World};
 use alertmanager::Site;
-use checker::{Checker, Senders};
+use checker::{Checker, FIRST_JOB_SITE, Senders};
+use escalation::Policy;
+use jobs::{JOBS, Jobs, PUNCTUAL};
 use users::Users;
 use watchers::{Subject, Watcher};
 use webhooks::Webhooks;
 
 const USERS: [&str; 3] = ["ann", "bob", "eve"];
 const ROOMS: [&str; 2] = ["ops", "builds"];
-/// The escalation of the first room, and a user who has muted that room.
-const ESCALATION_MS: u64 = 4_000;
-const ESCALATION_USERS: [usize; 2] = [1, 2];
+/// A user who has muted the first room, which escalates.
 const MUTING_USER: usize = 2;
 /// The number of alert groups. Each exists at two sites.
 const GROUPS: usize = 5;
@@ -40,11 +43,14 @@ const GROUPS: usize = 5;
 const HISTORY: Span = Span::from_ms(60_000);
 /// How long the senders and watchers may take to finish. It covers the longest delay of a notification.
 const SETTLE_TIMEOUT: Span = Span::from_ms(90_000);
+/// By how much the failure of a leader may delay a timer.
+const FAILOVER_DELAY_MAX_MS: u64 = 15_000;
 
 struct Workload {
     rng: Rng,
     sites: Vec<Site>,
     webhooks: Webhooks,
+    jobs: Jobs,
     users: Users,
     watchers: Vec<Watcher>,
     checker: Checker,
@@ -68,32 +74,38 @@ impl Workload {
         (0..world.servers.len()).for_each(|at| world.start(at));
         world.run_for(Span::from_ms(6_000));
         let users = Users::set_up(world)?;
-        let checker = Checker::new(users.rooms.clone(), LogIndex(world.oracle.entries().len() as u64));
+        let checker = Checker::new(
+            users.rooms.clone(),
+            Policy::of(world.plan.seed),
+            LogIndex(world.oracle.entries().len() as u64),
+        );
         let sites = (0..GROUPS).flat_map(|group| alertmanager::draw_pair(group, ROOMS.len(), &mut rng)).collect();
         let watchers =
             (0..world.servers.len()).map(|at| Watcher::new(world, at, Subject::Alerts(Vec::new()))).collect();
-        Ok(Workload { rng, sites, webhooks: Webhooks::default(), users, watchers, checker })
+        Ok(Workload { rng, sites, webhooks: Webhooks::default(), jobs: Jobs::default(), users, watchers, checker })
     }
 
     fn run(&mut self, world: &mut World) -> Result<(), String> {
         self.add_inbox_readers(world);
-        world.faults_active = true;
+        (world.faults_active, self.jobs.running) = (true, JOBS.len());
         world.schedule_after(Span::from_ms(2_000), SimEvent::Fault);
         let end = world.now.after(HISTORY);
         while world.now < end {
             self.sites.iter_mut().for_each(|site| site.change(wall_ms(world), &mut self.rng));
             if self.rng.chance(15) {
                 let Subject::Alerts(list) = &self.watchers[self.rng.below(3) as usize].subject else { unreachable!() };
-                self.users.act(world, list, self.checker.last_escalation, &mut self.rng);
+                self.users.act(world, list, &self.checker.targets, &mut self.rng);
             }
             self.step(world, true)?;
         }
         world.heal_all();
+        self.jobs.running = PUNCTUAL + 1;
+        self.sites.iter_mut().for_each(Site::lift_silences);
         self.settle(world, Span(0))?;
         // A repeat brings back the alerts that a user has marked as done although they fire.
         self.sites.iter_mut().for_each(Site::repeat);
-        self.settle(world, Span::from_ms(2 * ESCALATION_MS))?;
-        self.checker.check_escalations(0)?;
+        self.settle(world, Span::from_ms(jobs::EVERY_MS + Policy::of(world.plan.seed).duration_ms()))?;
+        self.checker.check_timers(None)?;
         self.check_final_lists(world)?;
 
         // After a restart, no server has any text in memory.
@@ -104,7 +116,32 @@ impl Workload {
         self.add_inbox_readers(world);
         self.settle(world, Span::from_ms(3_000))?;
         self.check_final_lists(world)?;
+        self.check_timer_across_failover(world)?;
         world.coverage.increment("worlds");
+        Ok(())
+    }
+
+    /// Stops the punctual job in an otherwise idle cluster, and kills the leader before the job is late.
+    fn check_timer_across_failover(&mut self, world: &mut World) -> Result<(), String> {
+        self.users.disconnect(world);
+        // A ping after the restart sets the deadline.
+        let (before, limit) = (self.checker.monitors[PUNCTUAL].deadline, world.now.after(SETTLE_TIMEOUT));
+        while self.checker.monitors[PUNCTUAL].deadline == before {
+            ensure!(world.now < limit, "the punctual job cannot ping");
+            self.step(world, false)?;
+        }
+        (self.jobs.running, self.checker.has_punctual_stopped) = (0, true);
+        let (period_ms, pinged_ms) = (jobs::EVERY_MS + jobs::grace_ms(PUNCTUAL), wall_ms(world));
+        let mut kill_ms = Some(pinged_ms + self.rng.below(period_ms));
+        while !self.checker.model.firing_sites.contains(&(FIRST_JOB_SITE + PUNCTUAL)) {
+            let elapsed_ms = wall_ms(world) - pinged_ms;
+            ensure!(elapsed_ms <= period_ms + FAILOVER_DELAY_MAX_MS, "no alert {elapsed_ms} ms after the last ping");
+            if kill_ms.take_if(|at| *at <= wall_ms(world)).is_some() {
+                world.kill(*world.leaders().first().ok_or("the idle cluster has no leader")?);
+                world.coverage.increment("timers across a failover");
+            }
+            self.step(world, false)?;
+        }
         Ok(())
     }
 
@@ -123,6 +160,7 @@ impl Workload {
         }
         for received in world.take_responses() {
             self.webhooks.receive(received.conn, &received.response)?;
+            self.jobs.receive(world, received.conn, &received.response)?;
             self.users.receive(world, received.conn, &received.response);
             self.watchers.iter_mut().try_for_each(|watcher| watcher.receive(world, &self.checker, &received))?;
         }
@@ -133,12 +171,13 @@ impl Workload {
             }
         }
         self.webhooks.step(world, &mut self.rng);
+        self.jobs.step(world, &mut self.rng);
         Ok(())
     }
 
     /// Runs until every change has been delivered, `quiet` has passed since, and every watcher is up to date.
     fn settle(&mut self, world: &mut World, quiet: Span) -> Result<(), String> {
-        let (deadline, mut busy_at) = (world.now.after(SETTLE_TIMEOUT), world.now);
+        let (deadline, mut busy_at) = (world.now.after(SETTLE_TIMEOUT).after(quiet), world.now);
         while world.now < deadline {
             self.step(world, false)?;
             if !self.webhooks.is_idle() || self.sites.iter().any(Site::has_changes) {

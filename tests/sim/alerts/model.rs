@@ -10,6 +10,8 @@ use std::collections::BTreeSet;
 use syncnet::model::{AlertState, Amendment, OpenAlert};
 use syncnet::types::{RoomId, Seq};
 
+use super::escalation::Policy;
+
 /// An alert that its source has not resolved.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Alert {
@@ -23,14 +25,18 @@ pub struct Alert {
     pub assignee: Option<String>,
     /// The log age at which the alert was opened or last released.
     pub untaken_at: u64,
-    pub escalation: Option<Seq>,
+    /// The escalations since then, and the log age of the last one.
+    pub escalations: Vec<Seq>,
+    pub escalated_at: u64,
     /// The hosts that the latest message names.
     pub hosts: BTreeSet<u64>,
+    /// Those of them that fire, with their start times.
+    pub episodes: BTreeSet<(u64, u64)>,
     /// False if the alert may have been merged with another one of its site. Only the site is checked then.
     pub is_certain: bool,
 }
 
-/// A message about an alert group.
+/// A message about an alert group, or from a monitor, which counts as a site without hosts.
 pub struct Message {
     pub site: usize,
     pub room: RoomId,
@@ -40,6 +46,7 @@ pub struct Message {
     pub state: Option<AlertState>,
     /// The hosts that it names. Empty if the servers do not track all of them.
     pub hosts: BTreeSet<u64>,
+    pub episodes: BTreeSet<(u64, u64)>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -50,18 +57,19 @@ pub struct Model {
 }
 
 impl Alert {
-    fn is_active(&self) -> bool {
+    pub fn is_active(&self) -> bool {
         matches!(self.state, Some(AlertState::Firing | AlertState::Taken))
     }
 
-    pub fn awaits_escalation(&self) -> bool {
-        self.state == Some(AlertState::Firing) && self.escalation.is_none()
+    pub fn escalation_due(&self, policy: Policy) -> Option<u64> {
+        let due = policy.due_at(self.escalations.len(), self.untaken_at, self.escalated_at);
+        due.filter(|_| self.state == Some(AlertState::Firing))
     }
 
     fn matches(&self, listed: &OpenAlert) -> bool {
         (self.room, self.messages[0], self.messages.last()) == (listed.room_id, listed.first_seq, Some(&listed.seq))
             && (self.state, &self.assignee) == (Some(listed.state), &listed.assignee)
-            && (self.messages.len(), self.escalation.is_some()) == (listed.count as usize, listed.escalated)
+            && (self.messages.len(), !self.escalations.is_empty()) == (listed.count as usize, listed.escalated)
     }
 }
 
@@ -72,7 +80,7 @@ impl Model {
 
     /// Applies a message at the log age `now`. Returns whether it opens an alert.
     pub fn post(&mut self, message: Message, now: u64) -> Result<bool, String> {
-        let Message { site, room, seq, slot, state, hosts } = message;
+        let Message { site, room, seq, slot, state, hosts, episodes } = message;
         let previous = self.alerts.extract_if(.., |alert| alert.room == room && alert.slot == slot).next();
         if let Some(other) = previous.as_ref().filter(|alert| alert.site != site && alert.is_certain) {
             return Err(format!("a message of site {site} replaced {other:?}"));
@@ -84,7 +92,7 @@ impl Model {
         let is_certain = previous.as_ref().is_none_or(|alert| alert.is_certain);
         let previous = previous.filter(|alert| alert.is_active() || is_repeat);
         let is_new = previous.is_none() && is_certain;
-        let (messages, assignee, escalation) = Default::default();
+        let (messages, assignee, escalations) = Default::default();
         let mut alert = previous.unwrap_or(Alert {
             site,
             room,
@@ -93,12 +101,14 @@ impl Model {
             state,
             assignee,
             untaken_at: now,
-            escalation,
+            escalations,
+            escalated_at: 0,
             hosts: BTreeSet::new(),
+            episodes: BTreeSet::new(),
             is_certain,
         });
         alert.messages.push(seq);
-        alert.hosts = hosts;
+        (alert.hosts, alert.episodes) = (hosts, episodes);
         self.merge_into(&mut alert);
         if state.is_some() {
             alert.state = if alert.assignee.is_some() && !is_repeat { Some(AlertState::Taken) } else { state };
@@ -127,7 +137,7 @@ impl Model {
     /// Returns the listed alert that a message belongs to.
     pub fn alert_of(&mut self, room: RoomId, seq: Seq) -> Option<&mut Alert> {
         let mut alerts = self.alerts.iter_mut().filter(|alert| alert.room == room && alert.state.is_some());
-        alerts.find(|alert| alert.messages.contains(&seq) || alert.escalation == Some(seq))
+        alerts.find(|alert| alert.messages.contains(&seq) || alert.escalations.contains(&seq))
     }
 
     /// Applies an amendment. Returns the name of the coverage counter to increment.
@@ -143,13 +153,24 @@ impl Model {
             Amendment::Taken => (Some(AlertState::Taken), Some(user), "alerts taken"),
             Amendment::Settled => (None, Some(user), "alerts marked as done"),
             Amendment::Released if alert.assignee.is_some() => {
-                (alert.untaken_at, alert.escalation) = (now, None);
+                (alert.untaken_at, alert.escalations) = (now, Vec::new());
                 (Some(AlertState::Firing), None, "alerts released")
             }
             _ => return "amendments without an effect",
         };
         (alert.state, alert.assignee) = (state, assignee.map(str::to_string));
         counter
+    }
+
+    /// Applies an attempt to reopen the alert whose latest message is `seq`. Only one that was marked as done accepts it.
+    pub fn reopen(&mut self, (room, seq): (RoomId, Seq), is_accepted: bool, now: u64) -> Result<&'static str, String> {
+        let alert = self.alerts.iter_mut().find(|it| it.room == room && it.messages.last() == Some(&seq));
+        let is_correct = alert.as_ref().map_or(!is_accepted, |it| !it.is_certain || it.is_active() != is_accepted);
+        ensure!(is_correct, "reopening {alert:?} was accepted: {is_accepted}");
+        let Some(alert) = alert.filter(|_| is_accepted) else { return Ok("amendments without an effect") };
+        (alert.state, alert.assignee) = (Some(AlertState::Firing), None);
+        (alert.untaken_at, alert.escalations) = (now, Vec::new());
+        Ok("alerts reopened")
     }
 
     /// Checks a server's list. `sites` has the site of each listed alert.

@@ -1,5 +1,6 @@
 //! The users: their accounts and rooms, and the operations that they send.
 
+use syncnet::internals::{AlertChange, MonitorChange};
 use syncnet::model::{
     AccountRequest, AccountResponse, AccountRole, AdminRequest, Amendment, KeySecret, KeySpec, NotificationLevel,
     OpenAlert, Operation, OperationHeader, Outcome, Request, Response, SecretString, SequencedOperation,
@@ -10,7 +11,9 @@ use syncnet::util::rng::Rng;
 
 use super::alertmanager::ACCOUNT_KEYS;
 use super::connection::Connection;
-use super::{ESCALATION_MS, ESCALATION_USERS, MUTING_USER, ROOMS, USERS};
+use super::escalation::Policy;
+use super::jobs::{self, JOBS};
+use super::{MUTING_USER, ROOMS, USERS};
 use crate::sim::world::World;
 
 pub fn key(user: usize) -> KeySecret {
@@ -24,6 +27,13 @@ pub struct Rooms {
     pub public: Vec<RoomId>,
     /// The direct messages of the first two users.
     pub direct: RoomId,
+}
+
+/// The messages outside the list of open alerts that users amend.
+#[derive(Default)]
+pub struct Targets {
+    pub escalations: Vec<Seq>,
+    pub last_done: Option<(RoomId, Seq)>,
 }
 
 struct User {
@@ -79,6 +89,7 @@ impl Users {
                 other => return Err(format!("cannot open a session: {other:?}")),
             }
         }
+        let policy = Policy::of(world.plan.seed);
         let mut last = USERS.map(|_| ClientSeq(0));
         let mut operate = |user: usize, operation| {
             last[user] = last[user].next();
@@ -91,22 +102,27 @@ impl Users {
         let public = ROOMS.iter().map(|&name| operate(0, Operation::Create { room: name.into(), or_find: false }));
         let public = public.collect::<Result<Vec<_>, _>>()?;
         let direct = operate(0, Operation::Gather { name: None, people: vec![USERS[1].into()] })?;
-        let (room, named) = (public[0], ESCALATION_USERS.map(|user| USERS[user].into()).into());
-        operate(0, Operation::SetEscalation { room, after_ms: ESCALATION_MS, users: named })?;
+        let room = public[0];
+        operate(0, policy.operation(room))?;
         operate(MUTING_USER, Operation::SetNotificationLevel { room, level: Some(NotificationLevel::Muted) })?;
         Ok(Users { rooms: Rooms { public, direct }, users, texts: 0 })
     }
 
-    /// Lets a user write, or handle one of `alerts` or `escalation`, on a random server. An operation is not retried,
+    /// Lets a user write, change the alert settings or handle an alert, on a random server. An operation is not retried,
     /// because the model follows the log.
-    pub fn act(&mut self, world: &mut World, alerts: &[OpenAlert], escalation: Option<Seq>, rng: &mut Rng) {
+    pub fn act(&mut self, world: &mut World, alerts: &[OpenAlert], targets: &Targets, rng: &mut Rng) {
         let user = rng.below(USERS.len() as u64) as usize;
         let operation = match rng.pick(alerts).filter(|_| rng.chance(60)) {
+            _ if rng.chance(10) => self.change_settings(rng),
+            _ if let Some((room, seq)) = targets.last_done.filter(|_| rng.chance(8)) => {
+                Operation::Amend { room, seq, amendment: Amendment::Reopened }
+            }
             Some(alert) => {
-                let (room, seq) = match escalation {
-                    Some(seq) if rng.chance(15) => (self.rooms.public[0], seq),
-                    _ => (alert.room_id, alert.seq),
-                };
+                let (room, seq) =
+                    match rng.pick(&targets.escalations[targets.escalations.len().saturating_sub(8)..]).copied() {
+                        Some(seq) if rng.chance(15) => (self.rooms.public[0], seq),
+                        _ => (alert.room_id, alert.seq),
+                    };
                 let amendment = match rng.below(10) {
                     ..2 => Amendment::Settled,
                     2..7 if alert.assignee.is_some() => Amendment::Released,
@@ -117,7 +133,7 @@ impl Users {
             None => {
                 let is_direct = user < 2 && rng.chance(40);
                 let room = if is_direct { self.rooms.direct } else { *rng.pick(&self.rooms.public).expect("a room") };
-                let names = USERS.iter().chain(&["all"]).filter(|_| rng.chance(25));
+                let names = USERS.iter().chain(&["all", "channel", "oncall"]).filter(|_| rng.chance(20));
                 let mentions: String = names.map(|name| format!(" @{name}")).collect();
                 self.texts += 1;
                 Operation::Post { room, text: format!("text {}{mentions}", self.texts).into(), dedup: None }
@@ -128,6 +144,19 @@ impl Users {
         *connection = Connection::open(world, rng.below(world.servers.len() as u64) as usize, key(user));
         connection.send(world, Request::Attach { session: *session, secret: [user as u8; 16] });
         *next = Some(operation);
+    }
+
+    fn change_settings(&self, rng: &mut Rng) -> Operation<'static> {
+        let job = rng.between(1, JOBS.len() as u64 - 1) as usize;
+        let (room, change) = match rng.pick(&[MonitorChange::Pause, MonitorChange::Resume, MonitorChange::Remove]) {
+            Some(change) if rng.chance(50) => (jobs::room(job), AlertChange::Monitor(JOBS[job].into(), *change)),
+            _ => (0, AlertChange::OnCall(USERS.into_iter().filter(|_| rng.chance(40)).map(Into::into).collect())),
+        };
+        Operation::ConfigureAlerts { room: self.rooms.public[room], change: change.into() }
+    }
+
+    pub fn disconnect(&self, world: &mut World) {
+        self.users.iter().for_each(|user| user.connection.close(world));
     }
 
     pub fn receive(&mut self, world: &mut World, conn: ConnId, response: &Response) {

@@ -150,7 +150,15 @@ impl Checker {
             }
             (Command::Leader(LeaderCommand::Escalate { room, seq, .. }), _, Some(item)) => {
                 let (_, accounts) = self.model.escalations.get(room).ok_or("the room has no escalation")?;
-                self.timelines.entry(*room).or_default().escalate(*seq, item, accounts, self.index)
+                let accounts =
+                    Vec::from_iter(accounts.iter().chain(self.model.on_call.get(room).into_iter().flatten()).copied());
+                self.timelines.entry(*room).or_default().escalate(*seq, item, &accounts, self.index)
+            }
+            (Command::Leader(LeaderCommand::Notice(notice)), _, Some(item)) => {
+                let room = self.model.rooms.get(&item.room).ok_or("a monitor posted in a missing room")?;
+                ensure!(!room.is_archived, "a monitor posted in an archived room");
+                let message = Message::new(item, Author::Other(Credential::Operator), &notice.key, self.index);
+                self.timelines.entry(item.room).or_default().post(message).map(|_| "notices of monitors")
             }
             (Command::Leader(LeaderCommand::Admit { auth }), ..) => {
                 if !self.model.is_auth_recorded {
@@ -218,7 +226,9 @@ impl Checker {
     ) -> Result<&'static str, String> {
         let credential = *self.sessions.get(&head.session).ok_or("the session was never opened")?;
         let kind = operation.event_kind();
-        let text = kind.text().filter(|_| !matches!(operation, Operation::SetEscalation { .. }));
+        let text = kind
+            .text()
+            .filter(|_| !matches!(operation, Operation::SetEscalation { .. } | Operation::ConfigureAlerts { .. }));
         let sent = text.map(|text| self.requests.texts.get(text).ok_or("no client sent this text")).transpose()?;
         let file_auth = sent.map_or(AuthMode::Open, |sent| sent.sender.file_auth);
         let actor = Actor::new(&self.model, credential, Context { file_auth, time_ms });
@@ -263,7 +273,7 @@ impl Checker {
                 let has_removed = self.replica.file_holders().count() < self.files.listed.len();
                 files::apply(&mut self.model, actor, (operation, outcome), has_removed)
             }
-            (Operation::SetEscalation { .. }, Some(item), _) => {
+            (Operation::SetEscalation { .. } | Operation::ConfigureAlerts { .. }, Some(item), _) => {
                 let message = Message::new(item, actor.into(), "", self.index);
                 self.timelines.entry(item.room).or_default().post(message)?;
                 operations::apply(&mut self.model, actor, operation, outcome)

@@ -126,6 +126,8 @@ fn native_response(response: Response) -> Decoded {
         }
         Response::Inbox { id, page } => (id, notifications::inbox(page)),
         Response::NotificationSettings { id, settings } => (id, notifications::settings(settings)),
+        Response::AlertSettings { id, settings } => (id, notifications::alert_settings(&settings)),
+        Response::Unmatched { room, .. } => (0, notifications::unmatched(room)),
         Response::Unreached { room, .. } => (0, notifications::unreached(room)),
         Response::Who { id, .. } | Response::Subscribed { id, .. } | Response::Refused { id, .. } => (id, Vec::new()),
         _ => (0, Vec::new()),
@@ -181,6 +183,7 @@ fn request_json(request: &Request) -> Option<Value> {
         Request::AlertChunks { id, known, watch, .. } => {
             json!({"type": "alerts", "id": id, "known": known, "watch": watch})
         }
+        Request::AlertSettings { id, room, .. } => json!({"type": "alert_settings", "id": id, "room": room}),
         Request::OwnFiles { id, .. } => json!({"type": "own_files", "id": id}),
         Request::Inbox { id, watch, .. } => json!({"type": "inbox", "id": id, "from": {"last": 10}, "watch": watch}),
         Request::NotificationSettings { id, room } => json!({"type": "notification_settings", "id": id, "room": room}),
@@ -255,6 +258,7 @@ fn operation_json(operation: &Operation<'_>) -> Option<Value> {
             Amendment::Deleted => json!({"delete": {"room": room, "seq": seq}}),
             Amendment::Taken => json!({"take": {"room": room, "seq": seq}}),
             Amendment::Pinned(on) => json!({"pin": {"room": room, "seq": seq, "on": on}}),
+            Amendment::Reopened => json!({"reopen": {"room": room, "seq": seq}}),
             Amendment::Released => json!({"release": {"room": room, "seq": seq}}),
             Amendment::Reaction(sign, on) => json!({"react": {"room": room, "seq": seq, "sign": sign, "on": on}}),
             _ => return None,
@@ -330,6 +334,8 @@ fn json_response(object: &Value) -> Decoded {
         }
         "inbox" => notifications::inbox(Deserialize::deserialize(object).expect("an inbox page")),
         "notification_settings" => notifications::settings(Deserialize::deserialize(object).expect("settings")),
+        "alert_settings" => notifications::alert_settings(&Deserialize::deserialize(object).expect("settings")),
+        "unmatched" => notifications::unmatched(room(object)),
         "unreached" => notifications::unreached(room(object)),
         "refused" if object["code"] == "malformed" => panic!("the server cannot parse a request: {object}"),
         "refused" if id >= FIRST_FILE_REQUEST => {

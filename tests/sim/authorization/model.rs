@@ -171,6 +171,7 @@ pub struct Model {
     pub levels: BTreeMap<(AccountId, RoomId), NotificationLevel>,
     /// The delay and the users of each room's escalation.
     pub escalations: BTreeMap<RoomId, (u64, Vec<AccountId>)>,
+    pub on_call: BTreeMap<RoomId, Vec<AccountId>>,
     /// Every file that was reserved and not cancelled.
     pub files: BTreeMap<FileId, File>,
 }

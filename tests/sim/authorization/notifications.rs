@@ -1,5 +1,6 @@
 //! Checks what the open alerts, an inbox and the notification settings disclose.
 
+use syncnet::internals::AlertSettings;
 use syncnet::model::{
     Escalation, InboxItem, InboxPage, InboxReason, NotificationLevel, NotificationSettings, OpenAlert, Request,
 };
@@ -23,6 +24,11 @@ pub enum Notification {
     Escalation(Escalation),
     /// Some users cannot read the room.
     Unreached(RoomId),
+    /// A mention reaches no one in the room.
+    Unmatched(RoomId),
+    /// The escalation steps or the users on call of the requested room.
+    RoomSettings,
+    Monitor(RoomId),
 }
 
 fn disclose(notifications: impl IntoIterator<Item = Notification>) -> Vec<Disclosure> {
@@ -47,6 +53,16 @@ pub fn settings(settings: NotificationSettings) -> Vec<Disclosure> {
     disclose(levels.chain(topic).chain(settings.escalation.map(Notification::Escalation)))
 }
 
+pub fn alert_settings(settings: &AlertSettings) -> Vec<Disclosure> {
+    let of_room = (!settings.steps.is_empty() || !settings.on_call.is_empty()).then_some(Notification::RoomSettings);
+    let monitors = settings.monitors.iter().map(|monitor| Notification::Monitor(monitor.room_id));
+    disclose(monitors.chain(of_room).chain([Notification::AlertList]))
+}
+
+pub fn unmatched(room: RoomId) -> Vec<Disclosure> {
+    disclose([Notification::Unmatched(room)])
+}
+
 pub fn unreached(room: RoomId) -> Vec<Disclosure> {
     disclose([Notification::Unreached(room)])
 }
@@ -66,6 +82,9 @@ impl Notification {
             Notification::Level(..) => "notification levels read",
             Notification::Escalation(_) => "escalation settings read",
             Notification::Unreached(_) => "unreached users reported",
+            Notification::Unmatched(_) => "unmatched mentions reported",
+            Notification::RoomSettings => "alert settings read",
+            Notification::Monitor(_) => "monitors read",
         }
     }
 
@@ -112,6 +131,11 @@ impl Notification {
                 is_current && permits(Permission::Read(*room))
             }),
             Notification::Unreached(room) => permits(Permission::Write(*room)),
+            Notification::Unmatched(room) => permits(Permission::Post(*room)),
+            Notification::RoomSettings => read.requests.iter().any(|(_, request)| {
+                matches!(request, Request::AlertSettings { room: Some(room), .. } if permits(Permission::Read(*room)))
+            }),
+            Notification::Monitor(room) => permits(Permission::Read(*room)),
         }
     }
 }
@@ -124,7 +148,13 @@ fn is_for(model: &Model, account: AccountId, item: &InboxItem, message: Option<&
     // An account does not inherit the items of a deleted one with the same name. Its id is the index of its creation.
     message.quoted_at.0 > account.0
         && match item.reason {
-            InboxReason::Mention => mentions(&model.accounts[&account].name) || mentions("all"),
+            InboxReason::Mention => {
+                let name = &model.accounts[&account].name;
+                let is_fallback = message.repeats.is_some() && item.text.starts_with("@all ");
+                let is_on_call =
+                    message.texts.values().any(|it| it.eq_ignore_ascii_case(&format!("put {name} on call")));
+                mentions(name) || mentions("all") || is_fallback || is_on_call
+            }
             InboxReason::Direct => kind == RoomKind::Direct,
             InboxReason::Message => model.levels.get(&(account, item.room_id)) == Some(&NotificationLevel::All),
             InboxReason::Escalation => message.escalated_to.contains(&account),

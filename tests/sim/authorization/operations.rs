@@ -1,5 +1,6 @@
 //! Checks successful room operations against the model, and applies them to it.
 
+use syncnet::internals::AlertChange;
 use syncnet::model::{Name, Operation, Outcome, RoomChange, RoomRole};
 use syncnet::types::{AccountId, RoomId};
 
@@ -94,12 +95,38 @@ pub fn apply(
             }
             Ok("escalations set")
         }
+        (Operation::ConfigureAlerts { room, change }, _) => configure_alerts(model, actor, *room, change),
+        (Operation::Ping { room, .. }, _) => actor.require(model, Permission::Post(*room)).map(|()| "pings"),
         (Operation::Report { room, .. }, Outcome::Done) => {
             actor.require(model, Permission::Post(*room)).map(|()| "outdated reports")
         }
         (Operation::Rename { .. }, _) => actor.require(model, Permission::UseSession).map(|()| "session operations"),
         (Operation::Leave { .. } | Operation::Close, _) => Ok("session operations"),
         _ => Err(format!("the model has no rule for this operation with {outcome:?}")),
+    }
+}
+
+fn configure_alerts(
+    model: &mut Model,
+    actor: Actor,
+    room: RoomId,
+    change: &AlertChange,
+) -> Result<&'static str, String> {
+    actor.require(model, Permission::Write(room))?;
+    let accounts = |users: &[Name]| Vec::from_iter(users.iter().filter_map(|name| model.account_named(&name.shown)));
+    match change {
+        AlertChange::Escalation { steps, .. } => {
+            actor.require(model, Permission::Moderate(room))?;
+            let named = steps.iter().flat_map(|(_, users)| accounts(users)).collect();
+            model.escalations.insert(room, (steps[0].0, named));
+            Ok("escalation steps set")
+        }
+        AlertChange::OnCall(users) => {
+            let named = accounts(users);
+            model.on_call.insert(room, named);
+            Ok("users put on call")
+        }
+        _ => Ok("monitors changed"),
     }
 }
 

@@ -50,7 +50,7 @@ pub struct Message {
     /// The position from which clients show a later version instead.
     replaced_at: Option<Position>,
     /// If a reminder or an escalation posted this message, the message that it quotes.
-    repeats: Option<Seq>,
+    pub repeats: Option<Seq>,
     /// The accounts that this message notifies, if it is an escalation.
     pub escalated_to: Vec<AccountId>,
     pub posted_at: LogIndex,
@@ -61,6 +61,8 @@ pub struct Message {
     /// Whether retention has removed all log entries up to `quoted_at`. If so, servers may have forgotten the message's
     /// links to other versions.
     is_trimmed: bool,
+    /// Whether retention has removed the message itself. An edit may remain, but has no record of the message's id.
+    is_expired: bool,
     /// The log index from which the message must be hidden.
     pub deleted_at: Option<LogIndex>,
     /// The log index from which the message may be hidden. It can precede `deleted_at` if a version connected through a
@@ -85,6 +87,7 @@ impl Message {
             pin_changes: Vec::new(),
             quoted_at: index,
             is_trimmed: false,
+            is_expired: false,
             deleted_at: None,
             maybe_deleted_at: None,
         }
@@ -155,7 +158,8 @@ impl Timeline {
                 ensure!(is_own, "{:?} replaced another author's message: {earlier:?}", message.author);
                 ensure!(is_addressed, "the key {} replaced an unrelated message: {earlier:?}", message.key);
                 earlier.replaced_at.get_or_insert(message.item.position);
-                message.link(earlier, Link::Certain);
+                let is_by_lost_id = earlier.is_expired && earlier.key != message.key;
+                message.link(earlier, if is_by_lost_id { Link::Possible } else { Link::Certain });
                 kind = "messages replaced";
             } else if is_addressed && !is_own {
                 kind = "replacements of another author's message prevented";
@@ -191,7 +195,10 @@ impl Timeline {
     }
 
     pub fn trim(&mut self, index: LogIndex) {
-        self.messages.values_mut().for_each(|message| message.is_trimmed |= message.quoted_at <= index);
+        for message in self.messages.values_mut() {
+            message.is_trimmed |= message.quoted_at <= index;
+            message.is_expired |= message.posted_at <= index;
+        }
     }
 
     fn update_reminders(&mut self, seq: Seq, text: &str) {
@@ -275,6 +282,7 @@ impl Timeline {
                 message.pin_changes.push((index, *is_on));
                 Ok("messages pinned or unpinned")
             }
+            Amendment::Reopened => Ok("alerts reopened"),
             Amendment::Released => Ok("messages released"),
             Amendment::Reaction(..) => Ok("reactions"),
         }

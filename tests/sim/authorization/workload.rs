@@ -1,7 +1,7 @@
 //! Generates random requests. All values come from very small pools, so that collisions are frequent. The model is used
 //! only to bias the choice toward requests that can succeed; any client may send any request.
 
-use syncnet::internals::{HistoryAnchor, HistoryRange};
+use syncnet::internals::{AlertChange, HistoryAnchor, HistoryRange, MonitorChange, Ping, PingSignal};
 use syncnet::model::{
     AccountChange, AccountRequest, AccountRole, AdminRequest, AlertGroup, Amendment, EventMark, GroupMember,
     IdempotencyKey, KeySecret, KeySpec, MessageQuery, Notice, NotificationLevel, Operation, Report, Request,
@@ -322,6 +322,7 @@ impl Workload<'_> {
         let roll = self.rng.below(10);
         let room = self.room(if roll < 3 { Permission::Moderate } else { Permission::Read });
         match roll {
+            _ if self.rng.chance(25) => self.alert_settings_operation(room),
             ..3 => {
                 let users = self.rng.chance(90).then(|| self.pick(USERS).into()).into_iter().collect();
                 Operation::SetEscalation { room, after_ms: self.rng.between(1_000, 3_000), users }
@@ -355,6 +356,35 @@ impl Workload<'_> {
         }
     }
 
+    fn alert_settings_operation(&mut self, room: RoomId) -> Operation<'static> {
+        let change = match self.rng.below(8) {
+            0 => {
+                let steps = vec![(1_000, vec![self.pick(USERS).into()]), (2_000, vec!["oncall".into()])];
+                AlertChange::Escalation { steps, repeat_ms: None }
+            }
+            1 => AlertChange::OnCall(vec![self.pick(USERS).into()]),
+            2 => {
+                let schedule = MonitorChange::Schedule { every_ms: 10_000, grace_ms: Some(0) };
+                AlertChange::Monitor("job".into(), self.pick(&[schedule, MonitorChange::Pause, MonitorChange::Remove]))
+            }
+            3 | 4 => {
+                let seq = self.message(room).map_or(Seq(1), |message| message.item.seq);
+                return Operation::Amend {
+                    room,
+                    seq,
+                    amendment: self.pick(&[Amendment::Settled, Amendment::Reopened]),
+                };
+            }
+            _ => {
+                let failure = PingSignal::Failure { exit_code: None, output: String::new() };
+                let mut ping = Ping::new("job", self.pick(&[PingSignal::Success, failure]));
+                ping.every_ms = Some(10_000);
+                return Operation::Ping { room, ping: ping.into() };
+            }
+        };
+        Operation::ConfigureAlerts { room, change: change.into() }
+    }
+
     fn notification_request(&mut self, id: u64) -> Request {
         let watch = self.rng.chance(50);
         match self.rng.below(4) {
@@ -365,7 +395,11 @@ impl Workload<'_> {
             1 | 2 => Request::Inbox { id, from: self.pick(&[StartAt::Last(10), StartAt::After(Lamport(0))]), watch },
             _ => {
                 let rooms: Vec<_> = self.checker.model.escalations.keys().copied().collect();
-                Request::NotificationSettings { id, room: self.rng.pick(&rooms).copied() }
+                let room = self.rng.pick(&rooms).copied();
+                if self.rng.chance(60) {
+                    return Request::NotificationSettings { id, room };
+                }
+                Request::AlertSettings { id, room: room.filter(|_| self.rng.chance(50)), after: None }
             }
         }
     }

@@ -68,6 +68,7 @@ fn ordered_room(operation: &Operation<'_>) -> Option<RoomId> {
         | Operation::Topic { room, .. }
         | Operation::Place { room, .. }
         | Operation::Change { room, .. }
+        | Operation::ConfigureAlerts { room, .. }
         | Operation::SetEscalation { room, .. } => Some(room),
         _ => None,
     }

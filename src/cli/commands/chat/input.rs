@@ -1,9 +1,8 @@
 //! Parses a line of chat input: a message or a slash command.
 
-use super::paths;
-use crate::cli::commands::period::parse_duration;
+use super::{alert_input, paths};
 use crate::limits;
-use crate::model::{Amendment, NotificationLevel, RoomRole};
+use crate::model::{AlertChange, Amendment, NotificationLevel, RoomRole, parse_duration};
 use crate::types::{Seq, Span};
 use crate::util::plain_text::is_blank;
 
@@ -47,7 +46,7 @@ pub enum ChatInput {
     /// `/edit`, `/undo`, `/react`, `/take`, `/release`, `/done` or `/remind`, with optional words that select the target
     /// message.
     Amend(Amendment<'static>, String),
-    /// `/alerts`, `/inbox`, `/notify` or `/escalate`
+    /// `/alerts`, `/inbox`, `/notify`, `/escalate`, `/oncall` or `/monitor`
     Notifications(NotificationCommand),
     /// `/upload`, `/download` or `/cancel`
     File(FileCommand),
@@ -97,6 +96,16 @@ pub enum NotificationCommand {
     ShowEscalation,
     /// `/escalate DELAY USER...`, or `/escalate off` if there are no users.
     SetEscalation(Span, Vec<String>),
+    /// `/escalate` with several steps or a repeat, `/oncall NAME...`, or `/monitor`
+    Configure(AlertChange),
+    /// `/oncall`
+    ShowOnCall,
+    /// `/monitors`
+    Monitors,
+    /// `/reopen WORDS`
+    Reopen(String),
+    /// The same, once the words have selected the message with this number and subject.
+    ReopenMessage(Seq, String),
 }
 
 /// A command about threads, pins or older messages. Words select the last displayed message that contains them.
@@ -169,9 +178,10 @@ impl ChatInput {
             // the last message sent.
             ChatInput::Tell(..) => true,
             ChatInput::File(command) => matches!(command, FileCommand::Upload { .. }),
-            ChatInput::Notifications(command) => {
-                !matches!(command, NotificationCommand::Alerts | NotificationCommand::Inbox)
-            }
+            ChatInput::Notifications(command) => !matches!(
+                command,
+                NotificationCommand::Alerts | NotificationCommand::Inbox | NotificationCommand::Monitors
+            ),
             ChatInput::Nothing
             | ChatInput::Rooms
             | ChatInput::WhereAmI
@@ -235,7 +245,10 @@ pub const HELP: &str = "\
 /done-all ROOM        Mark all open alerts of a room as done
 /inbox                Show your latest mentions, direct messages and alerts
 /notify [LEVEL]       Show or set the level: all, mentions, left, muted, default
-/escalate TIME NAME   Notify NAME of alerts left untaken; /escalate off ends it
+/escalate TIME NAME   Escalate untaken alerts: 5m ann, 15m bob, repeat 15m; off
+/oncall [NAME]        Show or set whom @oncall notifies; /oncall off clears it
+/monitors             List the job monitors of all rooms
+/monitor NAME ACTION  Expect a job every TIME [GRACE]; or pause, resume, remove
 /react EMOJI [WORDS]  Add or remove a reaction
 /remind TIME [WORDS]  Repeat a message every TIME until it is taken
 /topic [TEXT]         Show or set the room's topic
@@ -244,7 +257,7 @@ pub const HELP: &str = "\
 /remove NAME          Remove a user from the room
 /rename ROOM          Rename the room
 /archive              Make the room read-only
-/reopen               Make an archived room writable again
+/reopen [WORDS]       Reopen the done alert with WORDS, or the archived room
 /delete ROOM          Delete the room and all its messages
 /name NAME            Change your name
 /ping                 Measure the round-trip time to the server
@@ -297,7 +310,9 @@ pub fn parse(line: &str) -> ChatInput {
         },
         "rename" => new_room.map_or_else(|| usage("ROOM"), ChatInput::Title),
         "archive" => ChatInput::Archive(true),
-        "reopen" => ChatInput::Archive(false),
+        "reopen" => {
+            argument().map(NotificationCommand::Reopen).map_or(ChatInput::Archive(false), ChatInput::Notifications)
+        }
         "delete" => argument().map_or_else(|| usage("ROOM (to delete a message, use /undo)"), ChatInput::Delete),
         "edit" => argument()
             .map_or_else(|| usage("TEXT"), |text| ChatInput::Amend(Amendment::Text(text.into()), String::new())),
@@ -330,8 +345,12 @@ pub fn parse(line: &str) -> ChatInput {
         "notify" => {
             parse_notify(rest).map_or_else(|| usage("[all|mentions|left|muted|default]"), ChatInput::Notifications)
         }
-        "escalate" => parse_escalate(rest)
-            .map_or_else(|| usage("TIME NAME... (TIME is 1s to 24h), or /escalate off"), ChatInput::Notifications),
+        "escalate" if rest.is_empty() => ChatInput::Notifications(NotificationCommand::ShowEscalation),
+        "escalate" => configure(alert_input::escalation(rest)),
+        "oncall" if rest.is_empty() => ChatInput::Notifications(NotificationCommand::ShowOnCall),
+        "oncall" => configure(alert_input::on_call(rest)),
+        "monitors" => ChatInput::Notifications(NotificationCommand::Monitors),
+        "monitor" => configure(alert_input::monitor(rest)),
         "since" => match parse_duration(rest) {
             Some(ago) => ChatInput::Since(Some(ago)),
             None if rest.is_empty() => ChatInput::Since(None),
@@ -463,18 +482,19 @@ fn parse_notify(argument: &str) -> Option<NotificationCommand> {
     })
 }
 
-fn parse_escalate(arguments: &str) -> Option<NotificationCommand> {
-    let mut words = arguments.split(|c: char| c.is_whitespace() || c == ',').filter(|word| !word.is_empty());
-    let Some(first) = words.next().map(str::to_ascii_lowercase) else {
-        return Some(NotificationCommand::ShowEscalation);
-    };
-    let users: Vec<String> = words.filter_map(|user| without_sign(user, '@')).collect();
-    if users.is_empty() {
-        return (first == "off").then_some(NotificationCommand::SetEscalation(Span(0), users));
-    }
-    let (min, max) = limits::ESCALATION_DELAY_RANGE;
-    let delay = parse_duration(&first).filter(|delay| (min..=max).contains(delay))?;
-    Some(NotificationCommand::SetEscalation(delay, users))
+/// Returns the input for a change of the alert settings. At most one step has an operation that earlier releases know.
+fn configure(parsed: Result<AlertChange, String>) -> ChatInput {
+    ChatInput::Notifications(match parsed {
+        Ok(AlertChange::Escalation { mut steps, repeat_ms: None }) if steps.len() <= 1 => {
+            let (after_ms, users) = steps.pop().unwrap_or_default();
+            NotificationCommand::SetEscalation(
+                Span::from_ms(after_ms),
+                users.iter().map(|it| it.shown.to_string()).collect(),
+            )
+        }
+        Ok(change) => NotificationCommand::Configure(change),
+        Err(text) => return ChatInput::Wrong(text),
+    })
 }
 
 #[cfg(test)]

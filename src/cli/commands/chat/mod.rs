@@ -1,5 +1,6 @@
 //! The interactive chat of `syncnet`.
 
+mod alert_input;
 mod completion;
 pub mod input;
 mod keyboard;

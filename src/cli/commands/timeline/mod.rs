@@ -180,6 +180,8 @@ impl Message {
                 self.assignee = (*amendment == Amendment::Taken).then(|| user.to_string());
                 self.state = if self.is_alert { State::Firing } else { State::Ordinary };
             }
+            Amendment::Reopened if self.state == State::Resolved => {}
+            Amendment::Reopened => (self.state, self.assignee) = (State::Firing, None),
             Amendment::Pinned(is_on) => self.is_pinned = *is_on,
             Amendment::Settled => (self.state, self.assignee) = (State::Done, Some(user.to_string())),
             Amendment::Reminder { .. } => (self.reminded, self.reminded_by) = (Some(seq), Some(user.to_string())),

@@ -44,6 +44,7 @@ fn event(item: &Value) -> RoomEvent<'static> {
         "deleted" => amended(Amendment::Deleted),
         "reacted" => amended(Amendment::Reaction(text("text"), item["on"] == true)),
         "taken" => amended(Amendment::Taken),
+        "reopened" => amended(Amendment::Reopened),
         "released" => amended(Amendment::Released),
         "settled" => amended(Amendment::Settled),
         other => panic!("unknown event {other}"),

@@ -3,7 +3,7 @@
 
 use super::FileBody;
 use crate::limits::{self, FILE_PIECE_BYTES};
-use crate::model::proxy::{NewFile, PresentedMessage, UploadStep};
+use crate::model::proxy::{NewFile, Submission, UploadStep};
 use crate::model::{Attachment, FileResponse, Outcome, Response};
 use crate::protocol::DecodeResult;
 use crate::protocol::http::call::Call;
@@ -27,7 +27,7 @@ enum UploadStage {
 pub(in crate::protocol::http) struct FileUpload {
     responder: Responder,
     stage: UploadStage,
-    message: PresentedMessage,
+    message: Submission,
     author: String,
     base_url: String,
     /// Whether the client waits for `100 Continue`.
@@ -53,7 +53,7 @@ const fn bytes_due_in(span: Span) -> u64 {
 const CREDIT_MAX: u64 = bytes_due_in(limits::HTTP_FILE_GRACE);
 
 impl FileUpload {
-    pub fn start(call: &Call<'_>, message: PresentedMessage, mut file: NewFile) -> HttpStage {
+    pub fn start(call: &Call<'_>, message: Submission, mut file: NewFile) -> HttpStage {
         let request = call.request;
         let content_type = request.header("Content-Type").filter(|_| !file.name.is_empty());
         let mut body = FileBody::new(request.unread_body.unwrap_or(BodyStream::Complete), content_type.as_deref());

@@ -22,7 +22,7 @@ use sha2::{Digest, Sha256};
 use super::error::HttpError;
 use super::request::HttpRequest;
 use crate::limits;
-use crate::model::proxy::{NewFile, PresentedMessage, ProxyMessage};
+use crate::model::proxy::{NewFile, ProxyMessage, Submission};
 use crate::model::{IdempotencyKey, KeySecret, Notice};
 use crate::types::Origin;
 use draft::Draft;
@@ -41,7 +41,7 @@ pub fn read(
     room: &str,
     key: Option<&str>,
     bytes_max: usize,
-) -> Result<(PresentedMessage, Option<NewFile>), HttpError> {
+) -> Result<(Submission, Option<NewFile>), HttpError> {
     let mut draft = parameters::read(request)?;
     if let Some(key) = key {
         draft.key = key.to_string();
@@ -60,18 +60,18 @@ pub fn text_bytes_max(request: &HttpRequest) -> usize {
 ///
 /// # Errors
 /// Fails if the message is invalid or uses an unsupported feature.
-pub fn read_json(request: &HttpRequest) -> Result<PresentedMessage, HttpError> {
+pub fn read_json(request: &HttpRequest) -> Result<Submission, HttpError> {
     let mut draft = parameters::read(request)?;
     let room = json::read(&request.body, &mut draft)?;
     let message = posting(request, &room, draft.to_notice()?, None)?;
     present(request, message, draft)
 }
 
-fn present(request: &HttpRequest, message: ProxyMessage, draft: Draft) -> Result<PresentedMessage, HttpError> {
+fn present(request: &HttpRequest, message: ProxyMessage, draft: Draft) -> Result<Submission, HttpError> {
     if !request.stores_presentations {
         return Ok(message.into());
     }
-    Ok(PresentedMessage { presentation: presentation::build(draft, &message.notice)?, message })
+    Ok(Submission { presentation: presentation::build(draft, &message.notice)?, operation: None, message })
 }
 
 fn posting(

@@ -197,7 +197,7 @@ fn any_decoration_yields_a_valid_notice_that_keeps_every_word() {
     }
 }
 
-fn present_json(mut message: Value, stores_presentations: bool) -> Result<PresentedMessage, HttpError> {
+fn present_json(mut message: Value, stores_presentations: bool) -> Result<Submission, HttpError> {
     message["topic"] = "ops".into();
     super::read_json(&HttpRequest { stores_presentations, ..request(&[], &[], &message.to_string()) })
 }

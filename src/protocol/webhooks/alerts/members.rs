@@ -1,8 +1,8 @@
 //! Collects the [`AlertGroup`] of a notification, one alert at a time and in bounded memory.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use crate::limits::{REPORT_FILTER_BITS, REPORT_MEMBERS_MAX};
+use crate::limits::{REPORT_FILTER_BITS, REPORT_MEMBERS_MAX, REPORT_SUBJECTS_MAX};
 use crate::model::{AlertGroup, GroupMember};
 use crate::protocol::json::Json;
 use crate::protocol::webhooks::payload::{scalar, text};
@@ -35,12 +35,20 @@ pub struct Members {
     time_ms: u64,
     /// A hash of the first alert's labels, except those that name a host.
     site_labels: Option<u64>,
+    /// The smallest values for [`AlertGroup::subjects`].
+    subjects: BTreeSet<u64>,
 }
 
 impl Members {
     pub fn add(&mut self, alert: Json<'_>, is_firing: bool) {
         let member = member(alert, is_firing);
         self.site_labels.get_or_insert_with(|| hash_labels(alert, &["instance", "pod"]));
+        if !text(alert, "labels.severity").is_empty() && alert.get("labels").members().nth(1).is_some() {
+            self.subjects.insert(hash_labels(alert, &["severity"]));
+            if self.subjects.len() > REPORT_SUBJECTS_MAX {
+                self.subjects.pop_last();
+            }
+        }
         self.time_ms = self.time_ms.max(member.time_ms);
         if !member.is_firing {
             self.resolved.insert(member);
@@ -74,6 +82,7 @@ impl Members {
             is_firing: firing > 0 || text(payload, "status").eq_ignore_ascii_case("firing"),
             time_ms: self.time_ms,
             site: hash([text(payload, "externalURL"), text(payload, "receiver"), &site_labels]),
+            subjects: self.subjects.into_iter().collect(),
         }
     }
 }

@@ -7,7 +7,9 @@ use crate::chat::command::{Command, LeaderCommand, ServerCommand, Stamp};
 use crate::chat::retention::RetentionCommand;
 use crate::consensus::members::decode_membership;
 use crate::consensus::message::{EntryKind, LogPosition};
-use crate::model::{Amendment, Notice, Operation, OperationHeader, RoomChange, RoomRole, SequencedOperation};
+use crate::model::{
+    Amendment, Notice, Operation, OperationHeader, PingSignal, RoomChange, RoomRole, SequencedOperation,
+};
 use crate::protocol::wire::{Error, entry as wire_entry};
 use crate::storage::log::HardState;
 use crate::storage::log::disk::Disk;
@@ -253,7 +255,7 @@ fn command(command: &Command) -> Fields {
                 // The content is omitted, because a button can hold credentials.
                 Operation::Presented { post, presentation } => {
                     let post = SequencedOperation { head: *head, user: user.clone(), act: (**post).clone() };
-                    self::command(&Command::Act(post)).number("presentation_bytes", presentation.size_bound() as u64)
+                    self::command(&Command::Act(post)).number("extra_bytes", presentation.size_bound() as u64)
                 }
                 Operation::CancelFile { file } => by("cancel-file").number("file_id", file.0),
                 Operation::Post { room, text, dedup } => {
@@ -280,6 +282,17 @@ fn command(command: &Command) -> Fields {
                         .number("room", room.0)
                         .number("after_ms", *after_ms)
                         .with("users", FieldValue::Rows(users.collect()))
+                }
+                Operation::Ping { room, ping } => {
+                    let signal = match ping.signal {
+                        PingSignal::Success => "success",
+                        PingSignal::Start => "start",
+                        PingSignal::Failure { .. } => "failure",
+                    };
+                    by("ping").number("room", room.0).text("name", &*ping.monitor.shown).text("signal", signal)
+                }
+                Operation::ConfigureAlerts { room, change } => {
+                    by("alert-settings").number("room", room.0).text("text", &*change.text())
                 }
                 Operation::Close => by("close"),
                 Operation::Gather { name, people: members } => {
@@ -310,6 +323,7 @@ fn command(command: &Command) -> Fields {
                         Amendment::Taken => fields.with("taken", FieldValue::Flag(true)),
                         Amendment::Pinned(is_on) => fields.with("pinned", FieldValue::Flag(*is_on)),
                         Amendment::Released => fields.with("released", FieldValue::Flag(true)),
+                        Amendment::Reopened => fields.with("reopened", FieldValue::Flag(true)),
                         Amendment::Settled => fields.with("settled", FieldValue::Flag(true)),
                         Amendment::Reminder { text, every_ms } => {
                             fields.text("reminder", &**text).number("every_ms", *every_ms)
@@ -386,6 +400,11 @@ fn command(command: &Command) -> Fields {
             LeaderCommand::Escalate { room, seq, user, text, .. } => {
                 of("escalate").number("room", room.0).number("of", seq.0).text("user", &**user).text("text", &**text)
             }
+            LeaderCommand::Notice(notice) => of("cluster-notice")
+                .number("room", notice.room.0)
+                .text("user", &*notice.user)
+                .text("title", &*notice.title)
+                .text("text", &*notice.text),
             LeaderCommand::Admit { auth } => of("admit").text("auth", auth.name()),
         },
     }

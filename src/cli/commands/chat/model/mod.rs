@@ -2,6 +2,7 @@
 //! calls to make. This file handles the input; the `events` module handles the client events.
 
 mod alert_action;
+mod alert_settings;
 mod alerts;
 mod connection;
 mod deferred;
@@ -508,6 +509,7 @@ impl ChatModel {
             | Amendment::Taken
             | Amendment::Settled
             | Amendment::Released
+            | Amendment::Reopened
             | Amendment::Pinned(_) => {}
         }
         let is_reminder = matches!(amendment, Amendment::Reminder { .. });

@@ -3,14 +3,15 @@
 use std::collections::VecDeque;
 
 use super::super::input::NotificationCommand;
+use super::alert_settings::describe_escalation;
 use super::{ChatModel, PendingRequest};
 use crate::cli::commands::{self, inbox, render};
 use crate::client::core::calls::{Query, Ticket, user_name};
 use crate::client::core::notifications::{NotificationEvent, NotificationQuery};
 use crate::limits;
 use crate::model::{
-    ErrorCode, InboxItem, InboxPage, InboxReason, NotificationLevel, NotificationSettings, Operation, StartAt,
-    format_delay,
+    ErrorCode, Escalation, InboxItem, InboxPage, InboxReason, NotificationLevel, NotificationSettings, Operation,
+    StartAt,
 };
 use crate::types::{Lamport, RoomId, Seq};
 
@@ -44,14 +45,24 @@ impl ChatModel {
                 let query = NotificationQuery::Inbox { from: StartAt::Last(INBOX_SHOWN), watch: false };
                 self.query(PendingRequest::Inbox(Vec::new()), Query::Notifications(query));
             }
-            // A change also starts with a query. An older server can reject that, but would close the connection each
-            // time that it receives an operation that it does not know.
-            (command, Some(room)) => {
-                let query = Query::Notifications(NotificationQuery::Settings { room: Some(room) });
-                self.query(PendingRequest::Settings(room, command), query);
-            }
+            (NotificationCommand::Monitors, _) => self.query_alert_settings(None, NotificationCommand::Monitors),
+            (NotificationCommand::Reopen(words), _) => self.reopen_alert(&words),
+            (
+                command @ (NotificationCommand::ShowLevel
+                | NotificationCommand::SetLevel(_)
+                | NotificationCommand::SetEscalation(..)),
+                Some(room),
+            ) => self.query_settings(room, command),
+            (command, Some(room)) => self.query_alert_settings(Some(room), command),
             (_, None) => self.report_no_room(None),
         }
+    }
+
+    /// A change also starts with a query. An older server can reject that, but would close the connection each time that it
+    /// receives an operation that it does not know.
+    fn query_settings(&mut self, room: RoomId, command: NotificationCommand) {
+        let query = Query::Notifications(NotificationQuery::Settings { room: Some(room) });
+        self.query(PendingRequest::Settings(room, command), query);
     }
 
     /// Starts following the inbox, unless the chat already does.
@@ -77,6 +88,10 @@ impl ChatModel {
                     self.on_settings(room, command, &settings);
                 }
             }
+            NotificationEvent::AlertSettings { ticket, settings } => self.on_alert_settings(ticket, &settings),
+            NotificationEvent::Unmatched { room, mentions } => {
+                self.note(&format!("{}{}", self.rooms.prefix(room), commands::unmatched_warning(&mentions)));
+            }
             NotificationEvent::Unreached { room, users } => {
                 self.note(&format!("{}{}", self.rooms.prefix(room), commands::unreached_warning(&users)));
             }
@@ -96,6 +111,10 @@ impl ChatModel {
                 self.note("listing and deleting files requires an account: run `syncnet login`")
             }
             (Some(PendingRequest::Inbox(_)), ErrorCode::LoginNeeded) => self.note(inbox::LOGIN_NEEDED),
+            (
+                Some(PendingRequest::AlertSettings(Some(room), NotificationCommand::ShowEscalation)),
+                ErrorCode::NotYet,
+            ) => self.query_settings(room, NotificationCommand::ShowEscalation),
             (Some(PendingRequest::AlertAction(action)), ErrorCode::NotYet) => self.finish_without_alerts(action, text),
             (Some(PendingRequest::History(request)), ErrorCode::NotYet) => self.on_history_unsupported(&request, text),
             _ => self.note(&render::sanitize(text)),
@@ -173,25 +192,14 @@ impl ChatModel {
                 self.submit(PendingRequest::Confirm(describe(level)), Operation::SetNotificationLevel { room, level });
             }
             (NotificationCommand::SetEscalation(after, users), _) => {
-                let confirmation = describe_escalation(&name, after.as_ms(), &users);
+                let step =
+                    Some(Escalation { after_ms: after.as_ms(), users: users.clone() }).filter(|_| !users.is_empty());
+                let confirmation = describe_escalation(&name, step.as_slice(), None);
                 let users = users.iter().map(|user| user_name(user)).collect();
                 let operation = Operation::SetEscalation { room, after_ms: after.as_ms(), users };
                 self.submit(PendingRequest::Confirm(confirmation), operation);
             }
-            (NotificationCommand::ShowEscalation, _) => {
-                let escalation = settings.escalation.clone().unwrap_or_default();
-                self.note(&describe_escalation(&name, escalation.after_ms, &escalation.users));
-            }
-            // These do not query the settings.
-            (NotificationCommand::Alerts | NotificationCommand::CloseAlerts(_) | NotificationCommand::Inbox, _) => {}
+            _ => self.note(&describe_escalation(&name, settings.escalation.as_slice(), None)),
         }
     }
-}
-
-fn describe_escalation(room: &str, after_ms: u64, users: &[String]) -> String {
-    if users.is_empty() {
-        return format!("alerts in {room} do not escalate");
-    }
-    let (users, delay) = (render::sanitize(&users.join(", ")), format_delay(after_ms));
-    format!("alerts in {room} escalate to {users} if no one takes them for {delay}")
 }

@@ -71,6 +71,8 @@ pub(super) enum PendingRequest {
     FollowInbox,
     /// A command that shows or changes the notification settings of a room.
     Settings(RoomId, NotificationCommand),
+    /// A command that shows or changes the alert settings of a room, or lists the monitors of all rooms.
+    AlertSettings(Option<RoomId>, NotificationCommand),
     Messages(MessageRequest),
     History(HistoryRequest),
     /// Finds out how much of this room the user has read.
@@ -85,6 +87,13 @@ impl PendingRequest {
             self,
             Change | Role(_) | Delete(..) | Topic | Confirm(_) | AlertAction(_) | Create(_) | CreatePrivate(_)
         ) || matches!(self, PendingRequest::CloseAlertsOf(_) | PendingRequest::CloseAlert)
+            || matches!(
+                self,
+                PendingRequest::AlertSettings(
+                    _,
+                    NotificationCommand::Configure(_) | NotificationCommand::ReopenMessage(..)
+                )
+            )
     }
 }
 

@@ -62,6 +62,7 @@ impl Occurrence {
             LinkKind::Reply => return self.replies.push(link.seq),
             LinkKind::Quote => return,
             _ if self.status == Status::Deleted => return,
+            LinkKind::Reopen if self.status != Status::Resolved => self.status = Status::Firing,
             _ if is_closed => {}
             LinkKind::Settle => self.status = Status::Done,
             LinkKind::Take | LinkKind::Release => {
@@ -83,7 +84,7 @@ impl Occurrence {
         events.extend(
             [all(&[Delete]), all(&[Remind]), all(&[Pin, Unpin])].into_iter().filter_map(|mut it| it.next_back()),
         );
-        let mut transitions = all(&[Version, Firing, Disputed, Take, Release, Settle]);
+        let mut transitions = all(&[Version, Firing, Disputed, Take, Release, Settle, Reopen]);
         events.extend(transitions.next());
         events.extend(transitions.rev().take(limits::HISTORY_STATE_CHANGES_MAX));
 

@@ -31,9 +31,9 @@ pub(super) fn select<D: Disk>(
     let (id, since) = (room.id, loaded.first().map_or(LogIndex(0), |first| first.found.entry.index));
     let edits = room.log.latest_edits(loaded.iter().map(|message| (id, message.event.seq)), since)?;
     let (mut messages, mut bytes) = (Vec::new(), 0);
-    for Loaded { found, event, presentation_bytes } in loaded {
+    for Loaded { found, event, extra_bytes } in loaded {
         let edit = edits.get(&(id, event.seq)).map(|position| room.event(*position)).transpose()?;
-        bytes += event.size_bound() + presentation_bytes + edit.as_ref().map_or(0, |edit| edit.event.size_bound());
+        bytes += event.size_bound() + extra_bytes + edit.as_ref().map_or(0, |edit| edit.event.size_bound());
         if bytes > limits::SEARCH_RESPONSE_BYTES && !messages.is_empty() {
             more = Some(event.seq.previous());
             break;

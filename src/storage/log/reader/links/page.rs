@@ -56,7 +56,7 @@ fn around<D: Disk>(
         };
         let loaded = room.event(position)?;
         *left -= u32::from(loaded.event.what.is_message());
-        bytes += loaded.event.size_bound() + loaded.presentation_bytes;
+        bytes += loaded.event.size_bound() + loaded.extra_bytes;
         if bytes > limits::SEARCH_RESPONSE_BYTES && !events.is_empty() {
             break;
         }
@@ -104,9 +104,8 @@ fn complete<D: Disk>(
     let mut events = Vec::new();
     for (position, (is_outdated, replaces)) in plan {
         let known = by_position.get(&position).map(|loaded| Ok((*loaded).clone()));
-        let Loaded { found, event, presentation_bytes } = known.unwrap_or_else(|| room.event(position))?;
-        bytes +=
-            event.size_bound() + presentation_bytes - event.what.text().filter(|_| is_outdated).map_or(0, str::len);
+        let Loaded { found, event, extra_bytes } = known.unwrap_or_else(|| room.event(position))?;
+        bytes += event.size_bound() + extra_bytes - event.what.text().filter(|_| is_outdated).map_or(0, str::len);
         if bytes > limits::HISTORY_PAGE_BYTES_MAX && inside.len() > 1 {
             return Err(Interruption::TooLarge);
         }

@@ -17,7 +17,7 @@ pub(super) struct Loaded {
     pub found: FoundEvent,
     pub event: RoomEvent<'static>,
     /// What the event's presentation adds to a page for an ntfy client.
-    pub presentation_bytes: usize,
+    pub extra_bytes: usize,
 }
 
 pub(super) struct RoomReader<'a, D: Disk> {
@@ -51,8 +51,8 @@ impl<'a, D: Disk> RoomReader<'a, D> {
         let found = self.log.read_event(&self.visible, self.id, position)?;
         let found = found.filter(|found| found.position == position).ok_or(Interruption::Unavailable)?;
         let event = links::event(&found.entry.payload, found.part, (self.id, position, found.seq));
-        let (event, presentation_bytes) = event.ok_or(Interruption::Unavailable)?;
-        Ok(Loaded { found, event, presentation_bytes })
+        let (event, extra_bytes) = event.ok_or(Interruption::Unavailable)?;
+        Ok(Loaded { found, event, extra_bytes })
     }
 
     pub fn message(&mut self, seq: Seq) -> Result<Option<Loaded>, Interruption> {

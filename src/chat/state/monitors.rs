@@ -1,0 +1,166 @@
+//! Applies pings and changes to job monitors, and writes the notices that open and resolve their alerts.
+
+use super::super::authors::Authorship;
+use super::super::cluster_notice::{ClusterNotice, NoticeCause};
+use super::super::command::Stamp;
+use super::super::monitors::{Moment, Monitor, MonitorId, Monitors, Transition};
+use super::super::shares::Owner;
+use super::super::versions::Slot;
+use super::{EventLocations, State};
+use crate::limits;
+use crate::model::{ErrorCode, MonitorChange, MonitorState, Name, Outcome, Ping, format_period};
+use crate::types::{Lamport, RoomId};
+
+/// The author of the monitors' alerts. No user or bot can have this name, so no one can replace their messages.
+const MONITOR_USER: &str = "job monitor";
+
+fn alert_key(folded: &str) -> String {
+    format!("monitor-{folded}")
+}
+
+impl State {
+    pub(crate) fn monitors(&self) -> &Monitors {
+        &self.monitors
+    }
+
+    fn moment(&self) -> Moment {
+        let Stamp { lamport, time_ms, age_ms } = self.clock;
+        Moment { lamport, time_ms, age_ms }
+    }
+
+    /// Returns the id of a monitor. If it does not exist and `every_ms` is given, it is created.
+    fn find_monitor(
+        &mut self,
+        owner: Owner,
+        (room, name): (RoomId, &Name),
+        every_ms: Option<u64>,
+    ) -> Result<MonitorId, ErrorCode> {
+        self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
+        let id = (room, name.folded.clone());
+        if !self.monitors.exists(&id) {
+            let every_ms = every_ms.ok_or(ErrorCode::NoSuchMonitor)?;
+            if !self.monitors.has_share(owner) {
+                return Err(ErrorCode::MonitorsFull);
+            }
+            self.monitors.insert(id.clone(), Monitor::new(name.shown.clone(), owner, every_ms, self.moment()));
+        }
+        Ok(id)
+    }
+
+    pub(super) fn ping(&mut self, owner: Owner, room: RoomId, ping: &Ping) -> Result<Outcome, ErrorCode> {
+        let id = self.find_monitor(owner, (room, &ping.monitor), ping.every_ms)?;
+        let slot = self.versions.family(room, Slot::of(MONITOR_USER, &alert_key(&id.1)));
+        let alert = self.alerts.in_slot(room, slot).and_then(|id| self.alerts.get(id));
+        let (has_open_alert, now) = (alert.is_some_and(|alert| alert.state().is_some()), self.moment());
+        self.monitors.update(&id, |monitor| {
+            monitor.schedule(ping.every_ms, ping.grace_ms);
+            monitor.ping(&ping.signal, has_open_alert, now);
+        });
+        Ok(Outcome::Done)
+    }
+
+    pub(super) fn change_monitor(
+        &mut self,
+        owner: Owner,
+        monitor: (RoomId, &Name),
+        change: MonitorChange,
+    ) -> Result<(), ErrorCode> {
+        let every_ms = if let MonitorChange::Schedule { every_ms, .. } = change { Some(every_ms) } else { None };
+        let (id, now) = (self.find_monitor(owner, monitor, every_ms)?, self.moment());
+        self.monitors.update(&id, |monitor| match change {
+            MonitorChange::Schedule { grace_ms, .. } => monitor.schedule(every_ms, grace_ms),
+            MonitorChange::Pause => monitor.pause(now),
+            MonitorChange::Resume => monitor.resume(now),
+            MonitorChange::Remove => monitor.remove(now),
+        });
+        Ok(())
+    }
+
+    /// Returns the monitors' notices that are due at the log age `age_ms`.
+    pub(super) fn due_monitor_notices(&self, age_ms: u64) -> impl Iterator<Item = ClusterNotice> {
+        let due = self.monitors.timers().take_while(move |(at, _)| *at <= age_ms);
+        due.filter_map(|(_, id @ (room, folded))| {
+            let monitor = self.monitors.get(id)?;
+            let (cause, is_firing) = next_cause(monitor);
+            let (what, text) = match monitor.pending.first() {
+                Some((_, transition)) => describe(transition),
+                None => self.describe_lateness(monitor),
+            };
+            Some(ClusterNotice {
+                room: *room,
+                cause: NoticeCause::Monitor(folded.clone(), cause),
+                user: MONITOR_USER.to_string(),
+                key: alert_key(folded),
+                title: format!("{}: {} {what}", if is_firing { "FIRING" } else { "RESOLVED" }, monitor.name),
+                text,
+                is_firing,
+            })
+        })
+    }
+
+    fn describe_lateness(&self, monitor: &Monitor) -> (&'static str, String) {
+        let (every, grace, armed) = (format_period(monitor.every_ms), format_period(monitor.grace_ms), monitor.armed);
+        let (what, mut text) = match monitor.state {
+            MonitorState::Started => {
+                ("has not finished", format!("The job has started, but did not end in time (grace time: {grace})."))
+            }
+            MonitorState::New => {
+                ("has not reported", format!("No first ping has arrived (period: {every}, grace time: {grace})."))
+            }
+            _ => ("has not reported", format!("The next ping is overdue (period: {every}, grace time: {grace}).")),
+        };
+        // The log age stands still without a leader.
+        let elapsed = self.clock.time_ms.saturating_sub(armed.time_ms);
+        let lost = elapsed.saturating_sub(self.clock.age_ms.saturating_sub(armed.age_ms));
+        if lost >= limits::MONITOR_OUTAGE_NOTED.as_ms() {
+            let lost = format_period(lost.next_multiple_of(60_000));
+            text += &format!(
+                " The cluster was unavailable for up to {lost} in that time, so it may have rejected the ping."
+            );
+        }
+        (what, text)
+    }
+
+    /// Posts a monitor's notice if it is still the next one. A ping that precedes it in the log cancels a late notice.
+    pub(super) fn post_monitor_notice(
+        &mut self,
+        stamp: &Stamp,
+        (id, cause): (MonitorId, Lamport),
+        notice: &ClusterNotice,
+        events: &mut EventLocations,
+    ) {
+        let Some(monitor) = self.monitors.get(&id) else { return };
+        let is_due = !monitor.pending.is_empty() || monitor.deadline().is_some_and(|at| at <= self.clock.age_ms);
+        if !is_due || next_cause(monitor) != (cause, notice.is_firing) {
+            return;
+        }
+        self.monitors.update(&id, |monitor| match monitor.pending.is_empty() {
+            true => monitor.state = MonitorState::Down,
+            false => drop(monitor.pending.remove(0)),
+        });
+        // The log has no author for a message without a session, and these alerts count against no one.
+        self.post_cluster_notice(stamp, (Authorship::default().id, Owner::Unknown), notice, events);
+    }
+}
+
+/// Returns the cause of a monitor's next notice, and whether it is firing.
+fn next_cause(monitor: &Monitor) -> (Lamport, bool) {
+    let pending = monitor.pending.first();
+    pending.map_or((monitor.armed.lamport, true), |(id, transition)| {
+        (*id, matches!(transition, Transition::Failed { .. }))
+    })
+}
+
+/// Returns the end of a notice's title, and its text.
+fn describe(transition: &Transition) -> (&'static str, String) {
+    match transition {
+        Transition::Failed { exit_code, output } => {
+            let status = exit_code.map(|code| format!("The job exited with {code}."));
+            let lines: Vec<_> = status.iter().chain([output]).filter(|line| !line.is_empty()).cloned().collect();
+            ("has failed", if lines.is_empty() { "The job reported a failure.".into() } else { lines.join("\n") })
+        }
+        Transition::Recovered => ("has recovered", "The job reported a success.".into()),
+        Transition::Paused => ("is paused", "The monitor was paused. The job has not recovered.".into()),
+        Transition::Removed => ("is no longer monitored", "The monitor was removed. The job has not recovered.".into()),
+    }
+}

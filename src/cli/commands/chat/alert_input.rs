@@ -1,0 +1,111 @@
+//! Parses the arguments of `/escalate`, `/oncall` and `/monitor`. The web UI follows the same rules, and both pass the
+//! cases in `tests/cases/commands.json`.
+
+use crate::chat::admission::check_alert_change;
+use crate::model::{AlertChange, MonitorChange, Name, parse_duration};
+
+const ESCALATE_USAGE: &str = "usage: /escalate TIME NAME..., with up to five steps and a repeat, as in 5m ann, 15m bob, repeat 15m; or /escalate off";
+const MONITOR_USAGE: &str =
+    "usage: /monitor NAME EVERY [GRACE], as in /monitor backup 24h 1h; or NAME pause|resume|remove";
+
+fn words(arguments: &str) -> impl Iterator<Item = &str> {
+    arguments.split(|c: char| c.is_whitespace() || c == ',').filter(|word| !word.is_empty())
+}
+
+fn user(word: &str) -> Name {
+    word.strip_prefix('@').unwrap_or(word).into()
+}
+
+fn duration_ms(word: &str) -> Option<u64> {
+    parse_duration(word).map(|span| span.as_ms())
+}
+
+/// Applies the server's checks, so that a mistake is reported even without a quorum.
+fn checked(change: AlertChange) -> Result<AlertChange, String> {
+    check_alert_change(&mut change.clone()).map(|()| change).map_err(|code| code.to_string())
+}
+
+/// A word that is a duration starts a step. A user with such a name, or with the name `repeat`, needs an `@`.
+pub(super) fn escalation(arguments: &str) -> Result<AlertChange, String> {
+    let (mut steps, mut repeat_ms) = (Vec::<(u64, Vec<Name>)>::new(), None);
+    if arguments.eq_ignore_ascii_case("off") {
+        return Ok(AlertChange::Escalation { steps, repeat_ms });
+    }
+    let mut words = words(arguments);
+    while let Some(word) = words.next() {
+        if word.eq_ignore_ascii_case("repeat") {
+            repeat_ms =
+                Some(words.next().and_then(duration_ms).filter(|_| words.next().is_none()).ok_or(ESCALATE_USAGE)?);
+        } else if let Some(after_ms) = duration_ms(word) {
+            steps.push((after_ms, Vec::new()));
+        } else {
+            steps.last_mut().ok_or(ESCALATE_USAGE)?.1.push(user(word));
+        }
+    }
+    if steps.is_empty() || steps.iter().any(|(_, users)| users.is_empty()) {
+        return Err(ESCALATE_USAGE.to_string());
+    }
+    checked(AlertChange::Escalation { steps, repeat_ms })
+}
+
+pub(super) fn on_call(arguments: &str) -> Result<AlertChange, String> {
+    if arguments.eq_ignore_ascii_case("off") {
+        return Ok(AlertChange::OnCall(Vec::new()));
+    }
+    let users: Vec<Name> = words(arguments).map(user).collect();
+    if users.is_empty() {
+        Err("usage: /oncall NAME..., or /oncall off".to_string())
+    } else {
+        checked(AlertChange::OnCall(users))
+    }
+}
+
+pub(super) fn monitor(arguments: &str) -> Result<AlertChange, String> {
+    let (name, rest) = arguments.split_once(char::is_whitespace).ok_or(MONITOR_USAGE)?;
+    let rest = rest.to_ascii_lowercase();
+    let duration = |word| duration_ms(word).ok_or(MONITOR_USAGE);
+    let change = match rest.split_whitespace().filter(|word| !["every", "grace"].contains(word)).collect::<Vec<_>>()[..]
+    {
+        ["pause"] => MonitorChange::Pause,
+        ["resume"] => MonitorChange::Resume,
+        ["remove"] => MonitorChange::Remove,
+        // Only a period and a grace time in this order can be told apart without their keywords.
+        _ if rest.trim_start().starts_with("grace") => return Err(MONITOR_USAGE.to_string()),
+        [every] => MonitorChange::Schedule { every_ms: duration(every)?, grace_ms: None },
+        [every, grace] => MonitorChange::Schedule { every_ms: duration(every)?, grace_ms: Some(duration(grace)?) },
+        _ => return Err(MONITOR_USAGE.to_string()),
+    };
+    checked(AlertChange::Monitor(name.into(), change))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    #[test]
+    fn passes_the_shared_cases() {
+        let cases: Value = serde_json::from_str(include_str!("../../../../tests/cases/commands.json")).unwrap();
+        let names = |users: &[Name]| json!(Vec::from_iter(users.iter().map(|user| &*user.shown)));
+        for case in cases["alert_settings"].as_array().unwrap() {
+            let (command, arguments) = case[0].as_str().unwrap().split_once(' ').unwrap();
+            let parse = match command {
+                "/escalate" => escalation,
+                "/oncall" => on_call,
+                _ => monitor,
+            };
+            let parsed = match parse(arguments) {
+                Ok(AlertChange::Escalation { steps, repeat_ms }) => {
+                    let steps =
+                        steps.iter().map(|(after_ms, users)| json!({"after_ms": after_ms, "users": names(users)}));
+                    json!({"steps": Vec::from_iter(steps), "repeat_ms": repeat_ms})
+                }
+                Ok(AlertChange::OnCall(users)) => json!({"users": names(&users)}),
+                Ok(AlertChange::Monitor(name, change)) => json!({"name": &*name.shown, "change": change}),
+                Err(_) => Value::Null,
+            };
+            assert_eq!(parsed, case[1], "{case}");
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! The chat's commands for escalation steps, the users on call, job monitors, and reopening an alert.
+
+use super::super::input::NotificationCommand;
+use super::{ChatModel, PendingRequest};
+use crate::cli::commands::render::{self, columns, sanitize};
+use crate::client::core::calls::{Query, Ticket};
+use crate::client::core::notifications::NotificationQuery;
+use crate::model::{
+    AlertSettings, Amendment, Escalation, MonitorInfo, Operation, RoomChange, describe_steps, format_delay,
+    format_period,
+};
+use crate::types::RoomId;
+
+impl ChatModel {
+    /// Requests the settings. A change also starts with that, because an older server rejects the query, but would close
+    /// the connection each time that it receives an operation that it does not know.
+    pub(super) fn query_alert_settings(&mut self, room: Option<RoomId>, command: NotificationCommand) {
+        let query = NotificationQuery::AlertSettings { room, after: None };
+        self.query(PendingRequest::AlertSettings(room, command), Query::Notifications(query));
+    }
+
+    /// Handles `/reopen WORDS`. Earlier releases ignored the argument, so the room's own name still means the room.
+    pub(super) fn reopen_alert(&mut self, words: &str) {
+        if self.rooms.current.is_some() && self.rooms.named(Some(words)) == self.rooms.current {
+            return self.change_room(RoomChange::Archived(false));
+        }
+        let Some((message, _)) = self.find_target(words, None) else { return };
+        let subject =
+            message.item.what.notice().map(|notice| notice.title.to_string()).filter(|title| !title.is_empty());
+        let subject = render::excerpt(&subject.unwrap_or_else(|| message.text().to_string()));
+        let command = NotificationCommand::ReopenMessage(message.item.seq, subject);
+        self.query_alert_settings(Some(message.item.room), command);
+    }
+
+    pub(super) fn on_alert_settings(&mut self, ticket: Ticket, settings: &AlertSettings) {
+        let Some(PendingRequest::AlertSettings(room, command)) = self.requests.remove(ticket) else { return };
+        let Some(room) = room else { return self.show_monitors(settings) };
+        let Some(joined) = self.rooms.joined.get(&room) else { return self.report_no_room(None) };
+        let name = sanitize(&joined.name);
+        let (confirmation, operation) = match command {
+            NotificationCommand::Configure(change) => (
+                format!("you {} in {name}", sanitize(&change.text())),
+                Operation::ConfigureAlerts { room, change: change.into() },
+            ),
+            NotificationCommand::ReopenMessage(seq, subject) => {
+                (format!("you reopened \"{subject}\""), Operation::Amend { room, seq, amendment: Amendment::Reopened })
+            }
+            NotificationCommand::ShowEscalation => {
+                return self.note(&describe_escalation(&name, &settings.steps, settings.repeat_ms));
+            }
+            _ if settings.on_call.is_empty() => return self.note(&format!("no one is on call in {name}")),
+            _ => return self.note(&format!("on call in {name}: {}", sanitize(&settings.on_call.join(", ")))),
+        };
+        self.submit(PendingRequest::Confirm(confirmation), operation);
+    }
+
+    fn show_monitors(&mut self, settings: &AlertSettings) {
+        if settings.monitors.is_empty() && settings.fresh {
+            return self.note("no job monitors; /monitor NAME 24h creates one");
+        }
+        let row = |monitor: &MonitorInfo| {
+            let time = |ms: Option<u64>| ms.map_or_else(|| "-".to_string(), |ms| self.clock.format_full(ms));
+            let [every, grace] = [monitor.every_ms, monitor.grace_ms].map(format_period);
+            let (room, name) = (sanitize(&monitor.room), sanitize(&monitor.name));
+            [room, name, monitor.state.name().to_string(), every, grace, time(monitor.last_ping)]
+        };
+        let heading = ["ROOM", "MONITOR", "STATE", "EVERY", "GRACE", "LAST PING"].map(str::to_string);
+        let rows: Vec<_> = std::iter::once(heading).chain(settings.monitors.iter().map(row)).collect();
+        for line in columns(&rows).0 {
+            self.print(format!("  {line}"));
+        }
+        if !settings.fresh {
+            self.note("no quorum; the list of monitors may be out of date");
+        }
+    }
+}
+
+pub(super) fn describe_escalation(room: &str, steps: &[Escalation], repeat_ms: Option<u64>) -> String {
+    let users = |step: &Escalation| sanitize(&step.users.join(", "));
+    match (steps, repeat_ms) {
+        ([], _) => format!("alerts in {room} do not escalate"),
+        ([step], None) => {
+            format!(
+                "alerts in {room} escalate to {} if no one takes them for {}",
+                users(step),
+                format_delay(step.after_ms)
+            )
+        }
+        _ => {
+            let steps = describe_steps(steps.iter().map(|step| (step.after_ms, users(step))), repeat_ms);
+            format!("untaken alerts in {room} escalate {steps}")
+        }
+    }
+}

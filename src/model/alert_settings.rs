@@ -1,0 +1,86 @@
+//! A room's alert settings: its escalation steps, the users on call and its job monitors.
+
+use serde::{Deserialize, Serialize};
+
+use super::duration::format_period;
+use super::inbox::{Escalation, format_delay};
+use super::monitor::{MonitorChange, MonitorInfo};
+use super::name::Name;
+use crate::types::RoomId;
+
+/// Stands for the users on call in a mention or an escalation step, unless an account has this name.
+pub(crate) const ON_CALL_NAME: &str = "oncall";
+
+/// A change to a room's alert settings. The order of variants and fields is part of the log format.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum AlertChange {
+    /// Each step notifies its users once an alert has been untaken for its time in milliseconds. After the last one, all
+    /// of them are notified again every `repeat_ms`. No steps turn escalation off.
+    Escalation {
+        steps: Vec<(u64, Vec<Name>)>,
+        repeat_ms: Option<u64>,
+    },
+    /// Sets whom `@oncall` means.
+    OnCall(Vec<Name>),
+    Monitor(Name, MonitorChange),
+}
+
+impl AlertChange {
+    /// Returns the message that the change posts. It is part of the replicated history, so it must not change.
+    pub(crate) fn text(&self) -> String {
+        let list = |users: &[Name]| users.iter().map(|user| &*user.shown).collect::<Vec<_>>().join(", ");
+        match self {
+            AlertChange::Escalation { steps, .. } if steps.is_empty() => "turned off the escalation of alerts".into(),
+            AlertChange::Escalation { steps, repeat_ms } => {
+                let steps = steps.iter().map(|(after_ms, users)| (*after_ms, list(users)));
+                format!("set untaken alerts to escalate {}", describe_steps(steps, *repeat_ms))
+            }
+            AlertChange::OnCall(users) if users.is_empty() => "took everyone off call".into(),
+            AlertChange::OnCall(users) => format!("put {} on call", list(users)),
+            AlertChange::Monitor(Name { shown: name, .. }, change) => match change {
+                MonitorChange::Schedule { every_ms, .. } => {
+                    format!("set the monitor {name} to expect a ping every {}", format_period(*every_ms))
+                }
+                MonitorChange::Pause => format!("paused the monitor {name}"),
+                MonitorChange::Resume => format!("resumed the monitor {name}"),
+                MonitorChange::Remove => format!("removed the monitor {name}"),
+            },
+        }
+    }
+
+    pub(crate) fn text_bytes(&self) -> usize {
+        let bytes = |users: &[Name]| users.iter().map(|user| user.shown.len()).sum::<usize>();
+        match self {
+            AlertChange::Escalation { steps, .. } => steps.iter().map(|(_, users)| bytes(users)).sum(),
+            AlertChange::OnCall(users) => bytes(users),
+            AlertChange::Monitor(name, _) => name.shown.len(),
+        }
+    }
+}
+
+/// Describes escalation steps, as in `to ann after 5m, then to bob after 15m, and again every 15m`.
+pub(crate) fn describe_steps(steps: impl Iterator<Item = (u64, String)>, repeat_ms: Option<u64>) -> String {
+    let steps: Vec<_> = steps.map(|(after_ms, users)| format!("to {users} after {}", format_delay(after_ms))).collect();
+    let repeat = repeat_ms.map(|every_ms| format!(", and again every {}", format_delay(every_ms)));
+    steps.join(", then ") + &repeat.unwrap_or_default()
+}
+
+/// The room and the case-folded name of a monitor.
+pub(crate) type MonitorCursor = (RoomId, String);
+
+/// The alert settings of a room, with one page of its monitors. Without a room, it has only the monitors of all rooms. The
+/// field names are those of the JSON APIs, and the order of the fields is part of the native protocol.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct AlertSettings {
+    pub steps: Vec<Escalation>,
+    pub repeat_ms: Option<u64>,
+    pub on_call: Vec<String>,
+    /// In order of room id and name.
+    pub monitors: Vec<MonitorInfo>,
+    /// The monitor after which the next page starts, if there is one.
+    pub more: Option<(RoomId, String)>,
+    /// False if the settings may be out of date.
+    pub fresh: bool,
+}

@@ -1,0 +1,160 @@
+//! Job monitors: the pings that a job sends, and how clients see a monitor.
+
+use serde::{Deserialize, Serialize};
+
+use super::Name;
+use crate::limits;
+use crate::types::RoomId;
+use crate::util::plain_text::repair;
+
+/// A job's report to its monitor. The order of the fields is part of the log format.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Ping {
+    pub monitor: Name,
+    pub signal: PingSignal,
+    /// The period between two runs. A ping with a period creates the monitor if it does not exist.
+    pub every_ms: Option<u64>,
+    /// How late a run may be, and how long it may take after it has started.
+    pub grace_ms: Option<u64>,
+}
+
+/// What a ping says about its job. The order of variants is part of the log format.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum PingSignal {
+    #[default]
+    Success,
+    Start,
+    /// `output` has at most 2 KiB.
+    Failure {
+        exit_code: Option<u8>,
+        output: String,
+    },
+}
+
+impl Ping {
+    /// Creates a ping that leaves the monitor's schedule as it is.
+    #[must_use]
+    pub fn new(monitor: &str, signal: PingSignal) -> Ping {
+        Ping { monitor: monitor.into(), signal, every_ms: None, grace_ms: None }
+    }
+}
+
+impl PingSignal {
+    /// Returns the signal for a job that has ended. `None` is a failure without an exit code.
+    pub(crate) fn of_exit(exit_code: Option<u8>) -> PingSignal {
+        if exit_code == Some(0) {
+            PingSignal::Success
+        } else {
+            PingSignal::Failure { exit_code, output: String::new() }
+        }
+    }
+
+    /// Adds the end of a job's output to a failure. Other signals keep no output.
+    pub(crate) fn set_output(&mut self, bytes: &[u8]) {
+        let PingSignal::Failure { output, .. } = self else { return };
+        // Twice the limit leaves enough after color sequences and a partial character are gone.
+        let read = &bytes[bytes.len().saturating_sub(2 * limits::MONITOR_OUTPUT_BYTES_MAX)..];
+        let text = String::from_utf8_lossy(read);
+        let text = repair(&text);
+        *output = if text.len() <= limits::MONITOR_OUTPUT_BYTES_MAX && read.len() == bytes.len() {
+            text.to_string()
+        } else {
+            let start = text.len().saturating_sub(limits::MONITOR_OUTPUT_BYTES_MAX - '…'.len_utf8());
+            format!("…{}", &text[text.ceil_char_boundary(start)..])
+        };
+    }
+}
+
+/// A user's change to a monitor. The order of variants is part of the log format.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum MonitorChange {
+    /// Creates the monitor, or changes its schedule.
+    Schedule {
+        every_ms: u64,
+        grace_ms: Option<u64>,
+    },
+    /// Stops expecting pings, until the next one arrives.
+    Pause,
+    Resume,
+    Remove,
+}
+
+/// The state of a monitor. The order of variants is part of the checkpoint format and the native protocol.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum MonitorState {
+    /// No ping has arrived since the monitor was created or resumed.
+    #[default]
+    New,
+    Up,
+    /// A run has started, and has not ended yet.
+    Started,
+    /// The job is late, or has failed.
+    Down,
+    Paused,
+}
+
+impl MonitorState {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            MonitorState::New => "new",
+            MonitorState::Up => "up",
+            MonitorState::Started => "started",
+            MonitorState::Down => "down",
+            MonitorState::Paused => "paused",
+        }
+    }
+}
+
+/// An entry in the list of monitors. The field names are those of the JSON APIs, and the order of the fields is part of
+/// the native protocol.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MonitorInfo {
+    /// The name by which the caller addresses the room.
+    pub room: String,
+    pub room_id: RoomId,
+    pub name: String,
+    pub state: MonitorState,
+    pub every_ms: u64,
+    pub grace_ms: u64,
+    /// When the last ping arrived, as Unix time in milliseconds.
+    pub last_ping: Option<u64>,
+    /// When an alert opens unless a ping arrives, as Unix time in milliseconds. `None` while down or paused.
+    pub deadline: Option<u64>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::chat::admission::check_text;
+    use crate::util::rng::Rng;
+
+    fn output_of(bytes: &[u8]) -> String {
+        let mut signal = PingSignal::of_exit(Some(1));
+        signal.set_output(bytes);
+        let PingSignal::Failure { output, .. } = signal else { unreachable!() };
+        output
+    }
+
+    #[test]
+    fn a_failure_keeps_the_end_of_any_output_as_valid_text() {
+        assert_eq!(output_of(b"\xEF\xBB\xBF\x1b[31mno space\x1b[0m\r\nleft\r\n"), "no space\nleft");
+        let pieces: [&[u8]; 8] =
+            [b"word ", b"\r\n", b"\x1b[1m", b"\xFF", "é".as_bytes(), b"\0", "𝐚".as_bytes(), b"\x07"];
+        for seed in 0..200 {
+            let mut rng = Rng::new(seed);
+            let mut bytes: Vec<u8> =
+                (0..rng.below(4000)).flat_map(|_| pieces[rng.below(pieces.len() as u64) as usize]).copied().collect();
+            bytes.extend(b" the end");
+            let output = output_of(&bytes);
+            assert_eq!(check_text(&output, limits::MONITOR_OUTPUT_BYTES_MAX), Ok(()), "seed {seed}");
+            assert!(output.ends_with("the end"), "seed {seed}");
+        }
+    }
+}

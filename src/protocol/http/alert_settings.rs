@@ -1,0 +1,146 @@
+//! `/api/v1/oncall` and `/api/v1/monitors`: reads and changes a room's alert settings.
+
+use serde::Deserialize;
+use serde_json::json;
+
+use super::call::Call;
+use super::error::HttpError;
+use super::pending::PendingResponse;
+use super::publish::parameter;
+use super::reply::Responder;
+use super::{HttpStage, Outgoing, stage_after};
+use crate::model::proxy::{ProxyMessage, ProxyOperation, Submission};
+use crate::model::{AlertChange, ErrorCode, MonitorChange, MonitorCursor, Name, Request, Response};
+use crate::protocol::ClientMessage;
+use crate::types::RoomId;
+use crate::util::plain_text::repair_line;
+
+/// What to do once the room is found.
+#[derive(Clone, Debug)]
+enum Action {
+    ShowOnCall,
+    ListMonitors(Option<MonitorCursor>),
+    Change(Box<ProxyMessage>, AlertChange),
+}
+
+/// A request that is waiting for its room, or for the settings.
+#[derive(Clone, Debug)]
+pub(super) struct SettingsRequest {
+    pub responder: Responder,
+    action: Action,
+}
+
+/// Handles `/api/v1/oncall/ROOM`.
+pub(super) fn on_call(call: &Call<'_>, room: &str, outgoing: &mut Outgoing) -> Result<HttpStage, HttpError> {
+    let action = match &*call.request.method {
+        "GET" | "HEAD" => Action::ShowOnCall,
+        "DELETE" => change(call, room, AlertChange::OnCall(Vec::new()))?,
+        _ => change(call, room, AlertChange::OnCall(read_users(&call.request.body)?))?,
+    };
+    Ok(SettingsRequest::start(call, Some(room.to_string()), action, outgoing))
+}
+
+pub(super) fn change_monitor(
+    call: &Call<'_>,
+    (room, name): (&str, &str),
+    monitor_change: MonitorChange,
+    outgoing: &mut Outgoing,
+) -> Result<HttpStage, HttpError> {
+    let action = change(call, room, AlertChange::Monitor(name.into(), monitor_change))?;
+    Ok(SettingsRequest::start(call, Some(room.to_string()), action, outgoing))
+}
+
+pub(super) fn list_monitors(call: &Call<'_>, outgoing: &mut Outgoing) -> Result<HttpStage, HttpError> {
+    let cursor = |text: String| {
+        let cursor = text.split_once(',').and_then(|(room, name)| Some((RoomId(room.parse().ok()?), name.to_string())));
+        cursor.ok_or_else(|| {
+            HttpError::new(400, "bad_parameter", "after takes the previous page's `more`, as in after=7,backup")
+        })
+    };
+    let after = parameter(call.request, &["after"]).map(cursor).transpose()?;
+    let room = parameter(call.request, &["room"]).filter(|name| !name.is_empty());
+    Ok(SettingsRequest::start(call, room, Action::ListMonitors(after), outgoing))
+}
+
+fn change(call: &Call<'_>, room: &str, change: AlertChange) -> Result<Action, HttpError> {
+    Ok(Action::Change(call.empty_message(room)?.into(), change))
+}
+
+/// Reads names that are separated by commas or white space, or a JSON object like that of the response.
+fn read_users(body: &[u8]) -> Result<Vec<Name>, HttpError> {
+    #[derive(Deserialize)]
+    struct OnCall {
+        on_call: Vec<String>,
+    }
+    let invalid = || {
+        let text = r#"send user names in UTF-8 as the body, or {"on_call":["NAME"]}; DELETE takes everyone off call"#;
+        HttpError::new(400, "bad_parameter", text)
+    };
+    let text = repair_line(str::from_utf8(body).map_err(|_| invalid())?);
+    let names = match text.chars().next() {
+        // A script whose lookup has failed must not leave the room without anyone on call.
+        None => return Err(invalid()),
+        Some('{') => serde_json::from_str::<OnCall>(&text).map_err(|_| invalid())?.on_call,
+        Some(_) => text.split([' ', ',']).filter(|name| !name.is_empty()).map(str::to_string).collect(),
+    };
+    if names.is_empty() && !text.starts_with('{') {
+        return Err(invalid());
+    }
+    Ok(names.iter().map(|name| name.strip_prefix('@').unwrap_or(name).into()).collect())
+}
+
+impl SettingsRequest {
+    fn start(call: &Call<'_>, room: Option<String>, action: Action, outgoing: &mut Outgoing) -> HttpStage {
+        let request = SettingsRequest { responder: call.responder, action };
+        outgoing.push_back(ClientMessage::Ask(match room {
+            Some(name) => Request::Lookup { id: 0, name, fresh: true },
+            None => request.query(None),
+        }));
+        HttpStage::AlertSettings(request.into())
+    }
+
+    fn query(&self, room: Option<RoomId>) -> Request {
+        let after = if let Action::ListMonitors(after) = &self.action { after.clone() } else { None };
+        Request::AlertSettings { id: 0, room, after }
+    }
+
+    /// Records a response from the node. Returns the next stage once this one is complete.
+    pub fn record(
+        &self,
+        response: &Response,
+        outgoing: &mut Outgoing,
+        out: &mut Vec<u8>,
+    ) -> Result<Option<HttpStage>, HttpError> {
+        match (response, &self.action) {
+            (Response::Room { fresh: false, .. }, _) => return Err(HttpError::unconfirmed("the room exists")),
+            (Response::Room { room: None, .. }, _) => {
+                return Err(HttpError::from_code(ErrorCode::NoSuchRoom, ErrorCode::NoSuchRoom.message()));
+            }
+            (Response::Room { room: Some(info), .. }, Action::Change(message, change)) => {
+                let operation = ProxyOperation::ConfigureAlerts(info.room, change.clone());
+                outgoing.push_back(ClientMessage::Submit(
+                    Submission::of_operation(ProxyMessage::clone(message), operation).into(),
+                ));
+                return Ok(Some(HttpStage::Waiting(self.responder, PendingResponse::Webhook)));
+            }
+            (Response::Room { room: Some(info), .. }, _) => {
+                outgoing.push_back(ClientMessage::Ask(self.query(Some(info.room))))
+            }
+            (Response::AlertSettings { settings, .. }, _) if !settings.fresh => {
+                return Err(HttpError::unconfirmed("the settings are current"));
+            }
+            (Response::AlertSettings { settings, .. }, action) => {
+                let body = match action {
+                    Action::ShowOnCall => json!({"on_call": settings.on_call}),
+                    _ => json!({"monitors": settings.monitors, "more": settings.more}),
+                };
+                self.responder.json(200, &body.to_string(), out);
+                return Ok(Some(stage_after(self.responder)));
+            }
+            (Response::Refused { code, text, .. }, _) => return Err(HttpError::from_code(*code, text)),
+            (Response::Fatal { text }, _) => return Err(HttpError::new(503, "busy", text)),
+            _ => {}
+        }
+        Ok(None)
+    }
+}

@@ -1,0 +1,115 @@
+// Lists the job monitors of all rooms, and creates, pauses and removes them.
+
+import { copyable, entry } from "../admin/parts.js";
+import { dialog, form, input, labeled, select } from "../base/dialog.js";
+import { button, confirming, make } from "../base/dom.js";
+import { SHARED_BASE } from "../base/site.js";
+import { moment } from "../base/time.js";
+import { SCHEDULE_HELP, format_period, parse_schedule } from "../commands/alert_settings.js";
+
+/** @typedef {import("../talk/chat.js").Chat} Chat */
+/**
+ * @typedef {{room: string, room_id: number, name: string, state: "new" | "up" | "started" | "down" | "paused",
+ *   every_ms: number, grace_ms: number, last_ping: number | null, deadline: number | null}} Monitor
+ */
+/** @typedef {(room: number, name: string, change: import("../commands/alert_settings.js").MonitorChange) => Promise<string>} Change */
+
+/** @param {Chat} chat */
+export function show_monitors(chat) {
+  const status = make("p", { role: "status" }, "Loading…");
+  const fault = make("p", { class: "fault", role: "alert" });
+  const list = make("ul", { class: "listing", id: "monitors", tabindex: -1 });
+
+  /** @type {Change} */
+  const change = async (room, name, change) => {
+    const { code, text = "" } = await chat.operations.perform_if_supported({ monitor: { room, name, change } });
+    if (!code) await load();
+    return code ? text : "";
+  };
+
+  /** @type {(monitor: Monitor) => HTMLElement} */
+  const row_of = (monitor) => {
+    /** @type {(action: "pause" | "resume" | "remove") => Promise<void>} */
+    const act = async (action) => {
+      list.focus({ preventScroll: true });
+      fault.textContent = await change(monitor.room_id, monitor.name, action);
+    };
+    const is_paused = monitor.state === "paused";
+    const actions = [
+      button(is_paused ? "Resume" : "Pause", () => act(is_paused ? "resume" : "pause"), { class: "plain" }),
+      confirming("Remove", () => act("remove"), { class: "plain" }),
+    ];
+    const may_write = chat.rooms.get(monitor.room_id)?.may_write ?? true;
+    const row = entry(`${monitor.name} is ${monitor.state}`, facts_of(monitor), ...(may_write ? actions : []));
+    row.querySelector("b")?.classList.toggle("burns", monitor.state === "down");
+    return row;
+  };
+
+  /** @type {() => Promise<void>} */
+  const load = async () => {
+    /** @type {Monitor[]} */
+    const monitors = [];
+    let [after, is_fresh] = [null, true];
+    do {
+      const page = await chat.ask({ type: "alert_settings", after });
+      if (page.code) return void (status.textContent = page.text);
+      monitors.push(...page.monitors);
+      [after, is_fresh] = [page.more, is_fresh && page.fresh];
+    } while (after);
+    monitors.sort((a, b) => Number(b.state === "down") - Number(a.state === "down"));
+    list.replaceChildren(...monitors.map(row_of));
+    const empty = monitors.length ? "" : "There are no monitors yet.";
+    status.textContent = is_fresh ? empty : "Without a quorum, this list may be out of date.";
+  };
+
+  const about = make("p", { class: "small" }, "A monitor opens an alert when its job fails or stops sending pings.");
+  dialog("Job monitors", about, status, fault, list, ...creation_form(chat, change));
+  load();
+}
+
+/**
+ * @param {Monitor} monitor
+ * @returns {string[]}
+ */
+function facts_of({ room, every_ms, grace_ms, last_ping, deadline }) {
+  return [
+    room,
+    `every ${format_period(every_ms)}, grace ${format_period(grace_ms)}`,
+    last_ping ? `last ping ${moment(last_ping)}` : "no ping yet",
+    deadline ? `alert ${moment(deadline)}` : "",
+  ];
+}
+
+/**
+ * @param {Chat} chat
+ * @param {Change} change
+ * @returns {HTMLElement[]}
+ */
+function creation_form(chat, change) {
+  const rooms = [...chat.rooms.values()].filter((room) => room.may_write && room.privacy !== "direct");
+  if (!rooms.length) return [];
+  const choice = select(
+    rooms.map((room, index) => [index, room.name]),
+    rooms.findIndex((room) => room.name === chat.subscriptions.last_opened),
+  );
+  const name = input({ id: "monitor-name", required: true, placeholder: "backup" });
+  const every = input({ id: "monitor-every", required: true, placeholder: "24h" });
+  const grace = input({ id: "monitor-grace", placeholder: "Optional" });
+  const address = make("p", { class: "small", role: "status" });
+  /** @type {() => Promise<string>} */
+  const create = async () => {
+    const [room, job] = [rooms[Number(choice.value)], name.value.trim()];
+    const schedule = parse_schedule(every.value, grace.value.trim());
+    const error = schedule ? await change(room.id, job, schedule) : SCHEDULE_HELP;
+    const url = `${SHARED_BASE}api/v1/ping/${encodeURIComponent(room.name)}/${encodeURIComponent(job)}`;
+    if (!error) address.replaceChildren("After each run, request this URL with a token: ", ...copyable(url));
+    return error;
+  };
+  const controls = [
+    labeled("Room", choice),
+    labeled("Name", name),
+    labeled("Every", every),
+    labeled("Grace time", grace),
+  ];
+  return [make("h3", {}, "New monitor"), form(controls, "Create", create), address];
+}

@@ -1,0 +1,135 @@
+// Parses and formats escalation steps, users on call and monitor schedules. This module has no DOM dependencies. It
+// follows the rules of src/cli/commands/chat/alert_input.rs, and both pass the cases in tests/cases/commands.json.
+
+import { parse_duration } from "../base/parse_time.js";
+import { split_word, user_name } from "./parse.js";
+
+const [SECOND, DAY] = [1000, 86_400_000];
+const STEPS_MAX = 5;
+/** @type {[number, string][]} */
+const UNITS = [
+  [3_600_000, "h"],
+  [60_000, "m"],
+  [SECOND, "s"],
+];
+
+export const ESCALATION_HELP =
+  "Give up to five steps, each with a longer time (1s to 24h), as in: 5m ann, 15m bob, repeat 15m.";
+export const SCHEDULE_HELP = "Give a period from 10s to 366d, such as 24h, and a grace time of at most 366d.";
+
+/** @typedef {{steps: {after_ms: number, users: string[]}[], repeat_ms: number | null}} Escalation */
+/** @typedef {"pause" | "resume" | "remove" | {schedule: {every_ms: number, grace_ms: number | null}}} MonitorChange */
+
+/** @type {(text: string) => string[]} */
+const words_of = (text) => text.split(/[\s,]+/).filter(Boolean);
+
+/** @type {(ms: number | null) => boolean} */
+const is_delay = (ms) => ms !== null && ms >= SECOND && ms <= DAY;
+
+/**
+ * A word that is a duration starts a step.
+ * @param {string} text
+ * @returns {Escalation | null}
+ */
+export function parse_escalation(text) {
+  /** @type {Escalation} */
+  const escalation = { steps: [], repeat_ms: null };
+  if (text.toLowerCase() === "off") return escalation;
+  const [words, { steps }] = [words_of(text), escalation];
+  if (words.at(-2)?.toLowerCase() === "repeat") {
+    escalation.repeat_ms = parse_duration(words.splice(-2)[1]);
+    if (!is_delay(escalation.repeat_ms)) return null;
+  }
+  for (const word of words) {
+    const after_ms = parse_duration(word);
+    if (after_ms !== null) steps.push({ after_ms, users: [] });
+    else if (steps.length && word.toLowerCase() !== "repeat") steps[steps.length - 1].users.push(user_name(word));
+    else return null;
+  }
+  const is_valid = steps.every(
+    ({ after_ms, users }, index) => is_delay(after_ms) && users.length && after_ms > (steps[index - 1]?.after_ms ?? 0),
+  );
+  return is_valid && steps.length && steps.length <= STEPS_MAX ? escalation : null;
+}
+
+/**
+ * @param {string} text
+ * @returns {{users: string[]} | null}
+ */
+export function parse_on_call(text) {
+  if (text.toLowerCase() === "off") return { users: [] };
+  const users = words_of(text).map(user_name);
+  return users.length ? { users } : null;
+}
+
+/**
+ * @param {string} every
+ * @param {string} grace Empty for the default.
+ * @returns {MonitorChange | null}
+ */
+export function parse_schedule(every, grace) {
+  const [every_ms, grace_ms] = [parse_duration(every) ?? 0, grace ? (parse_duration(grace) ?? Infinity) : null];
+  const is_valid = every_ms >= 10 * SECOND && Math.max(every_ms, grace_ms ?? 0) <= 366 * DAY;
+  return is_valid ? { schedule: { every_ms, grace_ms } } : null;
+}
+
+/**
+ * @param {string} text
+ * @returns {{name: string, change: MonitorChange} | null}
+ */
+export function parse_monitor(text) {
+  const [name, typed] = split_word(text);
+  const rest = typed.toLowerCase();
+  if (rest === "pause" || rest === "resume" || rest === "remove") return { name, change: rest };
+  const [every = "", grace = "", ...extra] = rest.split(/\s+/).filter((word) => word !== "every" && word !== "grace");
+  const change = extra.length || rest.startsWith("grace") ? null : parse_schedule(every, grace);
+  return change && { name, change };
+}
+
+/**
+ * Formats a duration exactly, as it can be typed.
+ * @param {number} ms
+ * @returns {string}
+ */
+export function format_period(ms) {
+  if (ms > DAY && ms % DAY === 0) return `${ms / DAY}d`;
+  const [size, unit] = UNITS.find(([size]) => ms >= size && ms % size === 0) ?? [SECOND, "s"];
+  return `${ms / size}${unit}`;
+}
+
+/**
+ * The inverse of `parse_escalation`, except that no steps give an empty text.
+ * @param {Escalation} escalation
+ * @returns {string}
+ */
+export function format_escalation({ steps, repeat_ms }) {
+  /** @type {(user: string) => string} */
+  const escape = (user) => (parse_duration(user) !== null || /^(@|repeat$)/i.test(user) ? `@${user}` : user);
+  const parts = steps.map(({ after_ms, users }) => [format_period(after_ms), ...users.map(escape)].join(" "));
+  return [...parts, ...(repeat_ms ? [`repeat ${format_period(repeat_ms)}`] : [])].join(", ");
+}
+
+/**
+ * @param {Escalation} escalation
+ * @returns {string}
+ */
+export function describe_escalation({ steps, repeat_ms }) {
+  if (!steps.length) return "Untaken alerts are not escalated.";
+  const parts = steps.map(({ after_ms, users }) => `to ${users.join(", ")} after ${format_period(after_ms)}`);
+  const repeat = repeat_ms ? `, and again every ${format_period(repeat_ms)}` : "";
+  return `Untaken alerts are escalated ${parts.join(", then ")}${repeat}.`;
+}
+
+/** @type {(users: string[]) => string} */
+export const describe_on_call = (users) => (users.length ? `On call: ${users.join(", ")}.` : "No one is on call.");
+
+/**
+ * Returns the operation that sets an escalation. At most one step has an operation that earlier releases know.
+ * @param {number} room
+ * @param {Escalation} escalation
+ * @returns {object}
+ */
+export function escalation_operation(room, { steps, repeat_ms }) {
+  if (steps.length > 1 || repeat_ms) return { escalation_steps: { room, steps, repeat_ms } };
+  return { escalation: { room, ...(steps[0] ?? { after_ms: 0, users: [] }) } };
+}

@@ -1,0 +1,58 @@
+// A user sets up a job monitor, escalation steps and the user on call, and reopens an alert.
+
+import assert from "node:assert/strict";
+import { PASSWORD } from "./attention.mjs";
+import { cluster, person } from "./stage.mjs";
+
+/** @returns {Promise<void>} */
+export default async function monitors() {
+  const { http, post, end } = await cluster();
+  try {
+    const mara = await person("mara", http[0], { password: PASSWORD });
+    const jonas = await person("jonas", http[1], { password: PASSWORD });
+    const { page } = mara;
+    /** @type {(name: string) => Promise<void>} */
+    const press = (name) => page.getByRole("button", { name, exact: true }).last().click();
+
+    await mara.says("@oncall anyone?");
+    await mara.shows("body", /No one was notified by @oncall/);
+    await mara.says("/oncall jonas");
+    await mara.shows("#log", /put jonas on call/);
+    await jonas.page.click("#to-inbox");
+    await jonas.shows("#overview", /put jonas on call/);
+    await mara.says("/escalate 5m oncall, 15m mara, repeat 15m");
+    await mara.shows("#log", /escalate to oncall after 5m, then to mara after 15m, and again every 15m/);
+
+    await mara.says("/monitors");
+    await page.fill("#monitor-name", "backup");
+    await page.fill("#monitor-every", "24");
+    await press("Create");
+    await mara.shows("dialog .fault", /Give a period/);
+    await page.fill("#monitor-every", "24h");
+    await press("Create");
+    await mara.shows("#monitors", /backup is new.*ops · every 24h, grace 1h · no ping yet/);
+    await mara.shows("dialog", /api\/v1\/ping\/ops\/backup/);
+    await page.keyboard.press("Escape");
+
+    assert.equal((await post("api/v1/ping/ops/backup/2", "no space left")).status, 200);
+    await mara.shows("title", /\[1 firing\]/);
+    await mara.says("/done backup");
+    await mara.shows("#log", /mara says it’s done/);
+    await mara.pictured("monitor-done");
+    await press("Reopen");
+    await jonas.shows("title", /\[1 firing\]/);
+    await mara.shows("#log .fires", /backup has failed/);
+    await page.reload();
+    await mara.shows("#log .fires", /backup has failed/);
+
+    await page.click("#to-alerts");
+    await press("Job monitors");
+    await mara.shows("#monitors", /backup is down/);
+    await mara.pictured("monitors");
+    await press("Pause");
+    await mara.shows("#monitors", /backup is paused/);
+    await mara.shows("#overview-status", /No open alerts/);
+  } finally {
+    await end();
+  }
+}
