@@ -36,6 +36,7 @@ mod local_clients;
 mod logins;
 mod malformed_input;
 mod members;
+mod monitors;
 mod old_messages;
 mod operator_channel;
 mod operator_credentials;

@@ -140,3 +140,31 @@ fn done_all_closes_the_alerts_of_one_room() {
     ann.enter("/done-all jobs");
     ann.expect_text("no open alert is in a room named jobs");
 }
+
+#[test]
+fn the_chat_sets_steps_users_on_call_and_monitors_and_reopens_an_alert() {
+    let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
+    let (mut ann, mut bob) = (member(&cluster, "ann", "server1"), member(&cluster, "bob", "server1"));
+    for (line, response) in [
+        ("/create ops", "ops"),
+        ("@oncall hello", "no one was notified by @oncall"),
+        ("/oncall bob", "you put bob on call in ops"),
+        ("/oncall", "on call in ops: bob"),
+        ("/escalate 5m ann, 1m bob", "a longer time than the step before"),
+        ("/escalate 1s ann, 2s oncall, repeat 1h", "you set untaken alerts to escalate"),
+        ("/escalate", "in ops escalate to ann after 1s, then to oncall after 2s, and again every 1h"),
+        ("/monitor backup 7d 2h", "you set the monitor backup to expect a ping every 7d"),
+        ("/monitors", "backup"),
+    ] {
+        ann.enter(line);
+        ann.expect_text(response);
+    }
+    cluster.get("server1", "/api/v1/ping/ops/backup/fail");
+    bob.expect_text("@bob no one has taken this alert for 2s");
+    ann.enter("/done backup");
+    ann.expect_text("you marked");
+    ann.enter("/reopen reported a failure");
+    ann.expect_text("you reopened \"FIRING: backup has failed\"");
+    bob.enter("/alerts");
+    bob.expect_text("[ops] (firing");
+}

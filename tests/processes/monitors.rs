@@ -1,0 +1,190 @@
+//! Job monitors and the users on call over HTTP and with `syncnet send`, and the resolution of an alert on a phone.
+
+use serde_json::{Value, json};
+
+use super::inbox_topic::{Account, new_account, poll};
+use crate::support::cluster::{Cluster, Options};
+use crate::support::wait_until;
+
+fn server() -> Cluster {
+    Cluster::start(Options { single_server: true, ..Options::default() })
+}
+
+/// Returns the status and the body of the response.
+fn request(cluster: &Cluster, line: &str, body: &str) -> (u16, String) {
+    // The helper appends a line end, which becomes part of the body.
+    let head = format!("{line} HTTP/1.0\r\nContent-Length: {}\r\n\r\n{body}", body.len() + 2);
+    let response = cluster.http_request("server1", &head);
+    (response[9..12].parse().unwrap(), response.split_once("\r\n\r\n").unwrap().1.to_string())
+}
+
+fn list(cluster: &Cluster, name: &str, query: &str) -> Vec<Value> {
+    let response: Value = serde_json::from_str(&cluster.get("server1", &format!("/api/v1/{name}{query}"))).unwrap();
+    response[name].as_array().unwrap().clone()
+}
+
+fn await_alert(cluster: &Cluster) -> Value {
+    wait_until("an alert opens", || !list(cluster, "alerts", "").is_empty());
+    let [alert] = &list(cluster, "alerts", "")[..] else { panic!("expected one alert") };
+    alert.clone()
+}
+
+fn await_no_alert(cluster: &Cluster) {
+    wait_until("the alert is resolved", || list(cluster, "alerts", "").is_empty());
+}
+
+#[test]
+fn pings_open_and_resolve_alerts_and_post_nothing_else() {
+    let cluster = server();
+    let ping = |line: &str, body: &str| assert_eq!(request(&cluster, line, body), (200, "OK".into()), "{line}");
+    ping("GET /api/v1/ping/ops/Backup?every=24H&grace=1+hour", "");
+    ping("POST /api/v1/ping/OPS/backup/start", "");
+    assert_eq!(list(&cluster, "monitors", "")[0]["state"], "started");
+    ping("PUT /api/v1/ping/ops/backup/0", "done");
+    assert_eq!(request(&cluster, "HEAD /api/v1/ping/ops/backup", ""), (200, String::new()));
+    let [monitor] = &list(&cluster, "monitors", "?room=ops")[..] else { panic!("expected one monitor") };
+    let deadline = monitor["last_ping"].as_u64().unwrap() + 25 * 3_600_000;
+    assert!(monitor["deadline"].as_u64().unwrap().abs_diff(deadline) < 5_000, "{monitor}");
+    assert_eq!(
+        [&monitor["name"], &monitor["state"], &monitor["grace_ms"]],
+        [&json!("Backup"), &json!("up"), &json!(3_600_000)]
+    );
+    assert!(cluster.messages("server1", "ops").lines().is_empty());
+
+    let resolved = r#"{"status":"resolved","alerts":[]}"#;
+    for (suffix, body, text) in
+        [("/3", "\x1b[31mno space", "with 3.\nno space"), ("/FAIL", "", "a failure."), ("", resolved, "has stopped.")]
+    {
+        ping(&format!("POST /api/v1/ping/ops/backup{suffix}"), body);
+        let alert = await_alert(&cluster);
+        assert!(
+            alert["title"] == "FIRING: Backup has failed" && alert["text"].as_str().unwrap().ends_with(text),
+            "{alert}"
+        );
+        ping("POST /api/v1/ping/ops/backup", r#"{"status":"firing","alerts":[]}"#);
+        await_no_alert(&cluster);
+    }
+    let titles = cluster.get("server1", "/ops/raw?poll=1");
+    assert_eq!(["has failed", "has recovered", "\n"].map(|text| titles.matches(text).count()), [3, 3, 6], "{titles}");
+    assert_eq!(cluster.syncnet(&["search", "recovered"], "").code(0).lines().len(), 3);
+
+    ping("GET /api/v1/ping/ops/backup/start?grace=1s", "");
+    assert_eq!(await_alert(&cluster)["title"], "FIRING: Backup has not finished");
+    assert_eq!(request(&cluster, "POST /api/v1/monitors/ops/backup/pause", "").0, 200);
+    await_no_alert(&cluster);
+    assert_eq!(request(&cluster, "DELETE /api/v1/monitors/ops/backup", "").0, 200);
+    assert!(list(&cluster, "monitors", "").is_empty());
+}
+
+#[test]
+fn a_bad_ping_is_rejected_with_the_reason() {
+    let cluster = server();
+    let long = "x".repeat(57);
+    for (path, status, reason) in [
+        ("ops/a?every=soon", 400, "is not a duration"),
+        ("ops/a?every=3600", 400, "a number and a unit"),
+        ("ops/a?every=", 400, "is not a duration"),
+        ("ops/a?every=9s", 400, "between 10 seconds and 366 days"),
+        ("ops/a?every=367d", 400, "between 10 seconds and 366 days"),
+        ("ops/a?every=1h&grace=-1h", 400, "grace="),
+        ("ops/a%20b?every=1h", 400, "invalid monitor name"),
+        ("ops/a%2Fb?every=1h", 400, "invalid monitor name"),
+        (&format!("ops/{long}?every=1h"), 400, "invalid monitor name"),
+        ("ops/a/256?every=1h", 400, "an exit code from 0 to 255"),
+        ("ops/a", 404, "give a period"),
+        ("ops", 404, "a room and a monitor"),
+    ] {
+        let response = request(&cluster, &format!("GET /api/v1/ping/{path}"), "");
+        assert!(response.0 == status && response.1.contains(reason), "{path}: {response:?}");
+    }
+    for (header, status) in [("X-Real-IP: 192.0.2.7", "401"), ("User-Agent: Mozilla/5.0", "403")] {
+        let response =
+            cluster.http_request("server1", &format!("GET /api/v1/ping/ops/a?every=1h HTTP/1.0\r\n{header}\r\n"));
+        assert_eq!(&response[9..12], status, "{response}");
+    }
+    assert!(list(&cluster, "monitors", "").is_empty());
+}
+
+#[test]
+fn the_list_of_monitors_has_pages() {
+    let cluster = server();
+    (0..300).for_each(|n| drop(cluster.get("server1", &format!("/api/v1/ping/room{}/job{n}?every=1h", n % 2))));
+    let first: Value = serde_json::from_str(&cluster.get("server1", "/api/v1/monitors")).unwrap();
+    let rest =
+        list(&cluster, "monitors", &format!("?after={},{}", first["more"][0], first["more"][1].as_str().unwrap()));
+    assert_eq!((first["monitors"].as_array().unwrap().len(), rest.len()), (256, 44));
+    assert_eq!(["room0", "room1"].map(|room| list(&cluster, "monitors", &format!("?room={room}")).len()), [150, 150]);
+}
+
+#[test]
+fn send_pings_through_a_failover() {
+    let mut cluster = Cluster::start(Options::default());
+    let send = |cluster: &Cluster, args: &[&str], stdin: &str| {
+        cluster.syncnet(&[&["send", "--monitor", "backup"], args, &["ops"]].concat(), stdin)
+    };
+    assert!(send(&cluster, &[], "").code(1).stderr.contains("add --every"));
+    for misuse in [&["--every", "5"][..], &["--every", "1s"], &["--exit-code", "256"], &["--title", "x"]] {
+        send(&cluster, misuse, "").code(2);
+    }
+    let sent = send(&cluster, &["--every", "24h", "--json"], "not read\n").code(0);
+    assert_eq!(sent.json(), [json!({"room": "ops", "monitor": "backup"})]);
+    cluster.kill("server3");
+    let output = format!("{}the end\n", "line\n".repeat(100_000));
+    send(&cluster, &["--exit-code", "2", "--multiline"], &output).code(0);
+    assert!(await_alert(&cluster)["text"].as_str().unwrap().starts_with("The job exited with 2.\n…"));
+    assert!(cluster.messages("server1", "ops").texts("text")[0].ends_with("line\nthe end"));
+    send(&cluster, &["--exit-code", "0"], "").code(0);
+    await_no_alert(&cluster);
+}
+
+#[test]
+fn a_script_sets_who_is_on_call() {
+    let cluster = server();
+    let (ann, bob) = (new_account(&cluster, "ann"), new_account(&cluster, "bob"));
+    let on_call = |method: &str, room: &str, body: &str| {
+        request(&cluster, &format!("{method} /api/v1/oncall/{room}?token={}", ann.token), body)
+    };
+    for (room, body, status) in [("lobby", "", 400), ("lobby", "zoe", 400), ("lobby", "{}", 400), ("typo", "bob", 404)]
+    {
+        assert_eq!(on_call("PUT", room, body).0, status, "{room} {body}");
+    }
+    assert_eq!(on_call("PUT", "lobby", r#"{"on_call":["ann","bob"]}"#).0, 200);
+    assert_eq!(on_call("GET", "lobby", "").1.trim(), r#"{"on_call":["ann","bob"]}"#);
+    assert_eq!(on_call("PUT", "lobby", "\u{FEFF}@BOB").0, 200);
+    request(&cluster, "POST /lobby", "@oncall look");
+    assert_eq!(on_call("DELETE", "lobby", "").0, 200);
+    let sent = cluster.syncnet(&["send", "-u", "guest", "lobby"], "@oncall one\n@oncall two\n").code(0);
+    assert_eq!(sent.stderr.matches("no one was notified by @oncall").count(), 1, "{sent:?}");
+    let texts = |Account { topic, token }: &Account| {
+        Vec::from_iter(poll(&cluster, "server1", topic, token, "all").iter().map(|item| item["message"].clone()))
+    };
+    assert_eq!(texts(&bob), ["put ann, bob on call", "put BOB on call", "@oncall look"]);
+    assert_eq!(texts(&ann), ["put ann, bob on call"]);
+}
+
+#[test]
+fn a_resolution_quietly_replaces_the_notification_on_a_phone() {
+    let cluster = server();
+    let Account { token, topic } = new_account(&cluster, "ann");
+    for query in [
+        "priority=4",
+        "tags=resolved",
+        "tags=resolved",
+        "priority=4",
+        "priority=5",
+        "priority=3",
+        "priority=1&tags=firing",
+    ] {
+        request(&cluster, &format!("POST /ops/disk?{query}"), query);
+    }
+    let items = poll(&cluster, "server1", &topic, &token, "all");
+    assert_eq!(Vec::from_iter(items.iter().map(|item| &item["priority"])), [4, 2, 4, 5, 2, 1]);
+    // An item that must ring replaces no other.
+    let first_with_id =
+        |item: &Value| items.iter().position(|other| other["sequence_id"] == item["sequence_id"]).unwrap();
+    assert_eq!(Vec::from_iter(items.iter().map(first_with_id)), [0, 0, 2, 3, 3, 5]);
+
+    let mut tail = cluster.command("syncnet", &["tail", "--inbox", "--no-follow", "--json"]);
+    tail.env("SYNCNET_TOKEN", token);
+    assert_eq!(crate::support::run::run(tail, "").code(0).numbers("priority"), [4, 4, 5, 1]);
+}
