@@ -1,4 +1,4 @@
-//! Types the README's workflow, the manual's failover test and its alert script into a shell on a terminal.
+//! Types the README's workflow, the manual's failover test and its monitor script into a shell on a terminal.
 
 use std::fs;
 
@@ -98,25 +98,25 @@ fn the_failover_test_of_the_manual_works_as_printed() {
 }
 
 #[test]
-fn the_alert_script_of_the_manual_works_under_cron_through_a_leader_kill() {
+fn the_monitor_script_of_the_manual_works_under_cron_through_a_leader_kill() {
     if !has_curl() {
         return;
     }
     let mut shell = Shell::with_cluster();
-    let text = section("docs/scripting.md", "Open and resolve an alert");
+    let text = section("docs/monitors.md", "Report a failure");
     let script = text.split("```").find_map(|block| block.strip_prefix("sh\n")).expect("a script");
     fs::write(shell.checkout.root.join("job"), script).unwrap();
-    let cron = |command: &str| format!(r#": | env -i HOME="$HOME" LOGNAME=ann PATH="$PATH" sh job backup {command}"#);
-    shell.run(&cron("false"), 0, &[]);
-    shell.run(ALERTS, 0, &[r#""title":"backup failed""#, r#""count":1"#]);
-    shell.run(&format!("kill -9 $(cat run/server3.pid); {}", cron("ls /missing")), 0, &[]);
-    shell.run(ALERTS, 0, &["/missing", r#""count":2"#]);
-    shell.run(&cron(r#"sh -c 'printf "caf\351"; false'"#), 0, &["not valid UTF-8"]);
-    shell.run(ALERTS, 0, &[r#""count":3"#]);
+    let cron =
+        |command: &str| format!(r#": | env -i HOME="$HOME" LOGNAME=ann PATH="$PATH" sh job backup 24h {command}"#);
+    // The leader posts a monitor's alert after the ping was acknowledged.
+    let await_alerts = |text: &str| format!("until {ALERTS} | grep -F '{text}'; do sleep 0.1; done");
+    shell.run(&cron("ls /missing"), 0, &[]);
+    shell.run(&await_alerts("backup has failed"), 0, &["exited with 2", "/missing"]);
+    shell.run(&format!("kill -9 $(cat run/server3.pid); {}", cron("false")), 0, &[]);
     shell.run(&cron("true"), 0, &[]);
-    shell.run(&cron("true"), 0, &[]);
-    shell.run(ALERTS, 0, &[NO_ALERTS]);
-    shell.run("syncnet tail --json --no-follow ops", 0, &[r#""seq":4,"#]);
+    shell.run(&await_alerts(NO_ALERTS), 0, &[]);
+    shell.run(&cron(r#"sh -c 'printf "caf\351"; false'"#), 0, &[]);
+    shell.run(&await_alerts("caf"), 0, &[r#""first_seq":3,"#, r#""count":1"#]);
 }
 
 #[test]
