@@ -73,6 +73,15 @@ impl Submission {
         Submission { message, presentation: None, operation: Some(operation.into()) }
     }
 
+    pub(crate) fn ping(&self) -> Option<&Ping> {
+        if let ProxyOperation::Ping(ping) = self.operation.as_deref()? { Some(ping) } else { None }
+    }
+
+    /// Returns false for a ping that would fail in a new room, because it cannot create its monitor.
+    pub(crate) fn may_create_room(&self) -> bool {
+        self.ping().is_none_or(|ping| ping.every_ms.is_some())
+    }
+
     /// Returns the size of everything but the message.
     pub(crate) fn extra_bytes(&self) -> usize {
         self.presentation.as_deref().map_or(0, Presentation::size_bound)

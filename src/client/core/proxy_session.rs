@@ -10,7 +10,7 @@ use super::{ClientCore, QUERY_ID_BASE};
 use crate::chat::admission;
 use crate::limits;
 use crate::model::proxy::{NewFile, ProxyOperation, Submission, UploadStep};
-use crate::model::{Ack, Attachment, ErrorCode, KeySecret, Operation, Outcome, Request, Response};
+use crate::model::{Ack, Attachment, ErrorCode, KeySecret, Operation, Outcome, PingSignal, Request, Response};
 use crate::types::{ClientSeq, ConnId, Origin, RoomId, Tick};
 
 pub use super::proxy_action::ProxyAction;
@@ -275,16 +275,20 @@ impl ProxySession {
         }
         let name = waiting.message.room.clone();
         let room = self.rooms.get(&name).copied();
+        let ping = waiting.message.ping();
+        let may_create = waiting.message.may_create_room();
+        // A quorum read would nearly double the cost of a ping. Without output, it has no text to put in the wrong room.
+        let needs_quorum = room.is_none() || ping.is_none_or(|ping| matches!(ping.signal, PingSignal::Failure { .. }));
         let ticket = self.register(waiting);
         match (room, self.has_account()) {
             (Some(room), false) => self.post_to_room(now, ticket, room, false),
             // Resolve the name with a find-or-create operation. Unlike a lookup, it runs in the account's session, so
             // it finds the account's private room rather than a public room with the same name.
-            (None, true) => self.create(now, ticket),
+            (None, true) if may_create => self.create(now, ticket),
             // For an account, verify the cached ID with a fresh lookup. The name may now refer to a private room, and
             // this server may not have applied that change yet.
-            (_, fresh) => {
-                let query = Query::Lookup { name, fresh };
+            (_, has_account) => {
+                let query = Query::Lookup { name, fresh: needs_quorum && (has_account || !may_create) };
                 self.step(now, Input::Call(Call::Ask { ticket, question: query }));
             }
         }
@@ -374,6 +378,12 @@ impl ProxySession {
                 if !self.has_account() || (fresh && self.cached_room(ticket) == Some(info.room)) =>
             {
                 self.on_room_found(now, ticket, info.room)
+            }
+            Event::Room { ticket, room: None, fresh }
+                if self.waiting.get(&ticket).is_some_and(|it| !it.message.may_create_room()) =>
+            {
+                let code = if fresh { ErrorCode::NoSuchRoom } else { ErrorCode::Busy };
+                self.respond(ticket, ClientSeq(0), Outcome::Refused(code));
             }
             Event::Room { ticket, .. } => self.create(now, ticket),
             Event::AskRefused { ticket, .. } if self.has_account() => self.create(now, ticket),
