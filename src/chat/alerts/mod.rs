@@ -87,8 +87,10 @@ pub(super) struct Details {
     pub content: Option<Slot>,
     /// The latest message that has notified the room's readers.
     pub notified: Option<Seq>,
-    /// Whether a later incident of its group has closed the alert, and its message still says that it fires.
+    /// Whether another alert of its group has closed the alert, and its message still says that it fires.
     pub is_superseded: bool,
+    /// Whether it was superseded by an alert that turned out to be of the same site, instead of by a later incident.
+    pub is_merged: bool,
 }
 
 /// The alerts that newer ones have displaced. The order of the fields is part of the checkpoint format.

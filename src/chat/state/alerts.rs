@@ -168,7 +168,15 @@ impl State {
         let replaced: Vec<_> = ids.into_iter().filter_map(|id| Some((id, self.alerts.remove(id)?))).collect();
         let continues = |(_, alert): &(AlertId, Alert)| alert.status == Status::Open || stays_done;
         let assignee = replaced.iter().filter(|entry| continues(entry)).find_map(|(_, alert)| alert.assignee.clone());
-        (replaced.into_iter().next().filter(continues), assignee)
+        let mut replaced = replaced.into_iter();
+        let first = replaced.next();
+        for (id, mut alert) in replaced {
+            if self.has_alerting() {
+                alert.details.is_merged = true;
+                self.store_superseded(id, alert);
+            }
+        }
+        (first.filter(continues), assignee)
     }
 
     fn new_alert(&self, owner: Owner, slot: Slot, posted: &PostedMessage) -> Alert {

@@ -192,7 +192,15 @@ impl State {
     /// alert, with its assignee, so the new incident has another key, and the leader closes the old message.
     pub(super) fn supersede(&mut self, ids: &[AlertId]) {
         for &id in ids {
-            let Some(mut alert) = self.alerts.remove(id).filter(|alert| alert.state().is_some()) else { continue };
+            if let Some(alert) = self.alerts.remove(id) {
+                self.store_superseded(id, alert);
+            }
+        }
+    }
+
+    /// Closes an alert that was removed from the table, and keeps it there until the leader has closed its message.
+    pub(super) fn store_superseded(&mut self, id: AlertId, mut alert: Alert) {
+        if alert.state().is_some() {
             (alert.status, alert.group, alert.details.is_superseded) =
                 (Status::Resolved(self.clock.age_ms), None, true);
             self.store_alert(id, alert);
@@ -203,13 +211,15 @@ impl State {
         self.alerts.superseded().filter_map(|id @ (room, first)| {
             let alert = self.alerts.get(id)?;
             let subject = alert.title.strip_prefix("FIRING: ").unwrap_or(&alert.title);
+            let (status, text) =
+                if alert.details.is_merged { ("MERGED", MERGED) } else { ("NO LONGER REPORTED", SUPERSEDED) };
             Some(ClusterNotice {
                 room,
                 cause: NoticeCause::Superseded(first),
                 user: alert.user.clone(),
                 key: alert.key.clone(),
-                title: shorten(&format!("NO LONGER REPORTED: {subject}"), limits::NOTICE_LINE_BYTES_MAX),
-                text: SUPERSEDED.to_string(),
+                title: shorten(&format!("{status}: {subject}"), limits::NOTICE_LINE_BYTES_MAX),
+                text: text.to_string(),
                 is_firing: false,
             })
         })
@@ -260,4 +270,5 @@ impl State {
 
 const SUPERSEDED: &str =
     "It was silenced or inhibited, or ended without a notification. A newer alert of its group is open.";
+const MERGED: &str = "Another message of its group now shows these alerts.";
 const STILL_FIRING: &str = "Not all alerts of this group have been reported as resolved.";

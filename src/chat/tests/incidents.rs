@@ -71,6 +71,17 @@ fn a_later_occurrence_supersedes_an_alert_that_ended_while_it_was_silenced() {
 }
 
 #[test]
+fn the_message_of_a_merged_alert_is_closed() {
+    let (mut log, [ann, ..]) = at_level_8();
+    for members in [&[(1, FIRING, 10)][..], &[(2, FIRING, 10)], &[(1, FIRING, 10), (2, FIRING, 10)]] {
+        log.report(ann, group(members, 0));
+    }
+    assert_eq!(log.open_alerts(), [(1, AlertState::Firing, None)]);
+    assert!(matches!(&log.notices_after(0)[..], [text] if text.starts_with("MERGED: disk")));
+    assert_eq!(log.open_alerts(), [(1, AlertState::Firing, None)]);
+}
+
+#[test]
 fn an_inhibited_warning_gives_way_to_its_critical_alert() {
     let (mut log, [ann, bob, _]) = at_level_8();
     let of_host = |host, member| AlertGroup { subjects: vec![host], ..group(&[member], 0) };
