@@ -163,7 +163,9 @@ fn check_schedule(every_ms: Option<u64>, grace_ms: Option<u64>) -> Result<(), Er
 
 /// Validates and case-folds the name of a monitor, which is one segment of a URL's path.
 fn fold_monitor(text: &str) -> Result<Name, ErrorCode> {
-    fold(text, limits::MONITOR_NAME_BYTES_MAX).filter(|name| !name.shown.contains('/')).ok_or(ErrorCode::BadMonitorName)
+    fold(text, limits::MONITOR_NAME_BYTES_MAX)
+        .filter(|name| !name.shown.contains('/') && !matches!(&*name.shown, "." | ".."))
+        .ok_or(ErrorCode::BadMonitorName)
 }
 
 /// Validates and case-folds a room name, so that "Ops" and "ops" are the same room.

@@ -50,6 +50,9 @@ pub(crate) struct Monitor {
     pub last_ping_ms: Option<u64>,
     /// Oldest first, each with the Lamport time of its command.
     pub(super) pending: Vec<(Lamport, Transition)>,
+    /// Whether the room has been told, or is about to be told, of an outage that has not ended. It outlasts the state `Down`
+    /// if a user has closed the alert and the job gets another deadline.
+    pub(super) has_outage: bool,
     /// A removed monitor stays, paused, until `pending` is empty.
     is_removed: bool,
 }
@@ -66,6 +69,7 @@ impl Monitor {
             started_at: None,
             last_ping_ms: None,
             pending: Vec::new(),
+            has_outage: false,
             is_removed: false,
         }
     }
@@ -82,17 +86,16 @@ impl Monitor {
         if self.pending.is_empty() { self.deadline() } else { Some(0) }
     }
 
-    /// Changes the parts of the schedule that are given. A new period resets the grace time to its default.
+    /// Changes the parts of the schedule that are given. A default grace time follows the period.
     pub(super) fn schedule(&mut self, every_ms: Option<u64>, grace_ms: Option<u64>) {
-        if let Some(every_ms) = every_ms.filter(|every_ms| *every_ms != self.every_ms) {
-            (self.every_ms, self.grace_ms) = (every_ms, default_grace(every_ms));
-        }
-        self.grace_ms = grace_ms.unwrap_or(self.grace_ms);
+        let custom_ms = Some(self.grace_ms).filter(|ms| *ms != default_grace(self.every_ms));
+        self.every_ms = every_ms.unwrap_or(self.every_ms);
+        self.grace_ms = grace_ms.or(custom_ms).unwrap_or(default_grace(self.every_ms));
     }
 
     /// Applies a ping. `has_open_alert` is false if a user has closed the alert of an outage that continues.
     pub(super) fn ping(&mut self, signal: &PingSignal, has_open_alert: bool, now: Moment) {
-        self.resume(now);
+        self.resume(has_open_alert, now);
         self.last_ping_ms = Some(now.time_ms);
         let is_down = self.state == MonitorState::Down;
         match signal {
@@ -104,9 +107,9 @@ impl Monitor {
             PingSignal::Start => {
                 (self.state, self.started_at) = (MonitorState::Started, self.started_at.or(Some(now.age_ms)))
             }
-            PingSignal::Failure { .. } if is_down && (has_open_alert || !self.pending.is_empty()) => {}
+            PingSignal::Failure { .. } if is_down => {}
             PingSignal::Failure { exit_code, output } => {
-                self.state = MonitorState::Down;
+                self.begin_outage();
                 if self.pending.len() >= 2 * limits::MONITOR_PENDING_OUTAGES_MAX {
                     self.pending.pop();
                 } else {
@@ -122,8 +125,10 @@ impl Monitor {
         self.state = MonitorState::Paused;
     }
 
-    pub(super) fn resume(&mut self, now: Moment) {
-        if self.state == MonitorState::Paused {
+    /// Starts a new period, unless the monitor has a deadline or an alert.
+    pub(super) fn resume(&mut self, has_open_alert: bool, now: Moment) {
+        let is_dismissed = self.state == MonitorState::Down && !has_open_alert && self.pending.is_empty();
+        if is_dismissed || self.state == MonitorState::Paused {
             (self.state, self.armed, self.started_at) = (MonitorState::New, now, None);
         }
     }
@@ -133,8 +138,12 @@ impl Monitor {
         (self.state, self.is_removed) = (MonitorState::Paused, true);
     }
 
+    pub(super) fn begin_outage(&mut self) {
+        (self.state, self.has_outage) = (MonitorState::Down, true);
+    }
+
     fn end_outage(&mut self, transition: Transition, now: Moment) {
-        self.pending.extend((self.state == MonitorState::Down).then_some((now.lamport, transition)));
+        self.pending.extend(std::mem::take(&mut self.has_outage).then_some((now.lamport, transition)));
     }
 
     pub(super) fn is_valid(&self) -> bool {
@@ -229,7 +238,9 @@ impl Monitors {
     /// Pauses the monitors of a room in which nothing can be posted.
     pub(super) fn pause_room(&mut self, room: RoomId) {
         for id in self.in_room(room) {
-            self.update(&id, |monitor| (monitor.state, monitor.pending) = (MonitorState::Paused, Vec::new()));
+            self.update(&id, |monitor| {
+                (monitor.state, monitor.pending, monitor.has_outage) = (MonitorState::Paused, Vec::new(), false)
+            });
         }
     }
 

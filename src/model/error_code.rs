@@ -240,7 +240,7 @@ error_codes! {
         "no such monitor in that room; check the name, or give a period such as 24h to create it";
     /// The monitor's name is empty, too long, or contains invalid characters.
     BadMonitorName = 64, "bad_monitor_name",
-        "invalid monitor name: it must be 1 to 56 bytes long, must not start with -, and must not contain /, spaces, \
+        "invalid monitor name: it must be 1 to 56 bytes long, must not start with - or be . or .., and must not contain /, spaces, \
          control characters or invisible characters";
     /// The period or the grace time of a monitor is out of range.
     BadPeriod = 65, "bad_period",

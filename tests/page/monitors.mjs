@@ -32,6 +32,8 @@ export default async function monitors() {
     await press("Create");
     await mara.shows("#monitors", /backup is new.*ops · every 24h, grace 1h · no ping yet/);
     await mara.shows("dialog", /api\/v1\/ping\/ops\/backup/);
+    await press("Create");
+    await mara.shows("dialog .fault", /backup already exists in ops/);
     await page.keyboard.press("Escape");
 
     assert.equal((await post("api/v1/ping/ops/backup/2", "no space left")).status, 200);
@@ -45,11 +47,18 @@ export default async function monitors() {
     await page.reload();
     await mara.shows("#log .fires", /backup has failed/);
 
+    assert.equal((await post("api/v1/ping/ops/mirror/1?every=1h", "")).status, 200);
     await page.click("#to-alerts");
+    await page.setViewportSize({ width: 390, height: 800 });
+    await mara.shows("#overview-list", /mirror has failed/);
+    await mara.pictured("alerts-narrow");
+    await page.setViewportSize({ width: 1360, height: 860 });
     await press("Job monitors");
     await mara.shows("#monitors", /backup is down/);
     await mara.pictured("monitors");
-    await press("Pause");
+    assert.equal((await post("api/v1/ping/ops/mirror", "")).status, 200);
+    await mara.shows("#monitors", /mirror is up/);
+    await page.getByRole("button", { name: "Pause" }).first().click();
     await mara.shows("#monitors", /backup is paused/);
     await mara.shows("#overview-status", /No open alerts/);
   } finally {

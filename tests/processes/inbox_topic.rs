@@ -18,7 +18,7 @@ pub struct Account {
     pub topic: String,
 }
 
-fn as_user(cluster: &Cluster, name: &str, args: &[&str]) -> RunOutput {
+pub fn as_user(cluster: &Cluster, name: &str, args: &[&str]) -> RunOutput {
     let mut command = cluster.command("syncnet", args);
     command.env("SYNCNET_PASSWORD", "correct horse").env("SYNCNET_KEY_FILE", cluster.path(name));
     run(command, "").code(0)

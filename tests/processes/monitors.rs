@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::inbox_topic::{Account, new_account, poll};
+use super::inbox_topic::{Account, as_user, new_account, poll};
 use crate::support::cluster::{Cluster, Options};
 use crate::support::wait_until;
 
@@ -91,7 +91,9 @@ fn a_bad_ping_is_rejected_with_the_reason() {
         ("ops/a%2Fb?every=1h", 400, "invalid monitor name"),
         (&format!("ops/{long}?every=1h"), 400, "invalid monitor name"),
         ("ops/a/256?every=1h", 400, "an exit code from 0 to 255"),
-        ("ops/a", 404, "give a period"),
+        ("ops/%2E%2E?every=1h", 400, "invalid monitor name"),
+        ("lobby/a", 404, "give a period"),
+        ("ops/a", 404, "no such room"),
         ("ops", 404, "a room and a monitor"),
     ] {
         let response = request(&cluster, &format!("GET /api/v1/ping/{path}"), "");
@@ -103,6 +105,31 @@ fn a_bad_ping_is_rejected_with_the_reason() {
         assert_eq!(&response[9..12], status, "{response}");
     }
     assert!(list(&cluster, "monitors", "").is_empty());
+    cluster.syncnet(&["send", "--monitor", "a", "ops"], "").code(1);
+    cluster.syncnet(&["send", "--monitor", "a", "--every", "1h", "ops", "--exit-code", "1"], "").code(2);
+    assert_eq!(cluster.syncnet(&["--rooms", "--json"], "").code(0).texts("room"), ["lobby"]);
+}
+
+#[test]
+fn a_ping_needs_a_valid_token_that_may_post_in_the_room() {
+    let cluster = server();
+    new_account(&cluster, "ann");
+    let token = |scope: &str| {
+        let args = ["token", "new", "--scope", scope, "--room", "lobby", scope];
+        as_user(&cluster, "ann", &args).stdout.trim().to_string()
+    };
+    let status =
+        |room: &str, token: &str| request(&cluster, &format!("GET /api/v1/ping/{room}/a?every=1h&token={token}"), "").0;
+    let (post, read) = (token("post"), token("read"));
+    as_user(&cluster, "ann", &["send", "ops", "hello"]);
+    assert_eq!([status("lobby", &post), status("ops", &post), status("lobby", &read)], [200, 403, 403]);
+    let login = as_user(&cluster, "ann", &["token", "new", "cron"]).stdout.trim().to_string();
+    let without_period = |room: &str| request(&cluster, &format!("GET /api/v1/ping/{room}/a?token={login}"), "").0;
+    assert_eq!(["lobby", "lobby", "typo"].map(without_period), [200, 200, 404]);
+    assert!(!as_user(&cluster, "ann", &["--rooms"]).stdout.contains("typo"));
+    as_user(&cluster, "ann", &["token", "revoke", "post"]);
+    assert_eq!(status("lobby", &post), 401);
+    assert_eq!(list(&cluster, "monitors", "").len(), 1);
 }
 
 #[test]
@@ -122,6 +149,7 @@ fn send_pings_through_a_failover() {
     let send = |cluster: &Cluster, args: &[&str], stdin: &str| {
         cluster.syncnet(&[&["send", "--monitor", "backup"], args, &["ops"]].concat(), stdin)
     };
+    cluster.syncnet(&["send", "ops", "hello"], "").code(0);
     assert!(send(&cluster, &[], "").code(1).stderr.contains("add --every"));
     for misuse in [&["--every", "5"][..], &["--every", "1s"], &["--exit-code", "256"], &["--title", "x"]] {
         send(&cluster, misuse, "").code(2);
@@ -132,7 +160,7 @@ fn send_pings_through_a_failover() {
     let output = format!("{}the end\n", "line\n".repeat(100_000));
     send(&cluster, &["--exit-code", "2", "--multiline"], &output).code(0);
     assert!(await_alert(&cluster)["text"].as_str().unwrap().starts_with("The job exited with 2.\n…"));
-    assert!(cluster.messages("server1", "ops").texts("text")[0].ends_with("line\nthe end"));
+    assert!(cluster.messages("server1", "ops").texts("text")[1].ends_with("line\nthe end"));
     send(&cluster, &["--exit-code", "0"], "").code(0);
     await_no_alert(&cluster);
 }
@@ -151,6 +179,7 @@ fn a_script_sets_who_is_on_call() {
     assert_eq!(on_call("PUT", "lobby", r#"{"on_call":["ann","bob"]}"#).0, 200);
     assert_eq!(on_call("GET", "lobby", "").1.trim(), r#"{"on_call":["ann","bob"]}"#);
     assert_eq!(on_call("PUT", "lobby", "\u{FEFF}@BOB").0, 200);
+    assert_eq!(on_call("PUT", "lobby", "bob").0, 200);
     request(&cluster, "POST /lobby", "@oncall look");
     assert_eq!(on_call("DELETE", "lobby", "").0, 200);
     let sent = cluster.syncnet(&["send", "-u", "guest", "lobby"], "@oncall one\n@oncall two\n").code(0);

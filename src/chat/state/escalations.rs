@@ -32,6 +32,10 @@ impl State {
             AlertChange::Escalation { steps, repeat_ms } => self.set_escalation(id, room, steps, *repeat_ms)?,
             AlertChange::OnCall(users) => {
                 let accounts = self.readers_named(room, users, false)?;
+                // A script that follows a rotation repeats its request.
+                if accounts == self.notification_settings.on_call(room) {
+                    return Ok(Outcome::Done);
+                }
                 self.notification_settings.set_on_call(room, accounts);
             }
             AlertChange::Monitor(name, change) => self.change_monitor(owner, (room, name), *change)?,

@@ -47,11 +47,14 @@ impl State {
         Ok(id)
     }
 
+    fn has_open_alert(&self, (room, folded): &MonitorId) -> bool {
+        let slot = self.versions.family(*room, Slot::of(MONITOR_USER, &alert_key(folded)));
+        self.alerts.in_slot(*room, slot).and_then(|id| self.alerts.get(id)).is_some_and(|alert| alert.state().is_some())
+    }
+
     pub(super) fn ping(&mut self, owner: Owner, room: RoomId, ping: &Ping) -> Result<Outcome, ErrorCode> {
         let id = self.find_monitor(owner, (room, &ping.monitor), ping.every_ms)?;
-        let slot = self.versions.family(room, Slot::of(MONITOR_USER, &alert_key(&id.1)));
-        let alert = self.alerts.in_slot(room, slot).and_then(|id| self.alerts.get(id));
-        let (has_open_alert, now) = (alert.is_some_and(|alert| alert.state().is_some()), self.moment());
+        let (has_open_alert, now) = (self.has_open_alert(&id), self.moment());
         self.monitors.update(&id, |monitor| {
             monitor.schedule(ping.every_ms, ping.grace_ms);
             monitor.ping(&ping.signal, has_open_alert, now);
@@ -67,10 +70,11 @@ impl State {
     ) -> Result<(), ErrorCode> {
         let every_ms = if let MonitorChange::Schedule { every_ms, .. } = change { Some(every_ms) } else { None };
         let (id, now) = (self.find_monitor(owner, monitor, every_ms)?, self.moment());
+        let has_open_alert = self.has_open_alert(&id);
         self.monitors.update(&id, |monitor| match change {
             MonitorChange::Schedule { grace_ms, .. } => monitor.schedule(every_ms, grace_ms),
             MonitorChange::Pause => monitor.pause(now),
-            MonitorChange::Resume => monitor.resume(now),
+            MonitorChange::Resume => monitor.resume(has_open_alert, now),
             MonitorChange::Remove => monitor.remove(now),
         });
         Ok(())
@@ -105,7 +109,7 @@ impl State {
                 ("has not finished", format!("The job has started, but did not end in time (grace time: {grace})."))
             }
             MonitorState::New => {
-                ("has not reported", format!("No first ping has arrived (period: {every}, grace time: {grace})."))
+                ("has not reported", format!("No ping has arrived (period: {every}, grace time: {grace})."))
             }
             _ => ("has not reported", format!("The next ping is overdue (period: {every}, grace time: {grace}).")),
         };
@@ -135,7 +139,7 @@ impl State {
             return;
         }
         self.monitors.update(&id, |monitor| match monitor.pending.is_empty() {
-            true => monitor.state = MonitorState::Down,
+            true => monitor.begin_outage(),
             false => drop(monitor.pending.remove(0)),
         });
         // The log has no author for a message without a session, and these alerts count against no one.

@@ -85,6 +85,36 @@ fn a_failure_is_reported_even_if_a_success_follows_at_once_or_its_alert_was_clos
 }
 
 #[test]
+fn after_its_alert_is_marked_as_done_a_start_or_a_resumption_gives_a_job_a_new_deadline() {
+    let (mut log, [ann, ..]) = at_level_8();
+    log.perform(ann, ping(LOBBY, failure()));
+    log.notices_after(0);
+    log.perform(ann, ping(LOBBY, PingSignal::Start));
+    assert_eq!(log.notices_after(600 * MINUTE_MS), [""; 0], "the alert is still open");
+    log.amend(ann, LOBBY, 1, Amendment::Settled);
+    log.perform(ann, ping(LOBBY, PingSignal::Start));
+    assert!(log.notices_after(5 * MINUTE_MS)[0].starts_with("FIRING: backup has not finished"));
+    log.amend(ann, LOBBY, 2, Amendment::Settled);
+    log.perform(ann, change(MonitorChange::Resume));
+    assert!(log.notices_after(65 * MINUTE_MS)[0].starts_with("FIRING: backup has not reported"));
+    log.amend(ann, LOBBY, 4, Amendment::Settled);
+    for signal in [PingSignal::Start, PingSignal::Success] {
+        log.perform(ann, ping(LOBBY, signal));
+    }
+    assert!(log.notices_after(0)[0].starts_with("RESOLVED"), "the job confirms that it is done");
+}
+
+#[test]
+fn only_a_default_grace_time_follows_the_period() {
+    let (mut log, [ann, ..]) = at_level_8();
+    for (every, grace, expected) in [(100, None, 10), (200, None, 20), (200, Some(5), 5), (300, None, 5)] {
+        let (every_ms, grace_ms) = (every * MINUTE_MS, grace.map(|minutes: u64| minutes * MINUTE_MS));
+        log.perform(ann, change(MonitorChange::Schedule { every_ms, grace_ms }));
+        assert_eq!(log.state.monitors().after(Default::default()).next().unwrap().1.grace_ms, expected * MINUTE_MS);
+    }
+}
+
+#[test]
 fn a_repeated_start_does_not_extend_the_deadline() {
     let (mut log, [ann, ..]) = at_level_8();
     log.perform(ann, ping(LOBBY, PingSignal::Start));
@@ -97,7 +127,7 @@ fn a_repeated_start_does_not_extend_the_deadline() {
 fn a_new_monitor_is_armed_and_pausing_or_removing_it_closes_its_alert() {
     let (mut log, [ann, ..]) = at_level_8();
     log.perform(ann, change(MonitorChange::Schedule { every_ms: 10 * MINUTE_MS, grace_ms: None }));
-    assert!(log.notices_after(11 * MINUTE_MS)[0].ends_with("No first ping has arrived (period: 10m, grace time: 1m)."));
+    assert!(log.notices_after(11 * MINUTE_MS)[0].ends_with("No ping has arrived (period: 10m, grace time: 1m)."));
     log.perform(ann, change(MonitorChange::Pause));
     assert_eq!(log.notices_after(60 * MINUTE_MS).len(), 1);
     assert_eq!((log.open_alerts(), log.monitor_state()), (vec![], Some(MonitorState::Paused)));

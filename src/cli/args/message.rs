@@ -47,7 +47,12 @@ impl MessageOptions {
         if template.has_tag(RESOLVED_TAG) && !matches.flag("replace") {
             hints.push("no alert is resolved: give the alert and this message the same --replace KEY".to_string());
         }
-        Ok(MessageOptions { template, parent, is_multiline, ping: super::ping::parse(table, matches)?, hints })
+        let ping = super::ping::parse(table, matches)?;
+        // As text, `--exit-code 1` would report a failed job as a success.
+        if ping.is_some() && matches.dashed_text.iter().any(|word| misplaced_option(word).is_some()) {
+            return Err(table.usage_error("with --monitor, all options must precede ROOM"));
+        }
+        Ok(MessageOptions { template, parent, is_multiline, ping, hints })
     }
 
     pub fn has_title(&self) -> bool {

@@ -144,6 +144,7 @@ pub(crate) fn run_with(
     let started = (|| {
         // A ping takes the place of one empty line.
         if let Some(ping) = &mut message.ping {
+            send.create &= ping.every_ms.is_some();
             let text = send.text.replace(String::new()).unwrap_or_default();
             ping.signal.set_output(&if message.is_multiline { lines::end_of_stdin()? } else { text.into_bytes() });
         }

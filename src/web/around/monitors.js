@@ -14,8 +14,12 @@ import { SCHEDULE_HELP, format_period, parse_schedule } from "../commands/alert_
  */
 /** @typedef {(room: number, name: string, change: import("../commands/alert_settings.js").MonitorChange) => Promise<string>} Change */
 
+const REFRESH_MS = 5000;
+
 /** @param {Chat} chat */
 export function show_monitors(chat) {
+  /** @type {Monitor[]} */
+  let shown = [];
   const status = make("p", { role: "status" }, "Loading…");
   const fault = make("p", { class: "fault", role: "alert" });
   const list = make("ul", { class: "listing", id: "monitors", tabindex: -1 });
@@ -57,14 +61,25 @@ export function show_monitors(chat) {
       [after, is_fresh] = [page.more, is_fresh && page.fresh];
     } while (after);
     monitors.sort((a, b) => Number(b.state === "down") - Number(a.state === "down"));
+    shown = monitors;
     list.replaceChildren(...monitors.map(row_of));
     const empty = monitors.length ? "" : "There are no monitors yet.";
     status.textContent = is_fresh ? empty : "Without a quorum, this list may be out of date.";
   };
 
   const about = make("p", { class: "small" }, "A monitor opens an alert when its job fails or stops sending pings.");
-  dialog("Job monitors", about, status, fault, list, ...creation_form(chat, change));
-  load();
+  /** @type {(room: number, name: string) => boolean} */
+  const exists = (room, name) =>
+    shown.some((it) => it.room_id === room && it.name.toLowerCase() === name.toLowerCase());
+  dialog("Job monitors", about, status, fault, list, ...creation_form(chat, change, exists));
+  /** @type {() => Promise<void>} */
+  const refresh = async () => {
+    if (!list.isConnected) return;
+    // Replacing the rows would take the focus from a button.
+    if (!list.querySelector(":focus")) await load();
+    setTimeout(refresh, REFRESH_MS);
+  };
+  refresh();
 }
 
 /**
@@ -83,9 +98,10 @@ function facts_of({ room, every_ms, grace_ms, last_ping, deadline }) {
 /**
  * @param {Chat} chat
  * @param {Change} change
+ * @param {(room: number, name: string) => boolean} exists
  * @returns {HTMLElement[]}
  */
-function creation_form(chat, change) {
+function creation_form(chat, change, exists) {
   const rooms = [...chat.rooms.values()].filter((room) => room.may_write && room.privacy !== "direct");
   if (!rooms.length) return [];
   const choice = select(
@@ -96,13 +112,22 @@ function creation_form(chat, change) {
   const every = input({ id: "monitor-every", required: true, placeholder: "24h" });
   const grace = input({ id: "monitor-grace", placeholder: "Optional" });
   const address = make("p", { class: "small", role: "status" });
+  let confirmed = "";
   /** @type {() => Promise<string>} */
   const create = async () => {
     const [room, job] = [rooms[Number(choice.value)], name.value.trim()];
     const schedule = parse_schedule(every.value, grace.value.trim());
+    if (schedule && exists(room.id, job) && confirmed !== `${room.id}/${job}`) {
+      confirmed = `${room.id}/${job}`;
+      return `${job} already exists in ${room.name}. Select Create again to change its schedule.`;
+    }
     const error = schedule ? await change(room.id, job, schedule) : SCHEDULE_HELP;
     const url = `${SHARED_BASE}api/v1/ping/${encodeURIComponent(room.name)}/${encodeURIComponent(job)}`;
-    if (!error) address.replaceChildren("After each run, request this URL with a token: ", ...copyable(url));
+    if (!error)
+      address.replaceChildren(
+        "After each run, request this URL with a token: ",
+        ...copyable(url).flatMap((part) => [part, " "]),
+      );
     return error;
   };
   const controls = [

@@ -168,8 +168,7 @@ impl Checker {
             (_, Some(Operation::Ping { ping, .. }), Some(Outcome::Done), _) => {
                 ensure!(event.is_none(), "a ping posted {event:?}");
                 let job = job_named(&ping.monitor.shown);
-                let has_alert =
-                    self.model.alerts.iter().any(|it| it.site == FIRST_JOB_SITE + job && it.state.is_some());
+                let has_alert = self.has_alert(job);
                 self.monitors[job].ping(job, &ping.signal, has_alert, self.replica.clock().age_ms);
                 counts.increment("pings applied");
             }
@@ -303,21 +302,26 @@ impl Checker {
                 !(is_all_new && is_over && alert.is_active() && alert.is_certain),
                 "a new incident continues {alert:?}"
             );
-            // The slot of a merged alert is free for a new incident.
-            if alert.is_certain {
-                return Ok(());
-            }
         }
-        let is_gone = |it: &mut Alert| {
+        let continues = self.model.in_slot(message).is_some();
+        let is_gone = |it: &Alert| {
             it.site == message.site
                 && it.slot != message.slot
-                && it.state.is_some()
+                && (it.state.is_some() || !it.is_certain)
                 && open_alert(&self.replica, it.room, it.messages[0]).is_none()
         };
-        let (gone, now) = (Vec::from_iter(self.model.alerts.extract_if(.., is_gone)), self.replica.clock().age_ms);
+        let (gone, now) =
+            (Vec::from_iter(self.model.alerts.iter().filter(|it| is_gone(it)).cloned()), self.replica.clock().age_ms);
+        // Alerts that are merged into the continued one leave the model when it gets the message.
+        self.model.alerts.retain(|it| continues || !gone.contains(it));
         for alert in gone {
             if !alert.is_certain {
                 self.may_close.insert((alert.room, alert.slot));
+                continue;
+            }
+            if continues {
+                counts.increment("alerts merged");
+                self.superseded.insert((alert.room, alert.slot), now);
                 continue;
             }
             let is_new = message.state == Some(AlertState::Firing) && alert.episodes.is_disjoint(&message.episodes);
@@ -332,6 +336,10 @@ impl Checker {
         Ok(())
     }
 
+    fn has_alert(&self, job: usize) -> bool {
+        self.model.alerts.iter().any(|it| it.site == FIRST_JOB_SITE + job && it.state.is_some())
+    }
+
     fn configure(&mut self, change: &AlertChange, event: &RoomEvent<'_>) {
         match change {
             AlertChange::OnCall(users) => {
@@ -340,7 +348,8 @@ impl Checker {
             }
             AlertChange::Monitor(name, change) => {
                 let job = job_named(&name.shown);
-                self.monitors[job].change(job, *change, self.replica.clock().age_ms);
+                let has_alert = self.has_alert(job);
+                self.monitors[job].change(job, *change, has_alert, self.replica.clock().age_ms);
             }
             _ => {}
         }

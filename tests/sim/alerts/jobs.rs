@@ -86,7 +86,7 @@ impl Jobs {
 /// The reference model of one monitor. Times are log ages.
 #[derive(Debug, Default)]
 pub struct Monitor {
-    /// When the job is late. `None` if the monitor is down, paused or missing.
+    /// When the job is late. `None` if that was reported, or the monitor is paused or missing.
     pub deadline: Option<u64>,
     pub is_down: bool,
     /// The notices that must follow, each with its cause's time and whether it fires.
@@ -101,9 +101,8 @@ impl Monitor {
                 self.end_outage(now);
                 self.deadline = Some(late_at);
             }
-            PingSignal::Start if self.is_down => {}
+            _ if self.is_reported(has_open_alert) => {}
             PingSignal::Start => self.deadline = Some(self.deadline.unwrap_or(late_at).min(now + grace_ms(job))),
-            _ if self.is_down && (has_open_alert || !self.owed.is_empty()) => {}
             _ => {
                 (self.is_down, self.deadline) = (true, None);
                 // The manual allows a fifth outage that has not been posted to be merged with the fourth.
@@ -112,13 +111,18 @@ impl Monitor {
         }
     }
 
-    pub fn change(&mut self, job: usize, change: MonitorChange, now: u64) {
+    pub fn change(&mut self, job: usize, change: MonitorChange, has_open_alert: bool, now: u64) {
         if change != MonitorChange::Resume {
             self.end_outage(now);
             self.deadline = None;
-        } else if !self.is_down {
+        } else if !self.is_reported(has_open_alert) {
             self.deadline = self.deadline.or(Some(now + EVERY_MS + grace_ms(job)));
         }
+    }
+
+    /// Returns whether the job's last outage has an alert that no one has marked as done, or is about to get one.
+    fn is_reported(&self, has_open_alert: bool) -> bool {
+        self.is_down && self.deadline.is_none() && (has_open_alert || !self.owed.is_empty())
     }
 
     fn end_outage(&mut self, now: u64) {

@@ -147,7 +147,8 @@ impl Timeline {
                 && (earlier.key == message.key || Some(earlier.item.lamport.0) == id);
             // No one can replace an escalation or a reminder.
             let is_own = earlier.author == message.author && earlier.repeats.is_none();
-            if earlier.is_trimmed && !is_own {
+            let is_by_lost_id = earlier.is_expired && earlier.key != message.key;
+            if (earlier.is_trimmed || is_by_lost_id) && !is_own {
                 if replaces(&message.item, &earlier.item) {
                     earlier.replaced_at.get_or_insert(message.item.position);
                     message.link(earlier, Link::Possible);
@@ -158,7 +159,6 @@ impl Timeline {
                 ensure!(is_own, "{:?} replaced another author's message: {earlier:?}", message.author);
                 ensure!(is_addressed, "the key {} replaced an unrelated message: {earlier:?}", message.key);
                 earlier.replaced_at.get_or_insert(message.item.position);
-                let is_by_lost_id = earlier.is_expired && earlier.key != message.key;
                 message.link(earlier, if is_by_lost_id { Link::Possible } else { Link::Certain });
                 kind = "messages replaced";
             } else if is_addressed && !is_own {
