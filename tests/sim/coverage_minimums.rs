@@ -342,6 +342,7 @@ const AUTHORIZATION: &[(&str, u64)] = &[
 const ALERTS: &[(&str, u64)] = &[
     ("alert lists compared", 230_000),
     ("alerts marked as done", 8_000),
+    ("alerts merged", 100),
     ("alerts opened", 11_000),
     ("alerts received", 70_000),
     ("alerts released", 10_000),

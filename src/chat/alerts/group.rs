@@ -208,7 +208,9 @@ impl GroupState {
             && was_firing.iter().all(|old| unreported.contains(&old.fingerprint) || has_restarted(old));
         self.details.unreported = if merged.starts_incident { Vec::new() } else { unreported };
         self.add_subjects(&report.subjects);
-        self.resolved_at = if self.is_firing() { None } else { self.resolved_at.or(Some(now)) };
+        // A resolution can overtake all firing notifications of its incident.
+        let resolved_at = self.resolved_at.filter(|_| !merged.has_news);
+        self.resolved_at = if self.is_firing() { None } else { resolved_at.or(Some(now)) };
         merged
     }
 

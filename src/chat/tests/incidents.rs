@@ -71,6 +71,17 @@ fn a_later_occurrence_supersedes_an_alert_that_ended_while_it_was_silenced() {
 }
 
 #[test]
+fn a_resolution_can_overtake_the_truncated_start_of_a_later_incident() {
+    let (mut log, [ann, ..]) = at_level_8();
+    log.report(ann, group(&[(1, FIRING, 10)], 0));
+    log.report(ann, group(&[(1, RESOLVED, 20)], 0));
+    log.age_ms += HOUR_MS;
+    log.report(ann, group(&[(1, RESOLVED, HOUR_MS)], 0));
+    assert_eq!(log.report(ann, group(&[(1, FIRING, HOUR_MS - 10_000)], 1)), None);
+    assert_eq!(log.open_alerts(), []);
+}
+
+#[test]
 fn the_message_of_a_merged_alert_is_closed() {
     let (mut log, [ann, ..]) = at_level_8();
     for members in [&[(1, FIRING, 10)][..], &[(2, FIRING, 10)], &[(1, FIRING, 10), (2, FIRING, 10)]] {

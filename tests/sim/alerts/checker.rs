@@ -303,7 +303,7 @@ impl Checker {
                 "a new incident continues {alert:?}"
             );
         }
-        let continues = self.model.in_slot(message).is_some();
+        let continues = self.model.in_slot(message).is_some_and(|it| it.site == message.site);
         let is_gone = |it: &Alert| {
             it.site == message.site
                 && it.slot != message.slot
