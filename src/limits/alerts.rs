@@ -80,6 +80,11 @@ pub(crate) const MONITOR_OUTPUT_BYTES_MAX: usize = 2048;
 pub(crate) const MONITOR_PENDING_OUTAGES_MAX: usize = 4;
 /// If the log age has lagged behind the wall clock by this much since a job's last ping, its alert says so.
 pub(crate) const MONITOR_OUTAGE_NOTED: Span = Span::from_ms(30_000);
+/// How long the leader holds a ping, unless another command arrives. A commit costs about a millisecond of processor time on
+/// an otherwise idle server, however many pings share it.
+pub(crate) const PING_DEFERRAL: Span = Span::from_ms(100);
+/// This many pings are proposed without waiting for more.
+pub(crate) const DEFERRED_PINGS_MAX: usize = 16;
 /// Maximum monitors per response, at up to 200 bytes each.
 pub(crate) const MONITORS_PER_PAGE: usize = 256;
 

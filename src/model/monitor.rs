@@ -39,6 +39,10 @@ impl Ping {
     pub fn new(monitor: &str, signal: PingSignal) -> Ping {
         Ping { monitor: monitor.into(), signal, every_ms: None, grace_ms: None }
     }
+
+    pub(crate) fn is_failure(&self) -> bool {
+        matches!(self.signal, PingSignal::Failure { .. })
+    }
 }
 
 impl PingSignal {

@@ -17,6 +17,8 @@ pub(super) struct CommandMetadata {
     pub is_batchable: bool,
     pub creates_room: bool,
     pub resets_time: bool,
+    /// Whether the command may wait for others to share its commit.
+    pub is_deferrable: bool,
     /// The number of commands.
     pub count: u8,
 }
@@ -52,6 +54,7 @@ impl CommandMetadata {
             is_batchable,
             creates_room,
             resets_time: matches!(command, Command::Account(it) if matches!(it.change, Change::ResetTime { .. })),
+            is_deferrable: matches!(command, Command::Act(SequencedOperation { act: Operation::Ping { ping, .. }, .. }) if !ping.is_failure()),
             count: 1,
         }
     }

@@ -54,6 +54,8 @@ struct Stamper {
     /// Whether that command may set the log's time back. Nothing is stamped until its result is known, because a stamp from
     /// before the reset would undo it.
     awaits_time_reset: bool,
+    /// Until when the queue waits for more commands, while all of them are deferrable.
+    deferred_until: Option<Tick>,
 }
 
 impl Proposer {
@@ -129,12 +131,21 @@ impl Proposer {
             aged_at: now.tick,
             proposed: LogIndex(0),
             awaits_time_reset: false,
+            deferred_until: None,
         });
         if stamper.awaits_time_reset {
             if state.applied() < stamper.proposed {
                 return false;
             }
             (stamper.awaits_time_reset, stamper.stamp.time_ms) = (false, clock.time_ms);
+        }
+        // The leader's own commands wait too, so that a monitor's notice cannot overtake the ping that cancels it.
+        let can_wait = (1..limits::DEFERRED_PINGS_MAX).contains(&self.queue.len())
+            && self.queue.iter().all(|(_, metadata)| metadata.is_deferrable);
+        let until = stamper.deferred_until.unwrap_or(now.tick.after(limits::PING_DEFERRAL));
+        stamper.deferred_until = Some(until).filter(|until| can_wait && now.tick < *until);
+        if stamper.deferred_until.is_some() {
+            return false;
         }
         let mut proposed_any = false;
         // Stamp as many commands as fit into one buffer, with many commands per entry.
@@ -203,8 +214,11 @@ impl Proposer {
         self.stamper.as_ref().is_none_or(|stamper| state.applied() >= stamper.proposed)
     }
 
-    /// Returns when the next leader-only command is due.
+    /// Returns when the deferred commands are due, or else the next leader-only command.
     pub fn deadline(&self, config: &Config, state: &State, holdings: &RetentionStatus) -> Option<Tick> {
+        if let Some(until) = self.stamper.as_ref()?.deferred_until {
+            return Some(until);
+        }
         let stamper = self.stamper.as_ref().filter(|stamper| state.applied() >= stamper.proposed)?;
         let trim = next_trim(config.log.retention, holdings, state);
         let due_ms = state.next_due().into_iter().chain(trim).chain(next_step(config, state)).min()?;

@@ -135,7 +135,7 @@ fn a_ping_needs_a_valid_token_that_may_post_in_the_room() {
 #[test]
 fn the_list_of_monitors_has_pages() {
     let cluster = server();
-    (0..300).for_each(|n| drop(cluster.get("server1", &format!("/api/v1/ping/room{}/job{n}?every=1h", n % 2))));
+    (0..300).for_each(|n| drop(cluster.get("server1", &format!("/api/v1/ping/room{}/job{n}/1?every=1h", n % 2))));
     let first: Value = serde_json::from_str(&cluster.get("server1", "/api/v1/monitors")).unwrap();
     let rest =
         list(&cluster, "monitors", &format!("?after={},{}", first["more"][0], first["more"][1].as_str().unwrap()));

@@ -10,7 +10,7 @@ use super::{ClientCore, QUERY_ID_BASE};
 use crate::chat::admission;
 use crate::limits;
 use crate::model::proxy::{NewFile, ProxyOperation, Submission, UploadStep};
-use crate::model::{Ack, Attachment, ErrorCode, KeySecret, Operation, Outcome, PingSignal, Request, Response};
+use crate::model::{Ack, Attachment, ErrorCode, KeySecret, Operation, Outcome, Ping, Request, Response};
 use crate::types::{ClientSeq, ConnId, Origin, RoomId, Tick};
 
 pub use super::proxy_action::ProxyAction;
@@ -277,8 +277,8 @@ impl ProxySession {
         let room = self.rooms.get(&name).copied();
         let ping = waiting.message.ping();
         let may_create = waiting.message.may_create_room();
-        // A quorum read would nearly double the cost of a ping. Without output, it has no text to put in the wrong room.
-        let needs_quorum = room.is_none() || ping.is_none_or(|ping| matches!(ping.signal, PingSignal::Failure { .. }));
+        // A ping without output saves the quorum read, because it has no text to put in the wrong room.
+        let needs_quorum = room.is_none() || ping.is_none_or(Ping::is_failure);
         let ticket = self.register(waiting);
         match (room, self.has_account()) {
             (Some(room), false) => self.post_to_room(now, ticket, room, false),

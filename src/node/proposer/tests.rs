@@ -85,6 +85,7 @@ fn idle_leader_wakes_to_advance_the_log_age() {
     let age = Retention::Age(Span::from_ms(60_000));
     let stamper = Stamper {
         awaits_time_reset: false,
+        deferred_until: None,
         stamp: Stamp { age_ms: 60_900, ..Stamp::default() },
         aged_at: Tick::from_ms(5_000),
         proposed: LogIndex(0),
