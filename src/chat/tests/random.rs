@@ -316,10 +316,10 @@ fn random_histories_are_deterministic_gapless_and_exactly_once() {
                 at.0 = at.0.next();
                 assert_eq!(*position, at.0, "seed {seed} entry {n}: gap in positions");
                 let is_audit_room = state.room(*room).is_some_and(|room| *room.name.folded == *AUDIT_ROOM);
-                // A password reset sends its user a direct message.
+                // A password reset sends its user a direct message, and may make sessions leave their rooms.
                 let is_reset = matches!(&command, Command::Account(it) if matches!(it.change, Change::Password { .. } | Change::PasswordAndRevoke { .. }));
                 let is_message = is_audit_room
-                    || is_reset
+                    || (is_reset && *seq != Seq(0))
                     || matches!(
                         command,
                         Command::Act(SequencedOperation {
