@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::command::Stamp;
 use super::shares::{Counts, Owner, has_share};
 use crate::limits;
 use crate::model::{MonitorState, PingSignal};
@@ -15,14 +16,6 @@ use crate::types::{Lamport, RoomId};
 
 /// A monitor's room and case-folded name.
 pub(crate) type MonitorId = (RoomId, Arc<str>);
-
-/// The clocks of a command. The order of the fields is part of the checkpoint format.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(super) struct Moment {
-    pub lamport: Lamport,
-    pub time_ms: u64,
-    pub age_ms: u64,
-}
 
 /// A change that the room has not been told about. The order of variants is part of the checkpoint format.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -43,7 +36,7 @@ pub(crate) struct Monitor {
     pub grace_ms: u64,
     pub state: MonitorState,
     /// The last success, or the creation or resumption. The period starts then.
-    pub(super) armed: Moment,
+    pub(super) armed: Stamp,
     /// The log age of the first start since `armed`.
     pub(super) started_at: Option<u64>,
     /// Unix time in milliseconds.
@@ -58,7 +51,7 @@ pub(crate) struct Monitor {
 }
 
 impl Monitor {
-    pub(super) fn new(name: Arc<str>, owner: Owner, every_ms: u64, now: Moment) -> Monitor {
+    pub(super) fn new(name: Arc<str>, owner: Owner, every_ms: u64, now: Stamp) -> Monitor {
         Monitor {
             name,
             owner,
@@ -94,7 +87,7 @@ impl Monitor {
     }
 
     /// Applies a ping. `has_open_alert` is false if a user has closed the alert of an outage that continues.
-    pub(super) fn ping(&mut self, signal: &PingSignal, has_open_alert: bool, now: Moment) {
+    pub(super) fn ping(&mut self, signal: &PingSignal, has_open_alert: bool, now: Stamp) {
         self.resume(has_open_alert, now);
         self.last_ping_ms = Some(now.time_ms);
         let is_down = self.state == MonitorState::Down;
@@ -120,20 +113,20 @@ impl Monitor {
         }
     }
 
-    pub(super) fn pause(&mut self, now: Moment) {
+    pub(super) fn pause(&mut self, now: Stamp) {
         self.end_outage(Transition::Paused, now);
         self.state = MonitorState::Paused;
     }
 
     /// Starts a new period, unless the monitor has a deadline or an alert.
-    pub(super) fn resume(&mut self, has_open_alert: bool, now: Moment) {
+    pub(super) fn resume(&mut self, has_open_alert: bool, now: Stamp) {
         let is_dismissed = self.state == MonitorState::Down && !has_open_alert && self.pending.is_empty();
         if is_dismissed || self.state == MonitorState::Paused {
             (self.state, self.armed, self.started_at) = (MonitorState::New, now, None);
         }
     }
 
-    pub(super) fn remove(&mut self, now: Moment) {
+    pub(super) fn remove(&mut self, now: Stamp) {
         self.end_outage(Transition::Removed, now);
         (self.state, self.is_removed) = (MonitorState::Paused, true);
     }
@@ -142,7 +135,7 @@ impl Monitor {
         (self.state, self.has_outage) = (MonitorState::Down, true);
     }
 
-    fn end_outage(&mut self, transition: Transition, now: Moment) {
+    fn end_outage(&mut self, transition: Transition, now: Stamp) {
         self.pending.extend(std::mem::take(&mut self.has_outage).then_some((now.lamport, transition)));
     }
 

@@ -3,7 +3,7 @@
 use super::super::authors::Authorship;
 use super::super::cluster_notice::{ClusterNotice, NoticeCause};
 use super::super::command::Stamp;
-use super::super::monitors::{Moment, Monitor, MonitorId, Monitors, Transition};
+use super::super::monitors::{Monitor, MonitorId, Monitors, Transition};
 use super::super::shares::Owner;
 use super::super::versions::Slot;
 use super::{EventLocations, State};
@@ -23,11 +23,6 @@ impl State {
         &self.monitors
     }
 
-    fn moment(&self) -> Moment {
-        let Stamp { lamport, time_ms, age_ms } = self.clock;
-        Moment { lamport, time_ms, age_ms }
-    }
-
     /// Returns the id of a monitor. If it does not exist and `every_ms` is given, it is created.
     fn find_monitor(
         &mut self,
@@ -42,7 +37,7 @@ impl State {
             if !self.monitors.has_share(owner) {
                 return Err(ErrorCode::MonitorsFull);
             }
-            self.monitors.insert(id.clone(), Monitor::new(name.shown.clone(), owner, every_ms, self.moment()));
+            self.monitors.insert(id.clone(), Monitor::new(name.shown.clone(), owner, every_ms, self.clock));
         }
         Ok(id)
     }
@@ -54,7 +49,7 @@ impl State {
 
     pub(super) fn ping(&mut self, owner: Owner, room: RoomId, ping: &Ping) -> Result<Outcome, ErrorCode> {
         let id = self.find_monitor(owner, (room, &ping.monitor), ping.every_ms)?;
-        let (has_open_alert, now) = (self.has_open_alert(&id), self.moment());
+        let (has_open_alert, now) = (self.has_open_alert(&id), self.clock);
         self.monitors.update(&id, |monitor| {
             monitor.schedule(ping.every_ms, ping.grace_ms);
             monitor.ping(&ping.signal, has_open_alert, now);
@@ -69,7 +64,7 @@ impl State {
         change: MonitorChange,
     ) -> Result<(), ErrorCode> {
         let every_ms = if let MonitorChange::Schedule { every_ms, .. } = change { Some(every_ms) } else { None };
-        let (id, now) = (self.find_monitor(owner, monitor, every_ms)?, self.moment());
+        let (id, now) = (self.find_monitor(owner, monitor, every_ms)?, self.clock);
         let has_open_alert = self.has_open_alert(&id);
         self.monitors.update(&id, |monitor| match change {
             MonitorChange::Schedule { grace_ms, .. } => monitor.schedule(every_ms, grace_ms),
