@@ -19,7 +19,6 @@ use crate::model::presentation::Presentation;
 use crate::model::{
     ErrorCode, EventKind, FileMessage, InboxItem, InboxPage, InboxReason, Notice, Response, RoomEvent, StartAt, Watched,
 };
-use crate::protocol::Codec;
 use crate::storage::log::{LinkQuery, LinkResult};
 use crate::types::{AccountId, ConnId, Lamport, Position, RoomId, Seq};
 use crate::util::truncate::shorten;
@@ -230,7 +229,7 @@ impl Inboxes {
 
 /// Returns whether a client is an ntfy app, which replaces a notification. Others would take a resolution for a new item.
 fn wants_resolutions(view: &View, conn: ConnId) -> bool {
-    view.connections.get(conn).is_some_and(|connection| matches!(connection.codec, Some(Codec::Web(_))))
+    view.is_http_client(conn)
 }
 
 fn inbox_item(

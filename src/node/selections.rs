@@ -11,7 +11,6 @@ use super::output::PendingRead;
 use super::view::View;
 use crate::limits;
 use crate::model::{ErrorCode, HistoryAnchor, HistoryInfo, MessagePage, MessageQuery, Response, RoomEvent, Selection};
-use crate::protocol::Codec;
 use crate::storage::log::{FoundEvent, LinkQuery, LinkResult, PageEvent, Wanted};
 use crate::types::{ConnId, FeatureLevel, Lamport, LogIndex, RoomId};
 use crate::util::truncate::shorten;
@@ -78,7 +77,7 @@ impl Selections {
         if let Err(code) = authorize(cx, conn, room) {
             return cx.reject(conn, id, code);
         }
-        let is_ntfy = matches!(cx.connections.get(conn).and_then(|connection| connection.codec), Some(Codec::Web(_)));
+        let is_ntfy = cx.is_http_client(conn);
         let presentation = |found: &FoundEvent| is_ntfy.then(|| visible_presentation(cx, room, found)).flatten();
         let page = match result {
             LinkResult::Incomplete => return self.read(cx, conn, active),

@@ -16,6 +16,11 @@ impl View {
         self.connections.get(conn).is_some_and(|connection| matches!(connection.codec, None | Some(Codec::Web(_))))
     }
 
+    /// Like [`View::is_http`], but false for a proxy session.
+    pub fn is_http_client(&self, conn: ConnId) -> bool {
+        self.connections.get(conn).is_some_and(|connection| matches!(connection.codec, Some(Codec::Web(_))))
+    }
+
     /// Returns the `auth` mode that applies to a connection. An invalid token never falls back to guest access, even on
     /// an open cluster. Over HTTP, every key is treated as a token.
     fn auth_on(&self, conn: ConnId, principal: Principal<'_>) -> AuthMode {

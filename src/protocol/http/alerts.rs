@@ -93,7 +93,6 @@ impl AlertList {
             if !std::mem::take(&mut self.is_empty) {
                 self.json.push(',');
             }
-            // Serializing strings and numbers cannot fail.
             self.json += &json_line::to_string(alert);
         }
         alerts.last().map(|alert| (alert.room_id, alert.first_seq))

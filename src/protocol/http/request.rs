@@ -50,10 +50,6 @@ impl HttpRequest {
     /// Returns true if a comma-separated header contains `word`.
     #[must_use]
     pub fn header_contains(&self, name: &str, word: &str) -> bool {
-        let all = self.headers.iter().filter(|(other, _)| other.eq_ignore_ascii_case(name));
-        let has = |value: &[u8]| {
-            String::from_utf8_lossy(value).split(',').any(|found| found.trim().eq_ignore_ascii_case(word))
-        };
-        all.into_iter().any(|(_, value)| has(value))
+        self.header_list(name).is_some_and(|list| list.split(',').any(|found| found.trim().eq_ignore_ascii_case(word)))
     }
 }

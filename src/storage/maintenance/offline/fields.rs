@@ -76,7 +76,6 @@ impl Fields {
     /// Formats the fields as one JSON object.
     #[must_use]
     pub fn json(&self) -> String {
-        // Serializing numbers and strings cannot fail.
         json_line::to_string(self)
     }
 }
