@@ -56,19 +56,19 @@ impl Room<'_> {
 }
 
 /// A user of the web UI.
-struct Responder {
+pub struct Responder {
     socket: WebSocket<TcpStream>,
     operations: u64,
 }
 
 impl Responder {
-    fn new(cluster: &Cluster, name: &str, token: &str) -> Responder {
+    pub fn new(cluster: &Cluster, name: &str, token: &str) -> Responder {
         let url = format!("ws://{}/api/v1/chat", cluster.http("server1"));
         let socket = tungstenite::client(url, connect(cluster, "server1")).unwrap().0;
         let (mut responder, key) = (Responder { socket, operations: 0 }, KeySecret::from_token(token).unwrap());
         let key = hex::encode(key.0);
         responder.request(&json!({"type": "identify", "key": key}), "welcome");
-        responder.request(&json!({"type": "open", "name": name, "key": key, "secret": "7e".repeat(16)}), "opened");
+        responder.request(&json!({"type": "open", "name": name, "key": key, "secret": key[..32]}), "opened");
         responder
     }
 
@@ -76,18 +76,23 @@ impl Responder {
         self.socket.send(request.to_string().into()).unwrap();
         let frames = std::iter::repeat_with(|| self.socket.read().unwrap().into_data());
         let mut responses = frames.filter_map(|frame| serde_json::from_slice::<Value>(&frame).ok());
-        responses.find(|response| response["type"] == response_type).unwrap()
+        let response = responses.find(|it| it["type"] == response_type || it["type"] == "refused").unwrap();
+        assert_eq!(response["type"], response_type, "{response}");
+        response
+    }
+
+    /// Submits an operation that must succeed, and returns its acknowledgment.
+    pub fn act(&mut self, act: &Value) -> Value {
+        self.operations += 1;
+        let n = self.operations;
+        let response = self.request(&json!({"type": "act", "n": n, "oldest": n, "act": act}), "acks");
+        assert!(response["acks"][0]["code"].is_null(), "{response}");
+        response["acks"][0].clone()
     }
 
     fn take(&mut self, alert: &Value) {
-        for act in
-            [json!({"join": {"room": alert["room"]}}), json!({"take": {"room": alert["room_id"], "seq": alert["seq"]}})]
-        {
-            self.operations += 1;
-            let n = self.operations;
-            let response = self.request(&json!({"type": "act", "n": n, "oldest": n, "act": act}), "acks");
-            assert!(response["acks"][0]["code"].is_null(), "{response}");
-        }
+        self.act(&json!({"join": {"room": alert["room"]}}));
+        self.act(&json!({"take": {"room": alert["room_id"], "seq": alert["seq"]}}));
     }
 }
 
@@ -178,6 +183,23 @@ fn other_builds_of_the_default_branchs_name_neither_open_nor_resolve_its_alert()
             .map(|request| room.post(CLUSTER_TOKENS[0], request).len());
         assert_eq!(open, [1, 1, 1 + opens], "{name}");
     }
+}
+
+#[test]
+fn a_deployment_shares_the_alert_of_its_workflow_run_but_does_not_resolve_it() {
+    let cluster = server();
+    let room = Room { cluster: &cluster, name: "code" };
+    let (deployment, workflow) = (payloads::actions_deployment as fn(Event) -> Request, payloads::github_workflow);
+    let post = |payload: fn(Event) -> Request, run, attempt, state| {
+        summary(&room.post(CLUSTER_TOKENS[0], payload(Event { monitor: "shop", state, run, attempt })))
+    };
+    let first = post(deployment, 1, 1, State::Down);
+    assert_eq!(first.len(), 1);
+    assert_eq!(post(workflow, 1, 1, State::Down), first);
+    assert_eq!(post(deployment, 1, 2, State::Up), first);
+    assert_eq!(post(workflow, 1, 2, State::Up), []);
+    let second = post(workflow, 2, 1, State::Down);
+    assert_eq!(post(deployment, 2, 1, State::Down), second);
 }
 
 #[test]

@@ -230,6 +230,14 @@ fn github_deployment(event: Event) -> Request {
     github("deployment_status", body)
 }
 
+/// A deployment by a job of `github_workflow`.
+pub fn actions_deployment(event: Event) -> Request {
+    let mut request = github_deployment(event);
+    request.body["workflow_run"] =
+        github_workflow(Event { state: State::Running, ..event }).body["workflow_run"].take();
+    request
+}
+
 fn gitlab(event: Event, mut body: Value) -> Request {
     body["project"] = json!({"path_with_namespace": format!("acme/{}", event.monitor), "default_branch": "master",
         "web_url": format!("https://gitlab.example.org/acme/{}", event.monitor)});

@@ -8,27 +8,37 @@ use crate::protocol::webhooks::builds::{Build, Series, latest};
 use crate::protocol::webhooks::payload::{at, first, list, scalar, text};
 use crate::protocol::webhooks::text::{line, seconds_between};
 
-pub fn workflow_run(json: Json<'_>) -> Option<Post> {
+fn is_fork(json: Json<'_>) -> bool {
+    let head = text(json, "workflow_run.head_repository.full_name");
+    !head.is_empty() && head != place(json)
+}
+
+/// Returns the series of an event's workflow run, if it has one for the default branch.
+fn workflow_series(json: Json<'_>) -> Option<Series> {
     let run = json.get("workflow_run");
-    let (branch, head) = (text(run, "head_branch"), text(run, "head_repository.full_name"));
-    let name = first(json, &["workflow_run.name", "workflow.name", "workflow_run.path"]);
-    let is_fork = !head.is_empty() && head != place(json);
+    let branch = text(run, "head_branch");
     // The branch of a pull request can have the name of the default branch.
-    let is_shared = is_default_branch(json, branch) && !is_fork && !text(run, "event").starts_with("pull_request");
+    let is_shared =
+        is_default_branch(json, branch) && !is_fork(json) && !text(run, "event").starts_with("pull_request");
     // Two workflows can have the same name, and a run can have its own.
-    let workflow = [text(run, "path"), name].into_iter().find(|id| !id.is_empty()).unwrap_or_default();
-    let series = is_shared.then(|| Series {
+    let workflow = first(json, &["workflow_run.path", "workflow.path", "workflow_run.name", "workflow.name"]);
+    is_shared.then(|| Series {
         key: key_in(json, &["workflow", workflow, branch]),
         created_ms: latest(run, &["created_at"]),
         number: run.get("run_number").as_u64().or_else(|| run.get("id").as_u64()),
-    });
+    })
+}
+
+pub fn workflow_run(json: Json<'_>) -> Option<Post> {
+    let run = json.get("workflow_run");
+    let (branch, head) = (text(run, "head_branch"), text(run, "head_repository.full_name"));
     // Gitea has other names for the times.
     let (start, end) = (first(run, &["run_started_at", "started_at"]), first(run, &["completed_at", "updated_at"]));
     let fork_branch = format!("{}:{branch}", head.split('/').next().unwrap_or_default());
     let build = Build {
         place: place(json),
-        name,
-        branch: if is_fork { &fork_branch } else { branch },
+        name: first(json, &["workflow_run.name", "workflow.name", "workflow_run.path"]),
+        branch: if is_fork(json) { &fork_branch } else { branch },
         state: state(run),
         seconds: seconds_between(start, end).filter(|_| text(json, "action") == "completed"),
         text: line(first(run, &["display_title", "head_commit.message"]), WEBHOOK_SUMMARY_BYTES_MAX),
@@ -36,7 +46,7 @@ pub fn workflow_run(json: Json<'_>) -> Option<Post> {
         key: key_in(json, &["run", &scalar(run, "id")]),
         time_ms: latest(run, &["created_at", "run_started_at", "updated_at", "started_at", "completed_at"]),
         attempt: run.get("run_attempt").as_u64().unwrap_or(0),
-        series,
+        series: workflow_series(json),
     };
     build.post()
 }
@@ -106,16 +116,25 @@ pub fn status(json: Json<'_>) -> Option<Post> {
 pub fn deployment(json: Json<'_>) -> Option<Post> {
     let (deployment, status) = (json.get("deployment"), json.get("deployment_status"));
     let environment = first(json, &["deployment_status.environment", "deployment.environment"]);
-    // Several workflows can deploy different things to one environment.
-    let series = environment.to_ascii_lowercase().starts_with("prod").then(|| Series {
-        key: key_in(json, &["environment", environment, text(deployment, "task"), text(json, "workflow.path")]),
-        created_ms: latest(deployment, &["created_at"]),
-        number: deployment.get("id").as_u64(),
-    });
+    let (state, is_production) = (text(status, "state"), environment.to_ascii_lowercase().starts_with("prod"));
+    let (series, attempt) = match workflow_series(json) {
+        // The run fails too, so both share one alert. Only the run can resolve it, because it may have further jobs.
+        Some(series) => {
+            let attempt = at(json, "workflow_run.run_attempt").as_u64();
+            (Some(series).filter(|_| state != "success"), attempt.unwrap_or(1))
+        }
+        None => {
+            // Several workflows can deploy different things to one environment.
+            let key =
+                key_in(json, &["environment", environment, text(deployment, "task"), text(json, "workflow.path")]);
+            let (created_ms, number) = (latest(deployment, &["created_at"]), deployment.get("id").as_u64());
+            (Some(Series { key, created_ms, number }), 0)
+        }
+    };
     let build = Build {
         place: place(json),
         name: &format!("deployment to {}", line(environment, 80)),
-        state: text(status, "state"),
+        state,
         text: line(
             first(json, &["deployment_status.description", "deployment.description"]),
             WEBHOOK_SUMMARY_BYTES_MAX,
@@ -123,7 +142,8 @@ pub fn deployment(json: Json<'_>) -> Option<Post> {
         link: first(status, &["environment_url", "target_url", "log_url"]),
         key: key_in(json, &["deployment", &scalar(deployment, "id")]),
         time_ms: latest(status, &["created_at", "updated_at"]),
-        series,
+        attempt,
+        series: series.filter(|_| is_production),
         ..Build::default()
     };
     build.post()
