@@ -1,8 +1,11 @@
 //! A room's alert settings: its escalation steps, the users on call and its job monitors.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use super::duration::format_period;
+use super::error_code::ErrorCode;
 use super::inbox::{Escalation, format_delay};
 use super::monitor::{MonitorChange, MonitorInfo};
 use super::name::Name;
@@ -46,6 +49,27 @@ impl AlertChange {
                 MonitorChange::Resume => format!("resumed the monitor {name}"),
                 MonitorChange::Remove => format!("removed the monitor {name}"),
             },
+        }
+    }
+
+    /// Describes the rejection of the change, which the error code alone does not explain.
+    pub(crate) fn rejection(&self, code: ErrorCode) -> String {
+        let users: BTreeSet<&str> = match self {
+            AlertChange::Escalation { .. } if code == ErrorCode::NotPermitted => {
+                return "permission denied; only a logged-in moderator of the room can change its escalation".into();
+            }
+            AlertChange::Escalation { steps, .. } => {
+                let users = steps.iter().flat_map(|(_, users)| users).map(|user| &*user.shown);
+                users.filter(|user| !user.eq_ignore_ascii_case(ON_CALL_NAME)).collect()
+            }
+            AlertChange::OnCall(users) => users.iter().map(|user| &*user.shown).collect(),
+            AlertChange::Monitor(..) => BTreeSet::new(),
+        };
+        match code {
+            ErrorCode::NoSuchAccount | ErrorCode::NotReader if !users.is_empty() => {
+                format!("{}: {code}", Vec::from_iter(users).join(" or "))
+            }
+            _ => code.to_string(),
         }
     }
 

@@ -15,7 +15,11 @@ export default async function monitors() {
     const press = (name) => page.getByRole("button", { name, exact: true }).last().click();
 
     await mara.says("@oncall anyone?");
-    await mara.shows("body", /No one was notified by @oncall/);
+    await mara.shows("#log", /anyone\?.*No one was notified by @oncall/s);
+    await mara.says("/oncall jonsa");
+    await mara.shows("#log", /jonsa: no such account/);
+    await jonas.says("/escalate 5m mara");
+    await jonas.shows("body", /Only the room’s moderators/);
     await mara.says("/oncall jonas");
     await mara.shows("#log", /put jonas on call/);
     await jonas.page.click("#to-inbox");

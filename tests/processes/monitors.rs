@@ -1,4 +1,4 @@
-//! Job monitors and the users on call over HTTP and with `syncnet send`, and the resolution of an alert on a phone.
+//! Job monitors and the users on call over HTTP and with `syncnet send`.
 
 use serde_json::{Value, json};
 
@@ -6,12 +6,12 @@ use super::inbox_topic::{Account, as_user, new_account, poll};
 use crate::support::cluster::{Cluster, Options};
 use crate::support::wait_until;
 
-fn server() -> Cluster {
+pub fn server() -> Cluster {
     Cluster::start(Options { single_server: true, ..Options::default() })
 }
 
 /// Returns the status and the body of the response.
-fn request(cluster: &Cluster, line: &str, body: &str) -> (u16, String) {
+pub fn request(cluster: &Cluster, line: &str, body: &str) -> (u16, String) {
     // The helper appends a line end, which becomes part of the body.
     let head = format!("{line} HTTP/1.0\r\nContent-Length: {}\r\n\r\n{body}", body.len() + 2);
     let response = cluster.http_request("server1", &head);
@@ -176,6 +176,7 @@ fn a_script_sets_who_is_on_call() {
     {
         assert_eq!(on_call("PUT", room, body).0, status, "{room} {body}");
     }
+    assert!(on_call("PUT", "lobby", "zoe").1.contains("zoe: no such account"));
     assert_eq!(on_call("PUT", "lobby", r#"{"on_call":["ann","bob"]}"#).0, 200);
     assert_eq!(on_call("GET", "lobby", "").1.trim(), r#"{"on_call":["ann","bob"]}"#);
     assert_eq!(on_call("PUT", "lobby", "\u{FEFF}@BOB").0, 200);
@@ -189,31 +190,4 @@ fn a_script_sets_who_is_on_call() {
     };
     assert_eq!(texts(&bob), ["put ann, bob on call", "put BOB on call", "@oncall look"]);
     assert_eq!(texts(&ann), ["put ann, bob on call"]);
-}
-
-#[test]
-fn a_resolution_quietly_replaces_the_notification_on_a_phone() {
-    let cluster = server();
-    let Account { token, topic } = new_account(&cluster, "ann");
-    for query in [
-        "priority=4",
-        "tags=resolved",
-        "tags=resolved",
-        "priority=4",
-        "priority=5",
-        "priority=3",
-        "priority=1&tags=firing",
-    ] {
-        request(&cluster, &format!("POST /ops/disk?{query}"), query);
-    }
-    let items = poll(&cluster, "server1", &topic, &token, "all");
-    assert_eq!(Vec::from_iter(items.iter().map(|item| &item["priority"])), [4, 2, 4, 5, 2, 1]);
-    // An item that must ring replaces no other.
-    let first_with_id =
-        |item: &Value| items.iter().position(|other| other["sequence_id"] == item["sequence_id"]).unwrap();
-    assert_eq!(Vec::from_iter(items.iter().map(first_with_id)), [0, 0, 2, 3, 3, 5]);
-
-    let mut tail = cluster.command("syncnet", &["tail", "--inbox", "--no-follow", "--json"]);
-    tail.env("SYNCNET_TOKEN", token);
-    assert_eq!(crate::support::run::run(tail, "").code(0).numbers("priority"), [4, 4, 5, 1]);
 }

@@ -148,6 +148,7 @@ fn the_chat_sets_steps_users_on_call_and_monitors_and_reopens_an_alert() {
     for (line, response) in [
         ("/create ops", "ops"),
         ("@oncall hello", "no one was notified by @oncall"),
+        ("/oncall bbo", "bbo: no such account"),
         ("/oncall bob", "you put bob on call in ops"),
         ("/oncall", "on call in ops: bob"),
         ("/escalate 5m ann, 1m bob", "a longer time than the step before"),

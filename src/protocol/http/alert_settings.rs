@@ -121,7 +121,8 @@ impl SettingsRequest {
                 outgoing.push_back(ClientMessage::Submit(
                     Submission::of_operation(ProxyMessage::clone(message), operation).into(),
                 ));
-                return Ok(Some(HttpStage::Waiting(self.responder, PendingResponse::Webhook)));
+                let pending = PendingResponse::AlertChange(change.clone().into());
+                return Ok(Some(HttpStage::Waiting(self.responder, pending)));
             }
             (Response::Room { room: Some(info), .. }, _) => {
                 outgoing.push_back(ClientMessage::Ask(self.query(Some(info.room))))

@@ -5,7 +5,7 @@ use super::reply::Responder;
 use super::{OK, PLAIN, monitoring, stream};
 use crate::model::presentation::Presentation;
 use crate::model::proxy::Submission;
-use crate::model::{Attachment, EventKind, FileMessage, Notice, Outcome, Response, RoomEvent, StatusRow};
+use crate::model::{AlertChange, Attachment, EventKind, FileMessage, Notice, Outcome, Response, RoomEvent, StatusRow};
 use crate::types::{ClientSeq, SessionId};
 use crate::util::json_line;
 
@@ -30,6 +30,7 @@ pub(super) enum PendingResponse {
     /// The fixed body that Healthchecks clients expect.
     Ping,
     OwnFiles,
+    AlertChange(Box<AlertChange>),
 }
 
 impl PendingResponse {
@@ -48,6 +49,9 @@ impl PendingResponse {
             Response::Acks(acks) => match acks.first().map(|ack| &ack.outcome) {
                 Some(Outcome::Refused(code)) if let PendingResponse::Message(message, _) = self => {
                     Err(HttpError::from_code(*code, &code.message_for_room(&message.room)))
+                }
+                Some(Outcome::Refused(code)) if let PendingResponse::AlertChange(change) = self => {
+                    Err(HttpError::from_code(*code, &change.rejection(*code)))
                 }
                 Some(Outcome::Refused(code)) => Err(HttpError::from_code(*code, &code.to_string())),
                 outcome => Ok(outcome.is_some_and(|outcome| self.write_post_result(responder, outcome, out))),
@@ -72,6 +76,7 @@ impl PendingResponse {
             PendingResponse::Health => responder.json(status, &monitoring::health(row), out),
             PendingResponse::Healthy => responder.json(status, &format!(r#"{{"healthy":{}}}"#, problem.is_none()), out),
             PendingResponse::Metrics
+            | PendingResponse::AlertChange(_)
             | PendingResponse::Message(..)
             | PendingResponse::OwnFiles
             | PendingResponse::Ping
@@ -85,6 +90,7 @@ impl PendingResponse {
         match (outcome, self) {
             // `Done` means that the notice was outdated, and that a newer one is stored.
             (Outcome::Posted { .. } | Outcome::Done, PendingResponse::Webhook) => responder.bytes(PLAIN, OK, out),
+            (Outcome::Done, PendingResponse::AlertChange(_)) => responder.bytes(PLAIN, OK, out),
             (Outcome::Done, PendingResponse::Ping) => responder.bytes(PLAIN, "OK", out),
             (_, PendingResponse::Message(message, author)) => {
                 return write_message(responder, (message, author), outcome, None, out);

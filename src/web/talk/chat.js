@@ -23,6 +23,8 @@ const WHOAMI_RETRY_MS = 1000;
 /** What the browser stores about its user. */
 /** The number of this browser's sessions whose messages count as the user's last one. Each page load opens a session. */
 const OWN_SESSIONS_MAX = 64;
+/** How long a warning waits for its message, which may be in a room that is not shown. */
+const WARNING_DELAY_MS_MAX = 1000;
 const USER_DATA = `key name account drafts draft_rooms draft_contexts read history left recent_rooms shown sessions
   failover_explained`.split(/\s+/);
 /** The queries and operations that the previous release knows. It rejects others without saying which one it means. */
@@ -73,6 +75,8 @@ export class Chat {
   is_administrator = false;
   /** The names under which the account's webhooks post. @type {string[]} */
   bots = [];
+  /** @type {string[]} */
+  #warnings = [];
   /** Whether this connection is used for reading. */
   is_ready = false;
   /** Why the server ended the connection, if it said so. */
@@ -324,16 +328,28 @@ export class Chat {
     if (type === "welcome") this.#on_welcome(message);
     else if (type === "quorum") this.#set_quorum(message.available);
     else if (type === "message_limit") this.text_bytes_max = message.text_bytes_max;
-    else if (type === "item") this.subscriptions.on_item(as_written(message));
-    else if (type === "gap") this.subscriptions.on_gap(message);
+    else if (type === "item") {
+      this.subscriptions.on_item(as_written(message));
+      if (message.user === this.me) this.#show_warnings();
+    } else if (type === "gap") this.subscriptions.on_gap(message);
     else if (type === "room" && message.room) this.rooms.on_invited(message.room);
     else if (type === "changed") this.#refresh(message.watched);
     else if (type === "fatal") this.last_words = message.text;
     else if (type === "unreached") {
       const room = this.rooms.get(message.room)?.title(this.me) ?? "the room";
-      this.by.note(`Not notified, because they can’t read ${room}: ${message.users.join(", ")}.`);
-    } else if (type === "unmatched") this.by.note(`No one was notified by @${message.mentions.join(", @")}.`);
+      this.#warn(`Not notified, because they can’t read ${room}: ${message.users.join(", ")}.`);
+    } else if (type === "unmatched") this.#warn(`No one was notified by @${message.mentions.join(", @")}.`);
     else if (type === "refused") this.on_refused(message);
+  }
+
+  /** @param {string} text A warning about a message, which arrives before that message and belongs below it. */
+  #warn(text) {
+    this.#warnings.push(text);
+    setTimeout(() => this.#show_warnings(), WARNING_DELAY_MS_MAX);
+  }
+
+  #show_warnings() {
+    for (const text of this.#warnings.splice(0)) this.by.note(text);
   }
 
   /** @param {any} welcome */

@@ -25,6 +25,23 @@ export const thread_of = (item) => item.reply_to ?? item.first_seq ?? item.seq;
 /** A server of the previous release rejects these without saying which operation it means, so a query precedes them. */
 const NEWEST = ["reopen", "escalation_steps", "on_call", "monitor"];
 
+/**
+ * Adds to the server's text what only the operation says.
+ * @param {any} act
+ * @param {{code?: string, text?: string}} outcome
+ * @returns {string}
+ */
+function describe_rejection({ escalation, escalation_steps, on_call }, { code, text = "" }) {
+  /** @type {{users: string[]}[] | undefined} */
+  const steps = escalation ? [escalation] : escalation_steps?.steps;
+  if (steps && code === "not_permitted") return "Only the room’s moderators can change its escalation.";
+  const named = steps?.flatMap(({ users }) => users).filter((user) => user.toLowerCase() !== "oncall");
+  const users = [...new Set(named ?? on_call?.users)];
+  return users.length && (code === "no_such_account" || code === "not_reader")
+    ? `${users.join(" or ")}: ${text}`
+    : text;
+}
+
 export class Operations {
   /**
    * The room that the user has asked for and that does not exist yet. `people` are those of a direct message.
@@ -48,7 +65,7 @@ export class Operations {
   submit(act, details = {}) {
     const { session, rooms, by, me } = this.#chat;
     if (NEWEST.some((kind) => kind in act)) {
-      this.perform_if_supported(act).then(({ code, text = "" }) => code && by.note(text));
+      this.perform_if_supported(act).then((outcome) => outcome.code && by.note(describe_rejection(act, outcome)));
       return;
     }
     const message = act.post ?? act.edit;
@@ -268,7 +285,8 @@ export class Operations {
       rooms.report_stranded();
     } else if (!sent.is_quiet) {
       // An aborted deletion ends with this code. The server sends the cause separately.
-      by.note(sent.act.remove && code === "busy" ? "Nothing was deleted. Try again." : text);
+      const is_aborted = sent.act.remove && code === "busy";
+      by.note(is_aborted ? "Nothing was deleted. Try again." : describe_rejection(sent.act, { code, text }));
     }
     if (this.opening?.sent === sent) this.cancel_opening();
   }

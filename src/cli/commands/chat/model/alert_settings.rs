@@ -37,21 +37,22 @@ impl ChatModel {
         let Some(room) = room else { return self.show_monitors(settings) };
         let Some(joined) = self.rooms.joined.get(&room) else { return self.report_no_room(None) };
         let name = sanitize(&joined.name);
-        let (confirmation, operation) = match command {
+        let (request, operation) = match command {
             NotificationCommand::Configure(change) => (
-                format!("you {} in {name}", sanitize(&change.text())),
+                PendingRequest::Configure(format!("you {} in {name}", sanitize(&change.text())), change.clone()),
                 Operation::ConfigureAlerts { room, change: change.into() },
             ),
-            NotificationCommand::ReopenMessage(seq, subject) => {
-                (format!("you reopened \"{subject}\""), Operation::Amend { room, seq, amendment: Amendment::Reopened })
-            }
+            NotificationCommand::ReopenMessage(seq, subject) => (
+                PendingRequest::Confirm(format!("you reopened \"{subject}\"")),
+                Operation::Amend { room, seq, amendment: Amendment::Reopened },
+            ),
             NotificationCommand::ShowEscalation => {
                 return self.note(&describe_escalation(&name, &settings.steps, settings.repeat_ms));
             }
             _ if settings.on_call.is_empty() => return self.note(&format!("no one is on call in {name}")),
             _ => return self.note(&format!("on call in {name}: {}", sanitize(&settings.on_call.join(", ")))),
         };
-        self.submit(PendingRequest::Confirm(confirmation), operation);
+        self.submit(request, operation);
     }
 
     fn show_monitors(&mut self, settings: &AlertSettings) {

@@ -122,7 +122,9 @@ impl ChatModel {
                 self.report_unsent(&text, "the conversation could not be opened")
             }
             Some(PendingRequest::CloseAlert) => self.on_alert_closed(Err("the session ended; repeat the command")),
-            Some(PendingRequest::Confirm(text)) => self.note(&format!("? this may or may not have happened: {text}")),
+            Some(PendingRequest::Confirm(text) | PendingRequest::Configure(text, _)) => {
+                self.note(&format!("? this may or may not have happened: {text}"))
+            }
             Some(PendingRequest::Delete(_, name)) => {
                 self.note(&format!("? {} may or may not have been deleted", render::sanitize(&name)));
             }
@@ -307,7 +309,7 @@ impl ChatModel {
                 self.rooms.remove(room);
                 self.note(&format!("✓ deleted {}; /rooms lists the other rooms", render::sanitize(&name)));
             }
-            (PendingRequest::Confirm(text), Outcome::Done) => self.note(&text),
+            (PendingRequest::Confirm(text) | PendingRequest::Configure(text, _), Outcome::Done) => self.note(&text),
             (PendingRequest::Name(name), Outcome::Done) => {
                 self.note(&format!("you are now {}", render::sanitize(&name)));
                 self.name = name;
@@ -316,6 +318,7 @@ impl ChatModel {
                 self.note(&match &pending_request {
                     PendingRequest::OpenDirect(users) => commands::account_rejection(code, users),
                     PendingRequest::Role(user) => commands::account_rejection(code, std::slice::from_ref(user)),
+                    PendingRequest::Configure(_, change) => render::sanitize(&change.rejection(code)),
                     _ => code.to_string(),
                 });
                 if matches!(pending_request, PendingRequest::OpenDirect(_) | PendingRequest::CreatePrivate(_)) {

@@ -10,8 +10,8 @@ use crate::client::core::calls::{Query, Ticket, user_name};
 use crate::client::core::notifications::{NotificationEvent, NotificationQuery};
 use crate::limits;
 use crate::model::{
-    ErrorCode, Escalation, InboxItem, InboxPage, InboxReason, NotificationLevel, NotificationSettings, Operation,
-    StartAt,
+    AlertChange, ErrorCode, Escalation, InboxItem, InboxPage, InboxReason, NotificationLevel, NotificationSettings,
+    Operation, StartAt,
 };
 use crate::types::{Lamport, RoomId, Seq};
 
@@ -195,9 +195,10 @@ impl ChatModel {
                 let step =
                     Some(Escalation { after_ms: after.as_ms(), users: users.clone() }).filter(|_| !users.is_empty());
                 let confirmation = describe_escalation(&name, step.as_slice(), None);
-                let users = users.iter().map(|user| user_name(user)).collect();
+                let users: Vec<_> = users.iter().map(|user| user_name(user)).collect();
+                let change = AlertChange::Escalation { steps: vec![(after.as_ms(), users.clone())], repeat_ms: None };
                 let operation = Operation::SetEscalation { room, after_ms: after.as_ms(), users };
-                self.submit(PendingRequest::Confirm(confirmation), operation);
+                self.submit(PendingRequest::Configure(confirmation, change), operation);
             }
             _ => self.note(&describe_escalation(&name, settings.escalation.as_slice(), None)),
         }

@@ -7,7 +7,7 @@ use crate::cli::commands::chat::input::NotificationCommand;
 use crate::cli::commands::timeline::Message;
 use crate::client::core::calls::Ticket;
 use crate::client::core::subscriptions::ResumePoint;
-use crate::model::{HistoryRange, InboxItem, MessagePage};
+use crate::model::{AlertChange, HistoryRange, InboxItem, MessagePage};
 use crate::types::{RoomId, Seq};
 
 /// What a pending request is for, which determines how its result is handled.
@@ -66,6 +66,8 @@ pub(super) enum PendingRequest {
     OwnFiles,
     /// An operation whose success is reported with this text.
     Confirm(String),
+    /// Like `Confirm`, for a change of alert settings.
+    Configure(String, AlertChange),
     /// `/inbox`, with the items received so far.
     Inbox(Vec<InboxItem>),
     FollowInbox,
@@ -86,14 +88,16 @@ impl PendingRequest {
         matches!(
             self,
             Change | Role(_) | Delete(..) | Topic | Confirm(_) | AlertAction(_) | Create(_) | CreatePrivate(_)
-        ) || matches!(self, PendingRequest::CloseAlertsOf(_) | PendingRequest::CloseAlert)
-            || matches!(
-                self,
-                PendingRequest::AlertSettings(
-                    _,
-                    NotificationCommand::Configure(_) | NotificationCommand::ReopenMessage(..)
-                )
+        ) || matches!(
+            self,
+            PendingRequest::CloseAlertsOf(_) | PendingRequest::CloseAlert | PendingRequest::Configure(..)
+        ) || matches!(
+            self,
+            PendingRequest::AlertSettings(
+                _,
+                NotificationCommand::Configure(_) | NotificationCommand::ReopenMessage(..)
             )
+        )
     }
 }
 
