@@ -47,6 +47,7 @@ mod readiness;
 mod rejections;
 mod remembered;
 mod resize;
+mod resolutions;
 mod restore;
 mod restored_history;
 mod retention;

@@ -91,6 +91,8 @@ pub(crate) struct Inbox {
     pub(super) topic_seed: u64,
     /// The messages whose title may mention users. Empty below feature level 8.
     pub(super) title_mentions: SharedTable<(RoomId, Seq), ()>,
+    /// For the resolution of an alert, the messages that have notified users of that alert, oldest first.
+    pub(super) resolved: SharedTable<(RoomId, Seq), Vec<Seq>>,
 }
 
 /// Returns the index of an audience's table, the account in its keys, and its capacity.
@@ -127,6 +129,19 @@ impl Inbox {
         if let Some(victim) = table.items.victim_preferring_unowned(capacity, capacity / limits::INBOX_READ_DIVISOR) {
             table.remove(victim);
         }
+    }
+
+    pub(super) fn add_resolved(&mut self, resolution: (RoomId, Seq), notifications: Entry<Vec<Seq>>) {
+        self.resolved.insert_evicting(resolution, notifications, limits::evicting(limits::INBOX_SHARED_MAX));
+    }
+
+    /// Returns why an audience has an item for a message, if it has one.
+    pub(super) fn reason(&self, audience: Audience, room: RoomId, seq: Seq) -> Option<InboxReason> {
+        let (table, account, _) = locate(audience);
+        let table = &self.tables[table];
+        let range = (room, seq, account, Lamport(0))..=(room, seq, account, Lamport(u64::MAX));
+        let (.., id) = table.by_message.range(range).next()?;
+        table.items.get(&(account, *id)).map(|item| item.reason)
     }
 
     /// Makes an account's items up to its new read marker the first to be evicted.
@@ -198,6 +213,7 @@ impl Inbox {
         for table in &mut self.tables {
             table.items.expired(trimmed.0).into_iter().for_each(|key| table.remove(key));
         }
+        self.resolved.expired(trimmed.0).iter().for_each(|key| drop(self.resolved.remove(key)));
     }
 
     pub(super) fn all(&self) -> impl Iterator<Item = (Audience, Lamport, Entry<Reference>)> {

@@ -28,6 +28,7 @@ mod grants;
 pub mod groups;
 pub(crate) mod homes;
 pub(crate) mod inbox;
+mod late_mentions;
 mod marker_table;
 pub(crate) mod mentions;
 pub(crate) mod monitors;

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use super::late_mentions::LateMentions;
 use super::marker_table::MarkerTable;
 use super::own_messages::OwnMessages;
 use super::shares::{Counts, has_share};
@@ -22,9 +23,7 @@ pub struct ReadMarkers {
     mentioned_in: BTreeMap<AccountId, VecDeque<(RoomId, Seq)>>,
     /// The number of mentions per room and account, so that deleting a room does not require a full scan.
     by_room: Counts<(RoomId, AccountId)>,
-    /// Those of the mentions that an edit has added to a message that was already read. They are unread until the account
-    /// marks the room as read again. Empty below feature level 8.
-    pub(super) late_mentions: BTreeSet<(AccountId, RoomId, Seq)>,
+    pub(super) late_mentions: LateMentions,
 }
 
 impl ReadMarkers {
@@ -47,13 +46,9 @@ impl ReadMarkers {
             + self.late_mentions_in(account_id, room).count()
     }
 
+    /// Returns the messages that an account had read before an edit made them mention it.
     pub(crate) fn late_mentions_in(&self, account: AccountId, room: RoomId) -> impl Iterator<Item = Seq> {
-        self.late_mentions.range((account, room, Seq(0))..=(account, room, Seq(u64::MAX))).map(|(.., seq)| *seq)
-    }
-
-    /// Marks the late mentions up to `seq` as read.
-    pub(super) fn clear_late_mentions(&mut self, account: AccountId, room: RoomId, seq: Seq) {
-        self.late_mentions.extract_if((account, room, Seq(0))..=(account, room, seq), |_| true).for_each(drop);
+        self.late_mentions.unread(account, room, self.of(account, room).unwrap_or_default())
     }
 
     /// Returns an account's read marker, or the value that stands in for an evicted one.
@@ -65,7 +60,7 @@ impl ReadMarkers {
     /// Returns whether an inbox item is unread. An invitation has the number 0.
     pub(crate) fn is_unread(&self, account: AccountId, room: RoomId, seq: Seq) -> bool {
         self.last_read(account, room).is_none_or(|read| read < seq)
-            || self.late_mentions.contains(&(account, room, seq))
+            || self.late_mentions_in(account, room).any(|other| other == seq)
             || (self.of(account, room).is_none() && self.mentions_in(account, room).any(|other| other == seq))
     }
 
@@ -91,6 +86,7 @@ impl ReadMarkers {
             for seq in self.mentions_in(account, room).filter(|seq| *seq <= marker).collect::<Vec<_>>() {
                 self.remove_mention(account, room, seq);
             }
+            self.late_mentions.forget_marker(account, room);
             if is_public(room) {
                 let highest = self.evicted.entry(room).or_default();
                 *highest = marker.max(*highest);
@@ -106,7 +102,7 @@ impl ReadMarkers {
         if mentions.len() >= limits::MENTIONS_MAX
             && let Some((oldest, seq)) = mentions.pop_front()
         {
-            self.late_mentions.remove(&(account_id, oldest, seq));
+            self.late_mentions.by_name.remove(&(account_id, oldest, seq));
             self.by_room.decrement((oldest, account_id));
         }
         mentions.push_back((room, seq));
@@ -118,7 +114,7 @@ impl ReadMarkers {
         let Some(mentions) = self.mentioned_in.get_mut(&account_id) else { return };
         if let Some(at) = mentions.iter().position(|mention| *mention == (room, seq)) {
             mentions.remove(at);
-            self.late_mentions.remove(&(account_id, room, seq));
+            self.late_mentions.by_name.remove(&(account_id, room, seq));
             self.by_room.decrement((room, account_id));
         }
         if mentions.is_empty() {
@@ -135,6 +131,7 @@ impl ReadMarkers {
     pub(super) fn forget_room(&mut self, room: RoomId) {
         while let Some(&account) = self.table.readers(room).last() {
             self.table.remove(account, &[room]);
+            self.late_mentions.forget_marker(account, room);
         }
         for (_, account) in self.by_room.keys((room, AccountId(0))..=(room, AccountId(u64::MAX))) {
             self.forget_mentions(account, room);
@@ -146,8 +143,8 @@ impl ReadMarkers {
     pub(super) fn forget_account(&mut self, account: AccountId) {
         let rooms: Vec<_> = self.rooms(account).collect();
         self.table.remove(account, &rooms);
-        for (room, seq) in self.mentioned_in.remove(&account).into_iter().flatten() {
-            self.late_mentions.remove(&(account, room, seq));
+        rooms.iter().for_each(|room| self.late_mentions.forget_marker(account, *room));
+        for (room, _) in self.mentioned_in.remove(&account).into_iter().flatten() {
             self.by_room.clear((room, account));
         }
         self.own.forget_account(account);
@@ -155,7 +152,6 @@ impl ReadMarkers {
     }
 
     fn forget_mentions(&mut self, account: AccountId, room: RoomId) {
-        self.clear_late_mentions(account, room, Seq(u64::MAX));
         if let Some(mentions) = self.mentioned_in.get_mut(&account) {
             mentions.retain(|(other, _)| *other != room);
             if mentions.is_empty() {

@@ -44,6 +44,8 @@ pub(crate) const ALERT_TIME_TOLERANCE: Span = Span::from_ms(60_000);
 pub(crate) const CLOSED_ALERT_KEY_HOLD: Span = Span::from_ms(3_600_000);
 /// Minimum interval at which repeats of an untaken alert notify again. Copies from several senders arrive sooner.
 pub(crate) const ALERT_RENOTIFY_INTERVAL: Span = Span::from_ms(300_000);
+/// Maximum notifications of one alert that its resolution removes from a phone, at 8 bytes each.
+pub(crate) const ALERT_NOTIFICATIONS_MAX: usize = 64;
 /// How long the cluster reports that an alert was displaced, or did not fit into the table.
 pub(crate) const UNTRACKED_ALERT_WARNING: Span = Span::from_ms(3_600_000);
 /// Maximum replacement keys whose latest version number is remembered, at about 250 bytes each.
@@ -101,6 +103,8 @@ pub(crate) const HERE_SCANNED_MAX: usize = 4096;
 pub(crate) const UNKNOWN_MENTIONS_MAX: usize = 3;
 /// Maximum messages that are remembered to have a mention in their title, at about 150 bytes each.
 pub(crate) const TITLE_MENTIONS_MAX: usize = 4096;
+/// Maximum messages that are remembered to have an `@all` from an edit, at about 150 bytes each.
+pub(crate) const LATE_MENTIONS_OF_EVERYONE_MAX: usize = 4096;
 /// Adding one inbox item costs about as much as applying this many messages.
 pub(crate) const MESSAGES_PER_MENTION: usize = 2;
 /// Maximum inbox items addressed to single accounts, at about 400 bytes each. Read items are evicted first, and then

@@ -62,6 +62,9 @@ pub struct InboxItem {
     /// For the resolution of an alert: the message whose notification it replaces. Only ntfy clients get such items.
     #[serde(skip)]
     pub(crate) replaces: Option<Seq>,
+    /// For the resolution of an alert: the other messages whose notifications it ends. Only for ntfy clients.
+    #[serde(skip)]
+    pub(crate) clears: Vec<Seq>,
 }
 
 /// Consecutive items of an inbox, oldest first.

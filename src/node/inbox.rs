@@ -253,7 +253,8 @@ fn inbox_item(
     let room = view.state.room_name(Some(account), view.state.room(item.room)?).to_string();
     let text =
         if item.reason == InboxReason::Invitation { format!("invited you to {room}") } else { notice.text.to_string() };
-    let replaces = item.replaces().filter(|_| has_resolutions);
+    let mut clears: Vec<_> = view.state.ended_notifications(account, item).take_while(|_| has_resolutions).collect();
+    let replaces = item.replaces().filter(|_| has_resolutions).map(|notified| clears.pop().unwrap_or(notified));
     Some(InboxItem {
         id,
         reason: item.reason,
@@ -279,5 +280,6 @@ fn inbox_item(
         file,
         presentation: presentation.clone(),
         replaces,
+        clears,
     })
 }

@@ -87,10 +87,25 @@ pub(super) struct Details {
     pub content: Option<Slot>,
     /// The latest message that has notified the room's readers.
     pub notified: Option<Seq>,
+    /// The last messages that have notified the readers or escalated, oldest first. A resolution ends their notifications.
+    pub notifications: Vec<Seq>,
     /// Whether another alert of its group has closed the alert, and its message still says that it fires.
     pub is_superseded: bool,
     /// Whether it was superseded by an alert that turned out to be of the same site, instead of by a later incident.
     pub is_merged: bool,
+}
+
+impl Details {
+    pub fn add_notification(&mut self, seq: Seq) {
+        self.notifications.push(seq);
+        keep_latest(&mut self.notifications);
+    }
+}
+
+/// Sorts the messages that have notified users of an alert, and drops the oldest ones beyond the limit.
+pub(super) fn keep_latest(notifications: &mut Vec<Seq>) {
+    notifications.sort_unstable();
+    notifications.drain(..notifications.len().saturating_sub(limits::ALERT_NOTIFICATIONS_MAX));
 }
 
 /// The alerts that newer ones have displaced. The order of the fields is part of the checkpoint format.
@@ -158,6 +173,7 @@ impl Alert {
             && self.key.len() <= limits::NOTICE_KEY_BYTES_MAX
             && self.assignee.iter().chain([&self.user]).all(|name| name.len() <= limits::NAME_BYTES_MAX)
             && self.details.earlier_escalations.len() < limits::ESCALATION_STEPS_MAX + limits::ESCALATION_REPEATS_MAX
+            && self.details.notifications.len() <= limits::ALERT_NOTIFICATIONS_MAX
             && self.group.as_ref().is_none_or(|(_, group)| group.is_valid())
     }
 }

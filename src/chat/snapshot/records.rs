@@ -87,6 +87,9 @@ enum Record {
     Monitor(MonitorId, Box<Monitor>),
     TitleMention((RoomId, Seq), Entry<()>),
     LateMention(AccountId, RoomId, Seq),
+    LateMentionOfEveryone((RoomId, Seq), Entry<Option<AccountId>>),
+    LateMentionsRead((RoomId, AccountId), LogIndex),
+    ResolvedNotifications((RoomId, Seq), Entry<Vec<Seq>>),
 }
 
 impl Records {
@@ -94,7 +97,7 @@ impl Records {
         fn each<K, V>(table: impl Iterator<Item = (K, V)>, record: fn(K, V) -> Record) -> impl Iterator<Item = Record> {
             table.map(move |(key, value)| record(key, value))
         }
-        let settings = &state.notification_settings;
+        let (settings, late) = (&state.notification_settings, &state.read_markers.late_mentions);
         let (backup, homes) = (state.last_backup, &state.homes);
         let outcomes = Some(homes.transactions.outcomes.clone()).filter(|it| *it != Outcomes::default());
         let creators = state.reminders.creators.iter().map(|(message, creator)| (*message, *creator));
@@ -133,13 +136,10 @@ impl Records {
             }))
             .chain(settings.on_call.iter().map(|(room, accounts)| Record::OnCall(*room, accounts.clone())))
             .chain(each(state.inbox.title_mentions.iter(), Record::TitleMention))
-            .chain(
-                state
-                    .read_markers
-                    .late_mentions
-                    .iter()
-                    .map(|&(account, room, seq)| Record::LateMention(account, room, seq)),
-            )
+            .chain(each(state.inbox.resolved.iter(), Record::ResolvedNotifications))
+            .chain(late.by_name.iter().map(|&(account, room, seq)| Record::LateMention(account, room, seq)))
+            .chain(each(late.of_everyone.iter(), Record::LateMentionOfEveryone))
+            .chain(late.last_read.iter().map(|(reader, index)| Record::LateMentionsRead(*reader, *index)))
             .chain((state.member_audit.audited > LogIndex(0)).then(|| Record::MemberAudit(state.member_audit.clone())))
             .chain(Some(state.files.limits()).filter(|it| *it != FileLimits::default()).map(Record::FileLimits))
             .chain(state.files.after(FileId(0)).map(|(id, record)| Record::File(id, record.clone().into())))
@@ -342,8 +342,17 @@ impl Record {
             }
             Record::LateMention(account, room, seq) => {
                 let is_mention = state.read_markers.mentions_in(account, room).any(|other| other == seq);
-                (is_mention && state.read_markers.late_mentions.insert((account, room, seq))).then_some(())
+                (is_mention && state.read_markers.late_mentions.by_name.insert((account, room, seq))).then_some(())
             }
+            Record::LateMentionOfEveryone(message, entry) => {
+                state.read_markers.late_mentions.add_for_everyone(message, entry);
+                Some(())
+            }
+            Record::LateMentionsRead(reader, index) => {
+                state.read_markers.late_mentions.last_read.insert(reader, index).is_none().then_some(())
+            }
+            Record::ResolvedNotifications(resolution, entry) => (entry.value.len() <= limits::ALERT_NOTIFICATIONS_MAX)
+                .then(|| state.inbox.add_resolved(resolution, entry)),
             Record::ReminderCreator(message, creator) => {
                 let is_set = state.reminders.all().any(|(_, room, seq, _)| (room, seq) == message);
                 (is_set && state.reminders.creators.insert(message, creator).is_none()).then_some(())

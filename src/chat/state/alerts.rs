@@ -1,6 +1,6 @@
 //! Opens, updates and closes alerts when messages are posted and amended.
 
-use super::super::alerts::{Alert, AlertId, Displacements, Status, excerpt};
+use super::super::alerts::{Alert, AlertId, Displacements, Status, excerpt, keep_latest};
 use super::super::command::KeyId;
 use super::super::dedup::PostedMessage;
 use super::super::shares::Owner;
@@ -81,10 +81,8 @@ impl State {
             None => self.replaced_alert(room, user, &notice.key).into_iter().collect(),
         };
         let stays_done = update.as_ref().is_some_and(|update| update.stays_done);
-        let unresolved = replaced.iter().filter_map(|id| self.alerts.get(*id));
-        let notified =
-            unresolved.filter(|it| !matches!(it.status, Status::Resolved(_))).find_map(|it| it.details.notified);
-        let if_resolved = notified.map_or(Urgency::Ordinary, Urgency::Resolution);
+        let if_resolved =
+            if is_firing { Urgency::Ordinary } else { self.end_notifications(owner, (room, posted.seq), &replaced) };
         let (previous, assignee) = self.take_replaced(replaced, stays_done);
         match &update {
             Some(update) => self.supersede(&update.superseded),
@@ -135,7 +133,11 @@ impl State {
             _ => Urgency::Ordinary,
         };
         if urgency == Urgency::Alert {
-            (alert.notified_at, alert.details.notified) = (now, Some(posted.seq).filter(|_| self.has_alerting()));
+            alert.notified_at = now;
+            if self.has_alerting() {
+                alert.details.notified = Some(posted.seq);
+                alert.details.add_notification(posted.seq);
+            }
         }
         let is_full = is_firing && !was_open && !self.alerts.has_share(owner);
         if fits && (!is_full || self.displace_alert(owner, alert.priority)) {
@@ -146,6 +148,19 @@ impl State {
             self.alerts.overflow_ms = Some(self.clock.time_ms);
         }
         urgency
+    }
+
+    /// Records which notifications a message ends by resolving these alerts.
+    fn end_notifications(&mut self, owner: Owner, resolution: (RoomId, Seq), alerts: &[AlertId]) -> Urgency {
+        let alerts = alerts.iter().filter_map(|id| self.alerts.get(*id));
+        let unresolved = alerts.filter(|alert| !matches!(alert.status, Status::Resolved(_)));
+        let Some(notified) = unresolved.clone().find_map(|alert| alert.details.notified) else {
+            return Urgency::Ordinary;
+        };
+        let mut notifications = unresolved.flat_map(|alert| &alert.details.notifications).copied().collect();
+        keep_latest(&mut notifications);
+        self.inbox.add_resolved(resolution, self.entry(owner, notifications));
+        Urgency::Resolution(notified)
     }
 
     /// Makes space for a new alert of a sender that is at its limit. Returns false if none of its alerts may give way.

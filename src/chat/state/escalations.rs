@@ -185,6 +185,7 @@ impl State {
         alert.details.earlier_escalations.extend(alert.escalation.replace(location.2));
         if self.has_alerting() {
             alert.details.escalated_at = self.clock.age_ms;
+            alert.details.add_notification(location.2);
         }
         self.store_alert(id, alert);
     }

@@ -9,7 +9,7 @@ use super::super::rooms::Room;
 use super::State;
 use crate::limits;
 use crate::model::{INBOX_TOPIC_PREFIX, InboxReason, NotificationLevel, Privacy};
-use crate::types::{AccountId, Lamport};
+use crate::types::{AccountId, Lamport, Seq};
 
 /// The references for one page of an inbox.
 #[derive(Debug, Default)]
@@ -71,18 +71,13 @@ impl State {
         is_readable: impl Fn(&Room) -> bool,
     ) -> bool {
         let Some(room) = self.rooms.get(item.room) else { return false };
-        let default =
-            if room.privacy() == Privacy::Direct { NotificationLevel::All } else { NotificationLevel::Mentions };
-        let level = self.notification_settings.level(account, room.id).unwrap_or(default);
+        let level = self.notification_level(account, room);
         let is_wanted = match item.reason {
             _ if item.replaces().is_some() && has_resolutions => {
-                matches!(level, NotificationLevel::All | NotificationLevel::Mentions)
+                notifies(level, InboxReason::Alert, false) || self.ended_notifications(account, item).next().is_some()
             }
             InboxReason::Alert if item.replaces().is_some() => false,
-            InboxReason::Escalation => true,
-            InboxReason::Mention | InboxReason::Alert if level == NotificationLevel::Left => is_personal,
-            InboxReason::Mention | InboxReason::Alert | InboxReason::Invitation => level != NotificationLevel::Muted,
-            InboxReason::Direct | InboxReason::Message => level == NotificationLevel::All,
+            reason => notifies(level, reason, is_personal),
         };
         // Ids grow with the log index, so an account sees only the items that were added after it was created.
         is_wanted
@@ -91,6 +86,24 @@ impl State {
             && *index > self.trimmed
             && !self.is_deleted(room.id, item.quotes)
             && is_readable(room)
+    }
+
+    fn notification_level(&self, account: AccountId, room: &Room) -> NotificationLevel {
+        let default =
+            if room.privacy() == Privacy::Direct { NotificationLevel::All } else { NotificationLevel::Mentions };
+        self.notification_settings.level(account, room.id).unwrap_or(default)
+    }
+
+    /// If an item's message resolves an alert, returns the messages that have notified the account of it, oldest first.
+    pub(crate) fn ended_notifications(&self, account: AccountId, item: &Reference) -> impl Iterator<Item = Seq> {
+        let level = self.rooms.get(item.room).map(|room| self.notification_level(account, room));
+        let has_notified = move |seq: &Seq| {
+            [(Audience::Account(account), true), (Audience::Readers, false)].into_iter().any(|(audience, is_own)| {
+                let reason = self.inbox.reason(audience, item.room, *seq);
+                level.zip(reason).is_some_and(|(level, reason)| notifies(level, reason, is_own))
+            })
+        };
+        self.inbox.resolved.get(&(item.room, item.seq)).into_iter().flatten().copied().filter(has_notified)
     }
 
     /// Returns the Lamport time after which an account's inbox items are from `time_ms` or later.
@@ -109,5 +122,15 @@ impl State {
             if is_earlier(middle) { low = middle } else { high = middle - 1 }
         }
         Lamport(low)
+    }
+}
+
+/// Returns whether an account with this level for a room gets an item. `is_personal` is false for a shared item.
+fn notifies(level: NotificationLevel, reason: InboxReason, is_personal: bool) -> bool {
+    match reason {
+        InboxReason::Escalation => true,
+        InboxReason::Mention | InboxReason::Alert if level == NotificationLevel::Left => is_personal,
+        InboxReason::Mention | InboxReason::Alert | InboxReason::Invitation => level != NotificationLevel::Muted,
+        InboxReason::Direct | InboxReason::Message => level == NotificationLevel::All,
     }
 }

@@ -139,9 +139,7 @@ impl State {
         // An edit replaces only the text, and nothing records which of the mentions are in the title.
         let withdraws = self.inbox.title_mentions.get(&(room, seq)).is_none();
         for &(audience, item) in existing.iter().filter(|(audience, _)| withdraws && !wanted.contains(audience)) {
-            if let Audience::Account(account) = audience {
-                self.read_markers.remove_mention(account, room, seq);
-            }
+            self.withdraw_mention(audience, room, seq);
             // A direct message notifies with or without the mention.
             if !is_direct {
                 self.inbox.remove(audience, item);
@@ -151,10 +149,21 @@ impl State {
             if let Audience::Account(account) = audience {
                 self.read_markers.add_mention(account, room, seq);
                 if self.has_alerting() && self.read_markers.of(account, room) >= Some(seq) {
-                    self.read_markers.late_mentions.insert((account, room, seq));
+                    self.read_markers.late_mentions.by_name.insert((account, room, seq));
                 }
+            } else if self.has_alerting() {
+                let entry = self.entry(sender.owner, sender.author);
+                self.read_markers.late_mentions.add_for_everyone((room, seq), entry);
             }
             self.add_item(audience, location, sender, InboxReason::Mention);
+        }
+    }
+
+    fn withdraw_mention(&mut self, audience: Audience, room: RoomId, seq: Seq) {
+        match audience {
+            Audience::Account(account) => self.read_markers.remove_mention(account, room, seq),
+            Audience::Readers => drop(self.read_markers.late_mentions.of_everyone.remove(&(room, seq))),
+            Audience::Followers => {}
         }
     }
 
@@ -176,9 +185,7 @@ impl State {
     /// Removes the items and mentions of a deleted message.
     pub(super) fn withdraw_items(&mut self, room: RoomId, seq: Seq) {
         for (audience, item, _) in self.inbox.of_message(room, seq).collect::<Vec<_>>() {
-            if let Audience::Account(account) = audience {
-                self.read_markers.remove_mention(account, room, seq);
-            }
+            self.withdraw_mention(audience, room, seq);
             self.inbox.remove(audience, item);
         }
     }

@@ -49,7 +49,7 @@ impl State {
             return;
         }
         let is_evictable = self.is_marker_evictable(account, room);
-        self.read_markers.clear_late_mentions(account, room, seq);
+        self.read_markers.late_mentions.mark_read(account, room, seq);
         let seq = self.read_markers.advanced(account, room, seq);
         if self.level >= FeatureLevel::AGING {
             if is_evictable && self.read_markers.of(account, room).is_none() {

@@ -192,7 +192,10 @@ impl InboxStream {
             if let (Some(file), Some(base_url)) = (&mut item.file, &self.base_url) {
                 file.url = format!("{base_url}{}", file.attachment.path());
             }
-            self.encoding.write(self.encoding.format.inbox_item(&self.topic, &item).as_bytes(), out);
+            let format = self.encoding.format;
+            for event in format.clear_events(&self.topic, &item).chain([format.inbox_item(&self.topic, &item)]) {
+                self.encoding.write(event.as_bytes(), out);
+            }
         }
     }
 }

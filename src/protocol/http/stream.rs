@@ -167,11 +167,15 @@ impl StreamFormat {
     pub(super) fn control(self, event: &str, rooms: &str, now_ms: u64, history_changed: bool) -> String {
         let sent =
             NtfyEvent { id: event, time: now_ms / 1000, event, topic: rooms, history_changed, ..NtfyEvent::default() };
+        self.named_event(&sent)
+    }
+
+    fn named_event(self, sent: &NtfyEvent<'_>) -> String {
         match self {
-            StreamFormat::Json => text(&sent) + "\n",
-            StreamFormat::Sse => format!("event: {event}\ndata: {}\n\n", text(&sent)),
+            StreamFormat::Json => text(sent) + "\n",
+            StreamFormat::Sse => format!("event: {}\ndata: {}\n\n", sent.event, text(sent)),
             StreamFormat::Raw => "\n".to_string(),
-            StreamFormat::Socket => text(&sent),
+            StreamFormat::Socket => text(sent),
         }
     }
 
@@ -183,9 +187,8 @@ impl StreamFormat {
         let file = item.file.as_deref();
         let own_text = file.map(|file| file_text(&file.notice.text, &file.attachment));
         // The app does not ring for a notification that replaces another, so only a resolution shares its sequence id.
-        let can_resolve = matches!(item.reason, InboxReason::Alert | InboxReason::Mention | InboxReason::Direct);
-        let sequence =
-            item.replaces.or(can_resolve.then_some(item.seq)).map(|seq| format!("{}-{}", item.room_id.0, seq.0));
+        let can_resolve = !matches!(item.reason, InboxReason::Invitation | InboxReason::Message);
+        let sequence = item.replaces.or(can_resolve.then_some(item.seq)).map(|seq| sequence_id(item, seq));
         let sent = NtfyEvent {
             sequence_id: sequence.as_deref().unwrap_or_default(),
             id: &id,
@@ -209,6 +212,17 @@ impl StreamFormat {
             StreamFormat::Raw => json_line::unbroken(&format!("{title}: {message}")) + "\n",
             StreamFormat::Socket => object(),
         }
+    }
+
+    /// Returns the events that remove the notifications that an item ends. They precede the item. Their ids have the form
+    /// of a message part, so a client that resumes from one still gets the item.
+    pub(super) fn clear_events(self, topic: &str, item: &InboxItem) -> impl Iterator<Item = String> {
+        item.clears.iter().zip(1..).filter_map(move |(seq, part)| {
+            let (id, sequence_id) = (&format!("{}-0{part}", item.id.message_id()), &sequence_id(item, *seq));
+            let (time, event) = (item.time / 1000, "message_clear");
+            let sent = NtfyEvent { id, time, event, topic, sequence_id, ..NtfyEvent::default() };
+            (self != StreamFormat::Raw).then(|| self.named_event(&sent))
+        })
     }
 
     /// Returns the time and the bytes of the first encoded event. Not for `Raw`, which has no ids.
@@ -273,6 +287,11 @@ pub(super) fn json(
         history_changed: false,
     };
     presented(sent, (&notice.title, stored), presentation)
+}
+
+/// Returns the id of the notification for a message in an item's room.
+fn sequence_id(item: &InboxItem, seq: Seq) -> String {
+    format!("{}-{}", item.room_id.0, seq.0)
 }
 
 /// Returns a title that says who wrote an item and where, after the message's own title.

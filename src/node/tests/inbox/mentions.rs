@@ -76,20 +76,33 @@ fn an_edit_keeps_a_mention_in_the_title() {
 
 #[test]
 fn a_mention_that_an_edit_adds_to_a_read_message_is_unread_until_the_room_is_read_again() {
-    let mut team = Team::new();
-    let read = |team: &mut Team| {
-        team.request(BOB, Request::Seen { room: LOBBY, seq: Seq(1) });
+    let read = |team: &mut Team, conn| {
+        team.request(conn, Request::Seen { room: LOBBY, seq: Seq(1) });
         team.server.run(2 * limits::READ_MARKERS_INTERVAL.as_ms());
     };
     let unread = |team: &mut Team| {
-        let lobby = team.server.node.state().room(LOBBY).unwrap();
-        let count = rooms::room_info(&team.server.node.view, BOB, lobby).unread.1;
-        (count, team.page(BOB, StartAt::Last(1)).items[0].unread)
+        [ANN, BOB, CY].map(|conn| {
+            let lobby = team.server.node.state().room(LOBBY).unwrap();
+            let count = rooms::room_info(&team.server.node.view, conn, lobby).unread.1;
+            let items = team.page(conn, StartAt::Last(1)).items;
+            assert_eq!(items.iter().filter(|item| item.unread).count() as u64, count);
+            count
+        })
     };
-    team.post(ANN, LOBBY, "who can look?");
-    read(&mut team);
-    team.edit("@bob, can you look?");
-    assert_eq!(unread(&mut team), (1, true));
-    read(&mut team);
-    assert_eq!(unread(&mut team), (0, false));
+    for text in ["@bob @cy, can you look?", "@all, can you look?"] {
+        let mut team = Team::new();
+        team.post(ANN, LOBBY, "who can look?");
+        read(&mut team, ANN);
+        read(&mut team, BOB);
+        team.edit(text);
+        assert_eq!(unread(&mut team), [0, 1, 1], "{text}");
+        read(&mut team, CY);
+        assert_eq!(unread(&mut team), [0, 1, 0], "{text}");
+        team.edit("never mind");
+        assert_eq!(unread(&mut team), [0, 0, 0], "{text}");
+        team.edit(text);
+        assert_eq!(unread(&mut team), [0, 1, 1], "{text}");
+        read(&mut team, BOB);
+        assert_eq!(unread(&mut team), [0, 0, 1], "{text}");
+    }
 }
