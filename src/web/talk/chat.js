@@ -348,6 +348,7 @@ export class Chat {
     setTimeout(() => this.#show_warnings(), WARNING_DELAY_MS_MAX);
   }
 
+  /** @returns {void} */
   #show_warnings() {
     for (const text of this.#warnings.splice(0)) this.by.note(text);
   }
