@@ -2,6 +2,7 @@
 
 use std::fs::{self, OpenOptions};
 use std::os::unix::fs::FileExt;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -37,7 +38,7 @@ fn the_simulated_disk_loses_only_unsynced_data() {
     for seed in 0..60 {
         let mut rng = Rng::new(seed);
         let path = directory.path().join(format!("{seed}"));
-        let sync = |directory: &std::path::Path| fs::File::open(directory).and_then(|f| f.sync_all()).expect("a sync");
+        let sync = |directory: &Path| fs::File::open(directory).and_then(|f| f.sync_all()).expect("a sync");
         fs::create_dir(&path).expect("a directory");
         sync(directory.path());
         fs::write(path.join("lost"), b"its name isn't synced").expect("a file");
@@ -68,7 +69,15 @@ fn the_simulated_disk_loses_only_unsynced_data() {
         assert!(!path.join("file.tmp").exists());
     }
     assert!(outcomes.iter().all(|&count| (5..55).contains(&count)), "{outcomes:?}");
+    // A process that another test is spawning holds copies of this test's descriptors until it has been executed.
+    wait_until("no file on the disk is open", || !is_in_use(directory.path()));
     session.umount_and_join().expect("the mount is unused");
+}
+
+fn is_in_use(directory: &Path) -> bool {
+    let entries = |path: &Path| fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.path());
+    let mut descriptors = entries(Path::new("/proc")).flat_map(|process| entries(&process.join("fd")));
+    descriptors.any(|descriptor| fs::read_link(descriptor).is_ok_and(|file| file.starts_with(directory)))
 }
 
 /// Checks that a server whose disk fails logs the cause and exits with code 6, that the other servers keep working, and
