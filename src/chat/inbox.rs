@@ -198,13 +198,13 @@ impl Inbox {
         self.tables[locate(Audience::Followers).0].of_message(room, seq).any(|(_, item)| item.replaces().is_some())
     }
 
-    /// Returns the number of messages after `seq` in which another user mentions everyone.
-    pub fn mentions_of_everyone(&self, account: AccountId, room: RoomId, seq: Seq) -> usize {
+    /// Returns the log entries in which another user mentions everyone, for the messages after `seq`.
+    pub fn mentions_of_everyone(&self, account: AccountId, room: RoomId, seq: Seq) -> impl Iterator<Item = LogIndex> {
         let table = &self.tables[locate(Audience::Readers).0];
         let mentions = table.mentions.range((room, seq.next(), Lamport(0))..=(room, Seq(u64::MAX), Lamport(u64::MAX)));
         let items =
-            mentions.rev().take(limits::MENTIONS_MAX).filter_map(|(.., id)| table.items.get(&(NO_ACCOUNT, *id)));
-        items.filter(|item| item.author != Some(account)).count()
+            mentions.rev().take(limits::MENTIONS_MAX).filter_map(|(.., id)| table.items.entry(&(NO_ACCOUNT, *id)));
+        items.filter(move |item| item.value.author != Some(account)).map(|item| LogIndex(item.rank))
     }
 
     /// Removes a batch of items whose events retention has removed. Items of deleted rooms and accounts also stay until

@@ -74,9 +74,14 @@ fn a_resolution_ends_the_escalations_on_a_phone_even_if_the_room_is_muted() {
     };
     request(&cluster, "POST /ops/disk?priority=4&title=full", "");
     wait_until("both steps have escalated", || trays()[2].1 == 2);
+    // Ann's phone already shows the alert and its first escalation.
+    let before = poll(&cluster, "server1", &accounts[0].topic, &accounts[0].token, "all");
+    act("ann", json!({"notification_level": {"room": room, "level": "muted"}}));
     request(&cluster, "POST /ops/disk?tags=resolved&title=ok", "");
+    let after = poll(&cluster, "server1", &accounts[0].topic, &accounts[0].token, before[1]["id"].as_str().unwrap());
     let resolved = || vec!["ok (web in ops)".to_string()];
-    assert_eq!(trays(), [(resolved(), 2), (resolved(), 1), (resolved(), 2), (Vec::new(), 0)]);
+    assert_eq!(notification_tray(&[before, after].concat()), (resolved(), 2));
+    assert_eq!(trays()[1..], [(resolved(), 1), (resolved(), 2), (Vec::new(), 0)]);
 
     // A resolution that mentions the user rings, and still ends the alert's notification.
     request(&cluster, "POST /ops/load?priority=4&title=high", "@bob");

@@ -9,7 +9,7 @@ use super::super::rooms::Room;
 use super::State;
 use crate::limits;
 use crate::model::{INBOX_TOPIC_PREFIX, InboxReason, NotificationLevel, Privacy};
-use crate::types::{AccountId, Lamport, Seq};
+use crate::types::{AccountId, Lamport, LogIndex, Seq};
 
 /// The references for one page of an inbox.
 #[derive(Debug, Default)]
@@ -74,18 +74,24 @@ impl State {
         let level = self.notification_level(account, room);
         let is_wanted = match item.reason {
             _ if item.replaces().is_some() && has_resolutions => {
-                notifies(level, InboxReason::Alert, false) || self.ended_notifications(account, item).next().is_some()
+                let own_reason = |seq| self.inbox.reason(Audience::Account(account), room.id, seq);
+                let mut reasons = self.ended_notifications(account, item).filter_map(own_reason);
+                notifies(level, InboxReason::Alert, false) || reasons.any(|reason| notifies(level, reason, true))
             }
             InboxReason::Alert if item.replaces().is_some() => false,
             reason => notifies(level, reason, is_personal),
         };
-        // Ids grow with the log index, so an account sees only the items that were added after it was created.
         is_wanted
             && item.author != Some(account)
-            && self.id_at(*index) > account.0
+            && self.existed_at(account, *index)
             && *index > self.trimmed
             && !self.is_deleted(room.id, item.quotes)
             && is_readable(room)
+    }
+
+    /// Returns whether an account is older than a log entry. Ids grow with the log index.
+    pub(super) fn existed_at(&self, account: AccountId, index: LogIndex) -> bool {
+        self.id_at(index) > account.0
     }
 
     fn notification_level(&self, account: AccountId, room: &Room) -> NotificationLevel {
@@ -94,16 +100,14 @@ impl State {
         self.notification_settings.level(account, room.id).unwrap_or(default)
     }
 
-    /// If an item's message resolves an alert, returns the messages that have notified the account of it, oldest first.
+    /// If an item's message resolves an alert, returns the messages that may have notified the account of it, oldest
+    /// first. The account's level may have changed since.
     pub(crate) fn ended_notifications(&self, account: AccountId, item: &Reference) -> impl Iterator<Item = Seq> {
-        let level = self.rooms.get(item.room).map(|room| self.notification_level(account, room));
-        let has_notified = move |seq: &Seq| {
-            [(Audience::Account(account), true), (Audience::Readers, false)].into_iter().any(|(audience, is_own)| {
-                let reason = self.inbox.reason(audience, item.room, *seq);
-                level.zip(reason).is_some_and(|(level, reason)| notifies(level, reason, is_own))
-            })
+        let is_addressed = move |seq: &Seq| {
+            let mut audiences = [Audience::Account(account), Audience::Readers].into_iter();
+            audiences.any(|audience| self.inbox.reason(audience, item.room, *seq).is_some())
         };
-        self.inbox.resolved.get(&(item.room, item.seq)).into_iter().flatten().copied().filter(has_notified)
+        self.inbox.resolved.get(&(item.room, item.seq)).into_iter().flatten().copied().filter(is_addressed)
     }
 
     /// Returns the Lamport time after which an account's inbox items are from `time_ms` or later.

@@ -28,8 +28,9 @@ impl State {
         let read = marker.unwrap_or(if room.privacy() == Privacy::Everybody { room.seq } else { Seq(0) });
         let uncounted = self.read_markers.own.after(account, (room.id, read), &self.deleted)
             + self.deleted.count(room.id, read.next().0..room.seq.next().0);
+        let of_everyone = self.inbox.mentions_of_everyone(account, room.id, marker.unwrap_or_default());
         let mentions = self.read_markers.mentions(account, room.id)
-            + self.inbox.mentions_of_everyone(account, room.id, marker.unwrap_or_default());
+            + of_everyone.filter(|index| self.existed_at(account, *index)).count();
         Unread { messages: room.seq.0 - read.0 - uncounted, mentions: mentions as u64, uncounted }
     }
 

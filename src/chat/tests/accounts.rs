@@ -18,7 +18,7 @@ impl TestLog {
         }
     }
 
-    fn register(&mut self, by: Actor, user: &str, holder: u8) -> Result<(), ErrorCode> {
+    pub(super) fn register(&mut self, by: Actor, user: &str, holder: u8) -> Result<(), ErrorCode> {
         let key = Some(new_key(holder));
         let (name, rank, password, invitation) = (name(user), AccountRole::Member, None, None);
         self.change(by, user, Change::Register { name, password, rank, key, invitation }).0

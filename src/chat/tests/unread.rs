@@ -2,7 +2,9 @@
 
 use super::accounts::new_key;
 use super::*;
+use crate::chat::command::Actor;
 use crate::chat::inbox::Audience;
+use crate::chat::mentions::Mentions;
 use crate::model::{AccountRole, Amendment, RoomChange, RoomRole};
 use crate::types::FeatureLevel;
 use crate::util::rng::Rng;
@@ -147,6 +149,18 @@ fn a_post_with_a_token_is_unread_only_if_it_notifies_the_account() {
     log.post_text(script, LOBBY, "started");
     log.post_text(script, LOBBY, "@ann failed");
     assert_eq!(unread(&log, "ann", LOBBY), (1, 1));
+}
+
+#[test]
+fn a_mention_of_everyone_is_not_unread_for_a_later_account() {
+    let (mut log, [ann, ..]) = aging();
+    log.next(ann, |head, user| {
+        let act = Operation::Post { room: LOBBY, text: "@all".into(), dedup: None };
+        let mentions = Mentions { accounts: Vec::new(), everyone: true };
+        Command::Mentioning((SequencedOperation { head, user, act }, mentions).into())
+    });
+    log.register(Actor::Anonymous, "dee", 9).unwrap();
+    assert_eq!(["bob", "dee"].map(|user| unread(&log, user, LOBBY).1), [1, 0]);
 }
 
 #[test]

@@ -198,7 +198,11 @@ pub(super) fn room_line(info: &RoomInfo) -> String {
         (_, true) => "(private, archived) ",
         (_, false) => "(private) ",
     };
-    let unread = if info.unread.0 > 0 { format!("({} unread) ", format_unread(info)) } else { String::new() };
+    let unread = match info.unread {
+        (0, 0) => String::new(),
+        (0, mentions) => format!("({mentions} mentioning you) "),
+        _ => format!("({} unread) ", format_unread(info)),
+    };
     let (name, topic) = (render::padded(&render::sanitize(&info.name), 20), render::sanitize(&info.topic));
     format!("{name} {:>4} online {:>7} messages  {unread}{kind}{topic}", info.members, info.seq).trim_end().to_string()
 }

@@ -48,6 +48,16 @@ fn a_restore_does_not_report_displayed_messages_as_unread() {
 }
 
 #[test]
+fn a_mention_is_reported_even_if_its_message_was_read() {
+    let mut chat = join_with_unread(0);
+    chat.event(Event::HistoryChanged(HistoryChange { subscriptions: Vec::new() }));
+    chat.event(opened(SessionId(10)));
+    let rooms = vec![info(ROOM, "lobby", 0), RoomInfo { unread: (0, 1), ..info(RoomId(2), "ops", 0) }];
+    chat.event(Event::Rooms { ticket: chat.last_query(), rooms, more: false });
+    assert!(chat.printed("unread mentions in ops;"), "{:?}", chat.lines);
+}
+
+#[test]
 fn the_topic_is_read_from_the_latest_state() {
     let mut chat = Harness::in_lobby();
     chat.typed("/topic");
