@@ -312,8 +312,9 @@ impl Checker {
         };
         let (gone, now) =
             (Vec::from_iter(self.model.alerts.iter().filter(|it| is_gone(it)).cloned()), self.replica.clock().age_ms);
-        // Alerts that are merged into the continued one leave the model when it gets the message.
-        self.model.alerts.retain(|it| continues || !gone.contains(it));
+        // Alerts that are merged into the continued one leave the model when it gets the message. One that was marked as
+        // done is not open either, but the servers keep it.
+        self.model.alerts.retain(|it| continues || it.state.is_none() || !gone.contains(it));
         for alert in gone {
             if !alert.is_certain {
                 self.may_close.insert((alert.room, alert.slot));
