@@ -65,12 +65,7 @@ impl AlertChange {
             AlertChange::OnCall(users) => users.iter().map(|user| &*user.shown).collect(),
             AlertChange::Monitor(..) => BTreeSet::new(),
         };
-        match code {
-            ErrorCode::NoSuchAccount | ErrorCode::NotReader if !users.is_empty() => {
-                format!("{}: {code}", Vec::from_iter(users).join(" or "))
-            }
-            _ => code.to_string(),
-        }
+        code.message_for_users(&Vec::from_iter(users))
     }
 
     pub(crate) fn text_bytes(&self) -> usize {

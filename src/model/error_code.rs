@@ -1,5 +1,6 @@
 //! Error codes. Each has a number for the binary formats, a stable name for programs, and a message for users.
 
+use std::borrow::Borrow;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -272,6 +273,16 @@ impl ErrorCode {
         match room.strip_prefix('@').filter(|_| self == ErrorCode::NoSuchRoom) {
             Some(user) => format!("no such room; for a direct message, use `syncnet send --to {user}`"),
             None => self.to_string(),
+        }
+    }
+
+    /// Returns the message for a rejected request that names these users. The code does not say which one is at fault.
+    pub(crate) fn message_for_users(self, users: &[impl Borrow<str>]) -> String {
+        match self {
+            ErrorCode::NoSuchAccount | ErrorCode::NotReader if !users.is_empty() => {
+                format!("{}: {self}", users.join(" or "))
+            }
+            _ => self.to_string(),
         }
     }
 

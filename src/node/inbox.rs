@@ -253,7 +253,7 @@ fn inbox_item(
     let room = view.state.room_name(Some(account), view.state.room(item.room)?).to_string();
     let text =
         if item.reason == InboxReason::Invitation { format!("invited you to {room}") } else { notice.text.to_string() };
-    let mut clears: Vec<_> = view.state.ended_notifications(account, item).take_while(|_| has_resolutions).collect();
+    let mut clears = if has_resolutions { view.state.ended_notifications(account, item).collect() } else { Vec::new() };
     let replaces = item.replaces().filter(|_| has_resolutions).map(|notified| clears.pop().unwrap_or(notified));
     Some(InboxItem {
         id,

@@ -71,7 +71,9 @@ impl State {
         is_readable: impl Fn(&Room) -> bool,
     ) -> bool {
         let Some(room) = self.rooms.get(item.room) else { return false };
-        let level = self.notification_level(account, room);
+        let default =
+            if room.privacy() == Privacy::Direct { NotificationLevel::All } else { NotificationLevel::Mentions };
+        let level = self.notification_settings.level(account, room.id).unwrap_or(default);
         let is_wanted = match item.reason {
             _ if item.replaces().is_some() && has_resolutions => {
                 let own_reason = |seq| self.inbox.reason(Audience::Account(account), room.id, seq);
@@ -92,12 +94,6 @@ impl State {
     /// Returns whether an account is older than a log entry. Ids grow with the log index.
     pub(super) fn existed_at(&self, account: AccountId, index: LogIndex) -> bool {
         self.id_at(index) > account.0
-    }
-
-    fn notification_level(&self, account: AccountId, room: &Room) -> NotificationLevel {
-        let default =
-            if room.privacy() == Privacy::Direct { NotificationLevel::All } else { NotificationLevel::Mentions };
-        self.notification_settings.level(account, room.id).unwrap_or(default)
     }
 
     /// If an item's message resolves an alert, returns the messages that may have notified the account of it, oldest

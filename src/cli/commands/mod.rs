@@ -304,10 +304,7 @@ impl Output {
 
 /// Describes the rejection of a request that names these users.
 fn account_rejection(code: ErrorCode, users: &[String]) -> String {
-    match code {
-        ErrorCode::NoSuchAccount => format!("{}: {code}", render::sanitize(&users.join(" or "))),
-        _ => code.to_string(),
-    }
+    render::sanitize(&code.message_for_users(users))
 }
 
 #[cfg(test)]

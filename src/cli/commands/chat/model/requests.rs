@@ -84,19 +84,21 @@ pub(super) enum PendingRequest {
 impl PendingRequest {
     /// Returns true for a command that changes something that outlasts this chat, other than by posting a message.
     pub fn is_change(&self) -> bool {
-        use PendingRequest::{AlertAction, Change, Confirm, Create, CreatePrivate, Delete, Role, Topic};
+        use NotificationCommand::{Configure, ReopenMessage};
         matches!(
             self,
-            Change | Role(_) | Delete(..) | Topic | Confirm(_) | AlertAction(_) | Create(_) | CreatePrivate(_)
-        ) || matches!(
-            self,
-            PendingRequest::CloseAlertsOf(_) | PendingRequest::CloseAlert | PendingRequest::Configure(..)
-        ) || matches!(
-            self,
-            PendingRequest::AlertSettings(
-                _,
-                NotificationCommand::Configure(_) | NotificationCommand::ReopenMessage(..)
-            )
+            Self::Change
+                | Self::Role(_)
+                | Self::Delete(..)
+                | Self::Topic
+                | Self::Confirm(_)
+                | Self::Configure(..)
+                | Self::AlertAction(_)
+                | Self::Create(_)
+                | Self::CreatePrivate(_)
+                | Self::CloseAlertsOf(_)
+                | Self::CloseAlert
+                | Self::AlertSettings(_, Configure(_) | ReopenMessage(..))
         )
     }
 }
