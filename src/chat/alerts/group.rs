@@ -172,15 +172,22 @@ impl GroupState {
         let (was_complete, was_resolved) = (self.omitted.is_none(), !self.is_firing());
         // A delayed copy must not bring back a member that a newer notification has left out.
         let is_delayed = self.lacks_newer(report, now) || self.ended_until(report, now) > 0;
-        let is_ignored =
-            |alert: &GroupMember| is_delayed && alert.is_firing && self.details.unreported.contains(&alert.fingerprint);
+        // Nor does the end of an earlier occurrence say anything about such a member.
+        let is_earlier = |alert: &GroupMember| {
+            self.position(alert.fingerprint)
+                .is_ok_and(|at| (1..self.members[at].alert.time_ms).contains(&alert.time_ms))
+        };
+        let is_ignored = |alert: &GroupMember| {
+            self.details.unreported.contains(&alert.fingerprint)
+                && if alert.is_firing { is_delayed } else { is_earlier(alert) }
+        };
         let ignored: Vec<u64> =
             report.members.iter().filter(|alert| is_ignored(alert)).map(|alert| alert.fingerprint).collect();
         let mut merged = self.merge_except(report, &ignored, now);
 
         // The end of an unreported member is news, although it had stopped counting as firing.
-        merged.has_news |=
-            report.members.iter().any(|it| !it.is_firing && self.details.unreported.contains(&it.fingerprint));
+        let mut ends = report.members.iter().filter(|it| !it.is_firing && !ignored.contains(&it.fingerprint));
+        merged.has_news |= ends.any(|it| self.details.unreported.contains(&it.fingerprint));
         let is_new_incident = was_resolved && self.is_firing();
         let is_named = |fingerprint: &u64| lists(report, *fingerprint) && !ignored.contains(fingerprint);
         let mut unreported = std::mem::take(&mut self.details.unreported);

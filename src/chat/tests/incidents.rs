@@ -44,6 +44,18 @@ fn a_silenced_member_does_not_keep_its_group_open() {
 }
 
 #[test]
+fn the_delayed_end_of_an_earlier_occurrence_does_not_end_a_silence() {
+    let (mut log, [ann, ..]) = at_level_8();
+    let both = group(&[(1, FIRING, 30), (2, FIRING, 30)], 0);
+    log.report(ann, both.clone());
+    log.report(ann, group(&[(2, RESOLVED, 40)], 0));
+    assert_eq!(log.report(ann, group(&[(1, RESOLVED, 20)], 0)), None);
+    assert_eq!(log.report(ann, both), None, "a delayed copy");
+    assert_eq!(log.open_alerts(), []);
+    assert!(log.report(ann, group(&[(1, RESOLVED, 50)], 0)).is_some(), "the end of the silenced occurrence");
+}
+
+#[test]
 fn a_member_fires_again_as_soon_as_its_silence_ends() {
     let (mut log, [ann, ..]) = at_level_8();
     let resolution = group(&[(2, RESOLVED, 20)], 0);
