@@ -20,6 +20,8 @@ const BACKDATED_MS: u64 = 600_000;
 pub enum Muting {
     Never,
     Silences,
+    /// The even hosts are silenced, then the odd ones, then none. The group looks like two, which are then merged.
+    RollingMaintenance,
     /// An even host is a warning, which the next host inhibits: the critical alert of the same instance.
     Inhibition,
 }
@@ -50,6 +52,7 @@ pub struct Site {
     pub max_alerts: Option<usize>,
     pub muting: Muting,
     silenced: BTreeSet<u64>,
+    changes: u64,
     name: String,
     label: &'static str,
     hosts: u64,
@@ -81,11 +84,13 @@ impl Notification {
 }
 
 /// Returns two sites that use the same group key.
-pub fn draw_pair(group: usize, rooms: usize, rng: &mut Rng) -> [Site; 2] {
+pub fn draw_pair(group: usize, rooms: usize, has_maintenance: bool, rng: &mut Rng) -> [Site; 2] {
     let (room, difference, shares_url) = (rng.below(rooms as u64) as usize, rng.below(4), rng.chance(50));
     let hosts = if rng.chance(20) { rng.between(TRACKED_MAX + 1, 300) } else { rng.between(1, 6) };
     let max_alerts = rng.chance(25).then(|| rng.between(1, 3) as usize);
-    let mutings = [Muting::Never, Muting::Never, Muting::Silences, Muting::Inhibition];
+    let [first, second] =
+        if has_maintenance { [Muting::RollingMaintenance; 2] } else { [Muting::Silences, Muting::Inhibition] };
+    let mutings = [Muting::Never, Muting::Never, first, second];
     let muting =
         if hosts <= TRACKED_MAX && max_alerts.is_none() { *rng.pick(&mutings).expect("a kind") } else { Muting::Never };
     [0, 1].map(|side| {
@@ -108,6 +113,7 @@ pub fn draw_pair(group: usize, rooms: usize, rng: &mut Rng) -> [Site; 2] {
             max_alerts,
             muting,
             silenced: BTreeSet::new(),
+            changes: 0,
             name: format!("Group{group}"),
             label,
             hosts,
@@ -143,7 +149,18 @@ impl Site {
             self.silenced = (0..self.hosts).filter(|_| rng.chance(35)).collect();
             self.repeat();
         }
-        let (starts, ends) = *rng.pick(&[(0, 100), (0, 100), (100, 0), (40, 0), (0, 50), (30, 30)]).expect("rates");
+        let (mut starts, mut ends) =
+            *rng.pick(&[(0, 100), (0, 100), (100, 0), (40, 0), (0, 50), (30, 30)]).expect("rates");
+        if self.muting == Muting::RollingMaintenance {
+            // All hosts fire during the three phases, and change at random in the fourth.
+            let phase = self.changes % 4;
+            self.silenced = (0..self.hosts).filter(|host| host % 2 == phase).collect();
+            self.repeat();
+            if phase < 3 {
+                (starts, ends) = (100, 0);
+            }
+        }
+        self.changes += 1;
         for host in 0..self.hosts {
             let episode = match self.firing.get(&host) {
                 Some(&start) if rng.chance(ends) => Episode { start, end: Some(now) },

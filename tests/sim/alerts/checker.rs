@@ -14,6 +14,7 @@ use syncnet::types::{ClientSeq, LogIndex, RoomId, Seq, SessionId};
 
 use super::USERS;
 use super::alertmanager::{Muting, Notification, Site};
+use super::delivered::{Arrival, Delivered, Evidence};
 use super::escalation::Policy;
 use super::inboxes::Inboxes;
 use super::jobs::{JOBS, Monitor, PUNCTUAL};
@@ -22,8 +23,6 @@ use super::users::{Rooms, Targets};
 use super::webhooks::LINK_PREFIX;
 use crate::sim::coverage::Coverage;
 
-/// A notification that is delayed for this long may reopen its alert.
-const REORDER_WINDOW_MS: u64 = 30_000;
 /// How much log age may pass between the due time of an escalation or a notice and its message. The leader proposes it again if the
 /// alert changes meanwhile, and a hung disk can delay that.
 const TIMER_SLACK_MS: u64 = 5_000;
@@ -31,19 +30,6 @@ const TIMER_SLACK_MS: u64 = 5_000;
 const TIME_TOLERANCE_MS: u64 = 60_000;
 /// The monitors count as the sites from this number on.
 pub const FIRST_JOB_SITE: usize = 100;
-
-/// What has been delivered of a site's notifications.
-#[derive(Default)]
-struct Delivered {
-    newest: usize,
-    /// The host and start time of every alert that was reported as firing.
-    episodes: BTreeSet<(u64, u64)>,
-    hosts: BTreeSet<u64>,
-    was_late: bool,
-    was_reordered: bool,
-    /// What the newest notification has reported as firing.
-    firing: BTreeSet<(u64, u64)>,
-}
 
 /// The inputs that are not in the log.
 pub struct Senders<'a> {
@@ -209,39 +195,13 @@ impl Checker {
     ) -> Result<(), String> {
         let notification = &senders.sent[number];
         let (site, is_tracked) = (notification.site, senders.sites[notification.site].is_fully_tracked());
-        let delivered = self.delivered.entry(site).or_default();
-        delivered.was_late |= stamp.time_ms >= notification.created_ms + REORDER_WINDOW_MS;
-        let is_newest = number >= delivered.newest;
-        let has_new_host = is_newest && is_tracked && notification.firing().any(|it| !delivered.hosts.contains(&it.0));
-        let is_repeat =
-            is_tracked && !delivered.was_late && notification.firing().all(|it| delivered.episodes.contains(&it));
-        delivered.was_reordered |= !is_newest;
-        // After a reordering, a silence that was lifted cannot be told from one that was added.
-        let is_ambiguous = delivered.was_reordered && senders.sites[site].muting != Muting::Never;
-        let is_clear = is_tracked && !delivered.was_reordered;
-        let last_start = delivered.episodes.iter().map(|(_, start)| *start).max();
-        let ends_group = notification
-            .listed
-            .iter()
-            .any(|(host, it)| delivered.firing.contains(&(*host, it.start)) && it.end > last_start);
-        let must_resolve = is_clear && !notification.is_firing && ends_group;
-        let omits_firing =
-            delivered.firing.iter().any(|(host, _)| notification.listed.iter().all(|(other, _)| other != host));
-        let is_all_new = notification
-            .listed
-            .iter()
-            .all(|(host, it)| it.end.is_none() && !delivered.episodes.contains(&(*host, it.start)));
-        if is_newest {
-            delivered.firing = notification.firing().collect();
-        }
-        delivered.newest = delivered.newest.max(number);
-        delivered.hosts.extend(notification.firing().map(|(host, _)| host));
-        delivered.episodes.extend(notification.firing());
-        // A repeat that lacks a member because of a new silence looks like a delayed copy. It lists no done alert again.
-        let is_like_copy = is_repeat && omits_firing && event.is_none() && senders.sites[site].muting != Muting::Never;
-        if is_newest && notification.is_firing && !is_ambiguous && !is_like_copy {
+        let now = self.replica.clock().age_ms;
+        let arrival = Arrival { number, time_ms: stamp.time_ms, age_ms: now, is_posted: event.is_some() };
+        let Evidence { is_newest, has_new_host, is_repeat, is_all_new, must_resolve, omits_firing, requires_alert } =
+            self.delivered.entry(site).or_default().record(&senders.sites[site], notification, &arrival);
+        if requires_alert == Some(true) {
             self.model.firing_sites.insert(site);
-        } else if is_ambiguous || (is_newest && !notification.is_firing && notification.truncated == 0) {
+        } else if requires_alert == Some(false) {
             self.model.firing_sites.remove(&site);
         }
         counts.add("notifications reordered", u64::from(!is_newest));
@@ -272,11 +232,15 @@ impl Checker {
             hosts,
             episodes: notification.firing().collect(),
         };
-        self.check_incident(&message, is_clear && is_all_new, counts)?;
+        self.check_incident(&message, is_all_new, counts)?;
         // The servers can forget hosts that are no longer reported, so a repeat must match the alert's last message.
-        let is_repeat =
-            is_repeat && self.model.in_slot(&message).is_some_and(|it| it.is_certain && it.hosts == message.hosts);
-        let is_new = self.model.post(message, self.replica.clock().age_ms)?;
+        // If that one was delayed and shows a silenced host as resolved, the end of the silence may notify.
+        let is_same = |it: &Alert| {
+            it.hosts == message.hosts
+                && (senders.sites[site].muting == Muting::Never || message.episodes.is_subset(&it.episodes))
+        };
+        let is_repeat = is_repeat && self.model.in_slot(&message).is_some_and(|it| it.is_certain && is_same(it));
+        let is_new = self.model.post(message, now)?;
         ensure!(!is_new || !is_repeat, "a repeat reopened an alert that was marked as done: {notification:?}");
         if state == Some(AlertState::Firing) && !is_repeat {
             self.inboxes.alert(event, self.index, is_new || has_new_host);
@@ -290,8 +254,7 @@ impl Checker {
         Ok(())
     }
 
-    /// Checks whether a message continues the site's open alert or supersedes it. `is_all_new` says that it names only
-    /// occurrences that the servers have not heard of, and that they have had all notifications in order.
+    /// Checks whether a message continues the site's open alert or supersedes it. See [`Evidence::is_all_new`].
     fn check_incident(&mut self, message: &Message, is_all_new: bool, counts: &mut Coverage) -> Result<(), String> {
         if let Some(alert) = self.model.in_slot(message) {
             let has_restarted = |(host, start): &(u64, u64)| {

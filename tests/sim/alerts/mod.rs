@@ -6,12 +6,13 @@
 //! | `alertmanager`, `webhooks` | generate notifications, and deliver them late, repeatedly and out of order |
 //! | `users`, `watchers`, `connection` | send operations, and follow the open alerts and the inboxes |
 //! | `jobs` | sends pings, and has the reference model of a monitor |
-//! | `model`, `escalation`, `inboxes` | the reference models |
+//! | `model`, `delivered`, `escalation`, `inboxes` | the reference models |
 //! | `checker` | applies the committed log to the models |
 
 mod alertmanager;
 mod checker;
 pub mod connection;
+mod delivered;
 mod escalation;
 mod inboxes;
 mod jobs;
@@ -79,7 +80,9 @@ impl Workload {
             Policy::of(world.plan.seed),
             LogIndex(world.oracle.entries().len() as u64),
         );
-        let sites = (0..GROUPS).flat_map(|group| alertmanager::draw_pair(group, ROOMS.len(), &mut rng)).collect();
+        let has_maintenance = world.plan.seed % 4 == 1;
+        let pair = |group| alertmanager::draw_pair(group, ROOMS.len(), has_maintenance, &mut rng);
+        let sites = (0..GROUPS).flat_map(pair).collect();
         let watchers =
             (0..world.servers.len()).map(|at| Watcher::new(world, at, Subject::Alerts(Vec::new()))).collect();
         Ok(Workload { rng, sites, webhooks: Webhooks::default(), jobs: Jobs::default(), users, watchers, checker })

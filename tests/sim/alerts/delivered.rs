@@ -1,0 +1,113 @@
+//! Works out what the servers can know about a site, from the notifications that have reached them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::alertmanager::{Muting, Notification, Site};
+
+/// A notification that is delayed for this long may reopen its alert.
+const REORDER_WINDOW_MS: u64 = 30_000;
+
+#[derive(Default)]
+pub struct Delivered {
+    pub was_late: bool,
+    was_reordered: bool,
+    newest: usize,
+    /// The host and start time of every alert that was reported as firing.
+    episodes: BTreeSet<(u64, u64)>,
+    hosts: BTreeSet<u64>,
+    /// What the newest notification has reported as firing.
+    firing: BTreeSet<(u64, u64)>,
+    /// Whether any alert fired when the newest notification was written, listed or not.
+    is_firing: bool,
+    /// The log age at which each host has last appeared as firing, until its end is reported.
+    appeared_at: BTreeMap<u64, u64>,
+    /// The log age of the last complete resolution.
+    resolved_at: Option<u64>,
+}
+
+/// The arrival of a notification in the log.
+pub struct Arrival {
+    pub number: usize,
+    pub time_ms: u64,
+    pub age_ms: u64,
+    /// False if the servers considered it outdated.
+    pub is_posted: bool,
+}
+
+/// What a notification adds to the earlier ones.
+pub struct Evidence {
+    pub is_newest: bool,
+    pub has_new_host: bool,
+    pub is_repeat: bool,
+    /// Whether it names only occurrences that the servers have not heard of, and all notifications were in order.
+    pub is_all_new: bool,
+    pub must_resolve: bool,
+    /// Whether it lacks a host that the previous one reported as firing.
+    pub omits_firing: bool,
+    /// Whether the site must have an open alert from now on. `None` if that is unchanged.
+    pub requires_alert: Option<bool>,
+}
+
+impl Delivered {
+    pub fn record(&mut self, site: &Site, notification: &Notification, arrival: &Arrival) -> Evidence {
+        let (is_tracked, is_newest) = (site.is_fully_tracked(), arrival.number >= self.newest);
+        self.was_late |= arrival.time_ms >= notification.created_ms + REORDER_WINDOW_MS;
+        self.was_reordered |= !is_newest;
+        let is_clear = is_tracked && !self.was_reordered;
+        let last_start = self.episodes.iter().map(|(_, start)| *start).max();
+        let mut listed = notification.listed.iter();
+        let ends_group =
+            listed.clone().any(|(host, it)| self.firing.contains(&(*host, it.start)) && it.end > last_start);
+        let is_all_new = listed.all(|(host, it)| it.end.is_none() && !self.episodes.contains(&(*host, it.start)));
+        // After a reordering, a silence that was lifted cannot be told from one that was added.
+        let is_ambiguous = self.was_reordered && site.muting != Muting::Never;
+        let is_ignored_copy = !arrival.is_posted && self.is_like_copy(notification, arrival.age_ms);
+        let is_resolution = (is_newest || !self.is_firing) && !notification.is_firing && notification.truncated == 0;
+        let is_news = is_newest && notification.is_firing && !is_ignored_copy;
+        let evidence = Evidence {
+            is_newest,
+            has_new_host: is_newest && is_tracked && notification.firing().any(|it| !self.hosts.contains(&it.0)),
+            is_repeat: is_tracked && !self.was_late && self.knows(notification),
+            is_all_new: is_clear && is_all_new,
+            must_resolve: is_clear && !notification.is_firing && ends_group,
+            omits_firing: self.firing.iter().any(|(host, _)| omits(notification, *host)),
+            requires_alert: if is_ambiguous || is_resolution { Some(false) } else { is_news.then_some(true) },
+        };
+
+        if is_newest {
+            for (host, episode) in &notification.listed {
+                if episode.end.is_some() {
+                    self.appeared_at.remove(host);
+                } else if !self.firing.contains(&(*host, episode.start)) {
+                    self.appeared_at.insert(*host, arrival.age_ms);
+                }
+            }
+            self.newest = arrival.number;
+            (self.firing, self.is_firing) = (notification.firing().collect(), notification.is_firing);
+        }
+        if is_resolution {
+            self.resolved_at = Some(arrival.age_ms);
+        }
+        self.hosts.extend(notification.firing().map(|(host, _)| host));
+        self.episodes.extend(notification.firing());
+        evidence
+    }
+
+    fn knows(&self, notification: &Notification) -> bool {
+        notification.firing().all(|it| self.episodes.contains(&it))
+    }
+
+    /// Returns whether a notification cannot be told from a delayed copy of an earlier one.
+    fn is_like_copy(&self, notification: &Notification, now: u64) -> bool {
+        let is_recent = |at: u64| now < at + REORDER_WINDOW_MS;
+        // The missing host is silenced, or its resolution is still on its way.
+        let omits_recent = self.appeared_at.iter().any(|(host, at)| omits(notification, *host) && is_recent(*at));
+        // `max_alerts` has cut off all firing alerts.
+        let is_like_resolution = notification.firing().next().is_none() && self.resolved_at.is_some_and(is_recent);
+        (self.knows(notification) && omits_recent && notification.truncated == 0) || is_like_resolution
+    }
+}
+
+fn omits(notification: &Notification, host: u64) -> bool {
+    notification.listed.iter().all(|(other, _)| *other != host)
+}
