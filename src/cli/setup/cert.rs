@@ -49,6 +49,7 @@ pub(super) fn run(given: Option<&Path>, out: Option<&Path>, json: bool, step: Ke
         )));
     }
     let mut dropped = issued_names(&directory).unwrap_or_default();
+    let is_renewal = !dropped.is_empty();
     let new_names = names_needing_import(&config, &directory).join(", ");
     prepare_key(&directory, step).map_err(SetupError::Failed)?;
     let mut issued = issue(&config, &directory, Timestamp::now()).map_err(SetupError::Failed)?;
@@ -64,6 +65,12 @@ pub(super) fn run(given: Option<&Path>, out: Option<&Path>, json: bool, step: Ke
         format!(
             "browsers and phones must import the new {BROWSER_AUTHORITY}: the previous one does not cover {new_names}, \
              so they would reject every server that has the new certificate"
+        )
+    });
+    let pinned = is_renewal.then(|| {
+        format!(
+            "an ntfy app that has accepted the previous certificate at a prompt stops notifying once the servers use the \
+             new one; have its user install {BROWSER_AUTHORITY} on the phone first"
         )
     });
     // The file of a server that has joined may list only that server, but all servers share the certificate.
@@ -90,7 +97,7 @@ pub(super) fn run(given: Option<&Path>, out: Option<&Path>, json: bool, step: Ke
     });
     Ok(Report {
         text: if json { issued.json() + "\n" } else { issued.text() + &rotation_advice(&directory, step) },
-        warnings: warning.into_iter().chain(narrower).chain(unannounced).chain(import).collect(),
+        warnings: warning.into_iter().chain(narrower).chain(unannounced).chain(import).chain(pinned).collect(),
     })
 }
 
