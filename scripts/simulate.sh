@@ -3,15 +3,15 @@
 # Runs many simulator seeds on all cores in a release build, and prints their coverage and speed. Fails if a seed
 # violates an invariant, or if any fault occurred too rarely for the number of seeds.
 #
-#   scripts/simulate.sh [--mix standard|swarm|authorization|alerts|membership|files|file-access|homes|health|erasure|integrations|aging|both] [--seeds N] [--from SEED] [--jobs N]
+#   scripts/simulate.sh [--mix standard|swarm|authorization|alerts|membership|files|file-access|homes|health|erasure|integrations|aging|delivery|both] [--seeds N] [--from SEED] [--jobs N]
 #
 # --seeds applies to each mix. To minimize the faults of a failing seed:
 #
-#   scripts/simulate.sh --shrink SEED --mix standard|swarm|early|authorization|alerts|membership|files|file-access|homes|health|erasure|integrations|aging
+#   scripts/simulate.sh --shrink SEED --mix standard|swarm|early|authorization|alerts|membership|files|file-access|homes|health|erasure|integrations|aging|delivery
 
 set -eu
 cd "$(dirname "$(readlink -f "$0")")/.."
-usage="usage: scripts/simulate.sh [--mix standard|swarm|authorization|alerts|membership|files|file-access|homes|health|erasure|integrations|aging|both] [--seeds N] [--from SEED] [--jobs N] | --shrink SEED --mix MIX"
+usage="usage: scripts/simulate.sh [--mix standard|swarm|authorization|alerts|membership|files|file-access|homes|health|erasure|integrations|aging|delivery|both] [--seeds N] [--from SEED] [--jobs N] | --shrink SEED --mix MIX"
 mix=both
 seeds=1000
 from=1
@@ -32,7 +32,7 @@ while [ $# -gt 0 ]; do
     shift 2
 done
 case "$mix" in
-    standard|swarm|early|authorization|alerts|membership|files|file-access|homes|health|erasure|integrations|aging|both) ;;
+    standard|swarm|early|authorization|alerts|membership|files|file-access|homes|health|erasure|integrations|aging|delivery|both) ;;
     *) echo "$usage" >&2; exit 2 ;;
 esac
 case "$seeds$from$jobs$shrink" in

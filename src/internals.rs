@@ -16,9 +16,14 @@ pub use crate::protocol::wire::clocks::ClockMessage;
 use crate::types::{Blob, ConnId, LogIndex, Now, RoomId, Seq, Tick};
 
 pub use crate::chat::cluster_notice::ClusterNotice;
+pub use crate::chat::destinations::{DeliveryCommand, DestinationChange, Progress};
 pub use crate::chat::retention::RetentionCommand;
 pub use crate::model::alert_settings::{AlertChange, AlertSettings};
+pub use crate::model::destination::{DestinationId, DestinationList, DestinationRequest, PushSubscription, Target};
 pub use crate::model::monitor::{MonitorChange, MonitorState, Ping, PingSignal};
+pub use crate::model::notification::{
+    Address, DeliveryError, DeliveryJob, DeliveryReport, Notification, Subject, VapidKey,
+};
 pub use crate::model::selection::{HistoryAnchor, HistoryInfo, HistoryRange};
 pub use crate::storage::log::link_query::LinkResult;
 pub use crate::util::table_size::shrink_tables;
@@ -45,6 +50,10 @@ pub fn accept_join(node: &mut Node, now: Now, told: (LogIndex, Membership), auth
 pub fn filter_terminal_input(input: &[u8], read_bytes: usize) -> Vec<u8> {
     let mut filter = PasteFilter::default();
     input.chunks(read_bytes).flat_map(|read| filter.feed(read)).collect()
+}
+
+pub fn randomize_message_ids(node: &mut Node, random: u64) {
+    node.randomize_message_ids(random);
 }
 
 pub fn set_disk_full(node: &mut Node, is_full: bool) {

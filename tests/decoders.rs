@@ -9,6 +9,8 @@ mod alert_samples;
 mod bot_samples;
 #[path = "decoders/mod.rs"]
 mod decoders;
+#[path = "decoders/delivery_samples.rs"]
+mod delivery_samples;
 #[path = "decoders/file_samples.rs"]
 mod file_samples;
 #[path = "decoders/health_samples.rs"]

@@ -40,6 +40,7 @@ const FIXED_HOMES: u64 = 40;
 /// The number of fixed seeds of the health mix.
 const FIXED_HEALTH: u64 = 100;
 const FIXED_INTEGRATIONS: u64 = 20;
+const FIXED_DELIVERY: u64 = 40;
 const FIXED_AGING: u64 = 40;
 const FIXED_ERASURE: u64 = 20;
 /// The number of seeds derived from the commit hash.
@@ -134,6 +135,11 @@ fn the_reference_model_permits_every_credential_write_and_read() {
 #[test]
 fn alerts_escalations_and_inboxes_match_the_reference_models() {
     assert_fixed_seeds_pass(Mix::Alerts, FIXED_ALERTS, 1);
+}
+
+#[test]
+fn every_due_item_is_delivered_or_reported_and_none_after_a_loss_of_access() {
+    assert_fixed_seeds_pass(Mix::Delivery, FIXED_DELIVERY, 1);
 }
 
 #[test]

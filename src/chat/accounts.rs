@@ -271,10 +271,11 @@ impl Accounts {
         counts.into_values().max().unwrap_or(0)
     }
 
-    /// Returns the least recently used login key if the account has as many as it may.
-    pub(super) fn login_to_replace(&self, account: AccountId) -> Option<KeyId> {
+    /// Returns the least recently used login key if the account has as many as it may. A login with a push subscription is
+    /// in use even if it never connects.
+    pub(super) fn login_to_replace(&self, account: AccountId, is_subscribed: impl Fn(&KeyId) -> bool) -> Option<KeyId> {
         let logins = || self.keys_of(account).filter(|(id, _)| !self.is_token(id));
-        let (id, _) = logins().min_by_key(|(_, key)| key.used_ms.max(key.since_ms))?;
+        let (id, _) = logins().min_by_key(|(id, key)| (is_subscribed(id), key.used_ms.max(key.since_ms)))?;
         (logins().count() >= limits::evicting(limits::KEYS_PER_ACCOUNT_MAX)).then_some(*id)
     }
 

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::cluster_notice::ClusterNotice;
+use super::destinations::{DeliveryCommand, DestinationChange};
 use super::files::{LeaderFileCommand, ServerFileCommand};
 use super::homes::{LeaderHomeCommand, RoomAction, ServerHomeCommand};
 use super::mentions::Mentions;
@@ -195,6 +196,8 @@ pub enum Change {
         key: NewKey,
         name: Name,
     },
+    /// Changes or tests a destination of the caller's account. Requires feature level 8.
+    Destination(DestinationChange),
 }
 
 /// A key to be added to an account.
@@ -222,7 +225,9 @@ impl AccountCommand<'_> {
     /// Returns whether servers of feature level 7 cannot decode the command.
     pub(crate) fn needs_level_8(&self) -> bool {
         match self.change {
-            Change::ResetTime { .. } | Change::RevokeKeys { .. } | Change::AddBot { .. } => true,
+            Change::ResetTime { .. } | Change::RevokeKeys { .. } | Change::AddBot { .. } | Change::Destination(_) => {
+                true
+            }
             Change::Configure(setting) => setting.level() > FeatureLevel::SETTINGS,
             _ => self.by == Actor::Invited,
         }
@@ -292,6 +297,7 @@ impl AccountCommand<'_> {
             Change::Ban { network, .. } => format!("banned {network}"),
             Change::Unban { network } => format!("let {network} in again"),
             Change::ResetTime { .. } => "set the cluster's time back to the servers' clocks".to_string(),
+            Change::Destination(change) => change.audit_text(),
             Change::Configure(setting) => format!("set {} to {setting}", setting.key()),
             Change::Room(_, RoomAction::Move(to)) => format!("moved the room {name} to {to}"),
             Change::Room(_, RoomAction::Delete) => format!("deleted the room {name}"),
@@ -334,6 +340,8 @@ pub enum ServerCommand {
     Files(ServerFileCommand),
     /// A step of a transaction that moves or deletes a room. Requires feature level 7.
     Homes(ServerHomeCommand),
+    /// Records what the server has sent to destinations. Requires feature level 8.
+    Delivery(DeliveryCommand),
 }
 
 /// A command that only the leader submits.
@@ -421,6 +429,7 @@ impl<'a> Command<'a> {
                 | ServerCommand::Seen { .. }
                 | ServerCommand::BackedUp { .. }
                 | ServerCommand::Files(_)
+                | ServerCommand::Delivery(_)
                 | ServerCommand::Homes(_),
             )
             | Command::Leader(_)

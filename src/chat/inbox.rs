@@ -42,6 +42,18 @@ pub(crate) struct Reference {
 }
 
 impl Reference {
+    /// Returns how urgently to notify, given the priority of the message.
+    pub fn priority(&self, of_message: u8) -> u8 {
+        match self.reason {
+            InboxReason::Escalation => 5,
+            // An escalation that has reached none of its users.
+            InboxReason::Mention if self.quotes != self.seq => 5,
+            InboxReason::Alert if of_message <= limits::QUIET_PRIORITY_MAX => of_message,
+            InboxReason::Mention | InboxReason::Direct | InboxReason::Alert => of_message.max(4),
+            InboxReason::Invitation | InboxReason::Message => of_message,
+        }
+    }
+
     /// Returns the message whose notification this item replaces, if it is the resolution of an alert. Such an item is in
     /// the table for followers, where it cannot evict alerts. Its reason is `Message` if it is also an item for them.
     pub fn replaces(&self) -> Option<Seq> {
@@ -114,9 +126,10 @@ impl Inbox {
         self.tables.each_ref().map(|table| table.items.len())
     }
 
-    pub(super) fn add(&mut self, audience: Audience, id: Lamport, entry: Entry<Reference>) {
-        let (table, account, capacity) = locate(audience);
-        let table = &mut self.tables[table];
+    /// Returns the table and the id of the item that the new one evicts.
+    pub(super) fn add(&mut self, audience: Audience, id: Lamport, entry: Entry<Reference>) -> Option<(usize, Lamport)> {
+        let (number, account, capacity) = locate(audience);
+        let table = &mut self.tables[number];
         table.remove((account, id));
         table.by_message.insert((entry.value.room, entry.value.seq, account, id));
         if audience == Audience::Readers && entry.value.reason == InboxReason::Mention {
@@ -126,9 +139,15 @@ impl Inbox {
             table.unread.insert((account, entry.value.room, entry.value.seq, id));
         }
         table.items.insert((account, id), entry);
-        if let Some(victim) = table.items.victim_preferring_unowned(capacity, capacity / limits::INBOX_READ_DIVISOR) {
-            table.remove(victim);
-        }
+        let victim = table.items.victim_preferring_unowned(capacity, capacity / limits::INBOX_READ_DIVISOR)?;
+        table.remove(victim);
+        Some((number, victim.1))
+    }
+
+    /// Returns the tables that have items up to a log entry, each with the highest id of those.
+    pub(super) fn last_until(&self, index: LogIndex) -> impl Iterator<Item = (usize, Lamport)> {
+        let tables = self.tables.iter().enumerate();
+        tables.filter_map(move |(n, table)| Some((n, table.items.last_ranked(index.0).map(|(_, id)| *id).max()?)))
     }
 
     pub(super) fn add_resolved(&mut self, resolution: (RoomId, Seq), notifications: Entry<Vec<Seq>>) {

@@ -20,6 +20,7 @@ pub(crate) mod cluster_notice;
 pub mod command;
 pub mod dedup;
 mod deletions;
+pub(crate) mod destinations;
 pub mod digest;
 mod editable;
 mod event_locations;

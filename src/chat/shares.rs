@@ -242,6 +242,13 @@ impl<K: Ord + Clone + Default, V: Clone> SharedTable<K, V> {
         expired.take(limits::PRUNED_PER_ENTRY).map(|(_, key)| key.clone()).collect()
     }
 
+    /// Returns the keys with the highest rank that is at most `rank`.
+    pub fn last_ranked(&self, rank: u64) -> impl Iterator<Item = &K> {
+        let mut entries = self.by_rank.range(..(rank.saturating_add(1), K::default())).rev().peekable();
+        let last = entries.peek().map(|(rank, _)| *rank);
+        entries.take_while(move |(rank, _)| Some(*rank) == last).map(|(_, key)| key)
+    }
+
     pub fn set_rank(&mut self, key: K, rank: u64) {
         if let Some(entry) = self.entries.get(&key).cloned() {
             self.insert(key, Entry { rank, ..entry });

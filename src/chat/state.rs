@@ -16,6 +16,8 @@ mod alerts;
 mod amendments;
 mod capacities;
 mod commands;
+mod destinations;
+mod due_items;
 mod escalations;
 mod files;
 mod homes;
@@ -40,6 +42,7 @@ mod upgrade;
 
 use std::sync::Arc;
 
+pub(crate) use due_items::{Backlog, DueItem};
 pub(super) use members::MemberAudit;
 
 use super::accounts::Accounts;
@@ -49,6 +52,7 @@ use super::bans::Bans;
 use super::command::{Command, LeaderCommand, SecretHash, Settings, Stamp};
 use super::dedup::IdempotencyKeys;
 use super::deletions::Deletions;
+use super::destinations::Destinations;
 use super::digest::Digest;
 use super::editable::Editable;
 use super::event_locations::EventLocations;
@@ -113,6 +117,7 @@ pub struct State {
     pub(super) alerts: Alerts,
     pub(super) monitors: Monitors,
     pub(super) inbox: Inbox,
+    pub(super) destinations: Destinations,
     pub(super) notification_settings: NotificationTable,
     pub(super) sessions: Sessions,
     /// The total number of outcomes stored for all sessions.
@@ -174,6 +179,7 @@ impl State {
             alerts: Alerts::default(),
             monitors: Monitors::default(),
             inbox: Inbox::default(),
+            destinations: Destinations::default(),
             notification_settings: NotificationTable::default(),
             sessions: Sessions::default(),
             stored_outcomes: 0,
@@ -325,6 +331,7 @@ impl State {
             ("bans", self.active_bans(), self.capacity(Capacity::Bans)),
             ("alerts", self.alerts.limited_count(), limits::ALERTS_MAX),
             ("monitors", self.monitors.len(), limits::MONITORS_MAX),
+            ("destinations", self.destinations.len(), limits::DESTINATIONS_MAX),
             (
                 "notification_levels",
                 self.notification_settings.level_count(),
@@ -595,6 +602,7 @@ impl State {
         let interval = match self.alerts.escalations().next() {
             Some(_) => limits::ESCALATION_AGE_INTERVAL,
             None if self.monitors.timers().next().is_some() || self.reminders.count() > 0 => limits::TIMER_AGE_INTERVAL,
+            None if self.clock.age_ms < self.destinations.shared.leases_end_ms => limits::TIMER_AGE_INTERVAL,
             None => return None,
         };
         Some(self.clock.age_ms.saturating_add(interval.as_ms()))

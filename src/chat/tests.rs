@@ -3,6 +3,7 @@
 mod accounts;
 mod alerts;
 mod capacities;
+mod destinations;
 mod file_removal;
 mod files;
 mod homes;

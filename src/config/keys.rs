@@ -32,7 +32,8 @@ impl Setting {
     /// Returns the defaults of the settings that the file does not have.
     pub(crate) fn log_only() -> impl Iterator<Item = Setting> {
         let capacities = Capacity::ALL.map(|capacity| Setting::Capacity(capacity, capacity.by_default()));
-        [Setting::ExplicitRooms(false), Setting::EditWindow(Some(limits::EDIT_WINDOW))].into_iter().chain(capacities)
+        let chat = [Setting::ExplicitRooms(false), Setting::EditWindow(Some(limits::EDIT_WINDOW))];
+        chat.into_iter().chain(capacities).chain([Setting::DeliveryPaused(false)])
     }
 }
 
@@ -61,7 +62,7 @@ const fn fixed(name: &'static str, copy: fn(&mut Config, &Config)) -> LocalKey {
 
 const PLAIN: &str = "tls.plain";
 
-const LOCAL: [LocalKey; 18] = [
+const LOCAL: [LocalKey; 25] = [
     fixed("cluster.name", |to, from| to.name.clone_from(&from.name)),
     reloadable("cluster.secret_file", |to, from| to.secrets.clone_from(&from.secrets)),
     reloadable("cluster.local_addresses", |to, from| {
@@ -88,6 +89,22 @@ const LOCAL: [LocalKey; 18] = [
         (to, from) => to.clone_from(from),
     }),
     reloadable(PLAIN, |to, from| to.tls.plain = from.tls.plain),
+    reloadable("delivery.web_push", |to, from| to.local.delivery.web_push.clone_from(&from.delivery().web_push)),
+    reloadable("delivery.push_hosts", |to, from| to.local.delivery.push_hosts.clone_from(&from.delivery().push_hosts)),
+    reloadable("delivery.outage_endpoint", |to, from| {
+        to.local.delivery.outage_endpoint.clone_from(&from.delivery().outage_endpoint)
+    }),
+    reloadable("delivery.outage_recipient", |to, from| {
+        to.local.delivery.outage_recipient.clone_from(&from.delivery().outage_recipient)
+    }),
+    reloadable("delivery.heartbeat_endpoint", |to, from| {
+        to.local.delivery.heartbeat_endpoint.clone_from(&from.delivery().heartbeat_endpoint)
+    }),
+    reloadable("delivery.ca_file", |to, from| {
+        to.local.delivery.ca_file.clone_from(&from.delivery().ca_file);
+        to.local.delivery.ca_certificates.clone_from(&from.delivery().ca_certificates);
+    }),
+    reloadable("endpoint", |to, from| to.local.delivery.endpoints.clone_from(&from.delivery().endpoints)),
 ];
 
 /// The keys that a file leaves to their defaults, of those for which that makes a difference.

@@ -3,9 +3,9 @@
 use ipnet::IpNet;
 use toml::Spanned;
 
-use super::{Invalid, parse_range};
+use super::{DeliveryConfig, Invalid, parse_range};
 
-/// Which clients count as the server's own machine.
+/// Which clients count as the server's own machine, and what that machine may send to.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct LocalConfig {
@@ -15,11 +15,13 @@ pub struct LocalConfig {
     pub(crate) gateway: bool,
     /// Whether a server that listens on one specific address also listens on loopback.
     pub(crate) listen_loopback: bool,
+    /// Not a field of `Config`, which programs can build with a struct expression.
+    pub(crate) delivery: DeliveryConfig,
 }
 
 impl Default for LocalConfig {
     fn default() -> LocalConfig {
-        LocalConfig { ranges: Vec::new(), gateway: false, listen_loopback: true }
+        LocalConfig { ranges: Vec::new(), gateway: false, listen_loopback: true, delivery: DeliveryConfig::default() }
     }
 }
 

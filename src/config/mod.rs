@@ -2,6 +2,7 @@
 //! rest of the program sees only the validated [`Config`]. [`parse`] is pure, and [`load`] reads the files.
 
 mod capacity;
+mod delivery;
 mod files;
 mod http;
 mod implicit;
@@ -34,6 +35,7 @@ use crate::model::{AuthMode, FileLimits, RoomOrdering};
 use crate::types::{GroupId, RingPosition, ServerId, Span};
 
 pub(crate) use capacity::Capacity;
+pub(crate) use delivery::{BodyFormat, DeliveryConfig, Endpoint, Placeholder};
 pub use http::HttpTrust;
 pub(crate) use implicit::{check_implicit, find_trusted_config};
 pub use keys::OmittedKeys;
@@ -241,6 +243,10 @@ impl Config {
             .collect()
     }
 
+    pub(crate) fn delivery(&self) -> &DeliveryConfig {
+        &self.local.delivery
+    }
+
     #[must_use]
     pub fn server(&self, id: ServerId) -> Option<&ServerConfig> {
         self.servers.iter().find(|s| s.id == id)
@@ -317,6 +323,7 @@ pub fn load(path: &Path) -> Result<Config, ConfigError> {
     if let Some(file) = token_file {
         config.http.tokens = load_tokens(&file)?;
     }
+    config.local.delivery.load_files()?;
     Ok(config)
 }
 

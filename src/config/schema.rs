@@ -6,6 +6,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use toml::Spanned;
 
+use super::delivery::{RawDelivery, RawEndpoint};
 use super::files::RawFiles;
 use super::http::RawHttp;
 use super::public::public_collision;
@@ -57,11 +58,12 @@ impl Config {
         if let Setting::Capacity(capacity, _) = current {
             return capacity.parse(value).map(|count| Setting::Capacity(capacity, count));
         }
-        if let Setting::ExplicitRooms(_) = current {
-            let is_on = value.to_ascii_lowercase().parse();
-            return is_on
-                .map(Setting::ExplicitRooms)
-                .map_err(|_| format!("invalid value for {key}: use true or false"));
+        let flag =
+            || value.to_ascii_lowercase().parse().map_err(|_| format!("invalid value for {key}: use true or false"));
+        match current {
+            Setting::ExplicitRooms(_) => return flag().map(Setting::ExplicitRooms),
+            Setting::DeliveryPaused(_) => return flag().map(Setting::DeliveryPaused),
+            _ => {}
         }
         if let Setting::EditWindow(_) = current {
             let window = (!value.eq_ignore_ascii_case("forever")).then(|| super::quantity::duration(value)).transpose();
@@ -106,6 +108,10 @@ struct RawConfig {
     http: RawHttp,
     #[serde(default)]
     tls: RawTls,
+    #[serde(default)]
+    delivery: RawDelivery,
+    #[serde(default)]
+    endpoint: Vec<RawEndpoint>,
     #[serde(default)]
     server: Vec<Spanned<RawServer>>,
 }
@@ -254,6 +260,8 @@ impl Validator<'_> {
             servers: servers.into_iter().map(|(server, _)| server).collect(),
             omitted: OmittedKeys::default(),
         };
+        config.local.delivery =
+            raw.delivery.validate(&raw.endpoint, resolve_path).or_else(|(at, text)| self.error(Some(at), text))?;
         config.omitted = OmittedKeys::find(self.text, &config);
         if let Some(text) = lockout(&config) {
             return self.error(None, text);

@@ -36,6 +36,8 @@ pub enum Setting {
     EditWindow(Option<Span>),
     /// Only the log has these settings.
     Capacity(Capacity, usize),
+    /// Whether nothing is sent to destinations and endpoints. Only the log has this setting.
+    DeliveryPaused(bool),
 }
 
 impl Setting {
@@ -63,6 +65,7 @@ impl Setting {
             Setting::FileRetention(_) => "files.retention",
             Setting::ExplicitRooms(_) => "chat.explicit_rooms",
             Setting::EditWindow(_) => "chat.edit_window",
+            Setting::DeliveryPaused(_) => "delivery.paused",
         }
     }
 
@@ -71,6 +74,7 @@ impl Setting {
         match self {
             Setting::ExplicitRooms(_) => FeatureLevel::GUARDED_ROOMS,
             Setting::EditWindow(_) | Setting::Capacity(..) => FeatureLevel::AGING,
+            Setting::DeliveryPaused(_) => FeatureLevel::DELIVERY,
             _ => FeatureLevel::SETTINGS,
         }
     }
@@ -87,7 +91,8 @@ impl Setting {
             Setting::Leader(mode) => config.leader = mode,
             Setting::Routing(routing) => config.routing = routing,
             Setting::Ordering(ordering) => config.ordering = ordering,
-            Setting::EditWindow(_) | Setting::ExplicitRooms(_) | Setting::Capacity(..) => {}
+            Setting::EditWindow(_) | Setting::ExplicitRooms(_) | Setting::Capacity(..) | Setting::DeliveryPaused(_) => {
+            }
             Setting::HeartbeatInterval(span) => config.timing.heartbeat_interval = span,
             Setting::FailureTimeout(span) => config.timing.failure_timeout = span,
             Setting::ElectionTimeout(span) => config.timing.election_timeout = span,
@@ -141,7 +146,7 @@ impl fmt::Display for Setting {
             Setting::Routing(Routing::Forward) => f.write_str("forward"),
             Setting::Routing(Routing::Redirect) => f.write_str("redirect"),
             Setting::Ordering(ordering) => f.write_str(ordering.name()),
-            Setting::ExplicitRooms(is_on) => write!(f, "{is_on}"),
+            Setting::ExplicitRooms(is_on) | Setting::DeliveryPaused(is_on) => write!(f, "{is_on}"),
         }
     }
 }

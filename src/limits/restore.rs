@@ -17,3 +17,6 @@ pub(crate) const IMPORT_LOG_BYTES_PER_CHECKPOINT_BYTE: u64 = 4;
 pub(crate) const RESTORED_PROBE_TIMEOUT: Span = Span::from_ms(3_000);
 /// Delay before it asks a server without a quorum again.
 pub(crate) const RESTORED_PROBE_INTERVAL: Span = Span::from_ms(200);
+/// Where the Lamport times of a new cluster start: above those of clusters that have counted from 0, and below those that a
+/// restore takes from the clock. Two clusters of ten million commands overlap with a chance of 1 in 2,500.
+pub(crate) const FIRST_LAMPORT_RANGE: (u64, u64) = (1_000_000_000, 50_000_000_000);

@@ -7,7 +7,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::{Deserialize, Serialize};
 
-use super::{RoomHome, RoomRequest, SettingInfo};
+use super::{DestinationList, DestinationRequest, RoomHome, RoomRequest, SecretString, SettingInfo};
 use crate::types::Network;
 
 /// The authentication mode: what clients without an account (guests) may do. Ordered from least to most strict.
@@ -85,17 +85,6 @@ pub struct TokenScope {
     pub scope: Scope,
     /// Case-folded names of the rooms that the key is limited to. Empty means all rooms.
     pub rooms: Vec<Arc<str>>,
-}
-
-/// A password or invitation code. Its `Debug` output is redacted.
-#[derive(Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(transparent)]
-pub struct SecretString(pub String);
-
-impl fmt::Debug for SecretString {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("(hidden)")
-    }
 }
 
 /// The secret of a key: 32 random bytes, stored in a key file or encoded as a token.
@@ -178,6 +167,8 @@ pub enum AccountRequest {
     AddBot(KeySpec),
     /// Like `Keys`, but a server that knows bots responds with `KeyDetails`.
     KeyDetails { name: String },
+    /// Lists, changes or tests the caller's destinations. Requires feature level 8.
+    Destinations(DestinationRequest),
 }
 
 impl AccountRequest {
@@ -188,6 +179,7 @@ impl AccountRequest {
             AccountRequest::Whoami
                 | AccountRequest::Keys { .. }
                 | AccountRequest::KeyDetails { .. }
+                | AccountRequest::Destinations(DestinationRequest::List)
                 | AccountRequest::Rooms(RoomRequest::List { .. })
                 | AccountRequest::Administer(
                     AdminRequest::Accounts { .. }
@@ -289,6 +281,7 @@ pub enum AccountResponse {
     KeyDetails(Vec<(KeyInfo, Option<String>)>),
     /// Each invitation, with the name of its issuer if that was recorded.
     InvitationDetails(Vec<(InvitationInfo, Option<String>)>),
+    Destinations(Box<DestinationList>),
 }
 
 /// An account as shown to its owner and to administrators. For an operator, who has the cluster secret but no account,

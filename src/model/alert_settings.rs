@@ -96,6 +96,8 @@ pub struct AlertSettings {
     pub steps: Vec<Escalation>,
     pub repeat_ms: Option<u64>,
     pub on_call: Vec<String>,
+    /// The users in `steps` and `on_call` who have no working destination.
+    pub no_destination: Vec<String>,
     /// In order of room id and name.
     pub monitors: Vec<MonitorInfo>,
     /// The monitor after which the next page starts, if there is one.

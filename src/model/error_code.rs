@@ -259,6 +259,13 @@ error_codes! {
     AlertsFull = 69, "alerts_full", "the alert's sender has too many open alerts; mark some of them as done first";
     /// Too many users would be on call.
     TooManyOnCall = 70, "too_many_on_call", "at most 16 users can be on call in a room; list fewer";
+    /// The caller has no destination with that id.
+    NoSuchDestination = 71, "no_such_destination", "you have no destination with that number";
+    /// The destination is malformed, or the configuration does not allow it.
+    BadDestination = 72, "bad_destination", "invalid destination: a text is too long, or the priority is not 1 to 5";
+    /// The caller or the cluster has the maximum number of destinations.
+    DestinationsFull = 73, "destinations_full",
+        "the limit is 8 destinations per account and 4096 in all; remove one that you no longer use";
 }
 
 impl From<ErrorCode> for u32 {
@@ -345,6 +352,8 @@ mod tests {
             (ErrorCode::RemindersFull, limits::REMINDERS_MAX),
             (ErrorCode::PinsFull, limits::PINS_PER_ROOM_MAX),
             (ErrorCode::MonitorsFull, limits::MONITORS_MAX),
+            (ErrorCode::DestinationsFull, limits::DESTINATIONS_MAX),
+            (ErrorCode::DestinationsFull, limits::DESTINATIONS_PER_ACCOUNT_MAX),
             (ErrorCode::BadMonitorName, limits::MONITOR_NAME_BYTES_MAX),
             (ErrorCode::BadSteps, limits::ESCALATION_STEPS_MAX),
             (ErrorCode::BadSteps, limits::ESCALATION_USERS_MAX),

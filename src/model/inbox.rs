@@ -67,6 +67,19 @@ pub struct InboxItem {
     pub(crate) clears: Vec<Seq>,
 }
 
+impl InboxItem {
+    /// Returns a title that says who wrote the item and where, after the message's own title.
+    pub(crate) fn full_title(&self) -> String {
+        let InboxItem { reason, user, room, title, .. } = self;
+        let source = match reason {
+            InboxReason::Direct => format!("{user} in a direct message"),
+            InboxReason::Escalation => format!("Escalation in {room}"),
+            _ => format!("{user} in {room}"),
+        };
+        if title.is_empty() { source } else { format!("{title} ({source})") }
+    }
+}
+
 /// Consecutive items of an inbox, oldest first.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]

@@ -26,6 +26,7 @@ mod backup;
 mod bot;
 mod continuity;
 pub(crate) mod decoration;
+pub(crate) mod destination;
 mod duration;
 mod error_code;
 mod event;
@@ -41,6 +42,7 @@ mod membership;
 pub(crate) mod monitor;
 mod name;
 mod notice;
+pub(crate) mod notification;
 mod operation;
 mod own_files;
 pub(crate) mod presentation;
@@ -54,12 +56,13 @@ mod request;
 mod response;
 mod room;
 mod search;
+mod secret_string;
 pub(crate) mod selection;
 mod settings;
 
 pub use account::{
     AccountChange, AccountInfo, AccountRequest, AccountResponse, AccountRole, AdminRequest, AuthMode, BanInfo,
-    InvitationInfo, KeyInfo, KeySecret, KeySpec, Scope, SecretString, TokenScope,
+    InvitationInfo, KeyInfo, KeySecret, KeySpec, Scope, TokenScope,
 };
 pub(crate) use alert::{AlertChunks, FIRING_TAG, MARKED_DONE_TAG, RESOLVED_TAG};
 pub use alert::{AlertState, OpenAlert};
@@ -68,6 +71,10 @@ pub use backup::{BackupHead, BackupRequest, BackupResponse};
 pub(crate) use bot::{POST_SCOPE, bot_label, bot_name, is_bot};
 pub(crate) use continuity::KeyPins;
 pub use continuity::{ClusterInfo, EventMark, EventTime, HistoryCheck, ServerInfo};
+pub(crate) use destination::{
+    Attempt, DEFAULT_DESTINATION_PRIORITY, DestinationId, DestinationInfo, DestinationKind, DestinationList,
+    DestinationRequest, EndpointInfo, NewDestination, PushSubscription, Target, no_destination_warning,
+};
 pub(crate) use duration::{format_period, parse_duration};
 pub use error_code::ErrorCode;
 pub(crate) use error_code::INVALID_TOKEN;
@@ -88,6 +95,7 @@ pub use membership::{ChangeError, ChangeRecord, Member, MemberAddress, MemberCha
 pub(crate) use monitor::{MonitorChange, MonitorInfo, MonitorState, Ping, PingSignal};
 pub use name::Name;
 pub use notice::Notice;
+pub(crate) use notification::{Address, DeliveryError, DeliveryJob, DeliveryReport, Notification, Subject, VapidKey};
 pub use operation::{IdempotencyKey, Operation, OperationHeader, SequencedOperation};
 pub(crate) use operation::{OperationKind, RoomUse, Weight};
 pub(crate) use own_files::{FileCursor, OwnFile, OwnFiles};
@@ -101,6 +109,7 @@ pub use response::{Ack, Outcome, Response, Role, RoomInfo, ServerAddress, Status
 pub use room::{Amendment, Privacy, RoomChange, RoomRole};
 pub(crate) use room::{DIRECT_SEPARATOR, direct_participants, is_direct_name};
 pub use search::{Hit, Hits, Search};
+pub use secret_string::SecretString;
 pub(crate) use selection::{HistoryAnchor, HistoryInfo, HistoryRange};
 pub use selection::{MessagePage, MessageQuery, Selection, UserInfo};
 pub use settings::{ConfigIssue, ConfigIssueKind, SettingInfo};

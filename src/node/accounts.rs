@@ -3,6 +3,7 @@
 //! idempotent. The handlers for the individual requests are in `handlers`.
 
 mod bots;
+mod destinations;
 mod handlers;
 mod listings;
 mod passwords;
@@ -24,7 +25,8 @@ use crate::chat::authorization::Permission;
 use crate::chat::command::{AccountCommand, Actor, Change};
 use crate::limits;
 use crate::model::{
-    AccountChange, AccountRequest, AccountResponse, AdminRequest, ErrorCode, Name, Response, SecretString,
+    AccountChange, AccountRequest, AccountResponse, AdminRequest, DestinationRequest, ErrorCode, Name, Response,
+    SecretString,
 };
 use crate::types::{ConnId, FeatureLevel, Origin, Span, Tick};
 use crate::util::rng::Rng;
@@ -99,6 +101,7 @@ fn is_listing(request: &AccountRequest) -> bool {
         request,
         AccountRequest::Keys { .. }
             | AccountRequest::KeyDetails { .. }
+            | AccountRequest::Destinations(DestinationRequest::List)
             | AccountRequest::Administer(Accounts { .. } | Invitations | InvitationDetails | Bans)
     )
 }
@@ -187,6 +190,9 @@ impl AccountService {
                 FeatureLevel::TIME_RESET
             }
             AccountRequest::AddBot(_) if cx.authorize(conn, Permission::ManageOwnAccount).is_ok() => FeatureLevel::BOTS,
+            AccountRequest::Destinations(_) if cx.authorize(conn, Permission::ManageOwnAccount).is_ok() => {
+                FeatureLevel::DELIVERY
+            }
             _ => ACCOUNTS_LEVEL,
         };
         if cx.state.level() < level {

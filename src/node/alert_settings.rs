@@ -2,6 +2,7 @@
 
 use super::alerts::{describe_step, reject_notification_query};
 use super::context::Context;
+use super::delivery::users_without_destination;
 use super::view::View;
 use crate::limits;
 use crate::model::{AlertSettings, ErrorCode, MonitorCursor, MonitorInfo, Response};
@@ -23,11 +24,17 @@ pub(super) fn send_alert_settings(
     let (monitors, more) = monitors_after(cx, conn, room, after);
     let table = cx.state.notification_settings();
     let policy = room.and_then(|room| table.escalation(room));
-    let on_call = room.into_iter().flat_map(|room| cx.state.readers_among(room, table.on_call(room)));
+    let on_call = room.map_or(Vec::new(), |room| cx.state.readers_among(room, table.on_call(room)));
+    let escalated = policy.iter().flat_map(|policy| &policy.steps).flat_map(|(_, accounts)| accounts);
     let settings = AlertSettings {
         steps: policy.iter().flat_map(|policy| &policy.steps).map(|step| describe_step(cx, step)).collect(),
         repeat_ms: policy.and_then(|policy| policy.repeat_ms),
-        on_call: on_call.filter_map(|id| cx.state.accounts().get(id)).map(|it| it.name.shown.to_string()).collect(),
+        on_call: on_call
+            .iter()
+            .filter_map(|id| cx.state.accounts().get(*id))
+            .map(|it| it.name.shown.to_string())
+            .collect(),
+        no_destination: users_without_destination(cx, escalated.chain(&on_call).copied()),
         monitors,
         more,
         fresh,

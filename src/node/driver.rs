@@ -12,7 +12,8 @@ use crate::consensus::{Cluster, ReplicaRole};
 use crate::limits;
 use crate::model::{AuthMode, CertificateStatus, ClusterHistory, KeyPins, Operation, Request};
 use crate::protocol::http::RejectedRequest;
-use crate::types::{AccountId, ConnId, FeatureLevel, LogIndex, Now, Origin, RoomId, ServerId, Tick};
+use crate::types::{AccountId, ConnId, FeatureLevel, Lamport, LogIndex, Now, Origin, RoomId, ServerId, Tick};
+use crate::util::rng::mix;
 
 impl Node {
     /// Returns the next complete encoded events for a connection. The caller sends as much as it can, and then calls
@@ -48,6 +49,13 @@ impl Node {
         let is_leader = self.view.cluster.role() == ReplicaRole::Leader;
         self.view.connections.has_capacity(conn, max_pending)
             && (!is_leader || self.output.proposer.has_capacity(limits::HELD_BYTES_MAX / 2))
+    }
+
+    /// Makes the message ids of a new cluster start at a random value. The ntfy app drops an id that it has seen at any
+    /// server, so two clusters must not count alike.
+    pub(crate) fn randomize_message_ids(&mut self, random: u64) {
+        let (low, high) = limits::FIRST_LAMPORT_RANGE;
+        self.view.first_lamport = Lamport(low + mix(random) % (high - low));
     }
 
     /// Sets whether responses must be short.

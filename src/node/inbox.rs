@@ -19,7 +19,7 @@ use crate::model::presentation::Presentation;
 use crate::model::{
     ErrorCode, EventKind, FileMessage, InboxItem, InboxPage, InboxReason, Notice, Response, RoomEvent, StartAt, Watched,
 };
-use crate::storage::log::{LinkQuery, LinkResult};
+use crate::storage::log::{FoundEvent, LinkQuery, LinkResult};
 use crate::types::{AccountId, ConnId, Lamport, Position, RoomId, Seq};
 use crate::util::truncate::shorten;
 
@@ -43,6 +43,13 @@ struct InboxRequest {
     reads: usize,
 }
 
+pub(super) enum ItemText {
+    Ready(Box<InboxItem>),
+    /// The message has expired or was deleted.
+    Gone,
+    Pending,
+}
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct Inboxes {
     /// The events or their latest edits, as notices or file messages with shortened texts. `None` if expired.
@@ -54,6 +61,8 @@ pub(super) struct Inboxes {
     queue: VecDeque<ConnId>,
     /// What each read is for, or `None` if the message was edited meanwhile.
     in_flight: BTreeMap<ConnId, Option<TextKey>>,
+    /// The reads for destinations, and whether their result will still be current.
+    delivery_reads: BTreeMap<TextKey, bool>,
 }
 
 impl Inboxes {
@@ -66,6 +75,7 @@ impl Inboxes {
     /// Drops texts that may be outdated.
     pub fn invalidate(&mut self, keys: impl RangeBounds<TextKey> + Clone) {
         self.in_flight.values_mut().for_each(|read| *read = read.filter(|key| !keys.contains(key)));
+        self.delivery_reads.range_mut(keys.clone()).for_each(|(_, is_current)| *is_current = false);
         if self.cached.extract_if(keys.clone(), |_, _| true).count() > 0 {
             self.cache_order.retain(|key| !keys.contains(key));
         }
@@ -197,19 +207,47 @@ impl Inboxes {
 
     pub fn on_read(&mut self, cx: &mut Context<'_>, conn: ConnId, result: LinkResult) {
         match (self.in_flight.remove(&conn).flatten(), result) {
-            (Some(key), LinkResult::Text(found)) => {
-                let command = found.as_ref().and_then(command_of);
-                let event = command.as_ref().zip(found.as_ref()).and_then(|((stamp, command), found)| {
-                    event_of(cx, command, stamp, (key.0, found.position, found.seq))
-                });
-                self.cache(key, event.as_ref(), command.as_ref().and_then(|(_, command)| command.presentation()));
-            }
+            (Some(key), LinkResult::Text(found)) => self.cache_found(cx, key, found),
             (_, LinkResult::Unavailable) if let Some(request) = self.waiting.remove(&conn) => {
                 return cx.reject(conn, request.id, ErrorCode::Busy);
             }
             _ => {}
         }
         self.queue.push_back(conn);
+    }
+
+    fn cache_found(&mut self, view: &View, key: TextKey, found: Option<FoundEvent>) {
+        let command = found.as_ref().and_then(command_of);
+        let event = command
+            .as_ref()
+            .zip(found.as_ref())
+            .and_then(|((stamp, command), found)| event_of(view, command, stamp, (key.0, found.position, found.seq)));
+        self.cache(key, event.as_ref(), command.as_ref().and_then(|(_, command)| command.presentation()));
+    }
+
+    /// Returns an item that is due for a destination, or starts reading its text.
+    pub fn item_for_delivery(
+        &mut self,
+        cx: &mut Context<'_>,
+        account: AccountId,
+        item: (Lamport, &Reference),
+    ) -> ItemText {
+        let key @ (room, _, position) = text_key(item.1);
+        if let Some(content) = self.cached.get(&key) {
+            let item = content.as_ref().and_then(|content| inbox_item(cx, (account, false), item, content));
+            return item.map_or(ItemText::Gone, |item| ItemText::Ready(item.into()));
+        }
+        if self.delivery_reads.len() < limits::DELIVERY_READS_MAX && !self.delivery_reads.contains_key(&key) {
+            self.delivery_reads.insert(key, true);
+            cx.output.read_links(PendingRead::Delivery(key), LinkQuery::Text { room, position });
+        }
+        ItemText::Pending
+    }
+
+    pub fn on_delivery_read(&mut self, view: &View, key: TextKey, result: LinkResult) {
+        if let (Some(true), LinkResult::Text(found)) = (self.delivery_reads.remove(&key), result) {
+            self.cache_found(view, key, found);
+        }
     }
 
     /// Continues a batch of the waiting requests. Returns whether more of them can continue. Call it
@@ -230,6 +268,26 @@ impl Inboxes {
 /// Returns whether a client is an ntfy app, which replaces a notification. Others would take a resolution for a new item.
 fn wants_resolutions(view: &View, conn: ConnId) -> bool {
     view.is_http_client(conn)
+}
+
+/// Returns an item whose message the log reader does not find in time. An alert without its text is better than none.
+pub(super) fn item_without_text(
+    view: &View,
+    account: AccountId,
+    (id, item): (Lamport, &Reference),
+) -> Option<InboxItem> {
+    Some(InboxItem {
+        id,
+        reason: item.reason,
+        room: view.state.room_name(Some(account), view.state.room(item.room)?).to_string(),
+        room_id: item.room,
+        seq: item.seq,
+        position: item.position,
+        time: item.time_ms,
+        user: "Someone".to_string(),
+        text: "The server cannot read the text at present. Open the chat to see it.".to_string(),
+        ..InboxItem::default()
+    })
 }
 
 fn inbox_item(
@@ -267,14 +325,10 @@ fn inbox_item(
         title: notice.title.to_string(),
         text,
         link: notice.link.to_string(),
-        priority: match item.reason {
-            _ if replaces.is_some() => notice.priority.min(limits::QUIET_PRIORITY_MAX),
-            InboxReason::Escalation => 5,
-            // An escalation that has reached none of its users.
-            InboxReason::Mention if item.quotes != item.seq => 5,
-            InboxReason::Alert if notice.priority <= limits::QUIET_PRIORITY_MAX => notice.priority,
-            InboxReason::Mention | InboxReason::Direct | InboxReason::Alert => notice.priority.max(4),
-            InboxReason::Invitation | InboxReason::Message => notice.priority,
+        priority: if replaces.is_some() {
+            notice.priority.min(limits::QUIET_PRIORITY_MAX)
+        } else {
+            item.priority(notice.priority)
         },
         unread: view.state.read_markers().is_unread(account, item.room, item.seq),
         file,

@@ -6,7 +6,7 @@ use crate::chat::State;
 use crate::chat::command::PasswordHash;
 use crate::config::{Config, Secret};
 use crate::consensus::message::{Datagram, Recovered};
-use crate::model::{Request, Response, SecretString};
+use crate::model::{DeliveryJob, DeliveryReport, Request, Response, SecretString};
 use crate::protocol::Codec;
 use crate::protocol::wire::peer::PeerMessage;
 use crate::storage::files::{FileJob, FileReport};
@@ -84,6 +84,8 @@ pub enum Input {
     Reload(Option<Arc<Config>>),
     /// The result of a password hash job.
     Hashed(u64, HashResult),
+    /// A report from the delivery workers.
+    Delivery(DeliveryReport),
     /// The deadline has passed, or an iteration starts without any other input.
     Timer,
     /// Shut down gracefully: transfer leadership, then emit [`Effect::Stopped`].
@@ -111,6 +113,8 @@ pub enum Effect {
     /// Run a password job on another thread, and report the result with [`Input::Hashed`]. At most `limits::HASHES_MAX`
     /// are in flight.
     Hash(u64, HashJob),
+    /// Start this job on a delivery worker at once, and report the result with [`Input::Delivery`].
+    Delivery(DeliveryJob),
     /// Send this to a peer, if its link is up.
     Peer(ServerId, PeerMessage),
     /// Send this datagram to all servers, or to the one that it is addressed to.

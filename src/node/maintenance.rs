@@ -295,9 +295,11 @@ impl Node {
             PendingRead::Apply => self.view.apply_progress.on_entries_read(now.tick, Vec::new()),
             PendingRead::Backup(conn) => self.backups.on_entries(context!(self), conn, &[]),
             PendingRead::Check(key) => self.continuity.on_check_read(context!(self), key, None),
-            PendingRead::Selection(_) | PendingRead::Search(_) | PendingRead::Inbox(_) | PendingRead::Recall(_) => {
-                self.on_links_read(reading, LinkResult::Unavailable)
-            }
+            PendingRead::Selection(_)
+            | PendingRead::Search(_)
+            | PendingRead::Inbox(_)
+            | PendingRead::Delivery(_)
+            | PendingRead::Recall(_) => self.on_links_read(reading, LinkResult::Unavailable),
             // Stop retrying once no subscriber is waiting, because the entries may stay unreadable forever.
             PendingRead::Items(fanout_token, channel, _) if !self.fanout.mark_blocked(fanout_token, channel) => {}
             PendingRead::Items(_, (room, _), from) => {

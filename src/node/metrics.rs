@@ -86,6 +86,7 @@ impl Node {
         self.files.write_metrics(&self.view, metrics);
         self.clocks.write_metrics(&self.view, metrics);
         self.homes.write_metrics(&self.view, metrics);
+        self.delivery.write_metrics(&self.view, metrics);
         self.output.rejections.write_metrics(metrics);
     }
 
@@ -109,6 +110,7 @@ impl Node {
         problems.extend(self.maintenance.index_problem(self.view.me));
         problems.extend(self.joining.problems(&self.view));
         problems.extend(displacement_note(&self.view));
+        problems.extend(self.delivery.problems(&self.view));
         problems.extend(super::files::quota_problem(&self.view.state));
         problems
     }

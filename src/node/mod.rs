@@ -28,6 +28,7 @@
 //! - `backup`: copying the log to a client.
 //! - `retention`: deleting history by age.
 //! - `files`: uploads, downloads and the copies of files.
+//! - `delivery`: sending inboxes to push services and webhooks.
 //! - `homes`: ordering by the home of a room, and two-phase commit.
 //! - `history`, `health`, `quorum_monitor`: cluster history, problems to report to operators, and which members count.
 //! - `joining`: what keeps a server from being a member.
@@ -51,6 +52,7 @@ mod connections;
 mod context;
 mod continuity;
 mod counters;
+mod delivery;
 mod driver;
 mod events;
 mod fairness;
@@ -134,6 +136,7 @@ pub struct Node {
     backups: backup::Backups,
     clocks: clocks::Clocks,
     continuity: continuity::Continuity,
+    delivery: delivery::DeliveryService,
     failed_proofs: secret_proofs::FailedProofs,
     fanout: fanout::Fanout,
     files: files::FileService,
@@ -201,6 +204,7 @@ impl Node {
             backups: backup::Backups::default(),
             clocks: clocks::Clocks::new(now),
             continuity: continuity::Continuity::default(),
+            delivery: delivery::DeliveryService::default(),
             failed_proofs: secret_proofs::FailedProofs::default(),
             fanout: fanout::Fanout::default(),
             files: files::FileService::new(now.tick, seed),
@@ -275,7 +279,11 @@ impl Node {
                 self.route_account_changes();
             }
             Input::Secrets(secrets) => self.replace_secrets(secrets),
-            Input::Reload(file) => self.reload(file),
+            Input::Delivery(report) => self.delivery.on_report(context!(self), report),
+            Input::Reload(file) => {
+                self.delivery.on_reload();
+                self.reload(file)
+            }
             Input::Timer => self.on_timer(),
             Input::Stop => {
                 self.view.stopping = true;
@@ -330,6 +338,7 @@ impl Node {
             self.backups.deadline(),
             self.files.deadline(&self.view),
             self.homes.deadline(&self.view),
+            self.delivery.deadline(&self.view),
             self.queries.deadline(),
             self.continuity.deadline(),
             self.accounts.deadline(),
@@ -454,6 +463,7 @@ impl Node {
         self.continuity.advance(context!(self));
         self.files.advance(context!(self));
         self.recalls.advance(context!(self));
+        self.delivery.advance(context!(self), &mut self.inboxes, &self.presence);
         let has_waiting_inboxes = self.inboxes.advance(context!(self), &mut self.watchers);
         while let Some((&conn, _)) = self.acks.first_key_value() {
             self.send_acks(conn);
@@ -536,6 +546,10 @@ impl Node {
             PendingRead::Search(conn) => self.searches.on_edits(context!(self), conn, result),
             PendingRead::Selection(conn) => self.selections.on_read(context!(self), conn, result),
             PendingRead::Inbox(conn) => self.inboxes.on_read(context!(self), conn, result),
+            PendingRead::Delivery(key) => {
+                self.inboxes.on_delivery_read(&self.view, key, result);
+                self.delivery.on_text();
+            }
             PendingRead::Recall(conn) => self.resume_operations(conn, result),
             _ => panic!("log reader response does not match its request: {result:?}"),
         }

@@ -20,7 +20,9 @@ use crate::protocol::http::RejectedRequest;
 use crate::protocol::wire::command;
 use crate::protocol::wire::peer::PeerMessage;
 use crate::storage::log::{LinkQuery, ReadFrom, ReadRequest};
-use crate::types::{Blob, BlobBuilder, ConnId, GroupId, LogIndex, LogLevel, Origin, Position, RoomId, ServerId, Tick};
+use crate::types::{
+    Blob, BlobBuilder, ConnId, GroupId, LogIndex, LogLevel, Origin, Position, RoomId, Seq, ServerId, Tick,
+};
 
 /// The room and position of an event.
 pub(super) type EventKey = (RoomId, Position);
@@ -40,6 +42,8 @@ pub(super) enum PendingRead {
     Selection(ConnId),
     /// The event of an inbox item, for the client of this connection.
     Inbox(ConnId),
+    /// The room, message and event of an inbox item that is due for a destination.
+    Delivery((RoomId, Seq, Position)),
     /// The message that an operation of this connection is about.
     Recall(ConnId),
     /// An event whose fingerprint clients have asked about.

@@ -167,7 +167,7 @@ impl Presence {
     }
 
     /// Returns a function that says whether a case-folded name has a session at this server or a reachable one.
-    fn connection_check(&self, view: &View) -> impl Fn(&str) -> bool {
+    pub fn connection_check(&self, view: &View) -> impl Fn(&str) -> bool {
         let uncounted: Names =
             view.connections.presence_changes.iter().filter_map(|session| local_session_name(view, *session)).collect();
         let alive = view.cluster.peer_statuses().filter(|peer| peer.is_here);

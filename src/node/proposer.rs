@@ -94,6 +94,7 @@ impl Proposer {
             }
             Ok(Command::Recalled(_)) if level < FeatureLevel::AGING => return,
             Ok(Command::Server(ServerCommand::Files(_))) if level < FeatureLevel::FILES => return,
+            Ok(Command::Server(ServerCommand::Delivery(_))) if level < FeatureLevel::DELIVERY => return,
             Ok(Command::Server(ServerCommand::Homes(_))) if level < FeatureLevel::HOMES => return,
             Ok(Command::Account(it)) if it.needs_level_8() && level < FeatureLevel(8) => {
                 return;
@@ -125,7 +126,10 @@ impl Proposer {
             self.stamper = None;
             return false;
         }
-        let clock = state.clock();
+        let mut clock = state.clock();
+        if clock.lamport == Lamport(0) {
+            clock.lamport = view.first_lamport;
+        }
         let stamper = self.stamper.get_or_insert(Stamper {
             stamp: clock,
             aged_at: now.tick,

@@ -28,7 +28,10 @@ fn immediate_read(request: &Request) -> Option<u64> {
         Request::Account { id, ask: request, .. }
             if matches!(
                 **request,
-                AccountRequest::Keys { .. } | AccountRequest::KeyDetails { .. } | AccountRequest::Administer(_)
+                AccountRequest::Keys { .. }
+                    | AccountRequest::KeyDetails { .. }
+                    | AccountRequest::Destinations(_)
+                    | AccountRequest::Administer(_)
             ) =>
         {
             Some(*id)

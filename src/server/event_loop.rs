@@ -22,6 +22,7 @@ use super::shutdown::ShutdownStage;
 use super::signals::{SignalAction, Signals};
 use super::timers::Timers;
 use super::watchdog::Watchdog;
+use super::workers::delivery::DeliveryWorkers;
 use super::workers::files::FileWorker;
 use super::workers::hashing::HashWorker;
 use super::workers::logging::Logging;
@@ -96,6 +97,7 @@ pub struct Server {
     disk: StorageWorkers,
     worst_loss: WorstLoss,
     hashing: HashWorker,
+    delivery: DeliveryWorkers,
     files: FileWorker,
     acceptor: Acceptor,
     clients: Clients,
@@ -134,6 +136,7 @@ pub(super) struct ServerParts {
     pub(super) disk: StorageWorkers,
     pub(super) worst_loss: WorstLoss,
     pub(super) hashing: HashWorker,
+    pub(super) delivery: DeliveryWorkers,
     pub(super) files: FileWorker,
     pub(super) acceptor: Acceptor,
     pub(super) clients: Clients,
@@ -176,6 +179,7 @@ impl Server {
             disk: parts.disk,
             worst_loss: parts.worst_loss,
             hashing: parts.hashing,
+            delivery: parts.delivery,
             files: parts.files,
             acceptor: parts.acceptor,
             clients: parts.clients,
@@ -390,6 +394,9 @@ impl Server {
         while let Some((ticket, hashed)) = self.hashing.next_result() {
             self.node.step(self.now, Input::Hashed(ticket, hashed));
         }
+        while let Some(report) = self.delivery.next_report() {
+            self.node.step(self.now, Input::Delivery(report));
+        }
         if let Some(certificate) = self.clients.certificates.take_status() {
             self.http.set_client_tls(certificate.identity.client_tls());
             self.reconfigure_http();
@@ -523,6 +530,7 @@ impl Server {
             Effect::Keep(job) => self.disk.maintain(job),
             Effect::File(job) => self.files.push(job),
             Effect::Hash(ticket, job) => self.hashing.push(ticket, job),
+            Effect::Delivery(job) => self.delivery.push(job, self.node.cluster_time(self.now).wall_ms),
             Effect::Renounce(reason) => {
                 log::error!("{reason}");
                 self.quarantine_reason.get_or_insert(reason);
@@ -544,6 +552,7 @@ impl Server {
         self.network.set_members(&config.servers, context!(self));
         self.http.set_config(config, self.network.unadvertised());
         self.clients.reconfigure(config);
+        self.delivery.set_config(config.delivery());
         self.network.links.set_timing(config.timing);
         self.reconfigure_http();
     }

@@ -29,6 +29,7 @@ use super::peers::addresses::AddressBook;
 use super::peers::datagrams::{DatagramRoute, HeartbeatSocket, reachable};
 use super::signals::Signals;
 use super::workers::certificates::Certificates;
+use super::workers::delivery::DeliveryWorkers;
 use super::workers::files::FileWorker;
 use super::workers::hashing::HashWorker;
 use super::workers::logging::Logging;
@@ -110,6 +111,7 @@ impl Server {
         let (recovered, state) = (opened.recovered, opened.state);
         let setup = Setup { config: Arc::clone(&config), me, directory, boot, recovered, state, replaced, seed };
         let mut node = prior.create_node(setup, clock.now())?;
+        node.randomize_message_ids(seed);
         if loss.is_some() {
             node.record_data_loss();
         }
@@ -121,6 +123,7 @@ impl Server {
         let maintenance = maintenance_thread::spawn_recording(opened.keeper, notify.clone(), worst_loss.clone())
             .map_err(system_error("cannot spawn maintenance thread"))?;
         let secrets = SecretReloader::new(path, notify.clone());
+        let delivery = DeliveryWorkers::new(config.delivery(), notify.clone());
         let store = FileStore::new(RealDisk::new(dir.path()), config.log.segment_size);
         let files = FileWorker::spawn(store, notifier(&waker)).map_err(system_error("cannot spawn file thread"))?;
         let hashing =
@@ -139,6 +142,7 @@ impl Server {
             disk: StorageWorkers::new(workers, maintenance),
             worst_loss,
             hashing,
+            delivery,
             files,
             acceptor: Acceptor::new(listeners, LocalClients::load(&config.local)),
             clients: Clients::new(clients_max, config.chat.messages_per_second, certificates),

@@ -19,6 +19,8 @@ mod verifier;
 #[cfg(test)]
 pub(crate) mod tests;
 
+pub(crate) use verifier::read_ca_certificates;
+
 use std::sync::Arc;
 
 use rustls::crypto::{CryptoProvider, ring};
@@ -31,4 +33,12 @@ fn provider() -> Arc<CryptoProvider> {
     // client cannot force the server to use a slower one. Every client supports at least one of the two.
     let kx_groups = vec![ring::kx_group::X25519, ring::kx_group::SECP256R1];
     Arc::new(CryptoProvider { kx_groups, ..ring::default_provider() })
+}
+
+/// Returns the provider for requests to other services, which may support only P-384.
+#[allow(deprecated)]
+pub(crate) fn outgoing_provider() -> Arc<CryptoProvider> {
+    let mut provider = CryptoProvider::clone(&provider());
+    provider.kx_groups.push(ring::kx_group::SECP384R1);
+    Arc::new(provider)
 }

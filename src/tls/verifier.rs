@@ -85,6 +85,11 @@ fn system_roots() -> Result<RootCertStore, String> {
     Err(format!("no system CA certificates found{reason}; install ca-certificates, or specify a CA file"))
 }
 
+/// Returns the certificates in a PEM file, as DER.
+pub(crate) fn read_ca_certificates(file: &Path) -> Result<Vec<Vec<u8>>, String> {
+    Ok(pem::certificates(&read(file)?)?.iter().map(|certificate| certificate.to_vec()).collect())
+}
+
 pub(super) fn read(file: &Path) -> Result<Vec<u8>, String> {
     pem::read(file).map_err(|error| format!("cannot read the CA certificates: {error}"))
 }

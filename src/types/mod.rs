@@ -178,6 +178,8 @@ impl FeatureLevel {
     pub(crate) const AGING: FeatureLevel = FeatureLevel(8);
     /// Starting at this level, rooms have escalation steps, users on call and job monitors.
     pub(crate) const ALERTING: FeatureLevel = FeatureLevel(8);
+    /// Starting at this level, accounts have destinations.
+    pub(crate) const DELIVERY: FeatureLevel = FeatureLevel(8);
 }
 
 impl Lamport {

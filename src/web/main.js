@@ -3,7 +3,7 @@
 import { about } from "./around/about.js";
 import { pick_recipients, show_users } from "./around/directory.js";
 import { listen, show_keys } from "./around/keys.js";
-import { Notifier, offer } from "./around/notify.js";
+import { Notifier, follow_choice, offer } from "./around/notify.js";
 import { Overview } from "./around/overview.js";
 import { browse_rooms, new_room } from "./around/room_dialogs.js";
 import { Search } from "./around/search.js";
@@ -23,6 +23,7 @@ import { RoomView } from "./shell/room_view.js";
 import { Router, link_to } from "./shell/router.js";
 import { Chat } from "./talk/chat.js";
 import { logout_notice } from "./talk/login.js";
+import { unsubscribe } from "./talk/push.js";
 import { message_of } from "./talk/session.js";
 
 /** After a reconnect, nothing counts as read for this long, while the missed messages arrive. */
@@ -42,7 +43,7 @@ const chat = new Chat({
     if (interruption && view.room) view.note(servers.describe(interruption));
     if (view.room) view.messages.pause(CATCH_UP_MS);
     servers.look();
-    offer();
+    offer(chat);
     router.resume();
     view.panel.reload();
   },
@@ -82,6 +83,7 @@ const chat = new Chat({
     router.update_title();
     draw_soon();
   },
+  account: () => follow_choice(chat),
   notify: (room, notice) => notifier.tell(room, notice),
   sent: () => {
     draw_outbox();
@@ -287,6 +289,7 @@ reload_for_new_servers(chat.link, () => {
   const has_files = view.composer.staging.has_files || chat.uploads.all.length > 0 || view.cards.is_downloading;
   return has_files || view.composer.has_unsaved_text || document.querySelector("dialog[open] input") !== null;
 });
+if (!chat.account) unsubscribe();
 navigator.serviceWorker?.register(`${BASE}worker.js`).catch((error) => {
   servers.failover.lacks_worker = error.name === "SecurityError";
 });

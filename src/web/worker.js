@@ -53,3 +53,9 @@ addEventListener("notificationclick", (event) => {
     return client.focus();
   }));
 });
+
+// Safari ends a subscription after pushes that show nothing, so every push is shown, without a request to the server.
+addEventListener("push", (event) => {
+  const { title, body, tag, timestamp, requireInteraction, data } = event.data.json().notification;
+  event.waitUntil(self.registration.showNotification(title, { body, tag, timestamp, requireInteraction, data, icon: `${BASE}app/mark.svg` }));
+});

@@ -22,7 +22,9 @@ pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
             "3c000100 0e000000 01 00 016a 05 0175 016b 0154 0174 01",
         ],
         "request" => &["25 01 0102 0102016a"],
-        "response" => &["27 01 00 0108 0103616e6e 01 016f 02 016a 01 09 02 0107 00 00 01", "28 02 01 03616e6e"],
+        "response" => {
+            &["27 01 00 0108 0103616e6e 0103616e6e 01 016f 02 016a 01 09 02 0107 00 00 01", "28 02 01 03616e6e"]
+        }
         _ => &[],
     };
     samples.iter().map(|sample| hex::decode(sample.replace(' ', "")).expect("hex digits")).collect()

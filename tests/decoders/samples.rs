@@ -46,6 +46,7 @@ pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
         crate::home_samples::for_decoder(decoder),
         crate::message_samples::for_decoder(decoder),
         crate::alert_samples::for_decoder(decoder),
+        crate::delivery_samples::for_decoder(decoder),
         crate::bot_samples::for_decoder(decoder),
         crate::presentation_samples::for_decoder(decoder),
     ]

@@ -89,6 +89,7 @@ const parsers = {
   escalate: settings.parse_escalation,
   oncall: settings.parse_on_call,
   monitor: settings.parse_monitor,
+  destination: settings.parse_destination,
 };
 for (const [input, expected] of alert_settings) {
   const [, command, rest] = /^\/(\S+) (.*)$/.exec(input) ?? [];

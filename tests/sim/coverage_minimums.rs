@@ -9,7 +9,11 @@ use super::plan::SERVERS_REPAIR;
 pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
     let has_files = matches!(mix, Mix::Files | Mix::FileAccess | Mix::Integrations);
     if seeds
-        < if has_files || matches!(mix, Mix::Homes | Mix::Erasure | Mix::Aging) { FILE_SEEDS_MIN } else { SEEDS_MIN }
+        < if has_files || matches!(mix, Mix::Homes | Mix::Erasure | Mix::Aging | Mix::Delivery) {
+            FILE_SEEDS_MIN
+        } else {
+            SEEDS_MIN
+        }
     {
         return vec![("worlds", seeds)];
     }
@@ -25,6 +29,7 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
         Mix::Homes => HOMES,
         Mix::Health => HEALTH,
         Mix::Aging => AGING,
+        Mix::Delivery => DELIVERY,
         Mix::Integrations => &[
             ("bots created", 2_000),
             ("messages posted by bots", 10_000),
@@ -35,7 +40,7 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
     };
     let repairs = if SERVERS_REPAIR
         && !has_files
-        && !matches!(mix, Mix::Authorization | Mix::Alerts | Mix::Homes | Mix::Health | Mix::Aging)
+        && !matches!(mix, Mix::Authorization | Mix::Alerts | Mix::Homes | Mix::Health | Mix::Aging | Mix::Delivery)
     {
         REPAIRS
     } else {
@@ -548,4 +553,21 @@ const AGING: &[(&str, u64)] = &[
     ("threads read", 20_000),
     ("unread counts compared", 15_000),
     ("unread inbox items evicted", 60_000),
+];
+
+const DELIVERY: &[(&str, u64)] = &[
+    ("destinations added", 6_000),
+    ("destinations changed", 2_000),
+    ("destinations removed", 400),
+    ("items delivered", 10_000),
+    ("summaries delivered", 1_500),
+    ("deliveries repeated", 1_500),
+    ("items skipped", 40_000),
+    ("items given up", 2_000),
+    ("items dropped or given up", 8_000),
+    ("tests sent", 2_500),
+    ("handovers", 3_500),
+    ("alerts across a failover", 250),
+    ("alerts despite a cut uplink", 250),
+    ("outages reported", 250),
 ];

@@ -14,6 +14,7 @@
 //! - `Integrations` is the authorization mix with bots, and with invitations by changing administrators.
 //! - `Erasure` is a longer run of the standard mix, in which the history gets a retention age afterwards.
 //! - `Aging` shrinks every evicting table, and compares all reads with a reference model without limits.
+//! - `Delivery` compares what is sent to destinations with a reference model, while receivers and uplinks fail too.
 
 use std::sync::Arc;
 
@@ -47,10 +48,11 @@ pub enum Mix {
     Erasure,
     Integrations,
     Aging,
+    Delivery,
 }
 
 impl Mix {
-    pub const ALL: [Mix; 13] = [
+    pub const ALL: [Mix; 14] = [
         Mix::Standard,
         Mix::Swarm,
         Mix::Early,
@@ -64,6 +66,7 @@ impl Mix {
         Mix::Erasure,
         Mix::Integrations,
         Mix::Aging,
+        Mix::Delivery,
     ];
 
     pub const fn name(self) -> &'static str {
@@ -81,6 +84,7 @@ impl Mix {
             Mix::Erasure => "erasure",
             Mix::Integrations => "integrations",
             Mix::Aging => "aging",
+            Mix::Delivery => "delivery",
         }
     }
 
@@ -103,6 +107,7 @@ impl Mix {
             Mix::Health => health(seed),
             Mix::Erasure => erasure(seed),
             Mix::Aging => aging(seed),
+            Mix::Delivery => delivery(seed),
             Mix::Integrations => Plan { has_bots: true, has_files: seed.is_multiple_of(3), ..authorization(seed) },
         }
     }
@@ -151,6 +156,23 @@ fn alerts(seed: u64) -> Plan {
     plan.short_expiry = false;
     plan.faults.extend([Fault::Kill, Fault::Kill, Fault::LostDisk, Fault::LostDisk]);
     plan
+}
+
+/// Generates a plan for the delivery mix: that of the alerts mix, with every fault that servers can have. Every fifth seed
+/// has small tables.
+fn delivery(seed: u64) -> Plan {
+    let mut plan = alerts(seed);
+    let config = Arc::make_mut(&mut plan.config);
+    config.local = super::delivery::settings();
+    // The last alert must outlast a handover.
+    if let Retention::Age(age) = &mut config.log.retention {
+        *age = Span::from_ms(35_000).max(*age);
+    }
+    plan.faults = [&FAULTS[..], &MORE_FAULTS, &CORRUPTION_FAULTS].concat();
+    plan.faults.retain(|fault| {
+        !matches!(fault, Fault::HangClient | Fault::CutClient | Fault::CrashClient | Fault::ResetClient)
+    });
+    Plan { table_entries: (seed % 5 == 3).then_some(16), ..plan }
 }
 
 /// Generates a plan for the aging mix: that of the alerts mix, with tiny tables and segments. Every fourth seed trims its

@@ -83,6 +83,7 @@ impl Case {
         let run = match self.mix {
             Mix::Authorization | Mix::FileAccess | Mix::Integrations => super::authorization::run,
             Mix::Alerts => super::alerts::run,
+            Mix::Delivery => super::delivery::run,
             Mix::Aging => super::aging::run,
             Mix::Health => super::health::run,
             Mix::Standard | Mix::Swarm | Mix::Early | Mix::Membership | Mix::Files | Mix::Homes | Mix::Erasure => {

@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use std::sync::Arc;
 
+use syncnet::internals::DeliveryReport;
 use syncnet::model::Response;
 use syncnet::node::{HashResult, Input};
 use syncnet::storage::log::disk::simulated::SimDisk;
@@ -16,6 +17,7 @@ use super::alerts::connection::Received;
 use super::authorization::Authorization;
 use super::clients::{Conn, SimClient};
 use super::coverage::Coverage;
+use super::delivery::receivers::Receivers;
 use super::fault_sequences::{FaultSequences, Step};
 use super::faults::{Healing, InjectedFault};
 use super::files::{FileStep, FileWorkload};
@@ -45,6 +47,8 @@ pub enum SimEvent {
     FileJob { server: usize, incarnation: u64 },
     /// A delayed password hash is ready.
     Hashed { server: usize, incarnation: u64, job: u64, result: HashResult },
+    /// A delivery worker has finished.
+    Delivered { server: usize, incarnation: u64, report: DeliveryReport },
     /// A server starts.
     Start { server: usize },
     /// Data arrives on a peer link.
@@ -137,7 +141,9 @@ pub struct World {
     pub oracle: Oracle,
     /// Present in the authorization mix only.
     pub authorization: Option<Authorization>,
-    /// Present in the alerts, aging and health mixes only.
+    /// Present in the delivery mix only.
+    pub receivers: Option<Receivers>,
+    /// Present in the alerts, aging, delivery and health mixes only.
     pub responses: Option<Vec<Received>>,
     pub membership: MembershipWorkload,
     pub files: FileWorkload,
@@ -198,6 +204,7 @@ impl World {
             conn_count: 0,
             oracle,
             authorization: None,
+            receivers: None,
             responses: None,
             membership: MembershipWorkload::new(plan.seed),
             files: FileWorkload::new(plan.seed),
@@ -273,7 +280,10 @@ impl World {
             SimEvent::Hashed { server, incarnation: life, job, result } if self.servers[server].incarnation == life => {
                 self.arrive(server, Arrival::Input(Input::Hashed(job, result)));
             }
-            SimEvent::Hashed { .. } => {}
+            SimEvent::Delivered { server, incarnation, report } if self.servers[server].incarnation == incarnation => {
+                self.arrive(server, Arrival::Input(Input::Delivery(report)));
+            }
+            SimEvent::Hashed { .. } | SimEvent::Delivered { .. } => {}
             SimEvent::FileJob { server, incarnation } => self.run_file_job(server, incarnation),
             SimEvent::File(step) => self.on_file_step(step),
             SimEvent::Start { server } => self.start(server),

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::super::accounts::{FormerKey, Issuer};
 use super::super::alerts::{Alert, AlertId, Details, Displacements, GroupDetails};
 use super::super::command::KeyId;
+use super::super::destinations::{DeliveryState, Destination};
 use super::super::files::{FileRecord, FileStage, Receiver};
 use super::super::grants::{Grant, waiting_name};
 use super::super::homes::{Lease, Outcomes, Transaction};
@@ -24,7 +25,7 @@ use super::unread::UnreadRecord;
 use super::{SnapshotError, chunks};
 use crate::config::Capacity;
 use crate::limits;
-use crate::model::{FileLimits, NotificationLevel, RoomOrdering};
+use crate::model::{DestinationId, FileLimits, NotificationLevel, RoomOrdering};
 use crate::types::{AccountId, FeatureLevel, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
 
 /// A batch of table entries in a checkpoint. Its contents are not part of the library's API.
@@ -90,6 +91,8 @@ enum Record {
     LateMentionOfEveryone((RoomId, Seq), Entry<Option<AccountId>>),
     LateMentionsRead((RoomId, AccountId), LogIndex),
     ResolvedNotifications((RoomId, Seq), Entry<Vec<Seq>>),
+    Delivery(DeliveryState),
+    Destination(DestinationId, Box<Destination>),
 }
 
 impl Records {
@@ -155,8 +158,13 @@ impl Records {
             .chain(Some(state.retention.clone()).filter(|it| *it != RetentionState::default()).map(Record::Retention))
             .chain(state.accounts.issuers.iter().map(|(code, issuer)| Record::Issuer(*code, *issuer)))
             .chain(state.rooms.former_names.iter().map(|(room, names)| Record::RoomNames(*room, names.clone())))
+            .chain(
+                Some(state.destinations.shared.clone())
+                    .filter(|it| *it != DeliveryState::default())
+                    .map(Record::Delivery),
+            )
             .chain(each(state.pins.iter(), Record::Pin));
-        // An alert or a monitor can be much larger than the other records, so each has its own row.
+        // An alert, a monitor or a destination can be much larger than the other records, so each has its own row.
         let alerts = state.alerts.all().map(|(id, alert)| {
             let source = (alert.index > LogIndex(0)).then_some(Record::AlertSource(id, alert.index, alert.author));
             let mut alert = Alert { index: LogIndex(0), author: None, ..alert.clone() };
@@ -166,8 +174,9 @@ impl Records {
         });
         let monitors =
             state.monitors.all().map(|(id, monitor)| vec![Record::Monitor(id.clone(), monitor.clone().into())]);
+        let destinations = state.destinations.all().map(|(id, it)| vec![Record::Destination(id, it.clone().into())]);
         let rows = chunks(records.take_while(|_| state.is_hardened()), limits::SNAPSHOT_RECORDS_MAX);
-        rows.chain(alerts).chain(monitors).map(Records)
+        rows.chain(alerts).chain(monitors).chain(destinations).map(Records)
     }
 
     /// Adds the records to a state in which all other rows have been restored.
@@ -270,7 +279,7 @@ impl Record {
                 Some(())
             }
             Record::InboxItem(audience, id, entry) => {
-                (id <= state.clock.lamport).then(|| state.inbox.add(audience, id, entry))
+                (id <= state.clock.lamport).then(|| _ = state.inbox.add(audience, id, entry))
             }
             Record::MemberAudit(audit) => (audit.is_valid(state.applied) && state.member_audit.audited == LogIndex(0))
                 .then(|| state.member_audit = audit),
@@ -335,6 +344,21 @@ impl Record {
             Record::Monitor(id, monitor) => {
                 let fits = state.monitors.len() < limits::MONITORS_MAX && id.1.len() <= limits::MONITOR_NAME_BYTES_MAX;
                 (fits && exists((id.0, Seq(0))) && monitor.is_valid()).then(|| state.monitors.insert(id, *monitor))
+            }
+            Record::Delivery(shared) => {
+                let key_bytes = shared.key.as_ref().map_or(0, |key| key.public.len().max(key.private.len()));
+                (state.level >= FeatureLevel::DELIVERY && key_bytes <= limits::VAPID_KEY_BYTES_MAX)
+                    .then(|| state.destinations.shared = shared)
+            }
+            Record::Destination(id, destination) => {
+                let (table, account) = (&state.destinations, state.accounts.get(destination.account)?.id);
+                let fits = table.len() < limits::DESTINATIONS_MAX
+                    && table.of(account).count() < limits::DESTINATIONS_PER_ACCOUNT_MAX
+                    && destination
+                        .key
+                        .is_none_or(|key| state.accounts.key(&key).is_some_and(|it| it.account == account));
+                (fits && id <= table.shared.last_id && destination.is_valid())
+                    .then(|| state.destinations.insert(id, *destination))
             }
             Record::TitleMention(message, entry) => {
                 state.inbox.title_mentions.insert_evicting(message, entry, limits::TITLE_MENTIONS_MAX);

@@ -109,6 +109,7 @@ impl State {
             | Change::Unban { .. }
             | Change::ResetTime { .. }
             | Change::Configure(_) => admin_check,
+            Change::Destination(_) => authorize(self.auth, principal, Permission::ManageOwnAccount),
             Change::Room(room, action) => self.authorize_room_action(command.by, *room, *action),
         }
     }
@@ -171,6 +172,7 @@ impl State {
                 self.leave_private_rooms(id, events);
                 self.accounts.remove(id);
                 self.notification_settings.forget_account(id);
+                self.destinations.retain(id, |_| false);
                 if self.is_hardened() {
                     let tenure = Tenure { author: holder_of(id), since: self.clock.lamport, is_reused: true };
                     self.versions.set_tenure(&name, Owner::Account(id), tenure);
@@ -189,6 +191,10 @@ impl State {
             Change::Unban { network } => Ok(self.bans.remove(network)),
             Change::ResetTime { to_ms } => self.reset_time(*to_ms),
             Change::Configure(setting) => Ok(self.configure(*setting)),
+            Change::Destination(change) => match command.by {
+                Actor::Key(key) => self.change_destination(key, change),
+                _ => Err(ErrorCode::LoginNeeded),
+            },
             Change::Room(room, action) => self.apply_room_action(command.by, *room, *action),
         }
     }

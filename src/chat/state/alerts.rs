@@ -24,6 +24,15 @@ pub(super) enum Urgency {
     Resolution(Seq),
 }
 
+/// What has become of the alert that a message is about.
+pub(super) enum Handling {
+    NoAlert,
+    /// It has this priority.
+    Untaken(u8),
+    /// It is taken, done or resolved.
+    Handled,
+}
+
 impl State {
     /// Returns the open alert that a message belongs to: one of its versions, its escalation or a reminder of it.
     pub(crate) fn alert_of(&self, room: RoomId, seq: Seq) -> Option<(AlertId, &Alert)> {
@@ -49,6 +58,25 @@ impl State {
         // An older message with the same key was about an earlier occurrence. A recalled version has another slot than its
         // alert if the first version has expired.
         id.filter(|(_, first)| *first <= seq).or_else(|| self.alerts.with_latest(room, seq).filter(|_| self.recalls()))
+    }
+
+    /// Returns what has become of the alert that a message opened, updated or escalated at `time_ms`.
+    pub(super) fn alert_handling(&self, (room, seq): (RoomId, Seq), time_ms: u64) -> Handling {
+        let has_notified =
+            |id: &AlertId| self.alerts.get(*id).is_some_and(|it| it.details.notifications.contains(&seq));
+        let is_evicted = self.versions.get((room, seq)).is_none();
+        let id = self.alert_with_version(room, seq);
+        let id = id.or_else(|| self.alerts.in_room(room).take_while(|_| is_evicted).find(has_notified));
+        match id.and_then(|id| self.alerts.get(id)) {
+            Some(alert) if matches!(alert.status, Status::Open | Status::Displaced(_)) && alert.assignee.is_none() => {
+                Handling::Untaken(alert.priority)
+            }
+            // If the table has been full since, the alert may be firing without being listed.
+            None if self.alerts.overflow_ms.max(Some(self.alerts.displaced.last_ms)) >= Some(time_ms) => {
+                Handling::Untaken(5)
+            }
+            _ => Handling::Handled,
+        }
     }
 
     /// Returns the alert whose messages a notice with this key replaces.

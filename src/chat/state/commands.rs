@@ -17,6 +17,10 @@ impl State {
                 self.server_file_command(command);
                 Reply::None
             }
+            ServerCommand::Delivery(command) => {
+                self.delivery_command(command);
+                Reply::None
+            }
             ServerCommand::Homes(command) => self.server_home_command(command),
             ServerCommand::Skip { head, code } => self.skip_operation(head, *code),
             ServerCommand::Touch { sessions, .. } => {
@@ -185,6 +189,7 @@ impl State {
         self.digest.trimmed(self.trimmed);
         self.expire_files();
         self.alerts.expire_texts(self.trimmed);
+        self.inbox.last_until(self.trimmed).for_each(|item| self.destinations.note_dropped(item));
     }
 
     pub(super) fn leave_all_rooms(&mut self, id: SessionId, events: &mut EventLocations) {

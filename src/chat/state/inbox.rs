@@ -17,6 +17,7 @@ pub(crate) struct Selection {
     pub items: Vec<(Lamport, Reference)>,
     /// The id of the last item that was examined, if there are more.
     pub stopped_at: Option<Lamport>,
+    pub scanned: usize,
 }
 
 impl State {
@@ -44,11 +45,11 @@ impl State {
             let mut items = self.inbox.range(audience, ids.clone());
             std::iter::from_fn(move || if is_newest_first { items.next_back() } else { items.next() }).peekable()
         });
-        let (mut scanned, mut last) = (0, None);
+        let mut last = None;
         loop {
             let heads = sources.iter_mut().filter_map(|source| source.peek().map(|(id, ..)| *id));
             let Some(id) = (if is_newest_first { heads.max() } else { heads.min() }) else { return selection };
-            if selection.items.len() >= count || scanned >= limits::INBOX_SCANNED_MAX {
+            if selection.items.len() >= count || selection.scanned >= limits::INBOX_SCANNED_MAX {
                 return Selection { stopped_at: last, ..selection };
             }
             // One event can have an item in several sources. The personal one comes first and wins.
@@ -59,7 +60,7 @@ impl State {
                 self.is_shown(account, (item, *is_personal), has_resolutions, &is_readable)
             });
             selection.items.extend(shown.map(|((id, _, reference), _)| (id, reference)));
-            (scanned, last) = (scanned + 1, Some(id));
+            (selection.scanned, last) = (selection.scanned + 1, Some(id));
         }
     }
 

@@ -41,7 +41,9 @@ impl State {
         let (author, time_ms) = (sender.author, self.clock.time_ms);
         let reference =
             Reference { room, position, seq, quotes: sender.quotes.unwrap_or(seq), reason, author, time_ms };
-        self.inbox.add(audience, self.clock.lamport, self.entry(sender.owner, reference));
+        if let Some(evicted) = self.inbox.add(audience, self.clock.lamport, self.entry(sender.owner, reference)) {
+            self.destinations.note_dropped(evicted);
+        }
     }
 
     /// A script that posts with a user's token can mention that user.

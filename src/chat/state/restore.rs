@@ -29,6 +29,7 @@ impl State {
         if revokes {
             self.revoke_credentials(events);
         }
+        self.pause_restored_delivery(revokes);
         self.digest.restored(self.id_at(index), revokes);
         self.append_audit_entry(index, events);
     }

@@ -26,6 +26,7 @@ impl State {
         tables
             .chain(own)
             .chain(self.monitors.times_mut())
+            .chain(self.destinations.times_mut())
             .chain(&mut self.homes.transactions.last_abort_ms)
             .for_each(|time_ms| *time_ms = to_ms.min(*time_ms));
         Ok(true)

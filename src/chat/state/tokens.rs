@@ -54,7 +54,8 @@ impl State {
             }
         }
         if self.level >= FeatureLevel::AGING && is_login(issuer, key.expires_ms, &key.reach) {
-            if let Some(unused) = self.accounts.login_to_replace(account) {
+            if let Some(unused) = self.accounts.login_to_replace(account, |login| self.has_subscription(account, login))
+            {
                 self.remove_keys(account, &[unused], FormerKey::LoggedOut, events)?;
             }
         } else if self.accounts.key(&key.id).is_none()
@@ -116,6 +117,7 @@ impl State {
         let revoked = self.accounts.with_derived(account, keys.iter().copied().filter(is_owned).collect());
         self.close_sessions(|session| session.name.folded == name && revoked.contains(&session.key), events);
         self.retire_keys(account, &revoked, login_kind);
+        self.end_destinations(account, &revoked, login_kind);
         revoked.iter().for_each(|key| self.accounts.remove_key(key));
         Ok(!revoked.is_empty())
     }
@@ -129,13 +131,14 @@ impl State {
         self.revoke_keys(account, events)
     }
 
-    /// Revokes all keys of an account, including logged-out keys.
+    /// Revokes all keys of an account, including logged-out keys, and removes its destinations.
     pub(super) fn revoke_keys(&mut self, account: AccountId, events: &mut EventLocations) -> Result<(), ErrorCode> {
         for key in self.accounts.former_keys.keys_of(Owner::Account(account)) {
             if let Some(kind @ FormerKey::LoggedOut) = self.accounts.former_keys.get_mut(&key) {
                 *kind = FormerKey::RevokedLogin;
             }
         }
+        self.destinations.retain(account, |_| false);
         let keys = self.accounts.keys_of(account).map(|(key, _)| *key);
         self.remove_keys(account, &keys.collect::<Vec<_>>(), FormerKey::RevokedLogin, events).map(drop)
     }

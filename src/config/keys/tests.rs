@@ -26,7 +26,8 @@ fn the_table_has_every_key_of_the_schema() {
         let error = parse(text, Path::new("")).unwrap_err().text;
         error.split('`').skip(3).step_by(2).map(str::to_string).collect()
     };
-    let mut schema = Vec::new();
+    // An array of tables counts as one key.
+    let mut schema = vec!["endpoint".to_string()];
     for section in expected("zzzzzzzzzzzz = 1").iter().filter(|section| *section != "server") {
         let keys = expected(&format!("{section}.zzzzzzzzzzzzzzzzzzzzzzzz = 1"));
         schema.extend(keys.iter().map(|key| format!("{section}.{key}")));

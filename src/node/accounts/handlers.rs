@@ -112,6 +112,7 @@ impl AccountService {
                 };
                 self.propose_change(cx, requester, by, &author, &name, change)?;
             }
+            AccountRequest::Destinations(request) => return self.handle_destination_request(cx, requester, request),
             AccountRequest::Rooms(request) => return self.handle_room_request(cx, requester, request),
             AccountRequest::Administer(request) => {
                 cx.authorize(conn, Permission::Administer)?;
@@ -369,7 +370,7 @@ fn uses_token(view: &View, conn: ConnId) -> bool {
     view.key_of(conn).is_some_and(|key| view.state.accounts().is_token(&key))
 }
 
-fn own_account(view: &View, conn: ConnId) -> Result<(AccountId, String), ErrorCode> {
+pub(super) fn own_account(view: &View, conn: ConnId) -> Result<(AccountId, String), ErrorCode> {
     match view.principal_of(conn) {
         Principal::Account(account, _) | Principal::Bot(account, _) => Ok((account.id, account.name.shown.to_string())),
         _ => Err(ErrorCode::LoginNeeded),
@@ -442,6 +443,8 @@ pub(super) fn validate_request(request: &AccountRequest) -> Result<(), ErrorCode
             | AdminRequest::Unban { .. }
             | AdminRequest::ResetTime { .. },
         ) => 0,
+        AccountRequest::Destinations(request) if request.text_bytes() <= limits::PUSH_URL_BYTES_MAX => 0,
+        AccountRequest::Destinations(_) => return Err(ErrorCode::BadDestination),
         AccountRequest::AddKey(key) | AccountRequest::AddBot(key) => return new_key(key.clone()).map(drop),
     };
     if bytes <= limits::PASSWORD_BYTES.1 { Ok(()) } else { Err(ErrorCode::TextTooLong) }

@@ -5,7 +5,7 @@ use sha2::{Digest, Sha256};
 use crate::chat::command::KeyId;
 use crate::model::{AccountChange, AccountRequest, AdminRequest, RoomRequest};
 use crate::node::connections::Caller;
-use crate::protocol::wire::auth;
+use crate::protocol::wire::{self, auth};
 
 /// Hashes a client's retry key together with the principal, the operation and its target, so that an unrelated request
 /// cannot be mistaken for a retry. Passwords are left out because tickets are stored in the log.
@@ -39,6 +39,11 @@ fn operation(request: &AccountRequest) -> String {
         | AccountRequest::Rooms(RoomRequest::List { .. }) => "query".to_string(),
         AccountRequest::Rooms(RoomRequest::Move { room, to }) => format!("move-room {to} {room}"),
         AccountRequest::Rooms(RoomRequest::Delete { room }) => format!("delete-room {room}"),
+        AccountRequest::Destinations(request) => {
+            let mut bytes = Vec::new();
+            wire::encode(request, &mut bytes);
+            format!("destination {}", hex::encode(Sha256::digest(bytes)))
+        }
         AccountRequest::Login { name, .. } => format!("login {name}"),
         AccountRequest::Register { name, .. } => format!("register {name}"),
         AccountRequest::Logout => "logout".to_string(),

@@ -20,7 +20,7 @@ use crate::config::{Config, Setting, SettingSet};
 use crate::consensus::Cluster;
 use crate::model::QuorumStatus;
 use crate::storage::maintenance::RetentionStatus;
-use crate::types::{LogIndex, Now, ServerId, Tick};
+use crate::types::{Lamport, LogIndex, Now, ServerId, Tick};
 
 /// What this server knows about itself, the cluster and its clients. The node keeps it up to date.
 #[derive(Clone, Debug)]
@@ -54,6 +54,8 @@ pub(super) struct View {
     /// entry.
     pub halted: Option<String>,
     pub stopping: bool,
+    /// The Lamport time after which this server starts, if it is the first to lead a new cluster.
+    pub first_lamport: Lamport,
 }
 
 impl View {
@@ -79,6 +81,7 @@ impl View {
             quorum: QuorumStatus::default(),
             halted: None,
             stopping: false,
+            first_lamport: Lamport(0),
         }
     }
 

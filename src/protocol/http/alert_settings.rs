@@ -8,9 +8,11 @@ use super::error::HttpError;
 use super::pending::PendingResponse;
 use super::publish::parameter;
 use super::reply::Responder;
-use super::{HttpStage, Outgoing, stage_after};
+use super::{HttpStage, OK, Outgoing, PLAIN, stage_after};
 use crate::model::proxy::{ProxyMessage, ProxyOperation, Submission};
-use crate::model::{AlertChange, ErrorCode, MonitorChange, MonitorCursor, Name, Request, Response};
+use crate::model::{
+    AlertChange, ErrorCode, MonitorChange, MonitorCursor, Name, Outcome, Request, Response, no_destination_warning,
+};
 use crate::protocol::ClientMessage;
 use crate::types::RoomId;
 use crate::util::plain_text::repair_line;
@@ -21,6 +23,8 @@ enum Action {
     ShowOnCall,
     ListMonitors(Option<MonitorCursor>),
     Change(Box<ProxyMessage>, AlertChange),
+    /// The users on call are being changed. The response warns of those without a destination.
+    ConfirmOnCall(RoomId, AlertChange),
 }
 
 /// A request that is waiting for its room, or for the settings.
@@ -121,18 +125,35 @@ impl SettingsRequest {
                 outgoing.push_back(ClientMessage::Submit(
                     Submission::of_operation(ProxyMessage::clone(message), operation).into(),
                 ));
+                if let AlertChange::OnCall(_) = change {
+                    let action = Action::ConfirmOnCall(info.room, change.clone());
+                    return Ok(Some(HttpStage::AlertSettings(SettingsRequest { action, ..*self }.into())));
+                }
                 let pending = PendingResponse::AlertChange(change.clone().into());
                 return Ok(Some(HttpStage::Waiting(self.responder, pending)));
             }
             (Response::Room { room: Some(info), .. }, _) => {
                 outgoing.push_back(ClientMessage::Ask(self.query(Some(info.room))))
             }
+            (Response::Acks(acks), Action::ConfirmOnCall(room, change)) => match acks.first().map(|ack| &ack.outcome) {
+                Some(Outcome::Refused(code)) => return Err(HttpError::from_code(*code, &change.rejection(*code))),
+                _ => outgoing.push_back(ClientMessage::Ask(self.query(Some(*room)))),
+            },
+            (Response::AlertSettings { settings, .. }, Action::ConfirmOnCall(..)) => {
+                let users =
+                    Vec::from_iter(settings.on_call.iter().filter(|it| settings.no_destination.contains(it)).cloned());
+                let warning = no_destination_warning(&users).map(|text| format!("\nwarning: {text}\n"));
+                self.responder.bytes(PLAIN, &format!("{OK}{}", warning.unwrap_or_default()), out);
+                return Ok(Some(stage_after(self.responder)));
+            }
             (Response::AlertSettings { settings, .. }, _) if !settings.fresh => {
                 return Err(HttpError::unconfirmed("the settings are current"));
             }
             (Response::AlertSettings { settings, .. }, action) => {
                 let body = match action {
-                    Action::ShowOnCall => json!({"on_call": settings.on_call}),
+                    Action::ShowOnCall => {
+                        json!({"on_call": settings.on_call, "no_destination": settings.no_destination})
+                    }
                     _ => json!({"monitors": settings.monitors, "more": settings.more}),
                 };
                 self.responder.json(200, &body.to_string(), out);

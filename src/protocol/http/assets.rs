@@ -46,7 +46,7 @@ const SCRIPTS: &[(&str, &str)] = scripts!(
     "talk/directory.js" "talk/drafts.js" "talk/handling.js" "talk/inbox.js" "talk/invitation.js" "talk/link.js"
     "talk/login.js" "talk/lookup.js" "talk/membership.js" "talk/mentions.js" "talk/operations.js" "talk/outbox.js"
     "talk/reading.js" "talk/room_list.js" "talk/rooms.js" "talk/session.js" "talk/subscriptions.js" "talk/timeline.js"
-    "talk/history.js" "talk/unread.js" "talk/watcher.js"
+    "around/destinations.js" "talk/push.js" "talk/history.js" "talk/unread.js" "talk/watcher.js"
 );
 
 /// The HTML document. The style sheet is inlined and all scripts are preloaded, for a fast first render. Its URLs

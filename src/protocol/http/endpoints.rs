@@ -13,7 +13,9 @@ use super::pending::PendingResponse;
 use super::reply::METHODS;
 use super::routes::{OPENAPI, Route};
 use super::upload::Upload;
-use super::{HttpStage, Outgoing, alert_settings, assets, inbox, ping, proxy, publish, stage_after, upgrade};
+use super::{
+    HttpStage, Outgoing, alert_settings, assets, destinations, inbox, ping, proxy, publish, stage_after, upgrade,
+};
 use crate::model::proxy::{ProxyOperation, Submission};
 use crate::model::{Request, is_bot};
 use crate::protocol::webhooks;
@@ -57,6 +59,7 @@ pub(super) fn serve(
             let base_url = files::base_url(request, access.public_url.as_ref());
             return Authorizing::stream(request, responder, (format, rooms), base_url, outgoing);
         }
+        Route::Destinations(path) => return destinations::serve(call, path, outgoing),
         Route::OwnFiles => return files::list(call, outgoing),
         Route::Download(file) => return Ok(FileDownload::start(request, responder, file, outgoing)),
         Route::Messages => {

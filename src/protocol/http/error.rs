@@ -52,7 +52,9 @@ impl HttpError {
                 413
             }
             ErrorCode::FileDiskFull => 507,
-            ErrorCode::NoSuchRoom | ErrorCode::NoSuchFile | ErrorCode::NoSuchMonitor => 404,
+            ErrorCode::NoSuchRoom | ErrorCode::NoSuchFile | ErrorCode::NoSuchMonitor | ErrorCode::NoSuchDestination => {
+                404
+            }
             ErrorCode::RoomMoved | ErrorCode::AmbiguousRoom | ErrorCode::ConfusableName => 409,
             _ => 400,
         };

@@ -11,7 +11,7 @@ use std::collections::VecDeque;
 
 use super::error::HttpError;
 use super::rewrite::StreamEncoding;
-use super::stream::StreamFormat;
+use super::stream::{StreamFormat, TEST_ITEM};
 use crate::model::{INBOX_TOPIC_PREFIX, InboxItem, InboxPage, Request, Response, StartAt, StopAt, Watched};
 use crate::types::{Lamport, RoomId};
 
@@ -38,6 +38,8 @@ pub(super) struct InboxStream {
     pub base_url: Option<Box<str>>,
     pub start: StartAt,
     is_poll: bool,
+    /// The id of the only item that the poll asks for.
+    only: Option<Lamport>,
     /// The time up to which the inbox has been read.
     cursor: Lamport,
     /// Items that have been read but not written. At most one page.
@@ -75,12 +77,27 @@ impl InboxStream {
             base_url: None,
             start,
             is_poll,
+            only: None,
             cursor: Lamport(0),
             items: VecDeque::new(),
             has_more: false,
             is_reading: true,
             rooms: Vec::new(),
             is_catching_up: true,
+        }
+    }
+
+    /// Makes a poll return at most the item with this id, without the events that clear notifications.
+    pub fn limited_to(self, only: Option<Lamport>, now_ms: u64) -> InboxStream {
+        match only {
+            None => self,
+            Some(TEST_ITEM) => {
+                let (user, text) = ("SyncNet".into(), "Your notifications arrive here.".into());
+                let item =
+                    InboxItem { user, room: "a test".into(), text, time: now_ms, priority: 4, ..InboxItem::default() };
+                InboxStream { only, start: StartAt::Last(0), items: [item].into(), ..self }
+            }
+            Some(id) => InboxStream { only, start: StartAt::After(id.previous()), ..self },
         }
     }
 
@@ -122,8 +139,9 @@ impl InboxStream {
     }
 
     fn record_page(&mut self, page: &InboxPage) {
-        self.items = page.items.clone().into();
-        (self.cursor, self.has_more, self.is_reading) = (page.cursor, page.more, false);
+        self.items.extend(page.items.iter().filter(|item| self.only.is_none_or(|id| id == item.id)).cloned());
+        let has_more = page.more && self.only.is_none_or(|id| page.cursor < id);
+        (self.cursor, self.has_more, self.is_reading) = (page.cursor, has_more, false);
         if self.is_poll || self.has_items() {
             self.is_catching_up = true;
             self.rooms.iter_mut().for_each(|room| room.state = RoomState::NeedsSubscription);
@@ -193,7 +211,8 @@ impl InboxStream {
                 file.url = format!("{base_url}{}", file.attachment.path());
             }
             let format = self.encoding.format;
-            for event in format.clear_events(&self.topic, &item).chain([format.inbox_item(&self.topic, &item)]) {
+            let clears = format.clear_events(&self.topic, &item).filter(|_| self.only.is_none());
+            for event in clears.chain([format.inbox_item(&self.topic, &item)]) {
                 self.encoding.write(event.as_bytes(), out);
             }
         }

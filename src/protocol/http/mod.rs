@@ -21,6 +21,7 @@ mod authorizing;
 mod call;
 mod chat;
 mod chunked;
+mod destinations;
 mod endpoints;
 mod error;
 mod files;
@@ -55,6 +56,7 @@ pub(crate) use publish::AUTHOR;
 pub(crate) use rejected::RejectedRequest;
 pub(crate) use source::{Gate, RequestSource};
 pub use stream::StreamFormat;
+pub(crate) use stream::{TEST_ITEM, item_id};
 pub use tokens::Tokens;
 
 use core::net::IpAddr;

@@ -5,7 +5,9 @@ use super::reply::Responder;
 use super::{OK, PLAIN, monitoring, stream};
 use crate::model::presentation::Presentation;
 use crate::model::proxy::Submission;
-use crate::model::{AlertChange, Attachment, EventKind, FileMessage, Notice, Outcome, Response, RoomEvent, StatusRow};
+use crate::model::{
+    AccountResponse, AlertChange, Attachment, EventKind, FileMessage, Notice, Outcome, Response, RoomEvent, StatusRow,
+};
 use crate::types::{ClientSeq, SessionId};
 use crate::util::json_line;
 
@@ -30,6 +32,7 @@ pub(super) enum PendingResponse {
     /// The fixed body that Healthchecks clients expect.
     Ping,
     OwnFiles,
+    Destinations,
     AlertChange(Box<AlertChange>),
 }
 
@@ -60,6 +63,13 @@ impl PendingResponse {
                 responder.json(200, &json_line::to_string(page), out);
                 Ok(true)
             }
+            Response::Account { told, .. } if *self == PendingResponse::Destinations => {
+                match told {
+                    AccountResponse::Destinations(list) => responder.json(200, &json_line::to_string(list), out),
+                    _ => responder.bytes(PLAIN, OK, out),
+                }
+                Ok(true)
+            }
             Response::Refused { code, text, .. } => Err(HttpError::from_code(*code, text)),
             _ => Ok(false),
         }
@@ -79,6 +89,7 @@ impl PendingResponse {
             | PendingResponse::AlertChange(_)
             | PendingResponse::Message(..)
             | PendingResponse::OwnFiles
+            | PendingResponse::Destinations
             | PendingResponse::Ping
             | PendingResponse::Webhook => return false,
         }

@@ -55,6 +55,8 @@ pub enum Route<'a> {
     ChangeMonitor(&'a str, &'a str, MonitorChange),
     /// Reads the users on call in a room, or changes them if the flag is set.
     OnCall(&'a str, bool),
+    /// The destinations of the caller's account, with the rest of the path.
+    Destinations(&'a [String]),
     /// A thread, or the pinned messages of a room.
     Messages,
     /// The files of the caller's account.
@@ -78,6 +80,7 @@ impl Route<'_> {
             Route::WebUi | Route::File(_) => "web_ui",
             Route::Chat | Route::ChatCheck => "chat",
             Route::Alerts | Route::Monitors | Route::ChangeMonitor(..) | Route::OnCall(..) => "alerts",
+            Route::Destinations(_) => "destinations",
             Route::Ping(..) => "ping",
             Route::Messages => "messages",
             Route::OwnFiles | Route::Download(_) => "files",
@@ -109,6 +112,7 @@ impl Route<'_> {
             | Route::Monitors
             | Route::ChangeMonitor(..)
             | Route::OnCall(..)
+            | Route::Destinations(_)
             | Route::Messages
             | Route::OwnFiles
             | Route::Download(_)
@@ -154,6 +158,7 @@ pub fn route(request: &HttpRequest) -> Result<Route<'_>, HttpError> {
         "OPTIONS" if path.len() <= 1 && path != ["livez"] => Ok(Route::Status(PendingResponse::TextIfReady(METHODS))),
         "OPTIONS" if path == ["api", "v1", "chat"] && request.header("Origin").is_some() => Ok(Route::ChatCheck),
         "OPTIONS" => Ok(Route::Options),
+        _ if path.starts_with(&["api", "v1", "destinations"]) => Ok(Route::Destinations(&request.path[3..])),
         method
             if let ["api", "v1", rest @ ..] = &path[..]
                 && let Some(route) = alert_route(method, rest) =>

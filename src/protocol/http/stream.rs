@@ -16,6 +16,9 @@ use crate::util::json_line;
 /// any topic.
 const ID_SUFFIX: &str = "-i";
 
+/// The id that ntfy's relay is given for a test. No item has it.
+pub(crate) const TEST_ITEM: Lamport = Lamport(0);
+
 /// The format of a subscription stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum StreamFormat {
@@ -181,7 +184,7 @@ impl StreamFormat {
 
     /// Returns an inbox item as a message, without its chunk or frame header.
     pub(super) fn inbox_item(self, topic: &str, item: &InboxItem) -> String {
-        let (id, title) = (item_id(item.id), inbox_title(item));
+        let (id, title) = (item_id(item.id), item.full_title());
         let message = if item.text.is_empty() { &item.title } else { &item.text };
         // The item's own text and link name the file, which is redundant beside `attachment`.
         let file = item.file.as_deref();
@@ -294,16 +297,6 @@ fn sequence_id(item: &InboxItem, seq: Seq) -> String {
     format!("{}-{}", item.room_id.0, seq.0)
 }
 
-/// Returns a title that says who wrote an item and where, after the message's own title.
-fn inbox_title(InboxItem { reason, user, room, title, .. }: &InboxItem) -> String {
-    let source = match reason {
-        InboxReason::Direct => format!("{user} in a direct message"),
-        InboxReason::Escalation => format!("Escalation in {room}"),
-        _ => format!("{user} in {room}"),
-    };
-    if title.is_empty() { source } else { format!("{title} ({source})") }
-}
-
 fn text(sent: &NtfyEvent<'_>) -> String {
     json_line::to_string(sent)
 }
@@ -323,7 +316,7 @@ fn chunk(parts: &[impl AsRef<[u8]>], out: &mut Vec<u8>) {
 /// The final chunk, which ends the body.
 pub const END: &[u8] = b"0\r\n\r\n";
 
-pub(super) fn item_id(time: Lamport) -> String {
+pub(crate) fn item_id(time: Lamport) -> String {
     time.message_id() + ID_SUFFIX
 }
 

@@ -18,6 +18,7 @@ const KEEPALIVE_TICKS: u8 = 9;
 /// The start of a room.
 const ALL: StartAt = StartAt::AfterSeq(Seq(0));
 
+const ID: &[&str] = &["x-id", "id"];
 pub(super) const POLL: &[&str] = &["x-poll", "poll", "po"];
 
 /// The state of a connection that subscribes to rooms.
@@ -84,8 +85,11 @@ impl HttpSubscriber {
     ) -> Result<HttpSubscriber, HttpError> {
         let get = |names: &[&str]| parameter(request, names).unwrap_or_default();
         let is_poll = matches!(&*get(POLL).to_lowercase(), "1" | "yes" | "true");
+        // This is how ntfy's iOS app fetches the item that the relay has announced.
+        let is_inbox_poll = is_poll && inbox::is_topic(rooms) && !rooms.contains(',');
+        let only = parse_item_id(&get(ID)).filter(|_| is_inbox_poll);
         for (names, what) in [
-            (&["x-id", "id"][..], "id"),
+            (if only.is_some() { &[] } else { ID }, "id"),
             (publish::MESSAGE, "message"),
             (publish::TITLE, "title"),
             (publish::TAGS, "tags"),
@@ -107,7 +111,7 @@ impl HttpSubscriber {
                 from = StartAt::Time(now_ms.saturating_sub(ms));
             }
             let start = parse_item_id(&since).map_or(from, StartAt::After);
-            Box::new(InboxStream::new(topic, encoding, start, is_poll))
+            Box::new(InboxStream::new(topic, encoding, start, is_poll).limited_to(only, now_ms))
         });
         Ok(HttpSubscriber {
             encoding,

@@ -285,7 +285,7 @@ fn the_openapi_document_matches_the_routes() {
         }
     }
     // Expect one entry for each non-error match arm in `route`.
-    assert_eq!(found.len(), 31, "{found:?}");
+    assert_eq!(found.len(), 32, "{found:?}");
 }
 
 #[test]

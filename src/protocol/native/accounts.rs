@@ -25,6 +25,7 @@ pub(super) fn write_request(request: &AccountRequest, out: &mut FieldWriter<'_>)
         AccountRequest::KeyDetails { name } => out.field((6u8, name, true)),
         AccountRequest::AddBot(key) => out.field(21u8).record(|out| write_offer(key, out)),
         AccountRequest::RemoveKey { name, which } => out.field((7u8, name, which)),
+        AccountRequest::Destinations(request) => out.field((22u8, request)),
         AccountRequest::Rooms(request) => out.field((19u8, request)),
         AccountRequest::Administer(request) => {
             write_admin_request(request, out);
@@ -82,6 +83,7 @@ pub(super) fn read_request(fields: &mut FieldReader<'_>) -> Result<AccountReques
         21 => AccountRequest::AddBot(fields.record(read_offer)?),
         7 => AccountRequest::RemoveKey { name: fields.field()?, which: fields.field()? },
         19 => AccountRequest::Rooms(fields.field()?),
+        22 => AccountRequest::Destinations(fields.field()?),
         other => AccountRequest::Administer(read_admin_request(other, fields)?),
     })
 }
@@ -133,6 +135,7 @@ pub(super) fn write_response(response: &AccountResponse, out: &mut FieldWriter<'
             out.field(setting);
         }),
         AccountResponse::Rooms(all, more) => out.field((7u8, all, more)),
+        AccountResponse::Destinations(list) => out.field((10u8, list)),
         AccountResponse::KeyDetails(all) => {
             out.field(8u8).records(all, |(key, bot), out| write_key(key, out.field(bot)))
         }
@@ -156,6 +159,7 @@ pub(super) fn read_response(fields: &mut FieldReader<'_>) -> Result<AccountRespo
         9 => AccountResponse::InvitationDetails(
             fields.records(|it| it.field().and_then(|issuer| Ok((read_invitation(it)?, issuer))))?,
         ),
+        10 => AccountResponse::Destinations(fields.field()?),
         other => return Err(unknown_tag("response", other)),
     })
 }

@@ -500,6 +500,48 @@ fn golden_bytes_of_alert_chunks_and_own_files() {
 }
 
 #[test]
+fn golden_bytes_of_destinations() {
+    use crate::model::{
+        AccountRequest, AccountResponse, DestinationId, DestinationInfo, DestinationKind, DestinationList,
+        DestinationRequest, EndpointInfo, Target,
+    };
+    let id = DestinationId(9);
+    for (request, golden) in [
+        (DestinationRequest::List, "00"),
+        (
+            DestinationRequest::Add(Target::Endpoint { name: "n".into(), recipient: "r".into() }, 4),
+            "01 00 016e 0172 04",
+        ),
+        (DestinationRequest::Remove(id), "02 09"),
+        (DestinationRequest::Test(id), "03 09"),
+    ] {
+        let request = Request::Account { id: 5, once: 6, ask: AccountRequest::Destinations(request).into() };
+        let mut out = Vec::new();
+        encode_request(&request, &mut out);
+        assert_eq!(hex::encode(&out[LENGTH_BYTES..]), format!("0d050616{golden}").replace(' ', ""));
+        assert_eq!(decode_request(2, &out[LENGTH_BYTES..]), Ok(RequestFrame::Ask(request)));
+    }
+    let destination = DestinationInfo {
+        id,
+        endpoint: Some("n".into()),
+        recipient: "r".into(),
+        priority: 4,
+        current: true,
+        expired: false,
+        problem: Some("p".into()),
+        last: Some(crate::model::Attempt { time: 7, error: None }),
+        testing: true,
+        missed: 8,
+    };
+    let endpoints = vec![EndpointInfo { name: "n".into(), kind: DestinationKind::NtfyRelay, needs_recipient: true }];
+    let list = DestinationList { destinations: vec![destination], endpoints, push_key: Some("k".into()) };
+    let response = Response::Account { id: 5, told: AccountResponse::Destinations(list.into()) };
+    let golden = "13050a 01 09 01016e 0172 04 01 00 010170 010700 01 08 01 016e 01 01 01016b";
+    assert_eq!(hex::encode(body(2, &response)), golden.replace(' ', ""));
+    assert_eq!(decode_response(2, &body(2, &response)), Ok(ResponseFrame::Answer(response)));
+}
+
+#[test]
 fn backup_frames_are_stable() {
     use crate::model::{BackupHead, BackupRequest, BackupResponse};
     use crate::types::{Blob, ClusterId, LogIndex};

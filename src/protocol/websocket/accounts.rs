@@ -5,7 +5,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::model::{
-    AccountChange, AccountInfo, AccountResponse, AccountRole, InvitationInfo, KeyInfo, POST_SCOPE, Scope, SecretString,
+    AccountChange, AccountInfo, AccountResponse, AccountRole, DestinationList, InvitationInfo, KeyInfo, POST_SCOPE,
+    Scope, SecretString,
 };
 
 #[derive(Deserialize)]
@@ -40,10 +41,29 @@ pub(super) fn scope(name: &str) -> Result<Scope, String> {
 #[derive(Serialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub(super) enum AccountResponseJson<'a> {
-    Account { id: u64, name: Option<&'a str>, administrator: bool },
-    Accounts { id: u64, accounts: Vec<AccountJson<'a>>, more: bool },
-    Keys { id: u64, keys: Vec<KeyJson<'a>> },
-    Invitations { id: u64, invitations: Vec<InvitationJson<'a>> },
+    Account {
+        id: u64,
+        name: Option<&'a str>,
+        administrator: bool,
+    },
+    Accounts {
+        id: u64,
+        accounts: Vec<AccountJson<'a>>,
+        more: bool,
+    },
+    Keys {
+        id: u64,
+        keys: Vec<KeyJson<'a>>,
+    },
+    Invitations {
+        id: u64,
+        invitations: Vec<InvitationJson<'a>>,
+    },
+    Destinations {
+        id: u64,
+        #[serde(flatten)]
+        list: &'a DestinationList,
+    },
 }
 
 #[derive(Serialize)]
@@ -112,6 +132,7 @@ impl<'a> AccountResponseJson<'a> {
                 let all = all.iter().map(|(info, issuer)| invitation_json(info, issuer.as_deref()));
                 AccountResponseJson::Invitations { id, invitations: all.collect() }
             }
+            AccountResponse::Destinations(list) => AccountResponseJson::Destinations { id, list },
             // This protocol has no request that lists bans, settings or homes.
             AccountResponse::Done
             | AccountResponse::Bans(_)

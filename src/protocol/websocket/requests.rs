@@ -10,10 +10,10 @@ use super::accounts::{self, ChangeJson};
 use super::files::AttachmentJson;
 use crate::limits;
 use crate::model::{
-    AccountRequest, AdminRequest, AlertChange, Amendment, Escalation, EventMark, FileCursor, FileRequest, KeySecret,
-    KeySpec, MessageQuery, MonitorChange, MonitorCursor, Name, Notice, NotificationLevel, Operation, OperationHeader,
-    POST_SCOPE, Request, RoomChange, RoomRole, Scope, Search, SecretString, Selection, SequencedOperation, StartAt,
-    StopAt, TokenScope,
+    AccountRequest, AdminRequest, AlertChange, Amendment, DestinationId, DestinationRequest, Escalation, EventMark,
+    FileCursor, FileRequest, KeySecret, KeySpec, MessageQuery, MonitorChange, MonitorCursor, Name, NewDestination,
+    Notice, NotificationLevel, Operation, OperationHeader, POST_SCOPE, Request, RoomChange, RoomRole, Scope, Search,
+    SecretString, Selection, SequencedOperation, StartAt, StopAt, TokenScope,
 };
 use crate::protocol::ClientMessage;
 use crate::protocol::json::{Document, nodes_at_most};
@@ -229,6 +229,24 @@ enum WebSocketRequest {
         id: u64,
         room: Option<RoomId>,
         after: Option<MonitorCursor>,
+    },
+    Destinations {
+        id: u64,
+    },
+    AddDestination {
+        id: u64,
+        once: u64,
+        destination: NewDestination,
+    },
+    RemoveDestination {
+        id: u64,
+        once: u64,
+        destination: DestinationId,
+    },
+    TestDestination {
+        id: u64,
+        once: u64,
+        destination: DestinationId,
     },
     FinishFile {
         id: u64,
@@ -485,6 +503,16 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
         WebSocketRequest::HandOver { id, to } => Request::HandOver { id, to },
         WebSocketRequest::Ping { id } => Request::Ping { id },
         WebSocketRequest::AlertSettings { id, room, after } => Request::AlertSettings { id, room, after },
+        WebSocketRequest::Destinations { id } => destinations(id, 0, DestinationRequest::List),
+        WebSocketRequest::AddDestination { id, once, destination } => {
+            destinations(id, once, destination.into_request()?)
+        }
+        WebSocketRequest::RemoveDestination { id, once, destination } => {
+            destinations(id, once, DestinationRequest::Remove(destination))
+        }
+        WebSocketRequest::TestDestination { id, once, destination } => {
+            destinations(id, once, DestinationRequest::Test(destination))
+        }
         WebSocketRequest::OwnFiles { id, after } => Request::OwnFiles { id, after },
         WebSocketRequest::Alerts { id, after, known: Some(known), watch } => {
             Request::AlertChunks { id, after, known, watch }
@@ -511,6 +539,10 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
 
 fn account(id: u64, once: u64, request: AccountRequest) -> Request {
     Request::Account { id, once, ask: request.into() }
+}
+
+fn destinations(id: u64, once: u64, request: DestinationRequest) -> Request {
+    account(id, once, AccountRequest::Destinations(request))
 }
 
 fn administer(id: u64, once: u64, request: AdminRequest) -> Request {

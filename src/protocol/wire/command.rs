@@ -52,6 +52,7 @@ command_kinds! {
     RETENTION = 53,
     RECALLED = 56,
     NOTICE = 60,
+    DELIVERY = 61,
     ACCOUNT = 64,
 }
 
@@ -95,6 +96,7 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
         Command::Server(ServerCommand::BackedUp { index }) => write_command(BACKED_UP, index, out),
         Command::Server(ServerCommand::Files(command)) => write_command(SERVER_FILES, command, out),
         Command::Server(ServerCommand::Homes(command)) => write_command(SERVER_HOMES, command, out),
+        Command::Server(ServerCommand::Delivery(command)) => write_command(DELIVERY, command, out),
         Command::Leader(command) => match command {
             LeaderCommand::Homes(command) => write_command(LEADER_HOMES, command, out),
             LeaderCommand::Files(command) => write_command(LEADER_FILES, command, out),
@@ -232,6 +234,7 @@ pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
         SEEN => Command::Server(ServerCommand::Seen { marks: read_body(body, "seen")? }),
         BACKED_UP => Command::Server(ServerCommand::BackedUp { index: read_body(body, "backed up")? }),
         SERVER_HOMES => Command::Server(ServerCommand::Homes(read_body(body, "transaction step")?)),
+        DELIVERY => Command::Server(ServerCommand::Delivery(read_body(body, "delivery report")?)),
         LEADER_HOMES => Command::Leader(LeaderCommand::Homes(read_body(body, "home decision")?)),
         SERVER_FILES => Command::Server(ServerCommand::Files(read_body(body, "file report")?)),
         LEADER_FILES => Command::Leader(LeaderCommand::Files(read_body(body, "file decision")?)),
@@ -823,6 +826,39 @@ mod tests {
         let command = report(Report::Alerts(AlertGroup { group: 1, subjects: vec![9], ..AlertGroup::default() }));
         assert!(hex::encode(&*encode(&command)).ends_with(&"02 01 00 000000 00 00 00 0109".replace(' ', "")));
         assert_eq!(decode(&encode(&command)), Ok(command));
+    }
+
+    #[test]
+    fn golden_bytes_of_delivery() {
+        use crate::chat::destinations::{DeliveryCommand, DestinationChange, Progress, Status};
+        use crate::model::{Attempt, DestinationId, PushSubscription, SecretString, Target, VapidKey};
+        let (id, server) = (DestinationId(9), ServerId::new("s").unwrap());
+        let delivery = |command| Command::Server(ServerCommand::Delivery(command));
+        let change = |change| account_command(Change::Destination(change));
+        let last = Some(Attempt { time: 5, error: Some("e".into()) });
+        let status = Status { is_expired: true, attempts: 4, last };
+        let progress = Progress { cursor: Lamport(1), tested: Lamport(2), missed: 3, dropped: Lamport(6), status };
+        let [endpoint, auth] = ["u", "a"].map(|it| SecretString(it.into()));
+        let push = PushSubscription { endpoint, p256dh: "p".into(), auth, base_url: "b".into(), label: "l".into() };
+        let target = Target::Endpoint { name: "n".into(), recipient: "r".into() };
+        let key = VapidKey { public: vec![1], private: vec![2] };
+        for (command, end) in [
+            (
+                delivery(DeliveryCommand::Progress(server, vec![(id, progress)])),
+                "00 0173 01 09 01020306 01 04 01 05 010165",
+            ),
+            (delivery(DeliveryCommand::HandOver(server, vec![id])), "01 0173 0109"),
+            (delivery(DeliveryCommand::Key(key.into())), "3d000100 05000000 02 0101 0102"),
+            (change(DestinationChange::Add(target, 4)), "12 00 00 016e 0172 04"),
+            (change(DestinationChange::Add(Target::Push(push.into()), 3)), "12 00 01 0175 0170 0161 0162 016c 03"),
+            (change(DestinationChange::Remove(id)), "12 01 09"),
+            (change(DestinationChange::Test(id)), "12 02 09"),
+            (account_command(Change::Configure(crate::config::Setting::DeliveryPaused(true))), "0d 14 01"),
+        ] {
+            let bytes = hex::encode(&*encode(&command));
+            assert!(bytes.ends_with(&end.replace(' ', "")), "{bytes}");
+            assert_eq!(decode(&encode(&command)), Ok(command));
+        }
     }
 
     #[test]

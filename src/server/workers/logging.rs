@@ -93,7 +93,8 @@ struct Logger {
 
 impl Log for Logger {
     fn enabled(&self, metadata: &Metadata<'_>) -> bool {
-        metadata.level() <= self.level
+        // The HTTP client would log the URLs and headers of deliveries, which contain credentials.
+        metadata.level() <= self.level && !metadata.target().starts_with("ureq")
     }
 
     fn log(&self, record: &Record<'_>) {

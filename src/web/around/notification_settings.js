@@ -11,6 +11,7 @@ import {
   describe_on_call,
   escalation_operation,
   format_escalation,
+  no_destination_warning,
   parse_escalation,
   parse_on_call,
 } from "../commands/alert_settings.js";
@@ -77,6 +78,8 @@ function alert_settings(chat, room, submit) {
     element.append(
       make("p", { class: "small" }, `${describe_escalation(settings)} ${describe_on_call(settings.on_call)}`),
     );
+    const warning = no_destination_warning(settings);
+    if (warning) element.append(make("p", { class: "small fault" }, warning));
     const steps = { id: "escalation", value: format_escalation(settings), placeholder: "5m ann, 15m bob, repeat 15m" };
     const escalation_form = field("Escalate untaken alerts (empty to turn off)", "Set", steps, (text) => {
       const escalation = parse_escalation(text || "off");
@@ -129,6 +132,21 @@ export function phone_notifications(chat) {
         token,
       ),
       note,
+      make(
+        "ul",
+        { class: "small advice" },
+        make(
+          "li",
+          {},
+          "If the cluster has its own CA, install its browser-ca.crt on the phone first. If you accept the app’s certificate prompt instead, notifications stop when the certificate is renewed.",
+        ),
+        make(
+          "li",
+          {},
+          "The app uses only the server that you enter. Subscribe at each server, or at a load balancer, so that it still rings when one fails. It shows each message once.",
+        ),
+        make("li", {}, "On an iPhone, the app rings only if you also add an ntfy relay under Destinations."),
+      ),
     ];
   });
 }

@@ -2,9 +2,10 @@
 
 import { at, button, make } from "../base/dom.js";
 import { BASE } from "../base/site.js";
-import { NAMESPACE, always } from "../base/store.js";
+import { always } from "../base/store.js";
 import { excerpt } from "../files/attachment.js";
 import { subject } from "../talk/alerts.js";
+import { sync_push } from "../talk/push.js";
 
 /** A storm of alerts shows this many notifications in a burst. After that, each replaces the previous one. */
 const BURST = 5;
@@ -17,8 +18,14 @@ const WATCHING_EVERY = 1000;
 const is_possible = () => isSecureContext && "Notification" in window;
 const is_wanted = () => always.get("notifies", false) && is_possible() && Notification.permission === "granted";
 
-/** The setting, or what would be needed for it. */
-export function choice() {
+/** Makes Web Push follow the setting, and says so if it cannot. @param {import("../talk/chat.js").Chat} chat */
+export async function follow_choice(chat) {
+  const problem = await sync_push(chat, is_wanted());
+  if (problem && is_wanted()) chat.by.note(`This browser notifies you only while this page is open: ${problem}.`);
+}
+
+/** The setting, or what would be needed for it. @param {import("../talk/chat.js").Chat} chat @param {() => void} changed */
+export function choice(chat, changed) {
   if (!is_possible()) {
     return [make("p", { class: "small" }, "Notifications require HTTPS, or http://localhost on the server itself.")];
   }
@@ -29,17 +36,20 @@ export function choice() {
     if (!allowed) told.textContent = "Notifications are blocked. Allow them in your browser’s site settings.";
     box.checked &&= allowed;
     always.set("notifies", box.checked);
-    offer();
+    offer(chat);
+    await follow_choice(chat);
+    changed();
   };
   const box = make("input", { type: "checkbox", id: "notifies", checked: is_wanted(), onchange: change });
   return [make("p", { class: "line" }, box, make("label", { for: "notifies" }, "Notify me about mentions, direct messages and alerts")), told];
 }
 
-/** Offers notifications until the user has decided. */
-export function offer() {
+/** Offers notifications until the user has decided. @param {import("../talk/chat.js").Chat} chat */
+export function offer(chat) {
   const decide = (/** @type {boolean} */ is_on) => {
     always.set("notifies", is_on);
-    offer();
+    offer(chat);
+    follow_choice(chat);
   };
   at("offer").hidden = !is_possible() || Notification.permission === "denied" || always.get("notifies", null) !== null;
   at("offer").replaceChildren(make("p", {}, "Get notified of alerts and mentions?"),
@@ -78,8 +88,8 @@ export class Notifier {
       : place === `@${user}` ? user : `${user} in ${place}`;
     if (Date.now() - this.burst.began > BURST_MS) this.burst = { began: Date.now(), count: 0 };
     const is_storm = (reason === "alert" || reason === "message") && (this.burst.count += 1) > BURST;
-    // All tabs use the same tag, so the browser shows it once.
-    const tag = NAMESPACE + (is_storm ? `storm:${this.burst.began}` : `${room.id}:${position}`);
+    // All tabs and Web Push use the same tag, so the browser shows it once.
+    const tag = BASE + (is_storm ? `storm:${this.burst.began}` : `${room.id}:${position}`);
     const data = { room: room.id, position, url: `${BASE}#${encodeURIComponent(room.name)}/${position}` };
     const how = { body: excerpt(notice, 200), tag, icon: `${BASE}app/mark.svg`, data };
     try {

@@ -9,6 +9,7 @@ import { always } from "../base/store.js";
 import { show_own_files } from "../files/own_files.js";
 import { log_out } from "../talk/login.js";
 import { matters } from "../talk/session.js";
+import { destinations_section } from "./destinations.js";
 import { install_section } from "./install.js";
 import { phone_notifications } from "./notification_settings.js";
 import * as notify from "./notify.js";
@@ -29,12 +30,14 @@ export function settings(chat, keys) {
     always.set("theme", /** @type {HTMLSelectElement} */ (event.target).value);
     shade();
   } }, ...THEMES.map(([value, name]) => make("option", { value, selected: always.get("theme", "") === value }, name)));
+  const destinations = chat.account ? destinations_section(chat) : null;
   dialog("Settings",
     chat.account && make("p", { class: "buttons" }, button("Integrations and tokens", () => manage_tokens(chat)),
       button("Your files", () => show_own_files(chat)),
       chat.is_administrator && button("Manage users", () => manage_accounts(chat))),
     make("section", {}, make("h3", {}, "Account"), ...you(chat)),
-    make("section", {}, make("h3", {}, "Preferences"), make("p", { class: "line" }, make("label", { for: "theme" }, "Theme"), select), ...notify.choice()),
+    make("section", {}, make("h3", {}, "Preferences"), make("p", { class: "line" }, make("label", { for: "theme" }, "Theme"), select), ...notify.choice(chat, () => destinations?.reload())),
+    destinations?.element,
     chat.account && phone_notifications(chat),
     chat.is_administrator && invitations_section(chat),
     install_section(),

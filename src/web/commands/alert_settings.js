@@ -124,6 +124,16 @@ export function describe_escalation({ steps, repeat_ms }) {
 export const describe_on_call = (users) => (users.length ? `On call: ${users.join(", ")}.` : "No one is on call.");
 
 /**
+ * @param {{no_destination?: string[]}} settings
+ * @returns {string} The warning about users whom the cluster cannot notify by itself, or an empty string.
+ */
+export function no_destination_warning({ no_destination: users = [] }) {
+  if (!users.length) return "";
+  const consequence = "no working destination, so alerts reach them only while a client or the ntfy app is connected";
+  return `${users.join(", ")} ${users.length === 1 ? "has" : "have"} ${consequence}.`;
+}
+
+/**
  * Returns the operation that sets an escalation. At most one step has an operation that earlier releases know.
  * @param {number} room
  * @param {Escalation} escalation
@@ -132,4 +142,21 @@ export const describe_on_call = (users) => (users.length ? `On call: ${users.joi
 export function escalation_operation(room, { steps, repeat_ms }) {
   if (steps.length > 1 || repeat_ms) return { escalation_steps: { room, steps, repeat_ms } };
   return { escalation: { room, ...(steps[0] ?? { after_ms: 0, users: [] }) } };
+}
+
+/** Everything but informational alerts. */
+export const DEFAULT_DESTINATION_PRIORITY = 3;
+
+/**
+ * Parses the arguments of `/destination`.
+ * @param {string} text
+ * @returns {{type: string, destination: number | object} | null} The request.
+ */
+export function parse_destination(text) {
+  const [, action, id] = /^(test|remove)\s+(\d+)$/i.exec(text) ?? [];
+  if (action) return { type: `${action.toLowerCase()}_destination`, destination: Number(id) };
+  const [, endpoint, rest = "", given] = /^add\s+(\S+)(\s.*?)??(?:\s+priority\s+(\S+))?$/is.exec(text) ?? [];
+  const [recipient, priority] = [rest.trim().replace(/\s+/g, " "), Number(given ?? DEFAULT_DESTINATION_PRIORITY)];
+  if (!endpoint || !Number.isInteger(priority)) return null;
+  return { type: "add_destination", destination: { endpoint, recipient, priority } };
 }

@@ -41,6 +41,8 @@ export const COMMANDS = /** @type {const} */ ({
   notify: ["[all|mentions|muted|left|default]", "Show or set the room’s notification level"],
   escalate: ["[TIME NAME...|off]", "Show or set who is notified of untaken alerts: 5m ann, 15m bob, repeat 15m"],
   oncall: ["[NAME...|off]", "Show or set whom @oncall notifies in the room"],
+  destinations: ["", "List where your inbox is sent, with the last results"],
+  destination: ["add ENDPOINT [RECIPIENT] [priority N]|test N|remove N", "Change or test a destination"],
   monitors: ["", "List the job monitors of all rooms"],
   monitor: ["NAME EVERY [GRACE]|pause|resume|remove", "Create or change a job monitor, as in /monitor backup 24h"],
   topic: ["[TEXT]", "Show or set the room’s topic"],

@@ -2,6 +2,7 @@
 
 import { confirm_leave } from "../around/about.js";
 import { close_alerts } from "../around/close_alerts.js";
+import { show_destinations } from "../around/destinations.js";
 import { show_users } from "../around/directory.js";
 import { show_monitors } from "../around/monitors.js";
 import { browse_rooms } from "../around/room_dialogs.js";
@@ -19,6 +20,8 @@ import {
   describe_escalation,
   describe_on_call,
   escalation_operation,
+  no_destination_warning,
+  parse_destination,
   parse_escalation,
   parse_monitor,
   parse_on_call,
@@ -84,7 +87,7 @@ const reply = ({ chat, room }, parent, text) =>
  */
 const report = async ({ chat, views }, query, format) => {
   const response = await chat.ask(query);
-  views.print(response.code ? response.text : format(response));
+  views.print(response.code ? response.text : `${format(response)} ${no_destination_warning(response)}`.trimEnd());
 };
 
 /** The alerts as `/alerts` last numbered them. @type {import("../talk/alerts.js").Alert[]} */
@@ -281,6 +284,15 @@ const ALERT_COMMANDS = {
     if (!rest)
       return report(call, { type: "alert_settings", room: room.id }, ({ on_call }) => describe_on_call(on_call));
     return chat.operations.submit({ on_call: { room: room.id, ...(parse_on_call(rest) ?? misused(call)) } });
+  },
+  destinations: (call) => {
+    require_account(call);
+    show_destinations(call.chat);
+  },
+  destination: (call) => {
+    const request = parse_destination(call.rest) ?? misused(call);
+    require_account(call);
+    call.chat.change(request).then((error) => (error ? call.views.print(error) : show_destinations(call.chat)));
   },
   monitors: ({ chat }) => show_monitors(chat),
   monitor: ({ chat, room, rest }) => {

@@ -51,6 +51,7 @@ const RELEASED = new Set(
  *   item: (room: Room, news: import("./rooms.js").News, item: Item) => void,
  *   rooms: () => void,
  *   counts: () => void,
+ *   account: () => void,
  *   notify: (room: Room, notice: Notice) => void,
  *   sent: () => void,
  *   uploads: () => void,
@@ -178,7 +179,8 @@ export class Chat {
     if (!this.link.is_up) return refusal("no_server", "Can’t reach any server. Try again in a moment.");
     if (!this.supports(query)) return refusal("not_yet", "This is unavailable until all servers are upgraded.");
     const id = (this.#last_id += 1);
-    if (query.select?.history || ["own_files", "alert_settings"].includes(query.type)) this.#unsupported_id = id;
+    if (query.select?.history || ["own_files", "alert_settings", "destinations"].includes(query.type))
+      this.#unsupported_id = id;
     this.link.send({ ...query, id });
     return new Promise((done) => this.#unanswered.set(id, done));
   }
@@ -398,6 +400,7 @@ export class Chat {
     this.#refresh("inbox");
     this.membership.refresh();
     this.by.counts();
+    this.by.account();
     const { keys } = await this.ask({ type: "keys" });
     if (keys) this.set_keys(keys);
   }

@@ -1,5 +1,6 @@
 // Turns what the user wants into operations, and handles their outcomes. Buttons and commands share this.
 
+import { no_destination_warning } from "../commands/alert_settings.js";
 import { as_input } from "../commands/parse.js";
 import { excerpt } from "../files/attachment.js";
 import { detach_drafts } from "./drafts.js";
@@ -65,7 +66,10 @@ export class Operations {
   submit(act, details = {}) {
     const { session, rooms, by, me } = this.#chat;
     if (NEWEST.some((kind) => kind in act)) {
-      this.perform_if_supported(act).then((outcome) => outcome.code && by.note(describe_rejection(act, outcome)));
+      this.perform_if_supported(act).then((outcome) => {
+        if (outcome.code) by.note(describe_rejection(act, outcome));
+        else this.#check_destinations(act);
+      });
       return;
     }
     const message = act.post ?? act.edit;
@@ -76,6 +80,17 @@ export class Operations {
     if (why) session.keep([{ ...extra, n: 0, act, at: Date.now(), state: "failed", why, is_long: true }]);
     else session.do(act, extra);
     by.sent();
+  }
+
+  /**
+   * Warns if an operation has named users to escalate to or to be on call, whom the cluster cannot notify by itself.
+   * @param {any} act
+   * @returns {Promise<void>}
+   */
+  async #check_destinations({ escalation, escalation_steps, on_call }) {
+    const room = (escalation ?? escalation_steps ?? on_call)?.room;
+    const warning = room && no_destination_warning(await this.#chat.ask({ type: "alert_settings", room }));
+    if (warning) this.#chat.by.note(warning, true);
   }
 
   /**
@@ -259,6 +274,7 @@ export class Operations {
     else if (join && !room) rooms.refresh();
     else if (remove && room) rooms.forget(room);
     else if (notification_level) inbox.reload();
+    else if (sent.act.escalation) this.#check_destinations(sent.act);
     else if (rename) outbox.rename(rename.name);
     else if (post && room) room.last_own_position = outcome.position;
     // Merged with other notes, this could be taken for the confirmation of another message.

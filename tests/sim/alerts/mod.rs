@@ -17,7 +17,7 @@ mod escalation;
 mod inboxes;
 mod jobs;
 mod model;
-mod users;
+pub mod users;
 mod watchers;
 mod webhooks;
 

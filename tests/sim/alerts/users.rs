@@ -55,7 +55,7 @@ fn request(user: usize, session: SessionId, seq: ClientSeq, act: Operation<'stat
 }
 
 /// Creates an account and logs in with each key.
-fn add_account(world: &mut World, name: &str, keys: &[KeySecret]) -> Result<(), String> {
+pub fn add_account(world: &mut World, name: &str, keys: &[KeySecret]) -> Result<(), String> {
     let (config, password) = (&world.plan.config, SecretString(format!("password of {name}")));
     let operator = KeySecret(operator_key(&config.name, config.secrets.first()));
     let add = AdminRequest::Add { name: name.to_string(), password: password.clone(), rank: AccountRole::Member };

@@ -75,6 +75,7 @@ impl World {
                 }
                 None => self.step(at, Input::Hashed(job, fake_hash(work))),
             },
+            Effect::Delivery(job) => self.delivery_job(at, job),
             Effect::Renounce(reason) => self.renounce(at, &reason),
             Effect::Config(config) => self.on_config(at, config),
             Effect::Removed(_) => self.on_removed(at),

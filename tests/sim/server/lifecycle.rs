@@ -88,10 +88,14 @@ impl World {
             Some(_) => start_with_join(setup, told, server.now(self.now)),
             None => Node::new(setup, server.now(self.now)),
         };
-        let node = match node {
+        let mut node = match node {
             Ok(node) => node,
             Err(text) => return self.fail(format!("{} cannot start: {text}", server_id(at))),
         };
+        // The seeds of the other mixes depend on the sizes of their entries.
+        if self.receivers.is_some() {
+            syncnet::internals::randomize_message_ids(&mut node, self.plan.seed + at as u64);
+        }
         let mut own = [at as u8; 16];
         own[8..].copy_from_slice(&server.incarnation.to_le_bytes());
         let mut maintenance = opened.keeper;

@@ -29,6 +29,8 @@ pub fn format_response(response: &AccountResponse, summary: &str, json: bool) ->
         AccountResponse::Invitations(infos) => invitations(&without_details(infos), json),
         AccountResponse::InvitationDetails(infos) => invitations(infos, json),
         AccountResponse::Bans(infos) => bans(infos, json),
+        // Only the chat requests these.
+        AccountResponse::Destinations(_) => Vec::new(),
         AccountResponse::Rooms(all, _) => rooms::format_all(all, json),
         AccountResponse::Settings(infos) => settings::format_all(infos, json),
     }

@@ -2,7 +2,10 @@
 //! cases in `tests/cases/commands.json`.
 
 use crate::chat::admission::check_alert_change;
-use crate::model::{AlertChange, MonitorChange, Name, parse_duration};
+use crate::model::{
+    AlertChange, DEFAULT_DESTINATION_PRIORITY, DestinationId, DestinationRequest, MonitorChange, Name, Target,
+    parse_duration,
+};
 
 const ESCALATE_USAGE: &str = "usage: /escalate TIME NAME..., with up to five steps and a repeat, as in 5m ann, 15m bob, repeat 15m; or /escalate off";
 const MONITOR_USAGE: &str =
@@ -78,11 +81,44 @@ pub(super) fn monitor(arguments: &str) -> Result<AlertChange, String> {
     checked(AlertChange::Monitor(name.into(), change))
 }
 
+/// Parses the arguments of `/destination`.
+pub(super) fn destination(arguments: &str) -> Option<DestinationRequest> {
+    let words: Vec<&str> = arguments.split_whitespace().collect();
+    let (action, rest) = words.split_first()?;
+    Some(match (&*action.to_ascii_lowercase(), rest) {
+        ("test", [id]) => DestinationRequest::Test(DestinationId(id.parse().ok()?)),
+        ("remove", [id]) => DestinationRequest::Remove(DestinationId(id.parse().ok()?)),
+        ("add", [name, rest @ ..]) => {
+            let (recipient, priority) = match rest {
+                [recipient @ .., word, n] if word.eq_ignore_ascii_case("priority") => (recipient, n.parse().ok()?),
+                _ => (rest, DEFAULT_DESTINATION_PRIORITY),
+            };
+            DestinationRequest::Add(
+                Target::Endpoint { name: name.to_string(), recipient: recipient.join(" ") },
+                priority,
+            )
+        }
+        _ => return None,
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::{Value, json};
 
     use super::*;
+
+    fn request_json(request: DestinationRequest) -> Value {
+        let (kind, destination) = match request {
+            DestinationRequest::Add(Target::Endpoint { name, recipient }, priority) => {
+                ("add_destination", json!({"endpoint": name, "recipient": recipient, "priority": priority}))
+            }
+            DestinationRequest::Test(id) => ("test_destination", json!(id)),
+            DestinationRequest::Remove(id) => ("remove_destination", json!(id)),
+            other => panic!("{other:?}"),
+        };
+        json!({"type": kind, "destination": destination})
+    }
 
     #[test]
     fn passes_the_shared_cases() {
@@ -91,6 +127,10 @@ mod tests {
         for case in cases["alert_settings"].as_array().unwrap() {
             let (command, arguments) = case[0].as_str().unwrap().split_once(' ').unwrap();
             let parse = match command {
+                "/destination" => {
+                    assert_eq!(destination(arguments).map_or(Value::Null, request_json), case[1], "{case}");
+                    continue;
+                }
                 "/escalate" => escalation,
                 "/oncall" => on_call,
                 _ => monitor,

@@ -2,7 +2,7 @@
 
 use super::{alert_input, paths};
 use crate::limits;
-use crate::model::{AlertChange, Amendment, NotificationLevel, RoomRole, parse_duration};
+use crate::model::{AlertChange, Amendment, DestinationRequest, NotificationLevel, RoomRole, parse_duration};
 use crate::types::{Seq, Span};
 use crate::util::plain_text::is_blank;
 
@@ -102,6 +102,10 @@ pub enum NotificationCommand {
     ShowOnCall,
     /// `/monitors`
     Monitors,
+    /// `/destinations` or `/destination`
+    Destinations(DestinationRequest),
+    /// Warns of users without a destination, after the escalation or the users on call have changed.
+    CheckDestinations,
     /// `/reopen WORDS`
     Reopen(String),
     /// The same, once the words have selected the message with this number and subject.
@@ -180,7 +184,10 @@ impl ChatInput {
             ChatInput::File(command) => matches!(command, FileCommand::Upload { .. }),
             ChatInput::Notifications(command) => !matches!(
                 command,
-                NotificationCommand::Alerts | NotificationCommand::Inbox | NotificationCommand::Monitors
+                NotificationCommand::Alerts
+                    | NotificationCommand::Inbox
+                    | NotificationCommand::Monitors
+                    | NotificationCommand::Destinations(_)
             ),
             ChatInput::Nothing
             | ChatInput::Rooms
@@ -247,6 +254,8 @@ pub const HELP: &str = "\
 /notify [LEVEL]       Show or set the level: all, mentions, left, muted, default
 /escalate TIME NAME   Escalate untaken alerts: 5m ann, 15m bob, repeat 15m; off
 /oncall [NAME]        Show or set whom @oncall notifies; /oncall off clears it
+/destinations         List where your inbox is sent, with the last results
+/destination ACTION   add ENDPOINT [RECIPIENT] [priority N]; test N; remove N
 /monitors             List the job monitors of all rooms
 /monitor NAME ACTION  Expect a job every TIME [GRACE]; or pause, resume, remove
 /react EMOJI [WORDS]  Add or remove a reaction
@@ -349,6 +358,11 @@ pub fn parse(line: &str) -> ChatInput {
         "escalate" => configure(alert_input::escalation(rest)),
         "oncall" if rest.is_empty() => ChatInput::Notifications(NotificationCommand::ShowOnCall),
         "oncall" => configure(alert_input::on_call(rest)),
+        "destinations" => ChatInput::Notifications(NotificationCommand::Destinations(DestinationRequest::List)),
+        "destination" => alert_input::destination(rest).map_or_else(
+            || usage("add ENDPOINT [RECIPIENT] [priority N]; or test N; or remove N"),
+            |request| ChatInput::Notifications(NotificationCommand::Destinations(request)),
+        ),
         "monitors" => ChatInput::Notifications(NotificationCommand::Monitors),
         "monitor" => configure(alert_input::monitor(rest)),
         "since" => match parse_duration(rest) {

@@ -4,6 +4,7 @@ use super::OfflineDirectory;
 use super::fields::{FieldValue, Fields};
 use super::{file_commands, home_commands};
 use crate::chat::command::{Command, LeaderCommand, ServerCommand, Stamp};
+use crate::chat::destinations::DeliveryCommand;
 use crate::chat::retention::RetentionCommand;
 use crate::consensus::members::decode_membership;
 use crate::consensus::message::{EntryKind, LogPosition};
@@ -359,6 +360,16 @@ fn command(command: &Command) -> Fields {
             let sessions = sessions.iter().map(|session| Fields::new().number("session", session.0));
             of("touch").text("server", server.as_str()).with("sessions", FieldValue::Rows(sessions.collect()))
         }
+        // The key stays out of the dump.
+        Command::Server(ServerCommand::Delivery(command)) => match command {
+            DeliveryCommand::Progress(server, results) => {
+                of("delivered").text("server", server.as_str()).number("destinations", results.len() as u64)
+            }
+            DeliveryCommand::HandOver(server, ids) => {
+                of("delivery_handover").text("server", server.as_str()).number("destinations", ids.len() as u64)
+            }
+            DeliveryCommand::Key(_) => of("push_key"),
+        },
         Command::Server(ServerCommand::BackedUp { index }) => of("backed_up").number("until", index.0),
         Command::Server(ServerCommand::Seen { marks }) => {
             let mark = |(member, room, seq): &(AccountId, RoomId, Seq)| {

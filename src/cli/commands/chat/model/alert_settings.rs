@@ -6,8 +6,8 @@ use crate::cli::commands::render::{self, columns, sanitize};
 use crate::client::core::calls::{Query, Ticket};
 use crate::client::core::notifications::NotificationQuery;
 use crate::model::{
-    AlertSettings, Amendment, Escalation, MonitorInfo, Operation, RoomChange, describe_steps, format_delay,
-    format_period,
+    AlertChange, AlertSettings, Amendment, Escalation, MonitorInfo, Operation, RoomChange, describe_steps,
+    format_delay, format_period, no_destination_warning,
 };
 use crate::types::RoomId;
 
@@ -34,25 +34,45 @@ impl ChatModel {
 
     pub(super) fn on_alert_settings(&mut self, ticket: Ticket, settings: &AlertSettings) {
         let Some(PendingRequest::AlertSettings(room, command)) = self.requests.remove(ticket) else { return };
+        if let NotificationCommand::Destinations(request) = command {
+            return self.request_destinations(request);
+        }
         let Some(room) = room else { return self.show_monitors(settings) };
         let Some(joined) = self.rooms.joined.get(&room) else { return self.report_no_room(None) };
         let name = sanitize(&joined.name);
         let (request, operation) = match command {
             NotificationCommand::Configure(change) => (
-                PendingRequest::Configure(format!("you {} in {name}", sanitize(&change.text())), change.clone()),
+                PendingRequest::Configure(room, format!("you {} in {name}", sanitize(&change.text())), change.clone()),
                 Operation::ConfigureAlerts { room, change: change.into() },
             ),
             NotificationCommand::ReopenMessage(seq, subject) => (
                 PendingRequest::Confirm(format!("you reopened \"{subject}\"")),
                 Operation::Amend { room, seq, amendment: Amendment::Reopened },
             ),
-            NotificationCommand::ShowEscalation => {
-                return self.note(&describe_escalation(&name, &settings.steps, settings.repeat_ms));
-            }
-            _ if settings.on_call.is_empty() => return self.note(&format!("no one is on call in {name}")),
-            _ => return self.note(&format!("on call in {name}: {}", sanitize(&settings.on_call.join(", ")))),
+            command => return self.show_alert_settings(&name, &command, settings),
         };
         self.submit(request, operation);
+    }
+
+    pub(super) fn on_configured(&mut self, room: RoomId, confirmation: &str, change: &AlertChange) {
+        self.note(confirmation);
+        if !matches!(change, AlertChange::Monitor(..)) {
+            self.query_alert_settings(Some(room), NotificationCommand::CheckDestinations);
+        }
+    }
+
+    fn show_alert_settings(&mut self, room: &str, command: &NotificationCommand, settings: &AlertSettings) {
+        match command {
+            NotificationCommand::CheckDestinations => {}
+            NotificationCommand::ShowEscalation => {
+                self.note(&describe_escalation(room, &settings.steps, settings.repeat_ms))
+            }
+            _ if settings.on_call.is_empty() => self.note(&format!("no one is on call in {room}")),
+            _ => self.note(&format!("on call in {room}: {}", sanitize(&settings.on_call.join(", ")))),
+        }
+        if let Some(warning) = no_destination_warning(&settings.no_destination) {
+            self.note(&format!("warning: {}", sanitize(&warning)));
+        }
     }
 
     fn show_monitors(&mut self, settings: &AlertSettings) {

@@ -72,8 +72,7 @@ impl ChatModel {
             }
             Event::SubscribeRefused { text, .. } => self.note(&render::sanitize(&text)),
             Event::Invited(info) => self.on_invited(info),
-            // The chat sends no account requests.
-            Event::Account { .. } => {}
+            Event::Account { ticket, told } => self.on_destinations(ticket, &told),
             // Transfers have their own connections.
             Event::File(_) => {}
             Event::AskRefused { ticket, code, text } => self.on_query_rejected(ticket, code, &text),
@@ -122,7 +121,7 @@ impl ChatModel {
                 self.report_unsent(&text, "the conversation could not be opened")
             }
             Some(PendingRequest::CloseAlert) => self.on_alert_closed(Err("the session ended; repeat the command")),
-            Some(PendingRequest::Confirm(text) | PendingRequest::Configure(text, _)) => {
+            Some(PendingRequest::Confirm(text) | PendingRequest::Configure(_, text, _)) => {
                 self.note(&format!("? this may or may not have happened: {text}"))
             }
             Some(PendingRequest::Delete(_, name)) => {
@@ -309,7 +308,8 @@ impl ChatModel {
                 self.rooms.remove(room);
                 self.note(&format!("✓ deleted {}; /rooms lists the other rooms", render::sanitize(&name)));
             }
-            (PendingRequest::Confirm(text) | PendingRequest::Configure(text, _), Outcome::Done) => self.note(&text),
+            (PendingRequest::Confirm(text), Outcome::Done) => self.note(&text),
+            (PendingRequest::Configure(room, text, change), Outcome::Done) => self.on_configured(room, &text, &change),
             (PendingRequest::Name(name), Outcome::Done) => {
                 self.note(&format!("you are now {}", render::sanitize(&name)));
                 self.name = name;
@@ -318,7 +318,7 @@ impl ChatModel {
                 self.note(&match &pending_request {
                     PendingRequest::OpenDirect(users) => commands::account_rejection(code, users),
                     PendingRequest::Role(user) => commands::account_rejection(code, std::slice::from_ref(user)),
-                    PendingRequest::Configure(_, change) => render::sanitize(&change.rejection(code)),
+                    PendingRequest::Configure(_, _, change) => render::sanitize(&change.rejection(code)),
                     _ => code.to_string(),
                 });
                 if matches!(pending_request, PendingRequest::OpenDirect(_) | PendingRequest::CreatePrivate(_)) {

@@ -6,6 +6,7 @@ mod alert_settings;
 mod alerts;
 mod connection;
 mod deferred;
+mod destinations;
 mod events;
 mod files;
 mod history;

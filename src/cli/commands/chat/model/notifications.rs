@@ -45,7 +45,9 @@ impl ChatModel {
                 let query = NotificationQuery::Inbox { from: StartAt::Last(INBOX_SHOWN), watch: false };
                 self.query(PendingRequest::Inbox(Vec::new()), Query::Notifications(query));
             }
-            (NotificationCommand::Monitors, _) => self.query_alert_settings(None, NotificationCommand::Monitors),
+            (command @ (NotificationCommand::Monitors | NotificationCommand::Destinations(_)), _) => {
+                self.query_alert_settings(None, command)
+            }
             (NotificationCommand::Reopen(words), _) => self.reopen_alert(&words),
             (
                 command @ (NotificationCommand::ShowLevel
@@ -101,7 +103,12 @@ impl ChatModel {
     pub(super) fn on_query_rejected(&mut self, ticket: Ticket, code: ErrorCode, text: &str) {
         match (self.requests.remove(ticket), code) {
             // These are background queries, so their failure is not shown.
-            (Some(PendingRequest::OwnRooms), _) => {}
+            (
+                Some(
+                    PendingRequest::OwnRooms | PendingRequest::AlertSettings(_, NotificationCommand::CheckDestinations),
+                ),
+                _,
+            ) => {}
             (Some(PendingRequest::ReadMarker(room)), _) => self.on_read_marker(room, None),
             (Some(PendingRequest::FollowInbox), _) => self.inbox.awaits_upgrade = code == ErrorCode::NotYet,
             (Some(PendingRequest::Users), ErrorCode::LoginNeeded) => {
@@ -110,7 +117,9 @@ impl ChatModel {
             (Some(PendingRequest::OwnFiles), ErrorCode::LoginNeeded) => {
                 self.note("listing and deleting files requires an account: run `syncnet login`")
             }
-            (Some(PendingRequest::Inbox(_)), ErrorCode::LoginNeeded) => self.note(inbox::LOGIN_NEEDED),
+            (Some(PendingRequest::Inbox(_) | PendingRequest::Destinations(_)), ErrorCode::LoginNeeded) => {
+                self.note(inbox::LOGIN_NEEDED)
+            }
             (
                 Some(PendingRequest::AlertSettings(Some(room), NotificationCommand::ShowEscalation)),
                 ErrorCode::NotYet,
@@ -198,7 +207,7 @@ impl ChatModel {
                 let users: Vec<_> = users.iter().map(|user| user_name(user)).collect();
                 let change = AlertChange::Escalation { steps: vec![(after.as_ms(), users.clone())], repeat_ms: None };
                 let operation = Operation::SetEscalation { room, after_ms: after.as_ms(), users };
-                self.submit(PendingRequest::Configure(confirmation, change), operation);
+                self.submit(PendingRequest::Configure(room, confirmation, change), operation);
             }
             _ => self.note(&describe_escalation(&name, settings.escalation.as_slice(), None)),
         }

@@ -7,7 +7,7 @@ use crate::cli::commands::chat::input::NotificationCommand;
 use crate::cli::commands::timeline::Message;
 use crate::client::core::calls::Ticket;
 use crate::client::core::subscriptions::ResumePoint;
-use crate::model::{AlertChange, HistoryRange, InboxItem, MessagePage};
+use crate::model::{AlertChange, DestinationRequest, HistoryRange, InboxItem, MessagePage};
 use crate::types::{RoomId, Seq};
 
 /// What a pending request is for, which determines how its result is handled.
@@ -67,7 +67,7 @@ pub(super) enum PendingRequest {
     /// An operation whose success is reported with this text.
     Confirm(String),
     /// Like `Confirm`, for a change of alert settings.
-    Configure(String, AlertChange),
+    Configure(RoomId, String, AlertChange),
     /// `/inbox`, with the items received so far.
     Inbox(Vec<InboxItem>),
     FollowInbox,
@@ -75,6 +75,7 @@ pub(super) enum PendingRequest {
     Settings(RoomId, NotificationCommand),
     /// A command that shows or changes the alert settings of a room, or lists the monitors of all rooms.
     AlertSettings(Option<RoomId>, NotificationCommand),
+    Destinations(DestinationRequest),
     Messages(MessageRequest),
     History(HistoryRequest),
     /// Finds out how much of this room the user has read.
@@ -98,6 +99,7 @@ impl PendingRequest {
                 | Self::CreatePrivate(_)
                 | Self::CloseAlertsOf(_)
                 | Self::CloseAlert
+                | Self::Destinations(DestinationRequest::Add(..) | DestinationRequest::Remove(_))
                 | Self::AlertSettings(_, Configure(_) | ReopenMessage(..))
         )
     }

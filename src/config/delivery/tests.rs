@@ -1,0 +1,138 @@
+//! Tests of the delivery settings. Nothing here is sent.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+
+use super::*;
+use crate::util::rng::Rng;
+
+const SHIPPED: &str = include_str!("../../../conf/cluster.toml");
+
+fn parse(settings: &str) -> Result<DeliveryConfig, String> {
+    let parsed = crate::config::parse(&format!("{SHIPPED}\n{settings}"), Path::new(""));
+    parsed.map(|parsed| parsed.config.delivery().clone()).map_err(|error| error.text)
+}
+
+#[test]
+fn nothing_is_enabled_by_default() {
+    let config = parse("").unwrap();
+    assert!(config.endpoints.is_empty() && config.outage_endpoint.is_none() && config.heartbeat_endpoint.is_none());
+    assert!(config.push_url("https://fcm.googleapis.com/a").unwrap_err().contains("not enabled"));
+}
+
+#[test]
+fn a_subscription_must_be_https_at_a_listed_host() {
+    let config =
+        parse("[delivery]\nweb_push = 'a@b.test'\npush_hosts = ['Push.test', '*.wild.test', 'port.test:8443']")
+            .unwrap();
+    for (url, origin) in [
+        ("https://push.test/a", "https://push.test"),
+        ("HTTPS://PUSH.TEST:443?a", "https://push.test"),
+        ("https://a.b.wild.test/@x.test", "https://a.b.wild.test"),
+        ("https://port.test:8443/", "https://port.test:8443"),
+    ] {
+        assert_eq!(config.push_url(url).map(|(origin, _)| origin).as_deref(), Ok(origin));
+    }
+    for url in [
+        "http://push.test/a",
+        "https://push.test:8443/",
+        "https://port.test/",
+        "https://wild.test/",
+        "https://xwild.test/",
+        "https://push.test.x.test/",
+        "https://push.test@x.test/",
+        "https://x.test#.wild.test/",
+        "https://x.test\\.wild.test/",
+        "https://x.test/.wild.test",
+        "https://x.test?.wild.test",
+        "https://push.test/a b",
+        "https://push.test/a\r\nHost: x",
+        "push.test/https://",
+        "",
+    ] {
+        assert!(config.push_url(url).is_err(), "{url}");
+    }
+}
+
+#[test]
+fn the_http_client_reads_every_accepted_url_as_a_listed_host() {
+    let config = parse("[delivery]\nweb_push = 'a@b.test'\npush_hosts = ['push.test', '*.wild.test']").unwrap();
+    let pieces =
+        ["push.test", ".wild.test", "x", "/", "?", "@", ":", ":443", "\\", "#", ".", "%2f", "[", "]", " ", "é", "://"];
+    let (mut rng, mut accepted) = (Rng::new(3), 0);
+    for _ in 0..50_000 {
+        let url: String = (0..rng.between(1, 6)).map(|_| *rng.pick(&pieces).unwrap()).collect();
+        let url = format!("https://{url}");
+        let Some(uri) =
+            config.push_url(&url).ok().and_then(|(origin, rest)| (origin + rest).parse::<ureq::http::Uri>().ok())
+        else {
+            continue;
+        };
+        let is_listed = uri.host().is_some_and(|host| host == "push.test" || host.ends_with(".wild.test"));
+        assert!(is_listed && uri.port().is_none() && uri.scheme_str() == Some("https"), "{url}");
+        accepted += 1;
+    }
+    assert!(accepted > 500, "{accepted}");
+}
+
+#[test]
+fn a_contact_is_accepted_as_people_type_it() {
+    let contact =
+        |text: &str| parse(&format!("[delivery]\nweb_push = '{text}'")).map(|config| config.web_push.unwrap());
+    for text in ["ops@example.org", " mailto:ops@example.org", "MAILTO:ops@example.org"] {
+        assert_eq!(contact(text).as_deref(), Ok("mailto:ops@example.org"));
+    }
+    assert_eq!(contact("https://Example.org").as_deref(), Ok("https://example.org/"));
+    for text in ["", "true", "ops@localhost", "https://localhost", "http://example.org", "Ops <ops@example.org>"] {
+        assert!(contact(text).unwrap_err().contains("public email address"), "{text}");
+    }
+}
+
+#[test]
+fn a_wrong_endpoint_is_rejected_with_the_cause() {
+    let valid = "[[endpoint]]\nname = 'a'\nurl = 'https://a.test/'\nsecret_file = 's'\n";
+    for (text, cause) in [
+        (valid.replace("'a'", "'a b'"), "name must be"),
+        (valid.replace("https://a.test/", "a.test"), "must start with http"),
+        (valid.replace("a.test", "{{recipient}}.test"), "endpoint a: url"),
+        (valid.replace("a.test", "ann:secret@a.test"), "user name or a password"),
+        (valid.replace("secret_file = 's'", ""), "secret_file is missing"),
+        (valid.repeat(2), "two endpoints"),
+        (format!("{valid}body = '{{\"a\": {{{{text}}}}}}'"), "put placeholders in quotes"),
+        (format!("{valid}body = '\"{{{{txet}}}}\"'"), "unknown placeholder \"txet\""),
+        (format!("{valid}headers.Host = 'b'"), "is set by the server"),
+        (format!("{valid}headers.A = '{{{{credential}}}}'"), "must be used together"),
+        (format!("{valid}kind = 'ntfy_relay'"), "a relay sends no text"),
+        (format!("[delivery]\noutage_endpoint = 'b'\n{valid}"), "is not the name of"),
+        (format!("[delivery]\noutage_endpoint = 'a'\n{valid}body = '\"{{{{recipient}}}}\"'"), "outage_recipient"),
+        ("[delivery]\npush_hosts = ['https://a.test']".to_string(), "is not a host"),
+    ] {
+        let error = parse(&text).unwrap_err();
+        assert!(error.contains(cause), "{text}: {error}");
+    }
+}
+
+#[test]
+fn secret_files_are_read_as_people_save_them() {
+    let directory = tempfile::tempdir().unwrap();
+    let load = |secret: &str, credential: &str| {
+        let [s, c] = [("s", secret), ("c", credential)].map(|(name, text)| {
+            let path = directory.path().join(name);
+            fs::write(&path, text).unwrap();
+            fs::set_permissions(&path, fs::Permissions::from_mode(0o600)).unwrap();
+            path
+        });
+        let url = "url = 'https://a.test/{{credential}}'";
+        let mut config =
+            parse(&format!("[[endpoint]]\nname = 'a'\n{url}\nsecret_file = {s:?}\ncredential_file = {c:?}"))?;
+        config.load_files().map_err(|error| error.text)?;
+        let Endpoint { secrets, credential, .. } = config.endpoints.remove(0);
+        Ok::<_, String>((Vec::from_iter(secrets.into_iter().map(|it| it.0)), credential.unwrap().0))
+    };
+    let (zeros, ones) = ("A".repeat(43), "/".repeat(32));
+    let loaded = load(&format!("\u{FEFF}whsec_{zeros}=\r\n{ones}\r\n"), "\u{FEFF}Key 1\r\n");
+    assert_eq!(loaded, Ok((vec![vec![0; 32], vec![255; 24]], b"Key 1".to_vec())));
+    assert!(load("c2hvcnQ=", "k").unwrap_err().contains("24 or more bytes"));
+    assert!(load(&ones, "a\nb").unwrap_err().contains("one line"));
+}

@@ -1,0 +1,75 @@
+//! Limits of outgoing delivery: Web Push, webhooks and ntfy's relay.
+
+use crate::types::tick::Span;
+
+/// Maximum destinations, at up to 3 KiB each. The sender visits each of them once a second.
+pub(crate) const DESTINATIONS_MAX: usize = 4096;
+/// Maximum destinations of one account: a few browsers and phones, and a paging service.
+pub(crate) const DESTINATIONS_PER_ACCOUNT_MAX: usize = 8;
+/// Maximum length of a subscription's URL, and of the web UI's, in bytes. Those of Windows are the longest, at about 500.
+pub(crate) const PUSH_URL_BYTES_MAX: usize = 2048;
+/// Maximum length of a recipient, such as a phone number or a routing key, in bytes.
+pub(crate) const RECIPIENT_BYTES_MAX: usize = 256;
+/// Maximum length of an endpoint's name and of a browser's label, in bytes.
+pub(crate) const DESTINATION_NAME_BYTES_MAX: usize = 64;
+/// Maximum endpoints in the configuration. An account's list of destinations names them all.
+pub(crate) const ENDPOINTS_MAX: usize = 64;
+/// Minimum length of a signing secret, in bytes, as Standard Webhooks specifies.
+pub(crate) const SIGNING_SECRET_BYTES_MIN: usize = 24;
+/// Maximum length of the cause of a failure, in bytes. It is stored with its destination.
+pub(crate) const DELIVERY_ERROR_BYTES_MAX: usize = 200;
+/// Maximum length of the VAPID key, which has 138 bytes in PKCS #8.
+pub(crate) const VAPID_KEY_BYTES_MAX: usize = 256;
+/// Maximum plaintext of a push message, in bytes. RFC 8291 allows 3,993, but push services add overhead of their own.
+pub(crate) const PUSH_PAYLOAD_BYTES_MAX: usize = 2048;
+/// How long a push service stores a message for a device that is offline.
+pub(crate) const PUSH_TTL: Span = Span::from_ms(24 * 3_600_000);
+/// How long a VAPID token is valid. RFC 8292 allows 24 hours, and the rest is a margin for a wrong clock.
+pub(crate) const VAPID_TOKEN_LIFETIME: Span = Span::from_ms(12 * 3_600_000);
+
+/// Maximum requests in flight, each on a thread that is spawned on demand. A service takes at most half of the free ones,
+/// so while one hangs, another that answers in 100 ms still gets 160 requests per second.
+pub(crate) const DELIVERY_WORKERS_MAX: usize = 64;
+/// The deadline of a request. Two of them and a handover fit into 30 seconds.
+pub(crate) const DELIVERY_TIMEOUT: Span = Span::from_ms(10_000);
+/// The deadline of a request's name lookup, and that of its connection and TLS handshake.
+pub(crate) const DELIVERY_CONNECT_TIMEOUT: Span = Span::from_ms(4_000);
+/// Maximum bytes of a response's body that are read, so that its connection can be reused.
+pub(crate) const DELIVERY_RESPONSE_BYTES_MAX: u64 = 4096;
+/// The shortest and the longest delay before a retry. The delay is the time for which the attempts have failed.
+pub(crate) const DELIVERY_BACKOFF: (Span, Span) = (Span::from_ms(1_000), Span::from_ms(60_000));
+/// How long a notification is retried before it counts as missed.
+pub(crate) const DELIVERY_EXPIRY: Span = Span::from_ms(3_600_000);
+/// How long a test is retried. It covers a handover.
+pub(crate) const DELIVERY_TEST_EXPIRY: Span = Span::from_ms(30_000);
+/// The number of consecutive requests without a response after which another server sends to that service.
+pub(crate) const HANDOVER_FAILURES: u32 = 2;
+/// How long a server stays the sender after a handover or its last attempt. It exceeds the longest backoff and a request.
+/// The leader then sends again, so a sender that has stopped for any reason cannot hold a destination.
+pub(crate) const SENDER_LEASE: Span = Span::from_ms(90_000);
+
+/// More due items than this are sent as one summary.
+pub(crate) const DELIVERY_BACKLOG_MAX: usize = 5;
+/// Maximum items of one summary.
+pub(crate) const SUMMARY_ITEMS_MAX: usize = 1024;
+/// How long a message waits for the read marker of a user who is connected. Alerts do not wait.
+pub(crate) const DELIVERY_READ_DELAY: Span = Span(super::READ_MARKERS_INTERVAL.0 + Span::from_ms(3_000).0);
+/// How long a notification waits for the log reader, before it is sent without its text.
+pub(crate) const DELIVERY_TEXT_TIMEOUT: Span = Span::from_ms(5_000);
+/// Maximum log reads in flight for the texts of due items. With ten passes a second, that is 320 texts.
+pub(crate) const DELIVERY_READS_MAX: usize = 32;
+/// The time between two passes over all destinations, while entries are applied and while none are.
+pub(crate) const DELIVERY_PASS_INTERVAL: (Span, Span) = (Span::from_ms(100), Span::from_ms(1_000));
+/// The destinations and inbox items after which an iteration ends its pass. That takes about a millisecond.
+pub(crate) const DELIVERY_STEPS_PER_ITERATION: usize = 1024;
+/// How often a sender records its results in the log. A failover repeats the deliveries that were not recorded.
+pub(crate) const DELIVERY_RECORD_INTERVAL: Span = Span::from_ms(1_000);
+/// How often it records the cursors that have only passed items for others. A new sender scans those again.
+pub(crate) const DELIVERY_CURSOR_INTERVAL: Span = Span::from_ms(300_000);
+/// Maximum destinations in one command, at up to 300 bytes each.
+pub(crate) const DELIVERY_RESULTS_PER_COMMAND: usize = 128;
+
+/// How long a server is without a quorum before it notifies the operator's endpoint.
+pub(crate) const OUTAGE_NOTICE_DELAY: Span = Span::from_ms(60_000);
+/// How often a server that is serving clients sends a heartbeat to the operator's endpoint.
+pub(crate) const DELIVERY_HEARTBEAT_INTERVAL: Span = Span::from_ms(60_000);

@@ -1,0 +1,173 @@
+//! What the node asks the delivery workers to send, and what they report.
+
+use std::sync::Arc;
+
+use super::{InboxItem, InboxReason, PushSubscription};
+use crate::types::{Lamport, ServerId};
+
+/// What a notification is about.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Subject {
+    /// The `count` due items with an id from `first` to `last`. `item` is the most urgent of them.
+    Items {
+        item: Box<InboxItem>,
+        count: usize,
+        first: Lamport,
+        last: Lamport,
+    },
+    Test,
+    QuorumLost(ServerId),
+    QuorumRestored(ServerId, u64),
+    Heartbeat(ServerId),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Notification {
+    /// The same for every attempt, from any server.
+    pub id: String,
+    pub cluster: String,
+    /// The name of the account that it is for, or empty if it is for the operator.
+    pub account: String,
+    /// When its cause happened, as Unix time in milliseconds.
+    pub time_ms: u64,
+    /// The address of the web UI, with a trailing slash. Empty if there is none.
+    pub base_url: String,
+    pub subject: Subject,
+}
+
+impl Notification {
+    pub(crate) fn item(&self) -> Option<&InboxItem> {
+        if let Subject::Items { item, .. } = &self.subject { Some(item) } else { None }
+    }
+
+    /// Returns the number of inbox items that it stands for.
+    pub(crate) fn count(&self) -> usize {
+        if let Subject::Items { count, .. } = self.subject { count } else { 0 }
+    }
+
+    pub(crate) fn type_name(&self) -> &'static str {
+        match &self.subject {
+            Subject::Items { count: 2.., .. } => "summary",
+            Subject::Items { item, .. } => match item.reason {
+                InboxReason::Message => "message",
+                InboxReason::Mention => "mention",
+                InboxReason::Direct => "direct",
+                InboxReason::Invitation => "invitation",
+                InboxReason::Alert => "alert",
+                InboxReason::Escalation => "escalation",
+            },
+            Subject::Test => "test",
+            Subject::QuorumLost(_) => "quorum_lost",
+            Subject::QuorumRestored(..) => "quorum_restored",
+            Subject::Heartbeat(_) => "heartbeat",
+        }
+    }
+
+    pub(crate) fn priority(&self) -> u8 {
+        match &self.subject {
+            Subject::Items { item, .. } => item.priority,
+            Subject::QuorumLost(_) => 5,
+            Subject::Test => 4,
+            Subject::QuorumRestored(..) => 3,
+            Subject::Heartbeat(_) => 1,
+        }
+    }
+
+    pub(crate) fn title(&self) -> String {
+        let cluster = &self.cluster;
+        match &self.subject {
+            Subject::Items { item, count: 1, .. } => item.full_title(),
+            Subject::Items { item, count, .. } => format!("{} and {} more", item.full_title(), count - 1),
+            Subject::Test => format!("Test from {cluster}"),
+            Subject::QuorumLost(server) => format!("{server} of {cluster} has no quorum"),
+            Subject::QuorumRestored(server, _) => format!("{server} of {cluster} has a quorum again"),
+            Subject::Heartbeat(server) => format!("{server} of {cluster} is serving clients"),
+        }
+    }
+
+    /// Returns the text, which is never empty, because many services reject that.
+    pub(crate) fn text(&self) -> String {
+        match &self.subject {
+            Subject::Items { item, .. } if !item.text.is_empty() => item.text.clone(),
+            Subject::Test => format!("Notifications for {} arrive here.", self.account),
+            Subject::QuorumLost(_) => {
+                "Unless a majority of the servers still works without it, no message or alert is \
+                                       accepted or delivered. Run `syncnetctl status`."
+                    .to_string()
+            }
+            Subject::QuorumRestored(_, lasted_ms) => {
+                format!("It was without one for {}.", super::format_period(lasted_ms.next_multiple_of(1000)))
+            }
+            Subject::Items { .. } | Subject::Heartbeat(_) => self.title(),
+        }
+    }
+}
+
+/// The cluster's key for Web Push (RFC 8292). The order of the fields is part of the log and checkpoint formats.
+#[derive(Clone, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
+pub struct VapidKey {
+    /// An uncompressed P-256 point.
+    pub public: Vec<u8>,
+    /// The private key, in PKCS #8.
+    pub private: Vec<u8>,
+}
+
+impl std::fmt::Debug for VapidKey {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("(key)")
+    }
+}
+
+/// Where a notification goes. The worker finds the rest in its copy of the configuration.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Address {
+    Webhook {
+        endpoint: String,
+        recipient: String,
+    },
+    /// `topic_url` is the inbox topic as the app subscribes to it.
+    NtfyRelay {
+        endpoint: String,
+        topic_url: String,
+    },
+    Push(Box<PushSubscription>, Arc<VapidKey>),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum DeliveryJob {
+    /// Send one request, and report its result with this ticket.
+    Send(u64, Box<(Address, Notification)>),
+    GenerateKey,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum DeliveryReport {
+    Sent(u64, Result<(), DeliveryError>),
+    Key(VapidKey),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum DeliveryError {
+    /// There was no response, for this reason. Another server may do better.
+    Unreachable(String),
+    /// The response had this status, which is not 2xx.
+    Status(u16),
+    /// No request can be built, on any server.
+    Invalid(String),
+}
+
+impl DeliveryError {
+    pub(crate) fn is_temporary(&self) -> bool {
+        matches!(self, DeliveryError::Unreachable(_) | DeliveryError::Status(408 | 429 | 500..))
+    }
+}
+
+impl std::fmt::Display for DeliveryError {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            DeliveryError::Unreachable(cause) | DeliveryError::Invalid(cause) => f.write_str(cause),
+            DeliveryError::Status(status @ 300..400) => write!(f, "HTTP {status}, and redirects are not followed"),
+            DeliveryError::Status(status) => write!(f, "HTTP {status}"),
+        }
+    }
+}

@@ -1,0 +1,16 @@
+//! Text that must not appear in logs.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+/// A password or invitation code. Its `Debug` output is redacted.
+#[derive(Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct SecretString(pub String);
+
+impl fmt::Debug for SecretString {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("(hidden)")
+    }
+}

@@ -1,0 +1,80 @@
+//! Checks a destination against this server's configuration, and resolves where its notifications go.
+
+use crate::chat::admission::fold_user;
+use crate::chat::destinations::Destination;
+use crate::config::Endpoint;
+use crate::model::{Address, DeliveryError, DestinationId, DestinationKind, Notification, Subject, Target};
+use crate::node::view::View;
+use crate::types::AccountId;
+
+pub(super) fn is_open_to(view: &View, endpoint: &Endpoint, account: AccountId) -> bool {
+    let Some(account) = view.state.accounts().get(account) else { return false };
+    let is_account = |user: &str| fold_user(user).is_ok_and(|name| name.folded == account.name.folded);
+    endpoint.users.iter().any(|user| user == "*" || is_account(user))
+}
+
+/// Returns the origin that a destination's requests go to, or the name of its endpoint if this server has none.
+pub(super) fn service_of<'a>(view: &'a View, destination: &'a Destination) -> &'a str {
+    match &destination.target {
+        Target::Endpoint { name, .. } => view.config.delivery().endpoint(name).map_or(name, |it| &it.origin),
+        Target::Push(push) => {
+            let url = &*push.endpoint.0;
+            url.match_indices(['/', '?']).nth(2).map_or(url, |(end, _)| &url[..end])
+        }
+    }
+}
+
+/// Returns where to send. What only this server's file may lack counts as unreachable, so that another server tries.
+pub(super) fn address_of(view: &View, destination: &Destination) -> Result<Address, DeliveryError> {
+    let config = view.config.delivery();
+    let (name, recipient) = match &destination.target {
+        Target::Endpoint { name, recipient } => (name.clone(), recipient.clone()),
+        Target::Push(push) => {
+            config.push_url(&push.endpoint.0).map_err(DeliveryError::Unreachable)?;
+            let key = view.state.destinations().shared.key.clone();
+            let key = key.ok_or_else(|| DeliveryError::Unreachable("the cluster has no Web Push key yet".into()))?;
+            return Ok(Address::Push(push.clone(), key));
+        }
+    };
+    let missing = || DeliveryError::Unreachable(format!("the configuration of {} has no endpoint {name}", view.me));
+    let endpoint = config.endpoint(&name).ok_or_else(missing)?;
+    if !is_open_to(view, endpoint, destination.account) {
+        return Err(DeliveryError::Invalid(format!("the endpoint {name} is no longer open to this account")));
+    }
+    Ok(match endpoint.kind {
+        DestinationKind::NtfyRelay => {
+            let topic_url = format!("{recipient}/{}", view.state.inbox_topic(destination.account));
+            Address::NtfyRelay { endpoint: name, topic_url }
+        }
+        _ => Address::Webhook { endpoint: name, recipient },
+    })
+}
+
+/// Builds a notification for a destination, or for the operator. `local_id` must be unique in the cluster.
+pub(super) fn notification(
+    view: &View,
+    destination: Option<&Destination>,
+    (local_id, time_ms): (String, u64),
+    subject: Subject,
+) -> Notification {
+    let account = destination.and_then(|it| view.state.accounts().get(it.account));
+    Notification {
+        id: format!("{:016x}-{local_id}", view.cluster.sender().cluster.0),
+        cluster: view.config.name.clone(),
+        account: account.map_or(String::new(), |account| account.name.shown.to_string()),
+        time_ms,
+        base_url: match destination.map(|it| &it.target) {
+            Some(Target::Push(push)) => push.base_url.clone(),
+            _ => view.config.web_url(view.me).unwrap_or_default(),
+        },
+        subject,
+    }
+}
+
+/// Names a destination for the server log, without its recipient or URL.
+pub(super) fn describe(view: &View, id: DestinationId) -> String {
+    let destination = view.state.destinations().get(id);
+    let details = destination.and_then(|it| Some((view.state.accounts().get(it.account)?, service_of(view, it))));
+    let details = details.map(|(account, service)| format!(" of {} at {service}", account.name.shown));
+    format!("destination {id}{}", details.unwrap_or_default())
+}

@@ -1,0 +1,106 @@
+//! Reports the state of delivery to operators: problems for `syncnetctl check`, and metrics.
+
+use std::collections::BTreeMap;
+
+use super::address::is_open_to;
+use crate::metrics::MetricsPage;
+use crate::model::{Attempt, DeliveryError, Problem, Severity, Target};
+use crate::node::view::View;
+
+/// Stands for all push services. No endpoint has this name, because it contains a space.
+const WEB_PUSH: &str = "Web Push";
+
+/// What this server has sent.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Counters {
+    accepted: u64,
+    failed: u64,
+    pub missed: u64,
+}
+
+impl Counters {
+    pub fn count(&mut self, result: &Result<(), DeliveryError>) {
+        *(if result.is_ok() { &mut self.accepted } else { &mut self.failed }) += 1;
+    }
+}
+
+/// The destinations of one endpoint, or those of Web Push.
+#[derive(Default)]
+struct Group<'a> {
+    count: usize,
+    failing: usize,
+    latest: Option<&'a Attempt>,
+    is_configured: bool,
+}
+
+/// Groups the destinations, except those that have expired or that the operator has shut out.
+fn groups(view: &View) -> BTreeMap<&str, Group<'_>> {
+    let config = view.config.delivery();
+    let configured = config.endpoints.iter().map(|it| &*it.name).chain(config.web_push.as_ref().map(|_| WEB_PUSH));
+    let mut groups: BTreeMap<_, _> =
+        configured.map(|name| (name, Group { is_configured: true, ..Group::default() })).collect();
+    for (_, destination) in view.state.destinations().all().filter(|(_, it)| !it.progress.status.is_expired) {
+        let name = if let Target::Endpoint { name, .. } = &destination.target { name } else { WEB_PUSH };
+        let is_failing = destination.progress.error().is_some();
+        if is_failing && config.endpoint(name).is_some_and(|it| !is_open_to(view, it, destination.account)) {
+            continue;
+        }
+        let group = groups.entry(name).or_default();
+        (group.count, group.failing) = (group.count + 1, group.failing + usize::from(is_failing));
+        group.latest = group.latest.max(destination.progress.status.last.as_ref());
+    }
+    groups
+}
+
+pub(super) fn problems(view: &View) -> Vec<Problem> {
+    let config = view.config.delivery();
+    if view.state.is_delivery_paused() {
+        let is_used = !view.state.destinations().is_empty()
+            || config.outage_endpoint.is_some()
+            || config.heartbeat_endpoint.is_some();
+        let cause = "delivery is paused, so no push notification or webhook is sent";
+        let remedy = "unless this cluster is a drill, run `syncnetctl config set delivery.paused false`";
+        return Vec::from_iter(is_used.then(|| Problem::new("delivery_paused", Severity::Warning, [], cause, remedy)));
+    }
+    let (mut failing, mut partial, mut missing) = (Vec::new(), Vec::new(), Vec::new());
+    for (name, group) in groups(view) {
+        match group.latest.and_then(|attempt| attempt.error.as_ref()) {
+            _ if !group.is_configured => missing.push(name),
+            Some(error) => failing.push(format!("{name} ({error})")),
+            None if group.failing > 0 => partial.push(name),
+            None => {}
+        }
+    }
+    let mut problems = Vec::new();
+    if !failing.is_empty() {
+        let cause = format!("the last notification has failed for {}", failing.join(" and "));
+        let remedy =
+            "check the service, its settings and the servers' uplinks, and then send a test; see docs/delivery.md";
+        problems.push(Problem::new("delivery_failing", Severity::Warning, [], cause, remedy));
+    }
+    if !partial.is_empty() {
+        let cause = format!("some destinations of {} fail", partial.join(" and "));
+        let remedy = "find their users in the server logs, and have them send a test";
+        problems.push(Problem::new("destinations_failing", Severity::Note, [], cause, remedy));
+    }
+    if !missing.is_empty() {
+        let cause = format!("destinations use {}, which {} is not configured for", missing.join(" and "), view.me);
+        let remedy = "give every server the same [delivery] and [[endpoint]] settings, or have the users remove them";
+        problems.push(Problem::new("delivery_not_configured", Severity::Note, [view.me], cause, remedy));
+    }
+    problems
+}
+
+pub(super) fn write_metrics(view: &View, counters: &Counters, metrics: &mut MetricsPage) {
+    let groups = groups(view);
+    let each = |value: fn(&Group<'_>) -> usize| groups.iter().map(move |(name, group)| (name, value(group)));
+    let help = "Destinations of each endpoint, and of Web Push.";
+    metrics.labeled("gauge", "syncnet_destinations", help, "endpoint", each(|group| group.count));
+    let help = "Destinations whose last attempt has failed.";
+    metrics.labeled("gauge", "syncnet_destinations_failing", help, "endpoint", each(|group| group.failing));
+    let help = "Requests that this server has sent to destinations.";
+    let results = [("accepted", counters.accepted), ("failed", counters.failed)];
+    metrics.labeled("counter", "syncnet_delivery_requests_total", help, "result", results);
+    let help = "Notifications that this server has given up.";
+    metrics.counter("syncnet_delivery_missed_total", help, counters.missed);
+}

@@ -1,0 +1,143 @@
+//! Lists an account's destinations, and checks the changes that it requests.
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+
+use super::address::{address_of, is_open_to};
+use crate::chat::command::KeyId;
+use crate::chat::destinations::{Destination, DestinationChange};
+use crate::config::{Endpoint, Placeholder, PublicUrl};
+use crate::limits;
+use crate::model::{
+    DestinationInfo, DestinationKind, DestinationList, EndpointInfo, PushSubscription, SecretString, Target,
+};
+use crate::node::view::View;
+use crate::types::AccountId;
+use crate::util::plain_text::repair_line;
+use crate::util::truncate::shorten;
+
+const PAUSED: &str = "delivery is paused; an administrator can resume it";
+
+pub(in crate::node) fn list_destinations(view: &View, account: AccountId, key: Option<KeyId>) -> DestinationList {
+    let (table, config) = (view.state.destinations(), view.config.delivery());
+    let destinations = table.of(account).map(|(id, destination)| {
+        let (endpoint, recipient) = match &destination.target {
+            Target::Endpoint { name, recipient } => (Some(name.clone()), recipient.clone()),
+            Target::Push(push) => (None, push.label.clone()),
+        };
+        let progress = &destination.progress;
+        DestinationInfo {
+            id,
+            endpoint,
+            recipient,
+            priority: destination.priority,
+            current: destination.key == key,
+            expired: progress.status.is_expired,
+            problem: problem_of(view, destination),
+            last: progress.status.last.clone(),
+            testing: destination.test.0 > progress.tested && !progress.status.is_expired,
+            missed: progress.missed,
+        }
+    });
+    let open = config.endpoints.iter().filter(|endpoint| is_open_to(view, endpoint, account));
+    let info =
+        |it: &Endpoint| EndpointInfo { name: it.name.clone(), kind: it.kind, needs_recipient: needs_recipient(it) };
+    let key = table.shared.key.as_ref().filter(|_| config.web_push.is_some());
+    DestinationList {
+        destinations: destinations.collect(),
+        endpoints: open.map(info).collect(),
+        push_key: key.map(|key| URL_SAFE_NO_PAD.encode(&key.public)),
+    }
+}
+
+fn needs_recipient(endpoint: &Endpoint) -> bool {
+    endpoint.kind == DestinationKind::NtfyRelay || endpoint.uses(Placeholder::Recipient)
+}
+
+/// Returns why a destination does not work, as far as that is known.
+fn problem_of(view: &View, destination: &Destination) -> Option<String> {
+    let known = if destination.progress.status.is_expired {
+        "the subscription has expired; open the web UI on that device to renew it"
+    } else if destination.key.is_some_and(|key| !view.is_valid_key(&key)) {
+        "the token that added it has expired; add it again"
+    } else if view.state.is_delivery_paused() {
+        PAUSED
+    } else {
+        let configured = address_of(view, destination).err().map(|error| error.to_string());
+        return configured.or_else(|| destination.progress.error().map(str::to_string));
+    };
+    Some(known.to_string())
+}
+
+/// Returns the names of those accounts that have no working destination, each once.
+pub(in crate::node) fn users_without_destination(
+    view: &View,
+    accounts: impl Iterator<Item = AccountId>,
+) -> Vec<String> {
+    let mut names = Vec::new();
+    for account in accounts.filter_map(|id| view.state.accounts().get(id)) {
+        let works = view.state.destinations().of(account.id).any(|(_, it)| problem_of(view, it).is_none());
+        let name = account.name.shown.to_string();
+        if (!works || account.is_suspended) && !names.contains(&name) {
+            names.push(name);
+        }
+    }
+    names
+}
+
+/// Checks a change against this server's configuration, and normalizes it.
+pub(in crate::node) fn check_change(
+    view: &View,
+    account: AccountId,
+    change: DestinationChange,
+) -> Result<DestinationChange, String> {
+    let (target, priority) = match change {
+        DestinationChange::Test(_) if view.state.is_delivery_paused() => return Err(PAUSED.to_string()),
+        DestinationChange::Add(_, 0 | 6..) => return Err("the lowest priority to send must be 1 to 5".to_string()),
+        DestinationChange::Add(Target::Push(push), priority) => (check_subscription(view, &push)?, priority),
+        DestinationChange::Add(Target::Endpoint { name, recipient }, priority) => {
+            (check_endpoint(view, account, &name, &recipient)?, priority)
+        }
+        other => return Ok(other),
+    };
+    Ok(DestinationChange::Add(target, priority))
+}
+
+fn check_endpoint(view: &View, account: AccountId, name: &str, recipient: &str) -> Result<Target, String> {
+    let name = name.trim().to_ascii_lowercase();
+    let endpoint = view.config.delivery().endpoint(&name).filter(|it| is_open_to(view, it, account));
+    let endpoint = endpoint.ok_or_else(|| {
+        let name = shorten(&name, limits::DESTINATION_NAME_BYTES_MAX);
+        format!("no endpoint {name:?} is open to your account; an operator can add you to its users")
+    })?;
+    let mut recipient = repair_line(recipient).into_owned();
+    if recipient.is_empty() && needs_recipient(endpoint) {
+        let what =
+            if endpoint.kind == DestinationKind::NtfyRelay { "the server's URL as in the app" } else { "a recipient" };
+        return Err(format!("the endpoint {name} needs {what}"));
+    }
+    if recipient.len() > limits::RECIPIENT_BYTES_MAX {
+        return Err(format!("the recipient is longer than {} bytes", limits::RECIPIENT_BYTES_MAX));
+    }
+    if endpoint.kind == DestinationKind::NtfyRelay {
+        // The app hashes the URL as it was typed, so it is not normalized.
+        recipient.parse::<PublicUrl>().map_err(|problem| format!("the server's URL {problem}"))?;
+        recipient.truncate(recipient.trim_end_matches('/').len());
+    } else if matches!(&*recipient, "." | "..") {
+        return Err("the recipient cannot be . or .., which would change the path of a URL".to_string());
+    }
+    Ok(Target::Endpoint { name, recipient })
+}
+
+fn check_subscription(view: &View, push: &PushSubscription) -> Result<Target, String> {
+    let (origin, rest) = view.config.delivery().push_url(&push.endpoint.0)?;
+    let [p256dh, auth] = [&push.p256dh, &push.auth.0].map(|key| key.trim_end_matches('=').to_string());
+    let decode = |key: &str| URL_SAFE_NO_PAD.decode(key).unwrap_or_default();
+    if !matches!(decode(&p256dh)[..], [4, ref point @ ..] if point.len() == 64) || decode(&auth).len() != 16 {
+        return Err("p256dh must be an uncompressed P-256 point, and auth 16 bytes, both in base64url".to_string());
+    }
+    let base_url = push.base_url.parse::<PublicUrl>().map_err(|problem| format!("base_url {problem}"))?.to_string();
+    let label = shorten(&repair_line(&push.label), limits::DESTINATION_NAME_BYTES_MAX);
+    let (endpoint, auth) = (SecretString(origin + rest), SecretString(auth));
+    Ok(Target::Push(PushSubscription { endpoint, p256dh, auth, base_url, label }.into()))
+}

@@ -1,0 +1,217 @@
+//! Sends inbox items to their destinations, at least once.
+//!
+//! The leader is the sender, unless a server has failed to reach a service and handed its destinations to the next one.
+//! A sender passes over the table, starts a request for each destination that has something due, and records its
+//! progress in the log. Whatever it has not recorded, the next sender repeats with the same id.
+
+mod address;
+mod health;
+mod lane;
+mod listing;
+mod operator;
+mod recorder;
+mod workers;
+
+pub(super) use listing::{check_change, list_destinations, users_without_destination};
+
+use super::context::Context;
+use super::inbox::Inboxes;
+use super::presence::Presence;
+use super::view::View;
+use super::{Effect, LogLevel};
+use crate::chat::destinations::{DeliveryCommand, Destination};
+use crate::consensus::ReplicaRole;
+use crate::limits;
+use crate::metrics::MetricsPage;
+use crate::model::{Condition, DeliveryError, DeliveryJob, DeliveryReport, DestinationId, Problem};
+use crate::types::{FeatureLevel, LogIndex, ServerId, Tick};
+use address::{address_of, describe, service_of};
+use lane::Sources;
+use operator::OperatorNotices;
+use recorder::{Lanes, Recorder, propose};
+use workers::Workers;
+
+const DROPPED: &str = "the inbox has dropped items before they were sent";
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct DeliveryService {
+    lanes: Lanes,
+    workers: Workers,
+    recorder: Recorder,
+    operator: OperatorNotices,
+    /// Where the current pass continues.
+    pass: Option<DestinationId>,
+    /// When the last pass started, and the entry that was applied then.
+    last_pass: (Tick, LogIndex),
+    key_requested: Option<Tick>,
+    counters: health::Counters,
+}
+
+impl DeliveryService {
+    /// Returns the next deadline that the node's periodic timer would miss.
+    pub fn deadline(&self, view: &View) -> Option<Tick> {
+        let has_work = self.pass.is_some() || self.workers.has_startable();
+        let next = || if has_work { view.now.tick } else { self.next_pass(view) };
+        let sending = (!view.state.destinations().is_empty() && may_send(view)).then(next);
+        sending.into_iter().chain(self.recorder.deadline()).min()
+    }
+
+    fn next_pass(&self, view: &View) -> Tick {
+        let ((at, applied), (busy, idle)) = (self.last_pass, limits::DELIVERY_PASS_INTERVAL);
+        at.after(if view.state.applied() > applied { busy } else { idle })
+    }
+
+    /// Call it only after the log reader has been told about this iteration's events.
+    pub fn advance(&mut self, cx: &mut Context<'_>, inboxes: &mut Inboxes, presence: &Presence) {
+        self.operator.advance(cx, &mut self.workers);
+        self.request_key(cx);
+        self.recorder.advance(cx, &mut self.lanes);
+        if cx.state.destinations().is_empty() || !may_send(cx) {
+            return;
+        }
+        if self.pass.is_none() && cx.now.tick >= self.next_pass(cx) {
+            (self.pass, self.last_pass) = (Some(DestinationId(0)), (cx.now.tick, cx.state.applied()));
+        }
+        if self.pass.is_none() && !self.workers.has_startable() {
+            return;
+        }
+        let sources = &mut Sources { inboxes, presence, latest: cx.state.latest_item(), steps: 0 };
+        while sources.steps < limits::DELIVERY_STEPS_PER_ITERATION
+            && let Some(id) = self.workers.next_startable().or_else(|| self.next_in_pass(cx))
+        {
+            sources.steps += 1;
+            self.visit(cx, id, sources);
+        }
+    }
+
+    fn next_in_pass(&mut self, view: &View) -> Option<DestinationId> {
+        let next = view.state.destinations().starting_at(self.pass?).next().map(|(id, _)| id);
+        self.pass = next.and_then(|id| id.0.checked_add(1)).map(DestinationId);
+        next
+    }
+
+    /// Starts a destination's next request, if this server is its sender and something is due.
+    fn visit(&mut self, cx: &mut Context<'_>, id: DestinationId, sources: &mut Sources<'_>) {
+        let Some(destination) = cx.state.destinations().get(id).filter(|it| is_sender(cx, it)) else { return };
+        let lane = self.lanes.entry(id).or_default();
+        if !lane.has_work(cx, destination, sources.latest) || !self.workers.admit(service_of(cx, destination), id) {
+            return;
+        }
+        let (destination, missed) = (destination.clone(), lane.progress.missed);
+        let next = lane.start(cx, id, &destination, sources);
+        if lane.progress.missed > missed {
+            self.count_missed(cx, id, 1, DROPPED);
+        }
+        let Some(notification) = next else { return };
+        match address_of(cx, &destination) {
+            Ok(address) => {
+                let ticket = self.workers.start(service_of(cx, &destination), id);
+                cx.output.emit(Effect::Delivery(DeliveryJob::Send(ticket, (address, notification).into())));
+            }
+            Err(error) => self.finish(cx, id, Err(error)),
+        }
+    }
+
+    pub fn on_report(&mut self, cx: &mut Context<'_>, report: DeliveryReport) {
+        match report {
+            DeliveryReport::Key(key) => propose(cx, DeliveryCommand::Key(key.into())),
+            DeliveryReport::Sent(ticket, result) => match self.workers.finish(ticket) {
+                Some(id) => self.finish(cx, id, result),
+                None => self.operator.on_result(cx, ticket, result),
+            },
+        }
+    }
+
+    fn finish(&mut self, cx: &mut Context<'_>, id: DestinationId, result: Result<(), DeliveryError>) {
+        self.counters.count(&result);
+        let (Some(destination), Some(lane)) = (cx.state.destinations().get(id), self.lanes.get_mut(&id)) else {
+            return;
+        };
+        // A late failure must not replace the result of the new sender.
+        if result.as_ref().is_err_and(DeliveryError::is_temporary) && !is_sender(cx, destination) {
+            return lane.abandon();
+        }
+        let (service, name) = (service_of(cx, destination).to_string(), describe(cx, id));
+        let (missed, was_failing) = (lane.progress.missed, lane.progress.error().is_some());
+        lane.finish(cx.now, destination, &result);
+        let missed = lane.progress.missed - missed;
+        self.recorder.note_result();
+        self.workers.enqueue(&service, id);
+        match &result {
+            Err(error) if missed > 0 => self.count_missed(cx, id, missed, &error.to_string()),
+            Err(error) if !was_failing => {
+                cx.output.log_event(LogLevel::Warn, format!("cannot send to {name}: {error}"))
+            }
+            Ok(()) if was_failing => cx.output.log_event(LogLevel::Info, format!("sending to {name} works again")),
+            _ => {}
+        }
+        if self.workers.needs_handover(cx.now.tick, &service, &result) {
+            self.hand_over(cx, &service);
+        }
+    }
+
+    fn count_missed(&mut self, cx: &mut Context<'_>, id: DestinationId, count: u64, cause: &str) {
+        self.counters.missed += count;
+        self.recorder.note_result();
+        let text = format!("gave up {count} notification(s) for {}: {cause}", describe(cx, id));
+        cx.output.log_event(LogLevel::Warn, text);
+    }
+
+    /// Makes the next working member the sender of a service's destinations.
+    fn hand_over(&mut self, cx: &mut Context<'_>, service: &str) {
+        let others = || cx.quorum.members.iter().map(|it| it.id).filter(|id| *id != cx.me && is_working(cx, *id));
+        let Some(next) = others().filter(|id| *id > cx.me).min().or_else(|| others().min()) else { return };
+        let served = cx.state.destinations().all().filter(|(_, it)| service_of(cx, it) == service);
+        let ids: Vec<_> = served.map(|(id, _)| id).collect();
+        self.recorder.record_results(cx, &self.lanes);
+        for ids in ids.chunks(limits::DELIVERY_RESULTS_PER_COMMAND) {
+            propose(cx, DeliveryCommand::HandOver(next, ids.to_vec()));
+        }
+        cx.output.log_event(LogLevel::Info, format!("cannot reach {service}; {next} sends to it instead"));
+    }
+
+    /// Has a worker generate the VAPID key if the cluster needs one. The first one in the log counts.
+    fn request_key(&mut self, cx: &mut Context<'_>) {
+        let is_missing = cx.config.delivery().web_push.is_some() && cx.state.destinations().shared.key.is_none();
+        let is_due = self.key_requested.is_none_or(|at| cx.now.tick.since(at) >= limits::DELIVERY_RECORD_INTERVAL);
+        if is_missing && is_due && cx.state.level() >= FeatureLevel::DELIVERY && cx.is_serving() {
+            self.key_requested = Some(cx.now.tick);
+            cx.output.emit(Effect::Delivery(DeliveryJob::GenerateKey));
+        }
+    }
+
+    /// Makes the next pass come soon, because a text has been read.
+    pub fn on_text(&mut self) {
+        self.last_pass.1 = LogIndex(0);
+    }
+
+    pub fn on_reload(&mut self) {
+        self.operator.on_reload();
+    }
+
+    pub fn problems(&self, view: &View) -> Vec<Problem> {
+        health::problems(view).into_iter().chain(self.operator.problems(view)).collect()
+    }
+
+    pub fn write_metrics(&self, view: &View, metrics: &mut MetricsPage) {
+        health::write_metrics(view, &self.counters, metrics);
+    }
+}
+
+/// Returns whether this server's state is recent enough to decide what is due, and who may read it.
+fn may_send(view: &View) -> bool {
+    let is_current =
+        view.is_serving() && is_working(view, view.me) && view.state.applied() >= view.cluster.term_start();
+    is_current && !view.stopping && !view.state.is_delivery_paused()
+}
+
+fn is_working(view: &View, server: ServerId) -> bool {
+    view.quorum.member(server).is_some_and(|member| member.condition == Condition::Working)
+}
+
+fn is_sender(view: &View, destination: &Destination) -> bool {
+    match view.state.sender_of(destination) {
+        Some(server) if is_working(view, server) => server == view.me,
+        _ => view.cluster.role() == ReplicaRole::Leader,
+    }
+}

@@ -1,0 +1,129 @@
+//! Tells the operator's endpoints that this server has lost or regained its quorum, and that it is alive. None of this
+//! uses the log, so every server sends its own.
+
+use super::address::notification;
+use super::workers::Workers;
+use crate::limits;
+use crate::model::{Address, DeliveryError, DeliveryJob, Notification, Problem, Severity, Subject};
+use crate::node::context::Context;
+use crate::node::view::View;
+use crate::node::{Effect, LogLevel};
+use crate::types::Tick;
+
+/// Sends the latest notification for one endpoint. An earlier one that has not arrived is outdated.
+#[derive(Clone, Debug, Default)]
+struct Channel {
+    pending: Option<(Notification, Tick)>,
+    /// The ticket of the request in flight, and the id of its notification.
+    in_flight: Option<(u64, String)>,
+    retry_at: Tick,
+    /// The endpoint and the cause of the last attempt, if it failed.
+    error: Option<(String, String)>,
+}
+
+impl Channel {
+    fn replace(&mut self, view: &View, subject: Subject) {
+        let id = format!("{}-{}", view.me, view.now.wall_ms).replace('.', "_");
+        self.pending = Some((notification(view, None, (id, view.now.wall_ms), subject), view.now.tick));
+        self.retry_at = view.now.tick;
+    }
+
+    fn send(&mut self, cx: &mut Context<'_>, workers: &mut Workers, endpoint: Option<&String>, recipient: &str) {
+        let (Some((notification, _)), Some(endpoint)) = (&self.pending, endpoint) else { return };
+        if self.in_flight.is_none() && cx.now.tick >= self.retry_at {
+            let address = Address::Webhook { endpoint: endpoint.clone(), recipient: recipient.to_string() };
+            let ticket = workers.next_ticket();
+            self.in_flight = Some((ticket, notification.id.clone()));
+            cx.output.emit(Effect::Delivery(DeliveryJob::Send(ticket, (address, notification.clone()).into())));
+        }
+    }
+
+    fn on_result(&mut self, cx: &mut Context<'_>, endpoint: String, result: &Result<(), DeliveryError>) {
+        let error = result.as_ref().err().map(|error| (endpoint, error.to_string()));
+        if let Some((endpoint, cause)) = error.as_ref().filter(|_| error != self.error) {
+            cx.output.log_event(LogLevel::Warn, format!("cannot notify the endpoint {endpoint}: {cause}"));
+        }
+        self.error = error;
+        let sent = self.in_flight.take().map(|(_, id)| id);
+        let Some((_, since)) = self.pending.as_ref().filter(|(it, _)| Some(&it.id) == sent.as_ref()) else { return };
+        let (shortest, longest) = limits::DELIVERY_BACKOFF;
+        self.retry_at = cx.now.tick.after(cx.now.tick.since(*since).clamp(shortest, longest));
+        if !result.as_ref().is_err_and(DeliveryError::is_temporary) {
+            self.pending = None;
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct OperatorNotices {
+    /// Since when this server has had no quorum, and whether it has said so.
+    outage: Option<(Tick, bool)>,
+    outages: Channel,
+    heartbeat_at: Tick,
+    heartbeats: Channel,
+}
+
+impl OperatorNotices {
+    pub fn advance(&mut self, cx: &mut Context<'_>, workers: &mut Workers) {
+        let (now, me) = (cx.now.tick, cx.me);
+        // A cluster that has never formed has had no quorum to lose.
+        let is_lost = cx.cluster.formed() && (cx.cluster.leader().is_none() || !cx.quorum.can_commit());
+        let ended = self.outage.take_if(|_| !is_lost);
+        self.outage = self.outage.or(is_lost.then_some((now, false)));
+        let config = cx.config.delivery();
+        if config.outage_endpoint.is_none() && config.heartbeat_endpoint.is_none() {
+            return;
+        }
+        // Until the log is replayed, a pause may be unknown.
+        if cx.state.is_delivery_paused() || cx.is_replaying() {
+            return;
+        }
+        let config = cx.config.clone();
+        let config = config.delivery();
+        if let Some((since, true)) = ended {
+            self.outages.replace(cx, Subject::QuorumRestored(me, now.since(since).as_ms()));
+        }
+        if let Some((since, is_reported @ false)) = &mut self.outage
+            && config.outage_endpoint.is_some()
+            && now.since(*since) >= limits::OUTAGE_NOTICE_DELAY
+        {
+            *is_reported = true;
+            self.outages.replace(cx, Subject::QuorumLost(me));
+        }
+        if !cx.is_serving() || config.heartbeat_endpoint.is_none() {
+            self.heartbeats.pending = None;
+        } else if now >= self.heartbeat_at {
+            self.heartbeat_at = now.after(limits::DELIVERY_HEARTBEAT_INTERVAL);
+            self.heartbeats.replace(cx, Subject::Heartbeat(me));
+        }
+        self.outages.send(cx, workers, config.outage_endpoint.as_ref(), &config.outage_recipient);
+        self.heartbeats.send(cx, workers, config.heartbeat_endpoint.as_ref(), "");
+    }
+
+    pub fn on_result(&mut self, cx: &mut Context<'_>, ticket: u64, result: Result<(), DeliveryError>) {
+        let config = cx.config.delivery();
+        let endpoints = [config.outage_endpoint.clone(), config.heartbeat_endpoint.clone()];
+        for (channel, endpoint) in [&mut self.outages, &mut self.heartbeats].into_iter().zip(endpoints) {
+            if channel.in_flight.as_ref().is_some_and(|(own, _)| *own == ticket) {
+                channel.on_result(cx, endpoint.unwrap_or_default(), &result);
+            }
+        }
+    }
+
+    pub fn problems(&self, view: &View) -> impl Iterator<Item = Problem> {
+        let me = view.me;
+        let channels = [(&self.outages, "outage_notice_failed"), (&self.heartbeats, "heartbeat_failed")];
+        channels.into_iter().filter_map(move |(channel, code)| {
+            let (endpoint, cause) = channel.error.as_ref()?;
+            let cause = format!("{me} cannot notify the endpoint {endpoint}: {cause}");
+            let remedy = format!("check the endpoint and the uplink of {me}, and then reload {me}");
+            Some(Problem::new(code, Severity::Warning, [me], cause, remedy))
+        })
+    }
+
+    /// Forgets the failures, because the operator may have corrected the endpoints.
+    pub fn on_reload(&mut self) {
+        (self.outages.error, self.heartbeats.error) = (None, None);
+        self.heartbeat_at = Tick(0);
+    }
+}

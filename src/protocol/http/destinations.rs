@@ -1,0 +1,40 @@
+//! `/api/v1/destinations`: lists, adds, removes and tests the destinations of the caller's account.
+
+use super::admission::Credential;
+use super::call::Call;
+use super::error::HttpError;
+use super::pending::PendingResponse;
+use super::{HttpStage, Outgoing};
+use crate::model::{AccountRequest, DestinationId, DestinationRequest, ErrorCode, NewDestination, Request};
+use crate::protocol::ClientMessage;
+
+const USAGE: &str = "GET /api/v1/destinations lists destinations, and POST adds one; DELETE /api/v1/destinations/ID \
+                     removes one, and POST /api/v1/destinations/ID/test tests it";
+
+/// `path` is what follows `/api/v1/destinations`.
+pub(super) fn serve(call: &Call<'_>, path: &[String], outgoing: &mut Outgoing) -> Result<HttpStage, HttpError> {
+    if call.credential != Credential::Key {
+        return Err(HttpError::from_code(ErrorCode::LoginNeeded, "destinations need the token of an account"));
+    }
+    let unknown = || HttpError::new(404, "no_such_path", USAGE);
+    let id = |text: &str| text.parse().map(DestinationId).map_err(|_| unknown());
+    let request = match (&*call.request.method, path) {
+        ("GET" | "HEAD", []) => DestinationRequest::List,
+        ("POST", []) => read(&call.request.body)?,
+        ("DELETE", [which]) => DestinationRequest::Remove(id(which)?),
+        ("POST", [which, action]) if action == "test" => DestinationRequest::Test(id(which)?),
+        _ => return Err(unknown()),
+    };
+    let request = Request::Account { id: 0, once: 0, ask: AccountRequest::Destinations(request).into() };
+    Ok(call.wait_for(ClientMessage::Ask(request), PendingResponse::Destinations, outgoing))
+}
+
+fn read(body: &[u8]) -> Result<DestinationRequest, HttpError> {
+    let invalid = |cause: String| {
+        let text = format!(r#"{cause}; send JSON such as {{"endpoint":"pager","recipient":"+15550100"}}"#);
+        HttpError::from_code(ErrorCode::BadDestination, &text)
+    };
+    let body = body.strip_prefix("\u{FEFF}".as_bytes()).unwrap_or(body);
+    let new: NewDestination = serde_json::from_slice(body).map_err(|error| invalid(error.to_string()))?;
+    new.into_request().map_err(invalid)
+}

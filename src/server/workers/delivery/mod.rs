@@ -1,0 +1,112 @@
+//! The threads that send push messages and webhooks. They are spawned on demand, and the node limits how many are busy.
+
+mod client;
+#[cfg(test)]
+mod sample;
+mod web_push;
+mod webhook;
+
+use std::sync::Arc;
+use std::thread;
+
+use crossbeam_channel::{Receiver, Sender, bounded};
+use ring::rand::SystemRandom;
+
+use crate::config::{DeliveryConfig, Endpoint};
+use crate::limits;
+use crate::model::{Address, DeliveryError, DeliveryJob, DeliveryReport, Notification};
+use client::{Client, Post};
+
+/// Besides the jobs for destinations, the node has at most two for the operator, and one for the key.
+const JOBS_MAX: usize = limits::DELIVERY_WORKERS_MAX + 8;
+
+/// A job, with the configuration and the cluster's time in Unix milliseconds.
+type Task = (DeliveryJob, Arc<Client>, u64);
+
+/// The event loop's handle to the threads.
+pub(in crate::server) struct DeliveryWorkers {
+    client: Arc<Client>,
+    tasks: (Sender<Task>, Receiver<Task>),
+    reports: (Sender<Option<DeliveryReport>>, Receiver<Option<DeliveryReport>>),
+    notify: Arc<dyn Fn() + Send + Sync>,
+    threads: usize,
+    busy: usize,
+}
+
+impl DeliveryWorkers {
+    /// `notify` is called whenever a report is ready.
+    pub fn new(config: &DeliveryConfig, notify: Arc<dyn Fn() + Send + Sync>) -> DeliveryWorkers {
+        let client = Arc::new(Client::new(config.clone()));
+        DeliveryWorkers { client, tasks: bounded(JOBS_MAX), reports: bounded(JOBS_MAX), notify, threads: 0, busy: 0 }
+    }
+
+    pub fn set_config(&mut self, config: &DeliveryConfig) {
+        if self.client.config != *config {
+            self.client = Arc::new(Client::new(config.clone()));
+        }
+    }
+
+    /// Starts a job at once, or reports that it has failed. It never waits in a queue, where its reader could lose access.
+    pub fn push(&mut self, job: DeliveryJob, now_ms: u64) {
+        self.busy += 1;
+        match (if self.busy > self.threads { self.spawn() } else { Ok(()) }, job) {
+            (Ok(()), job) => drop(self.tasks.0.try_send((job, Arc::clone(&self.client), now_ms))),
+            (Err(error), job) => {
+                let error = Err(DeliveryError::Unreachable(format!("cannot spawn delivery thread: {error}")));
+                let ticket = if let DeliveryJob::Send(ticket, _) = job { Some(ticket) } else { None };
+                let _ = self.reports.0.try_send(ticket.map(|ticket| DeliveryReport::Sent(ticket, error)));
+                (self.notify)();
+            }
+        }
+    }
+
+    fn spawn(&mut self) -> std::io::Result<()> {
+        let (tasks, reports, notify) = (self.tasks.1.clone(), self.reports.0.clone(), Arc::clone(&self.notify));
+        thread::Builder::new().name("delivery".to_string()).spawn(move || {
+            for (job, client, now_ms) in tasks {
+                if reports.send(run(job, &client, now_ms)).is_err() {
+                    return;
+                }
+                notify();
+            }
+        })?;
+        self.threads += 1;
+        Ok(())
+    }
+
+    pub fn next_report(&mut self) -> Option<DeliveryReport> {
+        while self.busy > 0 {
+            let report = self.reports.1.try_recv().ok()?;
+            self.busy -= 1;
+            if report.is_some() {
+                return report;
+            }
+        }
+        None
+    }
+}
+
+fn run(job: DeliveryJob, client: &Client, now_ms: u64) -> Option<DeliveryReport> {
+    match job {
+        DeliveryJob::GenerateKey => web_push::generate_key(&SystemRandom::new())
+            .inspect_err(|_| log::error!("cannot generate the key for Web Push: no random numbers"))
+            .ok()
+            .map(DeliveryReport::Key),
+        DeliveryJob::Send(ticket, send) => {
+            let (address, notification) = &*send;
+            let post = build(&client.config, address, notification, now_ms / 1000);
+            Some(DeliveryReport::Sent(ticket, post.and_then(|post| client.send(post))))
+        }
+    }
+}
+
+fn build(config: &DeliveryConfig, to: &Address, notification: &Notification, now: u64) -> Result<Post, DeliveryError> {
+    let find = |name: &str| -> Result<&Endpoint, _> {
+        config.endpoint(name).ok_or_else(|| DeliveryError::Unreachable(format!("the endpoint {name} was removed")))
+    };
+    match to {
+        Address::Webhook { endpoint, recipient } => Ok(webhook::signed(find(endpoint)?, recipient, notification, now)),
+        Address::NtfyRelay { endpoint, topic_url } => Ok(webhook::relayed(find(endpoint)?, topic_url, notification)),
+        Address::Push(subscription, key) => web_push::request(config, (subscription, key), notification, now),
+    }
+}
