@@ -2,6 +2,7 @@
 //! Alertmanager, Prometheus, nginx and haproxy. `scripts/check` installs them. Outside CI, a test whose program is missing
 //! is skipped with a message.
 
+mod delivery;
 mod prometheus;
 mod proxies;
 

@@ -6,7 +6,7 @@
 
 mod cases;
 mod client;
-mod servers;
+pub mod servers;
 mod transcript;
 
 use std::collections::BTreeSet;

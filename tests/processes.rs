@@ -13,6 +13,7 @@ mod completions;
 mod contract;
 mod corruption;
 mod credential_routing;
+pub mod delivery;
 mod disk_full;
 mod drills;
 mod faults;

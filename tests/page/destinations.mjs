@@ -1,0 +1,103 @@
+// The destinations in the settings, with web-push-testing as the push service. Chromium has no push service here, so the
+// page gets that library's subscriptions.
+
+import assert from "node:assert/strict";
+import { createRequire } from "node:module";
+import { join } from "node:path";
+import { PASSWORD } from "./attention.mjs";
+import { push_service } from "./push_service.mjs";
+import { cluster, modules, person, until } from "./stage.mjs";
+
+/** Runs in the page. */
+function replace_push_manager() {
+  Object.defineProperty(Notification, "permission", { get: () => "granted" });
+  Notification.requestPermission = async () => "granted";
+  PushManager.prototype.getSubscription = async () => {
+    const stored = JSON.parse(localStorage.getItem("subscription") ?? "null");
+    /** @type {(name: string) => ArrayBuffer} */
+    const getKey = (name) => Uint8Array.fromBase64(stored.keys[name], { alphabet: "base64url" }).buffer;
+    return stored && { ...stored, getKey, unsubscribe: async () => localStorage.removeItem("subscription") };
+  };
+  PushManager.prototype.subscribe = async ({ applicationServerKey }) => {
+    if (!localStorage.getItem("subscription"))
+      localStorage.setItem("subscription", JSON.stringify(await globalThis.new_subscription(applicationServerKey)));
+    return PushManager.prototype.getSubscription();
+  };
+}
+
+/** @returns {Promise<void>} */
+export default async function destinations() {
+  const require = createRequire(join(modules, "/"));
+  const model = new (require("web-push-testing/src/PushApiModel").PushApiModel)();
+  const library = new (require("web-push-testing/src/server"))(model, 0);
+  library.setRequestHandlers();
+  const service = await push_service(library._app);
+  model.notifyUrl = `${service.origin}/notify/`;
+  const pager = `name = "pager"\nurl = "${service.origin}/missing"\nsecret_file = "${service.folder}/hook.secret"`;
+  const { http, post, running, end } = await cluster(`${service.settings}[[endpoint]]\n${pager}\nusers = ["mara"]\n`);
+  try {
+    const mara = await person("mara", http[0], { password: PASSWORD, init: replace_push_manager });
+    const { page, context, shows } = mara;
+    const hashes = [];
+    await context.exposeFunction("new_subscription", async (applicationServerKey) => {
+      const subscription = await model.subscribe({ userVisibleOnly: "true", applicationServerKey });
+      hashes.push(subscription.clientHash);
+      return subscription;
+    });
+    /** @type {(body: RegExp) => any} */
+    const pushed = (body) =>
+      (model.messages[hashes.at(-1)] ?? []).map(JSON.parse).find(({ notification }) => body.test(notification.body));
+    /** @type {(status: RegExp) => Promise<void>} */
+    const settings_show = (status) =>
+      until(`the settings show ${status}`, async () => {
+        await page.keyboard.press("Escape");
+        await page.click("#settings");
+        await page.waitForSelector("#destinations li", { timeout: 500 });
+        return status.test(await page.textContent("#destinations"));
+      });
+
+    await mara.says("/oncall mara");
+    await shows("#log", /mara has no working destination/);
+    await page.click("#offer button");
+    await settings_show(/This browserNo\. \d · Web Push · Nothing sent yet/);
+    await page.click("#destinations button:text('Send test')");
+    await until("the test is pushed", () => pushed(/^Notifications for mara arrive here/));
+    await shows("#destinations li", /Last accepted today/);
+
+    await page.fill("#recipient", "<b>+1 555</b>");
+    await page.click("#destinations button:text('Add destination')");
+    await page.click("#destinations li:has-text('pager') button:text('Send test')");
+    await shows("#destinations li", /pagerNo\. 2 · <b>\+1 555<\/b>Not working: HTTP 404/);
+    await page.locator("#destinations").scrollIntoViewIfNeeded();
+    await mara.pictured("destinations");
+
+    await page.keyboard.press("Escape");
+    await mara.says("/destination remove 9");
+    await shows("#log", /no destination with that number/);
+    await mara.says("/destination add pager 555 priority 5");
+    await shows("#destinations", /555 · Critical alerts and escalations/);
+
+    running[2].kill("SIGKILL");
+    await until("an alert is posted", async () => (await post("db", "97% used", { Title: "Disk", Priority: "5" })).ok);
+    await until("the alert is pushed", () => pushed(/^97% used$/));
+    const { web_push, notification } = pushed(/^97% used$/);
+    assert.deepEqual([web_push, notification.title], [8030, "Disk (web in db)"]);
+    await page.goto(notification.navigate);
+    await page.reload();
+    await mara.sees("97% used");
+
+    model.expireSubscription(hashes[0]);
+    await post("db", "gone", { Priority: "5" });
+    await settings_show(/the subscription has expired/);
+    await page.reload();
+    await settings_show(/This browserNo\. \d · Web Push · Nothing sent yet/);
+    await post("db", "renewed", { Priority: "5" });
+    await until("the new subscription works", () => hashes.length === 2 && pushed(/^renewed$/));
+
+    await page.click("button:text('Log out')");
+    await until("the browser has unsubscribed", () => page.evaluate(() => !localStorage.getItem("subscription")));
+  } finally {
+    await end();
+    service.close();
+  }
+}
