@@ -323,7 +323,7 @@ pub fn load(path: &Path) -> Result<Config, ConfigError> {
     if let Some(file) = token_file {
         config.http.tokens = load_tokens(&file)?;
     }
-    config.local.delivery.load_files()?;
+    config.local.delivery.load_files(&config.secrets)?;
     Ok(config)
 }
 

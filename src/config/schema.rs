@@ -592,6 +592,9 @@ pub(crate) fn decode_utf8(bytes: Vec<u8>, file: &Path) -> Result<String, ConfigE
 /// closest match for a misspelled key or value.
 pub(crate) fn toml_error(text: &str, file: &Path, error: &toml::de::Error) -> ConfigError {
     let mut message = error.message().trim().replace('\n', " ");
+    if message == "invalid type: map, expected a sequence" {
+        message = "expected a list; a table that can be repeated has double brackets, as in [[server]]".to_string();
+    }
     for (type_name, description) in [
         ("u16", "an integer up to 65535, without quotes"),
         ("u32", "an integer, without quotes"),

@@ -184,7 +184,7 @@ fn non_loopback_addresses_require_a_secret() {
     ] {
         let error = rejected(old, new);
         assert!(error.contains("secret_file") && error.contains("syncnetctl secret"), "{error}");
-        let text = SHIPPED.replacen(old, new, 1).replace("# secret_file", "secret_file");
+        let text = SHIPPED.replacen(old, new, 1).replacen("# secret_file", "secret_file", 1);
         let parsed = parse(&text, Path::new("conf/cluster.toml")).unwrap();
         assert_eq!(parsed.secret_file, Some(PathBuf::from("conf/cluster.secret")));
     }
@@ -197,7 +197,7 @@ fn secret_path_is_relative_to_the_configuration() {
     use std::os::unix::fs::PermissionsExt;
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("cluster.toml");
-    std::fs::write(&file, SHIPPED.replace("# secret_file", "secret_file")).unwrap();
+    std::fs::write(&file, SHIPPED.replacen("# secret_file", "secret_file", 1)).unwrap();
     let error = load(&file).unwrap_err();
     assert_eq!(error.file, dir.path().join("cluster.secret"));
     let secret = dir.path().join("cluster.secret");

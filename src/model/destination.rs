@@ -160,6 +160,6 @@ pub struct DestinationList {
 /// Returns the warning about users who are escalated to or on call, and whom the cluster cannot notify by itself.
 pub(crate) fn no_destination_warning(users: &[String]) -> Option<String> {
     let verb = if users.len() == 1 { "has" } else { "have" };
-    let consequence = "no working destination, so alerts reach them only while a client or the ntfy app is connected";
+    let consequence = "no working destination, so escalations and @oncall reach them only while a client or the ntfy app is connected";
     (!users.is_empty()).then(|| format!("{} {verb} {consequence}", users.join(", ")))
 }

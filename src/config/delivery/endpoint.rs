@@ -157,7 +157,9 @@ impl Endpoint {
     fn contradiction(&self) -> Option<&'static str> {
         let is_relay = self.kind == DestinationKind::NtfyRelay;
         let has_text = Placeholder::all().any(|it| it != Placeholder::Credential && self.uses(it));
-        if is_relay && (self.body.is_some() || self.secret_file.is_some() || has_text) {
+        if self.users.iter().any(|user| user.contains(|it: char| it == ',' || it.is_whitespace())) {
+            Some("each name in users needs its own quotes, as in [\"ann\", \"bob\"]")
+        } else if is_relay && (self.body.is_some() || self.secret_file.is_some() || has_text) {
             Some("a relay sends no text, so it takes no body, no secret_file, and no placeholder but {{credential}}")
         } else if !is_relay && self.secret_file.is_none() {
             Some("secret_file is missing; create one with `syncnetctl secret FILE`, and copy it to every server")
@@ -170,9 +172,17 @@ impl Endpoint {
         }
     }
 
-    pub(super) fn load_files(&mut self) -> Result<(), ConfigError> {
+    pub(super) fn load_files(&mut self, cluster_secrets: &[Secret]) -> Result<(), ConfigError> {
         if let Some(file) = &self.secret_file {
-            self.secrets = secret::load(file, &secret::secret_hint(file), signing_secrets)?;
+            let parse = |text: &str| Ok((secret::secrets(text).unwrap_or_default(), signing_secrets(text)));
+            let error = |text| ConfigError { file: file.clone(), line: None, text };
+            let hint = secret::secret_hint(file);
+            let (as_cluster_secrets, secrets) = secret::load(file, &hint, parse)?;
+            if as_cluster_secrets.iter().any(|it| cluster_secrets.contains(it)) {
+                let cause = "has the cluster secret, which no receiver may know; give it a secret of its own";
+                return Err(error(format!("the secret_file of the endpoint {} {cause}", self.name)));
+            }
+            self.secrets = secrets.map_err(|cause| error(format!("{cause}; {hint}")))?;
         }
         if let Some(file) = &self.credential_file {
             let hint =

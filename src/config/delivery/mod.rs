@@ -14,7 +14,7 @@ pub(super) use endpoint::RawEndpoint;
 pub(crate) use endpoint::{BodyFormat, Endpoint};
 pub(crate) use template::Placeholder;
 
-use super::{ConfigError, Invalid, PublicUrl};
+use super::{ConfigError, Invalid, PublicUrl, Secret};
 use crate::limits;
 use crate::model::DestinationKind;
 
@@ -49,8 +49,7 @@ pub(super) struct RawDelivery {
     push_hosts: Option<Vec<Spanned<String>>>,
     ca_file: Option<PathBuf>,
     outage_endpoint: Option<Spanned<String>>,
-    #[serde(default)]
-    outage_recipient: String,
+    outage_recipient: Option<Spanned<String>>,
     heartbeat_endpoint: Option<Spanned<String>>,
 }
 
@@ -82,7 +81,11 @@ impl RawDelivery {
             };
             Err((raw.span(), format!("{key} = {name:?} {problem}")))
         };
-        let outage = self.outage_endpoint.map(|raw| webhook("outage_endpoint", &raw, &self.outage_recipient));
+        if let (None, Some(recipient)) = (&self.outage_endpoint, &self.outage_recipient) {
+            return Err((recipient.span(), "outage_recipient has no effect without outage_endpoint".to_string()));
+        }
+        let outage_recipient = self.outage_recipient.map(Spanned::into_inner).unwrap_or_default();
+        let outage = self.outage_endpoint.map(|raw| webhook("outage_endpoint", &raw, &outage_recipient));
         let heartbeat = self.heartbeat_endpoint.map(|raw| webhook("heartbeat_endpoint", &raw, ""));
         Ok(DeliveryConfig {
             web_push: self.web_push.as_ref().map(contact).transpose()?,
@@ -90,7 +93,7 @@ impl RawDelivery {
             ca_file: self.ca_file.map(resolve_path),
             ca_certificates: Vec::new(),
             outage_endpoint: outage.transpose()?,
-            outage_recipient: self.outage_recipient,
+            outage_recipient,
             heartbeat_endpoint: heartbeat.transpose()?,
             endpoints,
         })
@@ -166,11 +169,11 @@ impl DeliveryConfig {
         Ok((origin, rest))
     }
 
-    pub(super) fn load_files(&mut self) -> Result<(), ConfigError> {
+    pub(super) fn load_files(&mut self, cluster_secrets: &[Secret]) -> Result<(), ConfigError> {
         if let Some(file) = &self.ca_file {
             let error = |text| ConfigError { file: file.clone(), line: None, text };
             self.ca_certificates = crate::tls::read_ca_certificates(file).map_err(error)?;
         }
-        self.endpoints.iter_mut().try_for_each(Endpoint::load_files)
+        self.endpoints.iter_mut().try_for_each(|endpoint| endpoint.load_files(cluster_secrets))
     }
 }

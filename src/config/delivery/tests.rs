@@ -98,6 +98,9 @@ fn a_wrong_endpoint_is_rejected_with_the_cause() {
         (valid.replace("a.test", "{{recipient}}.test"), "endpoint a: url"),
         (valid.replace("a.test", "ann:secret@a.test"), "user name or a password"),
         (valid.replace("secret_file = 's'", ""), "secret_file is missing"),
+        (valid.replace("[[endpoint]]", "[endpoint]"), "double brackets"),
+        (format!("{valid}users = ['ann, bob']"), "needs its own quotes"),
+        ("[delivery]\noutage_recipient = '1'".to_string(), "has no effect without"),
         (valid.repeat(2), "two endpoints"),
         (format!("{valid}body = '{{\"a\": {{{{text}}}}}}'"), "put placeholders in quotes"),
         (format!("{valid}body = '\"{{{{txet}}}}\"'"), "unknown placeholder \"txet\""),
@@ -126,7 +129,7 @@ fn secret_files_are_read_as_people_save_them() {
         let url = "url = 'https://a.test/{{credential}}'";
         let mut config =
             parse(&format!("[[endpoint]]\nname = 'a'\n{url}\nsecret_file = {s:?}\ncredential_file = {c:?}"))?;
-        config.load_files().map_err(|error| error.text)?;
+        config.load_files(&[Secret(vec![0x11; 32])]).map_err(|error| error.text)?;
         let Endpoint { secrets, credential, .. } = config.endpoints.remove(0);
         Ok::<_, String>((Vec::from_iter(secrets.into_iter().map(|it| it.0)), credential.unwrap().0))
     };
@@ -134,5 +137,6 @@ fn secret_files_are_read_as_people_save_them() {
     let loaded = load(&format!("\u{FEFF}whsec_{zeros}=\r\n{ones}\r\n"), "\u{FEFF}Key 1\r\n");
     assert_eq!(loaded, Ok((vec![vec![0; 32], vec![255; 24]], b"Key 1".to_vec())));
     assert!(load("c2hvcnQ=", "k").unwrap_err().contains("24 or more bytes"));
+    assert!(load(&"11".repeat(32), "k").unwrap_err().contains("has the cluster secret"));
     assert!(load(&ones, "a\nb").unwrap_err().contains("one line"));
 }

@@ -74,7 +74,9 @@ pub(super) fn notification(
 /// Names a destination for the server log, without its recipient or URL.
 pub(super) fn describe(view: &View, id: DestinationId) -> String {
     let destination = view.state.destinations().get(id);
-    let details = destination.and_then(|it| Some((view.state.accounts().get(it.account)?, service_of(view, it))));
-    let details = details.map(|(account, service)| format!(" of {} at {service}", account.name.shown));
+    let details = destination.and_then(|it| {
+        let service = if let Target::Endpoint { name, .. } = &it.target { name } else { service_of(view, it) };
+        Some(format!(" of {} at {service}", view.state.accounts().get(it.account)?.name.shown))
+    });
     format!("destination {id}{}", details.unwrap_or_default())
 }

@@ -129,7 +129,8 @@ export const describe_on_call = (users) => (users.length ? `On call: ${users.joi
  */
 export function no_destination_warning({ no_destination: users = [] }) {
   if (!users.length) return "";
-  const consequence = "no working destination, so alerts reach them only while a client or the ntfy app is connected";
+  const consequence =
+    "no working destination, so escalations and @oncall reach them only while a client or the ntfy app is connected";
   return `${users.join(", ")} ${users.length === 1 ? "has" : "have"} ${consequence}.`;
 }
 
@@ -157,6 +158,7 @@ export function parse_destination(text) {
   if (action) return { type: `${action.toLowerCase()}_destination`, destination: Number(id) };
   const [, endpoint, rest = "", given] = /^add\s+(\S+)(\s.*?)??(?:\s+priority\s+(\S+))?$/is.exec(text) ?? [];
   const [recipient, priority] = [rest.trim().replace(/\s+/g, " "), Number(given ?? DEFAULT_DESTINATION_PRIORITY)];
-  if (!endpoint || !Number.isInteger(priority)) return null;
+  // A priority without its keyword must not become part of a phone number.
+  if (!endpoint || !Number.isInteger(priority) || (!given && /\s[1-5]$/.test(rest))) return null;
   return { type: "add_destination", destination: { endpoint, recipient, priority } };
 }

@@ -91,6 +91,8 @@ pub(super) fn destination(arguments: &str) -> Option<DestinationRequest> {
         ("add", [name, rest @ ..]) => {
             let (recipient, priority) = match rest {
                 [recipient @ .., word, n] if word.eq_ignore_ascii_case("priority") => (recipient, n.parse().ok()?),
+                // A priority without its keyword must not become part of a phone number.
+                [.., "1" | "2" | "3" | "4" | "5"] => return None,
                 _ => (rest, DEFAULT_DESTINATION_PRIORITY),
             };
             DestinationRequest::Add(
