@@ -17,7 +17,7 @@ source "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/trial.sh"
 accounts=125 runs=5
 parse_counts 'accounts runs' "$@"
 
-ctl() { "$bin/syncnetctl" "$@" --config "$work/cluster.toml" >/dev/null; }
+pause() { "$bin/syncnetctl" config set --config "$work/cluster.toml" delivery.paused "$1" >/dev/null; }
 new_token() { SYNCNET_KEY_FILE=$work/$1.key "$bin/syncnet" token new --scope all "$2"; }
 attach() { curl -fsS -H "Authorization: Bearer $1" -d "$2" "$http/api/v1/destinations" >/dev/null; }
 
@@ -47,7 +47,7 @@ url = "http://$hanging/"
 secret_file = "hook.secret"
 users = ["*"]
 TOML
-ctl cert
+"$bin/syncnetctl" cert --config "$work/cluster.toml" >/dev/null
 # Prints the time in microseconds and the path of each response.
 node - "$work/tls" "${quick#*:}" "${hanging#*:}" >>"$work/answered" <<'JS' &
 const [directory, quick, hanging] = process.argv.slice(2);
@@ -72,9 +72,9 @@ for ((n = 0; n < accounts; n++)); do
 done
 
 for ((run = 0; run < runs; run++)); do
-    ctl config set delivery.paused true
+    pause true
     chat paused
-    ctl config set delivery.paused false
+    pause false
     : >"$work/answered"
     { sleep 2 && now >"$work/posted" && curl -fsS --data-raw "@all run $run" -o /dev/null "$http/ops"; } &
     chat sending

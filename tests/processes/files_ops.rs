@@ -190,7 +190,7 @@ fn log_verify_tells_corrupt_and_missing_copies_from_leftovers() {
     }
 
     fs::write(cluster.path("server1/files/1"), "an orphan").unwrap();
-    fs::write(cluster.path("server1/files/999999.part"), "incomplete").unwrap();
+    fs::write(cluster.path("server1/files/999999999999.part"), "incomplete").unwrap();
     let findings = |code: i32| -> Vec<Value> {
         let lines = ctl(&cluster, "log verify --json server1").code(code).json();
         let findings = lines.iter().filter(|line| line["finding"].is_string());

@@ -4,6 +4,7 @@ use std::fs;
 
 use super::accounts::operator;
 use super::remembered::{Laptop, configure_secure, launch_with_ann};
+use crate::support::RENEWAL_WARNING;
 use crate::support::cluster::Cluster;
 use crate::support::run::spawn;
 use crate::support::wait_until;
@@ -41,7 +42,10 @@ fn clients_learn_the_next_pin_and_then_reject_the_old_key() {
             .all(|it| fs::read_to_string(it.state("clusters.toml")).unwrap().contains("next_pin"))
     });
     let rotated = operator(&cluster, &["cert", "--rotate-key", "--json"]).code(0);
-    assert_eq!((rotated.stderr.as_str(), fs::read(cluster.path(old[2].0)).unwrap()), ("", old[2].1.clone()));
+    assert_eq!(
+        (rotated.stderr.as_str(), fs::read(cluster.path(old[2].0)).unwrap()),
+        (RENEWAL_WARNING, old[2].1.clone())
+    );
     await_reloads(&cluster, 2);
     assert!(absent.run("syncnet send lobby never").code(3).stderr.contains(&rotated.texts("pin")[0]));
     absent.run(&format!("syncnet login ann --tls {}", rotated.texts("pin")[0])).code(0);

@@ -178,7 +178,7 @@ fn a_script_sets_who_is_on_call() {
     }
     assert!(on_call("PUT", "lobby", "zoe").1.contains("zoe: no such account"));
     assert_eq!(on_call("PUT", "lobby", r#"{"on_call":["ann","bob"]}"#).0, 200);
-    assert_eq!(on_call("GET", "lobby", "").1.trim(), r#"{"on_call":["ann","bob"]}"#);
+    assert_eq!(on_call("GET", "lobby", "").1.trim(), r#"{"no_destination":["ann","bob"],"on_call":["ann","bob"]}"#);
     assert_eq!(on_call("PUT", "lobby", "\u{FEFF}@BOB").0, 200);
     assert_eq!(on_call("PUT", "lobby", "bob").0, 200);
     request(&cluster, "POST /lobby", "@oncall look");

@@ -92,7 +92,10 @@ fn a_setting_changes_on_all_servers_at_once_is_audited_and_survives_restarts() {
     cluster.await_leader("server3");
     assert!(IDS.iter().all(|id| !accepts(&cluster, id, 1) && publish(&cluster, id, "", 1) != "200"));
     let source = |line: &str| {
-        if ["chat.explicit_rooms", "chat.edit_window", "limits."].iter().any(|key| line.starts_with(key)) {
+        if ["chat.explicit_rooms", "chat.edit_window", "limits.", "delivery.paused"]
+            .iter()
+            .any(|key| line.starts_with(key))
+        {
             "default"
         } else {
             "log"

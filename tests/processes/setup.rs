@@ -9,6 +9,7 @@ use std::process::Command;
 
 use tempfile::TempDir;
 
+use crate::support::RENEWAL_WARNING;
 use crate::support::cluster::{current_build, tcp_port};
 use crate::support::run::{RunOutput, run, spawn};
 use crate::support::wait_until;
@@ -142,7 +143,7 @@ fn cert_renews_what_init_wrote_and_warns_about_a_second_ca() {
         let renewed = machine.run(renew).code(0);
         let after = machine.files("c");
         assert_eq!(after.keys().filter(|name| before[*name] != after[*name]).collect::<Vec<_>>(), ["server.crt"]);
-        assert!(renewed.stderr.is_empty() && init.stdout.contains(&renewed.texts("pin")[0]), "{renewed:?}");
+        assert!(renewed.stderr == RENEWAL_WARNING && init.stdout.contains(&renewed.texts("pin")[0]), "{renewed:?}");
         for name in ["203.0.113.1", "chat.example", "2001:db8::9", "www.example"] {
             assert!(renewed.json()[0]["names"].as_array().unwrap().contains(&name.into()), "{name}: {renewed:?}");
         }
@@ -229,7 +230,7 @@ fn a_joiner_gets_a_certificate_from_the_same_ca_and_is_installed_with_its_flags(
     fs::write(machine.path("c/cluster.toml"), first.clone() + joiner).unwrap();
     let warning = machine.run("syncnetctl cert --config c/cluster.toml").code(0).stderr;
     assert!(warning.contains("must import the new browser-ca.crt") && warning.contains("203.0.113.7"), "{warning}");
-    assert_eq!(machine.run("syncnetctl cert --config c/cluster.toml").code(0).stderr, "");
+    assert_eq!(machine.run("syncnetctl cert --config c/cluster.toml").code(0).stderr, RENEWAL_WARNING);
     assert!(["ca.crt", "server.key"].iter().all(|name| machine.files("c")[*name] == before[*name]));
 
     machine.create_root();

@@ -60,7 +60,7 @@ fn each_subscriber_gets_the_topic_in_its_own_spelling() {
 #[test]
 fn an_unknown_id_yields_all_messages_and_then_new_ones() {
     let cluster = single_server();
-    for (room, id) in [("a", "000009999999"), ("b", "aB3dE5gH7jK9")] {
+    for (room, id) in [("a", "000009999999"), ("b", "aB3dE5gH7jK9"), ("c", "999999999999")] {
         post(&cluster, room, "old");
         let mut stream = Stream::open(&cluster, &format!("/{room}/json?since={id}"), "");
         assert_eq!(stream.message(), [room, "old"]);

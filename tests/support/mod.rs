@@ -38,3 +38,7 @@ pub fn wait_until(description: &str, mut condition: impl FnMut() -> bool) {
         std::thread::sleep(Duration::from_millis(30));
     }
 }
+
+/// What `syncnetctl cert` says whenever it replaces a certificate.
+pub const RENEWAL_WARNING: &str = "syncnetctl: warning: an ntfy app that has accepted the previous certificate at a prompt stops \
+    notifying once the servers use the new one; have its user install browser-ca.crt on the phone first\n";
