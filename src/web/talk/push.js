@@ -80,6 +80,6 @@ export async function sync_push(chat, is_wanted) {
       reconcile(chat, is_wanted).catch((error) => `the browser cannot subscribe (${error.message})`),
       new Promise((done) => setTimeout(done, TIMEOUT_MS, "the browser’s push service does not respond")),
     ]);
-  push_problem = (await navigator.locks.request(`${BASE}push`, run)) ?? "";
+  push_problem = (await (navigator.locks?.request(`${BASE}push`, run) ?? run())) ?? "";
   return push_problem;
 }
