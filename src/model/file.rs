@@ -4,18 +4,15 @@
 //! [`FileRequest::Finish`] transfer the bytes, which never enter the log. `Operation::PostFile` posts the message, once
 //! a majority has the file.
 
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 
 use super::Notice;
 use crate::limits;
 use crate::types::{Blob, FileId, Span};
+use crate::util::percent::percent_encode;
 
 /// The start of the HTTP path of every file.
 pub(crate) const FILES_PATH: &str = "/api/v1/files/";
-
-/// Everything but the unreserved characters of RFC 3986, which are also safe in a header parameter (RFC 8187).
-const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
 /// A file as its message describes it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -40,7 +37,7 @@ impl Attachment {
     }
 
     pub(crate) fn percent_encoded_name(&self) -> String {
-        utf8_percent_encode(&self.name, ESCAPED).to_string()
+        percent_encode(&self.name)
     }
 }
 

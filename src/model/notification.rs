@@ -112,6 +112,12 @@ pub struct VapidKey {
     pub private: Vec<u8>,
 }
 
+impl VapidKey {
+    pub(crate) fn is_valid(&self) -> bool {
+        self.public.len().max(self.private.len()) <= crate::limits::VAPID_KEY_BYTES_MAX
+    }
+}
+
 impl std::fmt::Debug for VapidKey {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("(key)")

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// A password or invitation code. Its `Debug` output is redacted.
+/// A password, an invitation code or another secret. Its `Debug` output is redacted.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct SecretString(pub String);

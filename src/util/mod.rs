@@ -8,6 +8,7 @@ pub mod machine;
 pub mod mailbox;
 pub(crate) mod ordered_set;
 pub mod ordered_table;
+pub(crate) mod percent;
 pub mod plain_text;
 pub mod rng;
 pub(crate) mod shell;

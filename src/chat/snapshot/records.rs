@@ -345,11 +345,9 @@ impl Record {
                 let fits = state.monitors.len() < limits::MONITORS_MAX && id.1.len() <= limits::MONITOR_NAME_BYTES_MAX;
                 (fits && exists((id.0, Seq(0))) && monitor.is_valid()).then(|| state.monitors.insert(id, *monitor))
             }
-            Record::Delivery(shared) => {
-                let key_bytes = shared.key.as_ref().map_or(0, |key| key.public.len().max(key.private.len()));
-                (state.level >= FeatureLevel::DELIVERY && key_bytes <= limits::VAPID_KEY_BYTES_MAX)
-                    .then(|| state.destinations.shared = shared)
-            }
+            Record::Delivery(shared) => (state.level >= FeatureLevel::DELIVERY
+                && shared.key.as_ref().is_none_or(|key| key.is_valid()))
+            .then(|| state.destinations.shared = shared),
             Record::Destination(id, destination) => {
                 let (table, account) = (&state.destinations, state.accounts.get(destination.account)?.id);
                 let fits = table.len() < limits::DESTINATIONS_MAX

@@ -96,8 +96,8 @@ impl State {
             .any(|(_, it)| it.key == Some(*login) && it.is_push() && !it.progress.status.is_expired)
     }
 
-    /// Ends the destinations of keys that are about to be removed. An endpoint outlasts a logout, as a token does: whoever
-    /// logs out of a browser still expects to be paged.
+    /// Ends the destinations of keys that are about to be removed. An endpoint outlasts a logout, as a token does: a user
+    /// who logs out of a browser still expects to be paged.
     pub(super) fn end_destinations(&mut self, account: AccountId, keys: &[KeyId], login_kind: FormerKey) {
         let accounts = &self.accounts;
         self.destinations.retain(account, |destination| {
@@ -126,7 +126,7 @@ impl State {
             DeliveryCommand::HandOver(server, ids) => {
                 ids.iter().for_each(|id| self.destinations.lease(*id, *server, lease_end_ms));
             }
-            DeliveryCommand::Key(key) if key.public.len().max(key.private.len()) > limits::VAPID_KEY_BYTES_MAX => {}
+            DeliveryCommand::Key(key) if !key.is_valid() => {}
             DeliveryCommand::Key(key) => drop(self.destinations.shared.key.get_or_insert_with(|| key.clone())),
         }
     }

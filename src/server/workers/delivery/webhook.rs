@@ -3,7 +3,6 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use ring::{digest, hmac};
 use serde_json::{Value, json};
 
@@ -12,17 +11,12 @@ use crate::config::{BodyFormat, Endpoint, Placeholder};
 use crate::model::{Notification, Subject};
 use crate::protocol::http::{TEST_ITEM, item_id};
 use crate::util::json_line;
+use crate::util::percent::percent_encode;
 use crate::util::plain_text::repair_line;
 use crate::util::truncate::shorten;
 
-/// All but the unreserved characters of RFC 3986.
-const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 /// Servers reject long URLs and headers, so the values in them are cut.
 const SHORT_VALUE_BYTES: usize = 1024;
-
-fn percent_encode(text: &str) -> String {
-    utf8_percent_encode(text, RESERVED).to_string()
-}
 
 /// Returns the link that opens a notification's message in the web UI.
 pub(super) fn link(notification: &Notification) -> String {
