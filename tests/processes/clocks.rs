@@ -11,7 +11,7 @@ use crate::support::run::{RunOutput, run};
 use crate::support::wait_until;
 
 /// Returns the library that `faketime` preloads. The program itself would stay as the server's parent.
-fn libfaketime() -> Option<String> {
+pub fn libfaketime() -> Option<String> {
     let output = Command::new("faketime").args(["-m", "-f", "+0", "printenv", "LD_PRELOAD"]).output().ok();
     if output.is_none() {
         assert!(std::env::var("CI").as_deref() != Ok("true"), "cannot run faketime: scripts/check installs it");
@@ -20,7 +20,7 @@ fn libfaketime() -> Option<String> {
     Some(String::from_utf8(output?.stdout).unwrap().trim().to_string())
 }
 
-fn restart_next_year(cluster: &mut Cluster, id: &str, library: &str) {
+pub fn restart_next_year(cluster: &mut Cluster, id: &str, library: &str) {
     cluster.kill(id);
     let preload = format!("LD_PRELOAD={library}");
     cluster.launch_under(id, &["env", &preload, "FAKETIME=+365d", "FAKETIME_DONT_FAKE_MONOTONIC=1"]);

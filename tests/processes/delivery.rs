@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use rustix::process::Signal;
 use serde_json::{Value, json};
 
+use super::clocks::{libfaketime, restart_next_year};
 use super::inbox_topic::{Account, as_user, new_account};
 use crate::support::cluster::{Cluster, Options};
 use crate::support::namespace::Namespace;
@@ -133,6 +134,20 @@ fn only_an_account_itself_attaches_its_inbox_and_only_while_the_endpoint_is_open
     mention(&cluster, "secret");
     wait_until("it is given up", || destination(&cluster, &token)["missed"] == 1);
     assert_eq!(receiver.all().len(), 0);
+}
+
+#[test]
+fn a_destination_whose_token_has_expired_is_reported() {
+    let Some(library) = libfaketime() else { return };
+    let receiver = Receiver::start();
+    let mut cluster = single_server(&endpoint("pager", &receiver.url));
+    new_account(&cluster, "ann");
+    let token = as_user(&cluster, "ann", &["token", "new", "--scope", "all", "--days", "30", "team"]).stdout;
+    assert_eq!(call(&cluster, token.trim(), "POST /api/v1/destinations", r#"{"endpoint":"pager"}"#).0, 200);
+    let is_reported = |cluster: &Cluster| ctl(cluster, "status").stdout.contains("some destinations of pager fail");
+    assert!(!is_reported(&cluster));
+    restart_next_year(&mut cluster, "server1", &library);
+    wait_until("it is reported", || is_reported(&cluster));
 }
 
 #[test]

@@ -41,7 +41,8 @@ fn groups(view: &View) -> BTreeMap<&str, Group<'_>> {
         configured.map(|name| (name, Group { is_configured: true, ..Group::default() })).collect();
     for (_, destination) in view.state.destinations().all().filter(|(_, it)| !it.progress.status.is_expired) {
         let name = if let Target::Endpoint { name, .. } = &destination.target { name } else { WEB_PUSH };
-        let is_failing = destination.progress.error().is_some();
+        let has_expired_token = destination.key.is_some_and(|key| !view.is_valid_key(&key));
+        let is_failing = has_expired_token || destination.progress.error().is_some();
         if is_failing && config.endpoint(name).is_some_and(|it| !is_open_to(view, it, destination.account)) {
             continue;
         }
@@ -80,7 +81,7 @@ pub(super) fn problems(view: &View) -> Vec<Problem> {
     }
     if !partial.is_empty() {
         let cause = format!("some destinations of {} fail", partial.join(" and "));
-        let remedy = "find their users in the server logs, and have them send a test";
+        let remedy = "have their users run /destinations; the server logs name them, unless their token has expired";
         problems.push(Problem::new("destinations_failing", Severity::Note, [], cause, remedy));
     }
     if !missing.is_empty() {
@@ -96,7 +97,7 @@ pub(super) fn write_metrics(view: &View, counters: &Counters, metrics: &mut Metr
     let each = |value: fn(&Group<'_>) -> usize| groups.iter().map(move |(name, group)| (name, value(group)));
     let help = "Destinations of each endpoint, and of Web Push.";
     metrics.labeled("gauge", "syncnet_destinations", help, "endpoint", each(|group| group.count));
-    let help = "Destinations whose last attempt has failed.";
+    let help = "Destinations whose last attempt has failed, or whose token has expired.";
     metrics.labeled("gauge", "syncnet_destinations_failing", help, "endpoint", each(|group| group.failing));
     let help = "Requests that this server has sent to destinations.";
     let results = [("accepted", counters.accepted), ("failed", counters.failed)];
