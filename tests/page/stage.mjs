@@ -66,8 +66,12 @@ export async function cluster(chat = "", server = () => 'host = "127.0.0.1"', cl
   };
   const running = [0, 1, 2].map(start);
   const http = [1, 5, 9].map((at) => ports[at]);
+  const kill = () => running.forEach((server) => server.kill("SIGKILL"));
+  // An error in an event handler ends the process without running the scene's `finally`.
+  process.once("exit", kill);
   const end = async () => {
-    running.forEach((server) => server.kill("SIGKILL"));
+    process.off("exit", kill);
+    kill();
     await Promise.all(running.map((server) => server.exitCode ?? server.signalCode ?? new Promise((done) => server.once("exit", done))));
     rmSync(folder, { recursive: true, force: true });
   };
