@@ -1,12 +1,14 @@
 //! Parses the Markdown of a message into a tree that clients can display without a parser, and without HTML.
 //!
 //! Messages also contain logs, globs and configuration, which CommonMark would change. The tree therefore consists of
-//! slices of the text. Only the markers of bold text, links, code, lists and quotes are left out, and everything else,
-//! such as backslashes, headings, single asterisks and indentation, stays as it was typed.
+//! slices of the text. Only the markers of emphasis, links, code, lists and quotes are left out, and everything else,
+//! such as backslashes, headings and indentation, stays as it was typed.
+
+mod emphasis;
 
 use std::ops::Range;
 
-use pulldown_cmark::{Event, LinkType, Parser, Tag, TagEnd};
+use pulldown_cmark::{Event, LinkType, Options, Parser, Tag, TagEnd};
 use serde::Serialize;
 
 use crate::limits;
@@ -23,6 +25,15 @@ const LANGUAGES: &str = "bash c c# c++ cfg conf console cpp cs csharp css csv di
 pub(super) enum Node<'a> {
     Bold {
         children: Vec<Node<'a>>,
+    },
+    /// `text` includes the markers. A client that does not know the type shows it, and so does not change the meaning.
+    Italic {
+        text: &'a str,
+        content: Vec<Node<'a>>,
+    },
+    Strikethrough {
+        text: &'a str,
+        content: Vec<Node<'a>>,
     },
     Link {
         url: String,
@@ -52,7 +63,7 @@ pub(super) enum Node<'a> {
 
 /// Returns the tree of a text, or `None` if the text has no markup.
 pub(super) fn parse(text: &str) -> Option<Vec<Node<'_>>> {
-    if !text.contains(['*', '`', '[', '\n']) && !text.starts_with('>') {
+    if !text.contains(['*', '`', '[', '_', '~', '\n']) && !text.starts_with('>') {
         return None;
     }
     // The CommonMark parser has had panics on rare input. A stored message would cause one again at every read.
@@ -60,7 +71,7 @@ pub(super) fn parse(text: &str) -> Option<Vec<Node<'_>>> {
 }
 
 fn build(text: &str) -> Option<Vec<Node<'_>>> {
-    let is_mark = |byte: &u8| b"*`[]_<&\n".contains(byte);
+    let is_mark = |byte: &u8| b"*`[]_~<&\n".contains(byte);
     let parts = split_fences(text);
     let marks: usize = parts.iter().map(|(prose, _)| 1 + prose.bytes().filter(is_mark).count()).sum();
     let is_affordable = marks <= limits::MARKUP_MARKS_FREE + text.len() / limits::MARKUP_BYTES_PER_MARK;
@@ -199,17 +210,17 @@ fn list(source: &str) -> Option<Node<'_>> {
     whole.filter(|_| lines.next().is_none() && !source.starts_with(' '))
 }
 
-/// Adds text with its bold parts, links and code spans, none of which extends over several lines.
+/// Adds text with its emphasis, links and code spans, none of which extends over several lines.
 fn add_inline<'a>(text: &'a str, nodes: &mut Vec<Node<'a>>) {
     let (mut done, mut end) = (0, 0);
     for line in text.split_inclusive('\n') {
         end += line.len();
-        if !["**", "`", "]("].iter().any(|marker| line.contains(marker)) {
+        if !["*", "_", "~", "`", "]("].iter().any(|marker| line.contains(marker)) {
             continue;
         }
         // Without its indentation, the line is not an indented code block.
         let start = end - line.trim_start().len();
-        for (event, range) in Parser::new(&text[start..end]).into_offset_iter() {
+        for (event, range) in Parser::new_ext(&text[start..end], Options::ENABLE_STRIKETHROUGH).into_offset_iter() {
             let range = start + range.start..start + range.end;
             if let Some(node) = (range.start >= done).then(|| span(text, &event, &range)).flatten() {
                 add_text(&text[done..range.start], nodes);
@@ -241,6 +252,15 @@ fn span<'a>(text: &'a str, event: &Event<'_>, range: &Range<usize>) -> Option<No
             (is_separate && !is_glob).then(|| {
                 add_inline(inner, &mut children);
                 Node::Bold { children }
+            })
+        }
+        Event::Start(Tag::Emphasis | Tag::Strikethrough) => {
+            let mut content = Vec::new();
+            add_inline(emphasis::inner(text, range)?, &mut content);
+            Some(match source.as_bytes()[0] {
+                b'*' => Node::Bold { children: content },
+                b'_' => Node::Italic { text: source, content },
+                _ => Node::Strikethrough { text: source, content },
             })
         }
         Event::Start(Tag::Link { link_type: LinkType::Inline, dest_url, title, .. }) if title.is_empty() => {

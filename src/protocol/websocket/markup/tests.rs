@@ -10,6 +10,8 @@ fn show(nodes: &[Node<'_>]) -> String {
     let show = |node: &Node<'_>| match node {
         Node::Text(text) => (*text).to_string(),
         Node::Bold { children } => format!("<b>{}</b>", show(children)),
+        Node::Italic { content, .. } => format!("<i>{}</i>", show(content)),
+        Node::Strikethrough { content, .. } => format!("<s>{}</s>", show(content)),
         Node::Link { url, children } => format!("<a {url}>{}</a>", show(children)),
         Node::Code { text } => format!("<c>{text}</c>"),
         Node::CodeBlock { text } => format!("<pre>{text}</pre>"),
@@ -24,10 +26,12 @@ fn show(nodes: &[Node<'_>]) -> String {
 }
 
 #[test]
-fn formats_bold_links_code_lists_and_quotes() {
+fn formats_emphasis_links_code_lists_and_quotes() {
     for (text, expected) in [
         ("**db1** is **not ok**.", "<b>db1</b> is <b>not ok</b>."),
         ("**run `ls`**\n  **now**", "<b>run <c>ls</c></b>\n  <b>now</b>"),
+        ("*do not* restart (_yet_), ~~db1~~ db2.", "<b>do not</b> restart (<i>yet</i>), <s>db1</s> db2."),
+        ("_a *b* `c`_!", "<i>a <b>b</b> <c>c</c></i>!"),
         ("重要**注意**です", "重要<b>注意</b>です"),
         ("see [the graph](https://x.test/?g=(a))!", "see <a https://x.test/?g=(a)>the graph</a>!"),
         ("`**a**` and ``a`b``", "<c>**a**</c> and <c>a`b</c>"),
@@ -58,13 +62,21 @@ fn formats_bold_links_code_lists_and_quotes() {
 }
 
 #[test]
+fn a_client_that_lacks_a_type_shows_its_markers() {
+    let tree = serde_json::to_value(parse("~~go~~")).unwrap();
+    assert_eq!(tree, json!([{"type": "strikethrough", "text": "~~go~~", "content": ["go"]}]));
+}
+
+#[test]
 fn logs_globs_and_indentation_stay_literal() {
     let dense = "`a` ".repeat(100);
     for text in [
         "rm *.log *.tmp /var/*/log/* *foo*",
         "src/**/a and lib/**/b, **/*.rs **/*.js, **.log and x**",
         "2**3 + 4**5, f(**kwargs, **options)",
-        "__init__.py, _private_, ~~gone~~, C:\\_x\\*, &amp; <b>bold</b>",
+        "find . -name *error*\nls *tmp*\n*access*.gz, *.tar.*, *-old*, a*b*c, 2 * 3 * 4, *error.log*",
+        "snake_case_name, /var/_a_/b, _private_.py, x=_y_, ~/a ~/b, ~one~, HEAD~~1~~2, ~~~~^^^~~~~",
+        "__init__.py, C:\\_x\\*, &amp; <b>bold</b>",
         "***** FAILED *****",
         "# comment\ntitle\n=====",
         "* * * * * backup\n* * * * * prune",
@@ -90,6 +102,7 @@ fn logs_globs_and_indentation_stay_literal() {
 fn visible(nodes: &[Node<'_>]) -> String {
     let visible = |node: &Node<'_>| match node {
         Node::Text(text) | Node::Code { text } | Node::CodeBlock { text } => (*text).to_string(),
+        Node::Italic { content, .. } | Node::Strikethrough { content, .. } => visible(content),
         Node::Link { url, children } => visible(children) + url,
         Node::Item { number, children } => number.map_or(String::new(), |n| n.to_string()) + &visible(children),
         Node::Bold { children } | Node::Quote { children } | Node::List { children, .. } => visible(children),
@@ -117,12 +130,13 @@ fn only_markers_are_removed() {
         "x",
         "\\",
         "_",
+        "~~",
         "#",
         "<",
         "[a]: b",
         "\u{a0}",
     ];
-    let content = |text: &str| text.replace(|c: char| "*`-.>[]()".contains(c) || c.is_whitespace(), "");
+    let content = |text: &str| text.replace(|c: char| "*_~`-.>[]()".contains(c) || c.is_whitespace(), "");
     let (mut rng, mut formatted) = (Rng::new(11), 0);
     for _ in 0..30_000 {
         let text: String = (0..rng.between(1, 14)).filter_map(|_| rng.pick(&pieces).copied()).collect();
