@@ -4,16 +4,17 @@
 use std::sync::Arc;
 
 use crate::chat::State;
+use crate::chat::inbox::Audience;
 use crate::cli::commands::chat::paste::PasteFilter;
 use crate::client::core::proxy_pool::ProxyPool;
 use crate::consensus::{JoinPlan, JoinStage};
 use crate::limits;
 use crate::model::presentation::{Button, ExternalFile, Presentation};
 use crate::model::proxy::{NewFile, ProxyMessage, ProxyOperation, Submission, UploadStep};
-use crate::model::{AuthMode, Membership, MessagePage};
+use crate::model::{AuthMode, Membership, MessagePage, Operation, RoomEvent};
 use crate::node::{JoinEvent, Node, Setup};
 pub use crate::protocol::wire::clocks::ClockMessage;
-use crate::types::{Blob, ConnId, LogIndex, Now, RoomId, Seq, Tick};
+use crate::types::{AccountId, Blob, ConnId, LogIndex, Now, RoomId, Seq, Tick};
 
 pub use crate::chat::cluster_notice::ClusterNotice;
 pub use crate::chat::destinations::{DeliveryCommand, DestinationChange, Progress};
@@ -24,6 +25,7 @@ pub use crate::model::monitor::{MonitorChange, MonitorState, Ping, PingSignal};
 pub use crate::model::notification::{
     Address, DeliveryError, DeliveryJob, DeliveryReport, Notification, Subject, VapidKey,
 };
+pub use crate::model::personal::PersonalChange;
 pub use crate::model::selection::{HistoryAnchor, HistoryInfo, HistoryRange};
 pub use crate::storage::log::link_query::LinkResult;
 pub use crate::util::table_size::shrink_tables;
@@ -81,6 +83,7 @@ pub fn presentation() -> Arc<Presentation> {
         is_markdown: true,
         text_bytes: Some(1),
         replaces_link: true,
+        thread: None,
     })
 }
 
@@ -93,6 +96,23 @@ pub fn post_presented(pool: &mut ProxyPool, now: Tick, requester: ConnId, messag
 pub fn finish_http_upload(pool: &mut ProxyPool, now: Tick, requester: ConnId) {
     pool.upload(now, requester, UploadStep::Write(Blob::new(b"x")), None);
     pool.upload(now, requester, UploadStep::Finish, None);
+}
+
+/// Keeps a reply out of its room's timeline.
+pub fn thread_only(mut reply: Operation<'static>) -> Operation<'static> {
+    reply.place_reply(|place| place.is_thread_only = true);
+    reply
+}
+
+/// Returns the first message of a reply's thread, and whether the reply stays out of the timeline.
+pub fn thread_place(reply: &Operation<'_>) -> Option<(Seq, bool)> {
+    reply.reply().map(|(.., place)| (place.root, place.is_thread_only))
+}
+
+/// Returns the accounts for which an event has added a personal inbox item.
+pub fn notified_accounts(state: &State, event: &RoomEvent<'_>) -> Vec<AccountId> {
+    let audiences = state.inbox().added_by(event.lamport, event.room, event.seq);
+    audiences.filter_map(|it| if let Audience::Account(account) = it { Some(account) } else { None }).collect()
 }
 
 pub fn history_info(page: &MessagePage) -> Option<&HistoryInfo> {

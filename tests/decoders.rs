@@ -25,6 +25,8 @@ mod message_samples;
 mod presentation_samples;
 #[path = "decoders/samples.rs"]
 mod samples;
+#[path = "decoders/thread_samples.rs"]
+mod thread_samples;
 
 use std::alloc::System;
 use std::fs;

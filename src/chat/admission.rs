@@ -9,7 +9,8 @@ use unicode_normalization::char::is_combining_mark;
 
 use crate::limits;
 use crate::model::{
-    AlertChange, Amendment, ErrorCode, MonitorChange, Name, Notice, Operation, Ping, PingSignal, Report, RoomChange,
+    AlertChange, Amendment, ErrorCode, MonitorChange, Name, Notice, Operation, PersonalChange, Ping, PingSignal,
+    Report, RoomChange,
 };
 use crate::util::file_name::safe_file_name;
 
@@ -31,7 +32,7 @@ pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<boo
         }
         Operation::Presented { post, .. } if !post.kind().is_presentable() => Err(ErrorCode::Malformed),
         Operation::Presented { post, presentation } => {
-            let bytes = presentation.size_bound();
+            let bytes = if presentation.is_for_ntfy() { presentation.size_bound() } else { 0 };
             if bytes > limits::PRESENTATION_BYTES_MAX || post.text_bytes() + bytes > limits::PRESENTED_MESSAGE_BYTES_MAX
             {
                 return Err(ErrorCode::TextTooLong);
@@ -62,6 +63,10 @@ pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<boo
         }
         Operation::ConfigureAlerts { change, .. } => check_alert_change(change).map(|()| true),
         Operation::Ping { ping, .. } => check_ping(ping),
+        Operation::Personal { change } => match &mut **change {
+            PersonalChange::FullName(name) => full_name(name).map(|tidy| std::mem::replace(name, tidy) != *name),
+            PersonalChange::Follow { .. } | PersonalChange::MarkUnread { .. } => Ok(false),
+        },
         Operation::Topic { text, .. } => check_topic(text).map(|()| false),
         Operation::Create { room, .. } | Operation::Join { room } => {
             fold_room(&room.shown).map(|folded| fold(room, folded))
@@ -104,6 +109,17 @@ pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<boo
             }
         },
     }
+}
+
+/// Validates a full name, and returns it with single spaces between its words.
+fn full_name(text: &str) -> Result<String, ErrorCode> {
+    let name = Vec::from_iter(text.split_whitespace()).join(" ");
+    if name.len() > limits::FULL_NAME_BYTES_MAX {
+        return Err(ErrorCode::TextTooLong);
+    }
+    // It must not reorder the user name beside it, or contain what looks like another one.
+    let is_misleading = |c: char| matches!(c, '@' | '\u{202A}'..='\u{202E}' | '\u{2066}'..='\u{2069}');
+    if !is_single_line(&name) || name.nfkc().any(is_misleading) { Err(ErrorCode::BadText) } else { Ok(name) }
 }
 
 /// Case-folds user names. Returns whether that changed any.
@@ -213,7 +229,7 @@ pub fn check_notice(notice: &Notice<'_>, bytes_max: usize) -> Result<(), ErrorCo
 fn check_fields(notice: &Notice<'_>, bytes_max: usize, may_be_empty: bool) -> Result<(), ErrorCode> {
     let Notice { title, text, link, tags, key, priority } = notice;
     let lines: [&str; 4] = [title, link, tags, key];
-    let is_long = title.len().max(tags.len()) > limits::NOTICE_LINE_BYTES_MAX
+    let is_long = title.len().max(notice.other_tags().len()) > limits::NOTICE_LINE_BYTES_MAX
         || link.len() > limits::NOTICE_LINK_BYTES_MAX
         || key.len() > limits::NOTICE_KEY_BYTES_MAX;
     if notice.len() > bytes_max || is_long {

@@ -1,32 +1,17 @@
 //! Deleted messages. They stay in the log until retention removes them, and are hidden when history is read.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::hash::{Hash, Hasher};
-use std::ops::Range;
+use std::collections::BTreeSet;
 
-use roaring::RoaringTreemap;
-
+use super::message_set::MessageSet;
 use super::shares::{Entry, SharedTable};
 use super::versions::Slot;
 use crate::model::RoomEvent;
 use crate::types::{RoomId, Seq};
 
-/// Message numbers, at 2 bytes each or less.
-#[derive(Clone, Debug, Default, PartialEq)]
-struct Numbers(RoaringTreemap);
-
-impl Eq for Numbers {}
-
-impl Hash for Numbers {
-    fn hash<H: Hasher>(&self, state: &mut H) {
-        self.0.iter().for_each(|number| number.hash(state));
-    }
-}
-
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Deletions {
     /// The messages that were deleted from feature level 8 on.
-    numbers: BTreeMap<RoomId, Numbers>,
+    pub numbers: MessageSet,
     /// The earlier deletions, and those with too many versions to list. The value is the slot of the replacement key.
     messages: SharedTable<(RoomId, Seq), Option<Slot>>,
     /// An index of `messages` by slot. It is used to hide all earlier versions of a deleted message without storing an
@@ -40,25 +25,7 @@ impl Deletions {
     }
 
     pub fn contains(&self, room: RoomId, seq: Seq) -> bool {
-        self.numbers.get(&room).is_some_and(|numbers| numbers.0.contains(seq.0))
-            || self.messages.get(&(room, seq)).is_some()
-    }
-
-    /// Counts the messages in a range that were deleted from feature level 8 on.
-    pub fn count(&self, room: RoomId, range: Range<u64>) -> u64 {
-        self.numbers.get(&room).filter(|_| !range.is_empty()).map_or(0, |numbers| numbers.0.range_cardinality(range))
-    }
-
-    pub fn add(&mut self, room: RoomId, seq: Seq) {
-        self.numbers.entry(room).or_default().0.insert(seq.0);
-    }
-
-    pub fn numbers(&self) -> impl Iterator<Item = (RoomId, impl Iterator<Item = Seq>)> {
-        self.numbers.iter().map(|(room, numbers)| (*room, numbers.0.iter().map(Seq)))
-    }
-
-    pub fn forget_room(&mut self, room: RoomId) {
-        self.numbers.remove(&room);
+        self.numbers.contains(room, seq) || self.messages.get(&(room, seq)).is_some()
     }
 
     /// Returns whether an event is an earlier version of a deleted message.

@@ -32,6 +32,7 @@ pub(crate) mod inbox;
 mod late_mentions;
 mod marker_table;
 pub(crate) mod mentions;
+mod message_set;
 pub(crate) mod monitors;
 pub mod names;
 pub(crate) mod notification_settings;
@@ -54,6 +55,7 @@ released_paths!(chat);
 
 #[cfg(test)]
 mod tests;
+mod threads;
 pub(crate) mod time_resets;
 pub(crate) mod versions;
 

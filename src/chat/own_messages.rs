@@ -1,8 +1,9 @@
 //! The messages that an account has posted after its read marker, which do not count as unread.
 
+use std::ops::Range;
+
 use serde::{Deserialize, Serialize};
 
-use super::deletions::Deletions;
 use super::shares::{Entry, Owner, SharedTable};
 use crate::limits;
 use crate::types::{AccountId, RoomId, Seq};
@@ -33,13 +34,13 @@ pub(super) struct OwnMessages {
 }
 
 impl OwnMessages {
-    /// Counts the account's messages after `seq` that were not deleted.
-    pub fn after(&self, account: AccountId, (room, seq): (RoomId, Seq), deleted: &Deletions) -> u64 {
+    /// Counts the account's messages after `seq` except those that `skipped` counts in a range.
+    pub fn after(&self, account: AccountId, (room, seq): (RoomId, Seq), skipped: impl Fn(Range<u64>) -> u64) -> u64 {
         let runs = self.table.get(&(room, account)).map_or(&[][..], Vec::as_slice);
         let remaining = |(at, run): (usize, &Run)| {
             // The messages of a merged run can be anywhere before the next one.
             let end = if at == 0 && runs.len() >= limits::OWN_RUNS_MAX { runs[1].first.0 } else { run.end() };
-            run.after(seq).saturating_sub(deleted.count(room, run.first.max(seq.next()).0..end))
+            run.after(seq).saturating_sub(skipped(run.first.max(seq.next()).0..end))
         };
         runs.iter().enumerate().map(remaining).sum()
     }

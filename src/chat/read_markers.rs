@@ -79,6 +79,13 @@ impl ReadMarkers {
         mentions.filter(move |(other, _)| *other == room).map(|(_, seq)| *seq)
     }
 
+    /// Keeps the mentions after a marker that was set back from being counted twice.
+    pub(super) fn forget_late_mentions_after(&mut self, account: AccountId, room: RoomId, marker: Seq) {
+        for seq in self.mentions_in(account, room).filter(|seq| *seq > marker).collect::<Vec<_>>() {
+            self.late_mentions.by_name.remove(&(account, room, seq));
+        }
+    }
+
     /// Evicts an account's markers in `rooms`, which must be sorted. Unread mentions stay.
     pub(super) fn evict(&mut self, account: AccountId, rooms: &[RoomId], is_public: impl Fn(RoomId) -> bool) {
         for &room in rooms {

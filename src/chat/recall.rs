@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::authors::Authorship;
 use super::command::KeyId;
 use super::versions::Slot;
-use crate::types::{Lamport, LogIndex, Seq};
+use crate::types::{AccountId, Lamport, LogIndex, Seq};
 
 /// The message that an operation is about.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -18,6 +18,8 @@ pub enum Sought {
         user: String,
         key: String,
     },
+    /// The thread of the message that a reply answers.
+    Thread(Seq),
 }
 
 /// What the admission of an operation has relied on. Its contents are not part of the library's API.
@@ -29,6 +31,17 @@ pub struct Recall {
     pub(crate) read_at: Option<(Seq, Lamport)>,
     /// `None` if there is no such message, or it has expired.
     pub(crate) target: Option<Target>,
+    /// For a reply, its thread, if that was read from the log.
+    pub(crate) thread: Option<RecalledThread>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct RecalledThread {
+    pub root: Seq,
+    /// The accounts that have written in it, the latest last.
+    pub participants: Vec<AccountId>,
+    /// The last applied entry when the log was read.
+    pub read_at: LogIndex,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

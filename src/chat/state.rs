@@ -28,6 +28,7 @@ mod monitors;
 mod notifications;
 mod operations;
 mod permissions;
+mod personal;
 mod pins;
 mod posts;
 mod recall;
@@ -35,11 +36,13 @@ mod reports;
 mod restore;
 mod rooms;
 mod settings;
+mod threads;
 mod time;
 mod tokens;
 mod unread;
 mod upgrade;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub(crate) use due_items::{Backlog, DueItem};
@@ -70,6 +73,7 @@ use super::retention::RetentionState;
 use super::rooms::{Room, Rooms};
 use super::sessions::{Session, Sessions};
 use super::shares::SharedTable;
+use super::threads::Threads;
 use super::time_resets::TimeResets;
 use super::versions::Versions;
 use crate::config::{Capacity, SettingSet};
@@ -113,6 +117,8 @@ pub struct State {
     pub(super) editable: Editable,
     pub(super) versions: Versions,
     pub(super) read_markers: ReadMarkers,
+    pub(super) threads: Threads,
+    pub(super) full_names: BTreeMap<AccountId, Arc<str>>,
     pub(super) reminders: Reminders,
     pub(super) alerts: Alerts,
     pub(super) monitors: Monitors,
@@ -173,6 +179,8 @@ impl State {
             pins: SharedTable::default(),
             editable: Editable::default(),
             versions: Versions::default(),
+            threads: Threads::default(),
+            full_names: BTreeMap::new(),
             recent: RecentMessages::default(),
             read_markers: ReadMarkers::default(),
             reminders: Reminders::default(),

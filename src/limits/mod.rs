@@ -18,6 +18,7 @@ mod messages;
 mod requests;
 mod restore;
 mod retention;
+mod threads;
 mod users;
 mod webhooks;
 
@@ -40,6 +41,7 @@ pub(crate) use messages::*;
 pub(crate) use requests::*;
 pub(crate) use restore::*;
 pub(crate) use retention::*;
+pub(crate) use threads::*;
 pub use users::*;
 pub(crate) use webhooks::*;
 

@@ -13,7 +13,8 @@ use crate::types::{Lamport, Position, RoomId, Seq};
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum InboxReason {
-    /// A message in a room whose notification level is [`NotificationLevel::All`].
+    /// A message in a room whose notification level is [`NotificationLevel::All`], or a reply in a thread that the account
+    /// follows.
     #[default]
     Message,
     /// A mention by name, `@here` or `@all`.
@@ -65,6 +66,9 @@ pub struct InboxItem {
     /// For the resolution of an alert: the other messages whose notifications it ends. Only for ntfy clients.
     #[serde(skip)]
     pub(crate) clears: Vec<Seq>,
+    /// For a reply that has not been edited, the first message of its thread.
+    #[serde(skip)]
+    pub(crate) thread: Option<Seq>,
 }
 
 impl InboxItem {

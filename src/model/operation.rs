@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use super::presentation::Presentation;
 use super::{
-    AlertChange, Amendment, Attachment, EventKind, FileMessage, Name, Notice, NotificationLevel, Ping, PingSignal,
-    Report, RoomChange, RoomRole, format_delay,
+    AlertChange, Amendment, Attachment, EventKind, FileMessage, Name, Notice, NotificationLevel, PersonalChange, Ping,
+    PingSignal, Report, RoomChange, RoomRole, format_delay,
 };
 use crate::types::{ClientSeq, FeatureLevel, FileId, Lamport, RoomId, Seq, SessionId};
 
@@ -118,8 +118,8 @@ pub enum Operation<'a> {
     CancelFile {
         file: FileId,
     },
-    /// Performs `post`, which is a `Post`, `Notify`, `Report` or `PostFile`, and stores what ntfy clients show of its
-    /// message. Below feature level 8, a server submits only `post`.
+    /// Performs `post`, which is a `Post`, `Notify`, `Report` or `PostFile`, and stores what only some clients show of
+    /// its message. Below feature level 8, a server submits only `post`.
     Presented {
         post: Box<Operation<'a>>,
         presentation: Arc<Presentation>,
@@ -133,6 +133,10 @@ pub enum Operation<'a> {
     ConfigureAlerts {
         room: RoomId,
         change: Box<AlertChange>,
+    },
+    /// Changes something for the caller's account only. It produces no event, and the outcome is `Done`.
+    Personal {
+        change: Box<PersonalChange>,
     },
 }
 
@@ -275,6 +279,9 @@ operations! {
         text_bytes: if let PingSignal::Failure { output, .. } = &ping.signal { output.len() } else { 0 };
     ConfigureAlerts { room, change } = 30, level: FeatureLevel::ALERTING,
         weight: SizedChange, needs_name: true, room: RoomUse::History(*room), text_bytes: change.text_bytes();
+    Personal { change } = 31, level: FeatureLevel::THREADS,
+        weight: SizedChange, needs_name: true, room: change.room().map_or(RoomUse::None, RoomUse::Reference),
+        text_bytes: if let PersonalChange::FullName(name) = &**change { name.len() } else { 0 };
 }
 
 fn amendment_level(amendment: &Amendment<'_>) -> FeatureLevel {
@@ -407,6 +414,7 @@ impl Operation<'_> {
             Operation::ConfigureAlerts { change, .. } => EventKind::Message(change.text().into()),
             // Never delivered: the operation produces no event.
             Operation::Ping { .. }
+            | Operation::Personal { .. }
             | Operation::SetNotificationLevel { .. }
             | Operation::ReserveFile { .. }
             | Operation::CancelFile { .. } => EventKind::Joined,

@@ -1,11 +1,13 @@
-//! What only ntfy clients show of a message: buttons, an external file, an icon and the content type.
+//! What only some clients show of a message. For ntfy clients, that is buttons, an external file, an icon and the content
+//! type. For the web UI, it is the place of a reply in its thread.
 //!
-//! The message itself has the URLs as links, for all other clients. A presentation is stored beside it in the log, and is
-//! part of neither the state nor a room event. So it reaches only the encoders that ask for it, which matters because a
-//! button can hold credentials. The order of variants and fields is part of the log format.
+//! For all other clients, the message itself has the URLs as links, and names the message that it answers. A presentation is
+//! stored beside it in the log, and is not part of a room event. So it reaches only the encoders that ask for it, which
+//! matters because a button can hold credentials. The order of variants and fields is part of the log format.
 
 use serde::{Deserialize, Serialize};
 
+use crate::types::Seq;
 use crate::util::json_line::escaped_len;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -19,6 +21,24 @@ pub struct Presentation {
     pub(crate) text_bytes: Option<u32>,
     /// Whether the message's link only stands in for a button or the attachment.
     pub(crate) replaces_link: bool,
+    /// `None` for a reply to the first message of a thread that the room's timeline shows too.
+    pub(crate) thread: Option<ThreadPlace>,
+}
+
+/// Where a reply is shown. The order of the fields is part of the log format.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct ThreadPlace {
+    /// The first version of the thread's first message. Admission sets it.
+    pub root: Seq,
+    /// Whether the reply stays out of the room's timeline, and out of its unread count.
+    pub is_thread_only: bool,
+}
+
+impl ThreadPlace {
+    /// Returns the place of a reply to `parent`.
+    pub fn of(parent: Seq, presentation: Option<&Presentation>) -> ThreadPlace {
+        presentation.and_then(|it| it.thread).unwrap_or(ThreadPlace { root: parent, is_thread_only: false })
+    }
 }
 
 /// A file that is not stored in the cluster. Only clients fetch it.
@@ -62,6 +82,11 @@ impl Presentation {
     /// Returns the part of its message's text that the sender wrote.
     pub(crate) fn own_text<'a>(&self, text: &'a str) -> &'a str {
         self.text_bytes.and_then(|bytes| text.get(..bytes as usize)).unwrap_or(text)
+    }
+
+    /// Returns whether it has anything for ntfy clients.
+    pub(crate) fn is_for_ntfy(&self) -> bool {
+        *self != Presentation { thread: self.thread, ..Presentation::default() }
     }
 
     /// Returns an upper bound of the size in bytes, both in the log and as JSON.

@@ -1,10 +1,14 @@
 //! Replies. A reply is a notice whose first tag is `reply-to:` and the number of an earlier message in the same room.
 //!
 //! The tag lets every kind of message be a reply, also in a cluster that is being upgraded, and clients of earlier
-//! releases display it.
+//! releases display it. It does not count against the limit for the sender's tags.
+//!
+//! Threads are flat: a reply to a reply belongs to the thread of the first message. See [`ThreadPlace`].
 
 use std::borrow::Cow;
+use std::sync::Arc;
 
+use super::presentation::{Presentation, ThreadPlace};
 use super::{Amendment, EventKind, Notice, Operation, RoomEvent};
 use crate::types::{RoomId, Seq};
 
@@ -20,8 +24,8 @@ impl Notice<'_> {
     /// Makes the notice a reply to a message. `None` leaves it unchanged.
     #[must_use]
     pub fn replying_to(mut self, parent: Option<Seq>) -> Self {
-        if let Some(parent) = parent {
-            self.tags = with_reply_tag(parent, self.other_tags()).into();
+        if parent.is_some() {
+            self.tags = with_reply_tag(parent, self.other_tags().to_string()).into();
         }
         self
     }
@@ -45,8 +49,9 @@ impl Notice<'_> {
     }
 }
 
-/// Prepends the tag of a reply to comma-separated tags.
-pub(crate) fn with_reply_tag(parent: Seq, tags: &str) -> String {
+/// Prepends the tag of a reply to comma-separated tags, if there is a `parent`.
+pub(crate) fn with_reply_tag(parent: Option<Seq>, tags: String) -> String {
+    let Some(parent) = parent else { return tags };
     format!("{TAG_PREFIX}{parent}{}{tags}", if tags.is_empty() { "" } else { "," })
 }
 
@@ -74,6 +79,31 @@ impl<'a> Operation<'a> {
     /// Returns the operation that posts a text, as a reply if there is a `parent`.
     pub(crate) fn post_or_reply(room: RoomId, text: Cow<'a, str>, parent: Option<Seq>) -> Operation<'a> {
         Operation::posting(room, Notice { text, ..Notice::default() }.replying_to(parent), None)
+    }
+
+    /// Returns the room, the answered message and the place of a reply.
+    pub(crate) fn reply(&self) -> Option<(RoomId, Seq, ThreadPlace)> {
+        let (room, notice) = self.notice()?;
+        let presentation =
+            if let Operation::Presented { presentation, .. } = self { Some(&**presentation) } else { None };
+        notice.reply_to().map(|parent| (room, parent, ThreadPlace::of(parent, presentation)))
+    }
+
+    /// Changes the place of a reply. Returns whether that has modified the operation.
+    pub(crate) fn place_reply(&mut self, change: impl FnOnce(&mut ThreadPlace)) -> bool {
+        let Some((_, _, before)) = self.reply() else { return false };
+        let mut place = before;
+        change(&mut place);
+        if place == before {
+            return false;
+        }
+        if let Operation::Presented { presentation, .. } = self {
+            Arc::make_mut(presentation).thread = Some(place);
+        } else {
+            let presentation = Presentation { thread: Some(place), ..Presentation::default() }.into();
+            *self = Operation::Presented { post: std::mem::replace(self, Operation::Close).into(), presentation };
+        }
+        true
     }
 }
 

@@ -96,6 +96,14 @@ pub enum Request {
     /// Requests the alert settings of `room`, or without one, the monitors of all rooms that the caller may read. `after`
     /// is the `more` of the previous page. The response is `AlertSettings`.
     AlertSettings { id: u64, room: Option<RoomId>, after: Option<(RoomId, String)> },
+    /// Like `Search`, but finds only messages with a file.
+    SearchFiles { id: u64, search: Search, before: Option<Lamport> },
+    /// Like `Users`, for the accounts with these names.
+    Profiles { id: u64, names: Vec<String> },
+    /// Signals that the session's user is typing in a room, or in one of its threads. There is no response.
+    Typing { room: RoomId, thread: Option<Seq> },
+    /// Selects the one room for which the connection receives `Typing`. There is no response.
+    WatchTyping { room: Option<RoomId> },
 }
 
 /// Where a subscription starts.

@@ -210,6 +210,12 @@ pub enum Response {
     },
     /// A `Room` or `Rooms` in whose rooms the caller has posted this many messages after the read marker.
     WithOwnMessages(Box<Response>, OwnMessages),
+    /// A user is typing in the room of `WatchTyping`.
+    Typing {
+        room: RoomId,
+        thread: Option<Seq>,
+        user: String,
+    },
     /// The response to `OwnFiles`.
     OwnFiles {
         id: u64,

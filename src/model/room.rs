@@ -14,9 +14,16 @@ pub(crate) fn is_direct_name(name: &str) -> bool {
     name.contains(DIRECT_SEPARATOR)
 }
 
+/// Returns the users of a direct conversation. The name of an account's notes to itself has that account twice.
+pub(crate) fn participants_of(name: &str) -> Vec<&str> {
+    let mut users: Vec<&str> = name.split(DIRECT_SEPARATOR).map(str::trim).collect();
+    users.dedup();
+    users
+}
+
 /// Returns the users in the name of a direct conversation, in a form that ignores their order and case.
 pub(crate) fn direct_participants(name: &str) -> BTreeSet<String> {
-    name.split(DIRECT_SEPARATOR).map(|user| user.trim().to_lowercase()).collect()
+    participants_of(name).into_iter().map(str::to_lowercase).collect()
 }
 
 /// Who can see a room.

@@ -112,11 +112,18 @@ pub struct MessagePage {
     pub fresh: bool,
     /// Set for [`Selection::History`].
     pub(crate) history: Option<Box<HistoryInfo>>,
-    /// The presentations of `events`, if the page is for an ntfy client.
+    /// The presentations of `events`, unless the page is for a native client.
     pub(crate) presentations: Vec<(Position, Arc<Presentation>)>,
+    /// On the first page of a thread for a WebSocket client, from feature level 8 on: its
+    /// first message, and whether the caller follows it.
+    pub(crate) thread: Option<(Seq, bool)>,
 }
 
 impl MessagePage {
+    pub(crate) fn presentation_at(&self, position: Position) -> Option<&Presentation> {
+        self.presentations.iter().find(|(other, _)| *other == position).map(|(_, presentation)| &**presentation)
+    }
+
     /// Returns each message with its current text, and the name of its last editor. Not for a page of history.
     pub fn messages(&self) -> impl Iterator<Item = (RoomEvent<'static>, Option<&str>)> {
         self.events.chunk_by(|_, next| !next.what.is_message()).filter_map(|events| {
@@ -135,6 +142,9 @@ impl MessagePage {
 #[non_exhaustive]
 pub struct UserInfo {
     pub name: String,
-    /// Whether the user has a session at a server that the responding one can reach.
+    /// Whether the user has a client connected to a server that the responding one can reach.
     pub online: bool,
+    /// The native protocol does not carry it.
+    #[serde(skip)]
+    pub(crate) full_name: Option<Arc<str>>,
 }

@@ -20,7 +20,7 @@ use crate::chat::{LeaderHomeCommand, OperationStatus, Reply};
 use crate::consensus::ReplicaRole;
 use crate::consensus::message::{Entry, EntryKind};
 use crate::limits;
-use crate::model::{Ack, Amendment, Name, Operation, Outcome, Response, RoomEvent, RoomRole};
+use crate::model::{Ack, Amendment, Name, Operation, Outcome, PersonalChange, Response, RoomEvent, RoomRole};
 use crate::protocol::Codec;
 use crate::protocol::wire::{Error, entry};
 use crate::storage::log::{EventRef, FoundEvent, ReadFrom, ReadRequest};
@@ -198,6 +198,13 @@ impl Node {
             {
                 self.view.connections.presence_changes.insert(operation.head.session);
             }
+            if let Operation::Personal { change } = &operation.act
+                && let PersonalChange::MarkUnread { room, .. } = **change
+                && let Some(account) = self.view.state.authorship(operation.head.session).account
+            {
+                self.read_markers.discard(account, room);
+                self.room_changes.record_marker(account, room, self.view.now.tick);
+            }
             // Opening a direct conversation adds back the users who have left it.
             if let Operation::Gather { people, .. } = &operation.act
                 && let Reply::Act { fate: OperationStatus::Outcome(Outcome::Room { room, .. }), .. } = applied.result
@@ -216,7 +223,9 @@ impl Node {
             // The `auth` mode may have changed.
             Reply::None if matches!(command, Command::Leader(LeaderCommand::Admit { .. })) => self.recheck_auth_mode(),
             Reply::None if let Command::Server(ServerCommand::Seen { marks }) = command => {
-                self.read_markers.on_applied(marks)
+                self.read_markers.on_applied(marks);
+                let now = self.view.now.tick;
+                marks.iter().for_each(|&(account, room, _)| self.room_changes.record_marker(account, room, now));
             }
             Reply::None => {}
             Reply::Account { ticket, result } => {

@@ -12,7 +12,8 @@ use crate::chat::admission;
 use crate::chat::command::{Change, Command, ServerCommand};
 use crate::limits;
 use crate::model::{
-    Ack, Amendment, ErrorCode, Operation, OperationHeader, Outcome, Report, Response, SequencedOperation,
+    Ack, Amendment, ErrorCode, Operation, OperationHeader, Outcome, PersonalChange, Report, Response,
+    SequencedOperation,
 };
 use crate::protocol::wire::command;
 use crate::storage::log::LinkResult;
@@ -80,7 +81,8 @@ impl Node {
         let (head, key) = (operation.head, operation.act.replacement_key().map(|(_, key)| key.to_string()));
         let admitted = self.admit(conn, &mut operation).map_err(NotAdmitted::from).and_then(|is_modified| {
             let is_rewritten = operation.act.replacement_key().map(|(_, key)| key) != key.as_deref();
-            Ok((is_modified, self.recalls.resolve(&self.view, &mut operation, is_rewritten, read)?))
+            let recall = self.recalls.resolve(&self.view, &mut operation, is_rewritten, read)?;
+            Ok((is_modified || operation.act.reply().is_some(), recall))
         });
         let (command, is_modified) = match admitted {
             Ok((is_modified, recall)) => {
@@ -126,7 +128,7 @@ impl Node {
         SequencedOperation { head, user, act: operation }: &mut SequencedOperation<'_>,
     ) -> Result<bool, ErrorCode> {
         let mut changed = false;
-        // During an upgrade, ntfy clients get the links that other clients get.
+        // During an upgrade, ntfy clients get the links that other clients get, and the room shows every reply.
         if matches!(operation, Operation::Presented { .. }) && operation.level() > self.view.state.level() {
             *operation = operation.bare().clone();
             changed = true;
@@ -162,6 +164,16 @@ impl Node {
             && self.view.origin_of(conn).is_cluster_token()
         {
             group.group ^= self.view.origin_of(conn).0;
+        }
+        // Only `Recalls::resolve` may choose a thread.
+        if let Some((_, parent, _)) = operation.reply() {
+            changed |= operation.place_reply(|place| place.root = parent);
+        }
+        // A marker that waits for its batch would undo it.
+        if let Operation::Personal { change } = operation
+            && let (PersonalChange::MarkUnread { room, .. }, Some(account)) = (&**change, self.view.account_on(conn))
+        {
+            self.read_markers.discard(account, *room);
         }
         changed |= name_target(&self.view, head.session, operation.bare_mut());
         if let Operation::Rename { .. } = operation {

@@ -131,9 +131,11 @@ pub(super) fn extra_weight(view: &View, conn: ConnId, operation: &Operation<'_>)
 /// Returns the cost of a request, counted in queries, for the per-iteration query budget.
 pub(super) fn query_cost(view: &View, request: &Request) -> usize {
     match request {
-        Request::Who { .. } | Request::Users { .. } | Request::OwnFiles { .. } | Request::Messages { .. } => {
-            limits::WHO_QUERY_COST
-        }
+        Request::Who { .. }
+        | Request::Users { .. }
+        | Request::Profiles { .. }
+        | Request::OwnFiles { .. }
+        | Request::Messages { .. } => limits::WHO_QUERY_COST,
         // These can scan thousands of entries that the caller may not read.
         Request::Alerts { .. }
         | Request::AlertChunks { .. }

@@ -88,6 +88,7 @@ pub(super) enum FreshQuery {
     Search {
         id: u64,
         search: Box<Search>,
+        needs_file: bool,
         before: Option<Lamport>,
     },
     Messages {

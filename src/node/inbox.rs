@@ -17,7 +17,8 @@ use crate::chat::inbox::Reference;
 use crate::limits;
 use crate::model::presentation::Presentation;
 use crate::model::{
-    ErrorCode, EventKind, FileMessage, InboxItem, InboxPage, InboxReason, Notice, Response, RoomEvent, StartAt, Watched,
+    ErrorCode, EventKind, FileMessage, InboxItem, InboxPage, InboxReason, Notice, Response, RoomEvent, StartAt,
+    ThreadPlace, Watched,
 };
 use crate::storage::log::{FoundEvent, LinkQuery, LinkResult};
 use crate::types::{AccountId, ConnId, Lamport, Position, RoomId, Seq};
@@ -85,7 +86,7 @@ impl Inboxes {
         let content = event.map(|event| {
             let notice = event.what.notice().map(Notice::by_ref).unwrap_or_default();
             let text = shorten(event.what.text().unwrap_or_default(), limits::INBOX_TEXT_BYTES_MAX).into();
-            let notice = Notice { text, tags: "".into(), ..notice };
+            let notice = Notice { text, tags: "".into(), ..notice }.replying_to(event.reply_to());
             let what = if let EventKind::File(message) = &event.what {
                 let (attachment, url) = (message.attachment.clone(), message.url.clone());
                 EventKind::File(FileMessage { notice, attachment, url }.into())
@@ -333,6 +334,7 @@ fn inbox_item(
         unread: view.state.read_markers().is_unread(account, item.room, item.seq),
         file,
         presentation: presentation.clone(),
+        thread: event.reply_to().map(|parent| ThreadPlace::of(parent, presentation.as_deref()).root),
         replaces,
         clears,
     })

@@ -92,6 +92,7 @@ mod selections;
 mod sessions;
 mod settings;
 mod stream_keys;
+mod typing;
 mod view;
 mod watchers;
 
@@ -156,6 +157,7 @@ pub struct Node {
     searches: search::Searches,
     selections: selections::Selections,
     settings: settings::SettingsMonitor,
+    typing: typing::Typing,
     watchers: watchers::Watchers,
 }
 
@@ -223,6 +225,7 @@ impl Node {
             searches: search::Searches::default(),
             selections: selections::Selections::default(),
             settings: settings::SettingsMonitor::default(),
+            typing: typing::Typing::default(),
             watchers: watchers::Watchers::default(),
         };
         node.require_auth_until_caught_up(auth);
@@ -385,6 +388,7 @@ impl Node {
             }
             PeerMessage::Heartbeat(heartbeat) => self.view.cluster.link_heartbeat(now, from, heartbeat),
             PeerMessage::Presence { is_all, here, gone } => self.presence.on_message(from, is_all, here, &gone),
+            PeerMessage::Typing { room, thread, user } => self.typing.deliver(context!(self), room, thread, &user),
             PeerMessage::Clock(message) => self.clocks.on_message(context!(self), from, message),
             PeerMessage::File(message) => self.files.on_message(context!(self), from, message),
             PeerMessage::Home(message) => {

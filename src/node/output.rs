@@ -183,7 +183,8 @@ fn own_messages(view: &View, conn: ConnId, response: &Response) -> OwnMessages {
     let own = |room| Some((room, view.state.unread(account?, view.state.room(room)?).uncounted));
     rooms
         .iter()
-        .filter(|info| info.unread.0 > 0)
+        // The web UI also needs to know which replies in threads it has not read.
+        .filter(|info| info.unread.0 > 0 || codec == Some(Codec::WebUi))
         .filter_map(|info| own(info.room))
         .filter(|(_, own)| *own > 0)
         .collect()

@@ -10,6 +10,8 @@ use super::context::Context;
 use super::feature_levels::ACCOUNTS_LEVEL;
 use super::view::View;
 use crate::chat::Room;
+use crate::chat::accounts::Account;
+use crate::chat::admission::fold_user;
 use crate::chat::authorization::Permission;
 use crate::limits;
 use crate::model::{Name, NotificationLevel, Privacy, Response, UserInfo};
@@ -179,17 +181,32 @@ impl Presence {
         }
     }
 
+    /// Sends the directory's entries for some names.
+    pub fn list_profiles(&self, cx: &mut Context<'_>, conn: ConnId, id: u64, names: &[String]) {
+        if let Err(code) = cx.authorize(conn, Permission::ManageOwnAccount) {
+            return cx.reject(conn, id, code);
+        }
+        let accounts = names.iter().filter_map(|name| cx.state.accounts().named(&fold_user(name).ok()?.folded));
+        let users = self.describe(cx, accounts).collect();
+        cx.reply(conn, Response::Users { id, users, more: false });
+    }
+
+    fn describe<'a>(&self, view: &View, accounts: impl Iterator<Item = &'a Account>) -> impl Iterator<Item = UserInfo> {
+        let is_connected = self.connection_check(view);
+        accounts.map(move |Account { id, name, .. }| UserInfo {
+            name: name.shown.to_string(),
+            online: is_connected(&name.folded),
+            full_name: view.state.full_name(*id).cloned(),
+        })
+    }
+
     /// Sends one page of the user directory. Only users who are logged in may read it.
     pub fn list_users(&mut self, cx: &mut Context<'_>, conn: ConnId, id: u64, after: &str) {
         if let Err(code) = cx.authorize(conn, Permission::ManageOwnAccount) {
             return cx.reject(conn, id, code);
         }
-        let mut users: Vec<UserInfo> = {
-            let is_connected = self.connection_check(cx);
-            let names = cx.state.accounts().after(after).filter(|it| !it.is_suspended).map(|it| &it.name);
-            let users = names.map(|name| UserInfo { name: name.shown.to_string(), online: is_connected(&name.folded) });
-            users.take(limits::ACCOUNTS_PER_PAGE + 1).collect()
-        };
+        let accounts = cx.state.accounts().after(after).filter(|it| !it.is_suspended);
+        let mut users: Vec<UserInfo> = self.describe(cx, accounts).take(limits::ACCOUNTS_PER_PAGE + 1).collect();
         let more = users.len() > limits::ACCOUNTS_PER_PAGE;
         users.truncate(limits::ACCOUNTS_PER_PAGE);
         cx.reply(conn, Response::Users { id, users, more });
@@ -204,9 +221,9 @@ impl Presence {
     }
 }
 
-/// Returns the name of a session if it is connected to this server.
+/// Returns the name of a session if a client of this server has it. A session that posts for HTTP requests has no reader.
 fn local_session_name(view: &View, session: SessionId) -> Option<Arc<str>> {
-    view.connections.conn_of_session(session)?;
+    view.connections.get(view.connections.conn_of_session(session)?)?.codec?;
     view.state.session(session).map(|session| Arc::clone(&session.name.folded))
 }
 

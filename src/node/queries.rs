@@ -220,7 +220,9 @@ impl Node {
                 self.inboxes.start(context!(self), &mut self.watchers, conn, id, from, (watch, fresh))
             }
             FreshQuery::NotificationSettings { id, room } => send_notification_settings(context!(self), conn, id, room),
-            FreshQuery::Search { id, search, before } => self.searches.start(context!(self), conn, id, &search, before),
+            FreshQuery::Search { id, search, needs_file, before } => {
+                self.searches.start(context!(self), conn, id, (&search, needs_file), before)
+            }
             FreshQuery::Messages { id, query } => self.selections.start(context!(self), conn, id, query, fresh),
             FreshQuery::Users { id, after } => self.presence.list_users(context!(self), conn, id, &after),
             FreshQuery::File { id, request } => {

@@ -40,6 +40,11 @@ impl PendingMarkers {
         }
     }
 
+    pub fn discard(&mut self, account: AccountId, room: RoomId) {
+        self.unsent.remove(&(account, room));
+        self.proposed.remove(&(account, room));
+    }
+
     /// Forgets the markers that a command has stored. The state may already have evicted them at the next batch.
     pub fn on_applied(&mut self, markers: &[(AccountId, RoomId, Seq)]) {
         for &(account, room, seq) in markers {

@@ -10,7 +10,7 @@ use super::events::{command_of, visible_event};
 use super::output::PendingRead;
 use super::view::View;
 use crate::chat::authors::{AuthorLog, Authorship};
-use crate::chat::recall::{Recall, Sought, Target};
+use crate::chat::recall::{Recall, RecalledThread, Sought, Target};
 use crate::chat::versions::{Slot, with_author_suffix};
 use crate::limits;
 use crate::model::{Amendment, ErrorCode, Operation, OperationHeader, SequencedOperation};
@@ -43,11 +43,20 @@ pub(super) struct TargetRead {
     qualified: Option<String>,
     /// See `Recall::read_at`.
     started_at: (Seq, Lamport),
+    /// The last applied entry at that time.
+    applied: LogIndex,
+    /// The thread of a reply that also replaces a message, and so needs a second read.
+    thread: Option<RecalledThread>,
     result: LinkResult,
     failures: u32,
 }
 
 impl TargetRead {
+    fn new(sought: (RoomId, Sought), thread: Option<RecalledThread>, failures: u32) -> TargetRead {
+        let (started_at, applied, result) = (Default::default(), LogIndex(0), LinkResult::Incomplete);
+        TargetRead { sought, qualified: None, started_at, applied, thread, result, failures }
+    }
+
     fn retry(self) -> NotAdmitted {
         if self.failures < limits::RECALL_ATTEMPTS { NotAdmitted::Waits(self.into()) } else { ErrorCode::Busy.into() }
     }
@@ -108,9 +117,13 @@ impl Recalls {
             }
             if read.qualified.is_none() {
                 read.started_at = (cx.state.room(room).map_or(Seq(0), |room| room.seq), cx.state.clock().lamport);
+                read.applied = cx.state.applied();
             }
             self.in_flight += 1;
-            let query = LinkQuery::Target { room, sought, authors_until: self.authors.start() };
+            let query = match sought {
+                Sought::Thread(message) => LinkQuery::Thread { room, message },
+                sought => LinkQuery::Target { room, sought, authors_until: self.authors.start() },
+            };
             cx.output.read_links(PendingRead::Recall(conn), query);
         }
     }
@@ -126,25 +139,24 @@ impl Recalls {
     }
 
     /// Returns what the command of an operation must carry. `is_rewritten` says whether admission has changed its
-    /// replacement key, which this may also do.
+    /// replacement key, which this may also do. It also sets the thread of a reply.
     pub fn resolve(
         &self,
         view: &View,
         operation: &mut SequencedOperation<'_>,
         is_rewritten: bool,
-        read: Option<Box<TargetRead>>,
+        mut read: Option<Box<TargetRead>>,
     ) -> Result<Option<Recall>, NotAdmitted> {
-        let session = operation.head.session;
-        let recall = |read_at, target| Recall { sender: view.state.authorship(session).id, read_at, target };
+        let (sender, thread) = (view.state.authorship(operation.head.session).id, thread(view, operation, &mut read)?);
+        let recall = |read_at, target| Recall { sender, read_at, target, thread: thread.clone() };
         let Some(sought) = view.state.recall_needed(operation) else {
             let depends_on_sender = view.state.recalls() && (is_rewritten || view.state.has_unsafe_key(operation));
-            return Ok(depends_on_sender.then(|| recall(None, None)));
+            return Ok((depends_on_sender || thread.is_some()).then(|| recall(None, None)));
         };
         // Some rewritten keys depend on the time, so the next attempt can look for another one.
         let failures = read.as_ref().map_or(0, |read| read.failures + 1);
         let Some(mut read) = read.filter(|read| read.sought == sought) else {
-            let (started_at, result) = (Default::default(), LinkResult::Incomplete);
-            return Err(TargetRead { sought, qualified: None, started_at, result, failures }.retry());
+            return Err(TargetRead::new(sought, thread, failures).retry());
         };
         let is_amendment = matches!(operation.act, Operation::Amend { .. });
         let target = match &read.result {
@@ -225,4 +237,31 @@ impl Recalls {
         };
         (author.is_some() || !needs_author).then_some(target)
     }
+}
+
+/// Sets the thread of a reply. Returns its facts if they come from the log, and takes `read` if that was for them.
+fn thread(
+    view: &View,
+    operation: &mut SequencedOperation<'_>,
+    read: &mut Option<Box<TargetRead>>,
+) -> Result<Option<RecalledThread>, NotAdmitted> {
+    let own = read.take_if(|read| matches!(read.sought.1, Sought::Thread(_)));
+    let answered = view.state.answered(&operation.act).filter(|_| view.state.may_recall(operation));
+    let Some((room, parent)) = answered else { return Ok(None) };
+    let recalled = match own.as_deref() {
+        Some(TargetRead { result: LinkResult::Thread(found), applied, .. }) => {
+            let participants = view.state.participants_named(&found.writers);
+            Some(RecalledThread { root: found.root, participants, read_at: *applied })
+        }
+        _ => read.as_ref().and_then(|read| read.thread.clone()),
+    };
+    let Some(root) = recalled.as_ref().map(|it| it.root).or_else(|| view.state.thread_root(room, parent)) else {
+        return Err(match own {
+            Some(own) if own.result == LinkResult::Incomplete => NotAdmitted::Waits(own),
+            Some(own) => TargetRead { failures: own.failures + 1, ..*own }.retry(),
+            None => TargetRead::new((room, Sought::Thread(parent)), None, 0).retry(),
+        });
+    };
+    operation.act.place_reply(|place| place.root = root);
+    Ok(recalled)
 }

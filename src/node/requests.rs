@@ -23,6 +23,7 @@ fn immediate_read(request: &Request) -> Option<u64> {
         | Request::ChangedRooms { id, .. }
         | Request::OwnRooms { id }
         | Request::Who { id, .. }
+        | Request::Profiles { id, .. }
         | Request::File { id, .. }
         | Request::CheckHistory { id, .. } => Some(*id),
         Request::Account { id, ask: request, .. }
@@ -97,12 +98,24 @@ impl Node {
             }
             Request::OwnRooms { id } => list_own_rooms(context!(self), conn, id),
             Request::Seen { room, seq } => self.read_markers.record(&self.view, conn, room, seq),
-            Request::Search { id, search, .. } if search::is_too_long(&search) => {
+            Request::Search { id, search, .. } | Request::SearchFiles { id, search, .. }
+                if search::is_too_long(&search) =>
+            {
                 self.reject(conn, id, ErrorCode::TextTooLong)
             }
             Request::Search { id, search, before } => {
-                return Some(FreshQuery::Search { id, search: search.into(), before });
+                return Some(FreshQuery::Search { id, search: search.into(), before, needs_file: false });
             }
+            Request::SearchFiles { id, search, before } => {
+                return Some(FreshQuery::Search { id, search: search.into(), before, needs_file: true });
+            }
+            Request::Profiles { id, names } if names.len() > limits::PROFILES_MAX => {
+                let text = format!("cannot request more than {} profiles at once", limits::PROFILES_MAX);
+                self.reply(conn, Response::Refused { id, code: ErrorCode::Malformed, text });
+            }
+            Request::Profiles { id, names } => self.presence.list_profiles(context!(self), conn, id, &names),
+            Request::Typing { room, thread } => self.typing.on_client(context!(self), conn, room, thread),
+            Request::WatchTyping { room } => self.typing.watch(conn, room),
             Request::Messages { id, query: MessageQuery { selection: Selection::Numbers(numbers), .. } }
                 if numbers.len() > limits::MESSAGES_PER_PAGE =>
             {
@@ -177,6 +190,7 @@ impl Node {
         self.output.streams.forget(conn);
         self.accounts.forget(conn);
         self.watchers.forget(conn);
+        self.typing.watch(conn, None);
         self.inboxes.forget(conn);
         self.recalls.forget(conn);
         self.continuity.forget(conn);

@@ -3,15 +3,33 @@
 //! A change is noticed by comparing positions when a client starts a listing. So applying an entry costs nothing, and
 //! the changes in an installed snapshot are noticed too. A change can look more recent than it is, but never older.
 
-use crate::types::{Position, RoomId, Span, Tick};
+use std::collections::VecDeque;
+
+use crate::limits;
+use crate::types::{AccountId, Position, RoomId, Span, Tick};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct RoomChanges {
     /// Each room's position and when it was first noticed, in order of id. 24 bytes per room.
     noticed: Vec<(RoomId, Position, Tick)>,
+    /// The latest changes of read markers, oldest first.
+    markers: VecDeque<(Tick, AccountId, RoomId)>,
 }
 
 impl RoomChanges {
+    pub fn record_marker(&mut self, account: AccountId, room: RoomId, now: Tick) {
+        if self.markers.len() >= limits::MARKER_CHANGES_MAX {
+            self.markers.pop_front();
+        }
+        self.markers.push_back((now, account, room));
+    }
+
+    /// Returns the rooms in which an account's read marker has changed in the last `within_ms`, as far as is remembered.
+    pub fn marked_by(&self, account: Option<AccountId>, within_ms: u64, now: Tick) -> impl Iterator<Item = RoomId> {
+        let recent = self.markers.iter().rev().take_while(move |(at, ..)| now.since(*at).as_ms() <= within_ms);
+        recent.filter(move |(_, other, _)| Some(*other) == account).map(|(.., room)| *room)
+    }
+
     /// Records the positions of all rooms, which must be in order of id.
     pub fn observe(&mut self, rooms: impl Iterator<Item = (RoomId, Position)>, now: Tick) {
         let mut known = std::mem::take(&mut self.noticed).into_iter().peekable();

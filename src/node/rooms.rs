@@ -29,6 +29,7 @@ pub(super) fn list_rooms(
     if after == RoomId(0) {
         changes.observe(cx.state.rooms().after(after).map(|room| (room.id, room.position)), now);
     }
+    include.extend(changes.marked_by(cx.account_on(conn), within_ms, now));
     include.sort_unstable();
     let rooms = cx.readable_rooms(conn, after).filter(|room| {
         changes.unchanged_for(room.id, room.position, now).as_ms() <= within_ms

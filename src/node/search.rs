@@ -47,7 +47,14 @@ pub(super) fn is_too_long(search: &Search) -> bool {
 
 impl Searches {
     /// Starts a search. `before` is where the previous page ended.
-    pub fn start(&mut self, cx: &mut Context<'_>, conn: ConnId, id: u64, search: &Search, before: Option<Lamport>) {
+    pub fn start(
+        &mut self,
+        cx: &mut Context<'_>,
+        conn: ConnId,
+        id: u64,
+        (search, needs_file): (&Search, bool),
+        before: Option<Lamport>,
+    ) {
         let room = match &search.room {
             None => cx.authorize_any_read(conn).map(|()| None),
             Some(name) => searched_room(cx, conn, name).map(Some),
@@ -67,6 +74,9 @@ impl Searches {
                 let mut query = PreparedQuery::new(search, room, before).across(cx.state.time_resets());
                 if room.is_none() && !cx.state.accounts().is_unused() {
                     query.restrict_to(cx.readable_rooms(conn, RoomId(0)).map(|room| room.id).collect());
+                }
+                if needs_file {
+                    query.restrict_to_files();
                 }
                 let query = Arc::new(query);
                 let (hits, candidates, next) = (Vec::new(), Vec::new(), Some(cx.state.applied().next()));

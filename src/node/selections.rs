@@ -11,8 +11,9 @@ use super::output::PendingRead;
 use super::view::View;
 use crate::limits;
 use crate::model::{ErrorCode, HistoryAnchor, HistoryInfo, MessagePage, MessageQuery, Response, RoomEvent, Selection};
+use crate::protocol::Codec;
 use crate::storage::log::{FoundEvent, LinkQuery, LinkResult, PageEvent, Wanted};
-use crate::types::{ConnId, FeatureLevel, Lamport, LogIndex, RoomId};
+use crate::types::{ConnId, FeatureLevel, Lamport, LogIndex, RoomId, Seq};
 use crate::util::truncate::shorten;
 
 /// The requests in progress, at most one per connection. Each has one log read in flight.
@@ -29,6 +30,8 @@ struct ActiveSelection {
     fresh: bool,
     /// The last expired entry when the read started.
     trimmed: LogIndex,
+    /// See `MessagePage::thread`, which takes a read of its own.
+    thread: Option<(Seq, bool)>,
 }
 
 impl Selections {
@@ -45,13 +48,16 @@ impl Selections {
         if self.active.contains_key(&conn) || !has_share(own, self.active.len(), limits::MESSAGE_QUERIES_MAX) {
             return cx.reject(conn, id, ErrorCode::Busy);
         }
-        self.read(cx, conn, ActiveSelection { id, user, query, fresh, trimmed: LogIndex(0) });
+        self.read(cx, conn, ActiveSelection { id, user, query, fresh, trimmed: LogIndex(0), thread: None });
     }
 
     fn read(&mut self, cx: &mut Context<'_>, conn: ConnId, active: ActiveSelection) {
         let MessageQuery { room, selection, after } = active.query.clone();
         let messages = |wanted| LinkQuery::Messages { room, wanted, after };
+        let is_first_read = after == Seq(0) && active.thread.is_none();
+        let lacks_thread = is_first_read && is_websocket(cx, conn) && cx.state.level() >= FeatureLevel::THREADS;
         let query = match selection {
+            Selection::Thread(message) if lacks_thread => LinkQuery::Thread { room, message },
             Selection::Numbers(numbers) => messages(Wanted::Numbers(numbers)),
             Selection::Thread(parent) => messages(Wanted::Thread(parent)),
             // A pin from before feature level 8 can be on a version that has expired.
@@ -77,16 +83,22 @@ impl Selections {
         if let Err(code) = authorize(cx, conn, room) {
             return cx.reject(conn, id, code);
         }
-        let is_ntfy = cx.is_http_client(conn);
-        let presentation = |found: &FoundEvent| is_ntfy.then(|| visible_presentation(cx, room, found)).flatten();
+        let (is_native, thread) = (cx.is_native(conn), active.thread);
+        let presentation = |found: &FoundEvent| (!is_native).then(|| visible_presentation(cx, room, found)).flatten();
         let page = match result {
             LinkResult::Incomplete => return self.read(cx, conn, active),
             // The result may depend on messages that have expired since, and the state may have forgotten their deletions.
             _ if active.trimmed < cx.state.trimmed() => return self.read(cx, conn, active),
+            LinkResult::Thread(found) => {
+                let participants = cx.state.participants_named(&found.writers);
+                let follows = |account| cx.state.follows_thread(account, (room, found.root), &participants);
+                let thread = Some((found.root, cx.account_on(conn).is_some_and(follows)));
+                return self.read(cx, conn, ActiveSelection { thread, ..active });
+            }
             LinkResult::Messages { messages, more } => {
                 let events = messages.iter().filter_map(|(message, edit)| with_edit(cx, room, message, edit.as_ref()));
                 let presentations = messages.iter().filter_map(|(message, _)| presentation(message)).collect();
-                MessagePage { events: events.flatten().collect(), more, fresh, history: None, presentations }
+                MessagePage { events: events.flatten().collect(), more, fresh, history: None, presentations, thread }
             }
             LinkResult::Page { events, mut info } => {
                 let presentations = events.iter().filter_map(|event| presentation(&event.found)).collect();
@@ -96,12 +108,16 @@ impl Selections {
                     replies.retain(|seq| !cx.state.is_deleted(room, *seq));
                     !replies.is_empty()
                 });
-                MessagePage { events, more: None, fresh, history: Some(info.into()), presentations }
+                MessagePage { events, more: None, fresh, history: Some(info.into()), presentations, thread }
             }
             _ => return cx.reject(conn, id, ErrorCode::Busy),
         };
         cx.reply(conn, Response::Messages { id, page });
     }
+}
+
+fn is_websocket(view: &View, conn: ConnId) -> bool {
+    view.connections.get(conn).is_some_and(|connection| connection.codec == Some(Codec::WebUi))
 }
 
 fn authorize(view: &View, conn: ConnId, room: RoomId) -> Result<(), ErrorCode> {

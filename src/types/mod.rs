@@ -180,6 +180,8 @@ impl FeatureLevel {
     pub(crate) const ALERTING: FeatureLevel = FeatureLevel(8);
     /// Starting at this level, accounts have destinations.
     pub(crate) const DELIVERY: FeatureLevel = FeatureLevel(8);
+    /// Thread followers, replies that stay in their thread, full names, notes to self, and marking a room as unread.
+    pub(crate) const THREADS: FeatureLevel = FeatureLevel(8);
 }
 
 impl Lamport {

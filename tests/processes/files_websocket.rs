@@ -19,7 +19,11 @@ pub struct Client {
 
 impl Client {
     pub fn connect(cluster: &Cluster) -> Client {
-        let address = cluster.http("server1");
+        Client::connect_to(cluster, "server1")
+    }
+
+    pub fn connect_to(cluster: &Cluster, server: &str) -> Client {
+        let address = cluster.http(server);
         let stream = TcpStream::connect(&address).unwrap();
         stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
         let socket = tungstenite::client(format!("ws://{address}/api/v1/chat"), stream).unwrap().0;
@@ -28,12 +32,12 @@ impl Client {
         client
     }
 
-    fn send(&mut self, request: &Value) {
+    pub fn send(&mut self, request: &Value) {
         self.socket.send(Message::text(request.to_string())).unwrap();
     }
 
     /// Skips all messages before the next one of this type.
-    fn receive(&mut self, kind: &str) -> Value {
+    pub fn receive(&mut self, kind: &str) -> Value {
         loop {
             let Message::Text(text) = self.socket.read().unwrap() else { continue };
             let message: Value = serde_json::from_str(&text).unwrap();
@@ -47,6 +51,14 @@ impl Client {
     pub fn request(&mut self, request: &Value, response: &str) -> Value {
         self.send(request);
         self.receive(response)
+    }
+
+    /// Returns the messages of this type that arrive before the response to a new request.
+    pub fn drain(&mut self, kind: &str) -> Vec<Value> {
+        self.send(&json!({"type": "status", "id": 99}));
+        let texts = std::iter::from_fn(|| Some(self.socket.read().unwrap())).filter(Message::is_text);
+        let messages = texts.map(|text| serde_json::from_slice::<Value>(&text.into_data()).unwrap());
+        messages.take_while(|message| message["id"] != 99).filter(|message| message["type"] == kind).collect()
     }
 
     pub fn submit(&mut self, operation: &Value) -> Value {

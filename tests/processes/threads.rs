@@ -16,7 +16,11 @@ pub(super) fn syncnet(cluster: &Cluster, args: &[&str]) -> RunOutput {
 
 /// Registers an account over the WebSocket API, and opens its session.
 pub(super) fn log_in(cluster: &Cluster, name: &str, digit: &str) -> Client {
-    let (mut client, key) = (Client::connect(cluster), digit.repeat(64));
+    log_in_with(Client::connect(cluster), name, digit)
+}
+
+pub(super) fn log_in_with(mut client: Client, name: &str, digit: &str) -> Client {
+    let key = digit.repeat(64);
     let register =
         json!({"type": "register", "id": 1, "once": 1, "name": name, "password": "correct horse", "key": key});
     client.request(&register, "account");

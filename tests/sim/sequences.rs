@@ -33,7 +33,8 @@ impl SequenceChecker {
             other => matches!(other, Operation::Amend { .. }),
         });
         let is_gap = matches!(applied.result, Reply::Act { seq, fate: OperationStatus::Gap { expected }, .. } if seq == expected);
-        let is_returned = has_target && is_gap && applied.items.is_empty();
+        let is_reply = command.operation().is_some_and(|it| syncnet::internals::thread_place(&it.act).is_some());
+        let is_returned = (has_target || is_reply) && is_gap && applied.items.is_empty();
         coverage.add("operations admitted again", u64::from(is_returned));
         is_returned
     }

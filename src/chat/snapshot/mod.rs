@@ -8,6 +8,7 @@
 
 mod builder;
 mod records;
+mod threads;
 mod unread;
 
 pub use builder::SnapshotBuilder;

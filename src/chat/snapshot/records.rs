@@ -21,6 +21,7 @@ use super::super::shares::{Entry, Owner};
 use super::super::state::{LastBackup, MemberAudit, State};
 use super::super::time_resets::TimeReset;
 use super::super::versions::{Forgotten, Slot, Tenure, Version};
+use super::threads::ThreadRecord;
 use super::unread::UnreadRecord;
 use super::{SnapshotError, chunks};
 use crate::config::Capacity;
@@ -93,6 +94,8 @@ enum Record {
     ResolvedNotifications((RoomId, Seq), Entry<Vec<Seq>>),
     Delivery(DeliveryState),
     Destination(DestinationId, Box<Destination>),
+    Thread(ThreadRecord),
+    FullName(AccountId, Arc<str>),
 }
 
 impl Records {
@@ -113,7 +116,7 @@ impl Records {
             .chain(each(state.rooms.private.former.iter(), Record::FormerName))
             .chain(each(state.editable.iter(), Record::Editable))
             .chain(each(state.deleted.table().iter(), Record::Deleted))
-            .chain(state.deleted.numbers().flat_map(|(room, numbers)| {
+            .chain(state.deleted.numbers.by_room().flat_map(|(room, numbers)| {
                 chunks(numbers, limits::SNAPSHOT_DELETIONS_MAX).map(move |it| Record::DeletedNumbers(room, it))
             }))
             .chain(state.versions.forgotten.iter().map(|(room, it)| Record::ForgottenVersions(*room, *it)))
@@ -136,8 +139,12 @@ impl Records {
             .chain(settings.escalations.iter().map(|(room, policy)| match (&policy.steps[..], policy.repeat_ms) {
                 ([step], None) => Record::Escalation(*room, step.clone()),
                 _ => Record::EscalationSteps(*room, policy.clone()),
-            }))
-            .chain(settings.on_call.iter().map(|(room, accounts)| Record::OnCall(*room, accounts.clone())))
+            }));
+        // A single chain would exceed the compiler's limit for nested types.
+        let later = settings
+            .on_call
+            .iter()
+            .map(|(room, accounts)| Record::OnCall(*room, accounts.clone()))
             .chain(each(state.inbox.title_mentions.iter(), Record::TitleMention))
             .chain(each(state.inbox.resolved.iter(), Record::ResolvedNotifications))
             .chain(late.by_name.iter().map(|&(account, room, seq)| Record::LateMention(account, room, seq)))
@@ -163,8 +170,10 @@ impl Records {
                     .filter(|it| *it != DeliveryState::default())
                     .map(Record::Delivery),
             )
-            .chain(each(state.pins.iter(), Record::Pin));
-        // An alert, a monitor or a destination can be much larger than the other records, so each has its own row.
+            .chain(each(state.pins.iter(), Record::Pin))
+            .chain(ThreadRecord::all(state).filter(|record| !record.is_large()).map(Record::Thread))
+            .chain(state.full_names.iter().map(|(account, name)| Record::FullName(*account, name.clone())));
+        // An alert, a monitor, a destination or a thread can be much larger than the other records, so each has its own row.
         let alerts = state.alerts.all().map(|(id, alert)| {
             let source = (alert.index > LogIndex(0)).then_some(Record::AlertSource(id, alert.index, alert.author));
             let mut alert = Alert { index: LogIndex(0), author: None, ..alert.clone() };
@@ -175,8 +184,9 @@ impl Records {
         let monitors =
             state.monitors.all().map(|(id, monitor)| vec![Record::Monitor(id.clone(), monitor.clone().into())]);
         let destinations = state.destinations.all().map(|(id, it)| vec![Record::Destination(id, it.clone().into())]);
-        let rows = chunks(records.take_while(|_| state.is_hardened()), limits::SNAPSHOT_RECORDS_MAX);
-        rows.chain(alerts).chain(monitors).chain(destinations).map(Records)
+        let threads = ThreadRecord::all(state).filter(ThreadRecord::is_large).map(|it| vec![Record::Thread(it)]);
+        let rows = chunks(records.chain(later).take_while(|_| state.is_hardened()), limits::SNAPSHOT_RECORDS_MAX);
+        rows.chain(alerts).chain(monitors).chain(destinations).chain(threads).map(Records)
     }
 
     /// Adds the records to a state in which all other rows have been restored.
@@ -224,7 +234,7 @@ impl Record {
                 .then(|| state.deleted.insert(message, entry)),
             Record::DeletedNumbers(room, numbers) => (state.recalls()
                 && numbers.iter().all(|seq| exists((room, *seq))))
-            .then(|| numbers.into_iter().for_each(|seq| state.deleted.add(room, seq))),
+            .then(|| numbers.into_iter().for_each(|seq| state.deleted.numbers.add(room, seq))),
             Record::ForgottenVersions(room, forgotten) => {
                 let is_valid = state.recalls() && exists((room, forgotten.evicted.max(forgotten.compacted)));
                 (is_valid && state.versions.forgotten.insert(room, forgotten).is_none()).then_some(())
@@ -326,6 +336,12 @@ impl Record {
                 (fits && exists((room, Seq(0))) && state.rooms.former_names.insert(room, names).is_none()).then_some(())
             }
             Record::Unread(record) => record.restore(state),
+            Record::Thread(record) => record.restore(state),
+            Record::FullName(account, name) => {
+                let is_valid =
+                    state.level >= FeatureLevel::THREADS && (1..=limits::FULL_NAME_BYTES_MAX).contains(&name.len());
+                (is_valid && state.full_names.insert(state.accounts.get(account)?.id, name).is_none()).then_some(())
+            }
             Record::TopicSeed(seed) => (std::mem::replace(&mut state.inbox.topic_seed, seed) == 0).then_some(()),
             Record::NotificationLevel(account, room, level) => {
                 let fits = state.notification_settings.level_count() < Capacity::NotificationLevels.ceiling();

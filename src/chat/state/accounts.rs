@@ -169,6 +169,7 @@ impl State {
                 let keys: Vec<KeyId> = self.accounts.keys_of(id).map(|(key, _)| *key).collect();
                 self.retire_keys(id, &keys, FormerKey::RevokedLogin);
                 self.read_markers.forget_account(id);
+                self.full_names.remove(&id);
                 self.leave_private_rooms(id, events);
                 self.accounts.remove(id);
                 self.notification_settings.forget_account(id);

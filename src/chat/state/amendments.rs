@@ -156,7 +156,8 @@ impl State {
             messages.extend(target.related.iter().copied().filter(|seq| *seq <= last).chain(tracked));
         }
         for &seq in &messages {
-            self.deleted.add(room, seq);
+            self.deleted.numbers.add(room, seq);
+            self.threads.thread_only.remove(room, seq);
             self.remove_references(room, seq, None);
         }
         let reminded = self.reminders.creators.range(messages_of(room)).map(|((_, seq), _)| *seq);
@@ -217,7 +218,7 @@ impl State {
 
     /// Removes the deletion, version, edit and pin records of a deleted room.
     pub(super) fn forget_messages(&mut self, room: RoomId) {
-        self.deleted.forget_room(room);
+        self.deleted.numbers.forget_room(room);
         self.versions.forget_room(room);
         let all = || messages_of(room);
         let messages = self.deleted.table().keys(all()).chain(self.versions.table().keys(all()));

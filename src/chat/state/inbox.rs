@@ -132,6 +132,8 @@ fn notifies(level: NotificationLevel, reason: InboxReason, is_personal: bool) ->
         InboxReason::Escalation => true,
         InboxReason::Mention | InboxReason::Alert if level == NotificationLevel::Left => is_personal,
         InboxReason::Mention | InboxReason::Alert | InboxReason::Invitation => level != NotificationLevel::Muted,
+        // A reply in a thread that the account follows.
+        InboxReason::Message if is_personal => matches!(level, NotificationLevel::All | NotificationLevel::Mentions),
         InboxReason::Direct | InboxReason::Message => level == NotificationLevel::All,
     }
 }

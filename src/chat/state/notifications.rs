@@ -128,6 +128,17 @@ impl State {
         }
     }
 
+    /// Notifies the followers of a thread of a reply, except those whom it has notified for another reason.
+    pub(super) fn notify_followers(&mut self, id: SessionId, location: EventLocation, followers: &[AccountId]) {
+        let ((room, _, seq), Some(sender)) = (location, self.sender(id)) else { return };
+        let notified: Vec<_> = self.inbox.added_by(self.clock.lamport, room, seq).collect();
+        for audience in self.readers_among(room, followers).into_iter().map(Audience::Account) {
+            if !notified.contains(&audience) && !notified.contains(&Audience::Readers) {
+                self.add_item(audience, location, sender, InboxReason::Message);
+            }
+        }
+    }
+
     /// Notifies the users whom an edit newly mentions, and withdraws the mentions that it removes. `location` has the
     /// position of the edit and the number of the edited message.
     pub(super) fn notify_edit(&mut self, id: SessionId, location: EventLocation, mentions: &Mentions) {

@@ -103,9 +103,17 @@ impl State {
         if operation.and(admitted).is_ok_and(|(operation, ..)| self.needs_readmission(operation, recall)) {
             return OperationStatus::Gap { expected };
         }
+        let thread = recall.and_then(|recall| recall.thread.as_ref());
+        let Ok(reply) = operation.map_or(Ok(None), |operation| self.thread_reply(operation, thread)) else {
+            return OperationStatus::Gap { expected };
+        };
         let target = recall.and_then(|recall| recall.target.as_ref());
         let result = operation
             .and_then(|operation| self.execute(index, stamp, (id, author), (operation, mentions, target), events));
+        if let (Some(reply), &[location @ (room, _, seq)]) = (reply, &events[..]) {
+            let followers = self.add_reply((id, author.owner), (room, seq), reply);
+            self.notify_followers(id, location, &followers);
+        }
         self.evict_versions();
         OperationStatus::Outcome(self.record_outcome(id, result))
     }
@@ -151,6 +159,7 @@ impl State {
             Operation::ConfigureAlerts { room, change } => {
                 self.configure_alerts((id, author.owner), *room, change, events)
             }
+            Operation::Personal { change } => self.change_personal(id, change),
             Operation::Ping { room, ping } => self.ping(author.owner, *room, ping),
             Operation::Create { room, or_find } => self.create(id, RoomId(self.id_at(index)), room, *or_find, events),
             Operation::Join { room } => self.join(id, room, events),

@@ -89,6 +89,12 @@ impl State {
                 authorize(auth, principal, Permission::Read(room_ref(*room)?))?;
                 Permission::ManageOwnAccount
             }
+            Operation::Personal { change } => {
+                if let Some(room) = change.room() {
+                    authorize(auth, principal, Permission::Read(room_ref(room)?))?;
+                }
+                Permission::ManageOwnAccount
+            }
             // Renaming a room affects name resolution for the whole account. A token that is limited to certain rooms may
             // therefore not rename one, which also keeps it from probing for names that are in use.
             Operation::Change { room, change: RoomChange::Name(_) } if rooms.private.tracks_history => {

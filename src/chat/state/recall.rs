@@ -57,9 +57,13 @@ impl State {
                 (!is_known).then(|| (room, Sought::Key { user: user.to_string(), key: key.to_string() }))?
             }
         };
-        // The duration of a read would reveal something about a room that the sender cannot see.
-        let credential = (&self.sessions.get(id)?.key, self.principal_of(id).ok()?);
-        self.authorize_operation(credential, &operation.act).ok().map(|()| sought)
+        self.may_recall(operation).then_some(sought)
+    }
+
+    /// The duration of a read would reveal something about a room that the sender cannot see.
+    pub(crate) fn may_recall(&self, SequencedOperation { head, act, .. }: &SequencedOperation<'_>) -> bool {
+        let credential = self.sessions.get(head.session).map(|it| &it.key).zip(self.principal_of(head.session).ok());
+        credential.is_some_and(|credential| self.authorize_operation(credential, act).is_ok())
     }
 
     fn lacks_facts(&self, id: SessionId, message @ (room, seq): (RoomId, Seq), amendment: &Amendment<'_>) -> bool {
@@ -104,7 +108,7 @@ impl State {
             || self.recall_needed(operation).is_some_and(|(room, sought)| {
                 let Some((last, lamport)) = recall.read_at else { return true };
                 let is_newer = match sought {
-                    Sought::Number(seq) => seq > last,
+                    Sought::Number(seq) | Sought::Thread(seq) => seq > last,
                     Sought::Key { key, .. } => {
                         Lamport::from_message_id(&key).is_some_and(|id| lamport < id && id <= self.clock.lamport)
                     }

@@ -95,7 +95,9 @@ impl State {
                 group.set_role(own, Some(RoomRole::Owner))?;
                 (name.clone(), group)
             }
-            None if all.len() < 2 => return Err(ErrorCode::NoSuchAccount),
+            None if members.is_empty() || (all.len() < 2 && self.level < FeatureLevel::THREADS) => {
+                return Err(ErrorCode::NoSuchAccount);
+            }
             None => {
                 let group = Group::of(Privacy::Direct, all);
                 let name = self.direct_name(&group);
@@ -154,9 +156,11 @@ impl State {
         }
     }
 
-    /// Builds the name of a direct message. It cannot collide with other room names, which contain no spaces.
+    /// Builds the name of a direct message. It cannot collide with other room names, which contain no spaces. So an
+    /// account's notes to itself have its name twice.
     fn direct_name(&self, group: &Group) -> Name {
-        let names = || group.roles().filter_map(|(user, _)| self.accounts.get(user)).map(|account| &account.name);
+        let users = || group.roles().chain(group.roles().filter(|_| group.size() == 1));
+        let names = || users().filter_map(|(user, _)| self.accounts.get(user)).map(|account| &account.name);
         let shown: Vec<&str> = names().map(|name| &*name.shown).collect();
         let folded: Vec<&str> = names().map(|name| &*name.folded).collect();
         Name::new(&shown.join(DIRECT_SEPARATOR), &folded.join(DIRECT_SEPARATOR))
@@ -363,6 +367,7 @@ impl State {
             self.forget_messages(id);
             self.remove_files_of(id);
             self.read_markers.forget_room(id);
+            self.threads.thread_only.forget_room(id);
             self.reminders.cancel_all(id);
             self.alerts.forget_room(id);
             self.monitors.forget_room(id);

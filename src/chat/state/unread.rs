@@ -1,5 +1,7 @@
 //! Stores and evicts read markers, and derives from them what is unread.
 
+use std::ops::Range;
+
 use super::super::accounts::holder_of;
 use super::super::inbox::Audience;
 use super::super::marker_table::Marker;
@@ -17,7 +19,7 @@ pub(crate) struct Unread {
     /// The messages of other users.
     pub messages: u64,
     pub mentions: u64,
-    /// The account's own messages, and the deleted ones.
+    /// The account's own messages, the deleted ones, and the replies that stay in their threads.
     pub uncounted: u64,
 }
 
@@ -26,8 +28,11 @@ impl State {
         let marker = self.read_markers.last_read(account, room.id);
         // A public room has unread messages only for users who have read it before.
         let read = marker.unwrap_or(if room.privacy() == Privacy::Everybody { room.seq } else { Seq(0) });
-        let uncounted = self.read_markers.own.after(account, (room.id, read), &self.deleted)
-            + self.deleted.count(room.id, read.next().0..room.seq.next().0);
+        let skipped = |range: Range<u64>| {
+            self.deleted.numbers.count(room.id, range.clone()) + self.threads.thread_only.count(room.id, range)
+        };
+        let uncounted =
+            self.read_markers.own.after(account, (room.id, read), skipped) + skipped(read.next().0..room.seq.next().0);
         let of_everyone = self.inbox.mentions_of_everyone(account, room.id, marker.unwrap_or_default());
         let mentions = self.read_markers.mentions(account, room.id)
             + of_everyone.filter(|index| self.existed_at(account, *index)).count();
@@ -60,6 +65,16 @@ impl State {
             self.inbox.mark_read(account, room, seq);
         }
         self.read_markers.table.insert(account, Marker { room, seq, is_evictable });
+    }
+
+    /// Makes a message and all later ones unread. The marker never moves back otherwise.
+    pub(super) fn mark_unread(&mut self, account: AccountId, room: RoomId, seq: Seq) {
+        let seq = seq.previous();
+        self.mark_read(account, room, seq);
+        if let Some(marker) = self.read_markers.table.get(account, room) {
+            self.read_markers.table.insert(account, Marker { seq, ..marker });
+            self.read_markers.forget_late_mentions_after(account, room, seq);
+        }
     }
 
     pub(in crate::chat) fn is_marker_evictable(&self, account: AccountId, room: RoomId) -> bool {

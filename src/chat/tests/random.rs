@@ -115,6 +115,12 @@ fn random_operation(
                     .into();
             Operation::Notify { room, notice, dedup: None }
         }
+        56 if state.level() >= crate::types::FeatureLevel::THREADS && rng.chance(50) => {
+            use crate::model::PersonalChange::{Follow, FullName, MarkUnread};
+            let (seq, is_on) = (Seq(rng.below(3)), rng.chance(50));
+            let changes = [Follow { room, thread: seq, is_on }, MarkUnread { room, seq }, FullName("A B".into())];
+            Operation::Personal { change: rng.pick(&changes).cloned().expect("list is not empty").into() }
+        }
         56 if state.has_notifications() => {
             let level =
                 rng.pick(&[NotificationLevel::All, NotificationLevel::Muted]).copied().filter(|_| rng.chance(80));

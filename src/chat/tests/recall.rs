@@ -6,6 +6,7 @@ use crate::chat::recall::{Recall, Sought, Target};
 use crate::chat::versions::Slot;
 use crate::model::{Amendment, Notice};
 use crate::protocol::wire::command;
+use crate::types::AccountId;
 use crate::types::FeatureLevel;
 use crate::util::table_size::shrink_tables;
 
@@ -38,7 +39,7 @@ impl TestLog {
         });
         let read_at = self.state.room(room).map(|room| (room.seq, clock.lamport));
         let sender = self.state.authorship(operation.head.session).id;
-        Command::Recalled((operation, None, Recall { sender, read_at, target }).into())
+        Command::Recalled((operation, None, Recall { sender, read_at, target, thread: None }).into())
     }
 
     /// Posts a notice as ann, and returns what a read of the log would find now.
@@ -47,7 +48,7 @@ impl TestLog {
         let (id, author) = (Slot::of("ann", &lamport.message_id()), self.state.authorship(ann));
         let (family, latest) = (if key.is_empty() { id } else { Slot::of("ann", key) }, (seq, self.state.applied()));
         let target = Target { seq, id, family, author, time_ms, latest, related: vec![seq], is_partial: false };
-        Recall { sender: author.id, read_at: Some((seq, lamport)), target: Some(target) }
+        Recall { sender: author.id, read_at: Some((seq, lamport)), target: Some(target), thread: None }
     }
 
     /// Returns `None` if the operation must be admitted again.
@@ -119,14 +120,17 @@ fn deleting_never_runs_out() {
 
 #[test]
 fn golden_bytes_of_a_recalled_operation() {
+    let participants = vec![AccountId(10)];
+    let thread = Some(crate::chat::recall::RecalledThread { root: Seq(9), participants, read_at: LogIndex(11) });
     let (id, author, latest) = (Slot::default(), Default::default(), (Seq(6), LogIndex(7)));
     let target =
         Target { seq: Seq(4), id, family: id, author, time_ms: 5, latest, related: vec![Seq(8)], is_partial: true };
-    let recall = Recall { sender: key(1), read_at: Some((Seq(2), Lamport(3))), target: Some(target) };
+    let recall = Recall { sender: key(1), read_at: Some((Seq(2), Lamport(3))), target: Some(target), thread };
     let operation = SequencedOperation { head: Default::default(), user: "".into(), act: Operation::Close };
     let (sender, zeros) = ("01".repeat(16), "00".repeat(3 * 16 + 1));
-    let golden =
-        format!("380001005b000000 00 {sender} 010203 01 04 {zeros} 05 0607 0108 01 0d 0800010005000000 0000000000");
+    let golden = format!(
+        "3800010060000000 00 {sender} 010203 01 04 {zeros} 05 0607 0108 01 01 09 010a 0b 0d 0800010005000000 0000000000"
+    );
     let encoded = command::encode(&Command::Recalled((operation, None, recall).into()));
     assert_eq!(hex::encode(&*encoded), golden.replace(' ', ""));
 }

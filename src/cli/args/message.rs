@@ -90,7 +90,7 @@ fn parse_template(table: &Table, matches: &Matches, parent: Option<Seq>) -> Resu
     }
     let lists = matches.all("tag").map(|tag| table.text("tag", tag)).collect::<Result<Vec<_>, _>>()?.join(",");
     let tags = lists.split(',').map(str::trim).filter(|tag| !tag.is_empty()).collect::<Vec<_>>().join(",");
-    let tags = decoration::tags(&parent.map(|parent| with_reply_tag(parent, &tags)).unwrap_or(tags), &mut text).into();
+    let tags = with_reply_tag(parent, decoration::tags(&tags, &mut text)).into();
     Ok(Notice { title, text: text.into(), link: link.into(), tags, priority, ..Notice::default() })
 }
 

@@ -425,7 +425,11 @@ impl ClientCore {
                 self.emit(Event::Notifications(NotificationEvent::Unreached { room, users }));
             }
             // The core never sends the requests that produce these responses.
-            Response::Usage { .. } | Response::Backup { .. } | Response::Past { .. } | Response::Done { .. } => {}
+            Response::Usage { .. }
+            | Response::Backup { .. }
+            | Response::Past { .. }
+            | Response::Done { .. }
+            | Response::Typing { .. } => {}
             Response::Members { .. } | Response::MembersChanged { .. } => {}
         }
     }

@@ -3,7 +3,7 @@
 use crate::limits;
 use crate::model::RoomEvent;
 use crate::model::presentation::Presentation;
-use crate::protocol::Codec;
+use crate::protocol::{Codec, websocket};
 use crate::types::{Lamport, Position};
 
 /// Consecutive encoded events of one room.
@@ -46,7 +46,8 @@ impl Block {
         self.lamports.push(event.lamport);
         match codec {
             Codec::Web(format) => format.encode_presented(room, event, presentation, &mut self.bytes),
-            Codec::Native(_) | Codec::WebUi => codec.encode_event(room, event, &mut self.bytes),
+            Codec::WebUi => websocket::responses::encode_presented(event, presentation, &mut self.bytes),
+            Codec::Native(_) => codec.encode_event(room, event, &mut self.bytes),
         }
     }
 

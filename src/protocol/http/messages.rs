@@ -94,8 +94,7 @@ impl MessageList {
             if let (EventKind::File(file), Some(base_url)) = (&mut message.what, &self.base_url) {
                 file.url = format!("{base_url}{}", file.attachment.path());
             }
-            let presentation = page.presentations.iter().find(|(position, _)| *position == message.position);
-            stream::json(&self.room, &message, presentation.map(|(_, it)| &**it), editor)
+            stream::json(&self.room, &message, page.presentation_at(message.position), editor)
         });
         Vec::from_iter(messages).join(",")
     }

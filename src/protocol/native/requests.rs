@@ -44,6 +44,10 @@ const CHANGED_ROOMS: u8 = 34;
 const ALERT_CHUNKS: u8 = 35;
 const OWN_FILES: u8 = 36;
 const ALERT_SETTINGS: u8 = 37;
+const SEARCH_FILES: u8 = 38;
+const PROFILES: u8 = 39;
+const TYPING: u8 = 40;
+const WATCH_TYPING: u8 = 41;
 
 /// A decoded client frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -82,9 +86,10 @@ pub fn encode_request(request: &Request, out: &mut Vec<u8>) {
             }
             Request::OwnRooms { id } => out.field(OWN_ROOMS).field(id),
             Request::Seen { room, seq } => out.field(MARK_READ).field((room, seq)),
-            Request::Search { id, search, before } => {
+            Request::Search { id, search, before } | Request::SearchFiles { id, search, before } => {
+                let tag = if matches!(request, Request::Search { .. }) { SEARCH } else { SEARCH_FILES };
                 let Search { words, user, room, since_ms, until_ms } = search;
-                out.field(SEARCH).field((id, before, words, user, room, since_ms, until_ms))
+                out.field(tag).field((id, before, words, user, room, since_ms, until_ms))
             }
             Request::Who { id, room } => out.field(WHO).field((id, room)),
             Request::Subscribe { id, room, from, until } => {
@@ -118,6 +123,9 @@ pub fn encode_request(request: &Request, out: &mut Vec<u8>) {
             }
             Request::AlertSettings { id, room, after } => out.field(ALERT_SETTINGS).field((id, room, after)),
             Request::OwnFiles { id, after } => out.field(OWN_FILES).field((id, after)),
+            Request::Profiles { id, names } => out.field(PROFILES).field((id, names)),
+            Request::Typing { room, thread } => out.field(TYPING).field((room, thread)),
+            Request::WatchTyping { room } => out.field(WATCH_TYPING).field(room),
             Request::Users { id, after } => out.field(USERS).field((id, after)),
             Request::File { id, request } => out.field(FILE).field((id, request)),
             // An older server rejects an unknown tag, but would close the connection on an unknown step of a backup.
@@ -225,6 +233,13 @@ pub fn decode_request(version: u16, body: &[u8]) -> Result<RequestFrame<'_>, Err
             Request::AlertSettings { id: fields.field()?, room: fields.field()?, after: fields.field()? }
         }
         OWN_FILES if version >= RECORDS_VERSION => Request::OwnFiles { id: fields.field()?, after: fields.field()? },
+        SEARCH_FILES if version >= RECORDS_VERSION => {
+            let (id, before, words, user, room, since_ms, until_ms) = fields.field()?;
+            Request::SearchFiles { id, search: Search { words, user, room, since_ms, until_ms }, before }
+        }
+        PROFILES if version >= RECORDS_VERSION => Request::Profiles { id: fields.field()?, names: fields.field()? },
+        TYPING if version >= RECORDS_VERSION => Request::Typing { room: fields.field()?, thread: fields.field()? },
+        WATCH_TYPING if version >= RECORDS_VERSION => Request::WatchTyping { room: fields.field()? },
         USERS if version >= RECORDS_VERSION => Request::Users { id: fields.field()?, after: fields.field()? },
         FILE if version >= RECORDS_VERSION => Request::File { id: fields.field()?, request: fields.field()? },
         BACKUP_FILES if version >= RECORDS_VERSION => {

@@ -55,6 +55,7 @@ const ALERT_CHUNKS: u8 = 37;
 const OWN_FILES: u8 = 38;
 const ALERT_SETTINGS: u8 = 39;
 const UNMATCHED: u8 = 40;
+const TYPING: u8 = 41;
 
 /// A decoded server frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -176,6 +177,7 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
             Response::AlertChunks { id, page } => out.field((ALERT_CHUNKS, id, page)),
             Response::AlertSettings { id, settings } => out.field((ALERT_SETTINGS, id, settings)),
             Response::Unmatched { room, mentions } => out.field((UNMATCHED, room, mentions)),
+            Response::Typing { room, thread, user } => out.field((TYPING, room, thread, user)),
             Response::OwnFiles { id, page } => out.field((OWN_FILES, id, page)),
             Response::Users { id, users, more } => out.field((USERS, id, more)).records(users, write_value),
             Response::File { id, response } => out.field((FILE, id, response)),
@@ -365,7 +367,7 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
             let events = fields.records(read_nested_event)?.into_iter().flatten().collect();
             Response::Messages {
                 id,
-                page: MessagePage { events, more, fresh, history: fields.field()?, presentations: Vec::new() },
+                page: MessagePage { events, more, fresh, history: fields.field()?, ..MessagePage::default() },
             }
         }
         ALERT_CHUNKS if version >= RECORDS_VERSION => {
@@ -376,6 +378,9 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
         }
         UNMATCHED if version >= RECORDS_VERSION => {
             Response::Unmatched { room: fields.field()?, mentions: fields.field()? }
+        }
+        TYPING if version >= RECORDS_VERSION => {
+            Response::Typing { room: fields.field()?, thread: fields.field()?, user: fields.field()? }
         }
         OWN_FILES if version >= RECORDS_VERSION => Response::OwnFiles { id: fields.field()?, page: fields.field()? },
         USERS if version >= RECORDS_VERSION => {

@@ -474,12 +474,15 @@ fn golden_bytes_of_membership_requests() {
 }
 
 #[test]
-fn golden_bytes_of_alert_chunks_and_own_files() {
+fn golden_bytes_of_alert_chunks_own_files_and_typing() {
     use crate::model::{AlertChunks, OwnFile, OwnFiles};
     let (file, room_id, seq) = (crate::types::FileId(7), RoomId(1), Seq(2));
     for (request, golden) in [
         (Request::AlertChunks { id: 5, after: (room_id, seq), known: vec![9], watch: true }, "2305 0102 0109 01"),
         (Request::OwnFiles { id: 5, after: Some((3, file)) }, "2405 010307"),
+        (Request::Profiles { id: 5, names: vec!["a".into()] }, "2705 010161"),
+        (Request::Typing { room: room_id, thread: Some(seq) }, "28 01 0102"),
+        (Request::WatchTyping { room: Some(room_id) }, "29 0101"),
     ] {
         let mut out = Vec::new();
         encode_request(&request, &mut out);
@@ -492,6 +495,7 @@ fn golden_bytes_of_alert_chunks_and_own_files() {
     for (response, golden) in [
         (Response::AlertChunks { id: 5, page: chunks }, "2505 010900 010102 01"),
         (Response::OwnFiles { id: 5, page: files }, "2605 01 07 0161 03 0162 0102 04 00 050608 01"),
+        (Response::Typing { room: room_id, thread: None, user: "a".into() }, "29 01 00 0161"),
     ] {
         let body = body(2, &response);
         assert_eq!(hex::encode(&body), golden.replace(' ', ""));

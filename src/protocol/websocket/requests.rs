@@ -12,8 +12,8 @@ use crate::limits;
 use crate::model::{
     AccountRequest, AdminRequest, AlertChange, Amendment, DestinationId, DestinationRequest, Escalation, EventMark,
     FileCursor, FileRequest, KeySecret, KeySpec, MessageQuery, MonitorChange, MonitorCursor, Name, NewDestination,
-    Notice, NotificationLevel, Operation, OperationHeader, POST_SCOPE, Request, RoomChange, RoomRole, Scope, Search,
-    SecretString, Selection, SequencedOperation, StartAt, StopAt, TokenScope,
+    Notice, NotificationLevel, Operation, OperationHeader, POST_SCOPE, PersonalChange, Request, RoomChange, RoomRole,
+    Scope, Search, SecretString, Selection, SequencedOperation, StartAt, StopAt, TokenScope,
 };
 use crate::protocol::ClientMessage;
 use crate::protocol::json::{Document, nodes_at_most};
@@ -130,6 +130,17 @@ enum WebSocketRequest {
         #[serde(default)]
         after: String,
     },
+    Profiles {
+        id: u64,
+        names: Vec<String>,
+    },
+    Typing {
+        room: RoomId,
+        thread: Option<Seq>,
+    },
+    WatchTyping {
+        room: Option<RoomId>,
+    },
     Messages {
         id: u64,
         room: RoomId,
@@ -191,6 +202,8 @@ enum WebSocketRequest {
         since: u64,
         until: Option<u64>,
         before: Option<Lamport>,
+        #[serde(default)]
+        has_file: bool,
     },
     Status {
         id: u64,
@@ -308,34 +321,140 @@ enum InboxFrom {
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum WebSocketOperation {
-    Post { room: RoomId, text: String, reply_to: Option<Seq> },
-    Create { room: String, reuse_name: Option<bool> },
-    Join { room: String },
-    Leave { room: RoomId },
-    Topic { room: RoomId, text: String },
-    Rename { name: String },
-    Gather { name: Option<String>, people: Vec<String> },
-    Place { room: RoomId, person: String, standing: Option<String> },
-    Title { room: RoomId, name: String },
-    Archive { room: RoomId, on: bool },
-    Remove { room: RoomId },
-    Edit { room: RoomId, seq: Seq, text: String },
-    Delete { room: RoomId, seq: Seq },
-    React { room: RoomId, seq: Seq, sign: String, on: bool },
-    Take { room: RoomId, seq: Seq },
-    Settle { room: RoomId, seq: Seq },
-    Release { room: RoomId, seq: Seq },
-    Reopen { room: RoomId, seq: Seq },
-    Pin { room: RoomId, seq: Seq, on: bool },
-    Remind { room: RoomId, seq: Seq, text: String, every_ms: u64 },
-    NotificationLevel { room: RoomId, level: Option<NotificationLevel> },
-    Escalation { room: RoomId, after_ms: u64, users: Vec<String> },
-    EscalationSteps { room: RoomId, steps: Vec<Escalation>, repeat_ms: Option<u64> },
-    OnCall { room: RoomId, users: Vec<String> },
-    Monitor { room: RoomId, name: String, change: MonitorChange },
-    ReserveFile { room: RoomId, size: Option<u64> },
-    PostFile { room: RoomId, text: Option<String>, attachment: AttachmentJson, reply_to: Option<Seq> },
-    CancelFile { file: FileId },
+    Post {
+        room: RoomId,
+        text: String,
+        reply_to: Option<Seq>,
+        thread_only: Option<bool>,
+    },
+    Create {
+        room: String,
+        reuse_name: Option<bool>,
+    },
+    Join {
+        room: String,
+    },
+    Leave {
+        room: RoomId,
+    },
+    Topic {
+        room: RoomId,
+        text: String,
+    },
+    Rename {
+        name: String,
+    },
+    Gather {
+        name: Option<String>,
+        people: Vec<String>,
+    },
+    Place {
+        room: RoomId,
+        person: String,
+        standing: Option<String>,
+    },
+    Title {
+        room: RoomId,
+        name: String,
+    },
+    Archive {
+        room: RoomId,
+        on: bool,
+    },
+    Remove {
+        room: RoomId,
+    },
+    Edit {
+        room: RoomId,
+        seq: Seq,
+        text: String,
+    },
+    Delete {
+        room: RoomId,
+        seq: Seq,
+    },
+    React {
+        room: RoomId,
+        seq: Seq,
+        sign: String,
+        on: bool,
+    },
+    Take {
+        room: RoomId,
+        seq: Seq,
+    },
+    Settle {
+        room: RoomId,
+        seq: Seq,
+    },
+    Release {
+        room: RoomId,
+        seq: Seq,
+    },
+    Reopen {
+        room: RoomId,
+        seq: Seq,
+    },
+    Pin {
+        room: RoomId,
+        seq: Seq,
+        on: bool,
+    },
+    Remind {
+        room: RoomId,
+        seq: Seq,
+        text: String,
+        every_ms: u64,
+    },
+    NotificationLevel {
+        room: RoomId,
+        level: Option<NotificationLevel>,
+    },
+    Escalation {
+        room: RoomId,
+        after_ms: u64,
+        users: Vec<String>,
+    },
+    EscalationSteps {
+        room: RoomId,
+        steps: Vec<Escalation>,
+        repeat_ms: Option<u64>,
+    },
+    OnCall {
+        room: RoomId,
+        users: Vec<String>,
+    },
+    Monitor {
+        room: RoomId,
+        name: String,
+        change: MonitorChange,
+    },
+    ReserveFile {
+        room: RoomId,
+        size: Option<u64>,
+    },
+    PostFile {
+        room: RoomId,
+        text: Option<String>,
+        attachment: AttachmentJson,
+        reply_to: Option<Seq>,
+        thread_only: Option<bool>,
+    },
+    CancelFile {
+        file: FileId,
+    },
+    Follow {
+        room: RoomId,
+        thread: Seq,
+        on: bool,
+    },
+    MarkUnread {
+        room: RoomId,
+        seq: Seq,
+    },
+    FullName {
+        name: String,
+    },
     Close,
 }
 
@@ -345,8 +464,15 @@ impl WebSocketOperation {
         let amend = |room, seq, amendment| Operation::Amend { room, seq, amendment };
         let names = |users: Vec<String>| users.into_iter().map(name).collect();
         let configure = |room, change| Operation::ConfigureAlerts { room, change: Box::new(change) };
+        let personal = |change| Operation::Personal { change: Box::new(change) };
+        let placed = |mut post: Operation<'static>, thread_only| {
+            post.place_reply(|place| place.is_thread_only = thread_only == Some(true));
+            post
+        };
         Ok(match self {
-            WebSocketOperation::Post { room, text, reply_to } => Operation::post_or_reply(room, text.into(), reply_to),
+            WebSocketOperation::Post { room, text, reply_to, thread_only } => {
+                placed(Operation::post_or_reply(room, text.into(), reply_to), thread_only)
+            }
             WebSocketOperation::Create { room, reuse_name } => {
                 Operation::Create { room: name(room), or_find: reuse_name != Some(true) }
             }
@@ -391,11 +517,17 @@ impl WebSocketOperation {
                 configure(room, AlertChange::Monitor(name(monitor), change))
             }
             WebSocketOperation::ReserveFile { room, size } => Operation::ReserveFile { room, size, dedup: None },
-            WebSocketOperation::PostFile { room, text, attachment, reply_to } => {
+            WebSocketOperation::PostFile { room, text, attachment, reply_to, thread_only } => {
                 let notice = Notice { text: text.unwrap_or_default().into(), ..Notice::default() };
                 let notice = notice.replying_to(reply_to).into();
-                Operation::PostFile { room, notice, attachment: Box::new(attachment.into()), dedup: None }
+                let attachment = Box::new(attachment.into());
+                placed(Operation::PostFile { room, notice, attachment, dedup: None }, thread_only)
             }
+            WebSocketOperation::Follow { room, thread, on } => {
+                personal(PersonalChange::Follow { room, thread, is_on: on })
+            }
+            WebSocketOperation::MarkUnread { room, seq } => personal(PersonalChange::MarkUnread { room, seq }),
+            WebSocketOperation::FullName { name } => personal(PersonalChange::FullName(name)),
             WebSocketOperation::CancelFile { file } => Operation::CancelFile { file },
             WebSocketOperation::Close => Operation::Close,
         })
@@ -459,6 +591,9 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
             administer(id, once, AdminRequest::Uninvite { which: invitation })
         }
         WebSocketRequest::Users { id, after } => Request::Users { id, after },
+        WebSocketRequest::Profiles { id, names } => Request::Profiles { id, names },
+        WebSocketRequest::Typing { room, thread } => Request::Typing { room, thread },
+        WebSocketRequest::WatchTyping { room } => Request::WatchTyping { room },
         WebSocketRequest::Messages { id, room, select, after } => {
             Request::Messages { id, query: MessageQuery { room, selection: select, after: after.unwrap_or_default() } }
         }
@@ -495,8 +630,9 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
             Request::CheckHistory { id, mark: EventMark::new(room, position, lamport, time) }
         }
         WebSocketRequest::Seen { room, seq } => Request::Seen { room, seq },
-        WebSocketRequest::Search { id, words, user, room, since, until, before } => {
-            Request::Search { id, search: Search { words, user, room, since_ms: since, until_ms: until }, before }
+        WebSocketRequest::Search { id, words, user, room, since, until, before, has_file } => {
+            let search = Search { words, user, room, since_ms: since, until_ms: until };
+            if has_file { Request::SearchFiles { id, search, before } } else { Request::Search { id, search, before } }
         }
         WebSocketRequest::Status { id } => Request::Status { id },
         WebSocketRequest::Past { id, since } => Request::Past { id, since_ms: since },

@@ -7,13 +7,15 @@ use serde::Serialize;
 use super::accounts::AccountResponseJson;
 use super::files::{self, AttachmentJson, PostedFileJson};
 use super::markup;
+use crate::model::presentation::Presentation;
 use crate::model::{
     Ack, AlertChunks, AlertSettings, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse, HistoryCheck,
     HistoryInfo, Hit, HomesJson, InboxItem, InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome,
-    OwnFiles, OwnMessages, Privacy, Problem, QuorumJson, Response, RoomEvent, RoomInfo, RoomRole, UserInfo, Watched,
-    is_bot,
+    OwnFiles, OwnMessages, Privacy, Problem, QuorumJson, Response, RoomEvent, RoomInfo, RoomRole, ThreadPlace,
+    UserInfo, Watched, is_bot, participants_of,
 };
 use crate::protocol::websocket::frame;
+use crate::protocol::wire::peer;
 use crate::types::{ClientSeq, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
 
 /// The protocol version. Later versions only add types and fields; existing ones keep their meaning.
@@ -32,6 +34,8 @@ enum WebSocketResponse<'a> {
         quorum: bool,
         text_bytes_max: u32,
         auth: &'a str,
+        /// The highest feature level that the server supports.
+        supports: u16,
     },
     Opened {
         session: SessionId,
@@ -146,8 +150,13 @@ enum WebSocketResponse<'a> {
     },
     Users {
         id: u64,
-        users: &'a [UserInfo],
+        users: Vec<UserJson<'a>>,
         more: bool,
+    },
+    Typing {
+        room: RoomId,
+        thread: Option<Seq>,
+        user: &'a str,
     },
     Messages {
         id: u64,
@@ -156,6 +165,8 @@ enum WebSocketResponse<'a> {
         fresh: bool,
         #[serde(skip_serializing_if = "Option::is_none")]
         history: Option<&'a HistoryInfo>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        thread: Option<ThreadJson>,
     },
     Refused {
         id: u64,
@@ -225,6 +236,20 @@ enum WebSocketResponse<'a> {
 }
 
 #[derive(Serialize)]
+struct UserJson<'a> {
+    #[serde(flatten)]
+    user: &'a UserInfo,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    full_name: Option<&'a str>,
+}
+
+#[derive(Serialize)]
+struct ThreadJson {
+    root: Seq,
+    following: bool,
+}
+
+#[derive(Serialize)]
 struct MemberJson {
     id: ServerId,
     role: MemberRole,
@@ -284,6 +309,9 @@ struct RoomJson<'a> {
     unread: u64,
     mentions: u64,
     read: Seq,
+    /// Empty unless the room is a direct conversation.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    participants: Vec<&'a str>,
 }
 
 #[derive(Serialize)]
@@ -297,6 +325,8 @@ struct HitJson<'a> {
 struct InboxItemJson<'a> {
     #[serde(flatten)]
     item: &'a InboxItem,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    thread: Option<Seq>,
     #[serde(skip_serializing_if = "Option::is_none")]
     attachment: Option<PostedFileJson<'a>>,
 }
@@ -323,6 +353,11 @@ struct EventJson<'a> {
     markup: Option<Vec<markup::Node<'a>>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     reply_to: Option<Seq>,
+    /// The first message of a reply's thread, if that is not `reply_to`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    thread: Option<Seq>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    thread_only: bool,
     /// The sequence number of the message that this event refers to.
     #[serde(skip_serializing_if = "Option::is_none")]
     of: Option<Seq>,
@@ -369,6 +404,7 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
                 quorum: *quorum,
                 text_bytes_max: *message_bytes_max,
                 auth: auth.unwrap_or_default().name(),
+                supports: peer::VERSIONS.1,
             }
         }
         Response::Opened { session, last, name } => WebSocketResponse::Opened { session: *session, last: *last, name },
@@ -402,7 +438,7 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         }
         Response::Found { id, hits } => {
             let found =
-                hits.hits.iter().map(|Hit { room, item: event }| HitJson { name: room, line: event_json(event) });
+                hits.hits.iter().map(|Hit { room, item: event }| HitJson { name: room, line: event_json(event, None) });
             WebSocketResponse::Found { id: *id, hits: found.collect(), more: hits.more }
         }
         Response::Status { id, row, .. } => WebSocketResponse::Status {
@@ -430,26 +466,35 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         Response::Account { id, told } => return frame(&AccountResponseJson::new(*id, told), out),
         Response::AlertChunks { id, page } => WebSocketResponse::AlertChunks { id: *id, page },
         Response::OwnFiles { id, page } => WebSocketResponse::OwnFiles { id: *id, page },
-        Response::Users { id, users, more } => WebSocketResponse::Users { id: *id, users, more: *more },
+        Response::Users { id, users, more } => {
+            let users = users.iter().map(|user| UserJson { user, full_name: user.full_name.as_deref() }).collect();
+            WebSocketResponse::Users { id: *id, users, more: *more }
+        }
+        Response::Typing { room, thread, user } => WebSocketResponse::Typing { room: *room, thread: *thread, user },
         Response::Messages { id, page } => {
-            let items = page.events.iter().map(event_json).collect();
+            let items =
+                page.events.iter().map(|event| event_json(event, page.presentation_at(event.position))).collect();
             WebSocketResponse::Messages {
                 id: *id,
                 items,
                 more: page.more,
                 fresh: page.fresh,
                 history: page.history.as_deref(),
+                thread: page.thread.map(|(root, following)| ThreadJson { root, following }),
             }
         }
         Response::Refused { id, code, text } => WebSocketResponse::Refused { id: *id, code: code.name(), text },
         Response::Fatal { text } => WebSocketResponse::Fatal { text },
-        Response::Item(event) => WebSocketResponse::Item(event_json(event)),
+        Response::Item(event) => WebSocketResponse::Item(event_json(event, None)),
         Response::Alerts { id, alerts, more, fresh } => {
             WebSocketResponse::Alerts { id: *id, alerts, more: *more, fresh: *fresh }
         }
         &Response::Inbox { id, page: InboxPage { ref items, cursor, more, fresh } } => {
-            let items =
-                items.iter().map(|item| InboxItemJson { item, attachment: item.file.as_deref().map(Into::into) });
+            let items = items.iter().map(|item| InboxItemJson {
+                item,
+                thread: item.thread,
+                attachment: item.file.as_deref().map(Into::into),
+            });
             WebSocketResponse::Inbox { id, items: items.collect(), cursor, more, fresh }
         }
         Response::NotificationSettings { id, settings } => {
@@ -475,7 +520,12 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
 
 /// Appends an event frame.
 pub fn encode_event(event: &RoomEvent<'_>, out: &mut Vec<u8>) {
-    frame(&WebSocketResponse::Item(event_json(event)), out);
+    encode_presented(event, None, out);
+}
+
+/// Like [`encode_event`], for an event that may have a presentation.
+pub(crate) fn encode_presented(event: &RoomEvent<'_>, presentation: Option<&Presentation>, out: &mut Vec<u8>) {
+    frame(&WebSocketResponse::Item(event_json(event, presentation)), out);
 }
 
 fn frame(message: &impl Serialize, out: &mut Vec<u8>) {
@@ -532,10 +582,12 @@ fn room_json<'a>(info: &'a RoomInfo, own: &OwnMessages) -> RoomJson<'a> {
         unread: info.unread.0,
         mentions: info.unread.1,
         read: info.last_read(own),
+        participants: if info.privacy == Privacy::Direct { participants_of(&info.name) } else { Vec::new() },
     }
 }
 
-fn event_json<'a>(event: &'a RoomEvent<'_>) -> EventJson<'a> {
+fn event_json<'a>(event: &'a RoomEvent<'_>, presentation: Option<&Presentation>) -> EventJson<'a> {
+    let place = event.reply_to().map(|parent| ThreadPlace::of(parent, presentation));
     let RoomEvent { room, position, seq, lamport, time_ms, session, client_seq, user, what } = event;
     let base = EventJson {
         room: *room,
@@ -551,6 +603,8 @@ fn event_json<'a>(event: &'a RoomEvent<'_>) -> EventJson<'a> {
         text: None,
         markup: what.text().and_then(markup::parse),
         reply_to: event.reply_to(),
+        thread: place.map(|place| place.root).filter(|root| Some(*root) != event.reply_to()),
+        thread_only: place.is_some_and(|place| place.is_thread_only),
         of: None,
         person: None,
         standing: None,

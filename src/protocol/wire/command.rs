@@ -159,6 +159,7 @@ fn encode_parts(head: &OperationHeader, user: &str, operation: &Operation<'_>, o
         }
         Operation::Ping { room, ping } => write_command(kind, (head, user, room, ping), out),
         Operation::ConfigureAlerts { room, change } => write_command(kind, (head, user, room, change), out),
+        Operation::Personal { change } => write_command(kind, (head, user, change), out),
         Operation::Create { room, or_find } => write_command(kind, (head, user, room, or_find), out),
         Operation::Join { room } => write_command(kind, (head, user, room), out),
         Operation::Leave { room } => write_command(kind, (head, user, room), out),
@@ -347,6 +348,10 @@ fn parse_operation(kind: u16, body: &[u8]) -> Result<Option<SequencedOperation<'
         OperationKind::ConfigureAlerts => {
             let (head, user, room, change) = read_body(body, "alert settings")?;
             (head, user, Operation::ConfigureAlerts { room, change })
+        }
+        OperationKind::Personal => {
+            let (head, user, change) = read_body(body, "personal change")?;
+            (head, user, Operation::Personal { change })
         }
         OperationKind::Create => {
             let (head, user, room, or_find) = read_body(body, "create")?;

@@ -9,7 +9,7 @@ pub(crate) use crate::chat::command::KeyId;
 use crate::chat::command::{Command, LeaderCommand};
 pub(crate) use crate::chat::recall::Sought;
 pub(crate) use crate::chat::versions::Slot;
-use crate::model::{Amendment, MARKED_DONE_TAG, Notice, Operation, RoomEvent};
+use crate::model::{Amendment, MARKED_DONE_TAG, Notice, Operation, RoomEvent, ThreadPlace};
 use crate::types::{Lamport, Part, Position, RoomId, Seq};
 
 /// How an event names earlier messages of its room. The two highest bits are the kind. This is part of the index format.
@@ -106,7 +106,7 @@ pub(crate) struct Link {
     /// The position and message number of the event itself.
     pub position: Position,
     pub seq: Seq,
-    /// For a version, its id. For a reaction, a hash of its user and text.
+    /// For a version, its id. For a reaction, a hash of its user and text. For a reply, a hash of its user.
     pub detail: u64,
     pub kind: LinkKind,
 }
@@ -159,7 +159,10 @@ pub(crate) fn links(payload: &[u8]) -> Vec<(Part, Link)> {
                 add(room, to, LinkKind::of_version(&notice), stamp.lamport.0);
             }
             if let Some(parent) = notice.reply_to() {
-                add(room, Reference::number(parent), LinkKind::Reply, 0);
+                let root = ThreadPlace::of(parent, command.presentation().map(|it| &**it)).root;
+                for to in [parent].into_iter().chain((root < parent).then_some(root)) {
+                    add(room, Reference::number(to), LinkKind::Reply, Slot::of(user, "").bits() as u64);
+                }
             }
         }
     }
@@ -182,6 +185,11 @@ fn describe(user: &str, amendment: &Amendment<'_>) -> (LinkKind, u64) {
         Amendment::Pinned(false) => LinkKind::Unpin,
     };
     (kind, 0)
+}
+
+/// Returns the thread that a command of an entry names, if it posts a reply.
+pub(crate) fn thread_root(payload: &[u8], part: Part) -> Option<Seq> {
+    command_at(payload, part)?.1.operation()?.act.reply().map(|(.., place)| place.root)
 }
 
 /// Builds the event that a command of an entry has produced. Also returns the size of its presentation, in bytes.

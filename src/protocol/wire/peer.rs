@@ -15,7 +15,7 @@ use crate::config::SettingSet;
 use crate::consensus::message::{ClusterMessage, Heartbeat, SenderIdentity};
 use crate::limits;
 use crate::model::{AuthMode, ChangeError, MemberChange, MemberList};
-use crate::types::{Blob, GroupId, LogIndex, Term};
+use crate::types::{Blob, GroupId, LogIndex, RoomId, Seq, Term};
 
 /// The lowest and highest supported peer protocol versions. The lowest is the version of the first release. The highest
 /// is also the highest feature level that this build supports, so it must be raised when a command kind is added.
@@ -129,6 +129,8 @@ pub enum PeerMessage {
     Health(Box<HealthMessage>),
     /// A request for the wall clock, or its response. Requires version 8.
     Clock(ClockMessage),
+    /// A user of the sending server is typing. Requires version 8.
+    Typing { room: RoomId, thread: Option<Seq>, user: Arc<str> },
 }
 
 /// What a server tells the others about its cluster-wide settings.
@@ -172,6 +174,7 @@ pub fn encode_message(message: &PeerMessage, out: &mut Vec<u8>) {
             | PeerMessage::File(_)
             | PeerMessage::Home(_)
             | PeerMessage::Health(_)
+            | PeerMessage::Typing { .. }
             | PeerMessage::Presence { .. } => false,
         };
         if !used_fast_path {

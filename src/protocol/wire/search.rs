@@ -48,7 +48,7 @@ impl Pattern {
 pub struct PreparedQuery {
     words: Vec<Pattern>,
     user: Option<String>,
-
+    needs_file: bool,
     /// The rooms to search, in ascending order. `None` means all rooms.
     rooms: Option<Vec<RoomId>>,
     since_ms: u64,
@@ -74,7 +74,7 @@ impl PreparedQuery {
         PreparedQuery {
             words,
             user,
-
+            needs_file: false,
             rooms,
             since_ms: search.since_ms,
             before,
@@ -86,6 +86,12 @@ impl PreparedQuery {
     /// Makes the time range work on a log whose time has been set back.
     pub(crate) fn across(self, time_resets: &TimeResets) -> PreparedQuery {
         PreparedQuery { time_resets: time_resets.clone(), ..self }
+    }
+
+    /// Limits the search to messages with a file.
+    pub(crate) fn restrict_to_files(&mut self) {
+        self.needs_file = true;
+        self.terms.push(term(TermKind::File, &[]));
     }
 
     /// Limits the search to `rooms`, which must be in ascending order. Messages in other rooms are skipped without
@@ -130,6 +136,7 @@ impl PreparedQuery {
                 && (self.since_ms..self.before.1)
                     .contains(&self.time_resets.ordered_time(stamp.lamport, stamp.time_ms))
                 && self.covers(content.room)
+                && (content.has_file() || !self.needs_file)
                 && self.user.as_ref().is_none_or(|user| *user == fold_author(content.user))
                 && self.has_words(content.texts);
             if is_match {
@@ -163,7 +170,9 @@ pub(crate) fn terms_by_room(payload: &[u8], mut add: impl FnMut(RoomId, SearchTe
         let mut add = |term| add(content.room, term);
         add(term(TermKind::User, fold_author(content.user).as_bytes()));
         add(term(TermKind::Room, &content.room.0.to_le_bytes()));
-
+        if content.has_file() {
+            add(term(TermKind::File, &[]));
+        }
         for text in content.texts {
             each_word(&fold(text), |word| {
                 add(term(TermKind::Word, word.as_bytes()));
@@ -176,7 +185,14 @@ pub(crate) fn terms_by_room(payload: &[u8], mut add: impl FnMut(RoomId, SearchTe
 struct Searchable<'a> {
     room: RoomId,
     user: &'a str,
+    /// The last one is the name of the file.
     texts: [&'a str; 4],
+}
+
+impl Searchable<'_> {
+    fn has_file(&self) -> bool {
+        !self.texts[3].is_empty()
+    }
 }
 
 /// Returns the searchable content of a command, if it has any.
@@ -210,6 +226,7 @@ enum TermKind {
     User,
     Room,
     Prefix,
+    File,
 }
 
 fn term(kind: TermKind, bytes: &[u8]) -> SearchTerm {

@@ -3,7 +3,7 @@
 use super::FoundEvent;
 use crate::model::{HistoryInfo, HistoryRange};
 use crate::protocol::wire::links::{Authorship, Slot, Sought};
-use crate::types::{Lamport, LogIndex, Position, RoomId, Seq};
+use crate::types::{Lamport, LogIndex, Position, RoomId, Seq, SessionId};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
@@ -18,6 +18,8 @@ pub enum LinkQuery {
     Text { room: RoomId, position: Position },
     /// The message that an operation is about. Its author is looked up only in the entries up to `authors_until`.
     Target { room: RoomId, sought: Sought, authors_until: LogIndex },
+    /// The thread that a message starts or belongs to.
+    Thread { room: RoomId, message: Seq },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -48,6 +50,15 @@ pub enum LinkResult {
     Edits(Vec<((RoomId, Seq), Position)>),
     Text(Option<FoundEvent>),
     Target(Option<Box<FoundTarget>>),
+    Thread(FoundThread),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct FoundThread {
+    /// The first version of its first message.
+    pub(crate) root: Seq,
+    /// The names that have written in it, each with the session and entry of its latest message there, oldest first.
+    pub(crate) writers: Vec<(String, SessionId, LogIndex)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -49,7 +49,7 @@ pub mod threads;
 pub mod writer;
 
 pub use crate::consensus::message::{HardState, Record, Recovered};
-pub(crate) use link_query::{FoundTarget, LinkQuery, LinkResult, PageEvent, Wanted};
+pub(crate) use link_query::{FoundTarget, FoundThread, LinkQuery, LinkResult, PageEvent, Wanted};
 
 use std::sync::Arc;
 

@@ -32,7 +32,7 @@ pub struct Inboxes {
 
 impl Inboxes {
     /// Applies an event. Returns whether it has notified the account of its own sender.
-    pub fn apply(&mut self, step: &Step<'_>, is_alert: bool, counts: &mut Coverage) -> bool {
+    pub fn apply(&mut self, step: &Step<'_>, is_alert: bool, followers: &[usize], counts: &mut Coverage) -> bool {
         let Step { room, event, sender, .. } = *step;
         let Some(text) = event.what.text() else { return false };
         let writer = sender.account.filter(|_| sender.kind == Kind::Login && !step.is_escalation);
@@ -53,6 +53,11 @@ impl Inboxes {
         } else if room.is_direct && mention != Some(None) {
             let others = [Some(0), Some(1)].into_iter().filter(|it| *it != sender.account && Some(*it) != mention);
             wanted.extend(others.map(|account| (account, InboxReason::Direct)));
+        }
+        for account in followers.iter().copied().map(Some) {
+            if !wanted.iter().any(|(other, _)| other.is_none() || *other == account) {
+                wanted.push((account, InboxReason::Message));
+            }
         }
         let (index, id, seq) = (step.now.index, event.lamport, event.subject());
         for (account, reason) in wanted {

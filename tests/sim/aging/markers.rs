@@ -28,6 +28,8 @@ pub struct Markers {
     evicted: BTreeMap<RoomId, Seq>,
     losers: BTreeSet<usize>,
     own: BTreeMap<(usize, RoomId), OwnMessages>,
+    /// The highest marker that was set back. The account's own messages up to it may count as unread.
+    rewound: BTreeMap<(usize, RoomId), Seq>,
 }
 
 /// Returns the account that has the most entries. A tie goes to the newest account.
@@ -51,6 +53,12 @@ impl Markers {
             self.own.insert(key, OwnMessages { since: index, ..own });
         }
         *marker
+    }
+
+    pub fn rewind(&mut self, key: (usize, RoomId), seq: Seq) {
+        let (before, highest) =
+            (self.markers.insert(key, seq).unwrap_or_default(), self.rewound.entry(key).or_default());
+        *highest = before.max(*highest);
     }
 
     /// Evicts a marker other than `newest` if the table is over its capacity.
@@ -100,11 +108,13 @@ impl Markers {
             let last = room.messages.values().rfind(|it| it.index <= at.index).map_or(Seq(0), |it| it.event.seq);
             let read = self.last_read(account, room).unwrap_or(last);
             let own = self.own.get(&(account, room.id)).map_or(&[][..], |own| &own.numbers);
-            let later = || (read.0 + 1..=last.0).map(Seq).filter(|seq| !own.contains(seq));
+            let is_shown = |seq: &Seq| !matches!(room.messages[seq].thread, Some((_, true)));
+            let later = || (read.0 + 1..=last.0).map(Seq).filter(|seq| !own.contains(seq) && is_shown(seq));
+            let rewound = own.iter().filter(|seq| **seq > read && Some(*seq) <= self.rewound.get(&(account, room.id)));
             let expected = later().filter(|seq| !room.is_deleted(*seq, at)).count() as u64;
             // A message that is hidden through its key or through the message that it quotes still counts.
             let unlisted = later().filter(|seq| room.is_deleted(*seq, at) && room.messages[seq].is_unlisted);
-            let slack = (unlisted.count() + own.len().saturating_sub(EXACT_OWN_MESSAGES_MAX)) as u64;
+            let slack = (unlisted.count() + rewound.count() + own.len().saturating_sub(EXACT_OWN_MESSAGES_MAX)) as u64;
             let is_right = (expected..=expected + slack).contains(&actual);
             ensure!(
                 is_right,

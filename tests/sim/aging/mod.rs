@@ -6,7 +6,7 @@
 //! | `principals`, `workload` | who the users are, and what they send |
 //! | `writers`, `readers` | send operations until they are acknowledged, and queries once |
 //! | `model`, `room`, `timeline` | follow the committed log: permissions, versions and deletions, what a client shows |
-//! | `alerts`, `inboxes`, `keys`, `markers` | the tables whose eviction users can see |
+//! | `alerts`, `inboxes`, `keys`, `markers`, `threads` | the tables whose eviction users can see |
 //! | `reads`, `pages` | compare responses with the model |
 
 mod alerts;
@@ -19,6 +19,7 @@ mod principals;
 mod readers;
 mod reads;
 mod room;
+mod threads;
 mod timeline;
 mod workload;
 mod writers;

@@ -2,17 +2,19 @@
 //!
 //! A replica of the real state machine supplies the result and the events of each command. Its state is read only where the
 //! manual allows several outcomes: whether a deletion or an alert follows a link through an expired message, when the
-//! inbox items of a deleted message free their space, and where an evicted read marker resumes.
+//! inbox items of a deleted message free their space, where an evicted read marker resumes, and who still follows an
+//! old thread.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use syncnet::chat::command::{Change, Command, LeaderCommand, ServerCommand, Stamp};
 use syncnet::chat::{OperationStatus, Reply, State};
 use syncnet::consensus::message::{Entry, EntryKind};
+use syncnet::internals::{PersonalChange, notified_accounts, thread_place};
 use syncnet::model::{Amendment, ErrorCode, EventKind, Operation, Outcome, RoomEvent};
 use syncnet::protocol::wire::auth::key_id;
 use syncnet::protocol::wire::entry;
-use syncnet::types::{AccountId, LogIndex, RoomId, SessionId};
+use syncnet::types::{AccountId, ClientSeq, LogIndex, RoomId, Seq, SessionId};
 
 use super::EDIT_WINDOW_MS;
 use super::alerts::Alerts;
@@ -21,6 +23,7 @@ use super::keys::Keys;
 use super::markers::Markers;
 use super::principals::{ACCOUNTS, PRINCIPALS, Principal};
 use super::room::{Message, Moment, Room};
+use super::threads::{self, Threads};
 use super::timeline::amendment_of;
 use crate::sim::coverage::Coverage;
 
@@ -31,6 +34,7 @@ pub struct Tables {
     pub inboxes: Inboxes,
     pub keys: Keys,
     pub markers: Markers,
+    threads: Threads,
     trimmed: LogIndex,
 }
 
@@ -60,13 +64,16 @@ pub struct Model {
     replica: State,
     sessions: BTreeMap<SessionId, &'static Principal>,
     closed: BTreeSet<SessionId>,
+    /// The operations without an event that were applied. A retry has the same result and no effect.
+    done: BTreeSet<(SessionId, ClientSeq)>,
     /// The index in `ACCOUNTS` of each account.
     accounts: BTreeMap<AccountId, usize>,
 }
 
 impl Model {
     pub fn new(capacity: usize) -> Model {
-        let (index, set_up_at, rooms, sent_keys, time_ms, tables, sessions, closed, accounts) = Default::default();
+        let (index, set_up_at, rooms, sent_keys, time_ms, tables, sessions, closed, done, accounts) =
+            Default::default();
         let (history, replica) = (vec![Tables::default()], State::new());
         Model {
             index,
@@ -80,6 +87,7 @@ impl Model {
             replica,
             sessions,
             closed,
+            done,
             accounts,
         }
     }
@@ -156,19 +164,16 @@ impl Model {
                 self.accounts.extend(ACCOUNTS.iter().position(|name| *name == it.name).map(|number| (account, number)));
             }
             (Command::Server(ServerCommand::Seen { marks }), _) => {
-                for (account, room, seq) in marks {
-                    let (key, stored) =
-                        ((self.accounts[account], *room), self.replica.read_markers().of(*account, *room));
-                    let marker = self.tables.markers.advance(key, (*seq, stored.unwrap_or_default()), self.index);
-                    self.tables.markers.evict(key, &self.rooms, self.capacity, counts);
-                    self.tables.inboxes.mark_read(key.0, *room, marker);
-                }
+                marks.iter().for_each(|mark| self.mark_read(*mark, counts));
             }
             (Command::Leader(LeaderCommand::Trim { index }), _) => {
                 self.tables.trimmed = self.tables.trimmed.max(*index)
             }
-            (_, Reply::Act { session, fate: OperationStatus::Outcome(outcome), .. }) => {
+            (_, Reply::Act { session, seq, fate: OperationStatus::Outcome(outcome) }) => {
                 match (command.operation().map(|it| &it.act), outcome) {
+                    (Some(Operation::Personal { change }), Outcome::Done) if self.done.insert((*session, *seq)) => {
+                        self.change_personal(self.sessions[session], change, counts);
+                    }
                     (Some(Operation::Close), _) => self.closed.extend([*session]),
                     (operation, &Outcome::Room { room: id, .. }) if !applied.items.is_empty() => {
                         let is_direct = matches!(operation, Some(Operation::Gather { .. }));
@@ -184,6 +189,29 @@ impl Model {
             self.event(command, &event.into_owned(), counts)?;
         }
         Ok(())
+    }
+
+    fn mark_read(&mut self, (account, room, seq): (AccountId, RoomId, Seq), counts: &mut Coverage) {
+        let (key, stored) = ((self.accounts[&account], room), self.replica.read_markers().of(account, room));
+        let marker = self.tables.markers.advance(key, (seq, stored.unwrap_or_default()), self.index);
+        self.tables.markers.evict(key, &self.rooms, self.capacity, counts);
+        self.tables.inboxes.mark_read(key.0, room, marker);
+    }
+
+    fn change_personal(&mut self, principal: &Principal, change: &PersonalChange, counts: &mut Coverage) {
+        let (&id, &account) = self.accounts.iter().find(|(_, it)| Some(**it) == principal.account).expect("an account");
+        match *change {
+            PersonalChange::Follow { room, thread, is_on } => {
+                self.tables.threads.choose((room, thread, is_on, account), self.index, self.capacity);
+                counts.increment("threads followed or unfollowed");
+            }
+            PersonalChange::MarkUnread { room, seq } => {
+                self.mark_read((id, room, Seq(seq.0 - 1)), counts);
+                self.tables.markers.rewind((account, room), Seq(seq.0 - 1));
+                counts.increment("messages marked as unread");
+            }
+            _ => {}
+        }
     }
 
     fn event(
@@ -208,6 +236,10 @@ impl Model {
                     "alerts escalated"
                 });
                 message.quotes = Some(*seq);
+            }
+            message.thread = command.operation().and_then(|operation| thread_place(&operation.act));
+            if let Some((parent, (root, _))) = event.reply_to().zip(message.thread) {
+                counts.increment(threads::check_root(room, parent, root, now)?);
             }
             counts.increment(room.post(message, now)?);
         } else if let Some((amendment @ (Amendment::Text(_) | Amendment::Deleted), author)) =
@@ -245,10 +277,14 @@ impl Model {
         let alert = room.messages.get(&seq).and_then(|it| it.quotes).filter(|_| is_escalation);
         let Some(sender) = author.or_else(|| room.messages[&alert?].author) else { return Ok(()) };
         let step = Step { room, event, sender, is_escalation, now, capacity: self.capacity };
-        let Tables { alerts, inboxes, markers, .. } = &mut self.tables;
+        let Tables { alerts, inboxes, markers, threads, .. } = &mut self.tables;
         let is_alert = alerts.apply(&step, &self.replica, counts)?;
         inboxes.items.retain(|item| !self.replica.is_deleted(item.room, item.seq));
-        if !inboxes.apply(&step, is_alert, counts) && room.messages.get(&event.seq).is_some_and(Message::is_post) {
+        let notified = Vec::from_iter(notified_accounts(&self.replica, event).iter().map(|id| self.accounts[id]));
+        let followers = threads.apply(&step, &notified, counts);
+        if !inboxes.apply(&step, is_alert, &followers, counts)
+            && room.messages.get(&event.seq).is_some_and(Message::is_post)
+        {
             markers.post(&step);
         }
         Ok(())

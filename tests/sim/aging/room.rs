@@ -16,6 +16,8 @@ pub struct Message {
     pub author: Option<&'static Principal>,
     /// The message that an escalation or a reminder quotes.
     pub quotes: Option<Seq>,
+    /// For a reply, the first message of its thread, and whether it stays out of the timeline.
+    pub thread: Option<(Seq, bool)>,
     pub deleted_at: Option<LogIndex>,
     /// Whether it was deleted together with more messages than a table holds, or as the quote of an expired message.
     pub is_unlisted: bool,
@@ -61,13 +63,14 @@ impl Message {
         author: Option<&'static Principal>,
         sent_key: Option<String>,
     ) -> Message {
-        let (quotes, deleted_at, is_unlisted, deleted_event, links, edits) = Default::default();
+        let (quotes, thread, deleted_at, is_unlisted, deleted_event, links, edits) = Default::default();
         let id = event.id();
         Message {
             event: event.clone(),
             index,
             author,
             quotes,
+            thread,
             deleted_at,
             is_unlisted,
             deleted_event,
@@ -218,7 +221,9 @@ impl Room {
     }
 
     pub fn replies(&self, versions: &[Seq], at: Moment) -> Vec<Seq> {
-        let replies = self.retained(at).filter(|it| it.reply_to().is_some_and(|parent| versions.contains(&parent)));
+        let root = |reply: &RoomEvent<'_>| self.messages[&reply.seq].thread.map(|(root, _)| root);
+        let replies = self.retained(at).filter(|it| it.reply_to().is_some());
+        let replies = replies.filter(|it| [it.reply_to(), root(it)].iter().flatten().any(|it| versions.contains(it)));
         replies.map(|reply| reply.seq).filter(|seq| !self.is_deleted(*seq, at)).collect()
     }
 }

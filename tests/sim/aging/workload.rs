@@ -1,6 +1,6 @@
 //! Generates random operations and queries. Half of them concern recent messages, and the others messages of any age.
 
-use syncnet::internals::{HistoryAnchor, HistoryRange};
+use syncnet::internals::{HistoryAnchor, HistoryRange, PersonalChange, thread_only};
 use syncnet::model::{
     Amendment, MessageQuery, Notice, Operation, Request, RoomChange, RoomRole, Search, Selection, StartAt, StopAt,
 };
@@ -54,12 +54,27 @@ pub fn operation(model: &mut Model, principal: &Principal, rng: &mut Rng) -> Ope
             false => Operation::Place { room, person: ACCOUNTS[2].into(), standing: is_on.then_some(RoomRole::Muted) },
         };
     }
+    if principal.kind == Kind::Login
+        && rng.chance(8)
+        && let Some(change) = personal_change(model, principal, rng)
+    {
+        return Operation::Personal { change: change.into() };
+    }
     let mention = if rng.chance(15) { pick(rng, &[" @ann", " @bob", " @eve", " @all"]) } else { "" };
     let text = format!("{} {}{mention}", pick(rng, &WORDS), model.sent_keys.len());
     let operation = message_operation(model, principal, text.clone(), rng);
     let key = if let Operation::Notify { notice, .. } = &operation { &*notice.key } else { "" };
     model.sent_keys.insert(text, key.to_string());
     operation
+}
+
+fn personal_change(model: &Model, principal: &Principal, rng: &mut Rng) -> Option<PersonalChange> {
+    let room = room(model, principal.account, rng);
+    let (thread, _) = message(model, room, rng, |it| it.thread.is_some())?.thread?;
+    Some(match rng.chance(70) {
+        true => PersonalChange::Follow { room: room.id, thread, is_on: rng.chance(40) },
+        false => PersonalChange::MarkUnread { room: room.id, seq: message(model, room, rng, |_| true)?.event.seq },
+    })
 }
 
 fn message_operation(model: &Model, principal: &Principal, text: String, rng: &mut Rng) -> Operation<'static> {
@@ -72,6 +87,7 @@ fn message_operation(model: &Model, principal: &Principal, text: String, rng: &m
     let target = message(model, room, rng, |it| match roll {
         // Taking a reminder's post affects an alert only while the reminder is set, which the model does not follow.
         58..68 => it.quotes.is_none() || it.event.what.text().is_some_and(|text| text.starts_with('@')),
+        33..37 if room.messages.values().any(|it| it.thread.is_some()) => it.thread.is_some(),
         _ if is_any => true,
         ..33 => it.event.user.starts_with(principal.name),
         72.. => it.author.is_some_and(|author| principal.controls(author)),
@@ -86,7 +102,10 @@ fn message_operation(model: &Model, principal: &Principal, text: String, rng: &m
         ..12 => return notify(notice),
         12..25 => return notify(Notice { key: pick(rng, &KEYS).into(), ..notice }),
         25..33 => return notify(Notice { key: target.id().into(), ..notice }),
-        33..40 => return notify(Notice { priority: 3, ..notice }.replying_to(Some(target.seq))),
+        33..40 => {
+            let reply = notify(Notice { priority: 3, ..notice }.replying_to(Some(target.seq)));
+            return if rng.chance(50) { thread_only(reply) } else { reply };
+        }
         40..50 => Amendment::Reaction(pick(rng, &["+1", "eyes"]).into(), rng.chance(70)),
         50..58 => Amendment::Pinned(rng.chance(70)),
         58..68 => pick(rng, &[Amendment::Taken, Amendment::Released, Amendment::Settled]),

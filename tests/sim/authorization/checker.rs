@@ -225,6 +225,7 @@ impl Checker {
         time_ms: u64,
     ) -> Result<&'static str, String> {
         let credential = *self.sessions.get(&head.session).ok_or("the session was never opened")?;
+        let operation = if let Operation::Presented { post, .. } = operation { &**post } else { operation };
         let kind = operation.event_kind();
         let text = kind
             .text()

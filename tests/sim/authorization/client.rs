@@ -151,7 +151,11 @@ impl Client {
                 // request was sent.
                 let is_hit = matches!(disclosure, Disclosure::Text { is_search_hit: true, .. });
                 let search = requests.iter().find(|(_, request)| {
-                    is_hit && matches!(request, Request::Search { .. } | Request::Messages { .. })
+                    is_hit
+                        && matches!(
+                            request,
+                            Request::Search { .. } | Request::SearchFiles { .. } | Request::Messages { .. }
+                        )
                 });
                 let applied = (search.map_or(applied.0, |(sent, _)| *sent), applied.1);
                 Read { disclosure, credentials, context, applied, requests }

@@ -2,6 +2,7 @@
 
 use serde::Deserialize;
 use serde_json::{Value, json};
+use syncnet::internals::PersonalChange;
 use syncnet::model::{
     AccountRequest, AccountResponse, AccountRole, AdminRequest, Amendment, ErrorCode, EventKind, FileRequest,
     FileResponse, HistoryCheck, Operation, Request, Response, RoomChange, RoomEvent, RoomRole,
@@ -90,6 +91,7 @@ fn native_response(response: Response) -> Decoded {
             });
             (id, disclosures)
         }
+        Response::Typing { room, .. } => (0, vec![Disclosure::Typing(room)]),
         Response::Users { id, .. } => (id, vec![Disclosure::Users]),
         Response::Who { id, users, away } if users.len() + away.len() > 0 => (id, vec![Disclosure::Members]),
         Response::HistoryChecked { id, result: HistoryCheck::Unknown } => (id, Vec::new()),
@@ -178,6 +180,12 @@ fn request_json(request: &Request) -> Option<Value> {
         Request::Search { id, search, .. } => {
             json!({"type": "search", "id": id, "words": search.words, "room": search.room})
         }
+        Request::SearchFiles { id, search, .. } => {
+            json!({"type": "search", "id": id, "words": search.words, "room": search.room, "has_file": true})
+        }
+        Request::Profiles { id, names } => json!({"type": "profiles", "id": id, "names": names}),
+        Request::Typing { room, .. } => json!({"type": "typing", "room": room}),
+        Request::WatchTyping { room } => json!({"type": "watch_typing", "room": room}),
         Request::Users { id, .. } => json!({"type": "users", "id": id}),
         Request::Alerts { id, after, watch } => json!({"type": "alerts", "id": id, "after": after, "watch": watch}),
         Request::AlertChunks { id, known, watch, .. } => {
@@ -249,6 +257,14 @@ fn operation_json(operation: &Operation<'_>) -> Option<Value> {
         Operation::SetNotificationLevel { room, level } => {
             json!({"notification_level": {"room": room, "level": level}})
         }
+        Operation::Personal { change } => match &**change {
+            PersonalChange::Follow { room, thread, is_on } => {
+                json!({"follow": {"room": room, "thread": thread, "on": is_on}})
+            }
+            PersonalChange::MarkUnread { room, seq } => json!({"mark_unread": {"room": room, "seq": seq}}),
+            PersonalChange::FullName(name) => json!({"full_name": {"name": name}}),
+            _ => return None,
+        },
         Operation::SetEscalation { room, after_ms, users } => {
             let users: Vec<_> = users.iter().map(|name| &name.shown).collect();
             json!({"escalation": {"room": room, "after_ms": after_ms, "users": users}})
@@ -317,6 +333,7 @@ fn json_response(object: &Value) -> Decoded {
         "rooms" => list("rooms").map(room).map(Disclosure::Room).collect(),
         "subscribed" if object["exists"] == true => vec![Disclosure::Room(room(object))],
         "found" => list("hits").map(|hit| event(hit, true)).collect(),
+        "typing" => vec![Disclosure::Typing(room(object))],
         "users" => vec![Disclosure::Users],
         "who" if list("here").len() + list("away").len() > 0 => vec![Disclosure::Members],
         "account" if object["name"].is_null() => vec![Disclosure::Success],

@@ -169,6 +169,8 @@ pub struct Model {
     /// the private room.
     pub former_public_names: BTreeSet<String>,
     pub levels: BTreeMap<(AccountId, RoomId), NotificationLevel>,
+    /// The accounts that have chosen to follow a thread of the room.
+    pub thread_followers: BTreeSet<(AccountId, RoomId)>,
     /// The delay and the users of each room's escalation.
     pub escalations: BTreeMap<RoomId, (u64, Vec<AccountId>)>,
     pub on_call: BTreeMap<RoomId, Vec<AccountId>>,

@@ -145,6 +145,9 @@ fn is_for(model: &Model, account: AccountId, item: &InboxItem, message: Option<&
     let kind = model.rooms[&item.room_id].kind;
     let Some(message) = message else { return item.reason == InboxReason::Invitation && kind == RoomKind::Private };
     let mentions = |name: &str| message.texts.values().any(|text| text.ends_with(&format!("@{name}")));
+    // The aging mix checks which threads an account follows.
+    let follows_a_thread = model.rooms[&item.room_id].users.contains(&account)
+        || model.thread_followers.contains(&(account, item.room_id));
     // An account does not inherit the items of a deleted one with the same name. Its id is the index of its creation.
     message.quoted_at.0 > account.0
         && match item.reason {
@@ -156,6 +159,7 @@ fn is_for(model: &Model, account: AccountId, item: &InboxItem, message: Option<&
                 mentions(name) || mentions("all") || is_fallback || is_on_call
             }
             InboxReason::Direct => kind == RoomKind::Direct,
+            InboxReason::Message if message.item.reply_to().is_some() && follows_a_thread => true,
             InboxReason::Message => model.levels.get(&(account, item.room_id)) == Some(&NotificationLevel::All),
             InboxReason::Escalation => message.escalated_to.contains(&account),
             reason => reason == InboxReason::Alert,

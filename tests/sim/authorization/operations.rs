@@ -1,6 +1,6 @@
 //! Checks successful room operations against the model, and applies them to it.
 
-use syncnet::internals::AlertChange;
+use syncnet::internals::{AlertChange, PersonalChange};
 use syncnet::model::{Name, Operation, Outcome, RoomChange, RoomRole};
 use syncnet::types::{AccountId, RoomId};
 
@@ -83,6 +83,17 @@ pub fn apply(
                 None => model.levels.remove(&(account, *room)),
             };
             Ok("notification levels set")
+        }
+        (Operation::Personal { change }, _) => {
+            let account = actor.account.ok_or("a guest changed a personal setting")?;
+            actor.require(model, Permission::ManageAccount(account))?;
+            if let PersonalChange::Follow { room, .. } | PersonalChange::MarkUnread { room, .. } = **change {
+                actor.require(model, Permission::Read(room))?;
+            }
+            if let PersonalChange::Follow { room, is_on: true, .. } = **change {
+                model.thread_followers.insert((account, room));
+            }
+            Ok("personal settings changed")
         }
         (Operation::SetEscalation { room, after_ms, users }, _) => {
             actor.require(model, Permission::Moderate(*room))?;

@@ -35,6 +35,8 @@ pub enum Disclosure {
     HistoryPage,
     /// The user directory.
     Users,
+    /// A user is typing in the room.
+    Typing(RoomId),
     /// A non-empty response to `who`.
     Members,
     /// A history check has compared an event.
@@ -84,6 +86,7 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
     });
     let (kind, is_permitted) = match &read.disclosure {
         Disclosure::Room(room) => ("rooms and events read", permits(Permission::Read(*room))),
+        Disclosure::Typing(room) => ("typing signals read", permits(Permission::Read(*room))),
         Disclosure::Lookup(room, has_details) => {
             let means = |name| holds(&|model, credential| names::means(model, credential, name, *room, context));
             let is_meant = requests.any(|request| matches!(request, Request::Lookup { name, .. } if means(name)));

@@ -5,12 +5,17 @@ use syncnet::types::{LogIndex, Seq};
 
 use super::checker::Checker;
 use super::reads::Read;
-use super::timeline::Message;
+use super::timeline::{Message, Timeline};
 
 /// Returns the message that `message` replies to.
 fn parent(message: &Message) -> Option<Seq> {
     let syncnet::model::EventKind::Notice(notice) = &message.item.what else { return None };
     notice.tags.strip_prefix("reply-to:")?.parse().ok().map(Seq)
+}
+
+/// Returns a message, the one that it replies to, the one that this replies to, and so on.
+fn ancestors<'a>(timeline: &'a Timeline, message: &'a Message) -> impl Iterator<Item = &'a Message> {
+    std::iter::successors(Some(message), |it| timeline.messages.get(&parent(it).filter(|seq| *seq < it.item.seq)?))
 }
 
 /// Returns whether a message may have been selected at some time in the range, and whether it was at all times.
@@ -37,9 +42,10 @@ pub fn check(checker: &Checker, events: &[RoomEvent<'_>], read: &Read) -> Result
     ensure!(listed.is_sorted_by(|one, next| one < next), "the messages are out of order");
     let explains = |sent: LogIndex, MessageQuery { room, selection, .. }: &MessageQuery| {
         let mut all = checker.timelines.get(room).into_iter().flat_map(|timeline| timeline.messages.values());
-        let involves_versions = |message: &Message| {
-            let parent = parent(message).and_then(|seq| checker.timelines[room].messages.get(&seq));
-            message.has_versions() || parent.is_some_and(Message::has_versions)
+        let is_connected = |message: &Message| {
+            // The aging mix checks the replies to replies.
+            let is_first = |it: &Message| *selection == Selection::Thread(it.item.seq);
+            ancestors(&checker.timelines[room], message).any(|it| it.has_versions() || is_first(it))
         };
         listed.iter().all(|(other, _)| other == room)
             && all.all(|message| {
@@ -48,7 +54,7 @@ pub fn check(checker: &Checker, events: &[RoomEvent<'_>], read: &Read) -> Result
                     && message.posted_at > checker.trimmed
                     && message.maybe_deleted_at.is_none_or(|index| index > read.applied.1);
                 // The latest version of a pinned message, and the other parts of a thread with versions, are listed too.
-                let is_possible = is_possible || involves_versions(message);
+                let is_possible = is_possible || is_connected(message);
                 if listed.contains(&(*room, message.item.seq)) { is_possible } else { !(is_certain && is_kept) }
             })
     };

@@ -1,7 +1,7 @@
 //! Generates random requests. All values come from very small pools, so that collisions are frequent. The model is used
 //! only to bias the choice toward requests that can succeed; any client may send any request.
 
-use syncnet::internals::{AlertChange, HistoryAnchor, HistoryRange, MonitorChange, Ping, PingSignal};
+use syncnet::internals::{AlertChange, HistoryAnchor, HistoryRange, MonitorChange, PersonalChange, Ping, PingSignal};
 use syncnet::model::{
     AccountChange, AccountRequest, AccountRole, AdminRequest, AlertGroup, Amendment, EventMark, GroupMember,
     IdempotencyKey, KeySecret, KeySpec, MessageQuery, Notice, NotificationLevel, Operation, Report, Request,
@@ -184,6 +184,12 @@ impl Workload<'_> {
             let request = self.notification_request(id);
             self.client.query(id, request, &mut self.checker.requests);
         }
+        if self.rng.chance(30) {
+            let room = self.room(Permission::Read);
+            let request =
+                self.pick(&[Request::Typing { room, thread: None }, Request::WatchTyping { room: Some(room) }]);
+            self.client.send(&request);
+        }
         if self.checker.requests.includes_files {
             self.send_file_requests();
         }
@@ -323,6 +329,12 @@ impl Workload<'_> {
         let room = self.room(if roll < 3 { Permission::Moderate } else { Permission::Read });
         match roll {
             _ if self.rng.chance(25) => self.alert_settings_operation(room),
+            _ if self.rng.chance(10) => {
+                let (seq, is_on) = (Seq(self.rng.between(1, 3)), self.rng.chance(70));
+                let follow = PersonalChange::Follow { room, thread: seq, is_on };
+                let all = [follow, PersonalChange::MarkUnread { room, seq }, PersonalChange::FullName("A B".into())];
+                Operation::Personal { change: self.pick(&all).into() }
+            }
             ..3 => {
                 let users = self.rng.chance(90).then(|| self.pick(USERS).into()).into_iter().collect();
                 Operation::SetEscalation { room, after_ms: self.rng.between(1_000, 3_000), users }
@@ -442,7 +454,10 @@ impl Workload<'_> {
                 let selections = [Selection::Pinned, Selection::Thread(seq), Selection::Numbers(vec![Seq(5), seq])];
                 Request::Messages { id, query: MessageQuery::new(room, self.pick(&selections)) }
             }
-            0 if id.is_multiple_of(2) => Request::Users { id, after: String::new() },
+            0 if id.is_multiple_of(2) => self.pick(&[
+                Request::Users { id, after: String::new() },
+                Request::Profiles { id, names: vec!["ann".into()] },
+            ]),
             0 if id.is_multiple_of(3) => {
                 Request::ChangedRooms { id, after: RoomId(0), within_ms: 1000, include: vec![room] }
             }
@@ -455,7 +470,11 @@ impl Workload<'_> {
             4..7 => Request::Lookup { id, name, fresh: self.rng.chance(50) },
             7 => {
                 let (words, room) = (vec![self.pick(WORDS).to_string()], self.rng.chance(30).then_some(name));
-                Request::Search { id, search: Search { words, room, ..Search::default() }, before: None }
+                let search = Search { words, room, ..Search::default() };
+                if self.checker.requests.includes_files && self.rng.chance(50) {
+                    return Request::SearchFiles { id, search, before: None };
+                }
+                Request::Search { id, search, before: None }
             }
             8 | 9 => Request::Subscribe { id, room, from: StartAt::Last(5), until: StopAt::Forever },
             _ => Request::Subscribe {

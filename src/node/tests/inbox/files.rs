@@ -78,7 +78,7 @@ fn every_form_of_a_message_has_the_url_of_its_file() {
     let event = *team.events.last().unwrap();
     let entry = team.server.node.cluster().entry(event.index).unwrap().clone();
     let found = vec![(ROOM, FoundEvent { position: event.position, seq: event.seq, entry, part: event.part })];
-    team.server.node.searches.start(context!(team.server.node), BOB, 2, &Search::default(), None);
+    team.server.node.searches.start(context!(team.server.node), BOB, 2, (&Search::default(), false), None);
     team.server.node.searches.on_results(context!(team.server.node), BOB, found, None);
     team.server.step(Input::Timer);
     let Some(Response::Found { hits, .. }) = team.responses(BOB).pop() else { panic!("no hits") };

@@ -70,8 +70,7 @@ impl Draft {
         }
         let link = self.link(&mut text);
         let parent = self.reply_to.trim().parse().ok().filter(|parent| *parent > 0).map(Seq);
-        let reply_tags = parent.map(|parent| with_reply_tag(parent, &self.tags));
-        let tags = tags(reply_tags.as_ref().unwrap_or(&self.tags), &mut text);
+        let tags = with_reply_tag(parent, tags(&self.tags, &mut text));
         let notice = Notice {
             title: title.into(),
             text: text.into(),

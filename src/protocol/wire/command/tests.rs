@@ -311,12 +311,13 @@ fn golden_bytes_of_a_presented_post() {
         is_markdown: true,
         text_bytes: Some(2),
         replaces_link: false,
+        thread: Some(crate::model::ThreadPlace { root: Seq(5), is_thread_only: true }),
     });
     let presented =
         |post: Operation<'static>| Operation::Presented { post: post.into(), presentation: presentation.clone() };
     let post = Operation::Post { room: RoomId(1), text: "t".into(), dedup: None };
     let command = operation_command(presented(post.clone()));
-    let golden = "1a000100 3d000000 01 01 016c 01 0175 016d 01016800 0162 0169 01016500 0176 01016e0175 0169 01 0102 00 \
+    let golden = "1a000100 40000000 01 01 016c 01 0175 016d 01016800 0162 0169 01016500 0176 01016e0175 0169 01 0102 00 010501 \
                   1a 01000100 12000000 fb2c010705fc70110100 01 03416e6e 0174 00";
     assert_eq!(hex::encode(&*encode(&command)), golden.replace(' ', ""));
     assert_eq!(decode(&encode(&command)), Ok(command));
@@ -365,6 +366,21 @@ fn golden_bytes_of_alerting() {
     let command = report(Report::Alerts(AlertGroup { group: 1, subjects: vec![9], ..AlertGroup::default() }));
     assert!(hex::encode(&*encode(&command)).ends_with(&"02 01 00 000000 00 00 00 0109".replace(' ', "")));
     assert_eq!(decode(&encode(&command)), Ok(command));
+}
+
+#[test]
+fn golden_bytes_of_personal_changes() {
+    use crate::model::PersonalChange;
+    for (change, body) in [
+        (PersonalChange::Follow { room: RoomId(1), thread: Seq(7), is_on: true }, "00 01 07 01"),
+        (PersonalChange::MarkUnread { room: RoomId(1), seq: Seq(7) }, "01 01 07"),
+        (PersonalChange::FullName("A".into()), "02 0141"),
+    ] {
+        let command = operation_command(Operation::Personal { change: change.into() });
+        let body = format!("fb2c010705fc70110100 03416e6e {body}").replace(' ', "");
+        assert_eq!(hex::encode(&*encode(&command)), format!("1f000100{:02x}000000{body}", body.len() / 2));
+        assert_eq!(decode(&encode(&command)), Ok(command));
+    }
 }
 
 #[test]

@@ -31,7 +31,7 @@ use crate::storage::log::segment::{DIR_NAME, Segment};
 use crate::types::{DirectoryId, LogIndex, Lsn, RoomId};
 
 const MAGIC: &[u8; 8] = b"SYNCWRD\n";
-const VERSION: u32 = 4;
+const VERSION: u32 = 5;
 const SUFFIX: &str = ".wrd";
 const TERM_BYTES: usize = 8;
 const TERMS_PER_BLOCK: u64 = ((BLOCK - BLOCK_HEADER_BYTES) / TERM_BYTES) as u64;

@@ -9,7 +9,7 @@ use crate::chat::retention::RetentionCommand;
 use crate::consensus::members::decode_membership;
 use crate::consensus::message::{EntryKind, LogPosition};
 use crate::model::{
-    Amendment, Notice, Operation, OperationHeader, PingSignal, RoomChange, RoomRole, SequencedOperation,
+    Amendment, Notice, Operation, OperationHeader, PersonalChange, PingSignal, RoomChange, RoomRole, SequencedOperation,
 };
 use crate::protocol::wire::{Error, entry as wire_entry};
 use crate::storage::log::HardState;
@@ -284,6 +284,15 @@ fn command(command: &Command) -> Fields {
                         .number("after_ms", *after_ms)
                         .with("users", FieldValue::Rows(users.collect()))
                 }
+                Operation::Personal { change } => match &**change {
+                    PersonalChange::Follow { room, thread, is_on } => {
+                        by(if *is_on { "follow" } else { "unfollow" }).number("room", room.0).number("seq", thread.0)
+                    }
+                    PersonalChange::MarkUnread { room, seq } => {
+                        by("mark-unread").number("room", room.0).number("seq", seq.0)
+                    }
+                    PersonalChange::FullName(name) => by("full-name").text("text", &**name),
+                },
                 Operation::Ping { room, ping } => {
                     let signal = match ping.signal {
                         PingSignal::Success => "success",

@@ -130,6 +130,8 @@ pub(super) struct HistoryRequest {
 pub(super) enum Purpose {
     /// Shows the messages, or this note if there are none.
     Show(&'static str),
+    /// Show the thread that this message starts or belongs to.
+    Thread(Seq),
     Pin(Seq),
     /// Unpins the pinned message that contains these words.
     Unpin(String),

@@ -9,11 +9,6 @@ use crate::client::core::calls::{Query, Ticket};
 use crate::model::{Amendment, MessagePage, MessageQuery, Operation, Selection, is_bot};
 use crate::types::{RoomId, Seq};
 
-/// Returns the message that a reply refers to. Threads are flat, so that of a reply is its own parent.
-fn thread_of(message: &Message) -> Seq {
-    message.item.reply_to().unwrap_or(message.first)
-}
-
 impl ChatModel {
     pub(super) fn execute_message_command(&mut self, command: MessageCommand, was_deferred: bool) {
         match command {
@@ -23,7 +18,7 @@ impl ChatModel {
             },
             MessageCommand::Thread(words) => {
                 if let Some((message, _)) = self.find_target(&words, None) {
-                    self.select(Selection::Thread(thread_of(&message)), Purpose::Show("the thread no longer exists"));
+                    self.show_thread(message.item.reply_to().unwrap_or(message.first));
                 }
             }
             MessageCommand::Pin(words) => {
@@ -72,13 +67,17 @@ impl ChatModel {
         }
     }
 
-    /// Posts a reply. It mentions the author of the message, who is otherwise not notified.
+    /// Posts a reply. It mentions the author of the message, who may be a guest or have unfollowed the thread.
     fn post_reply(&mut self, message: &Message, text: &str, was_deferred: bool) {
         let is_direct = self.rooms.joined.get(&message.item.room).is_some_and(|room| room.is_direct);
         let needs_mention = !is_direct && message.item.user != self.name && !is_bot(&message.item.user);
         let text = if needs_mention { format!("@{} {text}", message.item.user) } else { text.to_string() };
         self.note(&format!("replying to \"{}\"", render::excerpt(&message.text())));
-        self.post(text, Some(thread_of(message)), was_deferred);
+        self.post(text, Some(message.first), was_deferred);
+    }
+
+    fn show_thread(&mut self, first: Seq) {
+        self.select(Selection::Thread(first), Purpose::Thread(first));
     }
 
     fn select(&mut self, selection: Selection, purpose: Purpose) {
@@ -99,8 +98,19 @@ impl ChatModel {
         }
         let MessageRequest { room, purpose, received } = request;
         match purpose {
+            // A reply names only the message that it answers, which may be a reply too.
+            Purpose::Thread(seq)
+                if let Some(parent) =
+                    received.events.first().filter(|it| it.seq == seq).and_then(|it| it.reply_to())
+                    && self.rooms.current == Some(room) =>
+            {
+                self.show_thread(parent)
+            }
+            Purpose::Thread(_) if received.events.is_empty() && received.fresh => {
+                self.note("the thread no longer exists")
+            }
             Purpose::Show(note) if received.events.is_empty() && received.fresh => self.note(note),
-            Purpose::Show(_) => {
+            Purpose::Show(_) | Purpose::Thread(_) => {
                 self.show_selection(&received);
                 if let Some(joined) = self.rooms.joined.get_mut(&room) {
                     received.messages().for_each(|(event, _)| joined.paged.get_or_insert_default().include(&event));

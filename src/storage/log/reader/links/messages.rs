@@ -2,12 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use super::family::{families, family};
-use super::fold::occurrences;
+use super::family::families;
 use super::room::{Loaded, RoomReader};
 use super::rows::Interruption;
+use super::thread;
 use crate::limits;
-use crate::protocol::wire::links::{LinkKind, Reference};
 use crate::storage::log::disk::Disk;
 use crate::storage::log::{LinkResult, Wanted};
 use crate::types::{LogIndex, Position, Seq};
@@ -19,7 +18,7 @@ pub(super) fn select<D: Disk>(
 ) -> Result<LinkResult, Interruption> {
     let numbers = match wanted {
         Wanted::Numbers(numbers) => numbers.clone(),
-        Wanted::Thread(parent) => thread(room, *parent)?,
+        Wanted::Thread(parent) => thread::messages(room, *parent)?,
         Wanted::LatestVersions(numbers) => {
             let messages = load(room, numbers.iter().copied())?;
             latest_versions(room, &Vec::from_iter(&messages))?
@@ -72,16 +71,4 @@ fn latest_versions<D: Disk>(room: &mut RoomReader<'_, D>, messages: &[&Loaded]) 
         }
         families => Ok(families?.iter().filter_map(|family| Some(family.versions.last()?.seq)).collect()),
     }
-}
-
-/// Returns a message, the latest version of its occurrence, and the replies to any version of that occurrence.
-fn thread<D: Disk>(room: &mut RoomReader<'_, D>, parent: Seq) -> Result<Vec<Seq>, Interruption> {
-    let Some(message) = room.message(parent)? else {
-        let links = room.links([Reference::number(parent)], LogIndex(0), usize::MAX)?;
-        return Ok(links.iter().filter(|link| link.kind == LinkKind::Reply).map(|reply| reply.seq).collect());
-    };
-    let occurrence = occurrences(&family(room, &message)?).into_iter().find(|it| it.version(parent).is_some());
-    let occurrence = occurrence.unwrap_or_default();
-    let latest = occurrence.versions.last().map(|version| version.seq);
-    Ok(occurrence.replies.into_iter().chain(latest).chain([parent]).collect())
 }

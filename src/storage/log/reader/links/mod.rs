@@ -1,7 +1,7 @@
 //! Answers [`LinkQuery`]s.
 //!
 //! `rows` reads the amendment index, and `room` a room's events. `family` finds the versions of a message, which `fold`
-//! groups as clients do. `messages`, `page` and `target` build the results.
+//! groups as clients do. `messages`, `page`, `target` and `thread` build the results.
 
 mod family;
 mod fold;
@@ -10,6 +10,7 @@ mod page;
 mod room;
 pub(super) mod rows;
 mod target;
+mod thread;
 
 use super::{LogReader, ReadError};
 use crate::storage::log::disk::Disk;
@@ -38,6 +39,9 @@ fn try_answer<D: Disk>(reader: &mut LogReader<D>, query: &LinkQuery) -> Result<L
             Ok(LinkResult::Edits(reader.latest_edits(messages.iter().copied(), *since)?.into_iter().collect()))
         }
         LinkQuery::Text { room, position } => messages::current_text(&mut RoomReader::new(reader, *room)?, *position),
+        LinkQuery::Thread { room, message } => {
+            thread::find(&mut RoomReader::new(reader, *room)?, *message).map(LinkResult::Thread)
+        }
         LinkQuery::Target { room, sought, authors_until } => Ok(LinkResult::Target(
             target::find(&mut RoomReader::new(reader, *room)?, sought, *authors_until)?.map(Box::new),
         )),

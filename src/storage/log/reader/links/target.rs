@@ -19,7 +19,7 @@ pub(super) fn find<D: Disk>(
     authors_until: LogIndex,
 ) -> Result<Option<FoundTarget>, Interruption> {
     let message = match sought {
-        Sought::Number(seq) => room.message(*seq)?,
+        Sought::Number(seq) | Sought::Thread(seq) => room.message(*seq)?,
         Sought::Key { user, key } => replaced_by(room, user, key)?,
     };
     let Some(message) = message else { return Ok(None) };

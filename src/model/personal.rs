@@ -1,0 +1,26 @@
+//! Changes that concern only the caller's own account.
+
+use serde::{Deserialize, Serialize};
+
+use crate::types::{RoomId, Seq};
+
+/// The order of variants and fields is part of the log format.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum PersonalChange {
+    /// Starts or stops the notifications for the replies in a thread, which is named by its first message.
+    Follow { room: RoomId, thread: Seq, is_on: bool },
+    /// Sets the read marker back to before a message.
+    MarkUnread { room: RoomId, seq: Seq },
+    /// Sets the name that is shown beside the user name. An empty one removes it.
+    FullName(String),
+}
+
+impl PersonalChange {
+    pub(crate) fn room(&self) -> Option<RoomId> {
+        match *self {
+            PersonalChange::Follow { room, .. } | PersonalChange::MarkUnread { room, .. } => Some(room),
+            PersonalChange::FullName(_) => None,
+        }
+    }
+}
