@@ -1,26 +1,27 @@
-// The entry point: connects the client to the views, and the buttons and keys to their actions.
+// The entry point: connects the client to the views.
 
-import { about } from "./around/about.js";
-import { pick_recipients, show_users } from "./around/directory.js";
-import { listen, show_keys } from "./around/keys.js";
 import { Notifier, follow_choice, offer } from "./around/notify.js";
 import { Overview } from "./around/overview.js";
-import { browse_rooms, new_room } from "./around/room_dialogs.js";
 import { Search } from "./around/search.js";
-import { settings, shade } from "./around/settings.js";
-import { draw_rooms, is_listed, urgency } from "./around/sidebar.js";
-import { go_to } from "./around/switcher.js";
+import { draw_rooms } from "./around/sidebar.js";
 import { greet, greeted } from "./around/welcome.js";
 import { dialog } from "./base/dialog.js";
 import { at, is_busy, make } from "./base/dom.js";
+import { add_icons } from "./base/icons.js";
 import { is_reloading, reload_for_new_servers } from "./base/policy.js";
+import { link_rooms } from "./base/rich.js";
 import { BASE } from "./base/site.js";
 import { always } from "./base/store.js";
 import { Cluster } from "./cluster/page.js";
 import { Servers } from "./cluster/servers.js";
 import { run_command } from "./commands/run.js";
+import { load_emoji } from "./messages/emoji.js";
+import { apply_theme } from "./settings/account.js";
+import { SettingsPage } from "./settings/page.js";
+import { connect_controls } from "./shell/controls.js";
 import { RoomView } from "./shell/room_view.js";
 import { Router, link_to } from "./shell/router.js";
+import { Status } from "./shell/status.js";
 import { Chat } from "./talk/chat.js";
 import { logout_notice } from "./talk/login.js";
 import { unsubscribe } from "./talk/push.js";
@@ -44,8 +45,8 @@ const chat = new Chat({
     if (view.room) view.messages.pause(CATCH_UP_MS);
     servers.look();
     offer(chat);
-    router.resume();
     view.panel.reload();
+    return router.resume();
   },
   opened: () => {
     greeted();
@@ -60,7 +61,8 @@ const chat = new Chat({
   },
   sought: (room, position) => view.on_sought(room, position),
   paged: (room) => view.on_paged(room),
-  change_refused: (sent, reason) => view.composer.on_change_refused(sent, reason),
+  change_refused: (sent, reason) => view.active_box.on_change_refused(sent, reason),
+  opening_failed: (reason) => view.composer.keep_direct_text(reason),
   opening: () => {
     if (view.room && chat.operations.opening) router.show("messages");
     view.on_opening();
@@ -77,6 +79,7 @@ const chat = new Chat({
   rooms: () => {
     if (view.room) view.people.change(view.room);
     router.resume();
+    load_emoji();
     draw_soon();
   },
   counts: () => {
@@ -85,19 +88,22 @@ const chat = new Chat({
   },
   account: () => follow_choice(chat),
   notify: (room, notice) => notifier.tell(room, notice),
+  inbox_item: (room, item) => room === view.room && view.replies.add(item),
+  typing: () => status.draw_typing(),
   sent: () => {
     draw_outbox();
     view.messages.refresh();
+    view.panel.draw();
     overview.draw();
   },
   uploads: () => view.draw_outbox(),
   note: (text, is_output) => view.note(text, is_output),
   gone: (room, unsent) => on_gone(room, unsent),
-  quorum: async (available) => {
+  quorum: (available) => {
     draw_outbox();
     if (view.room) view.people.change(view.room);
-    await servers.look();
-    if (chat.me && available === chat.has_quorum) view.note(servers.describe_quorum());
+    if (available && chat.is_ready) view.note("Quorum restored. Sending any queued messages.");
+    servers.look();
   },
   connection: () => {
     if (!chat.link.is_up && !chat.rooms.is_loaded && chat.link.tried >= chat.link.urls.length) router.start_offline();
@@ -113,22 +119,51 @@ const chat = new Chat({
     view.note(
       "The cluster’s history has changed, probably because it was restored from a backup. Earlier messages may be gone.",
     );
-    view.composer.staging.reset();
-    view.cards.reset();
+    for (const { composer, cards } of [view, view.panel]) {
+      composer.staging.reset();
+      cards.reset();
+    }
     router.room = null;
     history.replaceState({}, "");
     draw_soon();
   },
   drafts: () => view.composer.room && view.composer.open(view.composer.room),
 });
-const servers = new Servers(chat);
+/** @type {Servers} */
+const servers = new Servers(chat, () => {
+  status.draw();
+  if (router.view === "settings") settings.draw(router.section);
+});
+const settings = new SettingsPage(chat, servers);
+/** @type {Status} */
+const status = new Status(chat, servers, {
+  show_cluster: () => router.show("cluster"),
+  show_notifications: () => command_views.show_notifications(),
+  open_thread: () => view.panel.thread,
+});
 const cluster = new Cluster(chat);
 const overview = new Overview(chat, link_to);
-const search = new Search(chat, () => view.panel.close());
+const search = new Search(chat, () => {
+  view.panel.close();
+  view.people.toggle(false);
+});
 /** @type {RoomView} */
-const view = new RoomView(chat, (room, name, rest) => run_command({ chat, views: command_views, room, name, rest }));
+const view = new RoomView(
+  chat,
+  (room, name, rest) => run_command({ chat, views: command_views, room, name, rest }),
+  () => {
+    if (view.panel.is_open) view.people.toggle(false);
+    status.draw_typing();
+  },
+);
 const notifier = new Notifier(chat, () => view.watched_room);
+/** @type {Router} */
 const router = new Router(chat, (shown) => {
+  overview.handled = null;
+  if (shown !== "messages") view.panel.close();
+  if (shown !== "messages") view.people.toggle(false);
+  if (shown === "settings") settings.draw(router.section);
+  else settings.close();
   overview.view = shown === "alerts" || shown === "inbox" ? shown : "";
   if (shown === "inbox" && chat.account && chat.is_ready) chat.inbox.reload();
   if (shown === "cluster") cluster.open();
@@ -147,11 +182,13 @@ const command_views = {
   show_inbox: () => router.show("inbox"),
   show_cluster: () => router.show("cluster"),
   show_thread: (seq) => view.room && view.panel.show(view.room, seq),
-  show_pins: () => view.room && view.panel.show(view.room, "pinned"),
+  show_pins: () => view.room && view.panel.show(view.room, null),
+  show_notifications: () => router.show("settings", "notifications"),
   cards: view.cards,
   cancel_uploads: () => {
-    view.cancel_uploads();
+    view.unsent.cancel_uploads();
     view.cards.cancel_downloads();
+    view.panel.cards.cancel_downloads();
   },
 };
 
@@ -164,7 +201,7 @@ function draw_soon() {
     is_due = false;
     // What is being pressed must stay.
     if (is_busy()) return draw_soon();
-    at("me").textContent = at("author").textContent = chat.me;
+    if (router.view === "settings") settings.draw(router.section);
     draw_rooms(chat, at("chat").hidden ? null : view.room);
     overview.draw();
     router.update_title();
@@ -196,18 +233,18 @@ async function on_renamed(room) {
  * @param {string[]} unsent
  */
 function on_gone(room, unsent) {
-  const is_open = room === view.room;
-  const texts = [...unsent, view.composer.room === room ? view.composer.text.value : ""].filter(Boolean);
+  const [is_open, boxes] = [room === view.room, [view.composer, view.panel.composer]];
+  const texts = [...unsent, ...boxes.map((box) => (box.room === room ? box.text.value : ""))].filter(Boolean);
   const lost = texts.length ? ` Unsent messages: ${texts.map((text) => `“${text}”`).join(" ")}` : "";
   const name = room.title(chat.me);
-  view.composer.staging.forget(room.id);
+  [view, view.panel].forEach(({ composer }) => composer.staging.forget(room.id));
   if (is_open) {
     view.close();
     always.set("shown", null);
     router.room = null;
     router.go_home();
     // What the user goes on typing must not land in another room.
-    view.composer.text.blur();
+    keys.stop_typing();
   }
   const cause = chat.rooms.leaving.has(room.id)
     ? `You left ${name}.`
@@ -216,60 +253,11 @@ function on_gone(room, unsent) {
   draw_soon();
 }
 
-/** Opens the switcher. */
-function jump() {
-  go_to(chat, (text) => search.show(text));
-}
-
-/** @type {Record<string, () => void>} */
-const CLICKS = {
-  go: jump,
-  find: () => search.show(),
-  pins: command_views.show_pins,
-  title: () => view.room && about(chat, view.room, command_views.show_pins),
-  details: () => CLICKS.title(),
-  who: () => document.body.classList.toggle("shows-people"),
-  settings: () => settings(chat, show_keys),
-  keys: show_keys,
-  "new-room": () => new_room(chat),
-  "new-direct": () => pick_recipients(chat),
-  "all-rooms": () => browse_rooms(chat),
-  "all-users": () => show_users(chat),
-  back: () => router.back(),
-  "back-too": () => router.back(),
-  "overview-back": () => router.back(),
-  "to-alerts": () => router.show("alerts"),
-  "to-inbox": () => router.show("inbox"),
-  "to-cluster": () => router.show("cluster"),
-  quiet: () => router.show("cluster"),
-};
-for (const [id, action] of Object.entries(CLICKS)) {
-  at(id).addEventListener("click", (event) => {
-    event.preventDefault();
-    action();
-  });
-}
-
-listen({
-  go: jump,
-  search: (is_here) => search.show(is_here && view.room ? `in:${view.room.name.replace(/.* .*/, '"$&"')} ` : undefined),
-  next: (step) => {
-    const all = [...chat.rooms.values()].filter(
-      (room) => room === view.room || (is_listed(chat, room) && (step < 0 || urgency(room))),
-    );
-    const next = all[(all.findIndex((room) => room === view.room) + step + all.length) % all.length];
-    if (next && next !== view.room) chat.subscriptions.open(next);
-  },
-  escape: () => {
-    search.close();
-    view.panel.close();
-    view.composer.focus();
-  },
-  write: () => view.composer.focus(),
-});
-
-shade();
-at("me").textContent = at("author").textContent = chat.me;
+const keys = connect_controls(chat, { router, view, search, overview, show_pins: command_views.show_pins });
+link_rooms((name) => chat.rooms.typed(name)?.name);
+add_icons();
+apply_theme();
+draw_rooms(chat, null);
 router.start();
 // The login form repeats this, but needs a server.
 if (logout_notice()) dialog("Logged out", make("p", {}, logout_notice()));
@@ -277,17 +265,22 @@ setInterval(() => chat.outbox.all.length && draw_outbox(), OUTBOX_TICK_MS);
 // Queued messages are stored, but they are sent only while a tab is open.
 addEventListener("beforeunload", (event) => {
   const is_sending = chat.outbox.waiting.some(message_of) || chat.uploads.is_active || view.composer.has_unsaved_text;
-  if (!chat.is_left && !is_reloading && is_sending) event.preventDefault();
+  if (!chat.is_left && !is_reloading() && is_sending) event.preventDefault();
 });
 addEventListener("pagehide", () => {
   if (view.room) chat.subscriptions.remember(view.room);
   if (chat.is_left) return;
-  view.composer.save_unsaved_text();
-  view.cancel_uploads();
+  view.composer.keep_direct_text("Not sent, because the page was closed while you were typing.");
+  // Other text becomes a draft of the open room, which asks before posting it.
+  if (chat.operations.opening) chat.operations.stop_waiting();
+  view.unsent.cancel_uploads();
 });
 reload_for_new_servers(chat.link, () => {
-  const has_files = view.composer.staging.has_files || chat.uploads.all.length > 0 || view.cards.is_downloading;
-  return has_files || view.composer.has_unsaved_text || document.querySelector("dialog[open] input") !== null;
+  const has_files = [view, view.panel].some(
+    ({ composer, cards }) => composer.staging.has_files || cards.is_downloading,
+  );
+  const has_form = document.querySelector("dialog[open] input, #settings-content input") !== null;
+  return has_files || chat.uploads.all.length > 0 || view.composer.has_unsaved_text || has_form;
 });
 if (!chat.account) unsubscribe();
 navigator.serviceWorker?.register(`${BASE}worker.js`).catch((error) => {

@@ -12,8 +12,16 @@ const BASE = self.registration.scope;
 async function cache_all() {
   const cache = await caches.open(CACHE);
   await cache.add(new Request(BASE, { headers: { Accept: "text/html" }, cache: "no-store" }));
-  const files = new Set((await (await cache.match(BASE)).text()).match(/(?<==")app\/[\w./]+/g));
-  await cache.addAll([...files].map((path) => new Request(BASE + path, { cache: "no-store" })));
+  await cache_files(cache);
+}
+
+/** Caches the files that the cached document names, and removes those of other versions. */
+async function cache_files(cache) {
+  const paths = (await (await cache.match(BASE)).text()).match(/(?<==")(\.\.\/)?app\/[\w./]+/g) ?? [];
+  const files = new Set(paths.map((path) => BASE + path.replace("../", "")));
+  const cached = (await cache.keys()).map(({ url }) => url).filter((url) => url.startsWith(`${BASE}app/`));
+  await cache.addAll([...files].filter((url) => !cached.includes(url)));
+  await Promise.all(cached.filter((url) => !files.has(url)).map((url) => cache.delete(url)));
 }
 
 addEventListener("install", (event) => event.waitUntil(cache_all().then(() => self.skipWaiting())));
@@ -32,10 +40,16 @@ addEventListener("fetch", (event) => {
   const is_page = event.request.mode === "navigate" && /^(?!(livez|readyz|healthz|metrics|worker\.js)$)[^/]*$/.test(path);
   if (!is_page && !path.startsWith("app/")) return;
   const key = is_page ? BASE : url;
+  // A name with a checksum always has the same content. During an upgrade, not every server has it.
+  if (/\.[0-9a-f]{8}\.\w+$/.test(path) && !is_page) {
+    return event.respondWith(caches.match(key).then((cached) => cached ?? fetch(event.request)));
+  }
   const fresh = fetch(event.request, { signal: AbortSignal.timeout(TIMEOUT) });
   const update = async (response) => {
     const copy = response.clone();
-    await (await caches.open(CACHE)).put(key, copy);
+    const cache = await caches.open(CACHE);
+    await cache.put(key, copy);
+    if (is_page) await cache_files(cache);
   };
   event.waitUntil(fresh.then((response) => response.ok && update(response)).catch(() => {}));
   const usable = fresh.then((response) => (response.status < 500 ? response : null), () => null);

@@ -316,7 +316,7 @@ fn the_haproxy_example_serves_the_cluster_even_without_a_quorum() {
     wait_until("the quorum is lost", || haproxy.status("https://chat.example.org/readyz") == "503");
     // Longer than the health checks need to take the last server out of the main backend.
     std::thread::sleep(Duration::from_secs(3));
-    assert_eq!(haproxy.status("https://chat.example.org/app/main.js"), "200");
+    assert_eq!(haproxy.status("https://chat.example.org/app/mark.svg"), "200");
 }
 
 #[test]

@@ -61,9 +61,7 @@ pub(super) fn admit<'a>(
     if !encoding.is_empty() && !encoding.eq_ignore_ascii_case("identity") {
         return Err(HttpError::new(415, "compressed", "compressed bodies are not supported: disable compression"));
     }
-    // By default, only local clients can load the web UI, because its content security policy reveals the addresses of
-    // all servers.
-    if route.is_web_ui() && !source.is_local && !access.has_remote_page {
+    if route.is_web_ui() && !access.serves_web_ui(source) {
         let text = "the web UI is only available on the server's own machine: to allow remote browsers, set \
                     `remote_page = true` in the [http] section of the server configuration";
         return Err(HttpError::new(403, "local_page", text));

@@ -42,6 +42,7 @@ pub(super) fn serve(
         // Files need the policy too, because browsers apply the policy that a service worker was served with, not
         // the page's policy.
         Route::File(file) => responder.file(file, &assets::policy(&access.servers), out),
+        Route::Generated(file) => responder.immutable_file(request, file, out),
         Route::Chat => {
             out.extend_from_slice(upgrade::accept(request)?.as_bytes());
             outgoing.push_back(ClientMessage::Hello(Codec::WebUi));

@@ -127,6 +127,7 @@ impl HttpProtocol {
         let source = RequestSource::of(request, self.peer, self.socket_address, &self.access.trust);
         let route = proxy::check_path(request, route(request), self.access.public_url.as_ref());
         (self.origin, self.endpoint) = (source.origin, route.as_ref().map_or(NO_ENDPOINT, Route::name));
+        responder.linked_file.take_if(|_| !self.access.serves_web_ui(&source));
         let admitted = admission::admit(request, route, &source, (&self.access, self.auth), gate)?;
         (self.origin, self.credential) = (admitted.origin, admitted.credential);
         let format = if let Route::Subscribe(format, _) = admitted.route { format } else { StreamFormat::LAST };

@@ -105,6 +105,14 @@ pub struct HttpAccess {
     pub client_tls: TlsMode,
 }
 
+impl HttpAccess {
+    /// By default, only local clients can load the web UI, because its content security policy reveals the addresses of all
+    /// servers.
+    fn serves_web_ui(&self, source: &RequestSource) -> bool {
+        source.is_local || self.has_remote_page
+    }
+}
+
 impl Default for HttpAccess {
     fn default() -> HttpAccess {
         let message_bytes_max = limits::MESSAGE_BYTES_DEFAULT;

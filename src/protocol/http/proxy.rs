@@ -84,7 +84,8 @@ mod tests {
             "HTTP/1.1\r\nHost: example.org",
         ];
         for proxy in proxies {
-            for target in ["GET /chat/", "POST /chat/", "POST /chat/ops", "GET /chat/ops/json", "GET /chat/app/main.js"]
+            for target in
+                ["GET /chat/", "POST /chat/", "POST /chat/ops", "GET /chat/ops/json", "GET /chat/app/mark.svg"]
             {
                 assert_eq!(check("https://example.org:8443/chat/", target, proxy), "proxy_path", "{target} {proxy}");
             }
@@ -105,6 +106,6 @@ mod tests {
             assert_eq!(check(url, "GET /chat/ops/json", sender), "no_such_path", "{sender}");
         }
         assert_eq!(check("https://example.org/", "POST /chat/key", FORWARDED), "ok");
-        assert_eq!(check("https://example.org/app/", "GET /app/main.js", FORWARDED), "ok");
+        assert_eq!(check("https://example.org/app/", "GET /app/mark.svg", FORWARDED), "ok");
     }
 }

@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 use jiff::fmt::rfc2822::DateTimePrinter;
 
+use super::assets::Generated;
 use super::error::HttpError;
 use super::publish::parameter;
 use super::request::HttpRequest;
@@ -34,6 +35,8 @@ pub struct Responder {
     pub is_cross_origin: bool,
     /// The size of the file whose range is unsatisfiable.
     pub file_size: Option<u64>,
+    /// The file that a browser without a credential has requested, and the number of directories in its path.
+    pub(super) linked_file: Option<(u64, u8)>,
     /// The time of the request, in Unix milliseconds.
     pub now_ms: u64,
 }
@@ -61,6 +64,7 @@ impl Responder {
                 && parameter(request, POLL).is_none(),
             is_cross_origin: false,
             file_size: None,
+            linked_file: linked_file(request),
             now_ms,
         }
     }
@@ -86,6 +90,24 @@ impl Responder {
         self.write_with_policy(policy, (200, content_type), body, out);
     }
 
+    /// Writes a web UI file whose content never changes, compressed if the client accepts that.
+    pub(super) fn immutable_file(self, request: &HttpRequest, file: &Generated, out: &mut Vec<u8>) {
+        let is_gzip = request.header_list("Accept-Encoding").is_some_and(|codings| accepts_gzip(&codings));
+        let body = if is_gzip { file.gzip } else { file.text.as_bytes() };
+        let headers = [
+            ("Content-Type", file.content_type),
+            ("Cache-Control", "max-age=31536000, immutable"),
+            ("Vary", "Accept-Encoding"),
+            ("Content-Length", &body.len().to_string()),
+        ];
+        self.start(200, &headers, out);
+        if is_gzip {
+            write_header("Content-Encoding", "gzip", out);
+        }
+        self.end_head(out);
+        out.extend_from_slice(if self.is_head { &[] } else { body });
+    }
+
     /// Writes a 200 response with exactly this body.
     pub fn bytes(self, content_type: &str, body: &str, out: &mut Vec<u8>) {
         self.write(200, content_type, body, out);
@@ -96,6 +118,17 @@ impl Responder {
         if self.is_sse_reconnect && rejection.status == 503 {
             let body = format!(": {}\nretry: 1000\n\n", rejection.json());
             return self.write(200, StreamFormat::Sse.content_type(), &body, out);
+        }
+        // A browser's login is known only to the web UI, which then downloads the file or says why it cannot.
+        if let Some((file, depth)) =
+            self.linked_file.filter(|_| self.wants_html && matches!(rejection.status, 401 | 403 | 404))
+        {
+            let location = format!("{}?file={file}", "../".repeat(depth.into()));
+            return self.head(
+                303,
+                &[("Location", location), ("Content-Length", "0".into()), (NO_STORE.0, NO_STORE.1.into())],
+                out,
+            );
         }
         if self.wants_html {
             return self.text(rejection.status, &rejection.text, out);
@@ -180,6 +213,21 @@ impl Responder {
     }
 }
 
+fn linked_file(request: &HttpRequest) -> Option<(u64, u8)> {
+    let ([api, v1, files, id] | [api, v1, files, id, _]) = &request.path[..] else { return None };
+    let has_credential = request.header("Authorization").is_some() || parameter(request, &["auth"]).is_some();
+    let depth = request.path.len() as u8 - u8::from(!request.has_trailing_slash);
+    ([api, v1, files] == ["api", "v1", "files"] && !has_credential).then_some((id.parse().ok()?, depth))
+}
+
+fn accepts_gzip(codings: &str) -> bool {
+    codings.split(',').any(|coding| {
+        let (name, weight) = coding.split_once(";").unwrap_or((coding, ""));
+        let is_refused = weight.trim().get(2..).and_then(|number| number.parse().ok()) == Some(0.0);
+        name.trim().eq_ignore_ascii_case("gzip") && !is_refused
+    })
+}
+
 /// Returns true for a browser's request for a script or an element, as opposed to one that opens a URL.
 fn is_from_page(request: &HttpRequest) -> bool {
     match request.header("Sec-Fetch-Dest") {
@@ -202,6 +250,7 @@ fn reason(status: u16) -> &'static str {
     match status {
         200 => "OK",
         206 => "Partial Content",
+        303 => "See Other",
         304 => "Not Modified",
         400 => "Bad Request",
         401 => "Unauthorized",

@@ -38,6 +38,7 @@ pub enum Route<'a> {
     WebUi,
     /// A web UI file: content type and content.
     File((&'static str, &'static str)),
+    Generated(&'static assets::Generated),
     /// The WebSocket chat protocol.
     Chat,
     /// Tells the web UI whether a WebSocket handshake would be admitted, which browsers do not reveal.
@@ -77,7 +78,7 @@ impl Route<'_> {
     pub fn name(&self) -> &'static str {
         match self {
             Route::Text(_) | Route::OpenApi | Route::Options | Route::Account => "info",
-            Route::WebUi | Route::File(_) => "web_ui",
+            Route::WebUi | Route::File(_) | Route::Generated(_) => "web_ui",
             Route::Chat | Route::ChatCheck => "chat",
             Route::Alerts | Route::Monitors | Route::ChangeMonitor(..) | Route::OnCall(..) => "alerts",
             Route::Destinations(_) => "destinations",
@@ -92,7 +93,7 @@ impl Route<'_> {
     }
 
     pub fn is_web_ui(&self) -> bool {
-        matches!(self, Route::WebUi | Route::File(_) | Route::Chat | Route::ChatCheck)
+        matches!(self, Route::WebUi | Route::File(_) | Route::Generated(_) | Route::Chat | Route::ChatCheck)
     }
 
     /// Returns true if the route reads an inbox, which only a token of its account may do.
@@ -104,7 +105,9 @@ impl Route<'_> {
     /// Returns true if the result depends on who the caller is.
     pub fn depends_on_caller(&self) -> bool {
         match self {
-            Route::Text(_) | Route::WebUi | Route::File(_) | Route::Chat | Route::ChatCheck => false,
+            Route::Text(_) | Route::WebUi | Route::File(_) | Route::Generated(_) | Route::Chat | Route::ChatCheck => {
+                false
+            }
             Route::OpenApi | Route::Options | Route::Status(_) | Route::Metrics => false,
             Route::Account
             | Route::Alerts
@@ -130,7 +133,7 @@ impl Route<'_> {
             Route::Text(_) | Route::OpenApi | Route::Options => true,
             Route::Status(PendingResponse::Ready | PendingResponse::TextIfReady(_)) => true,
             // WebSocket clients authenticate inside the protocol, like native clients.
-            Route::WebUi | Route::File(_) | Route::Chat | Route::ChatCheck => true,
+            Route::WebUi | Route::File(_) | Route::Generated(_) | Route::Chat | Route::ChatCheck => true,
             // Monitoring needs no token, unless the cluster hides its state from unauthenticated clients.
             Route::Status(_) | Route::Metrics => is_local || auth == AuthMode::Open,
             Route::Subscribe(..)
@@ -169,9 +172,8 @@ pub fn route(request: &HttpRequest) -> Result<Route<'_>, HttpError> {
             [] | ["cluster"] if is_browser => Route::WebUi,
             [] => Route::Text(HOME),
             ["worker.js"] => Route::File(assets::WORKER),
-            ["app", ref path @ ..] if assets::file(&path.join("/")).is_some() => {
-                Route::File(assets::file(&path.join("/")).unwrap_or_default())
-            }
+            ["app", name] if let Some(file) = assets::generated(name) => Route::Generated(file),
+            ["app", name] if let Some(file) = assets::file(name) => Route::File(file),
             ["api", "v1", "chat"] => Route::Chat,
             ["api", "v1", "alerts"] => Route::Alerts,
             ["api", "v1", "messages"] => Route::Messages,

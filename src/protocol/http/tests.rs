@@ -355,10 +355,26 @@ fn only_the_requests_of_a_page_get_no_basic_challenge() {
         (format!("{browser}Referer: http://localhost/\r\nAccept: */*\r\n"), "Bearer"),
         (format!("{browser}Origin: http://localhost\r\n"), "Bearer"),
     ] {
-        let response = closed_response("/api/v1/files/7", &headers);
+        let response = closed_response("/api/v1/files", &headers);
         let challenges = Vec::from_iter(response.lines().filter_map(|line| line.strip_prefix("WWW-Authenticate: ")));
         assert!(response.starts_with("HTTP/1.1 401 "), "{headers}{response}");
         assert_eq!(challenges, [format!("{scheme} realm=\"SyncNet\"")], "{headers}");
+    }
+}
+
+#[test]
+fn a_browser_without_a_credential_opens_a_file_in_the_web_ui() {
+    let browser = "Accept: text/html\r\n";
+    for (path, up) in [("/api/v1/files/7", "../../../"), ("/api/v1/files/7/a.png", "../../../../")] {
+        let response = closed_response(path, browser);
+        assert!(
+            response.starts_with("HTTP/1.1 303 ") && response.contains(&format!("Location: {up}?file=7\r\n")),
+            "{response}"
+        );
+        let remote = format!("{browser}X-Forwarded-For: 192.0.2.1\r\n");
+        for headers in [String::new(), format!("{browser}Authorization: Bearer wrong\r\n"), remote] {
+            assert!(closed_response(path, &headers).starts_with("HTTP/1.1 401 "), "{headers}");
+        }
     }
 }
 
@@ -432,16 +448,23 @@ fn browsers_get_the_web_ui_and_other_clients_the_endpoint_list() {
         page.next(request.as_bytes(), 0, &mut out);
         String::from_utf8_lossy(&out).into_owned()
     };
-    let fetch = |accept, path: &str| fetch_from("127.0.0.1", accept, path);
+    let fetch = |accept: &str, path: &str| fetch_from("127.0.0.1", accept, path);
     for path in ["/", "/api/v1/chat"] {
         let rejected = fetch_from("10.0.0.9", "text/html", path);
         assert!(rejected.starts_with("HTTP/1.1 403") && rejected.contains("remote_page"), "{rejected}");
     }
     let page = fetch("text/html,*/*", "/");
-    assert!(page.contains("<!doctype html>") && page.contains("connect-src 'self'") && page.contains("\"app/main.js"));
+    assert!(page.contains("<!doctype html>") && page.contains("connect-src 'self'") && page.contains("\"app/main."));
     assert!(fetch("*/*", "/").contains("/hooks/alertmanager/ROOM"));
     for file in page.split('"').filter(|part| part.starts_with("app/")) {
         assert!(fetch("*/*", &format!("/{file}")).starts_with("HTTP/1.1 200"), "{file}");
+    }
+    let script = page.split('"').find(|part| part.starts_with("app/main.")).unwrap();
+    for (codings, is_compressed) in [("br, GZIP;q=0.5", true), ("gzip; q=0", false), ("deflate", false)] {
+        let response = fetch(&format!("*/*\r\nAccept-Encoding: {codings}"), &format!("/{script}"));
+        let (head, body) = response.split_once("\r\n\r\n").unwrap();
+        assert_eq!((head.contains("Content-Encoding: gzip"), body.starts_with('\x1f')), (is_compressed, is_compressed));
+        assert!(head.contains("immutable") && head.contains("Vary: Accept-Encoding"), "{head}");
     }
 }
 

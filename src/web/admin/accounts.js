@@ -1,4 +1,4 @@
-// The dialogs in which administrators add and change accounts.
+// The section of the settings, and the dialog, in which administrators add and change accounts.
 
 import { dialog, field, form, input, labeled, select } from "../base/dialog.js";
 import { button, confirming, make } from "../base/dom.js";
@@ -42,9 +42,17 @@ const facts = ({ administrator, suspended, has_password, since }) => [
   since && `since ${date(since)}`,
 ];
 
-/** @param {Chat} chat */
-export function manage_accounts(chat) {
+/**
+ * @param {Chat} chat
+ * @returns {HTMLElement[]}
+ */
+export function users_section(chat) {
   let loaded = load_accounts(chat);
+  /** @type {() => Promise<void>} */
+  const reload = () => {
+    loaded = load_accounts(chat);
+    return list.reload();
+  };
   const filter = input({ type: "search", oninput: () => list.reload() });
   const list = new ServerList(chat, async () => {
     const accounts = await loaded;
@@ -57,7 +65,7 @@ export function manage_accounts(chat) {
       return entry(
         name,
         facts(account),
-        button("Manage", () => manage_account(chat, account), attributes),
+        button("Manage", () => manage_account(chat, account, reload), attributes),
       );
     });
     if (names.length > ROWS_MAX) rows.push(entry(`${names.length - ROWS_MAX} more`, ["Type a name to see others."]));
@@ -76,31 +84,32 @@ export function manage_accounts(chat) {
       const error = await chat.change({ type: "add_account", ...account });
       if (error) return error;
       name.value = password.value = "";
-      loaded = load_accounts(chat);
-      return list.reload();
+      return reload();
     },
   );
   const existing = make("div", { class: "stack" }, labeled("Find a user", filter), list.element);
-  dialog("Manage users", make("h3", {}, "Add a user"), add, make("h3", {}, "Accounts"), existing);
+  return [make("h3", {}, "Add a user"), add, make("h3", {}, "Accounts"), existing];
 }
 
 /**
  * @param {Chat} chat
  * @param {Account} account
+ * @param {() => void} on_change
  */
-function manage_account(chat, account) {
+function manage_account(chat, account, on_change) {
   const { name, administrator, suspended } = account;
   const status = make("p", { class: "fault", role: "alert" });
   /** @type {(change: object | string) => Promise<string | undefined>} */
   const apply = async (change) => {
     const error = await chat.change({ type: "change_account", name, change });
-    if (!error && status.isConnected) manage_accounts(chat);
+    if (!error && status.isConnected) box.close();
+    if (!error) on_change();
     return error;
   };
   /** @type {(label: string, change: object) => HTMLElement} */
   const action = (label, change) =>
     confirming(label, async () => void (status.textContent = (await apply(change)) ?? ""));
-  dialog(
+  const box = dialog(
     name,
     make("p", { class: "small" }, facts(account).filter(Boolean).join(" · ")),
     make(
@@ -118,10 +127,5 @@ function manage_account(chat, account) {
     ),
     make("h3", {}, "Logins and tokens"),
     key_list(chat, name).element,
-    make(
-      "p",
-      {},
-      button("Back to all users", () => manage_accounts(chat), { class: "plain" }),
-    ),
   );
 }

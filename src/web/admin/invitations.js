@@ -43,5 +43,5 @@ export function invitations_section(chat) {
       return list.reload();
     },
   );
-  return make("section", { id: "invitations" }, make("h3", {}, "Invitations"), create, result, list.element);
+  return make("section", { id: "invitations" }, create, result, list.element);
 }

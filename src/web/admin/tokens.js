@@ -1,12 +1,16 @@
-// The dialog in which users connect integrations, and create and revoke their tokens.
+// The section of the settings in which users connect integrations, and create and revoke their tokens.
 
-import { dialog, form, input, labeled, select } from "../base/dialog.js";
+import { form, input, labeled, select } from "../base/dialog.js";
 import { make } from "../base/dom.js";
 import { SHARED_BASE } from "../base/site.js";
 import { random } from "../base/store.js";
 import { DAY_MS, ServerList, copyable, date, encode_token, entry } from "./parts.js";
 
 /** @typedef {import("../talk/chat.js").Chat} Chat */
+
+const ONE_ADDRESS =
+  "The URL works only while its host does. Unless that is a load balancer, also give the tool the other servers’ " +
+  "addresses, or it can’t post when this one fails.";
 
 /** @type {(kind: string) => (room: string) => string} */
 const hook = (kind) => (room) => `${SHARED_BASE}hooks/${kind}/${room}`;
@@ -90,8 +94,11 @@ export function key_list(chat, name) {
   return list;
 }
 
-/** @param {Chat} chat */
-export function manage_tokens(chat) {
+/**
+ * @param {Chat} chat
+ * @returns {HTMLElement[]}
+ */
+export function integrations_section(chat) {
   const list = key_list(chat);
   const writable = [...chat.rooms.values()].filter((room) => room.privacy !== "direct" && room.may_write);
   const rooms = writable.map(({ name }) => [name, name]).sort(([a], [b]) => a.localeCompare(b));
@@ -122,7 +129,12 @@ export function manage_tokens(chat) {
     () => {
       const [{ url, advice }, room] = [INTEGRATIONS[tool.value], target.value];
       const settings = { label: bot.value.trim() || tool.value, scope: "post", rooms: [room] };
-      return create(webhook, settings, (token) => url(encodeURIComponent(room), token), advice);
+      return create(
+        webhook,
+        settings,
+        (token) => url(encodeURIComponent(room), token),
+        `${advice ?? ""} ${ONE_ADDRESS}`,
+      );
     },
   );
 
@@ -146,10 +158,9 @@ export function manage_tokens(chat) {
   });
 
   const authorship = "The tool posts under its own name, marked as a bot. It can’t read anything.";
-  dialog(
-    "Integrations and tokens",
+  return [
     make("section", {}, make("h3", {}, "Connect a tool"), make("p", { class: "small" }, authorship), connect, webhook),
     make("section", {}, make("h3", {}, "Create a token for a script"), add, result),
     make("section", {}, make("h3", {}, "Your logins and tokens"), list.element),
-  );
+  ];
 }

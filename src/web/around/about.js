@@ -10,7 +10,7 @@ import { room_notifications } from "./notification_settings.js";
 /** Leaves a room. A private one asks first, because the user can't return alone. @param {Chat} chat @param {Room} room */
 export function confirm_leave(chat, room) {
   if (room.privacy === "everybody") return chat.membership.leave(room);
-  if (room.name.endsWith(" & account notices")) return void dialog("Account notices", make("p", {}, "You can’t leave this conversation. It tells you when an administrator resets your password."));
+  if (room.participants.includes("account notices")) return void dialog("Account notices", make("p", {}, "You can’t leave this conversation. It tells you when an administrator resets your password."));
   const way_back = room.privacy === "direct" ? "You get no further messages from it until it is started again." : "You need an invitation to return.";
   const box = dialog(`Leave ${room.title(chat.me)}?`, make("p", {}, `${way_back} When the last member leaves, it is deleted with all its messages.`),
     make("p", {}, button("Leave", () => {
@@ -19,8 +19,8 @@ export function confirm_leave(chat, room) {
     })));
 }
 
-/** @param {Chat} chat @param {Room} room @param {() => void} show_pins */
-export function about(chat, room, show_pins) {
+/** @param {Chat} chat @param {Room} room @param {() => void} show_pins @param {() => void} show_people */
+export function about(chat, room, show_pins, show_people) {
   const then = (/** @type {() => void} */ does) => () => {
     box.close();
     does();
@@ -34,7 +34,7 @@ export function about(chat, room, show_pins) {
   const is_private = room.privacy === "members";
   const box = dialog(room.title(chat.me),
     room.topic && make("p", { class: "text", dir: "auto" }, ...rich(room.topic, "")),
-    make("p", { class: "buttons" }, button("Pinned messages", then(show_pins)), chat.membership.has_left(id) ? button("Join room", then(() => chat.membership.join(room)))
+    make("p", { class: "buttons" }, button("Members", then(show_people)), button("Pinned messages", then(show_pins)), chat.membership.has_left(id) ? button("Join room", then(() => chat.membership.join(room)))
       : button(room.privacy === "direct" ? "Leave conversation" : "Leave room", then(() => confirm_leave(chat, room)))),
     room.privacy !== "direct" && room.may_write && field("Topic", "Save", { value: room.topic, maxlength: 1000 }, (text) => act({ topic: { room: id, text } })),
     is_private && chat.moderates(room)

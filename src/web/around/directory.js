@@ -1,8 +1,8 @@
 // The dialogs that list all users: the directory, and the choice of people for a direct message.
 
+import { avatar } from "../base/avatar.js";
 import { dialog, form, input, labeled } from "../base/dialog.js";
 import { button, is_composing, make } from "../base/dom.js";
-import { matching_names } from "../talk/directory.js";
 import { at_names } from "../talk/operations.js";
 
 const ROWS_MAX = 100;
@@ -26,16 +26,20 @@ function user_list(chat, row) {
   /** @type {() => string[]} */
   const matches = () => {
     const names = directory.users.length ? directory.users.map(({ name }) => name) : directory.names;
-    return matching_names(names, filter.value.trim().replace(/^@/, ""));
+    return directory.matching(names, filter.value.trim().replace(/^@/, ""));
   };
   /** @type {() => void} */
   const draw = () => {
     const names = matches();
-    const online = new Set(directory.users.filter((user) => user.online && chat.is_live).map(({ name }) => name));
     const rows = names.slice(0, ROWS_MAX).map((name) => {
-      const remark = name === chat.account ? "you" : online.has(name) ? "online" : "";
-      const dot = make("span", { class: online.has(name) ? "dot" : "dot none", "aria-hidden": "true" });
-      const label = [dot, make("bdi", { class: "label" }, name), make("span", { class: "small" }, remark)];
+      const { full_name, online } = chat.profiles.with_presence(name);
+      const remark = name === chat.account ? "you" : online ? "online" : "";
+      const names = [make("bdi", {}, full_name ?? name), full_name && make("bdi", { class: "small" }, ` @${name}`)];
+      const label = [
+        avatar(name, { full_name, online, is_small: true }),
+        make("span", { class: "label" }, ...names),
+        make("span", { class: "small" }, remark),
+      ];
       return make("li", {}, ...row(name, label));
     });
     list.replaceChildren(...rows);
@@ -63,10 +67,7 @@ export function show_users(chat) {
       box.close();
       chat.operations.open_direct([name]);
     };
-    return [
-      ...label,
-      name !== chat.account && button("Message", open, { class: "plain", "aria-label": `Message ${name}` }),
-    ];
+    return [...label, button("Message", open, { class: "plain", "aria-label": `Message ${name}` })];
   });
   const box = dialog("Users", make("div", { class: "stack" }, ...parts));
 }
@@ -86,14 +87,14 @@ export function pick_recipients(chat) {
     summary.textContent = `To: ${at_names([...chosen]) || "no one"}`;
   };
   const { filter, parts, matches, draw } = user_list(chat, (name, label) => {
-    const attributes = { checked: chosen.has(name), disabled: name === chat.account, onchange: () => toggle(name) };
+    const attributes = { checked: chosen.has(name), onchange: () => toggle(name) };
     return [make("label", {}, input({ type: "checkbox", ...attributes }), ...label)];
   });
   // Enter chooses the first match. In the empty field, it opens the conversation.
   filter.addEventListener("keydown", (event) => {
     if (event.key !== "Enter" || is_composing(event) || !filter.value) return;
     event.preventDefault();
-    const name = matches().find((one) => one !== chat.account);
+    const name = matches().find((one) => one !== chat.account) ?? matches()[0];
     if (!name) return;
     if (!chosen.has(name)) toggle(name);
     filter.value = "";

@@ -145,7 +145,7 @@ export function phone_notifications(chat) {
           {},
           "The app uses only the server that you enter. Subscribe at each server, or at a load balancer, so that it still rings when one fails. It shows each message once.",
         ),
-        make("li", {}, "On an iPhone, the app rings only if you also add an ntfy relay under Destinations."),
+        make("li", {}, "On an iPhone, the app rings only if you also add an ntfy relay as a destination."),
       ),
     ];
   });

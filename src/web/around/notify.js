@@ -15,8 +15,8 @@ const WATCHING_EVERY = 1000;
 
 /** @typedef {import("../talk/chat.js").Notice} Notice @typedef {import("../talk/rooms.js").Room} Room */
 
-const is_possible = () => isSecureContext && "Notification" in window;
-const is_wanted = () => always.get("notifies", false) && is_possible() && Notification.permission === "granted";
+export const is_possible = () => isSecureContext && "Notification" in window;
+export const is_wanted = () => always.get("notifies", false) && is_possible() && Notification.permission === "granted";
 
 /** Makes Web Push follow the setting, and says so if it cannot. @param {import("../talk/chat.js").Chat} chat */
 export async function follow_choice(chat) {
@@ -24,37 +24,19 @@ export async function follow_choice(chat) {
   if (problem && is_wanted()) chat.by.note(`This browser notifies you only while this page is open: ${problem}.`);
 }
 
-/** The setting, or what would be needed for it. @param {import("../talk/chat.js").Chat} chat @param {() => void} changed */
-export function choice(chat, changed) {
-  if (!is_possible()) {
-    return [make("p", { class: "small" }, "Notifications require HTTPS, or http://localhost on the server itself.")];
-  }
-  const told = make("span", { class: "small" }, Notification.permission === "denied" ? "Notifications are blocked. Allow them in your browser’s site settings." : "");
-  const change = async (/** @type {Event} */ event) => {
-    const box = /** @type {HTMLInputElement} */ (event.target);
-    const allowed = !box.checked || (await Notification.requestPermission()) === "granted";
-    if (!allowed) told.textContent = "Notifications are blocked. Allow them in your browser’s site settings.";
-    box.checked &&= allowed;
-    always.set("notifies", box.checked);
-    offer(chat);
-    await follow_choice(chat);
-    changed();
-  };
-  const box = make("input", { type: "checkbox", id: "notifies", checked: is_wanted(), onchange: change });
-  return [make("p", { class: "line" }, box, make("label", { for: "notifies" }, "Notify me about mentions, direct messages and alerts")), told];
+/** Turns notifications on or off in this browser. @param {import("../talk/chat.js").Chat} chat @param {boolean} is_on */
+export async function choose_notifications(chat, is_on) {
+  always.set("notifies", is_on && (await Notification.requestPermission()) === "granted");
+  offer(chat);
+  await follow_choice(chat);
 }
 
 /** Offers notifications until the user has decided. @param {import("../talk/chat.js").Chat} chat */
 export function offer(chat) {
-  const decide = (/** @type {boolean} */ is_on) => {
-    always.set("notifies", is_on);
-    offer(chat);
-    follow_choice(chat);
-  };
   at("offer").hidden = !is_possible() || Notification.permission === "denied" || always.get("notifies", null) !== null;
   at("offer").replaceChildren(make("p", {}, "Get notified of alerts and mentions?"),
-    button("Turn on", async () => decide((await Notification.requestPermission()) === "granted"), { class: "plain" }),
-    button("No thanks", () => decide(false), { class: "plain" }));
+    button("Turn on", () => choose_notifications(chat, true), { class: "plain" }),
+    button("No thanks", () => choose_notifications(chat, false), { class: "plain" }));
 }
 
 export class Notifier {
@@ -91,17 +73,22 @@ export class Notifier {
     // All tabs and Web Push use the same tag, so the browser shows it once.
     const tag = BASE + (is_storm ? `storm:${this.burst.began}` : `${room.id}:${position}`);
     const data = { room: room.id, position, url: `${BASE}#${encodeURIComponent(room.name)}/${position}` };
-    const how = { body: excerpt(notice, 200), tag, icon: `${BASE}app/mark.svg`, data };
-    try {
-      const shown = new Notification(title, how);
-      shown.onclick = () => {
-        focus();
-        this.chat.subscriptions.open_message(room.id, position);
-        shown.close();
-      };
-    } catch {
-      // Phones want it from the worker.
-      navigator.serviceWorker?.ready.then((worker) => worker.showNotification(title, how));
-    }
+    const how = { body: excerpt(notice, 200), tag, data };
+    show_notification(title, how, () => this.chat.subscriptions.open_message(room.id, position));
+  }
+}
+
+/** @param {string} title @param {NotificationOptions} options @param {() => void} [on_click] */
+export function show_notification(title, options, on_click) {
+  try {
+    const shown = new Notification(title, { ...options, icon: `${BASE}app/mark.svg` });
+    shown.onclick = () => {
+      focus();
+      on_click?.();
+      shown.close();
+    };
+  } catch {
+    // Phones want it from the worker.
+    navigator.serviceWorker?.ready.then((worker) => worker.showNotification(title, { ...options, icon: `${BASE}app/mark.svg` }));
   }
 }

@@ -1,14 +1,17 @@
 // The Alerts and Inbox views, which span all rooms, and their links in the sidebar.
 
-import { at, button, copier, make } from "../base/dom.js";
+import { at, button, copy_text, make, set_children } from "../base/dom.js";
 import { rich } from "../base/rich.js";
 import { moment } from "../base/time.js";
 import { excerpt } from "../files/attachment.js";
-import { alert_body, alert_marker, handling_buttons } from "../messages/alert.js";
-import { count_untaken, subject } from "../talk/alerts.js";
+import { more_button } from "../messages/actions.js";
+import { alert_card, assignment, handling_actions } from "../messages/alert.js";
+import { heading } from "../messages/heading.js";
+import { subject } from "../talk/alerts.js";
 import { handling_of_alert } from "../talk/handling.js";
 import { choose_alerts_to_close } from "./close_alerts.js";
 import { show_monitors } from "./monitors.js";
+import { alert_badge } from "./sidebar.js";
 
 /** @typedef {import("../talk/chat.js").Chat} Chat */
 /** @typedef {import("../talk/alerts.js").Alert} Alert */
@@ -37,6 +40,8 @@ const REASONS = {
 export class Overview {
   /** The view that is open. @type {"" | "alerts" | "inbox"} */
   view = "";
+  /** The alert whose button the user has pressed last. What the user types next is for its room. @type {Alert | null} */
+  handled = null;
   #rows_max = ROWS_STEP;
   /** The rows by their content. An unchanged row stays, so it keeps the focus and stays expanded. @type {Map<string, HTMLElement>} */
   #rows = new Map();
@@ -59,20 +64,7 @@ export class Overview {
   /** Updates the sidebar links and the open view. */
   draw() {
     const { alerts, inbox, account } = this.chat;
-    const untaken = count_untaken(alerts.all);
-    draw_link(
-      "alerts",
-      alerts.watcher.status,
-      this.view,
-      alerts.all.length > 0 &&
-        make(
-          "span",
-          { class: "burning" },
-          make("span", { class: untaken ? "square" : "square taken" }),
-          String(untaken || alerts.all.length),
-          make("span", { class: "unseen" }, untaken ? " firing" : " taken"),
-        ),
-    );
+    draw_link("alerts", alerts.watcher.status, this.view, alert_badge(alerts.all));
     const unread = inbox.items.filter((item) => this.chat.unread.includes(item)).length;
     draw_link(
       "inbox",
@@ -99,12 +91,19 @@ export class Overview {
     at("overview-more").hidden = !is_alerts || count <= this.#rows_max;
     this.#draw_rows(
       is_alerts
-        ? alerts.all
-            .slice(0, this.#rows_max)
-            .map((alert) => [[alert, handling_of_alert(this.chat, alert)], () => this.#alert_row(alert)])
+        ? alerts.all.slice(0, this.#rows_max).map((alert) => {
+            const handling = handling_of_alert(this.chat, alert);
+            return [
+              [alert, handling, assignment(this.chat, handling), this.chat.is_live],
+              () => this.#alert_row(alert),
+            ];
+          })
         : inbox.items
             .toReversed()
-            .map((item) => [[item, this.chat.unread.includes(item)], () => this.#inbox_row(item)]),
+            .map((item) => [
+              [item, this.chat.unread.includes(item), this.chat.profiles.get(item.user)],
+              () => this.#inbox_row(item),
+            ]),
     );
   }
 
@@ -118,12 +117,7 @@ export class Overview {
       const key = JSON.stringify(content);
       this.#rows.set(key, old.get(key) ?? create());
     }
-    for (const [key, row] of old) if (!this.#rows.has(key)) row.remove();
-    let next = list.firstElementChild;
-    for (const row of this.#rows.values()) {
-      if (row === next) next = row.nextElementSibling;
-      else list.insertBefore(row, next);
-    }
+    set_children(list, [...this.#rows.values()]);
     if (focused && !list.contains(document.activeElement)) {
       /** @type {HTMLElement | null} */ (list.querySelector(`[data-id="${focused}"]`))?.focus({ preventScroll: true });
     }
@@ -134,9 +128,9 @@ export class Overview {
    * @returns {HTMLElement}
    */
   #room_button({ room_id, room: name, position }) {
-    const title = this.chat.rooms.get(room_id)?.title(this.chat.me) ?? name;
+    const title = this.chat.rooms.get(room_id)?.label(this.chat.me) ?? name;
     return button(title, () => this.chat.subscriptions.open_message(room_id, position), {
-      class: "author plain",
+      class: "room-name",
       dir: "auto",
       title,
     });
@@ -149,26 +143,25 @@ export class Overview {
   #alert_row(alert) {
     const { chat } = this;
     const handling = handling_of_alert(chat, alert);
-    const buttons = handling_buttons(handling, chat.me, (operation) => chat.operations.submit(operation));
-    const facts = [
-      alert.user,
-      `since ${moment(alert.first_time)}`,
-      `priority ${alert.priority}`,
-      alert.escalated && "escalated",
-    ];
+    const facts = [`since ${moment(alert.first_time)}`, `priority ${alert.priority}`, alert.escalated && "escalated"];
+    const copy = { label: "Copy link", run: () => copy_text(this.link_to(alert.room, alert.position)) };
+    const more = more_button(() => [...handling_actions(chat, handling), copy]);
     return make(
       "li",
-      { class: "row first fires", tabindex: -1, "data-id": `${alert.room_id}:${alert.first_seq}` },
-      this.#room_button(alert),
-      alert_marker(handling),
-      alert_body(alert, handling, chat.me, buttons.shift()),
-      make(
-        "div",
-        { class: "below" },
-        make("span", { class: "facts", dir: "auto" }, facts.filter(Boolean).join(" · ")),
-        ...buttons,
-        copier("Copy link", this.link_to(alert.room, alert.position)),
+      {
+        class: "row first alert",
+        tabindex: -1,
+        "data-id": `${alert.room_id}:${alert.first_seq}`,
+        onclick: () => (this.handled = alert),
+      },
+      ...heading(
+        chat,
+        alert.user,
+        this.#room_button(alert),
+        make("span", { class: "small" }, facts.filter(Boolean).join(" · ")),
+        more,
       ),
+      make("div", { class: "said" }, alert_card(chat, alert, handling)),
     );
   }
 
@@ -182,25 +175,23 @@ export class Overview {
     const text = excerpt(item, EXCERPT_LENGTH_MAX);
     return make(
       "li",
-      { class: is_unread ? "row first unread" : "row first", tabindex: -1, "data-id": item.id },
-      this.#room_button(item),
+      { class: is_unread ? "row first inbox unread" : "row first inbox", tabindex: -1, "data-id": item.id },
+      ...heading(
+        this.chat,
+        item.user,
+        this.#room_button(item),
+        make(
+          "span",
+          { class: "small" },
+          `${item.thread && item.reason === "message" ? "Reply" : REASONS[item.reason]} · ${moment(item.time)}`,
+        ),
+        is_unread && make("span", { class: "name-of-you small" }, "New"),
+      ),
       make(
         "div",
         { class: "said" },
         make("div", { class: "text", dir: "auto" }, title && make("b", {}, `${title} `), ...rich(text, this.chat.me)),
-      ),
-      make(
-        "div",
-        { class: "below" },
-        is_unread && make("span", { class: "name-of-you" }, "New"),
-        make(
-          "span",
-          { class: "facts" },
-          `${REASONS[item.reason]} from `,
-          make("bdi", {}, item.user),
-          ` · ${moment(item.time)}`,
-        ),
-        button("Open", () => this.chat.subscriptions.open_message(item.room_id, item.position)),
+        button("Open", () => this.chat.subscriptions.open_message(item.room_id, item.position), { class: "button" }),
       ),
     );
   }
@@ -213,7 +204,7 @@ export class Overview {
  * @param {HTMLElement | false} counter
  */
 function draw_link(view, status, open_view, counter) {
-  const remark = { fresh: "", loading: "not loaded", stale: "may be outdated", unsupported: "unavailable" }[status];
+  const remark = { fresh: "", loading: "not loaded", stale: "may be stale", unsupported: "unavailable" }[status];
   at(`${view}-count`).replaceChildren(make("span", { class: "small" }, remark), counter || "");
   at(`to-${view}`).ariaCurrent = view === open_view ? "page" : null;
 }

@@ -1,13 +1,16 @@
 // Who is in the room, and what one can do with them.
 
+import { avatar } from "../base/avatar.js";
 import { dialog } from "../base/dialog.js";
 import { at, button, is_busy, make } from "../base/dom.js";
 import { moment } from "../base/time.js";
+import { is_bot } from "../messages/heading.js";
 
 /** @typedef {import("../talk/rooms.js").Room} Room @typedef {import("../talk/chat.js").Chat} Chat */
 
 /** Programs that have said something in the last so many messages are named. */
 const RECENT = 500;
+const REFRESH_MS = 5000;
 
 export class People {
   /** @param {Chat} chat @param {(name: string) => void} mention */
@@ -19,6 +22,16 @@ export class People {
     /** The last list that a server sent, and its room. @type {{room?: Room, here: string[], away: string[]}} */
     this.listed = { here: [], away: [] };
     this.is_due = false;
+    at("people-close").addEventListener("click", () => this.toggle(false));
+    // A lost connection has no event in the room.
+    setInterval(() => !at("people").hidden && this.room && this.change(this.room), REFRESH_MS);
+  }
+
+  /** Shows or hides the list. @param {boolean} [is_shown] */
+  toggle(is_shown = at("people").hidden !== false) {
+    at("people").hidden = !is_shown;
+    at("who").ariaExpanded = String(is_shown);
+    if (is_shown && this.room) this.draw(this.room);
   }
 
   /** Somebody has come or gone. @param {Room} room */
@@ -44,7 +57,7 @@ export class People {
     // A user's own tokens post under the user's name.
     const programs = new Set(room.items.slice(-RECENT).filter(({ event, user }) => event === "notice" && !names.includes(user)).map(({ user }) => user));
     const part = (/** @type {string} */ title, /** @type {string[]} */ names, /** @type {string} */ dot) => (names.length ? [
-      make("h2", {}, `${title} (${names.length})`),
+      make("h3", {}, `${title} (${names.length})`),
       make("ul", {}, ...names.map((name) => make("li", {}, this.person(room, name, dot)))),
     ] : []);
     // A server that is cut off can't tell who is connected to the others.
@@ -53,16 +66,20 @@ export class People {
     const add = room.privacy === "members" && this.chat.moderates(room) ? [make("p", {}, button("Add a member", () => at("title").click(), { class: "plain" }))] : [];
     // What is under the finger stays.
     if (is_busy()) return this.change(room);
-    at("people").replaceChildren(...members, ...add, ...part("Integrations", [...programs].sort(), "dot none"));
+    const focused = document.activeElement?.getAttribute("data-user");
+    at("who-count").textContent = answer.here ? String(names.length) : "";
+    at("people-list").replaceChildren(...members, ...add, ...part("Integrations", [...programs].sort(), "dot none"));
+    if (focused) /** @type {HTMLElement | null} */ (at("people").querySelector(`[data-user="${CSS.escape(focused)}"]`))?.focus();
   }
 
   /** @param {Room} room @param {string} name @param {string} dot */
   person(room, name, dot) {
     const is_me = name === this.chat.me;
-    const left = room.left.get(name);
+    const [left, { full_name }] = [room.left.get(name), this.chat.profiles.get(name)];
     const remark = is_me ? "you" : dot === "dot away" && left !== undefined && `left ${moment(left).replace("today ", "")}`;
-    return make("button", { type: "button", disabled: is_me, onclick: () => this.about(room, name) },
-      make("span", { class: dot, "aria-hidden": "true" }), make("span", { class: "label", dir: "auto" }, name), remark && make("span", { class: "small" }, remark));
+    return make("button", { type: "button", disabled: is_me, "data-user": name, onclick: () => this.about(room, name) },
+      avatar(name, { full_name, is_small: true, is_bot: is_bot(name), online: dot === "dot none" ? undefined : dot === "dot" }),
+      make("span", { class: "label" }, make("bdi", {}, full_name ?? name), full_name && make("bdi", { class: "small" }, ` @${name}`)), remark && make("span", { class: "small" }, remark));
   }
 
   /** @param {Room} room @param {string} name */

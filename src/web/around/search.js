@@ -1,8 +1,9 @@
 // Looks for messages in all rooms that the user may read. A result opens its room, and the search stays.
 
-import { at, button, icon, is_composing, is_narrow, make, marked } from "../base/dom.js";
+import { at, button, is_composing, is_narrow, make, marked } from "../base/dom.js";
 import { moment } from "../base/time.js";
 import { excerpt } from "../files/attachment.js";
+import { plain_text_of } from "../messages/markup.js";
 import { find_terms } from "../search/highlight.js";
 import { parse_query } from "../search/query.js";
 
@@ -13,7 +14,7 @@ const REST = 200;
 const EXCERPT_LENGTH = 300;
 /** An excerpt that would miss the first match starts this far before it. */
 const LEAD = 60;
-const HINT = 'Enter words, a "phrase" or a prefix*. Optional filters: from:ann in:ops after:2h before:yesterday';
+const HINT = 'Enter words, a "phrase" or a prefix*. Optional filters: from:ann from:me in:ops has:file after:2h before:yesterday';
 
 export class Search {
   /** @param {Chat} chat @param {() => void} on_show */
@@ -31,7 +32,6 @@ export class Search {
       this.timer = setTimeout(() => this.ask(), REST);
     });
     this.input.addEventListener("keydown", (event) => this.key(event));
-    at("unsought").append(icon("close"));
     at("unsought").addEventListener("click", () => this.close());
   }
 
@@ -66,10 +66,13 @@ export class Search {
     // The server looks for one thing at a time.
     if (this.is_asking) return;
     this.is_asking = true;
-    const answer = await this.chat.ask({ type: "search", ...question, before });
+    // `from:@me` finds a user of that name.
+    const user = question.user?.toLowerCase() === "me" ? this.chat.me : question.user;
+    const answer = await this.chat.ask({ type: "search", ...question, user, before });
     this.is_asking = false;
     if (this.input.value !== typed) return this.ask();
-    const hits = (answer.hits ?? []).map((/** @type {any} */ hit) => this.hit(hit, question.words));
+    // A server of an earlier release ignores `has_file`.
+    const hits = (answer.hits ?? []).filter((/** @type {any} */ hit) => hit.attachment || !question.has_file).map((/** @type {any} */ hit) => this.hit(hit, question.words));
     if (before) this.list.lastElementChild?.remove();
     else this.list.replaceChildren();
     this.list.append(...hits);
@@ -77,12 +80,17 @@ export class Search {
     const count = this.list.querySelectorAll(".hit").length;
     const some = `${count}${answer.more ? "+" : ""} ${count === 1 ? "message" : "messages"}`;
     this.count.textContent = answer.text ?? (count ? `${some}${question.room ? "" : " in all rooms"}, newest first` : "No results.");
+    const last = question.words.at(-1) ?? "";
+    if (!count && !answer.text && /[\p{L}\p{N}]$/u.test(last) && typed.trimEnd().endsWith(last)) {
+      const widen = button(`Find words that start with “${last}”`, () => this.show(`${typed.trimEnd()}*`), { class: "more" });
+      this.list.append(make("li", {}, widen));
+    }
     if (!before) this.choose(-1);
   }
 
   /** @param {any} hit @param {string[]} words */
   hit(hit, words) {
-    const own = hit.attachment?.text ?? hit.text ?? "";
+    const own = plain_text_of({ ...hit, text: hit.attachment?.text ?? hit.text });
     const [first = 0] = find_terms(own, words)[0] ?? [];
     const shown = first > EXCERPT_LENGTH - LEAD ? `…${own.slice(first - LEAD)}` : own;
     const text = [hit.title, excerpt({ text: shown, attachment: hit.attachment && { ...hit.attachment, text: shown } }, EXCERPT_LENGTH)].filter(Boolean).join(": ");
@@ -93,7 +101,7 @@ export class Search {
       this.chat.subscriptions.open(room, hit.position);
     };
     return make("li", {}, make("button", { type: "button", class: "hit", tabindex: -1, onclick: go },
-      make("span", { class: "small" }, make("span", { dir: "auto" }, hit.name), make("time", {}, moment(hit.time))),
+      make("span", { class: "small" }, make("span", { dir: "auto" }, this.chat.rooms.get(hit.room)?.title(this.chat.me) ?? hit.name), make("time", {}, moment(hit.time))),
       make("span", { dir: "auto" }, make("b", {}, hit.user), " ", ...marked(text, find_terms(text, words)))));
   }
 

@@ -1,86 +1,144 @@
-// Rooms and people, with what is new for the reader.
+// Lists the rooms and conversations, with what is new for the user.
 
-import { at, icon, make } from "../base/dom.js";
+import { avatar } from "../base/avatar.js";
+import { at, make, set_children } from "../base/dom.js";
+import { icon } from "../base/icons.js";
 import { count_untaken } from "../talk/alerts.js";
 
-/** @typedef {import("../talk/rooms.js").Room} Room @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../talk/rooms.js").Room} Room */
+/** @typedef {import("../talk/chat.js").Chat} Chat */
 
-const SECTIONS = [["Rooms", "everybody"], ["Private rooms", "members"], ["Direct messages", "direct"]];
+/** @type {(room: Room) => number} */
+const news_for_you = (room) =>
+  room.privacy === "direct" ? Math.max(room.unread, room.replies) : room.mentions + room.replies;
 
-/** News for the user first, then news, then the rest. @param {Room} room */
+/**
+ * Ranks news for the user first, then other news, then the rest.
+ * @type {(room: Room) => number}
+ */
 export const urgency = (room) => (news_for_you(room) ? 2 : room.unread ? 1 : 0);
 
-/** @param {Room} room */
-const news_for_you = (room) => (room.privacy === "direct" ? room.unread : room.mentions);
+/**
+ * @param {Chat} chat
+ * @returns {number} How many unread messages are for the user.
+ */
+export const count_for_you = ({ rooms, membership }) =>
+  [...rooms.values()].reduce((sum, room) => sum + (membership.muted.has(room.id) ? 0 : news_for_you(room)), 0);
 
-/** Returns how many unread messages are for the user. @param {Iterable<Room>} rooms */
-export const count_for_you = (rooms) => [...rooms].reduce((sum, room) => sum + news_for_you(room), 0);
-
-/** Whether the sidebar lists a room. One that the user has left appears only for a mention. @param {Chat} chat @param {Room} room */
+/**
+ * Returns whether the sidebar lists a room. One that the user has left appears only for a mention.
+ * @type {(chat: Chat, room: Room) => boolean}
+ */
 export const is_listed = (chat, room) => !room.archived && (!chat.membership.has_left(room.id) || room.mentions > 0);
 
-/** Each room's row, and what it shows. There can be thousands, so only those that change are drawn again.
- * @type {WeakMap<Room, {element: HTMLElement, state: string}>} */
+/**
+ * Returns the number of firing alerts or, if there are none, of those that are taken.
+ * @param {import("../talk/alerts.js").Alert[]} alerts
+ * @returns {HTMLElement | false}
+ */
+export function alert_badge(alerts) {
+  const untaken = count_untaken(alerts);
+  const [kind, count] = untaken ? ["firing", untaken] : ["taken", alerts.length];
+  const parts = [icon(untaken ? "warning" : "taken"), String(count), make("span", { class: "unseen" }, ` ${kind}`)];
+  return count > 0 && make("span", { class: `pill ${kind}` }, ...parts);
+}
+
+/**
+ * Each room's row, and what it shows. There can be thousands, so only those that change are drawn again.
+ * @type {WeakMap<Room, {element: HTMLElement, state: string}>}
+ */
 const rows = new WeakMap();
-/** The rows in the list, and what determines their order. */
-let drawn = { elements: /** @type {HTMLElement[]} */ ([]), names: "" };
+const collator = new Intl.Collator();
 
-/** @param {Chat} chat @param {Room} room @param {boolean} is_current */
-function row(chat, room, is_current) {
-  const alerts = chat.alerts.in_room(room.id);
-  const state = [chat.me, room.name, room.privacy, is_current, room.unread, room.mentions, room.is_here && chat.is_live, alerts.length, count_untaken(alerts)].join();
-  const { element, state: shown } = rows.get(room) ?? { element: make("li", {}), state: "" };
-  if (state !== shown) {
-    element.replaceChildren(line(chat, room, is_current));
-    rows.set(room, { element, state });
-  }
-  return element;
-}
+/** @type {(chat: Chat, room: Room) => string} */
+const label_of = ({ profiles, me }, room) =>
+  room.privacy === "direct" ? room.partners(me).map(profiles.name_of).join(", ") : room.title(me);
 
-/** @param {Chat} chat @param {Room | null} current */
+/**
+ * @param {Chat} chat
+ * @param {Room | null} current
+ */
 export function draw_rooms(chat, current) {
-  const { me } = chat;
-  const list = at("rooms");
   const focused = document.activeElement?.getAttribute("data-room");
-  const all = [...chat.rooms.values()];
-  const listed = all.filter((room) => is_listed(chat, room));
-  const elements = listed.map((room) => row(chat, room, room === current));
-  const names = me + listed.map(({ name, privacy }) => name + privacy).join();
-  if (names !== drawn.names || elements.some((element, n) => element !== drawn.elements[n])) {
-    drawn = { elements, names };
-    const entries = listed.map((room, n) => ({ room, title: room.title(me), element: elements[n] }));
-    entries.sort((a, b) => Number(a.room.is_audit_log) - Number(b.room.is_audit_log) || a.title.localeCompare(b.title));
-    list.replaceChildren(...SECTIONS.flatMap(([name, privacy]) => {
-      const section = make("ul", {});
-      for (const { room, element } of entries) if (room.privacy === privacy) section.append(element);
-      return section.firstChild ? [make("h2", {}, name), section] : [];
-    }));
+  const listed = [...chat.rooms.values()].filter((room) => is_listed(chat, room));
+  const entries = listed.map((room) => ({ room, label: label_of(chat, room) }));
+  entries.sort(
+    (a, b) => Number(a.room.is_audit_log) - Number(b.room.is_audit_log) || collator.compare(a.label, b.label),
+  );
+  for (const [id, is_direct] of Object.entries({ "room-list": false, "direct-list": true })) {
+    const own = entries.filter(({ room }) => (room.privacy === "direct") === is_direct);
+    set_children(
+      at(id),
+      own.map(({ room, label }) => row(chat, room, label, room === current)),
+    );
   }
-  if (focused) /** @type {HTMLElement | null} */ (list.querySelector(`[data-room="${focused}"]`))?.focus();
-  const mine = count_for_you(all);
-  at("waiting").textContent = mine ? String(mine) : "";
+  if (focused) /** @type {HTMLElement | null} */ (at("rooms").querySelector(`[data-room="${focused}"]`))?.focus();
+  at("waiting").textContent = String(count_for_you(chat) || "");
+  draw_user(chat);
 }
 
-/** @param {Chat} chat @param {Room} room @param {boolean} is_current */
-function line(chat, room, is_current) {
-  const [{ unread }, { me }, alerts] = [room, chat, chat.alerts.in_room(room.id)];
-  const is_online = room.is_here && chat.is_live;
-  const is_direct = room.privacy === "direct";
-  const mine = news_for_you(room);
-  const free = count_untaken(alerts);
-  const words = [
-    "", unread && `${unread} unread`, !is_direct && mine && `${mine} ${mine === 1 ? "mention" : "mentions"}`,
-    alerts.length && `${alerts.length} ${alerts.length === 1 ? "alert firing" : "alerts firing"}`, is_direct && is_online && "online",
+/** @param {Chat} chat */
+function draw_user({ me, profiles, is_live }) {
+  const { full_name } = profiles.get(me);
+  at("me").textContent = full_name ?? me;
+  at("my-avatar").replaceChildren(avatar(me, { full_name, online: is_live || undefined }));
+}
+
+/**
+ * @param {Chat} chat
+ * @param {Room} room
+ * @param {string} label
+ * @param {boolean} is_current
+ * @returns {HTMLElement}
+ */
+function row(chat, room, label, is_current) {
+  const [alerts, partners] = [chat.alerts.in_room(room.id), room.partners(chat.me)];
+  const profile = partners.length === 1 ? chat.profiles.with_presence(partners[0]) : {};
+  const is_muted = chat.membership.muted.has(room.id);
+  const [unread, mine] = is_muted ? [0, 0] : [room.unread, news_for_you(room)];
+  const state = [
+    label,
+    room.privacy,
+    is_current,
+    is_muted,
+    unread,
+    mine,
+    profile.online,
+    alerts.length,
+    count_untaken(alerts),
   ];
-  return make("button", {
-    type: "button", class: unread ? "new" : null, "aria-current": is_current ? "page" : null, "data-room": room.id,
+  const { element, state: shown } = rows.get(room) ?? { element: make("li", {}), state: "" };
+  if (state.join() === shown) return element;
+  rows.set(room, { element, state: state.join() });
+
+  const is_direct = room.privacy === "direct";
+  const is_mentioned = !is_direct && mine > 0 && room.mentions > 0;
+  const facts = [
+    is_direct && room.title(chat.me),
+    room.privacy === "members" && "private",
+    is_muted && "muted",
+    unread && `${unread} unread`,
+    is_mentioned && `${room.mentions} ${room.mentions === 1 ? "mention" : "mentions"}`,
+    !is_muted && room.replies && `${room.replies} in threads`,
+    profile.online && "online",
+  ];
+  const counter = mine ? `${is_mentioned ? "@" : ""}${mine}` : unread;
+  const attributes = {
+    type: "button",
+    class: is_muted ? "muted" : unread || mine ? "new" : null,
+    "aria-current": is_current ? "page" : null,
+    "data-room": room.id,
+    title: is_direct ? room.title(chat.me) : null,
     onclick: () => chat.subscriptions.open(room),
-  },
-  room.privacy === "members" && icon("lock"),
-  is_direct && make("span", { class: is_online ? "dot" : "dot none" }),
-  make("span", { class: "label", dir: "auto" }, room.title(me)),
-  make("span", { class: "unseen" }, words.filter((word) => word || word === "").join(", ")),
-  alerts.length > 0 && make("span", { class: "burning", "aria-hidden": "true" }, make("span", { class: free ? "square" : "square taken" }), String(free || alerts.length)),
-  !is_direct && mine > 0 && make("span", { class: "counter you", "aria-hidden": "true" }, `@${mine}`),
-  unread > 0 && make("span", { class: is_direct ? "counter you" : "counter", "aria-hidden": "true" }, String(unread)));
+  };
+  const symbol = !is_direct ? (room.privacy === "members" ? "lock" : "room") : partners.length > 1 && "people";
+  const content = [
+    symbol ? icon(symbol) : avatar(partners[0], { ...profile, is_small: true }),
+    make("span", { class: "label", dir: "auto" }, partners[0] === chat.me ? `${label} (notes)` : label),
+    make("span", { class: "unseen" }, ...facts.map((fact) => (fact ? `, ${fact}` : ""))),
+    alert_badge(alerts),
+    counter !== 0 && make("span", { class: mine ? "counter you" : "counter", "aria-hidden": "true" }, String(counter)),
+  ];
+  element.replaceChildren(make("button", attributes, ...content));
+  return element;
 }

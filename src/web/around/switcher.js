@@ -1,8 +1,8 @@
 // The quick way to a room, a user or a search. Enter alone never creates a room.
 
 import { close, input, is_open, open } from "../base/dialog.js";
-import { icon, is_composing, make, marked } from "../base/dom.js";
-import { matching_names } from "../talk/directory.js";
+import { is_composing, make, marked } from "../base/dom.js";
+import { icon } from "../base/icons.js";
 import { urgency } from "./sidebar.js";
 
 const SHOWN_MAX = 8;
@@ -37,7 +37,7 @@ export function go_to(chat, search) {
     "aria-expanded": "true",
     "aria-autocomplete": "list",
   };
-  const field = input({ id: "wanted", ...combobox, "aria-label": label, placeholder: label });
+  const field = input({ id: "wanted", ...combobox, "aria-label": label, placeholder: label, "data-focus": true });
   /** @type {Choice[]} */
   let choices = [];
   let [chosen, has_moved] = [0, false];
@@ -125,7 +125,11 @@ function find(chat, search, typed) {
   const rank_of = (name) =>
     !typed ? 2 : bare_name(name) === bare_name(typed) ? 0 : bare_name(name).startsWith(bare_name(typed)) ? 1 : 2;
   const matching = [...rooms.values()]
-    .filter((room) => room.title(me).toLowerCase().includes(wanted) && !(typed[0] === "#" && room.privacy === "direct"))
+    .filter(
+      (room) =>
+        [room.title(me), ...room.partners(me).map(chat.profiles.name_of)].join(" ").toLowerCase().includes(wanted) &&
+        !(typed[0] === "#" && room.privacy === "direct"),
+    )
     .sort(
       (a, b) =>
         Number(a.archived) - Number(b.archived) ||
@@ -135,11 +139,16 @@ function find(chat, search, typed) {
   const found = matching.map((room) => ({ ...room_choice(chat, room, typed !== ""), rank: rank_of(room.title(me)) }));
   const titles = new Set(matching.filter(({ privacy }) => privacy === "direct").map((room) => room.title(me)));
   const names =
-    account && typed && typed[0] !== "#" ? matching_names(chat.directory.names, wanted.replace(/^@/, "")) : [];
+    account && typed && typed[0] !== "#"
+      ? chat.directory.matching([...chat.directory.names, me], wanted.replace(/^@/, ""))
+      : [];
   for (const name of names.filter((one) => !titles.has(`@${one}`))) {
     found.push({
       label: `@${name}`,
-      remark: "direct message",
+      remark:
+        name === me
+          ? "notes to self"
+          : [chat.profiles.get(name).full_name, "direct message"].filter(Boolean).join(", "),
       rank: rank_of(name),
       choose: () => operations.open_direct([name]),
     });

@@ -2,6 +2,7 @@
 
 import { close, is_open, open } from "../base/dialog.js";
 import { button, make, shape } from "../base/dom.js";
+import { SHARED_BASE } from "../base/site.js";
 import { tracks } from "../cluster/tracks.js";
 import { invitation_code } from "../talk/invitation.js";
 import { authenticate, enter_as, logout_notice } from "../talk/login.js";
@@ -16,7 +17,7 @@ function live(chat, servers) {
   Promise.all([chat.ask({ type: "past" }), servers.look()]).then(([past]) => {
     if (!past.changes) return;
     element.className = "live";
-    element.append(make("p", { class: "why" }, servers.sentence()[0]), tracks(past, chat.link.servers.map(({ id }) => id), chat.server, chat.link.roles));
+    element.append(make("p", { class: "why" }, servers.state().band?.title ?? servers.state().line), tracks(past, chat.link.servers.map(({ id }) => id), chat.server, chat.link.roles));
   });
   return element;
 }
@@ -62,7 +63,7 @@ export function greet(chat, servers, fault) {
       if (failure) offered.replaceChildren();
     }, { class: "plain" }));
   };
-  const [title, why] = invited ? ["You’re invited", "Choose a username. Others will see it and use it to mention you."]
+  const [title, why] = invited ? [`You’re invited to ${new URL(SHARED_BASE).hostname}`, "Choose a username. Others will see it and use it to mention you."]
     : is_open_to_all ? ["Choose a username", "Others will see it and use it to mention you."] : ["Log in", "This cluster requires an account."];
   const field = (/** @type {string} */ label, /** @type {string} */ small, /** @type {HTMLElement} */ of, /** @type {string} */ below) =>
     make("p", { class: "field-of" }, make("label", { for: of.id }, label), make("span", { class: "small" }, small), of, below && make("span", { class: "small" }, below));

@@ -1,11 +1,12 @@
 // What lies over the page: one dialog at a time, which is gone when it is closed.
 
-import { icon, make } from "./dom.js";
+import { make } from "./dom.js";
+import { icon } from "./icons.js";
 
 /** @param {string} title @param {...import("./dom.js").Part} inside */
 export function dialog(title, ...inside) {
   const close = make("button", { type: "button", "aria-label": "Close", onclick: () => box.close() }, icon("close"));
-  return open(title, "box", make("header", {}, make("h2", {}, title), close), ...inside);
+  return open(title, "box forms", make("header", {}, make("h2", {}, title), close), ...inside);
 }
 
 /** One that has a form of its own. @param {string} title @param {string} kind @param {...import("./dom.js").Part} inside */
@@ -15,13 +16,19 @@ export function open(title, kind, ...inside) {
   box.setAttribute("aria-label", title);
   box.replaceChildren(...inside.filter((part) => part instanceof Node));
   box.showModal();
-  /** @type {HTMLElement | null} */ (box.querySelector("[data-focus]"))?.focus();
+  // On the close button, a space that was meant for the message box would dismiss the dialog unread.
+  /** @type {HTMLElement} */ (box.querySelector("[data-focus]") ?? box).focus();
   return box;
 }
 
-const box = /** @type {HTMLDialogElement} */ (document.body.appendChild(make("dialog")));
+const box = /** @type {HTMLDialogElement} */ (document.body.appendChild(make("dialog", { tabindex: -1 })));
 // By then another may be open.
 box.addEventListener("close", () => box.open || box.replaceChildren());
+// Chromium returns the focus to a text field without its caret, and then discards what is typed.
+new MutationObserver(() => {
+  const field = document.activeElement;
+  if (!box.open && field instanceof HTMLTextAreaElement) field.setSelectionRange(field.selectionStart, field.selectionEnd);
+}).observe(box, { attributeFilter: ["open"] });
 // Beside it is out of it.
 box.addEventListener("click", (event) => event.target === box && box.className !== "welcome" && box.close());
 box.addEventListener("cancel", (event) => box.className === "welcome" && event.preventDefault());
@@ -33,15 +40,15 @@ export const close = (kind) => box.className === kind && box.close();
 export const is_open = (kind) => box.open && box.className === kind;
 
 /**
- * A field with its label, a button, and a place for what is wrong. `does` gives that, or nothing.
- * @param {string} label @param {string} name @param {Record<string, any>} has @param {(value: string) => Promise<string | void> | string | void} does
+ * A field with its label, a button, and a place for what is wrong. `does` gives that, a confirmation, or nothing.
+ * @param {string} label @param {string} name @param {Record<string, any>} has @param {(value: string) => Promise<Node | string | void> | string | void} does
  */
 export function field(label, name, has, does) {
   const control = /** @type {HTMLInputElement} */ (make("input", { autocomplete: "off", ...has }));
   const fault = make("p", { class: "fault", role: "alert" });
   const submit = async (/** @type {Event} */ event) => {
     event.preventDefault();
-    fault.textContent = (await does(has.type === "password" ? control.value : control.value.trim())) ?? "";
+    fault.replaceChildren((await does(has.type === "password" ? control.value : control.value.trim())) ?? "");
   };
   return make("form", { class: "field-form", onsubmit: submit }, labeled(label, control), make("button", {}, name), fault);
 }

@@ -49,19 +49,23 @@ export function decoded(text) {
   }
 }
 
+/** @param {string} text */
+export async function copy_text(text) {
+  if (navigator.clipboard) return navigator.clipboard.writeText(text).catch(() => {});
+  // Where the page isn't encrypted.
+  const [focused, field] = [document.activeElement, /** @type {HTMLTextAreaElement} */ (make("textarea", { class: "unseen" }))];
+  field.value = text;
+  (document.querySelector("dialog[open]") ?? document.body).append(field);
+  field.select();
+  document.execCommand("copy");
+  field.remove();
+  if (focused instanceof HTMLElement) focused.focus();
+}
+
 /** A button that copies a text, and says so. @param {string} name @param {string} text @param {Record<string, any>} [has] */
 export function copier(name, text, has = {}) {
   const copy = async () => {
-    if (navigator.clipboard) await navigator.clipboard.writeText(text).catch(() => {});
-    else {
-      // Where the page isn't encrypted.
-      const field = /** @type {HTMLTextAreaElement} */ (make("textarea", { class: "unseen" }));
-      field.value = text;
-      (document.querySelector("dialog[open]") ?? document.body).append(field);
-      field.select();
-      document.execCommand("copy");
-      field.remove();
-    }
+    await copy_text(text);
     press.textContent = "Copied";
     setTimeout(() => (press.textContent = name), 1000);
   };
@@ -69,15 +73,19 @@ export function copier(name, text, has = {}) {
   return press;
 }
 
-const ICONS = {
-  search: "M7 2.5a4.5 4.5 0 1 0 0 9 4.5 4.5 0 0 0 0-9m3.2 7.7 3.3 3.3",
-  lock: "M4 7.5h8v6H4zm1.5 0V5a2.5 2.5 0 0 1 5 0v2.5",
-  close: "m4 4 8 8m0-8-8 8",
-  room: "M3 4.5h10M3 8h10M3 11.5h6",
-};
+/** Tells a screen reader something once. @param {string} text */
+export const announce = (text) => at("announcements").replaceChildren(make("p", {}, text));
 
-/** @param {keyof typeof ICONS} name */
-export const icon = (name) => shape("svg", { viewBox: "0 0 16 16", "aria-hidden": "true" }, shape("path", { d: ICONS[name] }));
+/** Sets an element's children without moving those that stay, so that they keep the focus. @param {Element} parent @param {Element[]} children */
+export function set_children(parent, children) {
+  const wanted = new Set(children);
+  for (const child of [...parent.children]) if (!wanted.has(child)) child.remove();
+  let next = parent.firstElementChild;
+  for (const child of children) {
+    if (child === next) next = child.nextElementSibling;
+    else parent.insertBefore(child, next);
+  }
+}
 
 /** Whether a key belongs to an input method. Safari ends the composition before it reports Enter. @param {KeyboardEvent} event */
 export const is_composing = (event) => event.isComposing || event.keyCode === 229;

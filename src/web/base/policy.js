@@ -14,7 +14,10 @@ const RELOADS_MAX = 3;
 const allowed = setting("http-addresses").split(",");
 
 /** Whether the page is reloading itself, which needs no confirmation. */
-export let is_reloading = false;
+let has_started_reload = false;
+
+/** @type {() => boolean} */
+export const is_reloading = () => has_started_reload;
 
 /**
  * Makes the service worker's copy of the document allow other servers. That copy is used if the page's server is gone.
@@ -69,10 +72,10 @@ export function reload_for_new_servers(link, has_unsaved_input) {
     const is_cut_off = !link.is_up && link.tried >= link.urls.length;
     if (has_unsaved_input() || (!is_cut_off && performance.now() - used_at < IDLE_MS)) return;
     here.set("reloads", [addresses.join(), reloads + 1]);
-    is_reloading = true;
+    has_started_reload = true;
     location.reload();
   };
   /** @returns {number} */
-  const repeat = () => setTimeout(() => check().finally(() => is_reloading || repeat()), CHECK_EVERY_MS);
+  const repeat = () => setTimeout(() => check().finally(() => has_started_reload || repeat()), CHECK_EVERY_MS);
   repeat();
 }

@@ -1,17 +1,35 @@
-// Shows plain text with its links and mentions.
+// Shows plain text with its links, mentions and room names.
 
 import { mentions_of } from "../talk/mentions.js";
 import { make } from "./dom.js";
 import { find_links } from "./links.js";
+import { BASE, local_address } from "./site.js";
 
 const NAME = /((?<![\p{L}\p{N}])@[\p{L}\p{N}_.-]+)/u;
 
+/** A word that starts with `#`, without the punctuation after it. */
+const ROOM = /(?<=^|[\s(])(#\S*[^\s.,:;!?)'"’”])/u;
+
+/** @type {(name: string) => string | undefined} */
+let find_room = () => undefined;
+
+/** @param {typeof find_room} find Returns the name of the room that a `#name` means, if the user can read one. */
+export function link_rooms(find) {
+  find_room = find;
+}
+
 /**
- * Returns a link that opens in a new tab.
- * @type {(content: string | Node, url: string, attributes?: Record<string, any>) => HTMLElement}
+ * Returns a link. It opens in a new tab, unless it leads to this cluster.
+ * @param {string | Node} content
+ * @param {string} url
+ * @param {Record<string, any>} [attributes]
+ * @returns {HTMLElement}
  */
-export const link = (content, url, attributes = {}) =>
-  make("a", { href: url, target: "_blank", rel: "noopener noreferrer", ...attributes }, content);
+export function link(content, url, attributes = {}) {
+  const href = local_address(url);
+  const target = href ? { href, "data-route": true } : { href: url, target: "_blank", rel: "noopener noreferrer" };
+  return make("a", { ...target, ...attributes }, content);
+}
 
 /**
  * Links and mentions have their own direction, so they do not decide that of the text.
@@ -46,7 +64,15 @@ function with_mentions(text, me) {
 }
 
 /** @type {(text: string) => (string | HTMLElement)[]} */
-const isolate_names = (text) => text.split(NAME).map((part, n) => (n % 2 ? make("bdi", {}, part) : part));
+const isolate_names = (text) =>
+  text.split(NAME).flatMap((part, n) => (n % 2 ? make("bdi", {}, part) : with_rooms(part)));
+
+/** @type {(text: string) => (string | HTMLElement)[]} */
+const with_rooms = (text) =>
+  text.split(ROOM).map((part, n) => {
+    const room = n % 2 && find_room(part);
+    return room ? link(part, `${BASE}#${encodeURIComponent(room)}`, { class: "room-link", dir: "auto" }) : part;
+  });
 
 /**
  * Returns the direction of a text, from its first letter outside a mention.

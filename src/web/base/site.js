@@ -1,7 +1,7 @@
 // Where the web UI is served: at a server's own address, or by a reverse proxy, possibly below a path.
 
 /** The URL that this page was loaded from, up to and including the last slash of the proxy's path. */
-export const BASE = new URL("../../", import.meta.url);
+export const BASE = new URL("../", import.meta.url);
 
 /**
  * Returns a value that the server has put into the document, or an empty string.
@@ -59,4 +59,24 @@ export function socket_urls(servers) {
   const direct = servers.map(({ address }) => socket_at(address));
   const is_proxied = BASE.pathname !== "/" || (BASE.href === public_url && !direct.includes(OWN_SOCKET));
   return is_proxied ? servers.map(() => OWN_SOCKET) : direct;
+}
+
+/**
+ * Returns the address in this page for a link to any server of the cluster. The login belongs to this page's origin.
+ * @param {string} link
+ * @returns {string | undefined}
+ */
+export function local_address(link) {
+  if (!URL.canParse(link)) return undefined;
+  const { protocol, origin, pathname, search, hash } = new URL(link);
+  const servers = setting("http-addresses")
+    .split(",")
+    .map((address) => `${protocol}//${address}/`);
+  const bases = [BASE.href, SHARED_BASE, ...servers].filter((it) => URL.canParse(it)).map((it) => new URL(it).href);
+  const base = bases.find((it) => `${origin}${pathname}/`.startsWith(it));
+  if (!base || hash.startsWith("#join=")) return undefined;
+  const path = `${origin}${pathname}`.slice(base.length);
+  const [, file] = /^api\/v1\/files\/(\d+)(\/[^/]*)?$/.exec(path) ?? [];
+  if (file) return `${BASE}?file=${file}`;
+  return /^(?!(livez|readyz|healthz|metrics|worker\.js)$)[^/]*$/.test(path) ? BASE + path + search + hash : undefined;
 }

@@ -16,6 +16,8 @@ const DAY = 86_400_000;
 export const clock = (time) => minute.format(time);
 /** @param {number} time */
 export const day_of = (time) => `${whole_weekday.format(time)}, ${day.format(time)}`;
+/** @param {number} time */
+export const is_today = (time) => new Date(time).toDateString() === new Date().toDateString();
 
 /** With the day, if that is another. @param {number} time */
 export function moment(time) {

@@ -16,6 +16,8 @@ const failures = (/** @type {number} */ count) => `${count} server ${count === 1
 const SLOW_US = 100_000;
 const FULL = 0.1;
 
+const FAULT_SHOWN_MS = 10_000;
+
 export class Cluster {
   /** @param {Chat} chat */
   constructor(chat) {
@@ -103,7 +105,7 @@ export class Cluster {
 
   /** The choice of those that could take over. Nothing is asked back, as nobody notices. @param {Watch} watch @param {string | null} leader */
   offer(watch, leader) {
-    const past = leader && watch.now(leader)?.past;
+    const past = (this.chat.auth === "open" || this.chat.is_administrator) && leader && watch.now(leader)?.past;
     const offered = JSON.stringify([leader, past?.heirs, this.fault]);
     if (offered === this.offered) return;
     this.offered = offered;
@@ -113,6 +115,7 @@ export class Cluster {
       ...past.heirs.map((/** @type {string} */ id) => make("option", { selected: id === this.wanted }, id)));
     const hand = async () => {
       this.fault = await watch.hand_over(/** @type {string} */ (leader), this.wanted);
+      setTimeout(() => (this.fault = ""), FAULT_SHOWN_MS);
       this.draw();
     };
     const note = this.fault || (past.goes_back ? "After a minute, leadership returns to the server with the highest ring position." : "");

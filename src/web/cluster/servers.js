@@ -1,9 +1,9 @@
 // How the servers are, in one sentence: as the one that is spoken to sees the others.
 
 import { dialog } from "../base/dialog.js";
-import { at, make } from "../base/dom.js";
+import { make } from "../base/dom.js";
 import { span } from "../base/time.js";
-import { message_of } from "../talk/session.js";
+import { matters, message_of } from "../talk/session.js";
 import { Failover } from "./failover.js";
 
 /** How often it asks while somebody looks. */
@@ -16,9 +16,12 @@ const SLOW_ATTEMPTS = 3;
 /** @typedef {{voters: number, needed: number, counting: string[], tolerated_failures: number}} Quorum */
 /** @typedef {{code: string, severity: "note" | "warning" | "critical", servers: string[], cause: string, remedy: string}} Problem */
 
+/** @typedef {{level: "urgent" | "attention", title: string, text: string}} Band */
+
 export class Servers {
-  /** @param {Chat} chat */
-  constructor(chat) {
+  /** @param {Chat} chat @param {() => void} on_change */
+  constructor(chat, on_change) {
+    this.on_change = on_change;
     this.chat = chat;
     this.failover = new Failover();
     /** @type {Map<string, Doing>} */
@@ -47,47 +50,66 @@ export class Servers {
     this.quorum = status.quorum;
     this.problems = problems.filter((problem) => !hidden.includes(problem));
     if (past.changes) this.doing = new Map(past.changes.map((/** @type {any} */ change) => [change.server, change.does]));
-    if (past.changes && this.chat.is_ready) this.failover.check(this.chat.link, (id) => ["leads", "follows"].includes(this.doing.get(id) ?? ""));
+    if (past.changes && this.chat.is_ready) this.failover.check(this.chat.link, this.chat.server, (id) => ["leads", "follows"].includes(this.doing.get(id) ?? ""));
     this.draw();
   }
 
-  /** The sentence, and whether it burns. @returns {[string, boolean]} */
-  sentence() {
-    const [text, is_urgent] = this.#state();
-    const { warning, is_impossible } = this.failover;
-    if (!warning) return [text, is_urgent];
-    return [`${text} ${warning}`, is_urgent || is_impossible];
+  /** Describes the cluster and the connection: for the status line, for the sidebar, and as a band. @returns {{line: string, summary: string, band?: Band}} */
+  state() {
+    const { link, server, has_quorum } = this.chat;
+    if (!link.is_up && !link.is_searching) return this.#disconnected();
+    const [all, away, { voters }] = [link.servers.length, this.with("silent"), link];
+    const connected = server ? `Connected to ${server}` : "Connected";
+    const voters_away = away.filter((id) => voters.includes(id)).length;
+    if (!has_quorum) {
+      // The server describes the cluster only after a login.
+      const online = this.doing.size ? `: ${voters.length - voters_away} of ${voters.length} ${voters.length < all ? "voters" : "servers"} online` : "";
+      const text = `New messages and alerts can’t be saved.${this.#queued()}${warn(this.warnings)}`;
+      return { line: connected, summary: "No quorum", band: { level: "urgent", title: `No quorum${online}`, text } };
+    }
+    const behind = this.with("catches_up");
+    const causes = this.warnings.length ? this.warnings : this.problems.filter(is_fault).map(({ cause }) => cause);
+    let more = warn(causes);
+    if (away.length) more = ` ${list(away)} ${away.length === 1 ? "is" : "are"} offline; ${may_fail(this.quorum?.tolerated_failures ?? spare(voters.length, voters_away))}.${warn(this.warnings)}`;
+    else if (behind.length && !this.warnings.length) more = ` ${list(behind)} ${behind.length === 1 ? "is" : "are"} back online and catching up.`;
+    const { unreachable } = this.failover;
+    const summary = !this.doing.size ? "" : unreachable.length ? `${all - away.length - unreachable.length} of ${all} reachable` : `${all - away.length} of ${all} online`;
+    return { line: more ? `${connected}.${more}` : connected, summary, band: this.#failover_band() };
   }
 
-  /** Describes the cluster and the connection to it. @returns {[string, boolean]} */
-  #state() {
-    const { link, server, has_quorum, outbox, last_words } = this.chat;
-    const all = link.servers.length;
-    const away = this.with("silent");
-    const waiting = outbox.waiting.filter(message_of).length;
-    const wait = waiting ? ` ${waiting} ${waiting === 1 ? "message" : "messages"} queued.` : "";
-    if (!link.is_up && !link.is_searching) {
-      const has_tried_all = link.tried > link.urls.length;
-      if (!navigator.onLine && link.tried > 1) return [`This device is offline.${wait}`, true];
-      if (has_tried_all && (last_words || link.diagnosis.problem)) return [last_words || link.diagnosis.problem + wait, true];
-      // Attempts that time out get more time, so a slow network is no reason for alarm yet.
-      if (has_tried_all && (link.tried > link.timeouts + 1 || link.timeouts > SLOW_ATTEMPTS)) return [`Can’t reach any server.${this.failover.is_impossible ? "" : " Check your network connection."}${wait}`, true];
-      if (server && !has_tried_all) return [`No response from ${server}. Trying another server…`, false];
-      return [link.timeouts ? `Still connecting. The network or the server is slow…${wait}` : "Connecting…", false];
+  /** @returns {{line: string, summary: string, band?: Band}} */
+  #disconnected() {
+    const { link, server, last_words } = this.chat;
+    const has_tried_all = link.tried > link.urls.length;
+    const lost = (/** @type {string} */ title, /** @type {string} */ text) =>
+      ({ line: "Not connected", summary: "Not connected", band: /** @type {Band} */ ({ level: "urgent", title, text: text + this.#queued() }) });
+    if (!navigator.onLine && link.tried > 1) return lost("This device is offline", "You receive no messages or alerts.");
+    if (has_tried_all && (last_words || link.diagnosis.problem)) return lost("Can’t connect", last_words || link.diagnosis.problem);
+    // Attempts that time out get more time, so a slow network is no reason for alarm yet.
+    if (has_tried_all && (link.tried > link.timeouts + 1 || link.timeouts > SLOW_ATTEMPTS)) {
+      const remedy = this.failover.is_impossible ? "This browser can’t fail over, so the others may still be running." : "Check your network connection.";
+      return lost("Can’t reach any server", `You receive no messages or alerts. ${remedy}`);
     }
-    // The server describes the cluster only after a login.
-    if (!all) return has_quorum ? ["Connected.", false] : ["No quorum.", true];
-    const { voters } = link;
-    const voters_away = away.filter((id) => voters.includes(id)).length;
-    if (!has_quorum) return [`No quorum: ${voters.length - voters_away} of ${voters.length} ${voters.length < all ? "voters" : "servers"} online.${warn(this.warnings)}${wait}`, true];
-    if (away.length) return [`Connected to ${server}. ${list(away)} ${away.length === 1 ? "is" : "are"} offline; ${may_fail(this.quorum?.tolerated_failures ?? spare(voters.length, voters_away))}.${warn(this.warnings)}`, false];
-    if (!this.doing.size) return [`Connected to ${server}.`, false];
-    const behind = this.with("catches_up");
-    if (behind.length && !this.warnings.length) return [`Connected to ${server}. ${list(behind)} ${behind.length === 1 ? "is" : "are"} back online and catching up.`, false];
-    const causes = this.warnings.length ? this.warnings : this.problems.filter(is_fault).map(({ cause }) => cause);
-    if (causes.length) return [`Connected to ${server}.${warn(causes)}`, false];
-    if (this.failover.warning) return [`Connected to ${server}.`, false];
-    return [`Connected to ${server}. ${all === 1 ? "It is the only server." : `All ${all} servers are healthy.`}`, false];
+    if (server && !has_tried_all) return { line: `No response from ${server}. Trying another server…`, summary: "" };
+    return { line: link.timeouts ? `Still connecting. The network or the server is slow…${this.#queued()}` : "Connecting…", summary: "" };
+  }
+
+  /** Says what waits in this browser, as a sentence to append to another. */
+  #queued() {
+    const waiting = this.chat.outbox.waiting.filter((sent) => matters(sent) && !sent.is_quiet);
+    const messages = waiting.filter(message_of).length;
+    const counts = Object.entries({ message: messages, action: waiting.length - messages }).filter(([, count]) => count);
+    const parts = counts.map(([noun, count]) => `${count} ${noun}${count === 1 ? "" : "s"}`);
+    return parts.length ? ` ${list(parts)} ${waiting.length === 1 ? "is" : "are"} queued in this browser.` : "";
+  }
+
+  /** @returns {Band | undefined} */
+  #failover_band() {
+    const { unreachable, is_impossible, is_untrusted } = this.failover;
+    const servers = new Intl.ListFormat("en-GB", { type: "disjunction" }).format(unreachable);
+    const loss = is_impossible ? `If ${this.chat.server} fails, you lose the chat.` : "It has fewer servers to switch to.";
+    if (unreachable.length) return { level: "attention", title: `This browser can’t fail over to ${servers}`, text: loss };
+    if (is_untrusted) return { level: "attention", title: "This browser can’t reload the page during an outage", text: "It doesn’t trust the cluster’s certificate." };
   }
 
   /** Describes an interruption that has ended. The browser can't tell a failed server from a failed network. @param {import("../talk/chat.js").Interruption} interruption */
@@ -98,14 +120,6 @@ export class Servers {
     return `The connection to ${lost} was lost${lost === server ? ", and is restored" : `, so you were switched to ${server}`}. ${pause}`;
   }
 
-  /** Describes the quorum after it has changed. */
-  describe_quorum() {
-    const { has_quorum, server } = this.chat;
-    if (has_quorum) return "Quorum restored. Sending any queued messages.";
-    const unreachable = list(this.with("silent"));
-    return `${server || "The server"} ${unreachable ? `can’t reach ${unreachable}` : "has no quorum, or can’t write to its disk"}. Messages can’t be saved without a quorum, so yours will be queued until it is restored.`;
-  }
-
   /** @param {Doing} doing */
   with(doing) {
     const { roles } = this.chat.link;
@@ -113,27 +127,21 @@ export class Servers {
   }
 
   dots() {
-    const { link, server } = this.chat;
+    const { link } = this.chat;
     const is_lost = (/** @type {string} */ id) => link.voters.includes(id) && this.quorum?.counting.includes(id) === false;
-    const kind = (/** @type {string} */ id) => (this.doing.get(id) === "silent" || is_lost(id) || (!link.is_up && !link.is_searching) ? "dot away" : id === server && link.is_up ? "dot yours" : "dot");
+    const kind = (/** @type {string} */ id) => (this.doing.get(id) === "silent" || is_lost(id) || this.failover.unreachable.includes(id) || (!link.is_up && !link.is_searching) ? "dot away" : "dot");
     return link.servers.map(({ id }) => make("span", { class: kind(id), "aria-hidden": "true" }));
   }
 
   draw() {
-    const [text, burns] = this.sentence();
-    at("dots").replaceChildren(...this.dots());
-    const quiet = at("quiet");
-    quiet.classList.toggle("burns", burns);
-    at("quiet-dots").replaceChildren(...this.dots());
-    // What hasn't changed isn't said again.
-    if (at("sentence").textContent !== text) at("sentence").textContent = text;
+    this.on_change();
     this.explain();
   }
 
   /** Shows why the page has never connected, because it is empty then. */
   explain() {
-    const { link, server } = this.chat;
-    const problem = server || link.tried <= link.urls.length ? "" : link.diagnosis.problem;
+    const { link, has_connected } = this.chat;
+    const problem = has_connected || link.tried <= link.urls.length ? "" : link.diagnosis.problem;
     if (problem === this.explained) return;
     this.explained = this.explanation.textContent = problem;
     if (problem) dialog("Can’t connect", this.explanation);

@@ -39,6 +39,8 @@ export const COMMANDS = /** @type {const} */ ({
   settle: ["[N|WORDS]", "Same as /done"],
   inbox: ["", "Open your inbox"],
   notify: ["[all|mentions|muted|left|default]", "Show or set the room’s notification level"],
+  mute: ["", "Same as /notify muted"],
+  unmute: ["", "Same as /notify default"],
   escalate: ["[TIME NAME...|off]", "Show or set who is notified of untaken alerts: 5m ann, 15m bob, repeat 15m"],
   oncall: ["[NAME...|off]", "Show or set whom @oncall notifies in the room"],
   destinations: ["", "List where your inbox is sent, with the last results"],
@@ -63,7 +65,7 @@ export const COMMANDS = /** @type {const} */ ({
 /** @typedef {keyof typeof COMMANDS} CommandName */
 
 /** @type {Record<string, CommandName>} */
-export const ALIASES = { tell: "msg", nick: "name", exit: "quit" };
+export const ALIASES = { tell: "msg", dm: "msg", nick: "name", exit: "quit" };
 
 /** A command that cannot run. Its message is for the user. */
 export class CommandError extends Error {}

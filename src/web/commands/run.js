@@ -2,7 +2,6 @@
 
 import { confirm_leave } from "../around/about.js";
 import { close_alerts } from "../around/close_alerts.js";
-import { show_destinations } from "../around/destinations.js";
 import { show_users } from "../around/directory.js";
 import { show_monitors } from "../around/monitors.js";
 import { browse_rooms } from "../around/room_dialogs.js";
@@ -40,7 +39,7 @@ const LEVELS = ["all", "mentions", "muted", "left", "default"];
 /**
  * What commands do with the views. `print` shows a text to this user only.
  * @typedef {{print: (text: string) => void, search: (text: string) => void, show_inbox: () => void,
- *   show_cluster: () => void, show_thread: (seq: number) => void, show_pins: () => void,
+ *   show_cluster: () => void, show_thread: (seq: number) => void, show_pins: () => void, show_notifications: () => void,
  *   cards: import("../files/cards.js").FileCards, cancel_uploads: () => void}} Views
  */
 /** @typedef {{chat: Chat, views: Views, room: Room, name: CommandName, rest: string}} Call */
@@ -79,7 +78,9 @@ const place = ({ chat, room }, person, standing) =>
 
 /** @type {(call: Call, parent: import("../talk/rooms.js").Item, text: string) => void} */
 const reply = ({ chat, room }, parent, text) =>
-  chat.operations.post(room, chat.operations.reply_prefix(parent) + text, thread_of(parent));
+  chat.operations.post(room, chat.operations.reply_prefix(parent) + text, {
+    reply_to: parent.reply_to ? parent.seq : thread_of(parent),
+  });
 
 /**
  * Prints the response to a query.
@@ -244,6 +245,19 @@ const MESSAGE_COMMANDS = {
   cancel: ({ views }) => views.cancel_uploads(),
 };
 
+/** @type {Handler} */
+const notify = (call) => {
+  const { chat, room } = call;
+  const level = call.rest.toLowerCase();
+  if (level && !LEVELS.includes(level)) misused(call);
+  if (level === "left") return confirm_leave(chat, room);
+  require_account(call);
+  if (level) return chat.membership.set_level(room, level === "default" ? null : level);
+  return report(call, { type: "notification_settings" }, ({ levels, topic }) => {
+    return `Notification level: ${new Map(levels).get(room.id) ?? "default"}. Inbox topic: ${topic}`;
+  });
+};
+
 /** @satisfies {Partial<Record<CommandName, Handler>>} */
 const ALERT_COMMANDS = {
   alerts: ({ chat, views }) => {
@@ -262,17 +276,9 @@ const ALERT_COMMANDS = {
   settle: handle("settle"),
   "done-all": (call) => close_alerts(call.chat, call.chat.alerts.in_room(named_room(call).id), call.views.print),
   inbox: ({ views }) => views.show_inbox(),
-  notify: (call) => {
-    const { chat, room } = call;
-    const level = call.rest.toLowerCase();
-    if (level && !LEVELS.includes(level)) misused(call);
-    if (level === "left") return confirm_leave(chat, room);
-    require_account(call);
-    if (level) return chat.membership.set_level(room, level === "default" ? null : level);
-    return report(call, { type: "notification_settings" }, ({ levels, topic }) => {
-      return `Notification level: ${new Map(levels).get(room.id) ?? "default"}. Inbox topic: ${topic}`;
-    });
-  },
+  notify,
+  mute: (call) => notify({ ...call, rest: call.rest ? misused(call) : "muted" }),
+  unmute: (call) => notify({ ...call, rest: call.rest ? misused(call) : "default" }),
   escalate: (call) => {
     const { chat, room, rest } = call;
     if (!rest) return report(call, { type: "alert_settings", room: room.id }, describe_escalation);
@@ -287,12 +293,12 @@ const ALERT_COMMANDS = {
   },
   destinations: (call) => {
     require_account(call);
-    show_destinations(call.chat);
+    call.views.show_notifications();
   },
   destination: (call) => {
     const request = parse_destination(call.rest) ?? misused(call);
     require_account(call);
-    call.chat.change(request).then((error) => (error ? call.views.print(error) : show_destinations(call.chat)));
+    call.chat.change(request).then((error) => (error ? call.views.print(error) : call.views.show_notifications()));
   },
   monitors: ({ chat }) => show_monitors(chat),
   monitor: ({ chat, room, rest }) => {

@@ -1,6 +1,7 @@
 // Finds the message or the alert that a command means.
 
 import { subject } from "../talk/alerts.js";
+import { thread_of } from "../talk/operations.js";
 import { full_text, is_message } from "../talk/timeline.js";
 import { CommandError } from "./parse.js";
 
@@ -21,7 +22,7 @@ const contains = (text, words) =>
  * @returns {Item[]}
  */
 export function find_messages(room, words, is_eligible = () => true) {
-  const found = room.items.filter(
+  const found = (words ? room.timeline.all : room.items).filter(
     (item) =>
       is_message(item) && is_eligible(item) && contains(`${full_text(item)} ${item.attachment?.name ?? ""}`, words),
   );
@@ -46,14 +47,15 @@ export const find_others = (chat, room, words) =>
  * because the user means that one.
  * @param {Chat} chat
  * @param {Room} room
+ * @param {number} [thread] Only its messages count.
  * @returns {Item}
  */
-export function last_own_message(chat, room) {
+export function last_own_message(chat, room, thread) {
   if (!chat.account) throw new CommandError("Guests can’t edit or delete messages. Create an account in Settings.");
   const sessions = chat.own_sessions;
-  const last = room.items.findLast(
-    (item) => item.event === "message" && item.user === chat.me && sessions.includes(item.session),
-  );
+  const last = room.timeline.all
+    .filter((item) => !thread || thread_of(item) === thread)
+    .findLast((item) => item.event === "message" && item.user === chat.me && sessions.includes(item.session));
   const later = chat.outbox.all.filter(({ act, to, state, n, at }) => {
     if (!to && act.post?.room !== room.id) return false;
     return state === "new" ? !(last?.session === chat.session.state.id && last.n >= n) : at > (last?.time ?? 0);

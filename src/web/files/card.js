@@ -107,7 +107,7 @@ export class FileCard {
     const [preview, { id }] = [this.#preview, this.#attachment];
     this.#is_loading = true;
     await this.#attempt(signal, async () => {
-      if (!preview) return check_file(this.#channel, id, signal);
+      if (!preview) return void (await check_file(this.#channel, id, signal));
       await preview.show(await receive_file(this.#channel, id, preview.length, { signal }), signal);
     });
     if (signal.aborted) return;

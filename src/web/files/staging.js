@@ -1,6 +1,7 @@
-// The files that wait in the composer, for each room. They are pasted, dropped or picked.
+// The files that wait in a message box, for each room or thread. They are pasted, dropped or picked.
 
-import { at, icon, make } from "../base/dom.js";
+import { make } from "../base/dom.js";
+import { icon } from "../base/icons.js";
 import { format_bytes, printable } from "./attachment.js";
 import { file_name } from "./parts.js";
 
@@ -11,43 +12,40 @@ const COPIED_BYTES_MAX = 16 * 1024 * 1024;
 /** @typedef {import("./uploads.js").LocalFile} LocalFile */
 
 export class Staging {
-  /** @type {Map<number, LocalFile[]>} */
-  #by_room = new Map();
-  /** @type {number | null} */
-  #room = null;
+  /** By the key of a place. @type {Map<string, LocalFile[]>} */
+  #by_place = new Map();
+  /** @type {string | null} */
+  #place = null;
+  #parts;
   #note;
 
-  /** @param {(text: string) => void} note Tells the user what cannot be attached. */
-  constructor(note) {
+  /**
+   * @param {ReturnType<typeof import("../messages/box.js").create_box>} parts
+   * @param {(text: string) => void} note Tells the user what cannot be attached.
+   */
+  constructor(parts, note) {
+    const { attach, picker } = (this.#parts = parts);
     this.#note = note;
-    const picker = /** @type {HTMLInputElement} */ (at("picker"));
-    at("attach").addEventListener("click", () => picker.click());
+    attach.addEventListener("click", () => picker.click());
     picker.addEventListener("change", () => {
       this.#add([...(picker.files ?? [])]);
       picker.value = "";
     });
-    addEventListener("paste", (event) => this.#paste(event));
-    this.#listen_for_drops();
   }
 
   /** @returns {boolean} Whether any room has files. */
   get has_files() {
-    return this.#by_room.size > 0;
+    return this.#by_place.size > 0;
   }
 
   /** @returns {LocalFile[]} */
   get #files() {
-    return this.#by_room.get(this.#room ?? NaN) ?? [];
+    return this.#by_place.get(this.#place ?? "") ?? [];
   }
 
-  /** @returns {boolean} */
-  get #is_in_front() {
-    return this.#room !== null && at("composer").offsetParent !== null && !document.querySelector("dialog[open]");
-  }
-
-  /** @param {number} room */
-  open(room) {
-    this.#room = room;
+  /** @param {string} place */
+  open(place) {
+    this.#place = place;
     this.#set(this.#files);
   }
 
@@ -68,15 +66,17 @@ export class Staging {
 
   /** @param {number} room */
   forget(room) {
-    if (room === this.#room) this.#set([]);
-    this.#by_room.delete(room);
+    for (const place of [...this.#by_place.keys()].filter((key) => parseInt(key) === room)) {
+      if (place === this.#place) this.#set([]);
+      this.#by_place.delete(place);
+    }
   }
 
   /** Forgets all files, because the room ids have changed. */
   reset() {
     this.#set([]);
-    this.#by_room.clear();
-    this.#room = null;
+    this.#by_place.clear();
+    this.#place = null;
   }
 
   /** @param {File[]} files */
@@ -84,54 +84,24 @@ export class Staging {
     const space = Math.max(0, FILES_MAX - this.#files.length);
     if (files.length > space) this.#note(`You can send up to ${FILES_MAX} files at a time.`);
     this.#set([...this.#files, ...files.slice(0, space).map(local_file)]);
-    at("text").focus();
+    this.#parts.text.focus();
   }
 
   /** @param {DataTransfer} data */
-  #add_items(data) {
+  add_items(data) {
     const items = [...data.items].filter(({ kind }) => kind === "file");
     const files = items.filter((item) => !item.webkitGetAsEntry()?.isDirectory);
     if (files.length < items.length) this.#note("Folders can’t be attached. Attach their files, or an archive.");
     this.#add(files.flatMap((item) => item.getAsFile() ?? []));
   }
 
-  /** @param {ClipboardEvent} event */
-  #paste(event) {
-    const data = event.clipboardData;
-    if (!data?.types.includes("Files") || !this.#is_in_front || event.target instanceof HTMLInputElement) return;
-    // Office programs add a picture of the copied text.
-    if (data.types.includes("text/html") && data.types.includes("text/plain")) return;
-    event.preventDefault();
-    this.#add_items(data);
-  }
-
-  /** Accepts a drop anywhere, because the browser would otherwise leave the page to open the file. */
-  #listen_for_drops() {
-    /** The element that the drag has entered last. It enters the next one before it leaves that. @type {unknown} */
-    let entered = null;
-    for (const type of /** @type {const} */ (["dragenter", "dragover", "dragleave", "drop"])) {
-      addEventListener(type, (event) => {
-        const data = event.dataTransfer;
-        if (!data?.types.includes("Files")) return;
-        event.preventDefault();
-        data.dropEffect = this.#is_in_front ? "copy" : "none";
-        if (type === "dragenter" || type === "dragover") entered = event.target;
-        else if (type === "drop" || event.target === entered) entered = null;
-        at("drop").hidden = entered === null || !this.#is_in_front;
-        if (type === "drop" && this.#is_in_front) this.#add_items(data);
-      });
-    }
-    // An element that was removed during the drag reports no `dragleave`.
-    addEventListener("pointermove", () => (at("drop").hidden ||= true), { passive: true });
-  }
-
   /** @param {LocalFile[]} files */
   #set(files) {
-    if (this.#room === null) return;
-    if (files.length) this.#by_room.set(this.#room, files);
-    else this.#by_room.delete(this.#room);
-    at("staged").hidden = !files.length;
-    at("staged").replaceChildren(...files.map((file) => this.#chip(file)));
+    if (this.#place === null) return;
+    if (files.length) this.#by_place.set(this.#place, files);
+    else this.#by_place.delete(this.#place);
+    this.#parts.staged.hidden = !files.length;
+    this.#parts.staged.replaceChildren(...files.map((file) => this.#chip(file)));
   }
 
   /**
@@ -142,7 +112,7 @@ export class Staging {
     const remove = make("button", { type: "button", "aria-label": `Remove ${printable(file.name)}` }, icon("close"));
     remove.addEventListener("click", () => {
       this.#set(this.#files.filter((other) => other !== file));
-      at("text").focus();
+      this.#parts.text.focus();
     });
     return make("li", {}, file_name(file.name), make("span", { class: "small" }, format_bytes(file.size)), remove);
   }

@@ -141,18 +141,18 @@ export async function receive_file(channel, file, length, { signal, on_progress 
 }
 
 /**
- * Throws unless a file still exists.
+ * Describes a file. Throws unless it still exists.
  * @param {FileChannel} channel
  * @param {number} file
  * @param {AbortSignal} signal
- * @returns {Promise<void>}
+ * @returns {Promise<import("./attachment.js").Attachment>}
  */
 export async function check_file(channel, file, signal) {
   for (;;) {
     const socket = await channel.connect(signal);
     const response = await socket.read({ type: "file_info", file }, signal);
     signal.throwIfAborted();
-    if (response.attachment) return;
+    if (response.attachment) return response.attachment;
     leave_or_throw(socket, response);
   }
 }

@@ -13,7 +13,7 @@ const UNCONFIRMED = { code: "unconfirmed", text: "This message may already have 
 /** @typedef {{name: string, size: number, content: Promise<Blob>}} LocalFile */
 /**
  * `sent` counts the bytes that the server has.
- * @typedef {{room: number, text: string, reply_to?: number, file: LocalFile, sent: number,
+ * @typedef {{room: number, text: string, reply: import("../talk/operations.js").Reply, file: LocalFile, sent: number,
  *   state: "queued" | "sending" | "posting" | "failed", failure?: Rejection, abort: AbortController}} Upload
  */
 
@@ -47,16 +47,16 @@ export class Uploads {
    * @param {number} room
    * @param {string} text
    * @param {LocalFile[]} files
-   * @param {number} [reply_to]
+   * @param {import("../talk/operations.js").Reply} reply
    * @returns {Promise<void>}
    */
-  async send(room, text, files, reply_to) {
+  async send(room, text, files, reply) {
     /** @type {Upload[]} */
     const uploads = files.map((file, n) => {
       return {
         room,
         text: n === 0 ? text : "",
-        reply_to,
+        reply,
         file,
         sent: 0,
         state: "queued",
@@ -178,7 +178,8 @@ export class Uploads {
    */
   async #reserve_and_post(upload) {
     const { session, file_channel } = this.#chat;
-    const { room, text, reply_to, abort } = upload;
+    const { room, text, reply, abort } = upload;
+    const { reply_to, thread_only } = reply;
     const content = await upload.file.content;
     const { file = 0 } = accept(await this.#outcome(session.do({ reserve_file: { room, size: content.size } })));
     /** @type {() => void} */
@@ -195,7 +196,9 @@ export class Uploads {
         abort.signal.throwIfAborted();
         this.#update(upload, { state: "posting", sent: content.size });
         const attachment = { ...stored, name: upload.file.name };
-        const outcome = await this.#outcome(session.do({ post_file: { room, text, reply_to, attachment } }));
+        const outcome = await this.#outcome(
+          session.do({ post_file: { room, text, reply_to, thread_only, attachment } }, { thread: reply.thread }),
+        );
         if (outcome.code !== "file_not_stored") return accept(outcome);
       }
     } catch (error) {

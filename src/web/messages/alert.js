@@ -1,111 +1,164 @@
-// Shows an alert, and who is handling an alert or a message. The room and the Alerts view share this.
+// Shows an alert as a card, and who is handling an alert or a message. The room and the Alerts view share this.
 
 import { button, make } from "../base/dom.js";
+import { icon } from "../base/icons.js";
 import { link, rich } from "../base/rich.js";
 import { span } from "../base/time.js";
 import { subject } from "../talk/alerts.js";
 import { expanded, render } from "./markup.js";
 
-/** A longer first line is cut until the user expands the alert. */
-const SUMMARY_LENGTH_MAX = 240;
+/** A longer first line is cut until the user expands the alert. Beside the state, there is space for less. */
+const SUMMARY_LENGTH_MAX = { alone: 240, beside_state: 36 };
+const CRITICAL_PRIORITY = 5;
+/** A button that replaces another ignores clicks for this long, because they were meant for the other one. */
+const GUARD_MS = 1000;
+const GUARDS_MAX = 1000;
+const ICONS = /** @type {const} */ ({ firing: "warning", taken: "taken", done: "check", resolved: "resolved" });
 
+/** @typedef {import("../talk/chat.js").Chat} Chat */
 /** @typedef {import("../talk/handling.js").Handling} Handling */
+/** @typedef {import("./actions.js").Action} Action */
+
+/** The button that each alert has last shown, and since when. @type {Map<string, {label: string, since: number}>} */
+const buttons = new Map();
 
 /** @type {(since: number) => string} */
-export const firing_for = (since) => `firing for ${span(Math.max(1000, Date.now() - since))}`;
+export const duration_since = (since) => span(Math.max(1000, Date.now() - since));
+
+/** @type {(handling: Handling) => keyof typeof ICONS} */
+const state_of = ({ state, assignee }) =>
+  state === "firing" ? (assignee ? "taken" : "firing") : state === "done" ? "done" : "resolved";
 
 /**
- * Returns the class that selects an alert's color and marker.
+ * @param {Chat} chat
  * @param {Handling} handling
  * @returns {string}
  */
-export function alert_class({ is_alert, state, is_disputed }) {
-  if (!is_alert) return "";
-  return state === "firing" || is_disputed ? "fires" : state === "done" ? "over done" : "over";
+export function assignment(chat, { state, assignee }) {
+  const by = assignee ? ` by ${chat.profiles.name_of(assignee)}` : "";
+  return state === "done" ? `Marked done${by}` : by && `Taken${by}`;
 }
 
 /**
- * @param {Handling} handling
- * @returns {HTMLElement}
+ * @param {Chat} chat
+ * @returns {string} The label of a change that the cluster has not stored yet.
  */
-export function alert_marker(handling) {
-  const kind = alert_class(handling);
-  const is_attended = kind === "fires" && (handling.assignee || handling.is_disputed);
-  return make("span", { class: `marker ${is_attended ? "taken" : kind}`, "aria-hidden": "true" });
-}
+export const waiting_label = (chat) => (chat.is_live ? "Saving…" : "Queued");
 
 /**
+ * Returns the actions that change who handles an alert or a message, the likeliest first.
+ * @param {Chat} chat
  * @param {Handling} handling
- * @returns {string}
+ * @returns {Action[]}
  */
-export function assignment({ state, assignee }) {
-  if (state === "done") return assignee ? `${assignee} says it’s done` : "Marked as done";
-  return assignee ? `Taken by ${assignee}` : "";
-}
-
-/**
- * Returns the buttons that change who handles an alert or a message, the likeliest first.
- * @param {Handling} handling
- * @param {string} me
- * @param {(operation: object) => void} submit
- * @returns {HTMLElement[]}
- */
-export function handling_buttons(handling, me, submit) {
+export function handling_actions(chat, handling) {
   const { room, seq, state, assignee, is_alert } = handling;
-  if (!handling.may_write || handling.is_waiting || alert_class(handling) === "over") return [];
+  if (!handling.may_write || handling.is_waiting || (is_alert && state_of(handling) === "resolved")) return [];
   const [take, release, settle, reopen] = [
     ["take", assignee && state !== "done" ? "Take over" : "Take"],
     ["release", "Release"],
     ["settle", "Mark done"],
     ["reopen", "Reopen"],
-  ].map(([action, label]) => button(label, () => submit({ [action]: { room, seq } }), { "data-action": action }));
-  if (state === "done") return !is_alert ? [take] : handling.is_disputed ? [take, reopen] : [reopen];
+  ].map(([id, label]) => ({ id, label, run: () => chat.operations.submit({ [id]: { room, seq } }) }));
+  if (state === "done") return !is_alert ? [take] : handling.is_disputed ? [reopen, take] : [reopen];
   if (!assignee) return is_alert ? [take, settle] : [take];
-  return assignee === me ? [settle, release] : [take, release, settle];
+  return assignee === chat.me ? [settle, release] : [take, release, settle];
 }
 
 /**
- * Returns an alert's text and state. The text wraps, so that the controls never hide where the alert fires.
- * @param {{title?: string, text?: string, link?: string, times?: number,
- *   markup?: import("./markup.js").MarkupNode[], first_seq?: number}} alert
- * @param {Handling} handling
- * @param {string} me
- * @param {HTMLElement} [action] The button that is always visible.
+ * @param {string} id Identifies the alert.
+ * @param {Action} action
  * @returns {HTMLElement}
  */
-export function alert_body(alert, handling, me, action) {
-  const { text: full = "", link: address = "", times } = alert;
-  const title = subject(alert);
-  const summary = full.split("\n", 1)[0].slice(0, SUMMARY_LENGTH_MAX);
-  const text = make("div", { class: "text", dir: "auto" });
+function guarded_button(id, { id: name, label, run }) {
+  const before = buttons.get(id);
+  const since = !before ? -Infinity : before.label === label ? before.since : performance.now();
+  if (buttons.size >= GUARDS_MAX) buttons.clear();
+  buttons.set(id, { label, since });
+  const element = button(label, () => element.ariaDisabled || run(), { class: "button", "data-action": name });
+  const remaining = since + GUARD_MS - performance.now();
+  if (remaining > 0) {
+    element.ariaDisabled = "true";
+    setTimeout(() => (element.ariaDisabled = null), remaining);
+  }
+  return element;
+}
+
+/**
+ * @param {Chat} chat
+ * @param {Handling} handling
+ * @returns {(HTMLElement | string)[]} The state, and what else there is to say about it.
+ */
+function describe_state(chat, handling) {
+  const { since, until = since, is_disputed } = handling;
+  const age = make("span", { "data-since": since }, duration_since(since));
+  /** @type {(...parts: (HTMLElement | string)[]) => HTMLElement} */
+  const strong = (...parts) => make("b", { class: "lasts" }, ...parts);
+  switch (state_of(handling)) {
+    case "firing":
+      return [strong("Firing for ", age)];
+    case "taken":
+      return [strong(assignment(chat, handling)), make("span", {}, "Open for ", age)];
+    case "done":
+      return [
+        strong(assignment(chat, handling)),
+        is_disputed ? make("b", { class: "fault" }, "Still firing at its source") : "Not yet resolved by its source",
+      ];
+    default:
+      return [strong(`Resolved after ${span(until - since)}`)];
+  }
+}
+
+/**
+ * @param {Chat} chat
+ * @param {{title?: string, text?: string, link?: string, times?: number, priority?: number,
+ *   markup?: import("./markup.js").MarkupNode[], first_seq?: number}} alert
+ * @param {Handling} handling
+ * @returns {HTMLElement}
+ */
+export function alert_card(chat, alert, handling) {
+  const { text: full = "", link: address = "", times, priority } = alert;
+  const [{ me }, title, state] = [chat, subject(alert), state_of(handling)];
+  const summary = full.split("\n", 1)[0].slice(0, SUMMARY_LENGTH_MAX.alone);
   const id = `${handling.room}:alert${alert.first_seq}`;
-  const more = button("", () => show(!expanded.has(id)), { class: "small", "data-action": "expand" });
+  const [lasts, ...others] = describe_state(chat, handling);
+  // The summary comes first if it could otherwise be cut off.
+  const is_long = title !== "" && summary.length > SUMMARY_LENGTH_MAX.beside_state;
+  const facts = [
+    ...others,
+    state === "firing" && priority === CRITICAL_PRIORITY && "Critical",
+    times && `${times} times today`,
+    title && !is_long && summary && make("bdi", {}, ...rich(summary, me)),
+  ].flatMap((fact) => (fact ? [" · ", fact] : []));
+  const details = make("div", { class: "details", dir: "auto" });
+  const more = button("", () => show(!expanded.has(id)), { "data-action": "expand" });
   /** @type {(is_open: boolean) => void} */
   const show = (is_open) => {
     if (is_open) expanded.add(id);
     else expanded.delete(id);
-    const content =
-      is_open || summary === full ? render(alert.markup ?? [full], { me, id, blocks: 0 }) : rich(summary, me);
-    text.replaceChildren(...(title ? [make("b", {}, title), " "] : []), ...content);
-    more.textContent = is_open ? "Less" : "More";
+    const content = is_open ? render(alert.markup ?? [full], { me, id, blocks: 0 }) : is_long ? rich(summary, me) : [];
+    details.replaceChildren(...content);
+    more.textContent = is_open ? "Less" : "Details";
   };
   show(expanded.has(id));
-
-  const side = make("div", { class: "side" }, summary !== full && more);
-  if (/^https?:/.test(address)) side.append(link("View", address, { class: "small" }));
-  const remark = assignment(handling) || (times && `${times} times today`);
-  if (remark) side.append(make("span", { class: "small", dir: "auto" }, remark));
-  if (handling.is_waiting) side.append(make("b", { class: "small" }, "waiting"));
-  if (action) {
-    action.classList.add("take");
-    side.append(action);
-  }
-  const { state, since, until = since } = handling;
-  if (alert_class(handling) === "fires")
-    side.append(make("span", { class: "lasts", "data-since": since }, firing_for(since)));
-  else
-    side.append(
-      make("span", { class: "lasts" }, state === "done" ? "not confirmed" : `resolved after ${span(until - since)}`),
-    );
-  return make("div", { class: "said" }, text, side);
+  const text = make(
+    "div",
+    { class: "text" },
+    make("b", { class: "subject", dir: "auto" }, ...(title ? [title] : rich(summary, me))),
+    " ",
+    details,
+    " ",
+    make("div", { class: "facts" }, lasts, make("span", { class: "others" }, ...facts.slice(1))),
+  );
+  const [action] = handling_actions(chat, handling);
+  if (!action && buttons.has(id)) buttons.set(id, { label: "", since: 0 });
+  const side = make(
+    "div",
+    { class: "side" },
+    summary !== full && more,
+    /^https?:/.test(address) && link("View", address),
+    handling.is_waiting && make("span", { class: "waiting" }, waiting_label(chat)),
+    action && guarded_button(id, action),
+  );
+  return make("div", { class: `card ${state}` }, make("span", { class: "card-icon" }, icon(ICONS[state])), text, side);
 }

@@ -1,4 +1,4 @@
-// The message box. It is never disabled, and keeps each room's draft, reply and edit.
+// A message box. It is never disabled, and keeps the draft, the reply and the edit of each room or thread.
 
 import { at, button, is_composing, is_touch, make } from "../base/dom.js";
 import { direction } from "../base/rich.js";
@@ -6,17 +6,22 @@ import { CommandError, parse_input } from "../commands/parse.js";
 import { last_own_message } from "../commands/targets.js";
 import { Staging } from "../files/staging.js";
 import { plain_text } from "../files/text.js";
-import { load_context, load_draft, save_context, save_draft } from "../talk/drafts.js";
-import { thread_of } from "../talk/operations.js";
+import { load_context, load_draft, place_of, save_context, save_draft } from "../talk/drafts.js";
+import { create_box } from "./box.js";
+import { emoji_names } from "./emoji.js";
 import { has_columns } from "./markup.js";
+import { pick_emoji } from "./pickers.js";
 import { one_line } from "./rows.js";
 import { Suggestions } from "./suggestions.js";
 
 /** @typedef {import("../talk/rooms.js").Item} Item */
 /** @typedef {import("../talk/rooms.js").Room} Room */
+/** @typedef {import("../talk/drafts.js").Place} Place */
 /**
+ * The room's box has `run`, and a thread's box has `reply_details`.
  * @typedef {{sent: () => void, note: (text: string) => void,
- *   run: (room: Room, name: import("../commands/parse.js").CommandName, rest: string) => void}} Views
+ *   run?: (room: Room, name: import("../commands/parse.js").CommandName, rest: string) => void,
+ *   reply_details?: (answered: number) => {thread_only: boolean, mention: string}}} Views
  */
 
 /**
@@ -28,10 +33,14 @@ const as_message = (typed) =>
     .trimEnd()
     .replace(/^\s*\n/, "");
 
+/** @type {(text: string) => boolean} */
+const is_in_code_block = (text) => text.split("```").length % 2 === 0;
+
 export class Composer {
-  text = /** @type {HTMLTextAreaElement} */ (at("text"));
   /** It is `null` until a room is open, and while the user waits for a new one. @type {Room | null} */
   room = null;
+  /** @type {number | undefined} */
+  #thread;
   /** @type {import("../talk/drafts.js").Context} */
   #context = {};
   /** The title of the room that the user is waiting for. */
@@ -40,27 +49,48 @@ export class Composer {
   #missed = "";
   /** The text about whose embedded command the user has been warned. */
   #warned = "";
+  #parts;
   #suggestions;
   #chat;
   #views;
 
   /**
    * @param {import("../talk/chat.js").Chat} chat
+   * @param {string} prefix Starts the ids of its elements.
    * @param {Views} views
    */
-  constructor(chat, views) {
+  constructor(chat, prefix, views) {
+    const form = at(`${prefix}composer`);
     this.#chat = chat;
     this.#views = views;
-    this.staging = new Staging(views.note);
-    this.#suggestions = new Suggestions(chat, this.text);
-    at("composer").addEventListener("submit", (event) => {
+    this.#parts = create_box(form, prefix);
+    this.text = this.#parts.text;
+    this.staging = new Staging(this.#parts, views.note);
+    this.#suggestions = new Suggestions(chat, this.text, this.#parts.suggestions, Boolean(views.run));
+    form.addEventListener("submit", (event) => {
       event.preventDefault();
       this.#send();
     });
-    at("cancel").addEventListener("click", () => this.#cancel());
-    this.text.addEventListener("input", () => this.#on_input());
+    this.#parts.cancel.addEventListener("click", () => this.#cancel());
+    this.#parts.emoji.addEventListener("click", () => pick_emoji("Insert an emoji", (emoji) => this.#insert(emoji)));
+    this.text.addEventListener("input", () => {
+      this.#on_input();
+      this.#signal_typing();
+    });
     this.text.addEventListener("keydown", (event) => this.#on_key(event));
     this.text.addEventListener("paste", (event) => this.#on_paste(event));
+  }
+
+  /** @returns {Place | null} */
+  get place() {
+    return this.room && place_of(this.room, this.#thread);
+  }
+
+  /** @returns {string} Where the text goes. */
+  get destination() {
+    const { room } = this;
+    if (!room || this.#thread) return room ? "the thread" : this.#awaited;
+    return room.label(this.#chat.me) + (room.privacy === "members" ? " (private)" : "");
   }
 
   /** @returns {boolean} Whether the box has text that belongs to no room yet, and so is not stored. */
@@ -70,21 +100,20 @@ export class Composer {
 
   /**
    * @param {Room} room Text that was typed while there was no room is added to its draft.
-   * @param {boolean} [has_arrived] Whether it is the room that the user was waiting for.
+   * @param {{thread?: number, has_arrived?: boolean}} options `has_arrived` says that the user was waiting for the room.
    */
-  open(room, has_arrived = false) {
-    const early = this.room ? "" : this.text.value;
-    const awaited = this.#awaited;
-    [this.room, this.#context, this.#awaited] = [room, load_context(room), ""];
+  open(room, { thread, has_arrived = false } = {}) {
+    const [early, awaited, place] = [this.room ? "" : this.text.value, this.#awaited, place_of(room, thread)];
+    [this.room, this.#thread, this.#context, this.#awaited] = [room, thread, load_context(place), ""];
     if (early) {
-      save_draft(room, [load_draft(room), early].filter(Boolean).join("\n"));
+      save_draft(place, [load_draft(place), early].filter(Boolean).join("\n"));
       this.#context.edit = undefined;
     }
-    this.text.value = this.#context.edit?.text ?? load_draft(room);
-    this.staging.open(room.id);
+    this.text.value = this.#context.edit?.text ?? load_draft(place);
+    this.staging.open(place.key);
     this.#suggestions.close();
     this.#missed = has_arrived ? "" : awaited || (this.#context.missed ?? "");
-    if (early) save_context(room, Object.assign(this.#context, { missed: this.#missed }));
+    if (early) save_context(place, Object.assign(this.#context, { missed: this.#missed }));
     this.#advise("");
     this.draw();
   }
@@ -100,19 +129,16 @@ export class Composer {
   }
 
   /**
-   * Ends the wait for a new room, because the page is closing. Text for a direct conversation keeps its recipients, as
-   * a message that was not sent. Other text becomes a draft of the open room, which asks before posting it.
+   * Text for a direct conversation that is not open yet must not become another room's draft. This keeps it with its
+   * recipients, as a message that was not sent.
+   * @param {string} why
    */
-  save_unsaved_text() {
+  keep_direct_text(why) {
     const { operations } = this.#chat;
-    if (!operations.opening) return;
-    const { people } = operations.opening;
-    const input = parse_input(as_message(this.text.value));
-    if (people && "text" in input && input.text) {
-      operations.keep_direct(people, input.text, "Not sent, because the page was closed while you were typing.");
-      this.text.value = "";
-    }
-    operations.cancel_opening();
+    const [people, input] = [operations.opening?.people, parse_input(as_message(this.text.value))];
+    if (this.room || !people || !("text" in input) || !input.text) return;
+    operations.keep_direct(people, input.text, why);
+    [this.text.value, this.#awaited] = ["", ""];
   }
 
   /** Focuses the box. */
@@ -128,17 +154,17 @@ export class Composer {
   }
 
   /**
-   * Puts the text of a message that was not sent in front of a room's draft.
-   * @param {Room} room
+   * Puts the text of a message that was not sent in front of a draft.
+   * @param {Place} place
    * @param {string} text
    * @returns {boolean} False if one of the two is a command: together they could reach the wrong readers.
    */
-  restore(room, text) {
-    const parts = [text, load_draft(room)].filter(Boolean);
+  restore(place, text) {
+    const parts = [text, load_draft(place)].filter(Boolean);
     if (parts.length > 1 && parts.some((part) => !("text" in parse_input(part)))) return false;
     const draft = parts.join("\n");
-    if (room === this.room && !this.#context.edit) this.fill(draft);
-    else save_draft(room, draft);
+    if (place.key === this.place?.key && !this.#context.edit) this.fill(draft);
+    else save_draft(place, draft);
     return true;
   }
 
@@ -161,59 +187,72 @@ export class Composer {
       this.edit(edit);
       session.drop(sent);
     }
-    this.#advise(make("span", { class: "fault" }, `Not ${edit ? "edited" : "deleted"}: ${reason}`));
+    this.advise_fault(`Not ${edit ? "edited" : "deleted"}: ${reason}`);
   }
 
-  /**
-   * @param {Item} item
-   * @param {string} [prefix] The mention that the text is to start with.
-   */
-  reply(item, prefix = this.#chat.operations.reply_prefix(item)) {
-    if (!this.room) return;
-    const draft = this.#without_prefix(load_draft(this.room));
-    this.#context = { reply: { seq: thread_of(item), user: item.user, excerpt: one_line(item), prefix } };
-    this.fill(draft.startsWith(prefix) ? draft : prefix + draft);
+  /** @param {Item} [item] The message that the text answers and quotes. */
+  answer(item) {
+    if (!this.place) return;
+    const draft = this.#without_prefix(load_draft(this.place));
+    const reply = item && { seq: item.seq, user: item.user, excerpt: one_line(item), prefix: "" };
+    this.#context = { reply };
+    this.fill(draft);
   }
 
   /** Shows where the text goes, and fits the box to it. */
   draw() {
     const { room, text } = this;
     const { edit, reply } = this.#context;
-    const destination = room ? `${room.title(this.#chat.me)} (${room.audience})` : this.#awaited;
     const replying = reply && [
-      make("b", {}, "Reply to ", make("bdi", {}, reply.user)),
+      make("b", {}, "Reply to ", make("bdi", {}, this.#chat.profiles.name_of(reply.user))),
       " ",
       make("bdi", {}, reply.excerpt),
     ];
     const context = edit ? ["Editing a message"] : this.#awaited ? [`Opening ${this.#awaited}…`] : (replying ?? []);
-    text.placeholder = room?.archived
-      ? `${room.title(this.#chat.me)} is archived and read-only`
-      : `Message ${destination}`.trim();
-    text.setAttribute("aria-label", text.placeholder);
+    const invitation = this.#thread ? "Reply in the thread" : `Message ${this.destination}`.trim();
+    text.placeholder = room?.archived ? `${room.label(this.#chat.me)} is archived and read-only` : invitation;
+    text.ariaLabel = room ? `${text.placeholder}, ${room.audience}` : text.placeholder;
     text.dir = direction(text.value);
     text.style.setProperty("height", "auto");
-    text.style.setProperty("height", text.scrollHeight ? `${text.scrollHeight}px` : "auto");
-    at("drop").textContent = `Drop files to attach them in ${destination}`;
-    at("context").replaceChildren(...context);
-    at("context").hidden = at("cancel").hidden = !context.length;
-    at("attach").hidden = Boolean(edit || this.#awaited || room?.archived);
-    at("state").textContent = edit ? "editing" : text.value ? "draft" : "";
+    text.style.setProperty("height", text.value && text.scrollHeight ? `${text.scrollHeight}px` : "auto");
+    this.#parts.context.replaceChildren(...context);
+    this.#parts.context.hidden = this.#parts.cancel.hidden = !context.length;
+    this.#parts.attach.hidden = Boolean(edit || this.#awaited || room?.archived);
+  }
+
+  /** @param {string} text */
+  advise_fault(text) {
+    this.#advise(make("span", { class: "fault" }, text));
   }
 
   /** Stores what is typed. */
   #on_input() {
-    const { edit } = this.#context;
-    this.#advise("");
+    const [{ place }, { edit }] = [this, this.#context];
+    this.#advise(is_in_code_block(this.text.value) ? "End the code with ```, or send it with Ctrl+Enter." : "");
     this.draw();
-    if (!this.room) return;
+    if (!place) return;
     if (edit) edit.text = this.text.value;
-    else save_draft(this.room, this.text.value);
-    save_context(this.room, this.#context);
+    else save_draft(place, this.text.value);
+    save_context(place, this.#context);
+  }
+
+  /** A command may be for other readers, or for none. */
+  #signal_typing() {
+    const { value } = this.text;
+    const is_message = value.trim() !== "" && !value.trimStart().startsWith("/") && !this.#context.edit;
+    if (this.room && is_message) this.#chat.typing.signal(this.room.id, this.#thread);
+  }
+
+  /** @param {string} text */
+  #insert(text) {
+    this.text.setRangeText(text, this.text.selectionStart, this.text.selectionEnd, "end");
+    this.#on_input();
+    this.focus();
   }
 
   /** @param {...(string | HTMLElement)} parts */
   #advise(...parts) {
-    at("advice").replaceChildren(...parts.filter(Boolean));
+    this.#parts.advice.replaceChildren(...parts.filter(Boolean));
   }
 
   /**
@@ -230,12 +269,13 @@ export class Composer {
    * @returns {void}
    */
   #cancel() {
-    if (!this.room) {
+    if (!this.place) {
+      this.keep_direct_text("Not sent, because you canceled the conversation.");
       // The user knows that the wait is over, so only text that was typed during it needs a confirmation.
       if (!this.text.value) this.#awaited = "";
       return this.#chat.operations.cancel_opening();
     }
-    const draft = load_draft(this.room);
+    const draft = load_draft(this.place);
     const { edit, reply } = this.#context;
     const text = edit ? draft : this.#without_prefix(draft);
     this.#context = edit ? { reply } : {};
@@ -251,7 +291,7 @@ export class Composer {
     } catch (error) {
       if (!(error instanceof CommandError)) throw error;
       this.fill(typed);
-      this.#advise(make("span", { class: "fault" }, error.message));
+      this.advise_fault(error.message);
     }
   }
 
@@ -261,14 +301,15 @@ export class Composer {
    */
   #submit(typed) {
     const { room } = this;
-    const { operations, uploads, membership } = this.#chat;
+    const { operations } = this.#chat;
     const { edit, reply } = this.#context;
-    const body = as_message(edit ? typed : this.#without_prefix(typed));
+    const body = emoji_names().replace(as_message(edit ? typed : this.#without_prefix(typed)));
     // A command after the mention of a reply is still a command.
     const input = parse_input(body);
     if (edit && room) return this.#submit_edit(room, edit.seq, body, !("text" in input));
     if ("error" in input) throw new CommandError(input.error);
-    const people = operations.opening?.people;
+    const [people, { run }] = [operations.opening?.people, this.#views];
+    if ("command" in input && !run) throw new CommandError("Commands work only in the room’s own message box.");
     if (!room && !(people && "text" in input)) {
       throw new CommandError(
         `${this.#awaited ? `${this.#awaited} is not open yet` : "No room is open"}. Your text stays here.`,
@@ -277,21 +318,36 @@ export class Composer {
     if (!room || "command" in input) {
       this.fill("");
       if ("text" in input) return void (body && operations.post_direct(people ?? [], input.text));
-      return this.#views.run(/** @type {Room} */ (room), input.command, input.rest);
+      return run?.(/** @type {Room} */ (room), input.command, input.rest);
     }
     if (body || this.staging.has_files) this.#confirm_room(room, body);
     const files = this.staging.take();
     if (!body && !files.length) return;
-    const prefix = reply && typed.startsWith(reply.prefix) ? reply.prefix : "";
-    // Block syntax counts only at the start of a line.
-    const text = (prefix && /^(\s|```|[-*>] |\d+\. )/.test(body) ? `${prefix.trim()}\n` : prefix) + input.text;
-    if (files.length) {
-      membership.join(room);
-      uploads.send(room.id, text.trimEnd(), files, reply?.seq);
-    } else operations.post(room, text, reply?.seq);
+    this.#post(room, input.text, files, reply && typed.startsWith(reply.prefix) ? reply.prefix : "");
     this.#context = {};
     this.fill("");
     return this.#views.sent();
+  }
+
+  /**
+   * @param {Room} room
+   * @param {string} body
+   * @param {import("../files/uploads.js").LocalFile[]} files
+   * @param {string} typed_mention The mention that the reply started with, if the user has kept it.
+   * @returns {void}
+   */
+  #post(room, body, files, typed_mention) {
+    const { operations, uploads, membership } = this.#chat;
+    const reply_to = this.#context.reply?.seq ?? this.#thread;
+    const details = reply_to ? this.#views.reply_details?.(reply_to) : undefined;
+    const prefix = details && !body.includes(details.mention.trim()) ? details.mention : typed_mention;
+    // Block syntax counts only at the start of a line.
+    const text = (prefix && /^(\s|```|[-*>] |\d+\. )/.test(body) ? `${prefix.trim()}\n` : prefix) + body;
+    const reply = { reply_to, thread: this.#thread, thread_only: details?.thread_only || undefined };
+    room.stays_unread = false;
+    if (!files.length) return operations.post(room, text, reply);
+    membership.join(room);
+    return void uploads.send(room.id, text.trimEnd(), files, reply);
   }
 
   /**
@@ -304,11 +360,11 @@ export class Composer {
     [this.#missed, this.#context.missed] = ["", ""];
     if (missed) throw new CommandError(`You are in ${title}, not ${missed}. Send again to post this here.`);
     // A text that returns to the box is put in front of the draft, which may be a command.
-    if (body !== this.#warned && /\n\s*\/(msg|tell)\s/i.test(body)) {
+    if (body !== this.#warned && /\n\s*\/(msg|tell|dm)\s/i.test(body)) {
       this.#warned = body;
       throw new CommandError(`/msg works only at the start of the text. Send again to post all lines in ${title}.`);
     }
-    if (body !== this.#warned && /^\s*(?![/`"'(])[^\p{L}\p{N}\s]+(msg|tell)(\s|$)/iu.test(body)) {
+    if (body !== this.#warned && /^\s*(?![/`"'(])[^\p{L}\p{N}\s]+(msg|tell|dm)(\s|$)/iu.test(body)) {
       this.#warned = body;
       throw new CommandError(`Did you mean /msg? Send again to post this in ${title}.`);
     }
@@ -334,13 +390,14 @@ export class Composer {
    * @returns {void}
    */
   #on_key(event) {
-    const { key, shiftKey, altKey } = event;
+    const { key, shiftKey, altKey, ctrlKey, metaKey } = event;
     if (is_composing(event)) return event.stopPropagation();
     if (altKey && key !== "Enter") return;
     if (!this.#suggestions.on_key(event)) {
-      if (key === "Enter" && !shiftKey && !is_touch()) this.#send();
+      const is_line_break = shiftKey || is_touch() || is_in_code_block(this.text.value);
+      if (key === "Enter" && (ctrlKey || metaKey || !is_line_break)) this.#send();
       else if (key === "ArrowUp" && !this.text.value && this.room && this.#chat.account) this.#edit_last(this.room);
-      else if (key === "Escape" && !at("cancel").hidden) this.#cancel();
+      else if (key === "Escape" && !this.#parts.cancel.hidden) this.#cancel();
       else return;
     }
     event.preventDefault();
@@ -350,7 +407,7 @@ export class Composer {
   /** @param {Room} room */
   #edit_last(room) {
     try {
-      this.edit(last_own_message(this.#chat, room));
+      this.edit(last_own_message(this.#chat, room, this.#thread));
     } catch (error) {
       if (!(error instanceof CommandError)) throw error;
       this.#advise(error.message);

@@ -9,7 +9,7 @@ const TEXT_LINES = 30;
 
 /**
  * @typedef {string | {type: string, text?: string, url?: string, ordered?: boolean, number?: number,
- *   children?: MarkupNode[]}} MarkupNode
+ *   children?: MarkupNode[], content?: MarkupNode[]}} MarkupNode
  */
 /**
  * `id` identifies the message, and `blocks` counts its foldable parts.
@@ -24,6 +24,20 @@ export const expanded = new Set();
  * @type {(text: string) => boolean}
  */
 export const has_columns = (text) => text.split("\n").filter((line) => /[^\s.!?]( {2,}|\t)\S/.test(line)).length > 1;
+
+/**
+ * Returns a message's text without its markers, except those that reverse its meaning.
+ * @param {{text?: string, markup?: MarkupNode[]}} message
+ * @returns {string}
+ */
+export function plain_text_of({ text = "", markup }) {
+  const parts = markup?.map((node) => {
+    if (typeof node === "string") return node;
+    const inside = plain_text_of({ text: node.text, markup: node.type === "italic" ? node.content : node.children });
+    return ["code_block", "quote", "item"].includes(node.type) ? ` ${inside} ` : inside;
+  });
+  return parts?.join("") ?? text;
+}
 
 /**
  * Returns the blocks of a message: its text, divided by its code.
@@ -62,8 +76,10 @@ export function render(nodes, context) {
     if (type === "code") return [make("code", { dir: "auto" }, text)];
     if (type === "code_block") return [code_block(text, context)];
     if (type === "link") return named_link(url, render(children ?? [], { ...context, is_in_link: true }));
-    const inside = render(children ?? [text], context);
+    const inside = render(children ?? node.content ?? [text], context);
     if (type === "bold") return [make("strong", {}, ...inside)];
+    if (type === "italic") return [make("em", {}, ...inside)];
+    if (type === "strikethrough") return [make("s", {}, ...inside)];
     if (type === "quote") return [make("blockquote", {}, ...inside)];
     if (type === "list") return [make(node.ordered ? "ol" : "ul", {}, ...inside)];
     return type === "item" ? [make("li", { value: node.number }, ...inside)] : inside;
@@ -91,7 +107,7 @@ function named_link(url, label) {
  */
 function code_block(text, context) {
   const lines = make("pre", { dir: "ltr", tabindex: 0 }, ...rich(text, ""));
-  const footer = make("div", { class: "foot" }, fold(lines, CODE_LINES, context), copier("Copy", text));
+  const footer = make("div", { class: "code-actions" }, fold(lines, CODE_LINES, context), copier("Copy", text));
   return make("div", { class: "pasted" }, lines, footer);
 }
 

@@ -2,7 +2,8 @@
 
 import { at, make } from "../base/dom.js";
 import { is_mentioned } from "../talk/mentions.js";
-import { firing_for } from "./alert.js";
+import { duration_since } from "./alert.js";
+import { day_label } from "./rows.js";
 
 /** Rows at most, and how many come at once at an end that is scrolled to. */
 const ROWS = 400;
@@ -60,14 +61,6 @@ export class Messages {
     });
     addEventListener("focus", () => this.pause(FOCUS_PAUSE));
     for (const type of ["visibilitychange", "resume"]) document.addEventListener(type, () => this.pause(FOCUS_PAUSE));
-    // Where nothing hovers, a tap shows what can be done: after it, or it would hit that.
-    this.log.addEventListener("click", (event) => {
-      const target = /** @type {HTMLElement} */ (event.target);
-      if (!matchMedia("(hover: none)").matches || target.closest("a, button, pre")) return;
-      const row = target.closest("#log > li");
-      row?.classList.toggle("acting");
-      row?.scrollIntoView({ block: "nearest" });
-    });
     new ResizeObserver(() => (this.is_following ? this.follow() : this.read())).observe(this.scroll);
     setInterval(() => this.tick(), TICK);
   }
@@ -83,7 +76,7 @@ export class Messages {
 
   /** Whether the messages on screen count as read. */
   get is_reading() {
-    return this.is_watched && performance.now() >= this.paused_until && !this.wanted && !this.room?.is_loading;
+    return this.is_watched && performance.now() >= this.paused_until && !this.wanted && !this.room?.is_loading && !this.room?.stays_unread;
   }
 
   /** Counts nothing as read for a moment, while missed messages arrive. @param {number} ms */
@@ -226,7 +219,6 @@ export class Messages {
     found.scrollIntoView({ block: "center" });
     found.classList.add("found");
     this.read();
-    /** @type {HTMLElement} */ (found).focus({ preventScroll: true });
   }
 
   /** Changes rows without moving what is read. @param {() => void} change */
@@ -312,6 +304,8 @@ export class Messages {
     if (this.wanted) this.go_to();
     if (this.is_following) this.follow();
     else this.read();
+    // The latest messages may all be in threads.
+    if (this.room?.timeline.all.length !== items.length) this.fill();
   }
 
   /** The way to the end, for whoever is elsewhere. */
@@ -343,8 +337,12 @@ export class Messages {
     if (this.is_following) this.follow();
   }
 
-  /** Alerts fire for longer and longer. */
+  /** Updates what depends on the time. */
   tick() {
-    for (const one of document.querySelectorAll("[data-since]")) one.textContent = firing_for(Number(one.getAttribute("data-since")));
+    for (const one of document.querySelectorAll("[data-since]")) one.textContent = duration_since(Number(one.getAttribute("data-since")));
+    for (const one of this.log.querySelectorAll("[data-day]")) {
+      const label = day_label(Number(one.getAttribute("data-day")));
+      if (one.textContent !== label) one.textContent = label;
+    }
   }
 }

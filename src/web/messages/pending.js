@@ -1,95 +1,105 @@
-// Shows the user's messages that are not stored yet, below those of the room.
+// Shows the user's messages that are not stored yet, below those of a room or a thread.
 
-import { at, button, copier, make } from "../base/dom.js";
+import { announce, button, copy_text, make } from "../base/dom.js";
 import { rich } from "../base/rich.js";
 import { excerpt } from "../files/attachment.js";
 import { at_names } from "../talk/operations.js";
 import { message_of } from "../talk/session.js";
+import { set_actions } from "./actions.js";
+import { has_failed, pending_row } from "./heading.js";
 
-/** A message that takes this long gets a dashed line, and then the word "sending". */
-const DASHED_AFTER_MS = 150;
+/** A message that takes this long gets a label. */
 const SENDING_AFTER_MS = 1000;
 
 /** @typedef {import("../talk/session.js").Sent} Sent */
+
+/** The failures that a screen reader has been told of. @type {WeakSet<Sent>} */
+const announced = new WeakSet();
 
 export class PendingRows {
   /** What was last drawn. Nothing is replaced without need, because the user may be about to press a button. */
   #drawn = "[]";
   #chat;
+  #list;
   #edit;
 
   /**
    * @param {import("../talk/chat.js").Chat} chat
-   * @param {(sent: Sent) => boolean} edit Returns a failed message to the message box, if the box can take it.
+   * @param {HTMLElement} list
+   * @param {(sent: Sent) => boolean} edit Returns a failed message to its message box, if the box can take it.
    */
-  constructor(chat, edit) {
+  constructor(chat, list, edit) {
     this.#chat = chat;
+    this.#list = list;
     this.#edit = edit;
   }
 
   /**
-   * @param {number | undefined} room
+   * @param {Sent[]} shown
+   * @param {boolean} is_thread Whether they are shown below their thread.
    * @returns {boolean} Whether the rows have changed.
    */
-  draw(room) {
-    const { outbox, uploads, me } = this.#chat;
-    const shown = outbox.all.filter(
-      (sent) => (sent.to || message_of(sent)?.room === room) && message_of(sent) && !uploads.owns(sent),
-    );
-    const drawn = JSON.stringify(shown.map((sent) => [me, sent.at, sent.n, sent.state, this.#state(sent)]));
+  draw(shown, is_thread) {
+    const { me, profiles, link } = this.#chat;
+    const author = [me, profiles.name_of(me), link.is_up];
+    const drawn = JSON.stringify(shown.map((sent) => [author, sent.at, sent.n, this.#state(sent)]));
     if (drawn === this.#drawn) return false;
     this.#drawn = drawn;
-    at("pending").replaceChildren(...shown.map((sent, n) => this.#row(sent, n === 0)));
+    this.#list.replaceChildren(...shown.map((sent) => this.#row(sent, is_thread)));
     return true;
   }
 
   /**
    * @param {Sent} sent
-   * @returns {[string, boolean]} The word in place of the time, and whether the line is dashed.
+   * @returns {import("./heading.js").PendingState}
    */
   #state(sent) {
-    if (sent.state !== "new") return [sent.state === "failed" ? "not sent" : "unconfirmed", true];
-    const age = Date.now() - sent.at;
-    return this.#chat.is_live ? [age > SENDING_AFTER_MS ? "sending" : "", age > DASHED_AFTER_MS] : ["queued", true];
+    if (sent.state !== "new") return sent.state === "failed" ? "Not sent" : "Unconfirmed";
+    if (!this.#chat.is_live) return "Queued";
+    return Date.now() - sent.at > SENDING_AFTER_MS ? "Sending" : "";
   }
 
   /**
    * @param {Sent} sent
-   * @param {boolean} is_first
+   * @param {boolean} is_thread
    * @returns {HTMLElement}
    */
-  #row(sent, is_first) {
-    const { operations, session, me, by } = this.#chat;
-    const [state, is_dashed] = this.#state(sent);
+  #row(sent, is_thread) {
+    const { operations, session, link, me, by } = this.#chat;
+    const state = this.#state(sent);
     const { text = "", reply_to } = message_of(sent) ?? {};
     const file = sent.act.post_file && excerpt({ attachment: sent.act.post_file.attachment }, 0);
-    const remark = sent.to ? `(to ${at_names(sent.to)})` : sent.act.edit ? "(edit)" : reply_to ? "(reply)" : file;
+    const is_reply = reply_to && !is_thread;
+    const remark = sent.to ? `(to ${at_names(sent.to)})` : sent.act.edit ? "(edit)" : is_reply ? "(reply)" : file;
     const content = [...rich(text, me), remark && make("span", { class: "small" }, ` ${remark}`)];
-    const body = make("div", { class: "said" }, make("div", { class: "text", dir: "auto" }, ...content));
-    if (sent.state !== "new") {
-      /** @type {() => void} */
-      const remove = () => {
-        session.drop(sent);
-        by.sent();
-      };
-      const remedies = [
-        make("b", {}, sent.state === "failed" ? sent.why : "This message may already have been delivered."),
-        !sent.is_long && button("Retry", () => operations.retry(sent), { "data-action": "retry" }),
-        button("Edit", () => this.#edit(sent) && remove()),
-        copier("Copy", text, { "data-action": "copy" }),
-        button("Discard", remove),
-      ];
-      body.append(make("div", { class: "below" }, ...remedies));
+    const body = make("div", { class: "unsent" }, make("div", { class: "text", dir: "auto" }, ...content));
+    if (state === "Queued") {
+      const cause = link.is_up || link.is_searching ? "quorum" : "connection";
+      body.append(make("p", { class: "small" }, `Will be sent when the ${cause} is restored.`));
     }
-    const kind = ["row", is_first && "first", sent.state === "failed" && "failed", is_dashed && "dashed"];
-    const author = is_first && make("span", { class: "author you", dir: "auto" }, me);
-    const row = make(
-      "div",
-      { class: kind.filter(Boolean).join(" ") },
-      make("span", { class: "state" }, state),
-      author,
-      body,
+    if (!has_failed(state)) return pending_row(this.#chat, state, body);
+
+    const reason = state === "Not sent" ? sent.why : "This message may already have been delivered.";
+    body.append(make("p", { class: "small fault" }, reason));
+    if (!announced.has(sent)) announce(`${state}: ${reason}`);
+    announced.add(sent);
+    /** @type {() => void} */
+    const remove = () => {
+      session.drop(sent);
+      by.sent();
+    };
+    /** @type {import("./actions.js").Action[]} */
+    const actions = [
+      ...(sent.is_long ? [] : [{ id: "reply", label: "Retry", run: () => operations.retry(sent) }]),
+      { id: "edit", label: "Edit", run: () => this.#edit(sent) && remove() },
+      { id: "copy", label: "Copy", run: () => copy_text(text) },
+      { id: "discard", label: "Discard", run: remove },
+    ];
+    const buttons = actions.map(({ id, label, run }) =>
+      button(label, run, { class: id === "reply" ? "button" : null }),
     );
-    return make("li", { tabindex: -1 }, row);
+    const row = pending_row(this.#chat, state, body, make("div", { class: "below" }, ...buttons));
+    set_actions(row, () => actions);
+    return row;
   }
 }

@@ -1,21 +1,13 @@
-// The dialogs that choose a reaction, or the interval of a reminder.
+// The dialogs that choose an emoji, or the interval of a reminder.
 
-import { dialog, field } from "../base/dialog.js";
-import { button, make } from "../base/dom.js";
+import { dialog, input, labeled } from "../base/dialog.js";
+import { button, is_composing, make } from "../base/dom.js";
 import { always } from "../base/store.js";
+import { emoji_names, load_emoji } from "./emoji.js";
 
 const COMMON = "👍 👎 👀 ✅ ❌ 🔥 🚨 ⚠️ 🙏 🎉 ❤️ 😄 😅 😢 🤔 👏 🚀 🐛 🔧 ⏳ ☕ 💯 ❓ ➕".split(" ");
 const RECENT_MAX = 8;
 const REACTION_BYTES_MAX = 64;
-/** The Unicode blocks with emoji, faces first. */
-const BLOCKS = [
-  [0x1f600, 0x1f64f],
-  [0x1f90c, 0x1f9ff],
-  [0x1f300, 0x1f5ff],
-  [0x1f680, 0x1f7f0],
-  [0x1fa70, 0x1faff],
-  [0x231a, 0x2b55],
-];
 /** @type {[string, number][]} */
 const INTERVALS = [
   ["5 minutes", 5],
@@ -25,24 +17,16 @@ const INTERVALS = [
   ["day", 1440],
 ];
 
-/** @returns {string[]} The emoji that are a single character. Flags and other sequences can be typed. */
-function all_emoji() {
-  const characters = BLOCKS.flatMap(([first, last]) =>
-    Array.from({ length: last - first + 1 }, (_, n) => String.fromCodePoint(first + n)),
-  );
-  return characters
-    .filter((one) => /\p{Emoji}/u.test(one) && !/\p{Emoji_Component}/u.test(one))
-    .map((one) => (/\p{Emoji_Presentation}/u.test(one) ? one : `${one}\ufe0f`));
-}
-
 /**
  * Returns a grid that is one tab stop, with arrow keys inside.
- * @param {string[]} signs
- * @param {(sign: string) => void} choose
+ * @param {{emoji: string, name?: string}[]} choices
+ * @param {(emoji: string) => void} choose
  * @returns {HTMLElement}
  */
-function grid(signs, choose) {
-  const cells = signs.map((sign, n) => button(sign, () => choose(sign), { tabindex: n ? -1 : 0 }));
+function grid(choices, choose) {
+  const cells = choices.map(({ emoji, name }, n) =>
+    button(emoji, () => choose(emoji), { tabindex: n ? -1 : 0, title: name }),
+  );
   const element = make("div", { class: "emoji", role: "toolbar", "aria-label": "Emoji" }, ...cells);
   element.addEventListener("keydown", (event) => {
     const columns = getComputedStyle(element).gridTemplateColumns.split(" ").length;
@@ -54,32 +38,45 @@ function grid(signs, choose) {
   return element;
 }
 
-/** @param {(sign: string) => void} react */
-export function pick_reaction(react) {
+/**
+ * @param {string} title
+ * @param {(emoji: string) => void} use
+ */
+export function pick_emoji(title, use) {
   /** @type {string[]} */
   const recent = always.get("reactions", []);
-  /** @type {(sign: string) => void} */
-  const choose = (sign) => {
-    always.set("reactions", [...new Set([sign, ...recent])].slice(0, RECENT_MAX));
+  /** @type {(emoji: string) => void} */
+  const choose = (emoji) => {
+    always.set("reactions", [...new Set([emoji, ...recent])].slice(0, RECENT_MAX));
     box.close();
-    react(sign);
+    use(emoji);
   };
-  const common = grid([...new Set([...recent, ...COMMON])], choose);
-  common.firstElementChild?.setAttribute("data-focus", "");
-  const more = button(
-    "Show all emoji",
-    () => {
-      const all = grid(all_emoji(), choose);
-      more.replaceWith(all);
-      all.querySelector("button")?.focus();
-    },
-    { class: "plain" },
-  );
-  const other = field("Or type or paste any emoji", "React", { required: true }, (sign) => {
-    const is_valid = sign && !/\s/.test(sign) && new TextEncoder().encode(sign).length <= REACTION_BYTES_MAX;
-    return is_valid ? choose(sign) : "A reaction is one emoji or one short word.";
+  const filter = input({ type: "search", "data-focus": true, oninput: () => draw() });
+  const [results, status] = [make("div", {}), make("p", { class: "small", role: "status" })];
+  let shows_all = false;
+  const more = button("Show all emoji", () => draw((shows_all = true)), { class: "plain" });
+  /** @type {(takes_focus?: boolean) => void} */
+  const draw = (takes_focus) => {
+    const typed = filter.value.trim();
+    const usual = [...new Set([...recent, ...COMMON])].map((emoji) => ({ emoji }));
+    const found = typed || shows_all ? emoji_names().search(typed) : usual;
+    // A reaction can also be a pasted emoji, or a short word.
+    const is_usable = typed && !/\s/.test(typed) && new TextEncoder().encode(typed).length <= REACTION_BYTES_MAX;
+    results.replaceChildren(found.length ? grid(found, choose) : "");
+    if (is_usable) results.append(button(`Use “${typed}”`, () => choose(typed), { class: "plain" }));
+    status.textContent = found.length ? "" : emoji_names().all.length ? "No emoji has this name." : "Loading…";
+    more.hidden = shows_all || typed !== "";
+    if (takes_focus) results.querySelector("button")?.focus();
+  };
+  filter.addEventListener("keydown", (event) => {
+    if (is_composing(event) || !["Enter", "ArrowDown"].includes(event.key)) return;
+    event.preventDefault();
+    if (event.key === "ArrowDown") results.querySelector("button")?.focus();
+    else if (filter.value.trim()) results.querySelector("button")?.click();
   });
-  const box = dialog("Add a reaction", common, other, more);
+  const box = dialog(title, make("div", { class: "stack" }, labeled("Search emoji", filter)), status, results, more);
+  draw();
+  if (!emoji_names().all.length) load_emoji().then(() => draw());
 }
 
 /** @param {(every_ms: number) => void} remind */

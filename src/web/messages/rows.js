@@ -1,63 +1,71 @@
-// Shows an item of a room as a row.
+// Shows an item of a room as a row, in the room's timeline or in the panel.
 
-import { button, confirming, copier, make } from "../base/dom.js";
+import { avatar } from "../base/avatar.js";
+import { button, make } from "../base/dom.js";
+import { icon } from "../base/icons.js";
 import { link, rich } from "../base/rich.js";
-import { clock, day_of } from "../base/time.js";
+import { clock, day_of, is_today, moment } from "../base/time.js";
 import { excerpt } from "../files/attachment.js";
 import { handling_of_message } from "../talk/handling.js";
 import { is_mentioned } from "../talk/mentions.js";
 import { thread_of } from "../talk/operations.js";
-import { full_text, is_message } from "../talk/timeline.js";
-import { alert_body, alert_class, alert_marker, assignment, handling_buttons } from "./alert.js";
-import { message_blocks } from "./markup.js";
-import { pick_reaction, pick_reminder } from "./pickers.js";
+import { full_text, is_message, replies_to } from "../talk/timeline.js";
+import { message_actions, set_actions, toolbar } from "./actions.js";
+import { alert_card, assignment, waiting_label } from "./alert.js";
+import { heading } from "./heading.js";
+import { message_blocks, plain_text_of } from "./markup.js";
 
 /** A message this soon after another of the same author needs no name. */
 const GROUP_MS = 5 * 60_000;
 const QUOTE_LENGTH_MAX = 160;
-/** A reaction of more users shows their number instead of their names. */
-const REACTION_NAMES_MAX = 3;
+const THREAD_AVATARS_MAX = 3;
 
 /** @typedef {import("../talk/rooms.js").Item} Item */
 /** @typedef {import("../talk/rooms.js").Room} Room */
 /** @typedef {import("../talk/handling.js").Handling} Handling */
 /**
  * What a row needs from the other views.
- * @typedef {{edit: (item: Item) => void, reply: (item: Item) => void, show_thread: (seq: number) => void,
- *   address: (room: Room, position: number) => string,
- *   file: (attachment: import("../files/attachment.js").Attachment) => HTMLElement}} Views
+ * @typedef {import("./actions.js").Views &
+ *   {file: (attachment: import("../files/attachment.js").Attachment) => HTMLElement}} Views
  */
 
 /**
  * Returns the start of a message on one line.
  * @type {(item: Item) => string}
  */
-export const one_line = (item) => excerpt({ ...item, text: full_text(item) }, QUOTE_LENGTH_MAX).replace(/\s+/g, " ");
+export const one_line = (item) =>
+  excerpt({ ...item, text: full_text({ ...item, text: plain_text_of(item) }) }, QUOTE_LENGTH_MAX).replace(/\s+/g, " ");
 
-/**
- * Returns the remark that a message was edited, if it was.
- * @type {(item: Item) => HTMLElement | string}
- */
-export const edited_remark = ({ edited, editor, user }) =>
+/** @type {(item: Item) => HTMLElement | string} */
+const edited_remark = ({ edited, editor, user }) =>
   edited === undefined
     ? ""
     : make(
         "span",
         { class: "small", title: `at ${clock(edited)}` },
-        editor === user ? " edited" : ` edited by ${editor}`,
+        editor === user ? " (edited)" : ` (edited by ${editor})`,
       );
+
+/** @type {(time: number) => string} */
+const short_moment = (time) => moment(time).replace(/^today /, "");
+
+/** @type {(time: number) => string} */
+export const day_label = (time) => (is_today(time) ? "Today" : day_of(time));
 
 export class Rows {
   #chat;
   #views;
+  #is_panel;
 
   /**
    * @param {import("../talk/chat.js").Chat} chat
    * @param {Views} views
+   * @param {boolean} [is_panel] The panel has no dividers, so each of its rows has a heading with the date.
    */
-  constructor(chat, views) {
+  constructor(chat, views, is_panel = false) {
     this.#chat = chat;
     this.#views = views;
+    this.#is_panel = is_panel;
   }
 
   /**
@@ -66,15 +74,11 @@ export class Rows {
    * @returns {string}
    */
   signature(item) {
-    return JSON.stringify([handling_of_message(this.#chat, item), this.#quoted(item), this.#count_replies(item)]);
-  }
-
-  /**
-   * @param {Item} item
-   * @returns {number}
-   */
-  #count_replies(item) {
-    return this.#chat.rooms.get(item.room)?.timeline.count_replies(item) ?? 0;
+    const chat = this.#chat;
+    const handling = handling_of_message(chat, item);
+    const names = [item.user, handling.assignee].map((user) => user && !item.bot && chat.profiles.name_of(user));
+    const progress = [assignment(chat, handling), handling.is_waiting && waiting_label(chat)];
+    return JSON.stringify([handling, progress, names, this.#quoted(item), this.#thread(item)]);
   }
 
   /**
@@ -84,76 +88,92 @@ export class Rows {
    * @returns {HTMLElement}
    */
   create(item, before, room) {
-    const { me } = this.#chat;
-    const above = dividers(item, before, room);
-    const handling = handling_of_message(this.#chat, item);
-    const alert = alert_class(handling);
+    const chat = this.#chat;
+    const above = this.#is_panel ? [] : dividers(item, before, room);
+    const handling = handling_of_message(chat, item);
     const continues = before && is_message(before) && before.user === item.user && item.time - before.time <= GROUP_MS;
-    const is_first = !continues || above.length > 0 || Boolean(item.reply_to) || (!alert && before.is_alert);
-    const minute = is_first || clock(before.time) !== clock(item.time) ? clock(item.time) : "";
-    const time = make("time", { datetime: new Date(item.time).toISOString(), title: stored(item) }, minute);
-    const has_author = is_message(item) || item.event === "removed";
-    const role = item.user === me ? "author you" : item.event === "notice" ? "author program" : "author";
-    // A long name is cut off, but never its marker.
-    const name = item.bot ? [make("bdi", {}, item.user.split(" ")[0]), " ", make("small", {}, "bot")] : [item.user];
-    const author =
-      has_author &&
-      make("span", { class: item.bot ? "author program bot" : role, dir: "auto", title: item.user }, ...name);
-    const marker = alert
-      ? alert_marker(handling)
-      : !has_author && make("span", { class: "marker", "aria-hidden": "true" });
-    const body = is_message(item)
-      ? this.#message(item, room, handling)
-      : [make("div", { class: "said" }, make("div", { class: "text", dir: "auto" }, ...rich(happened(item), "")))];
-    const kind = [
-      "row",
-      is_first && "first",
-      !has_author && "event",
-      alert,
-      has_author && is_mentioned(item, me) && "mention",
-    ];
-    const row = make("div", { class: kind.filter(Boolean).join(" ") }, time, author, marker, ...body);
-    return make("li", { "data-position": item.position, tabindex: -1 }, ...above, row);
+    const is_first = !continues || above.length > 0 || Boolean(item.reply_to) || handling.is_alert || before.is_alert;
+    const shown_time = this.#is_panel ? short_moment(item.time) : clock(item.time);
+    const time = make("time", { datetime: new Date(item.time).toISOString(), title: stored(item) }, shown_time);
+    const element = make("li", { "data-position": item.position, tabindex: -1 }, ...above);
+    if (!is_message(item) && item.event !== "removed") {
+      const text = make("div", { class: "text", dir: "auto" }, ...rich(happened(item), ""));
+      element.append(make("div", { class: "row event" }, time, make("div", { class: "said" }, text)));
+      return element;
+    }
+    const kind = ["row", is_first && "first", handling.is_alert && "alert", is_mentioned(item, chat.me) && "mention"];
+    const top = is_first ? heading(chat, item.user, time) : [time, make("bdi", { class: "unseen" }, item.user)];
+    const row = make("div", { class: kind.filter(Boolean).join(" ") }, ...top, this.#body(item, handling));
+    if (is_message(item)) {
+      /** @type {() => import("./actions.js").Action[]} */
+      const actions = () => message_actions(chat, this.#views, room, item);
+      set_actions(element, actions);
+      row.append(toolbar(actions));
+    }
+    element.append(row);
+    return element;
   }
 
   /**
    * @param {Item} item
-   * @param {Room} room
    * @param {Handling} handling
-   * @returns {HTMLElement[]} The content and the actions.
+   * @returns {HTMLElement}
    */
-  #message(item, room, handling) {
-    const { me, operations } = this.#chat;
-    const handlers = handling_buttons(handling, me, (operation) => operations.submit(operation));
-    let body;
-    if (handling.is_alert) {
-      // Taking over from another user is rare, so it is with the other actions.
-      body = alert_body(item, handling, me, (handling.assignee ?? me) === me ? handlers.shift() : undefined);
+  #body(item, handling) {
+    const body = make("div", { class: "said" });
+    if (item.event === "removed") {
+      body.append(make("div", { class: "text deleted" }, icon("trash"), "Message deleted"));
+    } else if (handling.is_alert) {
+      body.append(alert_card(this.#chat, item, handling));
     } else {
-      body = make("div", { class: "said" }, ...message_blocks(item, me));
+      body.append(...message_blocks(item, this.#chat.me));
       (body.querySelector(":scope > .text:last-child") ?? body).append(edited_remark(item));
       if (item.link && /^https?:/.test(item.link)) body.append(link(item.link, item.link, { class: "small" }));
     }
     const quoted = this.#quoted(item);
     if (quoted) {
-      const attributes = { class: "quoted", dir: "auto", title: "Show the thread", "data-action": "thread" };
-      body.prepend(button(quoted, () => this.#views.show_thread(thread_of(item)), attributes));
+      const parts = [quoted.author && make("b", {}, make("bdi", {}, quoted.author), " "), make("bdi", {}, quoted.text)];
+      const opens = {
+        type: "button",
+        title: "Show the thread",
+        onclick: () => this.#views.show_thread(thread_of(item)),
+      };
+      body.prepend(
+        make(this.#is_panel ? "p" : "button", { class: "quoted", ...(this.#is_panel ? {} : opens) }, ...parts),
+      );
     }
     if (item.attachment) body.append(make("div", { class: "attached" }, this.#views.file(item.attachment)));
     const remarks = this.#remarks(item, handling);
     if (remarks.length) body.append(make("div", { class: "remarks" }, ...remarks));
-    return [body, make("div", { class: "acts" }, ...this.#actions(item, room, handling), ...handlers)];
+    return body;
   }
 
   /**
    * @param {Item} item
-   * @returns {string} The quote above a reply, or an empty string for other items.
+   * @returns {{author?: string, text: string} | undefined} The message that a reply answers, unless the panel starts with it.
    */
-  #quoted({ room, reply_to }) {
-    const parent = reply_to && this.#chat.lookup.parent(room, reply_to);
-    if (!parent) return "";
-    if (parent === "loading") return "Reply to an earlier message";
-    return parent === "gone" ? "Reply to a message that is no longer available" : `${parent.user}: ${one_line(parent)}`;
+  #quoted({ room, reply_to, thread, event }) {
+    const { lookup, profiles } = this.#chat;
+    if (!reply_to || event === "removed" || (this.#is_panel && !thread)) return undefined;
+    const parent = lookup.parent(room, reply_to);
+    if (parent === "loading") return { text: "Reply to an earlier message" };
+    if (parent === "gone") return { text: "Reply to a message that is no longer available" };
+    return { author: profiles.name_of(parent.user), text: one_line(parent) };
+  }
+
+  /**
+   * @param {Item} item
+   * @returns {{count: number, users: {user: string, full_name?: string, is_bot?: boolean}[], last?: number} | undefined}
+   *   The summary of the item's thread. The details cover only the loaded replies.
+   */
+  #thread(item) {
+    const { rooms, profiles } = this.#chat;
+    const count = this.#is_panel || item.reply_to ? 0 : (rooms.get(item.room)?.timeline.count_replies(item) ?? 0);
+    if (!count) return undefined;
+    const replies = replies_to(item);
+    const writers = [...new Map(replies.map((reply) => [reply.user, reply.bot]))].slice(0, THREAD_AVATARS_MAX);
+    const users = writers.map(([user, is_bot]) => ({ user, is_bot, ...(is_bot ? {} : profiles.get(user)) }));
+    return { count, users, last: replies.length === count ? replies.at(-1)?.time : undefined };
   }
 
   /**
@@ -162,58 +182,35 @@ export class Rows {
    * @returns {HTMLElement[]} What users have added to a message.
    */
   #remarks(item, handling) {
-    const { me, operations } = this.#chat;
-    const parts = [...(item.reactions ?? [])].map(([sign, users]) => {
-      const names = [...users].join(", ");
-      const label = `${sign} ${users.size > REACTION_NAMES_MAX ? users.size : names}`;
-      const attributes = { class: "reaction", title: names, "aria-pressed": String(users.has(me)) };
-      return button(label, () => operations.react(item, sign), { ...attributes, disabled: !handling.may_write });
+    const chat = this.#chat;
+    const parts = [...(item.reactions ?? [])].map(([emoji, users]) => {
+      const attributes = {
+        class: "reaction",
+        title: [...users].join(", "),
+        "aria-pressed": String(users.has(chat.me)),
+      };
+      const label = `${emoji} ${users.size}`;
+      return button(label, () => chat.operations.react(item, emoji), { ...attributes, disabled: !handling.may_write });
     });
-    const count = this.#count_replies(item);
-    if (count) {
-      const label = `${count} ${count === 1 ? "reply" : "replies"}`;
-      parts.push(
-        button(label, () => this.#views.show_thread(thread_of(item)), { class: "plain", "data-action": "thread" }),
+    const thread = this.#thread(item);
+    if (thread) {
+      const attributes = { type: "button", class: "summary", "data-thread": thread_of(item) };
+      const summary = make(
+        "button",
+        { ...attributes, onclick: () => this.#views.show_thread(thread_of(item)) },
+        ...thread.users.map((it) => avatar(it.user, { ...it, is_small: true })),
+        make("b", {}, `${thread.count} ${thread.count === 1 ? "reply" : "replies"}`),
+        thread.last !== undefined && make("span", {}, ` Last reply ${short_moment(thread.last)}`),
       );
+      parts.push(summary);
     }
     const facts = [
-      !handling.is_alert && assignment(handling),
-      !handling.is_alert && handling.is_waiting && "waiting",
+      !handling.is_alert && assignment(chat, handling),
+      !handling.is_alert && handling.is_waiting && waiting_label(chat),
       item.pin && `Pinned by ${item.pin.user}`,
       item.reminder && `${item.reminder.user} set a reminder`,
     ].filter(Boolean);
     return facts.length ? [...parts, make("span", { class: "small", dir: "auto" }, facts.join(" · "))] : parts;
-  }
-
-  /**
-   * @param {Item} item
-   * @param {Room} room
-   * @param {Handling} handling
-   * @returns {HTMLElement[]}
-   */
-  #actions(item, room, { may_write, is_alert }) {
-    const [chat, views] = [this.#chat, this.#views];
-    const { operations } = chat;
-    /** @type {(label: string, action: string, run: () => void) => HTMLElement} */
-    const action = (label, action, run) => button(label, run, { "data-action": action });
-    const copiers = [
-      copier("Copy", full_text(item) || (item.attachment?.name ?? ""), { "data-action": "copy" }),
-      copier("Copy link", views.address(room, item.position)),
-    ];
-    const deletion = chat.may_delete(item, room)
-      ? [confirming("Delete", () => operations.submit({ delete: { room: room.id, seq: item.seq } }))]
-      : [];
-    if (!may_write) return [...copiers, ...deletion];
-    const may_edit = !is_alert && (chat.is_author(item) || chat.moderates(room));
-    return [
-      ...copiers,
-      action("Reply", "reply", () => views.reply(item)),
-      action("React", "react", () => pick_reaction((sign) => operations.react(item, sign))),
-      action(item.pin ? "Unpin" : "Pin", "pin", () => operations.pin(item, !item.pin)),
-      action("Remind", "remind", () => pick_reminder((ms) => operations.remind(item, ms))),
-      ...(may_edit ? [action("Edit", "edit", () => views.edit(item))] : []),
-      ...deletion,
-    ];
   }
 }
 
@@ -229,7 +226,7 @@ function dividers(item, before, room) {
     above.push(make("div", { class: "gone-before" }, `Messages 1 to ${room.removed} are no longer retained.`));
   }
   if (before ? day_of(before.time) !== day_of(item.time) : room.is_whole) {
-    above.push(make("div", { class: "day" }, day_of(item.time)));
+    above.push(make("div", { class: "day", "data-day": item.time }, day_label(item.time)));
   }
   if (room.fresh === item.position) above.push(make("div", { class: "fresh" }, "New"));
   return above;
@@ -252,7 +249,6 @@ function happened({ event, user, person, text = "", standing, on }) {
   /** @type {Record<string, string>} */
   const descriptions = {
     note: text,
-    removed: "This message was deleted.",
     created: `${user} created the room`,
     topic: text ? `${user} set the topic: ${text}` : `${user} cleared the topic`,
     renamed: `${user} is now known as ${person}`,

@@ -1,8 +1,9 @@
-// The list above the message box that completes `@names` and `/commands`. The focus stays in the box.
+// The list above the message box that completes `@names`, `:emoji` and `/commands`. The focus stays in the box.
 
-import { at, make } from "../base/dom.js";
+import { make } from "../base/dom.js";
 import { COMMANDS, usage } from "../commands/parse.js";
 import { matching_names } from "../talk/directory.js";
+import { emoji_names, load_emoji } from "./emoji.js";
 
 const SHOWN_MAX = 8;
 /** @type {Record<string, string>} */
@@ -21,21 +22,27 @@ export class Suggestions {
   /** The word before the caret that can be completed, or an empty string. */
   #word = "";
   #is_dismissed = false;
-  #list = at("suggestions");
+  #list;
+  #has_commands;
   #chat;
   #field;
 
   /**
    * @param {import("../talk/chat.js").Chat} chat
    * @param {HTMLTextAreaElement} field
+   * @param {HTMLElement} list
+   * @param {boolean} has_commands
    */
-  constructor(chat, field) {
+  constructor(chat, field, list, has_commands) {
+    this.#list = list;
+    this.#has_commands = has_commands;
     this.#chat = chat;
     this.#field = field;
     field.addEventListener("input", () => {
       this.#is_dismissed = false;
       this.#update();
       if (this.#word.startsWith("@")) chat.directory.refresh().then(() => this.#update());
+      if (this.#word.startsWith(":") && !emoji_names().all.length) load_emoji().then(() => this.#update());
     });
     field.addEventListener("blur", () => this.close());
     this.#list.addEventListener("mousedown", (event) => event.preventDefault());
@@ -71,11 +78,15 @@ export class Suggestions {
   /** Finds the suggestions for the word before the caret. */
   #update() {
     const before = this.#field.value.slice(0, this.#field.selectionStart);
-    const found = /^\/[\w-]*$/.exec(before) ?? /(?<=^|[\s(,])@[^\s@,]*$/.exec(before);
+    const command = this.#has_commands ? /^\/[\w-]*$/.exec(before) : null;
+    const is_code = before.split("`").length % 2 === 0;
+    const emoji = is_code ? null : /(?<=^|\s):[a-z+-][\w+-]+$/i.exec(before);
+    const found = command ?? emoji ?? /(?<=^|[\s(,])@[^\s@,]*$/.exec(before);
     const word = this.#is_dismissed ? "" : (found?.[0] ?? "");
     const previous = word === this.#word ? this.#all[this.#chosen]?.word : undefined;
     this.#word = word;
-    this.#all = !word ? [] : word.startsWith("/") ? commands(word.slice(1)) : this.#names(word.slice(1));
+    const typed = word.slice(1);
+    this.#all = !word ? [] : command ? commands(typed) : emoji ? emoji_suggestions(typed) : this.#names(typed);
     this.#chosen = Math.max(
       0,
       this.#all.findIndex((one) => one.word === previous),
@@ -91,13 +102,15 @@ export class Suggestions {
     const { directory, is_live, me } = this.#chat;
     const groups = Object.keys(GROUPS).filter((name) => name.startsWith(typed.toLowerCase()));
     const own = me.toLowerCase() === typed.toLowerCase() ? [me] : [];
-    const names = matching_names([...new Set([...own, ...directory.names, ...groups])], typed).slice(0, SHOWN_MAX);
+    const names = directory.matching([...new Set([...own, ...directory.names, ...groups])], typed).slice(0, SHOWN_MAX);
     return names.map((name) => {
-      const is_online = is_live && directory.users.some((user) => user.name === name && user.online);
+      const { online, full_name } = directory.users.find((user) => user.name === name) ?? {};
       return {
         word: `@${name}`,
         label: `@${name}`,
-        remark: groups.includes(name) ? GROUPS[name] : is_online ? "online" : "",
+        remark: groups.includes(name)
+          ? GROUPS[name]
+          : [full_name, is_live && online && "online"].filter(Boolean).join(" · "),
       };
     });
   }
@@ -112,13 +125,13 @@ export class Suggestions {
   /** Shows the suggestions. */
   #draw() {
     const options = this.#all.map((one, n) => {
-      const attributes = { id: `suggestion${n}`, role: "option", "aria-selected": String(n === this.#chosen) };
+      const attributes = { id: `${this.#list.id}${n}`, role: "option", "aria-selected": String(n === this.#chosen) };
       const parts = [make("bdi", { class: "label" }, one.label), make("span", { class: "small" }, one.remark)];
       return make("li", { ...attributes, onclick: () => this.#accept(one) }, ...parts);
     });
     this.#list.replaceChildren(...options);
     this.#list.hidden = !options.length;
-    if (options.length) this.#field.setAttribute("aria-activedescendant", `suggestion${this.#chosen}`);
+    if (options.length) this.#field.setAttribute("aria-activedescendant", `${this.#list.id}${this.#chosen}`);
     else this.#field.removeAttribute("aria-activedescendant");
   }
 }
@@ -135,4 +148,13 @@ function commands(typed) {
   return sorted
     .slice(0, SHOWN_MAX)
     .map((name) => ({ word: `/${name}`, label: usage(name), remark: COMMANDS[name][1] }));
+}
+
+/**
+ * @param {string} typed
+ * @returns {Suggestion[]}
+ */
+function emoji_suggestions(typed) {
+  const found = emoji_names().search(typed).slice(0, SHOWN_MAX);
+  return found.map(({ emoji, name }) => ({ word: emoji, label: `${emoji} :${name}:`, remark: "" }));
 }

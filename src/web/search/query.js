@@ -1,12 +1,13 @@
 // Splits a typed search into terms and filters. This module has no DOM dependencies. It follows the same rules as the
-// terminal client, and both pass the queries in tests/cases/searches.json.
+// terminal client, and both pass the queries in tests/cases/searches.json. Only this search box has `has:file`
+// and `from:me`.
 
 import { parse_time } from "../base/parse_time.js";
 
 /** An optional filter name, and then a quoted phrase or a word. */
-const TOKEN = /(?=\S)(?:(from|in|after|before):)?(?:["“„]([^"“”]*)["“”]?(\*?)|(\S*))/gi;
+const TOKEN = /(?=\S)(?:(from|in|after|before|has(?=:files?(?!\S))):)?(?:["“„]([^"“”]*)["“”]?(\*?)|(\S*))/gi;
 
-/** @typedef {{words: string[], user?: string, room?: string, since?: number, until?: number}} Query */
+/** @typedef {{words: string[], user?: string, room?: string, since?: number, until?: number, has_file?: boolean}} Query */
 
 /**
  * @param {string} text
@@ -21,6 +22,7 @@ export function parse_query(text, now) {
     if (!filter) query.words.push(...(value ? [value + (star ?? "")] : []));
     else if (!value) return { error: `${filter}: needs a value, with no space before it.` };
     else if (filter === "from") query.user = value;
+    else if (filter === "has") query.has_file = true;
     else if (filter === "in") query.room = value;
     else {
       const period = parse_time(value, now);

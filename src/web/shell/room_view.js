@@ -1,74 +1,113 @@
 // The open room: its header, messages, message box and side panels.
 
-import { MessagePanel } from "../around/panel.js";
-import { as_input } from "../commands/parse.js";
 import { People } from "../around/people.js";
 import { at, is_narrow, is_touch } from "../base/dom.js";
-import { rich } from "../base/rich.js";
 import { FileCards } from "../files/cards.js";
-import { UploadRows } from "../files/upload_rows.js";
+import { listen_for_files } from "../files/drops.js";
 import { Composer } from "../messages/composer.js";
 import { Messages } from "../messages/messages.js";
-import { PendingRows } from "../messages/pending.js";
 import { Rows } from "../messages/rows.js";
-import { count_untaken } from "../talk/alerts.js";
-import { message_of } from "../talk/session.js";
+import { thread_of } from "../talk/operations.js";
+import { MessagePanel } from "../threads/panel.js";
+import { RepliesBar } from "../threads/replies_bar.js";
+import { RoomHeader } from "./room_header.js";
 import { link_to } from "./router.js";
+import { Unsent } from "./unsent.js";
 
 /** @typedef {import("../talk/rooms.js").Item} Item */
 /** @typedef {import("../talk/rooms.js").Room} Room */
-/** @typedef {import("../files/uploads.js").Upload} Upload */
 
 export class RoomView {
   /** @type {Room | null} */
   room = null;
   /** The notes that wait for a room to be open and loaded. @type {[string, boolean][]} */
   #notes = [];
-  /** Counts the jumps to the room's alerts. */
-  #jumps = 0;
   #was_archived = false;
-  #pending;
-  #upload_rows;
+  /** Whether the user has last pointed at the panel, or moved the focus there. */
+  #is_panel_active = false;
+  #header;
   #chat;
 
   /**
    * @param {import("../talk/chat.js").Chat} chat
    * @param {import("../messages/composer.js").Views["run"]} run Runs a command.
+   * @param {() => void} on_panel_change
    */
-  constructor(chat, run) {
+  constructor(chat, run, on_panel_change) {
     this.#chat = chat;
-    const { subscriptions, uploads } = chat;
+    this.#header = new RoomHeader(chat);
+    /** @type {(text: string) => void} */
+    const note = (text) => this.note(text);
     /** @type {Composer} */
-    this.composer = new Composer(chat, { run, note: (text) => this.note(text), sent: () => this.show_end() });
+    this.composer = new Composer(chat, "", { run, note, sent: () => this.show_end() });
     const { composer } = this;
     this.cards = new FileCards(chat.file_channel, at("scroll"));
     this.people = new People(chat, (name) => composer.fill(`${composer.text.value}@${name} `));
-    this.panel = new MessagePanel(chat, (item) => composer.reply(item));
-    const rows = new Rows(chat, {
-      edit: (item) => composer.edit(item),
-      reply: (item) => composer.reply(item),
-      show_thread: (seq) => this.room && this.panel.show(this.room, seq),
+    /** @type {Pick<import("../messages/actions.js").Views, "address" | "mark_unread">} */
+    const shared = {
       address: (room, position) => link_to(room.name, position),
+      mark_unread: (item) => this.#mark_unread(item),
+    };
+    /** @type {MessagePanel} */
+    this.panel = new MessagePanel(chat, {
+      ...shared,
+      note,
+      edit_in_room: (item) => {
+        this.panel.close();
+        composer.edit(item);
+      },
+      changed: () => {
+        on_panel_change();
+        this.#draw_panel();
+        this.draw_outbox();
+      },
+    });
+    const rows = new Rows(chat, {
+      ...shared,
+      edit: (item) => composer.edit(item),
+      reply: (item) => this.panel.reply(item),
+      show_thread: (seq) => this.room && this.panel.show(this.room, seq),
       file: (attachment) => this.cards.get(attachment).element,
     });
     this.messages = new Messages(rows, {
       extend: (room, side) => chat.history.extend(room, side),
-      newest: (room) => subscriptions.open(room, 0),
+      newest: (room) => chat.subscriptions.open(room, 0),
       seen: (room, seq) => chat.unread.mark_read(room, seq),
     });
-    this.#pending = new PendingRows(chat, (sent) => this.#edit_failed(sent));
-    this.#upload_rows = new UploadRows({
-      cancel: (upload) => this.take_back(upload),
-      retry: (upload) => uploads.start(upload),
-      edit: (upload) => {
-        this.take_back(upload);
-        composer.staging.put_back(upload.file);
-      },
-      discard: (upload) => uploads.remove((other) => other === upload),
-    });
-    at("topic").addEventListener("click", () => at("topic").classList.toggle("whole"));
-    at("firing").addEventListener("click", () => this.#next_alert());
+    this.unsent = new Unsent(chat, composer, this.panel);
+    this.replies = new RepliesBar(
+      chat,
+      (item) => this.room && this.panel.show(this.room, item.thread ?? 0, item.position),
+    );
     at("rejoin").addEventListener("click", () => this.room && chat.membership.join(this.room));
+    this.#listen_to_pointer();
+  }
+
+  /** @returns {Composer} The message box that the user's typing is meant for. */
+  get active_box() {
+    return this.panel.thread && (this.#is_panel_active || is_narrow()) ? this.panel.composer : this.composer;
+  }
+
+  /** Tracks the pane in which the user works. */
+  #listen_to_pointer() {
+    for (const type of ["pointerdown", "focusin"]) {
+      addEventListener(type, ({ target }) => {
+        const pane = target instanceof Element && target.closest("main, aside, #side");
+        if (pane) this.#is_panel_active = pane.id === "panel";
+      });
+    }
+    // Where nothing hovers, a tap shows a message's actions: after the tap, or it would hit one of them.
+    addEventListener("click", ({ target }) => {
+      if (!matchMedia("(hover: none)").matches || !(target instanceof Element) || target.closest("a, button, pre"))
+        return;
+      const row = target.closest(".rows > li");
+      document.querySelectorAll(".acting").forEach((other) => other !== row && other.classList.remove("acting"));
+      row?.classList.toggle("acting");
+      row?.scrollIntoView({ block: "nearest" });
+    });
+    listen_for_files((target) =>
+      this.panel.thread && target instanceof Element && target.closest("#panel") ? this.panel.composer : this.composer,
+    );
   }
 
   /** @returns {Room | null} The room whose new messages the user sees as they arrive. */
@@ -83,21 +122,42 @@ export class RoomView {
   open(room, position) {
     const { operations } = this.#chat;
     const has_arrived = operations.opening?.room === room;
+    if (!has_arrived) this.composer.keep_direct_text("Not sent, because you opened another room.");
     operations.opening = null;
     if (this.room !== room) {
       this.room?.leave();
-      this.panel.close();
-      at("topic").className = "";
+      this.replies.enter(room);
     }
+    if (this.room !== room || is_narrow()) this.panel.close();
     this.room = room;
-    if (this.composer.room !== room) this.composer.open(room, has_arrived);
-    this.#draw_header(room);
+    if (this.composer.room !== room) this.composer.open(room, { has_arrived });
+    this.#header.draw(room);
     this.messages.open(room, this.#chat.me, position);
     this.people.draw(room);
     this.#show_notes();
     this.draw_outbox();
     // A phone's keyboard would cover the messages.
-    if (!position && !is_narrow() && !is_touch()) this.composer.focus();
+    if (!is_touch()) this.composer.focus();
+    this.#show_in_thread(room, position);
+  }
+
+  /**
+   * Opens the thread of a reply that the room does not show.
+   * @param {Room} room
+   * @param {number} [position]
+   */
+  #show_in_thread(room, position = 0) {
+    const item = room.timeline.at(position);
+    if (!item?.thread_only) return;
+    this.panel.show(room, thread_of(item), item.position);
+  }
+
+  /** @param {Item} item */
+  #mark_unread({ seq, first_seq = seq }) {
+    if (!this.room) return;
+    this.messages.is_skipping = true;
+    this.#chat.unread.mark_unread(this.room, first_seq);
+    this.messages.mark_new();
   }
 
   /**
@@ -111,6 +171,7 @@ export class RoomView {
     this.messages.fill();
     this.panel.reload();
     this.#show_notes();
+    this.#show_in_thread(room, position);
   }
 
   /** @param {Room} room A room that has another page of history. */
@@ -132,6 +193,8 @@ export class RoomView {
     const { opening } = this.#chat.operations;
     if (this.room && !opening) this.composer.open(this.room);
     else this.composer.close(opening?.title);
+    if (opening) this.panel.close();
+    if (this.room) this.#header.draw(this.room);
   }
 
   /**
@@ -145,7 +208,8 @@ export class RoomView {
     if (room !== this.room) return;
     const is_seen = messages.is_reading && messages.is_following;
     if (what === "people" || event.event === "placed") this.people.change(room);
-    if (is_new && what === "added" && event.seq === room.reading.seq + 1 && !is_seen) messages.mark_new();
+    if (is_new && what === "added" && !event.thread_only && event.seq === room.reading.seq + 1 && !is_seen)
+      messages.mark_new();
     if (what !== "people" || room.backlog_end === event.position) messages.add();
     if (what === "changed" && changed) messages.change(changed);
     if (what === "older") messages.older();
@@ -179,82 +243,34 @@ export class RoomView {
     const { room, messages } = this;
     const chat = this.#chat;
     if (!room) return;
-    this.#draw_header(room);
+    this.#header.draw(room);
     messages.me = chat.me;
-    messages.permit(`${chat.me} ${chat.account} ${chat.moderates(room)} ${room.may_write} ${chat.bots}`);
+    messages.permit(
+      `${chat.me} ${chat.account} ${chat.moderates(room)} ${room.may_write} ${chat.bots} ${chat.rooms.is_loaded}`,
+    );
     messages.refresh();
     messages.bar();
-    this.panel.draw();
+    this.#draw_panel();
     if (this.#was_archived !== room.archived) this.composer.draw();
     this.#was_archived = room.archived;
   }
 
   /** Shows the messages and uploads that are not stored yet. */
   draw_outbox() {
-    const { uploads, me, is_live } = this.#chat;
-    const own = uploads.all.filter(({ room }) => room === this.room?.id);
-    const changes = [this.#pending.draw(this.room?.id), this.#upload_rows.draw(own, me, is_live)];
-    if (changes.includes(true) && this.messages.is_following) this.messages.follow();
+    if (this.unsent.draw(this.room?.id) && this.messages.is_following) this.messages.follow();
   }
 
-  /**
-   * Cancels an upload, and keeps its text as a draft.
-   * @param {Upload} upload
-   */
-  take_back(upload) {
-    const room = this.#chat.rooms.get(upload.room);
-    this.#chat.uploads.remove((other) => other === upload);
-    if (room && !this.composer.restore(room, as_input(upload.text))) {
-      this.#chat.by.note(`Unsent message: “${upload.text}”`);
+  /** Shows the panel, and which thread it has. */
+  #draw_panel() {
+    this.panel.draw();
+    if (this.room) this.replies.draw(this.room, this.panel.thread);
+    for (const summary of at("log").querySelectorAll("[data-thread]")) {
+      summary.ariaExpanded = String(Number(summary.getAttribute("data-thread")) === this.panel.thread);
     }
-  }
-
-  /** Cancels all uploads whose last step is not in the outbox yet. */
-  cancel_uploads() {
-    const uploads = this.#chat.uploads.all.filter(({ state }) => state !== "posting");
-    uploads.reverse().forEach((upload) => this.take_back(upload));
-  }
-
-  /**
-   * @param {import("../talk/session.js").Sent} sent A failed message that returns to the message box.
-   * @returns {boolean} Whether the message box has taken it.
-   */
-  #edit_failed(sent) {
-    const { room, composer } = this;
-    const { text = "", reply_to = 0 } = message_of(sent) ?? {};
-    if (!room) return false;
-    if (sent.act.edit) {
-      composer.edit(sent.act.edit);
-    } else if (!composer.restore(room, sent.to ? `/msg ${sent.to.join(",")} ${text}` : as_input(text))) {
-      this.#chat.by.note("Send or clear the text in the message box first.");
-      return false;
-    }
-    const parent = room.timeline.get(reply_to);
-    if (parent) composer.reply(parent, "");
-    return true;
   }
 
   /** Shows the notes that have waited. */
   #show_notes() {
     this.#notes.splice(0).forEach((note) => this.note(...note));
-  }
-
-  /** @param {Room} room */
-  #draw_header(room) {
-    const { alerts, membership, me } = this.#chat;
-    const firing = alerts.in_room(room.id);
-    at("title").textContent = room.title(me);
-    if (at("topic").textContent !== room.topic) at("topic").replaceChildren(...rich(room.topic, ""));
-    at("firing").hidden = !firing.length;
-    at("firing").textContent = `${firing.length} firing`;
-    at("firing").className = count_untaken(firing) ? "" : "taken";
-    at("left").hidden = !membership.has_left(room.id);
-  }
-
-  /** Shows the room's open alerts in turn. */
-  #next_alert() {
-    const alerts = this.room ? this.#chat.alerts.in_room(this.room.id) : [];
-    const alert = alerts[this.#jumps++ % alerts.length];
-    if (alert) this.#chat.subscriptions.open_message(alert.room_id, alert.position);
   }
 }

@@ -15,8 +15,10 @@ import { MessageLookup } from "./lookup.js";
 import { Membership } from "./membership.js";
 import { Operations } from "./operations.js";
 import { Outbox } from "./outbox.js";
+import { Profiles } from "./profiles.js";
 import { RoomList } from "./room_list.js";
 import { Subscriptions } from "./subscriptions.js";
+import { Typing } from "./typing.js";
 import { Unread } from "./unread.js";
 
 const WHOAMI_RETRY_MS = 1000;
@@ -26,12 +28,15 @@ const OWN_SESSIONS_MAX = 64;
 /** How long a warning waits for its message, which may be in a room that is not shown. */
 const WARNING_DELAY_MS_MAX = 1000;
 const USER_DATA = `key name account drafts draft_rooms draft_contexts read history left recent_rooms shown sessions
-  failover_explained`.split(/\s+/);
+  marked_unread`.split(/\s+/);
 /** The queries and operations that the previous release knows. It rejects others without saying which one it means. */
 const RELEASED = new Set(
   `login register whoami logout password invite lookup rooms own_rooms who search status past hand_over subscribe
    post create join leave topic rename gather place title archive remove edit delete react take settle`.split(/\s+/),
 );
+
+/** Those that need a server that supports feature level 8, and that are sent without asking first. */
+const LEVEL_8 = new Set(["profiles", "typing", "watch_typing", "follow", "mark_unread", "full_name"]);
 
 /** @typedef {import("./rooms.js").Item} Item */
 /** @typedef {import("./rooms.js").Room} Room */
@@ -41,18 +46,21 @@ const RELEASED = new Set(
  * What the client reports to the views.
  * @typedef {{
  *   login_needed: (error: string) => void,
- *   ready: (interruption: Interruption | null) => void,
+ *   ready: (interruption: Interruption | null) => Promise<void>,
  *   opened: () => void,
  *   entered: (room: Room, position?: number) => void,
  *   sought: (room: Room, position?: number) => void,
  *   paged: (room: Room) => void,
  *   change_refused: (sent: import("./session.js").Sent, reason: string) => void,
  *   opening: () => void,
+ *   opening_failed: (reason: string) => void,
  *   item: (room: Room, news: import("./rooms.js").News, item: Item) => void,
  *   rooms: () => void,
  *   counts: () => void,
  *   account: () => void,
  *   notify: (room: Room, notice: Notice) => void,
+ *   inbox_item: (room: Room, item: import("./inbox.js").InboxItem) => void,
+ *   typing: () => void,
  *   sent: () => void,
  *   uploads: () => void,
  *   note: (text: string, is_output?: boolean) => void,
@@ -67,8 +75,11 @@ const RELEASED = new Set(
 
 export class Chat {
   auth = "open";
-  /** The id of the connected server. */
+  /** The id of the connected server. It is empty until a server has accepted the user's key. */
   server = "";
+  has_connected = false;
+  /** The highest feature level that the server supports, or 0 if it does not say. */
+  #server_level = Infinity;
   has_quorum = true;
   text_bytes_max = 65536;
   /** The user's account, if there is one. @type {string | null} */
@@ -105,6 +116,8 @@ export class Chat {
     this.membership = new Membership(this);
     this.operations = new Operations(this);
     this.directory = new Directory(this);
+    this.profiles = new Profiles(this);
+    this.typing = new Typing(this);
     this.lookup = new MessageLookup(this);
     this.alerts = new OpenAlerts(
       (request) => this.ask(request),
@@ -167,7 +180,8 @@ export class Chat {
    * @returns {boolean} Whether the connected server can parse it.
    */
   supports(request) {
-    return !this.continuity.is_server_outdated || RELEASED.has(request.type ?? Object.keys(request)[0]);
+    const kind = request.type ?? Object.keys(request)[0];
+    return LEVEL_8.has(kind) ? this.#server_level >= 8 : !this.continuity.is_server_outdated || RELEASED.has(kind);
   }
 
   /**
@@ -336,6 +350,7 @@ export class Chat {
     } else if (type === "gap") this.subscriptions.on_gap(message);
     else if (type === "room" && message.room) this.rooms.on_invited(message.room);
     else if (type === "changed") this.#refresh(message.watched);
+    else if (type === "typing") this.typing.on_signal(message);
     else if (type === "fatal") this.last_words = message.text;
     else if (type === "unreached") {
       const room = this.rooms.get(message.room)?.title(this.me) ?? "the room";
@@ -357,7 +372,10 @@ export class Chat {
 
   /** @param {any} welcome */
   #on_welcome(welcome) {
-    Object.assign(this, { auth: welcome.auth, server: welcome.server, last_words: "" });
+    Object.assign(this, { auth: welcome.auth, last_words: "", has_connected: true });
+    // Until then, the welcome has a placeholder.
+    if (welcome.cluster) this.server = welcome.server;
+    this.#server_level = welcome.supports ?? 0;
     this.text_bytes_max = welcome.text_bytes_max;
     this.#set_quorum(welcome.quorum);
     this.by.connection();
@@ -381,8 +399,8 @@ export class Chat {
     this.subscriptions.resume();
     this.#refresh("alerts");
     this.#load_account();
-    this.rooms.reload();
-    this.by.ready(interruption);
+    this.typing.watch();
+    this.rooms.reload(this.by.ready(interruption));
   }
 
   /**
@@ -399,6 +417,7 @@ export class Chat {
     [this.account, this.is_administrator] = [name, administrator];
     this.#refresh("inbox");
     this.membership.refresh();
+    this.profiles.refresh();
     this.by.counts();
     this.by.account();
     const { keys } = await this.ask({ type: "keys" });

@@ -4,7 +4,7 @@
 const FRESH_MS = 2000;
 const USERS_MAX = 10_000;
 
-/** @typedef {{name: string, online: boolean}} User */
+/** @typedef {{name: string, online: boolean, full_name?: string}} User */
 
 /**
  * Returns the names that contain a text: the exact name first, then those that start with it.
@@ -42,6 +42,19 @@ export class Directory {
     return [...all].filter((name) => name !== this.#chat.me);
   }
 
+  /**
+   * Like `matching_names`, followed by the names whose full name contains the text.
+   * @param {string[]} names
+   * @param {string} text
+   * @returns {string[]}
+   */
+  matching(names, text) {
+    const by_full_name = this.users.filter(({ full_name }) => full_name?.toLowerCase().includes(text.toLowerCase()));
+    const allowed = new Set(names);
+    const others = by_full_name.map(({ name }) => name).filter((name) => allowed.has(name));
+    return [...new Set([...matching_names(names, text), ...others])];
+  }
+
   /** @returns {Promise<void>} */
   refresh() {
     if (this.#chat.account && performance.now() - this.#requested_at > FRESH_MS) {
@@ -63,5 +76,6 @@ export class Directory {
       more = page.more;
     }
     this.users = users;
+    this.#chat.profiles.update(users);
   }
 }

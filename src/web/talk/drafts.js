@@ -3,47 +3,51 @@
 
 import { always } from "../base/store.js";
 
-/** @typedef {{id: number, name: string}} Room */
+/** A room, or one of its threads. @typedef {{key: string, name: string, thread?: number}} Place */
+
+/** @type {(room: {id: number, name: string}, thread?: number) => Place} */
+export const place_of = ({ id, name }, thread) => ({ key: thread ? `${id}:${thread}` : String(id), name, thread });
 
 /** @type {(name: string) => string} */
 const name_key = (name) => `#${name.toLowerCase()}`;
 
 /**
- * @param {Room} room
+ * @param {Place} place
  * @returns {string}
  */
-export function load_draft({ id, name }) {
+export function load_draft({ key, name, thread }) {
   const drafts = always.get("drafts", {});
-  return drafts[id] ?? drafts[name_key(name)] ?? "";
+  return drafts[key] ?? (thread ? "" : (drafts[name_key(name)] ?? ""));
 }
 
 /**
- * @param {Room} room
+ * @param {Place} place
  * @param {string} text
  */
-export function save_draft({ id, name }, text) {
-  always.set("drafts", { ...always.get("drafts", {}), [id]: text || undefined, [name_key(name)]: undefined });
-  always.set("draft_rooms", { ...always.get("draft_rooms", {}), [id]: text ? name : undefined });
+export function save_draft({ key, name, thread }, text) {
+  const detached = thread ? {} : { [name_key(name)]: undefined };
+  always.set("drafts", { ...always.get("drafts", {}), [key]: text || undefined, ...detached });
+  always.set("draft_rooms", { ...always.get("draft_rooms", {}), [key]: text ? name : undefined });
 }
 
 /**
- * What the message box of a room is used for: a reply, or an edit. An edit has its own text, so that it keeps the draft.
+ * What a message box is used for: a reply, or an edit. An edit has its own text, so that it keeps the draft.
  * `prefix` is the mention that the reply started with. `missed` is another room, for which the draft was typed.
  * @typedef {{reply?: {seq: number, user: string, excerpt: string, prefix: string}, edit?: {seq: number, text: string},
  *   missed?: string}} Context
  */
 
-/** @type {(room: Room) => Context} */
-export const load_context = ({ id }) => always.get("draft_contexts", {})[id] ?? {};
+/** @type {(place: Place) => Context} */
+export const load_context = ({ key }) => always.get("draft_contexts", {})[key] ?? {};
 
 /**
- * @param {Room} room
+ * @param {Place} place
  * @param {Context} context
  */
-export function save_context({ id }, context) {
+export function save_context({ key }, context) {
   always.set("draft_contexts", {
     ...always.get("draft_contexts", {}),
-    [id]: context.reply || context.edit || context.missed ? context : undefined,
+    [key]: context.reply || context.edit || context.missed ? context : undefined,
   });
 }
 

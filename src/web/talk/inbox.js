@@ -7,7 +7,7 @@ const ITEMS_MAX = 100;
 /**
  * @typedef {{id: number, reason: "message" | "mention" | "direct" | "invitation" | "alert" | "escalation",
  *   room: string, room_id: number, seq: number, position: number, time: number, user: string, title: string,
- *   text: string, unread: boolean, attachment?: import("../files/attachment.js").Attachment}} InboxItem
+ *   text: string, unread: boolean, thread?: number, attachment?: import("../files/attachment.js").Attachment}} InboxItem
  */
 
 export class Inbox {

@@ -5,13 +5,15 @@ import { Timeline } from "./timeline.js";
 
 /** The server's limit for one request. */
 const NUMBERS_MAX = 50;
+/** Messages that are this close to each other are completed with one page of history. */
+const PAGE_SPAN_MAX = 50;
 const PARENTS_MAX = 2000;
 const RETRY_MS = 5000;
 const BUSY_RETRY_MS = 250;
 const BUSY_ATTEMPTS = 4;
 
 /** @typedef {import("./timeline.js").Item} Item */
-/** @typedef {{items: Item[], fresh: boolean, error: string}} Result */
+/** @typedef {{items: Item[], fresh: boolean, error: string, thread?: {root: number, following: boolean}}} Result */
 
 export class MessageLookup {
   /** The messages that replies refer to, by room and number. @type {Map<string, Item | "loading" | "gone">} */
@@ -96,13 +98,28 @@ export class MessageLookup {
    */
   async select(room, select) {
     const timeline = new Timeline();
-    let [after, fresh] = [undefined, true];
+    let [after, fresh, thread] = [undefined, true, undefined];
     do {
       const page = await this.request({ room, select, after });
       if (page.code) return { items: [], fresh: false, error: page.text };
       for (const event of page.items) timeline.append(event);
-      [after, fresh] = [page.more, fresh && page.fresh];
+      [after, fresh, thread] = [page.more, fresh && page.fresh, thread ?? page.thread];
     } while (after);
-    return { items: timeline.items, fresh, error: "" };
+    return { items: timeline.all, fresh, error: "", thread };
+  }
+
+  /**
+   * Returns the first few of some messages with their reactions and state, which a selection lacks.
+   * @param {number} room
+   * @param {number[]} numbers In ascending order. Those that were requested are removed.
+   * @returns {Promise<Item[]>}
+   */
+  async complete(room, numbers) {
+    const [message] = numbers;
+    const near = numbers.splice(0, numbers.filter((seq) => seq < message + PAGE_SPAN_MAX).length);
+    const history = { at: { message }, after: Math.max(...near) - message + 1 };
+    const [{ items = [] }, timeline] = [await this.request({ room, select: { history } }), new Timeline()];
+    timeline.replay(items);
+    return near.flatMap((seq) => timeline.get(seq) ?? []);
   }
 }

@@ -11,6 +11,8 @@ const ENTERED_MAX = 200;
 export class Membership {
   /** The public rooms that the user has left. @type {Set<number>} */
   #left = new Set(always.get("left", []));
+  /** The rooms that the account has muted. @type {Set<number>} */
+  muted = new Set();
   /** Counts the user's changes, so that a list that was requested before one is ignored. */
   #changes = 0;
   /** The rooms that the session has joined, starting with the least recently opened. @type {Set<number>} */
@@ -38,6 +40,7 @@ export class Membership {
   /** Forgets the rooms, because the history has changed. */
   reset() {
     this.#entered.clear();
+    this.muted.clear();
     this.#store([]);
   }
 
@@ -48,7 +51,10 @@ export class Membership {
     /** @type {{levels?: [number, string][]}} */
     const { levels } = await chat.ask({ type: "notification_settings" });
     if (!levels || changes !== this.#changes) return;
-    this.#store(levels.filter(([, level]) => level === "left").map(([room]) => room));
+    /** @type {(wanted: string) => number[]} */
+    const rooms_at = (wanted) => levels.filter(([, level]) => level === wanted).map(([room]) => room);
+    this.muted = new Set(rooms_at("muted"));
+    this.#store(rooms_at("left"));
   }
 
   /** @param {Room} room A room that the user has opened. It then lists the user as online. */
@@ -92,6 +98,8 @@ export class Membership {
   set_level(room, level) {
     const had_left = this.has_left(room.id);
     this.#changes += 1;
+    if (level === "muted") this.muted.add(room.id);
+    else this.muted.delete(room.id);
     this.#store(level === "left" ? [...this.#left, room.id] : [...this.#left].filter((id) => id !== room.id));
     if (this.#chat.account) this.#chat.session.do({ notification_level: { room: room.id, level } });
     if (had_left) this.enter(room);

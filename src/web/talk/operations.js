@@ -13,6 +13,7 @@ const REMINDER_LENGTH_MAX = 120;
 /** @typedef {import("./rooms.js").Item} Item */
 /** @typedef {import("./rooms.js").Room} Room */
 /** @typedef {import("./session.js").Sent} Sent */
+/** `thread` is the thread in whose box the user has written. @typedef {{reply_to?: number, thread?: number, thread_only?: boolean}} Reply */
 
 /** @type {(names: string[]) => string} */
 export const at_names = (names) => names.map((name) => `@${name}`).join(", ");
@@ -21,7 +22,7 @@ export const at_names = (names) => names.map((name) => `@${name}`).join(", ");
  * Returns the number of the message whose thread an item belongs to. Threads are flat.
  * @type {(item: Item) => number}
  */
-export const thread_of = (item) => item.reply_to ?? item.first_seq ?? item.seq;
+export const thread_of = (item) => item.thread ?? item.reply_to ?? item.first_seq ?? item.seq;
 
 /** A server of the previous release rejects these without saying which operation it means, so a query precedes them. */
 const NEWEST = ["reopen", "escalation_steps", "on_call", "monitor"];
@@ -130,15 +131,15 @@ export class Operations {
   /**
    * @param {Room} room
    * @param {string} text
-   * @param {number} [reply_to]
+   * @param {Reply} reply
    */
-  post(room, text, reply_to) {
+  post(room, text, { reply_to, thread, thread_only } = {}) {
     this.#chat.membership.join(room);
-    this.submit({ post: { room: room.id, text, reply_to } });
+    this.submit({ post: { room: room.id, text, reply_to, thread_only } }, { thread });
   }
 
   /**
-   * Returns the mention that a reply starts with, because the server does not notify the parent's author by itself.
+   * Returns the mention that a reply starts with, unless the parent's author is known to follow the thread.
    * @param {Item} parent
    * @returns {string}
    */
@@ -173,7 +174,7 @@ export class Operations {
   retry(sent) {
     this.#chat.session.drop(sent);
     if (sent.to) this.post_direct(sent.to, sent.act.post.text);
-    else this.submit(sent.act);
+    else this.submit(sent.act, { thread: sent.thread });
   }
 
   /**
@@ -220,14 +221,20 @@ export class Operations {
     const key = (names) => [...new Set(names.map((name) => name.toLowerCase()))].sort().join(" ");
     const wanted = key([...people, account ?? ""]);
     const room = [...rooms.values()].find(
-      ({ privacy, name }) => privacy === "direct" && key(name.split(" & ")) === wanted,
+      ({ privacy, participants }) => privacy === "direct" && key(participants) === wanted,
     );
     if (room) subscriptions.open(room);
     else this.#open({ gather: { name: null, people } }, { title: at_names(people), people });
   }
 
-  /** Stays in the current room instead of the one that is being created. */
+  /** Stays in the current room, and withdraws the creation of the new one if no server has received it. */
   cancel_opening() {
+    if (this.opening) this.#chat.session.withdraw(this.opening.sent);
+    this.stop_waiting();
+  }
+
+  /** Stays in the current room instead of the one that is being created. */
+  stop_waiting() {
     this.opening = null;
     this.#chat.by.opening();
   }
@@ -273,7 +280,7 @@ export class Operations {
     else if (create || gather) this.#on_created(sent, outcome);
     else if (join && !room) rooms.refresh();
     else if (remove && room) rooms.forget(room);
-    else if (notification_level) inbox.reload();
+    else if (notification_level || sent.act.mark_unread) inbox.reload();
     else if (sent.act.escalation) this.#check_destinations(sent.act);
     else if (rename) outbox.rename(rename.name);
     else if (post && room) room.last_own_position = outcome.position;
@@ -293,6 +300,7 @@ export class Operations {
     if (code === "not_yet" && sent.act.post?.reply_to && session.sent.includes(sent)) {
       // During an upgrade, a reply is posted as an ordinary message.
       delete sent.act.post.reply_to;
+      delete sent.thread;
       this.retry(sent);
     } else if (rooms.get((sent.act.edit ?? sent.act.delete)?.room)?.is_open) {
       by.change_refused(sent, text);
@@ -304,7 +312,10 @@ export class Operations {
       const is_aborted = sent.act.remove && code === "busy";
       by.note(is_aborted ? "Nothing was deleted. Try again." : describe_rejection(sent.act, { code, text }));
     }
-    if (this.opening?.sent === sent) this.cancel_opening();
+    if (this.opening?.sent === sent) {
+      by.opening_failed(text);
+      this.stop_waiting();
+    }
   }
 
   /**

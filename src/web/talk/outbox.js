@@ -33,6 +33,9 @@ const EXPIRED = "Not sent, because it was queued for too long.";
 /** @type {(key: string) => string} */
 const owner_of = (key) => key.slice(0, 8);
 
+/** @type {(session: Session, sent: Sent) => boolean} */
+const has_older = (session, sent) => session.waiting.some((other) => matters(other) && other.at < sent.at);
+
 export class Outbox {
   #name = PREFIX + random(8);
   #is_stored = false;
@@ -117,14 +120,17 @@ export class Outbox {
       send: (message) => chat.link.send(message),
       changed: () => this.#save(),
       may_resume: () => this.#scanned.then(() => chat.continuity.verified),
-      is_held: () => this.#adopted.size > 0,
+      is_held: (sent) => [...this.#adopted.values()].some(({ session }) => has_older(session, sent)),
       supports: (act) => chat.supports(act),
       opened: () => {
         this.rename(this.session.name);
         this.#deliver();
         chat.on_session_opened();
       },
-      told: (sent, outcome) => chat.operations.on_outcome(sent, outcome),
+      told: (sent, outcome) => {
+        this.#adopted.forEach(({ session }) => session.flush());
+        chat.operations.on_outcome(sent, outcome);
+      },
       expired: () => {
         this.#give_up(this.session, EXPIRED);
         this.session.begin();
@@ -200,7 +206,8 @@ export class Outbox {
       send: (message) => adopted.socket?.readyState === WebSocket.OPEN && adopted.socket.send(JSON.stringify(message)),
       changed: () => this.#on_adopted_change(name, adopted),
       may_resume: async () => true,
-      is_held: () => false,
+      // With several adopted sessions, the page's own operations may be waiting for one that is not being sent.
+      is_held: (sent) => this.#adopted.size === 1 && has_older(this.session, sent),
       supports: (act) => chat.supports(act),
       opened: () => {},
       told: (sent, outcome) => chat.operations.on_outcome(sent, outcome),
@@ -231,8 +238,8 @@ export class Outbox {
     if (!session.sent.some(matters) && this.#adopted.delete(name)) {
       socket?.close();
       release();
-      this.session.flush();
     }
+    this.session.flush();
     this.#chat.by.sent();
   }
 

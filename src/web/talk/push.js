@@ -9,7 +9,10 @@ import { always } from "../base/store.js";
 const TIMEOUT_MS = 15_000;
 
 /** Why this browser has no subscription although it should, or an empty string. */
-export let push_problem = "";
+let problem = "";
+
+/** @type {() => string} */
+export const push_problem = () => problem;
 
 /** @type {() => boolean} */
 export const supports_push = () => "serviceWorker" in navigator && "PushManager" in window;
@@ -80,6 +83,6 @@ export async function sync_push(chat, is_wanted) {
       reconcile(chat, is_wanted).catch((error) => `the browser cannot subscribe (${error.message})`),
       new Promise((done) => setTimeout(done, TIMEOUT_MS, "the browser’s push service does not respond")),
     ]);
-  push_problem = (await (navigator.locks?.request(`${BASE}push`, run) ?? run())) ?? "";
-  return push_problem;
+  problem = (await (navigator.locks?.request(`${BASE}push`, run) ?? run())) ?? "";
+  return problem;
 }

@@ -13,11 +13,13 @@ export class ReadState {
   baseline = Infinity;
   /** The messages that are known to mention the user. @type {Set<number>} */
   mentioned = new Set();
+  /** The replies in the inbox, from the threads that the user follows. @type {number[]} */
+  replied = [];
   /** The number of unread mentions in the server's last room list. */
   listed_mentions = 0;
   /** When the user last read the room in this tab. */
   read_at = 0;
-  /** The user's own and the deleted messages that may follow the marker. @type {Set<number>} */
+  /** The own, deleted and thread-only messages that may follow the marker. @type {Set<number>} */
   uncounted = new Set();
   /** The server's last count, which also omits such messages that are not loaded. */
   #counted = { seq: 0, unread: 0 };
@@ -26,6 +28,13 @@ export class ReadState {
   /** The highest marker that the server has or was sent, and when it was first sent one. */
   #saved = -1;
   #first_sent_at = Infinity;
+  /** When `#saved` was sent. It is long ago if the server has reported it. */
+  #sent_at = Infinity;
+
+  /** @returns {boolean} Whether the server has stored the marker. A lower one then means "marked as unread". */
+  get is_stored() {
+    return this.marker !== null && this.marker <= this.#saved && Date.now() - this.#sent_at > STORED_AFTER_MS;
+  }
 
   /** @returns {number} The last message that does not count as unread. */
   get seq() {
@@ -68,6 +77,15 @@ export class ReadState {
     this.listed_mentions = 0;
   }
 
+  /**
+   * Records that the user has marked the messages after `seq` as unread, on any device.
+   * @param {number} seq
+   */
+  set_back(seq) {
+    [this.marker, this.#saved, this.#sent_at] = [seq, seq, -Infinity];
+    this.#counted = { seq: 0, unread: 0 };
+  }
+
   /** Records that the room was on screen again, which reads the mentions that edits have added to earlier messages. */
   read_again() {
     [this.listed_mentions, this.read_at, this.#saved] = [0, Date.now(), -1];
@@ -92,10 +110,11 @@ export class ReadState {
     this.#is_listed = true;
     this.count_from(seq + 1);
     if (this.#server_has_marker) {
+      if (this.is_stored && read < this.seq) this.set_back(read);
       this.advance(read);
       this.#counted = { seq, unread };
       // A private room is counted from its start even without a marker.
-      if (read > 0) this.#saved = Math.max(this.#saved, read);
+      if (read > 0 && read >= this.#saved) [this.#saved, this.#sent_at] = [read, -Infinity];
     }
     if (Date.now() - this.read_at > STORED_AFTER_MS) this.listed_mentions = mentions;
   }
@@ -118,13 +137,13 @@ export class ReadState {
       (this.marker === 0 && !this.read_at && this.#server_has_marker)
     )
       return false;
-    this.#saved = this.marker;
+    [this.#saved, this.#sent_at] = [this.marker, Date.now()];
     this.#first_sent_at = Math.min(this.#first_sent_at, Date.now());
     return true;
   }
 
-  /** Records that the server may have lost the markers that it was sent. */
+  /** Records that the server may have lost a marker that it was just sent. */
   forget_sent() {
-    [this.#saved, this.#first_sent_at] = [-1, Infinity];
+    if (!this.is_stored) [this.#saved, this.#first_sent_at] = [-1, Infinity];
   }
 }

@@ -7,10 +7,12 @@ const REFRESH_MS = 10_000;
 /** A request for changes reaches back this much further, to cover its own way to the server. */
 const TRANSIT_MS = 2000;
 /**
- * The number of unread rooms, of other rooms, and of conversations' users that a refresh checks, in turn. A room has no
- * event when it is deleted or read on another device, or when a user comes online.
+ * The number of unread rooms, and of other rooms, that a refresh checks in turn. A room has no event when it is deleted.
+ * A server remembers only the latest changes of read markers, and one of an earlier release none.
  */
-const CHECKED = { unread: 60, others: 30, presence: 25 };
+const CHECKED = { unread: 5, others: 10 };
+/** How long the first list waits for the first room, whose messages it would delay on a slow network. */
+const FIRST_ROOM_WAIT_MS = 1000;
 
 /** @extends {Map<number, Room>} */
 export class RoomList extends Map {
@@ -23,7 +25,7 @@ export class RoomList extends Map {
   /** The list has all changes before this time. `null` if this connection has not listed all rooms. @type {{at: number | null}} */
   #synced = { at: null };
   /** Where each rotation of `CHECKED` continues. */
-  #turns = { unread: 0, others: 0, presence: 0 };
+  #turns = { unread: 0, others: 0 };
   /** The latest refresh, and the one that has not started yet. @type {Promise<void>} */
   #latest = Promise.resolve();
   /** @type {Promise<void> | null} */
@@ -67,8 +69,13 @@ export class RoomList extends Map {
     return this.named(name) ?? this.named(name.replace(/^#/, ""));
   }
 
-  /** Requests the whole list, because the server or the user has changed. */
-  reload() {
+  /**
+   * Requests the whole list, because the server or the user has changed.
+   * @param {Promise<void>} first_room Resolves when the first room has been requested.
+   */
+  reload(first_room) {
+    const timeout = new Promise((done) => setTimeout(done, FIRST_ROOM_WAIT_MS));
+    if (!this.is_loaded) this.#latest = this.#latest.then(() => Promise.race([first_room, timeout])).then();
     this.#synced = { at: null };
     this.refresh();
   }
@@ -136,7 +143,8 @@ export class RoomList extends Map {
     room.update(info);
     // A discovered room has no position until it is listed.
     room.told ||= room.position;
-    if (info.unread !== undefined) room.reading.update(info, is_own);
+    const is_outdated = this.#chat.outbox.waiting.some(({ act }) => act.mark_unread?.room === info.room);
+    if (info.unread !== undefined && !is_outdated) room.reading.update(info, is_own);
     this.#chat.unread.save_marker(room);
     return room;
   }
@@ -217,7 +225,6 @@ export class RoomList extends Map {
       this.report_stranded();
     }
     chat.by.rooms();
-    await this.#load_presence();
   }
 
   /** @returns {Room[]} The rooms to request even if they have no new event. */
@@ -238,16 +245,5 @@ export class RoomList extends Map {
     const start = this.#turns[kind] % (rooms.length || 1);
     this.#turns[kind] = start + CHECKED[kind];
     return [...rooms.slice(start), ...rooms.slice(0, start)].slice(0, CHECKED[kind]);
-  }
-
-  /** @returns {Promise<void>} */
-  async #load_presence() {
-    const chat = this.#chat;
-    const conversations = [...this.values()].filter(({ privacy }) => privacy === "direct");
-    for (const room of this.#next_turn("presence", conversations)) {
-      const { here = [] } = await chat.ask({ type: "who", room: room.id });
-      room.is_here = here.some((/** @type {string} */ name) => name !== chat.me);
-    }
-    chat.by.counts();
   }
 }

@@ -56,8 +56,10 @@ export class Room {
     this.backlog_end = 0;
     /** In how many lists it was missing. */
     this.missing = 0;
-    /** Whether the other one of a talk between two is there. */
-    this.is_here = false;
+    /** The user has marked messages as unread, so they do not count as read while they stay on screen. */
+    this.stays_unread = false;
+    /** The users of a direct conversation. @type {string[]} */
+    this.participants = [];
     this.seq = 0;
     this.update(info);
     /** What came later is news. */
@@ -69,6 +71,8 @@ export class Room {
     this.name = info.name;
     this.topic = info.topic ?? "";
     this.privacy = info.privacy ?? this.privacy ?? "everybody";
+    // An alert, an inbox item, an acknowledgment and a server of an earlier release give only the name.
+    this.participants = info.participants ?? (this.privacy === "direct" ? [...new Set(info.name.split(" & "))] : []);
     this.archived = info.archived ?? false;
     this.standing = info.standing ?? "";
     this.position = Math.max(info.position ?? 0, this.position ?? 0);
@@ -96,6 +100,11 @@ export class Room {
   /** The number of unread mentions. The room list also counts those that are older than the loaded inbox. */
   get mentions() {
     return Math.max(this.reading.known_mentions, this.reading.listed_mentions);
+  }
+
+  /** The number of unread replies in the threads that the user follows. */
+  get replies() {
+    return this.reading.replied.filter((seq) => seq > this.reading.seq).length;
   }
 
   /** Whether the messages that were there when the room was opened are still arriving. */
@@ -184,7 +193,17 @@ export class Room {
   title(me) {
     // A room must not pass for a direct message.
     if (this.privacy !== "direct") return this.name.normalize("NFKC").startsWith("@") ? `#${this.name}` : this.name;
-    return this.name.split(" & ").filter((/** @type {string} */ name) => name !== me).map((/** @type {string} */ name) => `@${name}`).join(", ") || this.name;
+    return this.partners(me).map((name) => `@${name}`).join(", ");
+  }
+
+  /** Its title in a sentence. @param {string} me @returns {string} */
+  label(me) {
+    return this.privacy === "direct" ? this.title(me) : `#${this.name}`;
+  }
+
+  /** Returns whom a direct conversation is with. For notes to self, that is the user. @param {string} me */
+  partners(me) {
+    return this.participants.length > 1 ? this.participants.filter((name) => name !== me) : this.participants;
   }
 
   /** Takes an item, and says what has changed. "older": all before the first have come. @param {Item} item @returns {News} */
@@ -209,7 +228,7 @@ export class Room {
       if (this.left.size > LEFT_MAX) this.left.delete([...this.left.keys()][0]);
       return { what: "people" };
     }
-    if (news.what === "added" && !this.fresh && item.seq > this.new_after) this.fresh = item.position;
+    if (news.what === "added" && !this.fresh && !item.thread_only && item.seq > this.new_after) this.fresh = item.position;
     return news;
   }
 
@@ -251,6 +270,7 @@ export class Room {
   /** The user comes in: what is new is marked until the room is left. */
   enter() {
     this.is_open = true;
+    this.stays_unread = false;
     this.backlog_end = this.position;
     if (!this.next) this.told = this.position;
     this.mark_new(this.unread ? this.reading.seq : Infinity);

@@ -9,15 +9,17 @@ const PLACEHOLDER = { leave: { room: 0 } };
 
 /**
  * An operation in the outbox. `why` explains a failure. A message with `to` is for those users: its room is `null`
- * until the preceding operation has opened the conversation. Such an operation `is_quiet`.
+ * until the preceding operation has opened the conversation. Such an operation `is_quiet`. `thread` is the thread in
+ * whose box it was written, and `is_put` says that a server may have received it.
  * @typedef {{n: number, act: any, at: number, state: "new" | "failed" | "unsure", why?: string, is_long?: boolean,
- *   room_name?: string, draft_name?: string, to?: string[], is_quiet?: boolean, is_unsupported?: boolean}} Sent
+ *   room_name?: string, draft_name?: string, to?: string[], is_quiet?: boolean, is_unsupported?: boolean,
+ *   thread?: number, is_put?: boolean}} Sent
  */
 /** @typedef {{id: number, secret: string, next: number}} SessionState */
 /**
- * `may_resume` is awaited before anything is sent in an open session. `is_held` delays the operations further.
+ * `may_resume` is awaited before anything is sent in an open session. `is_held` delays an operation further.
  * @typedef {{send: (message: object) => void, changed: () => void, may_resume: () => Promise<boolean>,
- *   is_held: () => boolean, supports: (act: any) => boolean, opened: () => void,
+ *   is_held: (sent: Sent) => boolean, supports: (act: any) => boolean, opened: () => void,
  *   told: (sent: Sent, outcome: any) => void, expired: () => void, refused: (code: string, text: string) => void}} Host
  */
 
@@ -91,11 +93,11 @@ export class Session {
 
   /** Sends the operations that this connection has not seen. */
   flush() {
-    if (!this.is_open || this.#host.is_held()) return;
+    if (!this.is_open) return;
     const { waiting } = this;
     for (const sent of waiting.filter(({ n }) => n > this.#last_put)) {
-      if (sent.act.post?.room === null) return;
-      this.#last_put = sent.n;
+      if (sent.act.post?.room === null || this.#host.is_held(sent)) return;
+      [this.#last_put, sent.is_put] = [sent.n, true];
       sent.is_unsupported = !this.#host.supports(sent.act);
       const act = sent.is_unsupported ? PLACEHOLDER : sent.act;
       this.#host.send({ type: "act", n: sent.n, oldest: Math.min(waiting[0].n, this.#keep_from), act });
@@ -108,6 +110,12 @@ export class Session {
    */
   keep(failed) {
     this.sent = [...this.sent, ...failed.map((sent) => ({ ...sent, n: 0 }))];
+    this.#host.changed();
+  }
+
+  /** @param {Sent} sent An operation that is to have no effect, if that is still possible. */
+  withdraw(sent) {
+    if (!sent.is_put) Object.assign(sent, { act: PLACEHOLDER, is_quiet: true });
     this.#host.changed();
   }
 

@@ -5,7 +5,7 @@ import { KEPT } from "./rooms.js";
 
 /** The number of messages with which a room opens at its end. */
 const PAGE = 100;
-/** The number of messages that are loaded of a room that is not open. A guest's mentions are found in them. */
+/** A guest has no inbox, so its mentions are found in this many messages of an unread room. */
 const GLANCE = 30;
 /** The number of rooms that are followed without being opened. */
 const UNOPENED_MAX = 100;
@@ -59,7 +59,7 @@ export class Subscriptions {
   follow(room) {
     if (room.archived || this.#followed.size >= UNOPENED_MAX) return;
     this.#followed.add(room);
-    this.subscribe(room, { last: GLANCE });
+    this.subscribe(room, { last: this.#chat.account ? 0 : Math.min(room.unread, GLANCE) });
   }
 
   /** @param {Room} room A room whose events are no longer needed. */
@@ -163,6 +163,7 @@ export class Subscriptions {
     const news = room.take(item);
     if (item.position + 1 === room.next) chat.unread.on_event(room, item, news.item);
     chat.lookup.on_event(item);
+    if (item.seq && room.is_open) chat.typing.stop(item.user);
     chat.by.item(room, news, item);
     if (this.#sought === room) {
       this.#sought = null;
@@ -232,6 +233,7 @@ export class Subscriptions {
     always.set("recent_rooms", [describe(room), ...others].slice(0, RECENT_ROOMS_MAX));
     here.set("room", room.name);
     this.#sought = null;
+    this.#chat.typing.watch(room.id);
     this.#chat.by.entered(room, position);
   }
 }

@@ -4,7 +4,7 @@
 /**
  * A room event, as the server sends it.
  * @typedef {{room: number, position: number, seq: number, lamport?: number, time: number, session: number, n: number,
- *   bot?: boolean,
+ *   bot?: boolean, thread?: number, thread_only?: boolean,
  *   user: string, event: string, text?: string, title?: string, link?: string, tags?: string, key?: string,
  *   priority?: number, person?: string, standing?: string, on?: boolean, of?: number, reply_to?: number,
  *   markup?: import("../messages/markup.js").MarkupNode[], is_output?: boolean,
@@ -57,6 +57,8 @@ export class Timeline {
   events = [];
   /** What the room shows: messages in their current form, and events such as topic changes. @type {Item[]} */
   items = [];
+  /** The items, and the replies that stay in their threads. @type {Item[]} */
+  all = [];
   /** The messages, by the number of any version. @type {Map<number, Item>} */
   #by_seq = new Map();
   /** The messages, by the position of any version or amendment. @type {Map<number, Item>} */
@@ -90,6 +92,7 @@ export class Timeline {
     // A deleted message keeps its number.
     this.last_seq = event.seq || this.last_seq;
     this.items.push(event);
+    this.all.push(event);
     return { what: "added", item: event };
   }
 
@@ -103,11 +106,19 @@ export class Timeline {
 
   /**
    * @param {number} position
+   * @returns {Item | undefined} The message that the event at a position posts or changes.
+   */
+  at(position) {
+    return this.#by_position.get(position);
+  }
+
+  /**
+   * @param {number} position
    * @returns {boolean} Whether an item shows the event at a position.
    */
   shows(position) {
     const shown_at = this.#by_position.get(position)?.position ?? position;
-    return this.items.some((item) => item.position === shown_at);
+    return this.all.some((item) => item.position === shown_at);
   }
 
   /**
@@ -139,7 +150,7 @@ export class Timeline {
    * @param {RoomEvent[]} events
    */
   replay(events) {
-    [this.events, this.items, this.last_seq] = [[], [], 0];
+    [this.events, this.items, this.all, this.last_seq] = [[], [], [], 0];
     for (const index of [this.#by_seq, this.#by_position, this.#by_key]) index.clear();
     for (const event of events) this.append(event);
   }
@@ -150,7 +161,9 @@ export class Timeline {
    * @returns {number}
    */
   index_at(position) {
-    const shown_at = this.#by_position.get(position)?.position ?? position;
+    const found = this.#by_position.get(position);
+    const shown = found?.thread_only ? this.get(found.thread ?? found.reply_to ?? 0) : found;
+    const shown_at = shown?.position ?? position;
     return this.items.findIndex((item) => item.position >= shown_at);
   }
 
@@ -171,8 +184,8 @@ export class Timeline {
    * @param {RoomEvent} event
    * @returns {boolean} Whether it amends, replaces or replies to a loaded message.
    */
-  #is_affected_by({ of, reply_to, user, key }) {
-    return this.#by_seq.has(of ?? reply_to ?? 0) || (Boolean(key) && this.#by_key.has(`${user} ${key}`));
+  #is_affected_by({ of, reply_to, thread, user, key }) {
+    return this.#by_seq.has(of ?? thread ?? reply_to ?? 0) || (Boolean(key) && this.#by_key.has(`${user} ${key}`));
   }
 
   /**
@@ -193,9 +206,13 @@ export class Timeline {
     } else {
       const is_same_day = earlier && new Date(earlier.time).toDateString() === new Date(event.time).toDateString();
       if (is_same_day) item.times = (earlier.times ?? 1) + 1;
-      if (is_shown) this.items.push(item);
+      if (is_shown) this.all.push(item);
+      if (is_shown && !item.thread_only) this.items.push(item);
       const parent = this.#by_seq.get(event.reply_to ?? 0);
-      if (parent) (parent.replies ??= []).push(item);
+      // Below feature level 8, a reply to a reply does not name its thread.
+      if (parent?.reply_to) item.thread ??= parent.thread ?? parent.reply_to;
+      const root = this.#by_seq.get(item.thread ?? 0) ?? parent;
+      if (root) (root.replies ??= []).push(item);
     }
     if (fires) Object.assign(item, { is_alert: true, is_disputed: stays_done, state: stays_done ? "done" : "firing" });
     else if (item.is_alert) item.state = "resolved";

@@ -27,6 +27,7 @@ export class Unread {
       (item, is_new) => this.#on_inbox_item(item, is_new),
     );
     addEventListener("storage", ({ key }) => {
+      if (key === `${NAMESPACE}marked_unread`) this.#set_back(always.get("marked_unread", {}));
       if (key !== `${NAMESPACE}read`) return;
       this.#stored = always.get("read", {});
       for (const { id, reading } of chat.rooms.values()) if (id in this.#stored) reading.read(this.#stored[id]);
@@ -82,6 +83,45 @@ export class Unread {
   }
 
   /**
+   * Makes a message and all later ones unread, on all of the user's devices.
+   * @param {Room} room
+   * @param {number} seq
+   */
+  mark_unread(room, seq) {
+    const [change, chat] = [{ room: room.id, seq }, this.#chat];
+    this.#set_back(change);
+    always.set("read", this.#stored);
+    always.set("marked_unread", { ...change, at: Date.now() });
+    if (chat.account) chat.operations.submit({ mark_unread: change });
+  }
+
+  /** @param {{room: number, seq: number}} change */
+  #set_back({ room: id, seq }) {
+    const room = this.#chat.rooms.get(id);
+    this.#stored[id] = seq - 1;
+    if (!room) return;
+    room.reading.set_back(seq - 1);
+    room.stays_unread = room.is_open;
+    for (const item of room.timeline.all.filter((it) => it.seq >= seq && this.#is_uncounted(it))) {
+      room.reading.uncounted.add(item.seq);
+    }
+    this.#chat.by.counts();
+  }
+
+  /**
+   * @param {Item} event
+   * @returns {boolean}
+   */
+  #is_own(event) {
+    const { me } = this.#chat;
+    // A script with the user's token can alert or mention the user.
+    return event.seq > 0 && event.user === me && !is_firing(event) && !find_mentions(event.text ?? "", [me]).length;
+  }
+
+  /** @type {(event: Item) => boolean} */
+  #is_uncounted = (event) => this.#is_own(event) || event.thread_only === true || event.event === "removed";
+
+  /**
    * Stores a room's read marker in the browser and on the server, if it has changed.
    * @param {Room} room
    */
@@ -96,8 +136,11 @@ export class Unread {
     if (chat.account && chat.session.is_open && chat.has_quorum && reading.take_unsaved()) {
       chat.link.send({ type: "seen", room: id, seq: reading.marker });
     }
-    if (reading.marker <= (this.#stored[id] ?? -1)) return;
-    this.#stored[id] = reading.marker;
+    // After a reload, a copy of a stored marker would undo "Mark as unread" on another device.
+    const is_copied = !chat.account || !reading.is_stored;
+    if (is_copied ? reading.marker <= (this.#stored[id] ?? -1) : !(this.#stored[id] <= reading.marker)) return;
+    if (is_copied) this.#stored[id] = reading.marker;
+    else delete this.#stored[id];
     if (this.#is_storing) return;
     // A room list changes many markers at once.
     this.#is_storing = true;
@@ -123,11 +166,8 @@ export class Unread {
    * @param {Item} [message] The message that it added or changed.
    */
   on_event(room, event, message) {
-    const { me } = this.#chat;
-    // A script with the user's token can alert or mention the user.
-    const is_own =
-      event.seq > 0 && event.user === me && !is_firing(event) && !find_mentions(event.text ?? "", [me]).length;
-    if (is_own) room.reading.uncounted.add(event.seq);
+    const is_own = this.#is_own(event) && !room.stays_unread;
+    if (this.#is_uncounted(event)) room.reading.uncounted.add(event.seq);
     if (event.event === "deleted" && event.of) room.reading.uncounted.add(event.of);
     const is_rewrite = event.event === "edited" || event.event === "deleted";
     if (is_own && event.seq === room.reading.seq + 1) this.mark_read(room, event.seq);
@@ -167,8 +207,9 @@ export class Unread {
     const room = this.#chat.rooms.discover(item, PRIVACY_BY_REASON[item.reason]);
     room.seq = Math.max(room.seq, item.seq);
     if (item.seq && item.unread) room.reading.count_from(item.seq);
-    else if (item.seq) room.reading.advance(item.seq);
+    else if (item.seq && !room.reading.is_stored) room.reading.advance(item.seq);
     if (is_new && item.seq && item.seq <= room.reading.seq) this.#chat.rooms.look_up(room.name);
+    if (is_new || item.unread) this.#chat.by.inbox_item(room, item);
     if (is_new) this.#chat.by.notify(room, item);
   }
 
@@ -176,7 +217,9 @@ export class Unread {
   #on_inbox() {
     const { rooms, by } = this.#chat;
     if (this.#has_inbox) rooms.forEach((room) => room.reading.mentioned.clear());
-    for (const { reason, room_id, seq } of this.inbox.items) {
+    rooms.forEach((room) => (room.reading.replied = []));
+    for (const { reason, room_id, seq, thread } of this.inbox.items) {
+      if (thread && reason !== "mention") rooms.get(room_id)?.reading.replied.push(seq);
       if (reason === "mention" || reason === "escalation") rooms.get(room_id)?.reading.mentioned.add(seq);
     }
     rooms.forEach((room) => this.save_marker(room));

@@ -252,6 +252,8 @@ pub const HELP: &str = "\
 /done-all ROOM        Mark all open alerts of a room as done
 /inbox                Show your latest mentions, direct messages and alerts
 /notify [LEVEL]       Show or set the level: all, mentions, left, muted, default
+/mute                 Same as /notify muted
+/unmute               Same as /notify default
 /escalate TIME NAME   Escalate untaken alerts: 5m ann, 15m bob, repeat 15m; off
 /oncall [NAME]        Show or set whom @oncall notifies; /oncall off clears it
 /destinations         List where your inbox is sent, with the last results
@@ -354,6 +356,9 @@ pub fn parse(line: &str) -> ChatInput {
         "notify" => {
             parse_notify(rest).map_or_else(|| usage("[all|mentions|left|muted|default]"), ChatInput::Notifications)
         }
+        "mute" | "unmute" if !rest.is_empty() => usage("(it applies to the current room)"),
+        "mute" => parse("/notify muted"),
+        "unmute" => parse("/notify default"),
         "escalate" if rest.is_empty() => ChatInput::Notifications(NotificationCommand::ShowEscalation),
         "escalate" => configure(alert_input::escalation(rest)),
         "oncall" if rest.is_empty() => ChatInput::Notifications(NotificationCommand::ShowOnCall),
@@ -413,7 +418,7 @@ pub(super) fn mistyped_command(line: &str) -> Option<String> {
 /// Returns a command's name in lower case, and resolves the aliases that the help does not list.
 fn canonical(word: &str) -> String {
     let word = word.to_ascii_lowercase();
-    let aliases = [("tell", "msg"), ("nick", "name"), ("exit", "quit")];
+    let aliases = [("tell", "msg"), ("dm", "msg"), ("nick", "name"), ("exit", "quit")];
     aliases.into_iter().find(|(alias, _)| *alias == word).map_or(word, |(_, name)| name.to_string())
 }
 

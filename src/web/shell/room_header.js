@@ -1,0 +1,54 @@
+// The header of the open room: its name, topic and alerts.
+
+import { at } from "../base/dom.js";
+import { icon } from "../base/icons.js";
+import { rich } from "../base/rich.js";
+import { count_untaken } from "../talk/alerts.js";
+
+/** @typedef {import("../talk/rooms.js").Room} Room */
+
+export class RoomHeader {
+  /** @type {Room | null} */
+  #room = null;
+  /** Counts the jumps to the room's alerts. */
+  #jumps = 0;
+  #chat;
+
+  /** @param {import("../talk/chat.js").Chat} chat */
+  constructor(chat) {
+    this.#chat = chat;
+    at("topic").addEventListener("click", () => at("topic").classList.toggle("whole"));
+    at("firing").addEventListener("click", () => this.#next_alert(true));
+    at("taken").addEventListener("click", () => this.#next_alert(false));
+  }
+
+  /** @param {Room} room While another one is being created, that one is named instead. */
+  draw(room) {
+    const { alerts, membership, operations, profiles, me } = this.#chat;
+    const { opening } = operations;
+    const open = opening ? [] : alerts.in_room(room.id);
+    const [firing, is_direct] = [count_untaken(open), room.privacy === "direct"];
+    const full_names = room.partners(me).flatMap((user) => profiles.get(user).full_name ?? []);
+    const partners = room.participants.length === 1 ? "Notes to self" : full_names.join(", ");
+    const topic = opening ? "" : is_direct ? partners : room.topic;
+    if (room !== this.#room) at("topic").className = "";
+    this.#room = room;
+    at("chat").classList.toggle("opening", opening !== null);
+    at("room-icon").replaceChildren(opening || is_direct ? "" : icon(room.privacy === "members" ? "lock" : "room"));
+    at("title").textContent = opening ? `Opening ${opening.title}…` : room.title(me);
+    if (at("topic").textContent !== topic) at("topic").replaceChildren(...rich(topic, ""));
+    for (const [kind, count] of Object.entries({ firing, taken: open.length - firing })) {
+      at(kind).hidden = !count;
+      at(`${kind}-count`).textContent = `${count} ${kind}`;
+    }
+    at("left").hidden = !membership.has_left(room.id);
+  }
+
+  /** @param {boolean} is_firing Whether to show the untaken alerts in turn, or the others. */
+  #next_alert(is_firing) {
+    const open = this.#room ? this.#chat.alerts.in_room(this.#room.id) : [];
+    const alerts = open.filter(({ state }) => (state === "firing") === is_firing);
+    const alert = alerts[this.#jumps++ % alerts.length];
+    if (alert) this.#chat.subscriptions.open_message(alert.room_id, alert.position);
+  }
+}

@@ -1,0 +1,73 @@
+// Points out the new replies for the user that stay in their threads. The room's timeline does not show them, and
+// reading the room marks them as read.
+
+import { at, button, make } from "../base/dom.js";
+import { icon } from "../base/icons.js";
+import { excerpt } from "../files/attachment.js";
+
+const EXCERPT_LENGTH_MAX = 160;
+
+/** @typedef {import("../talk/inbox.js").InboxItem} InboxItem */
+/** @typedef {import("../talk/rooms.js").Room} Room */
+
+export class RepliesBar {
+  /** The items that were unread while the room was open, by id, or `null` once they are seen. @type {Map<number, InboxItem | null>} */
+  #items = new Map();
+  #drawn = "";
+  #chat;
+  #open;
+
+  /**
+   * @param {import("../talk/chat.js").Chat} chat
+   * @param {(item: InboxItem) => void} open
+   */
+  constructor(chat, open) {
+    this.#chat = chat;
+    this.#open = open;
+  }
+
+  /** @param {Room} room A room that the user enters, before any of it counts as read. */
+  enter(room) {
+    const { inbox, unread } = this.#chat;
+    this.#items.clear();
+    inbox.items.filter((item) => item.room_id === room.id && unread.includes(item)).forEach((item) => this.add(item));
+  }
+
+  /** @param {InboxItem} item An unread item of the open room. */
+  add(item) {
+    if (item.thread && !this.#items.has(item.id)) this.#items.set(item.id, item);
+  }
+
+  /**
+   * @param {Room} room
+   * @param {number | null} open_thread
+   */
+  draw(room, open_thread) {
+    const unseen = [...this.#items.values()].flatMap((item) => {
+      const loaded = item && room.timeline.get(item.seq);
+      const is_seen = item?.thread === open_thread || (loaded && (!loaded.thread_only || loaded.event === "removed"));
+      if (item && is_seen) this.#items.set(item.id, null);
+      return item && !is_seen ? [item] : [];
+    });
+    const latest = unseen.at(-1);
+    const name = latest ? this.#chat.profiles.name_of(latest.user) : "";
+    const drawn = JSON.stringify([latest?.id, unseen.length, name]);
+    if (drawn === this.#drawn) return;
+    this.#drawn = drawn;
+    at("replies").hidden = !latest;
+    if (!latest) return;
+    /** @type {() => void} */
+    const dismiss = () => {
+      unseen.forEach(({ id }) => this.#items.set(id, null));
+      this.draw(room, open_thread);
+    };
+    const text = [make("b", {}, make("bdi", {}, name), " replied in a thread: "), excerpt(latest, EXCERPT_LENGTH_MAX)];
+    at("replies").replaceChildren(
+      icon("reply"),
+      make("span", { class: "label" }, ...text),
+      unseen.length > 1 ? `${unseen.length - 1} more` : "",
+      button("Open", () => this.#open(latest), { class: "button" }),
+      make("button", { type: "button", class: "tool", "aria-label": "Dismiss", onclick: dismiss }, icon("close")),
+    );
+  }
+}
