@@ -1,9 +1,10 @@
-// Everything can be done with the keyboard, and read by whoever doesn't see: no screen has a serious fault, in either theme.
+// Everything can be done with the keyboard, and read by whoever doesn't see: axe-core finds nothing on any view, in either theme.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { cluster, modules, person, pictures, until } from "./stage.mjs";
+import { PASSWORD } from "./attention.mjs";
+import { act, cluster, modules, person, pictures, until } from "./stage.mjs";
 
 const axe = readFileSync(join(modules, "axe-core/axe.min.js"), "utf8");
 
@@ -12,20 +13,29 @@ export async function audit(page, screen) {
   if (!(await page.evaluate(() => "axe" in globalThis))) await page.evaluate(axe);
   const { violations } = await page.evaluate(() => globalThis.axe.run({ resultTypes: ["violations"] }));
   if (pictures) await page.screenshot({ path: join(pictures, `${screen}.png`) });
-  const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
-  const told = serious.map(({ id, nodes }) => `${id}: ${nodes.map((node) => `${node.html} ${node.failureSummary}`).join("\n")}`);
-  assert.deepEqual(told, [], screen);
+  const told = violations.map(({ id, nodes }) => `${id}: ${nodes.map((node) => `${node.html} ${node.failureSummary}`).join("\n")}`);
+  assert.deepEqual(told, [], `${screen}: ${told.join("\n")}`);
 }
 
 export default async function access() {
-  const { http, post, end } = await cluster();
+  const { http, post, program, running, end } = await cluster();
   try {
-    const mara = await person("mara", http[0]);
+    program("syncnetctl", ["user", "add", "mara", "--admin", "--config", "cluster.toml"]);
+    const mara = await person("mara", http[0], { password: PASSWORD });
     const { page } = mara;
-    await post("ops", "The disk of db1 is full", { Title: "db1", Priority: "urgent" });
+    for (const [key, Priority] of [["a", "urgent"], ["b", "high"], ["b", "default"], ["c", "high"]]) {
+      await post(`ops/${key}`, `The disk ${key} is full`, { Title: "db1", Priority });
+    }
     await post("ops", "@mara one\ntwo\nthree\nfour");
-    await mara.says("see http://127.0.0.1/");
+    await post("ops", "a log", { Filename: "a.log" });
+    await post("lobby", "unread");
+    await mara.says("/done disk c");
+    await mara.says("see http://127.0.0.1/ in #lobby");
     await mara.sees("see http://127.0.0.1/");
+    await mara.says("/react 🎉 three");
+    await mara.says("/pin three");
+    await mara.says("/msg nobody not sent");
+    await mara.shows("#pending", /Not sent/);
 
     const check = async (screen) => {
       for (const colorScheme of ["light", "dark"]) {
@@ -34,13 +44,24 @@ export default async function access() {
       }
     };
     await check("chat");
-    for (const [screen, key] of [["switcher", "Control+k"], ["search", "Control+Shift+F"]]) {
-      await page.keyboard.press(key);
-      await check(screen);
-      await page.keyboard.press("Escape");
-    }
-    for (const [screen, button] of [["settings", "#settings"], ["room", "#title"]]) {
-      await page.click(button);
+    const row = page.locator("#log > li", { hasText: "three" });
+    const click = (selector) => () => page.click(selector);
+    for (const [screen, open] of Object.entries({
+      switcher: () => page.keyboard.press("Control+k"),
+      search: () => mara.says("/search disk").then(() => page.waitForSelector(".hit")),
+      room: click("#title"),
+      members: click("#who"),
+      pins: () => page.click("#pins").then(() => mara.shows("#panel-list", /three/)),
+      menu: click("#add-room"),
+      "new-room": () => mara.chooses("#add-room", "Create a room"),
+      emoji: () => act(row, "React"),
+      thread: async () => {
+        await act(row, "Reply");
+        await mara.says("a reply", "#thread-text");
+        await mara.shows("#panel-list", /a reply/);
+      },
+    })) {
+      await open();
       await check(screen);
       await page.keyboard.press("Escape");
     }
@@ -51,15 +72,22 @@ export default async function access() {
     await page.keyboard.press("F6");
     await page.keyboard.press("f");
     await page.keyboard.press("a");
-    await until("mara has it", () => page.evaluate(() => document.querySelector("#log .side").textContent.startsWith("Taken by mara")));
+    await mara.shows("#log .card.taken", /Taken by mara/);
     await page.keyboard.press("?");
     await check("keys");
     await page.keyboard.press("Escape");
     await page.keyboard.press("Escape");
     assert.equal(await page.evaluate(() => document.activeElement.id), "text");
 
-    await page.click("#to-alerts");
-    await check("alerts");
+    for (const section of ["Profile", "Notifications", "Appearance", "Password", "Integrations", "Invitations", "Users"]) {
+      await mara.settings(section);
+      await check(`settings-${section.toLowerCase()}`);
+    }
+    for (const view of ["alerts", "inbox"]) {
+      await page.click(`#to-${view}`);
+      await mara.shows("#overview-list", /disk/);
+      await check(view);
+    }
     await page.click("#to-cluster");
     await until("the cluster is shown", async () => (await page.textContent("#cluster")).includes("Healthy"));
     await check("cluster");
@@ -68,6 +96,20 @@ export default async function access() {
     await welcome.goto(`http://127.0.0.1:${http[0]}/`);
     await welcome.waitForSelector(".live .tracks");
     await audit(welcome, "welcome");
+
+    await mara.goes("ops");
+    await page.setViewportSize({ width: 390, height: 844 });
+    for (const n of [1, 2]) running[n].kill("SIGKILL");
+    await mara.shows("#band", /^No quorum/);
+    await mara.says("queued");
+    await check("phone-no-quorum");
+    await page.click("#log .summary");
+    await check("phone-thread");
+    await page.click("#panel-close");
+    await page.click("#back");
+    await check("phone-rooms");
+    await mara.settings("Notifications");
+    await check("phone-settings");
   } finally {
     await end();
   }

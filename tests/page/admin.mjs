@@ -35,8 +35,7 @@ const confirm = async (scope, name) => {
 /** @param {User} ann */
 async function tokens(ann) {
   const { page } = ann;
-  await page.click("#settings");
-  await page.click("text='Integrations and tokens'");
+  await ann.settings("Integrations and tokens");
   let [url, token] = ["", ""];
   for (const [tool, [headers, body]] of Object.entries(TOOLS)) {
     await page.getByLabel("Tool").selectOption(tool);
@@ -73,7 +72,7 @@ async function tokens(ann) {
  */
 async function users(ann, port) {
   const { page } = ann;
-  await page.click("#settings");
+  await ann.settings("Invitations");
   await page.getByLabel("Accounts", { exact: true }).fill("3");
   await page.click("text=Create invite link");
   await ann.shows("#invitations .listing", /3 uses left/);
@@ -81,7 +80,7 @@ async function users(ann, port) {
   await confirm(page.locator("#invitations"), "Revoke");
   await ann.shows("#invitations", /No open invitations/);
 
-  await page.click("text=Manage users");
+  await ann.settings("Users");
   await page.getByLabel("Username").fill("bob");
   await page.getByLabel("Password").fill(PASSWORD);
   await page.click("text='Add user'");
@@ -89,7 +88,7 @@ async function users(ann, port) {
   await audit(page, "accounts");
   const bob = await person("bob", port, { password: PASSWORD });
   await bob.page.click("#settings");
-  assert.equal(await bob.page.getByText("Manage users").count(), 0);
+  await bob.shows("#settings-nav", /Integrations and tokens$/);
   for (const [action, result] of [
     ["Promote to administrator", /bobAdministrator/],
     ["Suspend", /suspended/],
@@ -103,7 +102,7 @@ async function users(ann, port) {
   await bob.context.close();
   const reactivated = await person("bob", port, { password: PASSWORD });
   await page.getByLabel("Manage bob").click();
-  await ann.shows(".listing", /^browser/);
+  await ann.shows("dialog .listing", /^browser/);
   await audit(page, "account");
   await page.getByLabel("New password").fill("another password");
   await page.keyboard.press("Enter");

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { on_call, PASSWORD } from "./attention.mjs";
-import { cluster, until } from "./stage.mjs";
+import { act, cluster, until } from "./stage.mjs";
 
 /** @returns {Promise<void>} */
 export default async function alerts() {
@@ -30,7 +30,7 @@ export default async function alerts() {
     await guest.is_notified("ReplicationLag");
     await guest.shows("title", /^\[1 firing\] lobby/);
     await guest.attention("focused");
-    await guest.shows("#rooms", /databases.*1 alert firing/);
+    await guest.shows("#rooms", /databases.*1 firing/);
     await guest.page.click("#rooms >> text=databases");
     await guest.shows("#firing", /^1 firing$/);
 
@@ -39,23 +39,24 @@ export default async function alerts() {
     await mara.shows("#overview-list", /Taken by jonas/);
     await mara.shows("title", /^Alerts · SyncNet$/);
     await mara.page.click("#overview-list >> text=Take over");
-    await guest.shows("#log .side", /Taken by mara/);
-    const line = guest.page.locator("#log .fires .text");
+    await guest.shows("#log .card.taken", /Taken by mara/);
+    const line = guest.page.locator("#log .card .subject");
     assert.match(await line.textContent(), /db2\.example\.org/);
     assert.ok(await line.evaluate((text) => text.scrollWidth <= text.clientWidth), "the controls do not cut the host");
     await line.hover();
     await guest.pictured("alert-in-room");
-    await guest.page.click("#log .acts >> text=Release");
+    const row = guest.page.locator("#log > li:has(.card)");
+    await act(row, "Release");
     await mara.shows("title", /^\[1 firing\]/);
-    await guest.page.click("#log .acts >> text=Mark done");
-    await guest.shows("#log .side", /jonas says it’s done.*not confirmed/);
+    await act(row, "Mark done");
+    await guest.shows("#log .card.done", /Marked done by jonas.*Not yet resolved by its source/);
     await mara.shows("#overview-status", /^No open alerts\.$/);
 
     // The source disagrees, and later resolves it.
     await report("firing");
-    await mara.shows("#overview-list", /jonas says it’s done.*firing for/);
+    await mara.shows("#overview-list", /Marked done by jonas.*Still firing at its source/);
     await report("resolved");
-    await guest.shows("#log .side", /^[^\n]*resolved after[^\n]*$/);
+    await guest.shows("#log .card", /^[^\n]*Resolved after[^\n]*$/);
     await mara.shows("#overview-status", /^No open alerts\.$/);
     assert.equal((await guest.notifications()).length, 1);
 
@@ -64,12 +65,11 @@ export default async function alerts() {
     const message = guest.page.locator("#log > li", { hasText: "please rotate" });
     for (const [action, result] of [
       ["Take", /Taken by jonas/],
-      ["Release", /certificateCopy/],
+      ["Release", /certificate$/],
       ["Take", /Taken by jonas/],
-      ["Mark done", /jonas says it’s done/],
+      ["Mark done", /Marked done by jonas/],
     ]) {
-      await message.hover();
-      await message.getByRole("button", { name: action, exact: true }).click();
+      await act(message, action);
       await guest.shows("#log > li:last-child", result);
     }
 
@@ -104,7 +104,7 @@ export default async function alerts() {
     for (const n of [1, 2]) running[n].kill("SIGKILL");
     await mara.shows("#overview-status", /may be out of date/);
     await mara.page.locator("#overview-list >> text='Take'").first().click();
-    await mara.shows("#overview-list > li:first-child .side", /^waiting/);
+    await mara.shows("#overview-list > li:first-child .side", /^Queued/);
     await mara.pictured("alerts-no-quorum");
     again(1);
     await mara.shows("#overview-list > li:last-child", /Taken by mara/);

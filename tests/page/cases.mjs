@@ -7,6 +7,7 @@ import { find_links } from "../../src/web/base/links.js";
 import { parse_time } from "../../src/web/base/parse_time.js";
 import * as settings from "../../src/web/commands/alert_settings.js";
 import { ALIASES, COMMANDS, parse_direct_message, parse_input } from "../../src/web/commands/parse.js";
+import { EmojiNames } from "../../src/web/messages/emoji_names.js";
 import { find_terms } from "../../src/web/search/highlight.js";
 import { parse_query } from "../../src/web/search/query.js";
 import { find_mentions } from "../../src/web/talk/mentions.js";
@@ -48,6 +49,30 @@ for (const { name, events, messages: expected } of timelines) {
     for (const page of [events.slice(middle, loaded), events.slice(0, middle)]) if (page.length) timeline.prepend(page);
     assert.deepEqual(messages(timeline), expected, `${name}, with ${loaded} older events`);
   }
+}
+
+const emoji = new EmojiNames([
+  ["🎉", "party popper", "tada"],
+  ["👍", "thumbs up", "+1", "thumbsup"],
+  ["💯", "hundred points", "100"],
+  ["🐝", "honeybee", "bee"],
+]);
+for (const [typed, sent = typed] of [
+  ["done :tada::+1: (:100:)", "done 🎉👍 (💯)"],
+  [":unknown: 10:100:5 a:tada:b"],
+  ["fe80::bee:1 fe80::bee: 2001:db8:100::1"],
+  ["`:tada:` ```\n:tada:\n``` https://x.test/:tada:"],
+]) {
+  assert.equal(emoji.replace(typed), sent);
+}
+for (const [typed, found] of Object.entries({
+  ":TADA:": "🎉",
+  "pop part": "🎉",
+  h: "💯🐝",
+  thumbs_up: "👍",
+  ada: "",
+})) {
+  assert.equal(Array.from(emoji.search(typed), (it) => it.emoji).join(""), found, typed);
 }
 
 const { names, cases } = load("mentions");

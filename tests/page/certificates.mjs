@@ -61,9 +61,10 @@ async function visit_forged(browser, folder, name) {
 /**
  * @param {any} browser
  * @param {string} url
+ * @param {string} folder
  * @returns {Promise<any>} The page.
  */
-async function accept_warning(browser, url) {
+async function accept_warning(browser, url, folder) {
   const page = await browser.newPage();
   await assert.rejects(page.goto(url), /ERR_CERT_AUTHORITY_INVALID/);
   await page.click("#details-button");
@@ -71,9 +72,17 @@ async function accept_warning(browser, url) {
   await page.fill("#name", "ann");
   await page.fill("#password", password);
   await page.keyboard.press("Enter");
-  await shows(page, "dialog[open]", /This browser can’t fail over.*browser-ca\.crt/);
-  await shows(page, "#sentence", /^Connected to server1\. This browser can’t fail over to server2 or server3.*import/);
+  await shows(page, "#band.attention", /^This browser can’t fail over to server2 or server3 If server1 fails/);
+  await page.click("#band button");
+  await shows(page, ".check.tinted", /reaches 1 of 3 servers.*certificate that this browser doesn’t trust/);
   if (pictures) await page.screenshot({ path: join(pictures, "no-failover.png") });
+  await page.click("text=Show installation steps");
+  const authority = join(folder, "tls", "browser-ca.crt");
+  await page.setInputFiles("dialog input", authority);
+  const printed = execFileSync("openssl", ["x509", "-in", authority, "-noout", "-fingerprint", "-sha256"]);
+  await shows(page, "#fingerprint", new RegExp(`^SHA-256 ${String(printed).trim().split("=")[1]}$`));
+  await page.keyboard.press("Escape");
+  await page.click("#settings-close");
   return page;
 }
 
@@ -94,13 +103,13 @@ export default async function () {
     }
     program("syncnetctl", ["user", "add", "ann", "--config", "cluster.toml"]);
     const ann = await person("ann", url, { password, using: constrained });
-    const warned = await accept_warning(untrusting, url);
-    assert.match(await text_of(ann.page, "#sentence"), /All 3 servers are healthy\.$/);
+    const warned = await accept_warning(untrusting, url, folder);
+    assert.deepEqual([await text_of(ann.page, "#health"), await text_of(ann.page, "#band")], ["3 of 3 online", ""]);
     running[0].kill("SIGKILL");
     await ann.shows("#sentence", /^Connected to server[23]\. server1 is offline[^.]*\.$/);
     await ann.says("still here");
     await ann.sees("still here");
-    await shows(warned, "#sentence", /^Can’t reach any server\. This browser can’t fail over/);
+    await shows(warned, "#band.urgent", /^Can’t reach any server .*This browser can’t fail over/);
   } finally {
     await Promise.all(started.map((browser) => browser.close()));
     await end();

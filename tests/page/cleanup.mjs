@@ -28,7 +28,7 @@ export default async function cleanup() {
     await mara.shows("title", /\[3072 firing\]/);
 
     // The files are those of the user's own token.
-    const key = await page.evaluate(async () => (await import("/app/base/store.js")).always.get("key", ""));
+    const key = await page.evaluate(() => JSON.parse(localStorage.getItem("syncnet.key")));
     const headers = { Authorization: `Bearer syncnet_${Buffer.from(key, "hex").toString("base64url")}` };
     /** @type {(Filename: string, size: number) => Promise<Response>} */
     const upload = (Filename, size) => post("ops", "x".repeat(size), { ...headers, Filename });
@@ -66,9 +66,9 @@ export default async function cleanup() {
     assert.equal(await page.textContent("dialog[open] option:checked"), "jobs (0)");
     await mara.shows("title", /\[1 firing\]/);
     await page.keyboard.press("Escape");
-    await page.click("#overview-list .author");
+    await page.click("#overview-list .room-name");
     await mara.says("/done-all ops");
-    await mara.shows("#log .side", /mara says it’s done/);
+    await mara.shows("#log .card", /Marked done by mara/);
   } finally {
     await end();
   }

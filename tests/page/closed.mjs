@@ -13,13 +13,13 @@ export default async function closed() {
     await stranger.fill("#password", "something else");
     await stranger.keyboard.press("Enter");
     await until("it is refused", async () => (await stranger.textContent(".fault")).includes("incorrect name or password"));
-    assert.equal(await stranger.textContent("#sentence"), "Connected.");
-    assert.equal(await stranger.locator("#rooms button").count(), 0);
+    assert.equal(await stranger.textContent("#sentence"), "Connected");
+    assert.equal(await stranger.locator("#rooms li").count(), 0);
 
     const ann = await person("ann", http[0], { password: "correct horse battery" });
-    await ann.page.click("#settings");
+    await ann.settings("Invitations");
     await ann.page.click("text=Create invite link");
-    const link = await ann.page.textContent(".box code:has-text('#join=')");
+    const link = await ann.page.textContent("#settings-content code:has-text('#join=')");
     await ann.page.keyboard.press("Escape");
     assert.ok(link.endsWith("&tls=off"), link);
     // The code alone is enough for a browser.

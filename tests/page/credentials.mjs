@@ -12,7 +12,7 @@ const password = "correct horse battery";
  */
 async function create_token(page, scope) {
   await page.click("#settings");
-  await page.getByRole("button", { name: /Integrations and tokens/ }).click();
+  await page.getByRole("link", { name: "Integrations and tokens" }).click();
   await page.getByLabel("Label").fill(`deploy ${scope}`);
   await page.getByLabel("Access").selectOption(scope);
   await page.getByRole("button", { name: "Create token" }).click();
@@ -33,13 +33,13 @@ async function bots_and_scripts({ post }, ann) {
   assert.ok((await post("ops", "by the bot", bot)).ok && (await post("ops", "by the script", script)).ok);
   await ann.page.reload();
   await ann.sees("by the script");
-  await ann.shows("#log .author.bot", /^deploy-post bot$/);
+  await ann.shows("#log .heading:has(.badge)", /^deploy-post Bot /);
   await ann.pictured("bot");
   await ann.says("/undo");
-  await ann.shows("#log", /was deleted.*by the bot.*by the script/s);
+  await ann.shows("#log", /Message deleted.*by the bot.*by the script/s);
   await ann.goes("lobby");
   await post("ops", "deploy failed", bot);
-  await ann.shows("nav", /ops\D*1/);
+  await ann.shows("#side", /ops\D*1/);
 }
 
 /** @returns {Promise<void>} */
@@ -52,13 +52,13 @@ export default async function () {
     const ann = await person("ann", servers.http[0], { password });
     await bots_and_scripts(servers, ann);
     operator("user password ann");
-    await ann.page.locator("nav").getByText("account notices").click();
+    await ann.page.locator("#side").getByText("account notices", { exact: true }).click();
     await ann.sees("gave ann another password");
     await ann.pictured("password-notice");
 
     const second = await person("ann", servers.http[0], { password, room: "join=USED-UP" });
     await second.shows("#me", /^ann$/);
-    await second.shows("nav", /account notices/);
+    await second.shows("#side", /account notices/);
     operator("user suspend ann");
     const { page } = second;
     await second.shows(".welcome .fault", /suspended/);
@@ -66,8 +66,8 @@ export default async function () {
     await page.fill("#password", password);
     await page.keyboard.press("Enter");
     await second.shows("#me", /^bob$/);
-    await second.shows("#sentence", /healthy/);
-    assert.doesNotMatch(await text_of(page, "nav"), /account notices/);
+    await second.shows("#health", /3 of 3 online/);
+    assert.doesNotMatch(await text_of(page, "#side"), /account notices/);
 
     await second.goes("ops");
     await second.sees("deploy failed");
@@ -77,7 +77,7 @@ export default async function () {
     await away.goto(new URL("healthz", page.url()).href);
     const key = await page.evaluate(() => JSON.parse(localStorage.getItem("syncnet.key")));
     [1, 2].forEach((n) => servers.running[n].kill("SIGKILL"));
-    await second.shows("#sentence", /No quorum/);
+    await second.shows("#band", /No quorum/);
     await page.click("#settings");
     await page.getByRole("button", { name: "Log out" }).click();
     await second.shows("dialog.welcome", /could not record the logout/);

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { audit } from "./access.mjs";
 import { PASSWORD } from "./attention.mjs";
-import { browser, cluster, person, text_of, until } from "./stage.mjs";
+import { act, browser, cluster, person, text_of, until } from "./stage.mjs";
 
 /** @typedef {Awaited<ReturnType<typeof person>>} User */
 /** @typedef {Awaited<ReturnType<typeof cluster>>} Cluster */
@@ -14,13 +14,6 @@ const MESSAGES = "#log .row:not(.event) .text";
 /** @type {(user: User, text: string) => any} */
 const row = ({ page }, text) =>
   page.locator("#log > li").filter({ has: page.locator(".text, pre", { hasText: text }) });
-
-/** @type {(user: User, text: string, action: string) => Promise<void>} */
-const act = async (user, text, action) => {
-  await row(user, text).focus();
-  await row(user, text).locator(".row").hover();
-  await row(user, text).getByRole("button", { name: action, exact: true }).click();
-};
 
 /** @type {(user: User) => Promise<void>} */
 const settled = (user) => user.shows("#pending", /^$/);
@@ -36,7 +29,7 @@ async function commands_and_people(mara, jonas, aiko) {
   await mara.shows("#advice", /^Unknown command \/mgs/);
   assert.equal(await page.inputValue("#text"), "/mgs jonas secret 1");
   await mara.says("/msg nobody secret 2");
-  await mara.shows("#pending", /not sent.*secret 2 \(to @nobody\).*account/);
+  await mara.shows("#pending", /Not sent.*secret 2 \(to @nobody\).*account/);
   await page.fill("#text", "a draft for the room");
   await page.click("#pending >> text=Edit");
   await mara.sees("Send or clear the text in the message box first");
@@ -99,19 +92,20 @@ async function commands_and_people(mara, jonas, aiko) {
   await mara.says("/mgs jonas secret 6");
   await mara.shows("#advice", /^You are editing/);
   await page.fill("#text", "* mara has looked");
-  await page.click("#new-direct");
+  await mara.chooses("#add-direct", "New message");
   await mara.shows(".box [role=status]", /^3 users\nChoose one user/);
   for (const name of ["jonas", "aiko"]) await page.getByRole("checkbox", { name }).check();
   await audit(page, "recipients");
   await page.click("text=Open conversation");
   await mara.shows("#title", /^@jonas, @aiko$/);
   await mara.says("for both of you");
-  await aiko.page.click("#rooms >> text=@mara, @jonas");
+  await aiko.page.getByTitle("@mara, @jonas").click();
   await aiko.sees("for both of you");
-  await aiko.shows("#people h2", /^Online \(3\)$/);
+  await aiko.page.click("#who");
+  await aiko.shows("#people h3", /^Online \(3\)$/);
   await mara.goes("ops");
   await page.keyboard.press("Enter");
-  await jonas.sees("* mara has looked edited");
+  await jonas.sees("* mara has looked (edited)");
 }
 
 /**
@@ -142,12 +136,12 @@ async function text(mara, jonas) {
 
   // Any emoji is a reaction, and expanded code stays so.
   await mara.page.click("text=Show all 20 lines");
-  await act(jonas, "line 19", "React");
+  await act(row(jonas, "line 19"), "React");
   await audit(jonas.page, "reactions");
-  await jonas.page.getByLabel("type or paste").fill("🧑‍🚒");
+  await jonas.page.locator("dialog input").fill("🧑‍🚒");
   await jonas.page.keyboard.press("Enter");
-  await mara.page.getByRole("button", { name: "🧑‍🚒 jonas" }).click();
-  await mara.shows("#log .reaction", /jonas, mara$/);
+  await mara.page.getByRole("button", { name: "🧑‍🚒 1" }).click();
+  await mara.shows("#log .reaction[title='jonas, mara']", /2$/);
   assert.equal(await mara.page.locator("#log .folded").count(), 0);
 
   const table = "NAME   READY\napi-1  1/1";
@@ -170,29 +164,31 @@ async function text(mara, jonas) {
  * @param {Cluster} servers
  */
 async function replies_and_pins(mara, jonas, { program, post }) {
-  await act(jonas, "/etc is full", "Reply");
+  await act(row(jonas, "/etc is full"), "Reply");
   await jonas.page.keyboard.type("/mgs mara a secret\n");
-  await jonas.shows("#advice", /^Unknown command/);
-  await jonas.says("@mara I will clean it");
-  await mara.shows("#log .quoted", /^mara: \/etc is full$/);
+  await jonas.shows("#thread-advice", /^Unknown command/);
+  await jonas.page.check("#also");
+  await jonas.says("@mara I will clean it", "#thread-text");
+  await mara.shows("#log .quoted", /^mara \/etc is full$/);
+  await jonas.page.click("#panel-close");
   await mara.says("/reply thanks");
-  await act(mara, "/etc is full", "Pin");
+  await act(row(mara, "/etc is full"), "Pin");
   await mara.says("/remind 10m etc is full");
-  await jonas.shows("#log .remarks", /2 repliesPinned by mara · mara set a reminder/);
+  await jonas.shows("#log .remarks", /2 replies.*Pinned by mara · mara set a reminder/);
   await jonas.page.click("text=2 replies");
   await jonas.shows("#panel .text", /^\/etc is full\n@mara I will clean it\n@jonas thanks$/);
   await audit(jonas.page, "thread");
 
   // Quotes, threads and pins do not depend on the loaded history.
   program("syncnet", ["send", "ops"], Array.from({ length: 150 }, (_, n) => `filler ${n}`).join("\n"));
-  await jonas.page.locator("#panel >> text='Reply'").first().click();
-  await jonas.says("it is clean");
+  await jonas.page.check("#also");
+  await jonas.says("it is clean", "#thread-text");
   await jonas.shows("#panel .text", /thanks\nit is clean$/);
   const guest = await person("eve", new URL(jonas.page.url()).origin, { room: "ops" });
-  await guest.shows("#log .quoted", /mara: \/etc is full$/);
+  await guest.shows("#log .quoted", /mara \/etc is full$/);
   await guest.says("/pins");
   await guest.shows("#panel .text", /^\/etc is full$/);
-  await guest.page.click("#panel >> text=Unpin");
+  await act(guest.page.locator("#panel-list > li"), "Unpin");
   await guest.shows("#panel-status", /^No pinned messages/);
   await guest.says("/since 1 hour ago");
   await guest.shows("#log .found", /created the room/);
@@ -213,9 +209,10 @@ async function replies_and_pins(mara, jonas, { program, post }) {
  */
 async function leaving_and_phone(mara, jonas, { http }) {
   await jonas.says("/leave #devops");
-  await jonas.shows("#rooms", /^Roomslobbyops/);
+  await jonas.shows("#room-list", /^lobbyops/);
   const options = { viewport: { width: 320, height: 640 }, hasTouch: true, isMobile: true, colorScheme: "dark" };
   const phone = await person("jonas", http[2], { password: PASSWORD, ...options });
+  await phone.page.tap("#news");
   await phone.sees("it is clean");
   assert.notEqual(await phone.page.evaluate(() => document.activeElement.id), "text");
   await row(phone, "it is clean").locator(".text").tap();
@@ -223,19 +220,19 @@ async function leaving_and_phone(mara, jonas, { http }) {
   assert.equal(await phone.page.evaluate(() => document.documentElement.scrollWidth), 320);
   await phone.page.goBack();
   await phone.page.waitForSelector("#rooms");
-  await phone.shows("#rooms", /^Roomslobbyops/);
+  await phone.shows("#room-list", /^lobbyops/);
   await phone.pictured("phone-list");
-  await phone.page.tap("#all-rooms");
+  await phone.chooses("#add-room", "Browse rooms");
   await audit(phone.page, "phone-rooms");
   await phone.page.getByRole("button", { name: "Join devops" }).tap();
-  await phone.shows("#rooms", /^Roomsdevops/);
+  await phone.shows("#room-list", /^devops/);
   await phone.context.close();
 
-  await mara.page.click("#new-room");
+  await mara.chooses("#add-room", "Create a room");
   await mara.page.keyboard.type("incident-7");
   await mara.page.getByLabel("Visibility").selectOption("private");
   await mara.page.click("text=Create room");
-  await mara.page.getByPlaceholder("Message incident-7 (private room)").waitFor();
+  await mara.page.getByPlaceholder("Message #incident-7 (private)").waitFor();
 }
 
 /**
@@ -244,15 +241,18 @@ async function leaving_and_phone(mara, jonas, { http }) {
  */
 async function previous_release(user) {
   const { page } = user;
-  const unknown = /"type":"(watch_cluster|alerts|inbox|users|messages|notification_settings)"|"act":\{"pin"/;
+  const unknown =
+    /"type":"(watch_cluster|alerts|inbox|users|profiles|typing|watch_typing|messages|notification_settings)"|"act":\{"pin"/;
   await page.routeWebSocket(/chat/, (socket) => {
     const server = socket.connectToServer();
     const rejection = JSON.stringify({ type: "refused", id: 0, code: "malformed", text: "unknown variant" });
     socket.onMessage((frame) => (unknown.test(frame) ? socket.send(rejection) : server.send(frame)));
+    server.onMessage((frame) => socket.send(frame.replace(/,"supports":\d+/, "")));
   });
   await page.reload();
   await user.shows("#alerts-count", /unavailable/);
-  await user.sees("it is clean");
+  await user.says("it is late");
+  await user.sees("it is late");
   await user.says("/pin");
   await user.says("during the upgrade");
   await user.sees("during the upgrade");
@@ -270,7 +270,7 @@ export default async function daily() {
     const jonas = await person("jonas", http[1], { password: PASSWORD });
     const aiko = await person("aiko", http[2], { password: PASSWORD, room: "lobby" });
     await until("the directory lists all accounts", async () => {
-      await jonas.page.click("#all-users");
+      await jonas.chooses("#add-direct", "Browse users");
       await jonas.shows(".box [role=status]", /users?$/);
       const names = await text_of(jonas.page, ".listing .label");
       await jonas.page.keyboard.press("Escape");

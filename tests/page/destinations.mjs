@@ -51,23 +51,24 @@ export default async function destinations() {
     const settings_show = (status) =>
       until(`the settings show ${status}`, async () => {
         await page.keyboard.press("Escape");
-        await page.click("#settings");
-        await page.waitForSelector("#destinations li", { timeout: 500 });
+        await mara.settings("Notifications");
+        await page.waitForSelector("#destinations td", { timeout: 500 });
         return status.test(await page.textContent("#destinations"));
       });
 
     await mara.says("/oncall mara");
     await shows("#log", /mara has no working destination/);
     await page.click("#offer button");
-    await settings_show(/This browserNo\. \d · Web Push · Nothing sent yet/);
-    await page.click("#destinations button:text('Send test')");
+    await settings_show(/This browser No\. \dNothing sent yet/);
+    await page.click("button:text('Send test')");
     await until("the test is pushed", () => pushed(/^Notifications for mara arrive here/));
-    await shows("#destinations li", /Last accepted today/);
+    await shows("#destinations tr", /Accepted by the push service today/);
 
     await page.fill("#recipient", "<b>+1 555</b>");
-    await page.click("#destinations button:text('Add destination')");
-    await page.click("#destinations li:has-text('pager') button:text('Send test')");
-    await shows("#destinations li", /pagerNo\. 2 · <b>\+1 555<\/b>Not working: HTTP 404/);
+    await page.click("button:text('Add destination')");
+    await shows("#destinations tr", /pager/);
+    await page.click("button:text('Send test')");
+    await shows("#destinations tr", /pager No\. 2 · <b>\+1 555<\/b>Not working: HTTP 404/);
     await page.locator("#destinations").scrollIntoViewIfNeeded();
     await mara.pictured("destinations");
 
@@ -90,10 +91,11 @@ export default async function destinations() {
     await post("db", "gone", { Priority: "5" });
     await settings_show(/the subscription has expired/);
     await page.reload();
-    await settings_show(/This browserNo\. \d · Web Push · Nothing sent yet/);
+    await settings_show(/This browser No\. \dNothing sent yet/);
     await post("db", "renewed", { Priority: "5" });
     await until("the new subscription works", () => hashes.length === 2 && pushed(/^renewed$/));
 
+    await mara.settings();
     await page.click("button:text('Log out')");
     await until("the browser has unsubscribed", () => page.evaluate(() => !localStorage.getItem("subscription")));
   } finally {

@@ -5,7 +5,7 @@ import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { cluster, modules, person, until } from "./stage.mjs";
+import { act, cluster, modules, person, until } from "./stage.mjs";
 
 /** @typedef {Awaited<ReturnType<typeof person>>} User */
 /** @typedef {Awaited<ReturnType<typeof cluster>>} Cluster */
@@ -119,7 +119,7 @@ async function paste_drop_and_pick(mara, jonas, { folder }) {
   await mara.sees("Folders can’t be attached");
   assert.ok(await page.isHidden("#drop"));
 
-  const [chooser] = await Promise.all([page.waitForEvent("filechooser"), page.press("#attach", "Enter")]);
+  const [chooser] = await Promise.all([page.waitForEvent("filechooser"), page.click("#attach")]);
   await chooser.setFiles([join(path, "wrong.txt"), join(path, "empty.txt")]);
   await press(page, "Remove wrong.txt");
   const names = ["image.png", "日志 1.bin", "empty.txt"];
@@ -213,14 +213,12 @@ async function edit_delete_and_find(mara, jonas) {
   await page.press("#text", "ArrowUp");
   assert.equal(await page.inputValue("#text"), "first");
   await mara.says("second");
-  await until("the edit arrives", async () => (await jonas.texts()).at(-1) === "second edited");
+  await until("the edit arrives", async () => (await jonas.texts()).at(-1) === "second (edited)");
   assert.ok(await card(jonas, "@jonas.txt").isVisible());
   assert.equal(await jonas.page.locator("#log .mention").count(), 0);
 
   const row = page.locator("#log > li").last();
-  await row.hover();
-  await press(row, "Delete");
-  await press(row, "Confirm delete");
+  await act(row, "Delete");
   await card(jonas, "@jonas.txt").waitFor({ state: "detached" });
 
   // The server cuts this text in the inbox, so only the item's attachment has the name.

@@ -51,12 +51,18 @@ export default async function in_firefox() {
     await shows(page, "#log strong", /^db2$/);
 
     await page.type("#text", "/reply I will look\n");
-    await shows(page, "#log .quoted", /^jonas: /);
+    await shows(page, "#log .quoted", /^jonas /);
+    await click(page, "#log .summary");
+    await page.waitForSelector("#thread-text", { visible: true });
+    await page.keyboard.type("in the thread :tada:\n");
+    await shows(page, "#panel-list .text", /^db2 is behind\n@jonas I will look\nin the thread 🎉$/);
+    await page.keyboard.press("Escape");
     await page.type("#text", "/msg jonas in private\n");
     await shows(page, "#rooms", /@jonas/);
     await post("ops", "The disk is full", { Title: "db1", Priority: "urgent" });
-    await click(page, "#log .take");
-    await shows(page, "#log .side", /Taken by mara/);
+    await click(page, "#log [data-action=take]");
+    await page.keyboard.type("db is slow\n");
+    await shows(page, "#log", /Taken by mara.*db is slow/);
 
     await page.evaluate(() => navigator.serviceWorker.ready.then(() => true));
     running[0].kill("SIGKILL");
@@ -68,7 +74,7 @@ export default async function in_firefox() {
       return (await history.text()).includes("after the failover");
     });
     running[2].kill("SIGKILL");
-    await shows(page, "#sentence", /^No quorum/);
+    await shows(page, "#band", /^No quorum/);
     await page.type("#text", "without a quorum\n");
     await shows(page, "#pending", /without a quorum/);
     await page.close();
@@ -83,7 +89,7 @@ export default async function in_firefox() {
     await shows(
       next,
       "#log .row:not(.event) .text",
-      /^db2 is behind\n@jonas I will look\ndb1 The disk is full\nafter the failover\nwithout a quorum\ndone$/,
+      /^db2 is behind\n@jonas I will look\ndb1 +Taken by mara.*The disk is full\ndb is slow\nafter the failover\nwithout a quorum\ndone$/,
     );
     assert.deepEqual(errors, []);
   } finally {

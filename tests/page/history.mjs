@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { PASSWORD } from "./attention.mjs";
-import { cluster, person, text_of, until } from "./stage.mjs";
+import { act, cluster, person, text_of, until } from "./stage.mjs";
 import { count_received, perform, received_during } from "./traffic.mjs";
 
 const LINES = 1400;
@@ -15,16 +15,6 @@ const lines = (room, from, to) =>
 
 /** @type {(user: any, text: string) => any} */
 const row = ({ page }, text) => page.locator("#log > li", { hasText: text }).first();
-
-/**
- * @param {any} user
- * @param {string} text
- * @param {...string} labels The buttons to select in the message's row.
- */
-async function act(user, text, ...labels) {
-  await row(user, text).hover();
-  for (const name of labels) await row(user, text).getByRole("button", { name, exact: true }).click();
-}
 
 /**
  * Scrolls until a text has a row, and checks that no line is skipped or repeated.
@@ -84,13 +74,13 @@ async function old_page(mara, jonas, { http, post, running, again }) {
     await page.fill("#sought", "needle");
     await page.click(".hit");
     await jonas.shows("#log .found", /the needle/);
-    await jonas.shows("#log .text", /NEVER restart alpha edited\non call: omar\nthe needle/);
-    await jonas.shows("#log .remarks", /^👍 mara1 replyPinned by mara$/);
+    await jonas.shows("#log .text", /NEVER restart alpha \(edited\)\non call: omar\nthe needle/);
+    await jonas.shows("#log .remarks", /^👍 11 replyPinned by mara$/);
   });
   assert.ok(events < 500, `the jump took ${events} events`);
   await page.keyboard.press("Escape");
   await page.click("#pins");
-  await jonas.shows("#panel .text", /^NEVER restart alpha$/);
+  await jonas.shows("#panel .text", /^NEVER restart alpha \(edited\)$/);
   await jonas.pictured("old-page");
 
   // The page stays current, also through a failover, and new messages do not appear in it.
@@ -99,17 +89,17 @@ async function old_page(mara, jonas, { http, post, running, again }) {
   running[0].kill("SIGKILL");
   await submit({ edit: { room, seq, text: "drain alpha" } }, { delete: { room, seq: acks.at(-1).seq } });
   await jonas.sees("drain alpha");
-  await jonas.shows("#panel .text", /^drain alpha$/);
-  await jonas.shows("#log .remarks", /^👍 maraPinned by mara$/);
+  await jonas.shows("#panel .text", /^drain alpha \(edited\)$/);
+  await jonas.shows("#log .remarks", /^👍 1Pinned by mara$/);
   await submit({ post: { room, text: "the latest", reply_to: seq } });
   await page.click("text=1 reply");
-  await jonas.shows("#panel .text", /^drain alpha\nthe latest$/);
+  await jonas.shows("#panel .text", /^drain alpha \(edited\)\nthe latest$/);
   assert.ok(!(await jonas.texts()).includes("the latest"));
 
   // The next page has a reaction that was removed later.
   await scroll_to(jonas, 1500, `line ${BEFORE + 120}`);
-  await page.locator("#panel >> text=Show in room").first().click();
-  await jonas.shows("#log .found .remarks", /^👍 mara1 replyPinned by mara$/);
+  await act(page.locator("#panel-list > li").first(), "Show in room");
+  await jonas.shows("#log .found .remarks", /^👍 1M?1 reply.*Pinned by mara$/);
   again(0);
   await scroll_to(jonas, -6000, "line 0");
   await scroll_to(jonas, 6000, "the latest");
@@ -161,7 +151,7 @@ async function own_messages(mara, jonas, { http, program }) {
   await perform(mara, http[2], [{ delete: { room, seq } }]);
   await jonas.shows("#rooms", new RegExp(`incident, ${unread + 1} unread`));
 
-  await act(jonas, "hunter2", "Edit");
+  await act(row(jonas, "hunter2"), "Edit");
   await jonas.says("the password is in the vault");
   await jonas.shows("#advice", /^Not edited: /);
   assert.equal(await page.inputValue("#text"), "the password is in the vault");
@@ -169,11 +159,20 @@ async function own_messages(mara, jonas, { http, program }) {
   await page.keyboard.press("Escape");
 
   await perform(mara, http[2], [{ archive: { room, on: true } }]);
-  await jonas.shows("#log .acts", /^CopyCopy linkDelete\nCopyCopy link\n/);
   await page.waitForSelector("#text[placeholder$='is archived and read-only']");
+  await page.waitForSelector("#log [aria-label=React]", { state: "detached" });
+  for (const [text, offered] of [
+    ["hunter2", /^Mark as unreadCopy textCopy linkDelete$/],
+    ["line 0", /^Mark as unreadCopy textCopy link$/],
+  ]) {
+    await row(jonas, text).hover();
+    await row(jonas, text).getByLabel("More").click();
+    await jonas.shows(".menu", offered);
+    await page.keyboard.press("Escape");
+  }
   await jonas.pictured("archived");
-  await act(jonas, "hunter2", "Delete", "Confirm delete");
-  await jonas.sees("This message was deleted.");
+  await act(row(jonas, "hunter2"), "Delete");
+  await jonas.sees("Message deleted");
   program("syncnetctl", ["config", "set", "edit_window", "1h", "--config", "cluster.toml", "--timeout", "60"]);
 }
 
@@ -194,7 +193,8 @@ async function limit_warning(mara, jonas, { http, program }) {
   await mara.page.reload();
   await mara.shows("#sentence", /Warning: at least 80% of the quota from limits\.pins_per_room is used/);
   await jonas.page.reload();
-  await jonas.shows("#sentence", /All 3 servers are healthy\.$/);
+  await jonas.shows("#health", /^3 of 3 online$/);
+  await jonas.shows("#sentence", /^Connected to server\d$/);
 }
 
 /** @returns {Promise<void>} */

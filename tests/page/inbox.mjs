@@ -55,7 +55,7 @@ export default async function inbox() {
     });
     assert.ok(await page.locator("#offer").isHidden(), "notifications are offered once");
     await page.click("#to-inbox");
-    await mara.shows("#overview-list .unread", /^deploys@mara firstNew/);
+    await mara.shows("#overview-list .unread", /#deploys Mention · .* New @mara first/);
     await mara.pictured("inbox");
     assert.deepEqual(await mara.notifications(), [], "old items do not notify");
     await page.click("#rooms >> text=deploys");
@@ -84,7 +84,7 @@ export default async function inbox() {
     await mara.attention("focused");
 
     // The token from Settings reads the inbox topic, and cannot post.
-    await page.click("#settings");
+    await mara.settings("Notifications");
     await page.click("text=Create read-only token");
     await mara.shows(".subscription", /syncnet_/);
     await mara.pictured("phone-settings");

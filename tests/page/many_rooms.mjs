@@ -45,7 +45,7 @@ export default async function many_rooms() {
     const listed = await text_of(page, "#rooms li");
     assert.equal(listed.match(/^(room|team)-/gm).length, PUBLIC - ARCHIVED + PRIVATE);
     assert.doesNotMatch(listed, /team-\d+, 1 unread/, "own messages are not unread");
-    await page.click("#all-rooms");
+    await mara.chooses("#add-room", "Browse rooms");
     await page.keyboard.type("room-469");
     await mara.shows(".listing li", /room-4699Leave\nroom-469archived/);
     await mara.pictured("many-rooms");

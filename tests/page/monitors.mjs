@@ -43,13 +43,13 @@ export default async function monitors() {
     assert.equal((await post("api/v1/ping/ops/backup/2", "no space left")).status, 200);
     await mara.shows("title", /\[1 firing\]/);
     await mara.says("/done backup");
-    await mara.shows("#log", /mara says it’s done/);
+    await mara.shows("#log", /Marked done by mara/);
     await mara.pictured("monitor-done");
-    await press("Reopen");
+    await page.click("#log [data-action=reopen]:not([aria-disabled])");
     await jonas.shows("title", /\[1 firing\]/);
-    await mara.shows("#log .fires", /backup has failed/);
+    await mara.shows("#log .card.firing", /backup has failed/);
     await page.reload();
-    await mara.shows("#log .fires", /backup has failed/);
+    await mara.shows("#log .card.firing", /backup has failed/);
 
     assert.equal((await post("api/v1/ping/ops/mirror/1?every=1h", "")).status, 200);
     await page.click("#to-alerts");

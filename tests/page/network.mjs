@@ -62,10 +62,17 @@ export async function proxy(name, { http, folder }, port, mistakes = []) {
 }
 
 /**
- * Forwards a port. `link.round_trip` is the delay that it adds, in milliseconds, which includes the TCP handshake.
+ * A network that ports can share. `round_trip` is the delay that it adds, in milliseconds, also to the TCP handshake.
+ * `received` is told of the bytes for the client.
+ * @typedef {{round_trip: number, bits_per_second?: number, busy_until?: number[],
+ *   received?: (bytes: number, is_websocket: boolean) => void}} Link
+ */
+
+/**
+ * Forwards a port.
  * @param {number} port
  * @param {number} target
- * @param {{round_trip: number}} link
+ * @param {Link} link
  * @returns {() => Promise<void>} Stops listening.
  */
 export function forward(port, target, link = { round_trip: 0 }) {
@@ -73,19 +80,24 @@ export function forward(port, target, link = { round_trip: 0 }) {
     const { round_trip } = link;
     const established = Date.now() + round_trip;
     const upstream = connect(target, "127.0.0.1");
-    for (const [from, to] of [
-      [client, upstream],
-      [upstream, client],
+    let is_websocket = false;
+    upstream.on("data", (bytes) => link.received?.(bytes.length, (is_websocket ||= bytes.includes("HTTP/1.1 101 "))));
+    for (const [direction, from, to] of [
+      [0, client, upstream],
+      [1, upstream, client],
     ]) {
       let sent = Promise.resolve();
-      /** @type {(action: () => void) => void} */
-      const later = (action) => {
-        const delay = Math.max(0, established - Date.now()) + round_trip / 2;
+      /** @type {(bytes: number, action: () => void) => void} */
+      const later = (bytes, action) => {
+        const busy_until = (link.busy_until ??= [0, 0]);
+        const duration = (8000 * bytes) / (link.bits_per_second ?? Infinity);
+        busy_until[direction] = Math.max(busy_until[direction], Date.now()) + duration;
+        const delay = Math.max(busy_until[direction], established) + round_trip / 2 - Date.now();
         const due = new Promise((done) => setTimeout(done, delay));
         sent = sent.then(() => due).then(action);
       };
-      from.on("data", (bytes) => later(() => to.write(bytes)));
-      from.on("close", () => later(() => to.end()));
+      from.on("data", (bytes) => later(bytes.length, () => to.write(bytes)));
+      from.on("close", () => later(0, () => to.end()));
       from.on("error", () => {});
     }
   }).listen(port, "127.0.0.1");

@@ -57,8 +57,8 @@ export default async function outage() {
 
     // Without a majority messages wait, also through a reload, and are sent when it is back.
     running[2].kill("SIGKILL");
-    await until("the majority is lost", () => mara.page.evaluate(() => document.querySelector("#quiet").classList.contains("burns")));
-    await mara.sees("server2 can’t reach server1 and server3");
+    await until("the majority is lost", () => mara.page.evaluate(() => document.querySelector("#band").classList.contains("urgent")));
+    await mara.shows("#band", /^No quorum: 1 of 3 servers online/);
     await mara.says("waits for a majority");
     const warned = mara.page.waitForEvent("dialog").then((warning) => warning.accept());
     await Promise.all([warned, mara.page.reload()]);

@@ -67,7 +67,7 @@ export default async function outbox() {
       "#log",
       /connection to server1 was lost, so you were switched to server\d\. No server responded for ([2-9]|\d\d) s/,
     );
-    await mara.shows("#quiet", /This device is offline|Connected to server[23]/);
+    await mara.shows("#band, #sentence", /This device is offline|Connected to server[23]/);
     running[0].kill("SIGCONT");
     await mara.context.setOffline(false);
     await mara.sees("This device was offline");
@@ -79,6 +79,7 @@ export default async function outbox() {
     const first = await new_tab(mara, `${url}#ops`);
     await shows(first, "#log", /before the outage/);
     await shows(first, "#rooms", /ops.*plans/);
+    await first.click("#who");
     await shows(first, "#people", /online is unknown/);
     for (const text of ["queued 1", "/msg jonas queued in private", "queued 2"]) await say(first, text);
     await shows(first, "#pending", /queued 1.*queued in private \(to @jonas\).*queued 2/);
@@ -96,7 +97,7 @@ export default async function outbox() {
 
     const stranger = await browser.newPage();
     await stranger.goto(url);
-    await shows(stranger, "#sentence", /^No quorum/);
+    await shows(stranger, "#band", /^No quorum/);
     await stranger.fill("#name", "mara");
     await stranger.fill("#password", PASSWORD);
     await stranger.keyboard.press("Enter");
@@ -126,7 +127,7 @@ export default async function outbox() {
     const third = await new_tab(mara, url, without_web_locks);
     for (const n of [0, 1, 2]) again(n);
     await jonas.sees("queued 3");
-    await jonas.shows("#rooms", /@mara, 1 unread/);
+    await jonas.shows("#rooms", /mara, @mara, 1 unread/);
     await until("the outboxes are empty", async () => (await records(second)).length === 0);
     await shows(second, "#log", /before the outage.*queued 3/s);
     assert.equal(await second.inputValue("#text"), "still typing");

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { dirname, join } from "node:path";
 import { TLS, installed, proxy } from "./network.mjs";
-import { browser, cluster, free_ports, person, pictures, syncnetd, until } from "./stage.mjs";
+import { act, browser, cluster, free_ports, person, pictures, syncnetd, until } from "./stage.mjs";
 
 const PASSWORD = "correct horse battery";
 const KEEPS_PATH = [
@@ -54,7 +54,7 @@ async function explains(url, text, picture) {
  * @param {string} base
  */
 async function fails_over(user, { running }, base) {
-  await until("the cluster is healthy", async () => (await user.page.textContent("#sentence")).includes("healthy"));
+  await until("the cluster is healthy", async () => (await user.page.textContent("#health")) === "3 of 3 online");
   const [, number] = /server(\d)/.exec(await user.page.textContent("#sentence"));
   running[number - 1].kill("SIGSTOP");
   const began = Date.now();
@@ -83,14 +83,13 @@ async function below_a_path() {
       assert.equal(ann.page.url(), `${base}#chat`);
       await ann.says("first");
       await ann.sees("first");
-      await ann.page.locator("#log .text", { hasText: "first" }).hover();
-      await ann.page.getByText("Copy link").last().click();
+      await act(ann.page.locator("#log > li", { hasText: "first" }), "Copy link");
       const copied = await ann.page.evaluate(() => navigator.clipboard.readText());
       assert.equal(copied.replace(/\d+$/, "N"), `${base}#chat/N`);
 
-      await ann.page.click("#settings");
+      await ann.settings("Invitations");
       await ann.page.click("text=Create invite link");
-      const link = await ann.page.textContent(".box code:has-text('#join=')");
+      const link = await ann.page.textContent("#settings-content code:has-text('#join=')");
       assert.ok(link.startsWith(`${base}#join=`), link);
       assert.match(link, /&server=(127\.0\.0\.1:\d+,?){3}&pin=[0-9a-f]{64}$/);
       await ann.pictured("invitation");
@@ -171,7 +170,7 @@ async function without_public_url() {
       assert.match(servers.log(), /reason=proxy_host/);
       assert.doesNotMatch(servers.log(), /foreign_page/);
       await start("nginx", KEEPS_PATH);
-      await explains(path, /could not load https:.*app\/main.js[^]*must remove that path/, "proxy-unknown-path");
+      await explains(path, /could not load https:.*app\/main\.\w+\.js[^]*must remove that path/, "proxy-unknown-path");
     },
   );
   await with_proxy(

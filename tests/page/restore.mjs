@@ -78,7 +78,8 @@ export default async function restore() {
     await mara.goes("ops");
     await mara.page.keyboard.press("Enter");
     await mara.sees("queued");
-    await shows("#sentence", "Connected to server4. It is the only server.");
+    await shows("#sentence", "Connected to server4");
+    await shows("#health", "1 of 1 online");
   } finally {
     replica?.kill("SIGKILL");
     await end();

@@ -1,7 +1,7 @@
 // What people do in rooms: alone, in private, with alerts, and long after it was said.
 
 import assert from "node:assert/strict";
-import { cluster, person, until } from "./stage.mjs";
+import { act, cluster, person, until } from "./stage.mjs";
 
 /** For scrolling through ten thousand messages on a slow machine. */
 const LONG_WAY = 90_000;
@@ -26,7 +26,7 @@ export default async function rooms() {
     await until("it is told", async () => (await form.textContent(".welcome .fault")).includes("jonas is taken"));
     await double.close();
     await eve.page.click("#settings");
-    await eve.page.fill(".box input", "evelyn");
+    await eve.page.fill("#settings-content input", "evelyn");
     await eve.page.click("text=Change");
     await until("she has it", async () => (await eve.page.textContent("#me")) === "evelyn");
     await eve.page.keyboard.press("Escape");
@@ -52,7 +52,7 @@ export default async function rooms() {
     program("syncnet", ["send", "plans/2", "hello"]);
     program("syncnet", ["send", "--to", "jonas", "hello"]);
     program("syncnet", ["logout"]);
-    await jonas.page.locator("#rooms").getByText("@plans", { exact: true }).waitFor();
+    await jonas.page.locator("#direct-list").getByText("plans", { exact: true }).waitFor();
     for (const link of ["plans", "plans/2"]) {
       const tab = await jonas.context.newPage();
       await tab.goto(`http://127.0.0.1:${http[1]}/#${link}`);
@@ -63,9 +63,9 @@ export default async function rooms() {
       await tab.fill("#wanted", "@plans");
       await tab.keyboard.press("Enter");
       await tab.getByText("Several have this name").waitFor();
-      assert.equal(await tab.getAttribute("#text", "placeholder"), "Message plans (private room)");
+      assert.equal(await tab.getAttribute("#text", "placeholder"), "Message #plans (private)");
       await tab.locator("#choices li", { hasText: "public room" }).click();
-      await tab.getByPlaceholder("Message #@plans (public room)").waitFor();
+      await tab.getByPlaceholder("Message #@plans").waitFor();
       await tab.close();
     }
 
@@ -77,26 +77,22 @@ export default async function rooms() {
     await mara.page.keyboard.press("ArrowUp");
     await mara.page.fill("#text", "it is on thursday");
     await mara.page.keyboard.press("Enter");
-    await jonas.sees("it is on thursday edited");
+    await jonas.sees("it is on thursday (edited)");
     const row = jonas.page.locator("#log > li", { hasText: "it is on thursday" });
-    await row.hover();
-    await row.getByRole("button", { name: "React" }).click();
-    await jonas.page.getByRole("button", { name: "👍" }).click();
-    await until("mara sees who agrees", () => mara.page.evaluate(() => document.querySelector("#log").textContent.includes("👍 jonas")));
+    await act(row, "React");
+    await jonas.page.locator("dialog").getByText("👍").click();
+    await mara.shows("#log .reaction[title=jonas]", /^👍 1$/);
     const own = mara.page.locator("#log > li", { hasText: "it is on thursday" });
-    await own.hover();
-    await own.getByText("Delete").click();
-    await own.getByText("Confirm delete").click();
-    await jonas.sees("This message was deleted.");
+    await act(own, "Delete");
+    await jonas.sees("Message deleted");
 
     // A sentence stays one beside pasted text, and a moderator's edit bears her name.
     await jonas.says("the kernel says:\n```\nlink down\n```");
     const his = mara.page.locator("#log > li", { hasText: "the kernel says" });
     assert.deepEqual([await his.locator(".text").textContent(), await his.locator("pre").textContent()], ["the kernel says:", "link down"]);
-    await his.hover();
-    await his.getByRole("button", { name: "Edit" }).click();
+    await act(his, "Edit");
     await mara.says("see the log");
-    await jonas.sees("see the log edited by mara");
+    await jonas.sees("see the log (edited by mara)");
 
     // What is too long stays with its author, and holds up nothing.
     await mara.says("x".repeat(300_000));
@@ -109,7 +105,7 @@ export default async function rooms() {
     await jonas.page.click("#title");
     await jonas.page.click(".box >> text='Leave room'");
     await jonas.page.click(".box >> text='Leave'");
-    await until("it is gone", async () => (await jonas.page.locator("#rooms").getByText("plans", { exact: true }).count()) === 0 && (await jonas.title()) === "lobby");
+    await until("it is gone", async () => (await jonas.page.locator("#room-list").getByText("plans", { exact: true }).count()) === 0 && (await jonas.title()) === "lobby");
     await jonas.goes("ops");
 
     // An alert fires, is taken by a guest, and is over, all in one line.
@@ -117,15 +113,16 @@ export default async function rooms() {
       { status, labels: { alertname: "DiskFull", instance: "db1" }, annotations: { summary: "The disk is full" } },
     ] }), { "Content-Type": "application/json" });
     await alert("firing");
-    await eve.sees("DiskFull on db1 The disk is full");
+    await eve.shows("#log .card", /^DiskFull on db1.*The disk is full/);
     await eve.page.click("#log .side >> text='Take'");
     await mara.goes("ops");
-    await until("mara sees who has it", () => mara.page.evaluate(() => document.querySelector("#log .side")?.textContent.startsWith("Taken by evelyn")));
-    assert.equal(await mara.page.textContent("#firing"), "1 firing");
+    await until("mara sees who has it", () => mara.page.evaluate(() => document.querySelector("#log .lasts")?.textContent.startsWith("Taken by evelyn")));
+    await mara.shows("#taken:not([hidden])", /^1 taken$/);
+    assert.ok(await mara.page.isHidden("#firing"));
     await alert("resolved");
-    await until("it is over", () => mara.page.evaluate(() => document.querySelector("#log .side")?.textContent.includes("resolved after")));
+    await until("it is over", () => mara.page.evaluate(() => document.querySelector("#log .lasts")?.textContent.includes("Resolved after")));
     assert.equal((await mara.texts()).filter((text) => text.includes("DiskFull")).length, 1);
-    await until("nothing fires", () => mara.page.locator("#firing").isHidden());
+    await until("nothing is open", () => mara.page.locator("#taken").isHidden());
 
     // What was found leads to where it was said.
     const lines = Array.from({ length: 10_000 }, (_, n) => (n === 20 ? "the needle is here" : `line ${n}`));

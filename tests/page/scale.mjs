@@ -27,7 +27,7 @@ export default async function scale() {
     await page.reload();
     await mara.shows("title", /^\[1 firing\] ops/);
     await mara.shows("#alerts-count", /^1 firing$/);
-    await mara.shows("#rooms", /network[^\n]*?1 alert firing.*room-999/);
+    await mara.shows("#rooms", /network[^\n]*?1 firing.*room-999/);
 
     await mara.attention("hidden");
     await post("incident-10", "the room is created");

@@ -1,7 +1,7 @@
 // Three servers, a browser, and people in it.
 
 import assert from "node:assert/strict";
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { randomBytes, randomInt } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
@@ -44,9 +44,9 @@ export async function until(what, holds, patience = PATIENCE) {
 
 /**
  * Starts a cluster of three. `chat` follows [chat] in its configuration, and may start other sections. `server` returns
- * the address settings of a server, given its index and HTTP port.
+ * the address settings of a server, given its index and HTTP port. `build` is the `syncnetd` that it starts with.
  */
-export async function cluster(chat = "", server = () => 'host = "127.0.0.1"', cluster_name = "page") {
+export async function cluster(chat = "", server = () => 'host = "127.0.0.1"', cluster_name = "page", build = syncnetd) {
   const folder = mkdtempSync(join(tmpdir(), "syncnet-page-"));
   const ports = await free_ports(12);
   const names = ["client_port", "http_port", "heartbeat_port", "peer_port"];
@@ -56,15 +56,15 @@ export async function cluster(chat = "", server = () => 'host = "127.0.0.1"', cl
   writeFileSync(join(folder, "cluster.toml"), `[cluster]\nname = "${cluster_name}"\nsecret_file = "secret"\n[chat]\n${chat}\n${servers.join("")}`);
   if (chat.includes("[tls]")) execFileSync(join(dirname(syncnetd), "syncnetctl"), ["cert", "--config", "cluster.toml"], { cwd: folder });
   let log = "";
-  const start = (n) => {
+  const start = (n, daemon = build) => {
     // scripts/stalls.sh sets the wrapper.
-    const [program, ...args] = [process.env.SYNCNET_SERVER_WRAPPER, syncnetd].filter(Boolean);
+    const [program, ...args] = [process.env.SYNCNET_SERVER_WRAPPER, daemon].filter(Boolean);
     const child = spawn(program, [...args, "--config", "cluster.toml", "--server-id", `server${n + 1}`, "--data-dir", `server${n + 1}`],
       { cwd: folder, stdio: ["ignore", "ignore", "pipe"] });
     child.stderr.on("data", (text) => (log += text));
     return child;
   };
-  const running = [0, 1, 2].map(start);
+  const running = [0, 1, 2].map((n) => start(n));
   const http = [1, 5, 9].map((at) => ports[at]);
   const kill = () => running.forEach((server) => server.kill("SIGKILL"));
   // An error in an event handler ends the process without running the scene's `finally`.
@@ -85,8 +85,14 @@ export async function cluster(chat = "", server = () => 'host = "127.0.0.1"', cl
   const program = (name, words, input = "") => execFileSync(join(dirname(syncnetd), name), ["-s", `127.0.0.1:${ports[0]}`, ...words], {
     cwd: folder, input, encoding: "utf8", env: { ...process.env, HOME: folder, SYNCNET_PASSWORD: "correct horse battery" }, stdio: ["pipe", "ignore", "inherit"],
   });
-  return { http, clients: [0, 4, 8].map((at) => ports[at]), folder, log: () => log, program, running, end, again: (n) => (running[n] = start(n)), post: (path, body, headers) =>
+  return { http, clients: [0, 4, 8].map((at) => ports[at]), folder, log: () => log, program, running, end, again: (n, daemon) => (running[n] = start(n, daemon)), post: (path, body, headers) =>
     fetch(`http://127.0.0.1:${http[1]}/${path}`, { method: "POST", body, headers }) };
+}
+
+/** Returns the `syncnetd` of the last release, which it builds if necessary, or nothing without the git history. */
+export function released_build() {
+  const { status, stdout } = spawnSync("scripts/build_release.sh", ["8a66258"], { encoding: "utf8", stdio: ["ignore", "pipe", "inherit"] });
+  return status === 0 ? join(stdout.trim(), "syncnetd") : undefined;
 }
 
 export const { chromium: browsers } = await import(pathToFileURL(join(modules, "playwright-core/index.mjs")).href);
@@ -104,6 +110,19 @@ export const shows = (page, selector, pattern) =>
     if (pictures) await page.screenshot({ path: join(pictures, "failure.png") });
     throw new Error(`${error.message}, which has: ${(await text_of(page, selector)).slice(-1000)}`);
   });
+
+/**
+ * Selects an action of a message, in its toolbar or in the More menu.
+ * @param {any} row A locator.
+ * @param {string} label
+ */
+export async function act(row, label) {
+  const is_in_toolbar = ["React", "Reply"].includes(label);
+  await row.locator(".row").hover({ position: { x: 4, y: 4 } });
+  await row.locator(`.acts [aria-label=${is_in_toolbar ? label : "More"}]`).click();
+  const names = is_in_toolbar ? [] : label === "Delete" ? [label, "Confirm delete"] : [label];
+  for (const name of names) await row.page().getByRole("menuitem", { name, exact: true }).click();
+}
 
 /** Logs in a new user, at a port or a URL. */
 export async function person(name, place, { room = "ops", password = "", init, using = browser, ...how } = {}) {
@@ -136,9 +155,23 @@ export async function person(name, place, { room = "ops", password = "", init, u
   return {
     page, context, title, texts, sockets, shows: (selector, pattern) => shows(page, selector, pattern),
     sees: (text) => until(`${name} sees ${text}`, async () => (await texts()).some((shown) => shown.includes(text))),
-    says: async (text) => {
-      await page.fill("#text", text);
+    says: async (text, box = "#text") => {
+      await page.fill(box, text);
       await page.keyboard.press("Enter");
+    },
+    opens_thread: async (text) => {
+      await act(page.locator("#log > li", { hasText: text }).first(), "Reply");
+      await page.waitForSelector("#thread-text");
+    },
+    /** Opens a section of the settings. */
+    settings: async (section = "Profile") => {
+      await page.click("#settings");
+      await page.locator("#settings-nav a", { hasText: section }).click();
+    },
+    /** Selects an item in the menu of a button. */
+    chooses: async (button, name) => {
+      await page.click(button);
+      await page.getByRole("menuitem", { name, exact: true }).click();
     },
     goes: async (to, choice = to) => {
       await page.keyboard.press("Control+k");
