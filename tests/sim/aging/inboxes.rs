@@ -54,30 +54,19 @@ impl Inboxes {
             let others = [Some(0), Some(1)].into_iter().filter(|it| *it != sender.account && Some(*it) != mention);
             wanted.extend(others.map(|account| (account, InboxReason::Direct)));
         }
-        for account in followers.iter().copied().map(Some) {
-            if !wanted.iter().any(|(other, _)| other.is_none() || *other == account) {
-                wanted.push((account, InboxReason::Message));
-            }
-        }
-        let (index, id, seq) = (step.now.index, event.lamport, event.subject());
-        for (account, reason) in wanted {
-            self.items.push(Item {
-                index,
-                room: room.id,
-                seq,
-                id,
-                account,
-                reason,
-                sender: Some(sender.user()),
-                writer,
-            });
-            self.items.sort_by_key(|it| (it.index, it.account, it.id));
-            self.evict(account.is_some(), step.capacity, counts);
-        }
+        let (index, id, seq, user) = (step.now.index, event.lamport, event.subject(), Some(sender.user()));
+        let item = |(account, reason)| Item { index, room: room.id, seq, id, account, reason, sender: user, writer };
+        wanted.into_iter().for_each(|wanted| self.add(item(wanted), step.capacity, counts));
+        let is_notified = |account| self.items.iter().any(|it| it.id == id && [None, account].contains(&it.account));
+        let others: Vec<_> = followers.iter().copied().map(Some).filter(|account| !is_notified(*account)).collect();
+        others.into_iter().for_each(|account| self.add(item((account, InboxReason::Message)), step.capacity, counts));
         writer.is_none() && self.items.iter().any(|it| it.id == id && [None, sender.account].contains(&it.account))
     }
 
-    fn evict(&mut self, is_personal: bool, capacity: usize, counts: &mut Coverage) {
+    fn add(&mut self, item: Item, capacity: usize, counts: &mut Coverage) {
+        self.items.push(item);
+        self.items.sort_by_key(|it| (it.index, it.account, it.id));
+        let is_personal = item.account.is_some();
         let table = || self.items.iter().enumerate().filter(|(_, it)| it.account.is_some() == is_personal);
         let has_many_read = table().filter(|(_, it)| it.sender.is_none()).count() > capacity / 4;
         let loser = heaviest_user(table().filter_map(|(_, it)| it.sender)).filter(|_| !has_many_read);
