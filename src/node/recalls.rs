@@ -31,9 +31,12 @@ pub(super) struct Recalls {
 #[derive(Clone, Debug)]
 struct Waiting {
     read: TargetRead,
-    /// The encoded operations. The read is for the first.
+    /// The encoded operations. The read is for the first, unless the client has since resent an earlier one.
     operations: VecDeque<(OperationHeader, Blob)>,
 }
+
+/// The message that a reply answers, and its thread.
+type ThreadOf = ((RoomId, Seq), RecalledThread);
 
 /// A read for one operation.
 #[derive(Clone, Debug)]
@@ -46,13 +49,13 @@ pub(super) struct TargetRead {
     /// The last applied entry at that time.
     applied: LogIndex,
     /// The thread of a reply that also replaces a message, and so needs a second read.
-    thread: Option<RecalledThread>,
+    thread: Option<ThreadOf>,
     result: LinkResult,
     failures: u32,
 }
 
 impl TargetRead {
-    fn new(sought: (RoomId, Sought), thread: Option<RecalledThread>, failures: u32) -> TargetRead {
+    fn new(sought: (RoomId, Sought), thread: Option<ThreadOf>, failures: u32) -> TargetRead {
         let (started_at, applied, result) = (Default::default(), LogIndex(0), LinkResult::Incomplete);
         TargetRead { sought, qualified: None, started_at, applied, thread, result, failures }
     }
@@ -147,8 +150,9 @@ impl Recalls {
         is_rewritten: bool,
         mut read: Option<Box<TargetRead>>,
     ) -> Result<Option<Recall>, NotAdmitted> {
-        let (sender, thread) = (view.state.authorship(operation.head.session).id, thread(view, operation, &mut read)?);
-        let recall = |read_at, target| Recall { sender, read_at, target, thread: thread.clone() };
+        let (session, thread) = (operation.head.session, thread(view, operation, &mut read)?);
+        let sender = || view.state.authorship(session).id;
+        let recall = |read_at, target| Recall { sender: sender(), read_at, target, thread: thread.clone().unzip().1 };
         let Some(sought) = view.state.recall_needed(operation) else {
             let depends_on_sender = view.state.recalls() && (is_rewritten || view.state.has_unsafe_key(operation));
             return Ok((depends_on_sender || thread.is_some()).then(|| recall(None, None)));
@@ -244,18 +248,19 @@ fn thread(
     view: &View,
     operation: &mut SequencedOperation<'_>,
     read: &mut Option<Box<TargetRead>>,
-) -> Result<Option<RecalledThread>, NotAdmitted> {
+) -> Result<Option<ThreadOf>, NotAdmitted> {
     let own = read.take_if(|read| matches!(read.sought.1, Sought::Thread(_)));
     let answered = view.state.answered(&operation.act).filter(|_| view.state.may_recall(operation));
     let Some((room, parent)) = answered else { return Ok(None) };
+    let own = own.filter(|read| read.sought == (room, Sought::Thread(parent)));
     let recalled = match own.as_deref() {
         Some(TargetRead { result: LinkResult::Thread(found), applied, .. }) => {
             let participants = view.state.participants_named(&found.writers);
-            Some(RecalledThread { root: found.root, participants, read_at: *applied })
+            Some(((room, parent), RecalledThread { root: found.root, participants, read_at: *applied }))
         }
-        _ => read.as_ref().and_then(|read| read.thread.clone()),
+        _ => read.as_ref().and_then(|read| read.thread.clone()).filter(|(message, _)| *message == (room, parent)),
     };
-    let Some(root) = recalled.as_ref().map(|it| it.root).or_else(|| view.state.thread_root(room, parent)) else {
+    let Some(root) = recalled.as_ref().map(|(_, it)| it.root).or_else(|| view.state.thread_root(room, parent)) else {
         return Err(match own {
             Some(own) if own.result == LinkResult::Incomplete => NotAdmitted::Waits(own),
             Some(own) => TargetRead { failures: own.failures + 1, ..*own }.retry(),

@@ -59,8 +59,9 @@ impl Inboxes {
         wanted.into_iter().for_each(|wanted| self.add(item(wanted), step.capacity, counts));
         let is_notified = |account| self.items.iter().any(|it| it.id == id && [None, account].contains(&it.account));
         let others: Vec<_> = followers.iter().copied().map(Some).filter(|account| !is_notified(*account)).collect();
+        let notifies_sender = writer.is_none() && is_notified(sender.account);
         others.into_iter().for_each(|account| self.add(item((account, InboxReason::Message)), step.capacity, counts));
-        writer.is_none() && self.items.iter().any(|it| it.id == id && [None, sender.account].contains(&it.account))
+        notifies_sender
     }
 
     fn add(&mut self, item: Item, capacity: usize, counts: &mut Coverage) {
