@@ -17,8 +17,6 @@ export default async function figures() {
     await mara.says("hello");
     await mara.sees("hello");
     console.log(`from the first visit to the first stored message: ${Date.now() - began} ms`);
-    const document = await fetch(`http://127.0.0.1:${http[0]}/`, { headers: { Accept: "text/html" } });
-    console.log(`the document, with its style: ${(await document.arrayBuffer()).byteLength} bytes`);
 
     const kib = () => Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${running[1].pid}/status`, "utf8"))[1]);
     const [before, idle] = [kib(), []];

@@ -76,6 +76,7 @@ function navigation(mara, post) {
   return {
     sidebar: from_lobby("#room-list >> text=ops"),
     inbox: from_lobby("#to-inbox", "#overview-list >> text='Open'"),
+    "row of the inbox": from_lobby("#to-inbox", "#overview-list .text"),
     "list of alerts": from_lobby("#to-alerts", "#overview-list .room-name"),
     "room link": from_lobby("#log .room-link"),
     "message link": from_lobby("#log a:not(.room-link)"),
@@ -128,6 +129,9 @@ function clicks(mara) {
     "closed switcher": click("#go", "Escape"),
     "closed thread": () => act(row, "Reply").then(() => page.click("#panel-close")),
     "thread closed by key": () => act(row, "Reply").then(() => page.keyboard.press("Escape")),
+    "thread of the keyboard": async () => {
+      for (const key of ["Shift+F6", "r", "Escape"]) await page.keyboard.press(key);
+    },
     "room beside a thread": () => act(row, "Reply").then(() => page.click("#log .subject")),
     "copied link": () => act(row, "Copy link"),
     pin: () => act(row, "Pin"),
@@ -178,7 +182,14 @@ export default async function focus() {
         await act(page.locator("#panel-list > li", { hasText: "an answer" }), "Reply");
       },
     });
-    await types_into(mara, "#sought", { search: () => page.click("#find") });
+    await types_into(mara, "#sought", {
+      search: () => page.click("#find"),
+      "Enter in the search": async () => {
+        await mara.says("/search disk");
+        await page.waitForSelector(".hit");
+        for (const key of ["Enter", "Control+a"]) await page.keyboard.press(key);
+      },
+    });
     await types_into(mara, "#wanted", { "jump to": () => page.click("#go") });
     await types_into(mara, "", {
       inbox: () => page.click("#to-inbox"),

@@ -26,6 +26,9 @@ async function text(mara, jonas, { post }) {
   await mara.says("/react :eyes: from a script");
   await jonas.shows("#log .reaction", /^👀 1$/);
 
+  await page.keyboard.type("see #lo");
+  await page.keyboard.press("Tab");
+  assert.equal(await page.inputValue("#text"), "see #lobby ");
   await mara.says("*bold* _italic_ ~~old~~ in #lobby, not #nowhere");
   await jonas.shows("#log > li:last-child .text :is(strong, em, s, del, a)", /^bold\nitalic\nold\n#lobby$/);
   const literal = "rm *.log *.tmp ~/a ~/b /var/_x_/y snake_case_name 2*3*4";

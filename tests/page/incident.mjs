@@ -92,6 +92,7 @@ export default async function incident() {
     await mara.is_notified("db2 is primary now");
     await mara.is_notified("the password is in the vault");
     await mara.attention("focused");
+    await mara.shows("#announcements", /^Connected to a quorum again\.$/);
     await all_see(users, "#log .card.done", /Marked done by jonas/);
     again(2);
     await report("resolved");

@@ -60,6 +60,7 @@ async function quotes_and_notifications(mara, jonas, aiko) {
   await jonas.page.check("#also");
   await jonas.says("it is dropped", "#thread-text");
   await jonas.shows(ROOM_MESSAGES, /Thursday\?\nit is dropped$/);
+  await aiko.shows("#panel .remarks", /^Also in the room$/);
   await jonas.says("@mara a mention still notifies", "#thread-text");
   await mara.is_notified("a mention still notifies");
   assert.equal((await mara.notifications()).length, 1);
@@ -111,7 +112,7 @@ export default async function threads() {
     await drafts_and_files(mara, jonas);
     await jonas.pictured("thread");
 
-    // A link to a reply opens its thread, however old. On a phone, Back does not open the panel again.
+    // A link to a reply opens its thread, however old. On a phone, Back leads to the room, and then to the list.
     const position = await reply_row(aiko, "yes, do it").getAttribute("data-position");
     program("syncnet", ["send", "ops"], Array.from({ length: 300 }, (_, n) => `filler ${n}`).join("\n"));
     const options = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
@@ -120,6 +121,11 @@ export default async function threads() {
     await phone.page.goto(`http://127.0.0.1:${http[0]}/#ops/${position}`);
     await phone.shows("#panel .found .text", /^yes, do it$/);
     await phone.pictured("thread-phone");
+    await phone.page.goBack();
+    await phone.page.waitForSelector("#panel", { state: "hidden" });
+    await phone.page.tap("#log .summary");
+    await phone.page.tap("#panel-close");
+    await phone.page.waitForSelector("#panel", { state: "hidden" });
     await phone.page.goBack();
     await phone.page.tap("#room-list >> text=ops");
     await until("the room is shown", () => phone.page.isVisible("#text"));

@@ -173,9 +173,13 @@ export class Overview {
     const is_unread = this.chat.unread.includes(item);
     const title = item.reason === "alert" ? subject(item) : item.title;
     const text = excerpt(item, EXCERPT_LENGTH_MAX);
+    /** @type {() => void} */
+    const open = () => this.chat.subscriptions.open_message(item.room_id, item.position);
+    /** @type {(event: {target: Element}) => unknown} */
+    const onclick = ({ target }) => target.closest("a, button") || String(getSelection()) || open();
     return make(
       "li",
-      { class: is_unread ? "row first inbox unread" : "row first inbox", tabindex: -1, "data-id": item.id },
+      { class: `row first inbox${is_unread ? " unread" : ""}`, tabindex: -1, "data-id": item.id, onclick },
       ...heading(
         this.chat,
         item.user,
@@ -191,7 +195,7 @@ export class Overview {
         "div",
         { class: "said" },
         make("div", { class: "text", dir: "auto" }, title && make("b", {}, `${title} `), ...rich(text, this.chat.me)),
-        button("Open", () => this.chat.subscriptions.open_message(item.room_id, item.position), { class: "button" }),
+        button("Open", open, { class: "button" }),
       ),
     );
   }

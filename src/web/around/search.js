@@ -28,6 +28,7 @@ export class Search {
     this.chosen = -1;
     this.is_asking = false;
     this.input.addEventListener("input", () => {
+      this.choose(-1);
       clearTimeout(this.timer);
       this.timer = setTimeout(() => this.ask(), REST);
     });
@@ -94,6 +95,7 @@ export class Search {
     const [first = 0] = find_terms(own, words)[0] ?? [];
     const shown = first > EXCERPT_LENGTH - LEAD ? `…${own.slice(first - LEAD)}` : own;
     const text = [hit.title, excerpt({ text: shown, attachment: hit.attachment && { ...hit.attachment, text: shown } }, EXCERPT_LENGTH)].filter(Boolean).join(": ");
+    const { full_name } = this.chat.profiles.get(hit.user);
     const go = () => {
       const room = this.chat.rooms.discover({ room: hit.name, room_id: hit.room });
       // On a phone it lies over the messages.
@@ -102,7 +104,7 @@ export class Search {
     };
     return make("li", {}, make("button", { type: "button", class: "hit", tabindex: -1, onclick: go },
       make("span", { class: "small" }, make("span", { dir: "auto" }, this.chat.rooms.get(hit.room)?.title(this.chat.me) ?? hit.name), make("time", {}, moment(hit.time))),
-      make("span", { dir: "auto" }, make("b", {}, hit.user), " ", ...marked(text, find_terms(text, words)))));
+      make("span", { dir: "auto" }, make("b", {}, full_name || hit.user), full_name && make("span", { class: "small" }, ` @${hit.user}`), " ", ...marked(text, find_terms(text, words)))));
   }
 
   /** @param {number} index */
@@ -118,7 +120,9 @@ export class Search {
     if (is_composing(event)) return;
     if (event.key === "ArrowDown") this.choose(this.chosen + 1);
     else if (event.key === "ArrowUp") this.choose(this.chosen - 1);
-    else if (event.key === "Enter") this.list.querySelectorAll("button")[Math.max(0, this.chosen)]?.click();
+    // Opening a result moves the focus to a message box, which would post the next query.
+    else if (event.key === "Enter" && this.chosen < 0) this.ask();
+    else if (event.key === "Enter") this.list.querySelectorAll("button")[this.chosen]?.click();
     else return;
     event.preventDefault();
   }

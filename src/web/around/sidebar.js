@@ -52,7 +52,11 @@ const collator = new Intl.Collator();
 
 /** @type {(chat: Chat, room: Room) => string} */
 const label_of = ({ profiles, me }, room) =>
-  room.privacy === "direct" ? room.partners(me).map(profiles.name_of).join(", ") : room.title(me);
+  room.privacy !== "direct"
+    ? room.title(me)
+    : room.partners(me)[0] === me
+      ? "Notes to self"
+      : room.partners(me).map(profiles.name_of).join(", ");
 
 /**
  * @param {Chat} chat
@@ -134,7 +138,7 @@ function row(chat, room, label, is_current) {
   const symbol = !is_direct ? (room.privacy === "members" ? "lock" : "room") : partners.length > 1 && "people";
   const content = [
     symbol ? icon(symbol) : avatar(partners[0], { ...profile, is_small: true }),
-    make("span", { class: "label", dir: "auto" }, partners[0] === chat.me ? `${label} (notes)` : label),
+    make("span", { class: "label", dir: "auto" }, label),
     make("span", { class: "unseen" }, ...facts.map((fact) => (fact ? `, ${fact}` : ""))),
     alert_badge(alerts),
     counter !== 0 && make("span", { class: mine ? "counter you" : "counter", "aria-hidden": "true" }, String(counter)),

@@ -63,7 +63,7 @@ export class Servers {
     const voters_away = away.filter((id) => voters.includes(id)).length;
     if (!has_quorum) {
       // The server describes the cluster only after a login.
-      const online = this.doing.size ? `: ${voters.length - voters_away} of ${voters.length} ${voters.length < all ? "voters" : "servers"} online` : "";
+      const online = this.doing.size && spare(voters.length, voters_away) < 0 ? `: ${voters.length - voters_away} of ${voters.length} ${voters.length < all ? "voters" : "servers"} online` : "";
       const text = `New messages and alerts can’t be saved.${this.#queued()}${warn(this.warnings)}`;
       return { line: connected, summary: "No quorum", band: { level: "urgent", title: `No quorum${online}`, text } };
     }
@@ -98,9 +98,10 @@ export class Servers {
   #queued() {
     const waiting = this.chat.outbox.waiting.filter((sent) => matters(sent) && !sent.is_quiet);
     const messages = waiting.filter(message_of).length;
-    const counts = Object.entries({ message: messages, action: waiting.length - messages }).filter(([, count]) => count);
+    const files = this.chat.uploads.all.filter(({ state }) => state === "queued" || state === "sending").length;
+    const counts = Object.entries({ message: messages, file: files, action: waiting.length - messages }).filter(([, count]) => count);
     const parts = counts.map(([noun, count]) => `${count} ${noun}${count === 1 ? "" : "s"}`);
-    return parts.length ? ` ${list(parts)} ${waiting.length === 1 ? "is" : "are"} queued in this browser.` : "";
+    return parts.length ? ` ${list(parts)} ${waiting.length + files === 1 ? "is" : "are"} queued in this browser.` : "";
   }
 
   /** @returns {Band | undefined} */

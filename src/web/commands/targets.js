@@ -47,13 +47,13 @@ export const find_others = (chat, room, words) =>
  * because the user means that one.
  * @param {Chat} chat
  * @param {Room} room
- * @param {number} [thread] Only its messages count.
+ * @param {number | null} [thread] Only its messages count, or with `null` those of the room's timeline.
  * @returns {Item}
  */
 export function last_own_message(chat, room, thread) {
   if (!chat.account) throw new CommandError("Guests can’t edit or delete messages. Create an account in Settings.");
   const sessions = chat.own_sessions;
-  const last = room.timeline.all
+  const last = (thread === null ? room.timeline.items : room.timeline.all)
     .filter((item) => !thread || thread_of(item) === thread)
     .findLast((item) => item.event === "message" && item.user === chat.me && sessions.includes(item.session));
   const later = chat.outbox.all.filter(({ act, to, state, n, at }) => {

@@ -407,7 +407,7 @@ export class Composer {
   /** @param {Room} room */
   #edit_last(room) {
     try {
-      this.edit(last_own_message(this.#chat, room, this.#thread));
+      this.edit(last_own_message(this.#chat, room, this.#thread ?? null));
     } catch (error) {
       if (!(error instanceof CommandError)) throw error;
       this.#advise(error.message);

@@ -207,6 +207,7 @@ export class Rows {
     const facts = [
       !handling.is_alert && assignment(chat, handling),
       !handling.is_alert && handling.is_waiting && waiting_label(chat),
+      this.#is_panel && item.reply_to && !item.thread_only && "Also in the room",
       item.pin && `Pinned by ${item.pin.user}`,
       item.reminder && `${item.reminder.user} set a reminder`,
     ].filter(Boolean);

@@ -1,4 +1,4 @@
-// The list above the message box that completes `@names`, `:emoji` and `/commands`. The focus stays in the box.
+// The list above the message box that completes `@names`, `#rooms`, `:emoji` and `/commands`. The focus stays in the box.
 
 import { make } from "../base/dom.js";
 import { COMMANDS, usage } from "../commands/parse.js";
@@ -81,12 +81,14 @@ export class Suggestions {
     const command = this.#has_commands ? /^\/[\w-]*$/.exec(before) : null;
     const is_code = before.split("`").length % 2 === 0;
     const emoji = is_code ? null : /(?<=^|\s):[a-z+-][\w+-]+$/i.exec(before);
-    const found = command ?? emoji ?? /(?<=^|[\s(,])@[^\s@,]*$/.exec(before);
+    const room = is_code || before.startsWith("/") ? null : /(?<=^|[\s(])#[^\s#]+$/.exec(before);
+    const found = command ?? emoji ?? room ?? /(?<=^|[\s(,])@[^\s@,]*$/.exec(before);
     const word = this.#is_dismissed ? "" : (found?.[0] ?? "");
     const previous = word === this.#word ? this.#all[this.#chosen]?.word : undefined;
     this.#word = word;
     const typed = word.slice(1);
-    this.#all = !word ? [] : command ? commands(typed) : emoji ? emoji_suggestions(typed) : this.#names(typed);
+    if (command || emoji) this.#all = !word ? [] : command ? commands(typed) : emoji_suggestions(typed);
+    else this.#all = !word ? [] : room ? this.#rooms(typed) : this.#names(typed);
     this.#chosen = Math.max(
       0,
       this.#all.findIndex((one) => one.word === previous),
@@ -113,6 +115,17 @@ export class Suggestions {
           : [full_name, is_live && online && "online"].filter(Boolean).join(" · "),
       };
     });
+  }
+
+  /**
+   * @param {string} typed
+   * @returns {Suggestion[]} Nothing for a number, which is more likely that of a message or a ticket.
+   */
+  #rooms(typed) {
+    const rooms = [...this.#chat.rooms.values()].filter(({ privacy, archived }) => privacy !== "direct" && !archived);
+    const names = rooms.map(({ name }) => name).filter((name) => name.toLowerCase().startsWith(typed.toLowerCase()));
+    const closest = /^\d+$/.test(typed) ? [] : matching_names(names, typed).slice(0, SHOWN_MAX);
+    return closest.map((name) => ({ word: `#${name}`, label: `#${name}`, remark: "" }));
   }
 
   /** @param {Suggestion} suggestion */

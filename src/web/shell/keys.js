@@ -64,6 +64,8 @@ export class Keys {
   #is_pointer = true;
   /** Whether the room has changed under the user's hands. Typing then has no box, until the user chooses one. */
   #is_typing_stopped = false;
+  /** Whether Esc has moved the focus. A user who comes from a message box may go on writing. */
+  #has_escaped = false;
   #by;
 
   /** @param {Handlers} by */
@@ -103,6 +105,8 @@ export class Keys {
     if (key === "Tab" || key === "F6" || (key.startsWith("Arrow") && target.closest(".menu, .emoji"))) {
       this.#is_pointer = false;
     }
+    if (key === "Tab" || key === "F6" || key.startsWith("Arrow")) this.#has_escaped = false;
+    else if (key === "Escape" && is_writing) this.#has_escaped = true;
     // A space in a sentence must not press the button that was clicked last.
     const is_accidental = this.#is_pointer && [" ", "Enter"].includes(key) && target.matches("button, [type=checkbox]");
     if (ctrl && key.toLowerCase() === "k") this.#by.go();
@@ -144,7 +148,7 @@ export class Keys {
   #on_list_key(target, key) {
     const [row, letter] = [target.closest(".rows > li"), key.toLowerCase()];
     if (move_in_group(target, key)) return true;
-    if (!row) return false;
+    if (!row || this.#has_escaped) return false;
     const firing = [...document.querySelectorAll("#log > li:has(.card.firing)")];
     const next = {
       n: document.querySelector("#log > li:has(.fresh)"),

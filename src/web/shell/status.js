@@ -62,6 +62,8 @@ export class Status {
   #draw_band(band) {
     if (JSON.stringify(band) === JSON.stringify(this.#band)) return;
     if (band && band.title.split(":")[0] !== this.#band?.title.split(":")[0]) announce(`${band.title}. ${band.text}`);
+    else if (!band)
+      announce(this.#band?.level === "urgent" && this.#chat.is_live ? "Connected to a quorum again." : "");
     this.#band = band;
     // On a phone, the panel covers the room's band.
     for (const element of [at("band"), at("thread-band")]) {

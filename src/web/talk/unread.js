@@ -115,7 +115,8 @@ export class Unread {
   #is_own(event) {
     const { me } = this.#chat;
     // A script with the user's token can alert or mention the user.
-    return event.seq > 0 && event.user === me && !is_firing(event) && !find_mentions(event.text ?? "", [me]).length;
+    const is_posted = event.seq > 0 && event.session > 0;
+    return is_posted && event.user === me && !is_firing(event) && !find_mentions(event.text ?? "", [me]).length;
   }
 
   /** @type {(event: Item) => boolean} */

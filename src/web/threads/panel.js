@@ -32,6 +32,8 @@ export class MessagePanel {
   #is_at_end = true;
   /** What had the focus before the panel opened. @type {Element | null} */
   #opener = null;
+  /** The address of the history entry that a phone's Back button leaves to close the panel, if there is one. */
+  #entry = "";
   #also = /** @type {HTMLInputElement} */ (at("also"));
   #scroll = at("panel-scroll");
   #chat;
@@ -73,6 +75,7 @@ export class MessagePanel {
     };
     this.#rows = new Rows(chat, row_views, true);
     at("panel-close").addEventListener("click", () => this.dismiss());
+    addEventListener("popstate", (event) => this.#on_back(event));
     at("following").addEventListener("click", () => this.#toggle_following());
     this.#scroll.addEventListener("scroll", () => {
       const { scrollTop, scrollHeight, clientHeight } = this.#scroll;
@@ -97,13 +100,15 @@ export class MessagePanel {
    */
   show(room, root, position = 0) {
     if (!at("panel").contains(document.activeElement)) this.#opener = document.activeElement;
+    const entry = this.#entry;
     if (this.#selection?.room !== room || this.#selection.root !== root) {
       this.close();
       this.#selection = new Selection(this.#chat, room, root, () => this.#on_change());
       [this.#also.checked, this.#is_at_end] = [false, root !== null];
       this.#selection.reload();
     }
-    this.#wanted = position;
+    if (is_narrow() && !entry) history.pushState({ ...history.state, follows_list: false }, "");
+    [this.#wanted, this.#entry] = [position, is_narrow() ? location.href : ""];
     at("panel").hidden = false;
     at("thread-composer").hidden = root === null;
     document.body.classList.add("has-panel");
@@ -123,7 +128,7 @@ export class MessagePanel {
   close() {
     if (!this.#selection) return;
     this.#selection.is_closed = true;
-    this.#selection = null;
+    [this.#selection, this.#entry] = [null, ""];
     this.#drawn.clear();
     this.composer.close();
     at("panel-list").replaceChildren();
@@ -132,8 +137,20 @@ export class MessagePanel {
     this.#on_change();
   }
 
+  /** @param {Event} event Going back from the panel leaves the room as it was, so the router must not open it again. */
+  #on_back(event) {
+    if (this.#entry !== location.href) return;
+    event.stopImmediatePropagation();
+    this.#entry = "";
+    this.dismiss();
+  }
+
   /** Hides the panel at the user's request, and restores the previous focus. */
   dismiss() {
+    if (this.#entry) {
+      history.back();
+      return;
+    }
     this.close();
     const row = this.#opener?.closest("[data-position]");
     const target = row
