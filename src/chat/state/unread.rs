@@ -51,12 +51,14 @@ impl State {
     }
 
     pub(super) fn mark_read(&mut self, account: AccountId, room: RoomId, seq: Seq) {
-        if !self.accepts_marker(account, room, seq) {
-            return;
+        if self.accepts_marker(account, room, seq) {
+            self.read_markers.late_mentions.mark_read(account, room, seq);
+            self.set_marker(account, room, self.read_markers.advanced(account, room, seq));
         }
+    }
+
+    fn set_marker(&mut self, account: AccountId, room: RoomId, seq: Seq) {
         let is_evictable = self.is_marker_evictable(account, room);
-        self.read_markers.late_mentions.mark_read(account, room, seq);
-        let seq = self.read_markers.advanced(account, room, seq);
         if self.level >= FeatureLevel::AGING {
             if is_evictable && self.read_markers.of(account, room).is_none() {
                 self.make_space_for_marker();
@@ -69,12 +71,8 @@ impl State {
 
     /// Makes a message and all later ones unread. The marker never moves back otherwise.
     pub(super) fn mark_unread(&mut self, account: AccountId, room: RoomId, seq: Seq) {
-        let seq = seq.previous();
-        self.mark_read(account, room, seq);
-        if let Some(marker) = self.read_markers.table.get(account, room) {
-            self.read_markers.table.insert(account, Marker { seq, ..marker });
-            self.read_markers.forget_late_mentions_after(account, room, seq);
-        }
+        self.set_marker(account, room, seq.previous());
+        self.read_markers.forget_late_mentions_after(account, room, seq.previous());
     }
 
     pub(in crate::chat) fn is_marker_evictable(&self, account: AccountId, room: RoomId) -> bool {

@@ -28,8 +28,8 @@ pub struct Markers {
     evicted: BTreeMap<RoomId, Seq>,
     losers: BTreeSet<usize>,
     own: BTreeMap<(usize, RoomId), OwnMessages>,
-    /// The highest marker that was set back. The account's own messages up to it may count as unread.
-    rewound: BTreeMap<(usize, RoomId), Seq>,
+    /// The highest marker so far. Once it is set back, the account's own messages up to there may count as unread.
+    highest: BTreeMap<(usize, RoomId), Seq>,
 }
 
 /// Returns the account that has the most entries. A tie goes to the newest account.
@@ -43,22 +43,19 @@ impl Markers {
         self.markers.get(&(account, room.id)).or(evicted).copied().or(room.is_direct.then_some(Seq(0)))
     }
 
-    /// Stores a marker and returns it. A new one may start anywhere up to the room's evicted marker, depending on unread
-    /// mentions, so `stored` decides within that range.
-    pub fn advance(&mut self, key: (usize, RoomId), (seq, stored): (Seq, Seq), index: LogIndex) -> Seq {
+    /// Returns the marker after an account has read up to `seq`. A new one may start anywhere up to the room's evicted
+    /// marker, depending on unread mentions, so `stored` decides within that range.
+    pub fn advanced(&self, key: (usize, RoomId), seq: Seq, stored: Seq) -> Seq {
         let evicted = self.evicted.get(&key.1).filter(|_| self.losers.contains(&key.0)).copied().unwrap_or_default();
-        let marker = self.markers.entry(key).or_insert(stored.min(evicted));
-        *marker = seq.max(*marker);
-        if let Some(own) = self.own.remove(&key).filter(|own| own.numbers.last() > Some(marker)) {
-            self.own.insert(key, OwnMessages { since: index, ..own });
-        }
-        *marker
+        seq.max(self.markers.get(&key).copied().unwrap_or(stored.min(evicted)))
     }
 
-    pub fn rewind(&mut self, key: (usize, RoomId), seq: Seq) {
-        let (before, highest) =
-            (self.markers.insert(key, seq).unwrap_or_default(), self.rewound.entry(key).or_default());
-        *highest = before.max(*highest);
+    pub fn set(&mut self, key: (usize, RoomId), marker: Seq, index: LogIndex) {
+        self.markers.insert(key, marker);
+        self.highest.entry(key).and_modify(|highest| *highest = marker.max(*highest)).or_insert(marker);
+        if let Some(own) = self.own.remove(&key).filter(|own| own.numbers.last() > Some(&marker)) {
+            self.own.insert(key, OwnMessages { since: index, ..own });
+        }
     }
 
     /// Evicts a marker other than `newest` if the table is over its capacity.
@@ -110,7 +107,7 @@ impl Markers {
             let own = self.own.get(&(account, room.id)).map_or(&[][..], |own| &own.numbers);
             let is_shown = |seq: &Seq| !matches!(room.messages[seq].thread, Some((_, true)));
             let later = || (read.0 + 1..=last.0).map(Seq).filter(|seq| !own.contains(seq) && is_shown(seq));
-            let rewound = own.iter().filter(|seq| **seq > read && Some(*seq) <= self.rewound.get(&(account, room.id)));
+            let rewound = own.iter().filter(|seq| **seq > read && Some(*seq) <= self.highest.get(&(account, room.id)));
             let expected = later().filter(|seq| !room.is_deleted(*seq, at)).count() as u64;
             // A message that is hidden through its key or through the message that it quotes still counts.
             let unlisted = later().filter(|seq| room.is_deleted(*seq, at) && room.messages[seq].is_unlisted);

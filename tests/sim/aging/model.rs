@@ -164,7 +164,11 @@ impl Model {
                 self.accounts.extend(ACCOUNTS.iter().position(|name| *name == it.name).map(|number| (account, number)));
             }
             (Command::Server(ServerCommand::Seen { marks }), _) => {
-                marks.iter().for_each(|mark| self.mark_read(*mark, counts));
+                for &(account, room, seq) in marks {
+                    let (key, stored) =
+                        ((self.accounts[&account], room), self.replica.read_markers().of(account, room));
+                    self.set_marker(key, self.tables.markers.advanced(key, seq, stored.unwrap_or_default()), counts);
+                }
             }
             (Command::Leader(LeaderCommand::Trim { index }), _) => {
                 self.tables.trimmed = self.tables.trimmed.max(*index)
@@ -191,23 +195,21 @@ impl Model {
         Ok(())
     }
 
-    fn mark_read(&mut self, (account, room, seq): (AccountId, RoomId, Seq), counts: &mut Coverage) {
-        let (key, stored) = ((self.accounts[&account], room), self.replica.read_markers().of(account, room));
-        let marker = self.tables.markers.advance(key, (seq, stored.unwrap_or_default()), self.index);
+    fn set_marker(&mut self, key: (usize, RoomId), marker: Seq, counts: &mut Coverage) {
+        self.tables.markers.set(key, marker, self.index);
         self.tables.markers.evict(key, &self.rooms, self.capacity, counts);
-        self.tables.inboxes.mark_read(key.0, room, marker);
+        self.tables.inboxes.mark_read(key.0, key.1, marker);
     }
 
     fn change_personal(&mut self, principal: &Principal, change: &PersonalChange, counts: &mut Coverage) {
-        let (&id, &account) = self.accounts.iter().find(|(_, it)| Some(**it) == principal.account).expect("an account");
+        let account = principal.account.expect("an account");
         match *change {
             PersonalChange::Follow { room, thread, is_on } => {
                 self.tables.threads.choose((room, thread, is_on, account), self.index, self.capacity);
                 counts.increment("threads followed or unfollowed");
             }
             PersonalChange::MarkUnread { room, seq } => {
-                self.mark_read((id, room, Seq(seq.0 - 1)), counts);
-                self.tables.markers.rewind((account, room), Seq(seq.0 - 1));
+                self.set_marker((account, room), Seq(seq.0 - 1), counts);
                 counts.increment("messages marked as unread");
             }
             _ => {}
