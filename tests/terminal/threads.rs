@@ -18,9 +18,10 @@ fn replies_form_a_thread_and_pins_are_listed() {
     bob.enter("/reply-to \"disk full\" on it");
     ann.expect_text("bob: (re: \"disk full on db1\") @ann on it");
     ann.enter("/reply thanks");
-    bob.expect_text("ann: (re: \"disk full on db1\") @bob thanks");
+    bob.expect_text("ann: (re: \"@ann on it\") @bob thanks");
     bob.enter("/thread");
-    assert!(bob.expect_text("ann: (re: message 1) @bob thanks").starts_with("    4  "));
+    assert!(bob.expect_text("ann: (re: message 3) @bob thanks").starts_with("    4  "));
+    assert_eq!(bob.count("bob: (re: message 1) @ann on it"), 1, "{bob:?}");
     assert_eq!(bob.count("gets coffee"), 1, "{bob:?}");
 
     bob.enter("/pin db1");
