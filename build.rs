@@ -4,17 +4,13 @@
 //! Cargo recompiles the library whenever this script runs, so the script must not depend on the commit. It only writes
 //! an expression that includes git's log of `HEAD`. The compiler then tracks that file for the programs alone.
 
-use std::io::Write;
 use std::path::Path;
 use std::{env, fs, io};
 
-#[path = "src/protocol/http/assets/bundle.rs"]
-mod bundle;
+#[path = "src/protocol/http/assets/generate.rs"]
+mod web_ui;
 
 const WEB: &str = "src/web";
-/// The style sheets in `src/web/styles`, in the order of the cascade.
-const STYLES: [&str; 10] =
-    ["base", "sidebar", "room", "messages", "composer", "files", "panels", "dialogs", "settings", "cluster"];
 
 fn main() -> io::Result<()> {
     println!("cargo::rerun-if-changed=build.rs");
@@ -30,33 +26,8 @@ fn main() -> io::Result<()> {
     let read = |path: &Path| {
         fs::read_to_string(Path::new(WEB).join(path)).map_err(|error| format!("{}: {error}", path.display()))
     };
-    let style: Result<String, _> = STYLES.iter().map(|name| read(format!("styles/{name}.css").as_ref())).collect();
-    let files =
-        [("main", "js", bundle::bundle("main.js", &read)), ("style", "css", style), ("emoji", "json", Ok(emoji()))];
-    for (stem, extension, text) in files {
-        write_generated(Path::new(&out), (stem, extension), &text.map_err(io::Error::other)?)?;
-    }
-    Ok(())
-}
-
-/// Writes a file, its compressed form, and the name under which it is served.
-fn write_generated(out: &Path, (stem, extension): (&str, &str), text: &str) -> io::Result<()> {
-    let (mut gzip, mut checksum) = (flate2::write::GzEncoder::new(Vec::new(), Default::default()), flate2::Crc::new());
-    gzip.write_all(text.as_bytes())?;
-    checksum.update(text.as_bytes());
-    let path = |suffix| out.join(format!("{stem}.{extension}{suffix}"));
-    fs::write(path(""), text)?;
-    fs::write(path(".gz"), gzip.finish()?)?;
-    fs::write(path(".name"), format!("{stem}.{:08x}.{extension}", checksum.sum()))
-}
-
-/// Lists each emoji with its description and its shortcodes. None of them has a character that JSON must escape.
-fn emoji() -> String {
-    let row = |emoji: &emojis::Emoji| {
-        let fields = [emoji.as_str(), emoji.name()].into_iter().chain(emoji.shortcodes());
-        format!("[\"{}\"]", Vec::from_iter(fields).join("\",\""))
-    };
-    format!("[{}]", Vec::from_iter(emojis::iter().map(row)).join(","))
+    let files = web_ui::files(&read).map_err(io::Error::other)?;
+    files.into_iter().try_for_each(|(name, bytes)| fs::write(Path::new(&out).join(name), bytes))
 }
 
 /// Reads the commit that `cargo package` recorded.

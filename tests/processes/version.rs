@@ -38,6 +38,11 @@ const SMALL_CRATE: &[(&str, &str)] = &[
          [[bin]]\nname = 'program'\npath = 'bin/main.rs'\n",
     ),
     ("src/lib.rs", "pub mod util { pub mod build; }"),
+    ("src/web/main.js", ""),
+    (
+        "src/protocol/http/assets/generate.rs",
+        "pub fn files<T>(_: T) -> Result<Vec<(String, Vec<u8>)>, String> { Ok(Vec::new()) }",
+    ),
     (
         "bin/main.rs",
         "mod commit; use syncnet::util::build::*;
@@ -63,7 +68,7 @@ fn the_commit_follows_the_source_without_recompiling_the_library() {
     }
     let directory = tempfile::tempdir().expect("a directory");
     let shell = |line: &str| shell(directory.path(), line);
-    shell("mkdir -p bin src/util");
+    shell("mkdir -p bin src/util src/web src/protocol/http/assets");
     for (path, text) in SMALL_CRATE {
         fs::write(directory.path().join(path), text).expect("a writable directory");
     }
