@@ -14,7 +14,7 @@ use crate::chat::recall::{Recall, RecalledThread, Sought, Target};
 use crate::chat::versions::{Slot, with_author_suffix};
 use crate::limits;
 use crate::model::{Amendment, ErrorCode, Operation, OperationHeader, SequencedOperation};
-use crate::storage::log::{FoundTarget, LinkQuery, LinkResult};
+use crate::storage::log::{FoundEvent, FoundTarget, LinkQuery, LinkResult};
 use crate::types::{Blob, ConnId, Lamport, LogIndex, RoomId, Seq, SessionId, Tick};
 
 #[derive(Clone, Debug, Default)]
@@ -165,9 +165,7 @@ impl Recalls {
         let is_amendment = matches!(operation.act, Operation::Amend { .. });
         let target = match &read.result {
             LinkResult::Incomplete => return Err(NotAdmitted::Waits(read)),
-            LinkResult::Target(Some(found))
-                if !is_amendment || visible_event(view, sought.0, &found.message).is_some() =>
-            {
+            LinkResult::Target(Some(found)) if !is_amendment || is_recalled(view, sought.0, &found.message) => {
                 self.target(view, sought.0, operation, found).map(Some)
             }
             LinkResult::Target(_) => Some(None),
@@ -241,6 +239,16 @@ impl Recalls {
         };
         (author.is_some() || !needs_author).then_some(target)
     }
+}
+
+/// Returns whether an amendment carries the facts about its message. For an early version of a deleted message, they are
+/// the only evidence from which the state can reject it.
+fn is_recalled(view: &View, room: RoomId, found: &FoundEvent) -> bool {
+    let is_deleted_version = || {
+        let (stamp, command) = command_of(found)?;
+        Some(view.state.is_deleted_version(&command.event(&stamp, (room, found.position, found.seq))?))
+    };
+    visible_event(view, room, found).is_some() || is_deleted_version() == Some(true)
 }
 
 /// Sets the thread of a reply. Returns its facts if they come from the log, and takes `read` if that was for them.

@@ -126,6 +126,7 @@ impl State {
         let room = match operation {
             Operation::Amend { amendment: Amendment::Deleted, .. } => None,
             Operation::Amend { .. } if !target.has_versions() => None,
+            Operation::Amend { room, seq, .. } if self.deleted.hides_in_slot((*room, *seq), target.family) => None,
             other => other.room_id().and_then(|room| self.rooms.get(room)),
         };
         let Some((room, last)) = room.map(|room| (room.id, room.seq)) else { return };
