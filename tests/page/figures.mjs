@@ -25,7 +25,11 @@ export default async function figures() {
     idle.forEach((socket) => socket.destroy());
 
     program("syncnet", ["send", "ops"], Array.from({ length: MESSAGES }, (_, n) => `line ${n + 1} of a long night`).join("\n"));
-    await until("all is loaded", async () => (await mara.texts()).at(-1).startsWith(`line ${MESSAGES} `));
+    await until("all is loaded", async () => {
+      // The view stops at the first unread message of a burst.
+      if (await mara.page.isVisible("#news")) await mara.page.click("#news");
+      return (await mara.texts()).at(-1).startsWith(`line ${MESSAGES} `);
+    });
     writing = setInterval(() => post("ops", "one more").catch(() => {}), 20);
     await frames(mara.page, "typing", () => mara.page.keyboard.type("the quick brown fox ".repeat(6), { delay: 60 }));
     await mara.page.mouse.move(700, 400);
