@@ -171,7 +171,7 @@ impl Records {
                     .map(Record::Delivery),
             )
             .chain(each(state.pins.iter(), Record::Pin))
-            .chain(ThreadRecord::all(state).filter(|record| !record.is_large()).map(Record::Thread))
+            .chain(ThreadRecord::small(state).map(Record::Thread))
             .chain(state.full_names.iter().map(|(account, name)| Record::FullName(*account, name.clone())));
         // An alert, a monitor, a destination or a thread can be much larger than the other records, so each has its own row.
         let alerts = state.alerts.all().map(|(id, alert)| {
@@ -184,7 +184,7 @@ impl Records {
         let monitors =
             state.monitors.all().map(|(id, monitor)| vec![Record::Monitor(id.clone(), monitor.clone().into())]);
         let destinations = state.destinations.all().map(|(id, it)| vec![Record::Destination(id, it.clone().into())]);
-        let threads = ThreadRecord::all(state).filter(ThreadRecord::is_large).map(|it| vec![Record::Thread(it)]);
+        let threads = ThreadRecord::large(state).map(|it| vec![Record::Thread(it)]);
         let rows = chunks(records.chain(later).take_while(|_| state.is_hardened()), limits::SNAPSHOT_RECORDS_MAX);
         rows.chain(alerts).chain(monitors).chain(destinations).chain(threads).map(Records)
     }

@@ -19,7 +19,8 @@ pub(super) enum ThreadRecord {
 }
 
 impl ThreadRecord {
-    pub fn all(state: &State) -> impl Iterator<Item = ThreadRecord> {
+    /// Returns the records that may share a row.
+    pub fn small(state: &State) -> impl Iterator<Item = ThreadRecord> {
         let threads = &state.threads;
         let thread_only = threads.thread_only.by_room().flat_map(|(room, numbers)| {
             chunks(numbers, limits::SNAPSHOT_DELETIONS_MAX).map(move |it| ThreadRecord::ThreadOnly(room, it))
@@ -27,13 +28,21 @@ impl ThreadRecord {
         (threads.evicted > LogIndex(0))
             .then_some(ThreadRecord::Evicted(threads.evicted))
             .into_iter()
-            .chain(threads.messages.iter().map(|(message, entry)| ThreadRecord::Message(message, entry)))
+            .chain(Self::messages(state).filter(|record| !record.is_large()))
             .chain(threads.choices.iter().map(|(choice, entry)| ThreadRecord::Choice(choice, entry.rank)))
             .chain(thread_only)
     }
 
-    /// Returns whether the record can be much larger than most.
-    pub fn is_large(&self) -> bool {
+    /// Returns the other records, which can be much larger.
+    pub fn large(state: &State) -> impl Iterator<Item = ThreadRecord> {
+        Self::messages(state).filter(ThreadRecord::is_large)
+    }
+
+    fn messages(state: &State) -> impl Iterator<Item = ThreadRecord> {
+        state.threads.messages.iter().map(|(message, entry)| ThreadRecord::Message(message, entry))
+    }
+
+    fn is_large(&self) -> bool {
         matches!(self, ThreadRecord::Message(_, Entry { value: ThreadRole::Root(participants), .. })
             if participants.len() > limits::SNAPSHOT_DELETIONS_MAX)
     }
