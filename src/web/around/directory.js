@@ -1,6 +1,6 @@
 // The dialogs that list all users: the directory, and the choice of people for a direct message.
 
-import { avatar } from "../base/avatar.js";
+import { avatar, name_label } from "../base/avatar.js";
 import { dialog, form, input, labeled } from "../base/dialog.js";
 import { button, is_composing, make } from "../base/dom.js";
 import { at_names } from "../talk/operations.js";
@@ -34,10 +34,9 @@ function user_list(chat, row) {
     const rows = names.slice(0, ROWS_MAX).map((name) => {
       const { full_name, online } = chat.profiles.with_presence(name);
       const remark = name === chat.account ? "you" : online ? "online" : "";
-      const names = [make("bdi", {}, full_name ?? name), full_name && make("bdi", { class: "small" }, ` @${name}`)];
       const label = [
         avatar(name, { full_name, online, is_small: true }),
-        make("span", { class: "label" }, ...names),
+        name_label(name, full_name),
         make("span", { class: "small" }, remark),
       ];
       return make("li", {}, ...row(name, label));

@@ -1,9 +1,9 @@
 // Who is in the room, and what one can do with them.
 
-import { avatar } from "../base/avatar.js";
+import { avatar, name_label } from "../base/avatar.js";
 import { dialog } from "../base/dialog.js";
 import { at, button, is_busy, make } from "../base/dom.js";
-import { moment } from "../base/time.js";
+import { short_moment } from "../base/time.js";
 import { is_bot } from "../messages/heading.js";
 
 /** @typedef {import("../talk/rooms.js").Room} Room @typedef {import("../talk/chat.js").Chat} Chat */
@@ -76,10 +76,10 @@ export class People {
   person(room, name, dot) {
     const is_me = name === this.chat.me;
     const [left, { full_name }] = [room.left.get(name), this.chat.profiles.get(name)];
-    const remark = is_me ? "you" : dot === "dot away" && left !== undefined && `left ${moment(left).replace("today ", "")}`;
+    const remark = is_me ? "you" : dot === "dot away" && left !== undefined && `left ${short_moment(left)}`;
     return make("button", { type: "button", disabled: is_me, "data-user": name, onclick: () => this.about(room, name) },
       avatar(name, { full_name, is_small: true, is_bot: is_bot(name), online: dot === "dot none" ? undefined : dot === "dot" }),
-      make("span", { class: "label" }, make("bdi", {}, full_name ?? name), full_name && make("bdi", { class: "small" }, ` @${name}`)), remark && make("span", { class: "small" }, remark));
+      name_label(name, full_name), remark && make("span", { class: "small" }, remark));
   }
 
   /** @param {Room} room @param {string} name */

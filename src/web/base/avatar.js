@@ -31,3 +31,13 @@ export function avatar(user, { full_name, is_bot, is_small, online } = {}) {
     online !== undefined && make("span", { class: online ? "dot" : "dot away" }),
   );
 }
+
+/**
+ * @param {string} user
+ * @param {string} [full_name]
+ * @returns {HTMLElement} The names that follow an avatar in a list of users.
+ */
+export function name_label(user, full_name) {
+  const names = [make("bdi", {}, full_name ?? user), full_name && make("bdi", { class: "small" }, ` @${user}`)];
+  return make("span", { class: "label" }, ...names);
+}

@@ -25,6 +25,9 @@ export function moment(time) {
   return `${date.format(time)} ${clock(time)}`;
 }
 
+/** Like `moment`, without the word "today". @param {number} time */
+export const short_moment = (time) => moment(time).replace(/^today /, "");
+
 /** To the second, if it was today. @param {number} time */
 export const exactly = (time) => (day.format(time) === day.format(Date.now()) ? second.format(time) : `${weekday.format(time)} ${clock(time)}`);
 

@@ -4,7 +4,7 @@ import { avatar } from "../base/avatar.js";
 import { button, make } from "../base/dom.js";
 import { icon } from "../base/icons.js";
 import { link, rich } from "../base/rich.js";
-import { clock, day_of, is_today, moment } from "../base/time.js";
+import { clock, day_of, is_today, short_moment } from "../base/time.js";
 import { excerpt } from "../files/attachment.js";
 import { handling_of_message } from "../talk/handling.js";
 import { is_mentioned } from "../talk/mentions.js";
@@ -45,9 +45,6 @@ const edited_remark = ({ edited, editor, user }) =>
         { class: "small", title: `at ${clock(edited)}` },
         editor === user ? " (edited)" : ` (edited by ${editor})`,
       );
-
-/** @type {(time: number) => string} */
-const short_moment = (time) => moment(time).replace(/^today /, "");
 
 /** @type {(time: number) => string} */
 export const day_label = (time) => (is_today(time) ? "Today" : day_of(time));
