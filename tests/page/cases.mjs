@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import process from "node:process";
 import { find_links } from "../../src/web/base/links.js";
 import { parse_time } from "../../src/web/base/parse_time.js";
+import { day_of, exactly, moment, short_moment } from "../../src/web/base/time.js";
 import * as settings from "../../src/web/commands/alert_settings.js";
 import { ALIASES, COMMANDS, parse_direct_message, parse_input } from "../../src/web/commands/parse.js";
 import { EmojiNames } from "../../src/web/messages/emoji_names.js";
@@ -151,6 +152,14 @@ for (const [text, ...urls] of [
   );
 }
 assert.deepEqual(find_links("https://... javascript:alert(1)"), []);
+
+// Today's date in an earlier year is not today. 28 years ago, the weekday was the same too.
+const [today, earlier] = [new Date(), new Date()];
+earlier.setFullYear(today.getFullYear() - 28);
+for (const format of [day_of, exactly, moment, short_moment]) {
+  assert.match(format(earlier.getTime()), new RegExp(`\\b${earlier.getFullYear()}\\b`), format.name);
+  assert.doesNotMatch(format(today.getTime()), /\d{4}/, format.name);
+}
 
 const shared = [timelines, cases, times.valid, times.invalid, queries, matches, direct_messages].flat(1).length;
 console.log(`cases: ok, ${shared} of them shared`);

@@ -12,24 +12,33 @@ const [minute, second, day, date, weekday] = [
 const whole_weekday = format({ weekday: "long" });
 const DAY = 86_400_000;
 
+/** The year to append to a date, unless it is this one. @param {number} time */
+function other_year(time) {
+  const year = new Date(time).getFullYear();
+  return year === new Date().getFullYear() ? "" : ` ${year}`;
+}
+
 /** @param {number} time */
 export const clock = (time) => minute.format(time);
 /** @param {number} time */
-export const day_of = (time) => `${whole_weekday.format(time)}, ${day.format(time)}`;
+export const day_of = (time) => `${whole_weekday.format(time)}, ${day.format(time)}${other_year(time)}`;
 /** @param {number} time */
 export const is_today = (time) => new Date(time).toDateString() === new Date().toDateString();
 
 /** With the day, if that is another. @param {number} time */
 export function moment(time) {
-  if (day.format(time) === day.format(Date.now())) return `today ${clock(time)}`;
-  return `${date.format(time)} ${clock(time)}`;
+  if (is_today(time)) return `today ${clock(time)}`;
+  return `${date.format(time)}${other_year(time)} ${clock(time)}`;
 }
 
 /** Like `moment`, without the word "today". @param {number} time */
 export const short_moment = (time) => moment(time).replace(/^today /, "");
 
 /** To the second, if it was today. @param {number} time */
-export const exactly = (time) => (day.format(time) === day.format(Date.now()) ? second.format(time) : `${weekday.format(time)} ${clock(time)}`);
+export function exactly(time) {
+  if (is_today(time)) return second.format(time);
+  return other_year(time) ? moment(time) : `${weekday.format(time)} ${clock(time)}`;
+}
 
 /** How long something lasts, in the largest unit that tells something. @param {number} ms */
 export function span(ms) {
