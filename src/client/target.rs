@@ -108,7 +108,7 @@ impl Target {
         self
     }
 
-    /// Finds the servers for a benchmark. It puts its load only on servers that the user named, or on the default ones.
+    /// Finds the servers that the user named, or else the default ones. It ignores the last login.
     ///
     /// # Errors
     /// Fails if a setting is invalid.

@@ -7,6 +7,7 @@ use std::time::Duration;
 use rustix::process::Signal;
 use serde_json::Value;
 
+use super::remembered::{Laptop, configure_secure, launch_with_ann};
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::{RunOutput, run, spawn};
 use crate::support::wait_until;
@@ -80,6 +81,36 @@ fn benchmark_counts_match_the_stored_messages() {
         let servers = status["servers"].as_array().expect("servers").clone();
         servers.iter().all(|server| server["clients"] == 0)
     });
+}
+
+#[test]
+fn on_a_closed_cluster_a_benchmark_posts_with_the_login_or_token_and_never_as_the_operator() {
+    let (cluster, laptop) = (launch_with_ann(configure_secure(false)), Laptop::new());
+    let config = format!(" --config {}", cluster.path("cluster.toml").display());
+    let publish = "syncnetctl bench publish --json --count 10";
+    let failover = format!("syncnetctl bench failover --json --seconds 0.5{config}");
+    for line in [&format!("{publish}{config}"), &failover] {
+        let rejected = laptop.run(line).code(1);
+        assert!(rejected.stderr.contains("syncnet login") && rejected.stderr.contains("operator"), "{rejected:?}");
+    }
+
+    laptop.log_in(&cluster);
+    for options in ["", &config] {
+        let report = result(&laptop.run(&format!("{publish}{options}")).code(0));
+        let servers = report["servers"].as_array().expect("servers");
+        assert!(servers.len() == 3 && servers.iter().all(|server| server["memory_after"].is_u64()), "{report}");
+    }
+    let token = laptop.run("syncnet token new bench").code(0).stdout;
+    Laptop::new().run_with("SYNCNET_TOKEN", &token, &format!("{publish}{config}")).code(0);
+    assert_eq!(laptop.run("syncnet tail --json --no-follow --after 0 bench-1").code(0).texts("user"), ["ann"; 30]);
+
+    // One delivery in about a thousand is compared with what was sent, including its author.
+    let fanout = result(&laptop.run("syncnetctl bench fanout --json --readers 30 --rate 100 --seconds 0.5").code(0));
+    assert_eq!(fanout["deliveries"], 1500);
+    laptop.run("syncnetctl bench idle --connections 101 --seconds 0.1").code(0);
+    let rooms = laptop.run("syncnetctl room list").code(0).stdout;
+    assert!(rooms.contains("bench-idle-2") && !rooms.contains("bench-idle-3"), "{rooms}");
+    assert!(result(&laptop.run(&failover).code(0))["messages"].as_u64() > Some(0));
 }
 
 #[test]

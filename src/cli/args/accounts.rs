@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use super::{CLIENT_NOTES, CLIENT_OPTIONS, Matches, Opt, Table, UsageError, bench};
+use super::{CLIENT_NOTES, CLIENT_OPTIONS, CONFIG, Matches, Opt, Table, UsageError, bench};
 use crate::model::{AccountRole, POST_SCOPE, Scope};
 use crate::types::Network;
 
@@ -14,8 +14,6 @@ const PASSWORD_FILE: Opt = Opt::value(
 /// The largest value accepted for `--days` (100 years).
 const DAYS_MAX: u64 = 36_500;
 const AS_JSON: Opt = Opt::flag("json", "Print one JSON object per line");
-pub(super) const CONFIG: Opt =
-    Opt::value("config", "FILE", "Cluster configuration; its secret authenticates you as the operator");
 
 /// `syncnet login`.
 pub static LOGIN: Table = Table {

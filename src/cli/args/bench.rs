@@ -1,6 +1,6 @@
 //! Command-line parsing for `syncnetctl bench`.
 
-use super::{Matches, Opt, TLS, Table, UsageError};
+use super::{CONFIG, Matches, Opt, TLS, Table, UsageError};
 use crate::limits;
 use crate::types::Span;
 
@@ -31,7 +31,7 @@ pub static BENCH: Table = Table {
         ("failover", "Measure the pause in acknowledgments when the leader fails"),
         ("idle", "Measure the cost of idle connections"),
     ],
-    notes: "Messages are posted to rooms named bench-… and remain in the log like any other messages.",
+    notes: "Messages are posted with your login or token to rooms named bench-…, and remain in the log.",
     misuse: 2,
 };
 
@@ -51,6 +51,7 @@ pub static PUBLISH: Table = Table {
             Opt::value("count", "N", "Stop after N messages instead of after a duration"),
             PIN,
             JSON,
+            CONFIG,
         ],
         COMMON,
     ],
@@ -73,6 +74,7 @@ pub static FANOUT: Table = Table {
             SECONDS,
             PIN,
             JSON,
+            CONFIG,
         ],
         COMMON,
     ],
@@ -92,9 +94,10 @@ pub static FAILOVER: Table = Table {
             Opt::flag("hang", "Pause the leader with SIGSTOP instead of killing it"),
             Opt::flag("at-leader", "Connect to the leader, so that the client also loses its connection"),
             RATE_FAILOVER,
-            Opt::value("seconds", "SECS", "With -s: observation time in seconds [default: until Ctrl-C]"),
+            Opt::value("seconds", "SECS", "With -s or --config: observation time in seconds [default: until Ctrl-C]"),
             PIN,
             JSON,
+            CONFIG,
         ],
         COMMON,
     ],
@@ -107,7 +110,7 @@ const RATE_FAILOVER: Opt = Opt::value("rate", "N", "Messages per second [default
 /// `syncnetctl bench idle`.
 pub static IDLE: Table = Table {
     name: "syncnetctl bench idle",
-    summary: "Measure the cost of idle connections that have joined a room",
+    summary: "Measure the cost of idle connections, in rooms of 100",
     usage: &["[OPTIONS]"],
     options: &[
         &[
@@ -115,6 +118,7 @@ pub static IDLE: Table = Table {
             Opt::value("seconds", "SECS", "Measurement time in seconds [default: 5]"),
             PIN,
             JSON,
+            CONFIG,
         ],
         COMMON,
     ],
@@ -285,16 +289,16 @@ fn parse_fanout(table: &Table, matches: &Matches) -> Result<Fanout, UsageError> 
 }
 
 fn parse_failover(table: &Table, matches: &Matches) -> Result<Failover, UsageError> {
-    let is_external = matches.all("server").next().is_some();
+    let is_external = matches.flag("server") || matches.flag("config");
     let local_option = ["runs", "hang", "at-leader"].into_iter().find(|long| matches.flag(long));
     if let Some(local_option) = local_option.filter(|_| is_external) {
         return Err(table.usage_error(format!(
-            "--{local_option} cannot be used with -s; with an existing cluster, stop the leader manually"
+            "--{local_option} cannot be used with -s or --config; with an existing cluster, stop the leader manually"
         )));
     }
     let seconds = span(table, matches, "seconds")?;
     if seconds.is_some() && !is_external {
-        return Err(table.usage_error("--seconds requires -s; use --runs instead"));
+        return Err(table.usage_error("--seconds requires -s or --config; use --runs instead"));
     }
     Ok(Failover {
         runs: number(table, matches, "runs", 10, 1, 100_000)? as usize,

@@ -1,8 +1,7 @@
 //! Command-line parsing for `syncnetctl member`.
 
-use super::accounts::CONFIG;
 use super::bench::COMMON;
-use super::{Matches, Opt, Table, UsageError};
+use super::{CONFIG, Matches, Opt, Table, UsageError};
 use crate::config::parse_host;
 use crate::model::MemberAddress;
 use crate::types::ServerId;

@@ -63,6 +63,8 @@ impl Opt {
 const TLS: Opt =
     Opt::value("tls", "MODE", "TLS trust: system, a CA file, sha256:HEX or off [default: as at login, else off]");
 
+const CONFIG: Opt = Opt::value("config", "FILE", "Cluster configuration; its secret authenticates you as the operator");
+
 const SERVER_ID: Opt = Opt::value("server-id", "ID", "This machine's server [default: found by host name or address]");
 
 /// Options shared by all `syncnet` subcommands.

@@ -1,8 +1,7 @@
 //! Command-line parsing for `syncnetctl room`.
 
-use super::accounts::CONFIG as CONFIG_FILE;
 use super::bench::COMMON;
-use super::{Matches, Opt, Table, UsageError};
+use super::{CONFIG as CONFIG_FILE, Matches, Opt, Table, UsageError};
 use crate::model::RoomRequest;
 use crate::types::{RoomId, ServerId};
 

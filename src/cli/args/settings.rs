@@ -1,8 +1,7 @@
 //! Command-line parsing for `syncnetctl config`.
 
-use super::accounts::CONFIG as CONFIG_FILE;
 use super::bench::COMMON;
-use super::{Matches, Opt, Table, UsageError};
+use super::{CONFIG as CONFIG_FILE, Matches, Opt, Table, UsageError};
 
 const AS_JSON: Opt = Opt::flag("json", "Print one JSON object per setting");
 const NOTES: &str = "KEY is a section and a key of the configuration file, such as chat.auth or log.retention.\n\

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use super::accounts::{self, AdminCommand, CONFIG};
+use super::accounts::{self, AdminCommand};
 use super::backup::{self, BackupCommand};
 use super::bench::{self, Bench, COMMON};
 use super::completions::{self, COMPLETIONS};
@@ -11,7 +11,7 @@ use super::member::{self, MemberCommand};
 use super::rooms::{self, RoomCommand};
 use super::settings::{self, ConfigCommand};
 use super::setup::{self, SetupCommand};
-use super::{Opt, Parsed, SERVER_ID, Table, UsageError};
+use super::{CONFIG, Opt, Parsed, SERVER_ID, Table, UsageError};
 use crate::tls::trust::TlsMode;
 use crate::types::{LogIndex, ServerId, Span};
 

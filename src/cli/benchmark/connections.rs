@@ -2,12 +2,14 @@
 
 use super::frames::{RawPost, push_post};
 use super::net::Net;
-use super::{BenchContext, BenchError};
-use crate::cli::status::query::{Endpoint, StatusClient, survey};
+use super::{BenchError, ClusterAccess};
+use crate::cli::status::query::{Endpoint, survey};
 use crate::client::key;
 use crate::limits;
-use crate::model::{Operation, OperationHeader, Outcome, Request, Response, Role, SequencedOperation, StartAt, StopAt};
-use crate::types::{ClientSeq, Lamport, Position, RoomId, SessionId};
+use crate::model::{
+    AuthMode, Operation, OperationHeader, Outcome, Request, Response, Role, SequencedOperation, StartAt, StopAt,
+};
+use crate::types::{ClientSeq, Lamport, Position, RoomId, SessionId, Span};
 use crate::util::machine;
 
 /// File descriptors reserved for purposes other than connections.
@@ -22,6 +24,9 @@ pub struct TargetCluster {
     pub servers: Vec<(String, Endpoint)>,
     /// The servers to connect to, used round-robin.
     pub targets: Vec<Endpoint>,
+    pub access: ClusterAccess,
+    /// The timeout of a status query.
+    pub timeout: Span,
 }
 
 impl TargetCluster {
@@ -30,8 +35,8 @@ impl TargetCluster {
     ///
     /// # Errors
     /// Fails if no server responds.
-    pub fn discover(setup: &BenchContext<'_>) -> Result<TargetCluster, BenchError> {
-        let survey = survey(&setup.settings.servers, setup.timeout, &StatusClient::guest(setup.trust.clone()));
+    pub fn discover(access: ClusterAccess, timeout: Span) -> Result<TargetCluster, BenchError> {
+        let survey = survey(&access.servers, timeout, &access.status);
         let mut online: Vec<_> = survey.online().collect();
         let Some(name) = survey.cluster.clone().filter(|_| !online.is_empty()) else {
             let notes = survey.notes().join("; ");
@@ -44,15 +49,12 @@ impl TargetCluster {
             let found: Vec<Endpoint> = endpoints().filter(|endpoint| endpoint.address == *address).collect();
             if found.is_empty() { vec![Endpoint::named(address)] } else { found }
         };
-        let targets = if setup.settings.explicit {
-            setup.settings.servers.iter().flat_map(servers_at).collect()
-        } else {
-            endpoints().collect()
-        };
-        Ok(TargetCluster { name, servers, targets })
+        let targets =
+            if access.is_named { access.servers.iter().flat_map(servers_at).collect() } else { endpoints().collect() };
+        Ok(TargetCluster { name, servers, targets, access, timeout })
     }
 
-    /// Opens `count` connections, round-robin across the targets, and sends a hello on each. Returns their ids.
+    /// Opens `count` connections, round-robin across the targets, and authenticates each. Returns their ids.
     ///
     /// # Errors
     /// Fails if a connection cannot be established.
@@ -74,7 +76,10 @@ impl TargetCluster {
             for n in links.len()..count.min(links.len() + 2 * limits::ACCEPTS_PER_ITERATION) {
                 batch.push(net.connect(&self.targets[n % self.targets.len()])?);
             }
-            net.request_all(&batch, hello, |_, response| matches!(response, Response::Welcome { .. }).then_some(()))?;
+            let auth_of = |_, response| if let Response::Welcome { auth, .. } = response { Some(auth) } else { None };
+            if net.request_all(&batch, hello, auth_of)?.into_iter().any(|auth| auth > Some(AuthMode::Open)) {
+                net.request_all(&batch, |_| Request::Identify { key: self.access.key }, auth_of)?;
+            }
             links.extend(batch);
         }
         Ok(links)
@@ -97,20 +102,16 @@ pub struct BenchSession {
 }
 
 impl BenchSession {
-    /// Opens a session on each connection, named `bench-1`, `bench-2` and so on. All of them use the user's key, so the
-    /// names can be reused even if an earlier run did not exit cleanly.
+    /// Opens a session on each connection. An account has its own name, and guests are named `bench-1`, `bench-2` and so
+    /// on. All of them use the user's key, so the names can be reused even if an earlier run did not exit cleanly.
     ///
     /// # Errors
     /// Fails if the server rejects a request.
-    pub fn open(net: &mut Net, setup: &BenchContext<'_>, links: &[usize]) -> Result<Vec<BenchSession>, BenchError> {
-        let (key, note) = key::load(setup.settings.key_file.as_deref());
-        if let Some(note) = note {
-            super::print_error(&note);
-        }
+    pub fn open(net: &mut Net, cluster: &TargetCluster, links: &[usize]) -> Result<Vec<BenchSession>, BenchError> {
         let open = |n: usize| Request::Open {
-            is_guess: false,
+            is_guess: true,
             name: format!("bench-{}", n + 1),
-            key,
+            key: cluster.access.key.0,
             secret: key::session_secret(),
             lamport: Lamport(0),
         };
@@ -152,18 +153,18 @@ impl BenchSession {
     }
 }
 
-/// Submits an operation in each connection's session and waits for the outcomes.
+/// Submits an operation in each connection's session, taking `operations` round-robin, and waits for the outcomes.
 fn submit_all(
     net: &mut Net,
     links: &[usize],
     sessions: &mut [BenchSession],
-    operation: &Operation<'static>,
+    operations: &[Operation<'static>],
 ) -> Result<Vec<Outcome>, BenchError> {
     let build_request = |n: usize| match sessions.get(n) {
         Some(session) => Request::Act(SequencedOperation {
             head: session.head(),
             user: session.name.clone().into(),
-            act: operation.clone(),
+            act: operations[n % operations.len()].clone(),
         }),
         None => Request::Ping { id: 0 },
     };
@@ -195,7 +196,7 @@ pub fn find_or_create_rooms(
     let mut rooms = Vec::new();
     for name in names {
         let create = Operation::Create { room: name.as_str().into(), or_find: true };
-        let outcomes = submit_all(net, &[link], std::slice::from_mut(session), &create)?;
+        let outcomes = submit_all(net, &[link], std::slice::from_mut(session), &[create])?;
         rooms.extend(outcomes.into_iter().filter_map(|outcome| match outcome {
             Outcome::Room { room, position, .. } => Some((room, position)),
             _ => None,
@@ -207,12 +208,13 @@ pub fn find_or_create_rooms(
     Err(BenchError::unexpected("unexpected response to a request to create a room".to_string()))
 }
 
-/// Joins a room with every session.
+/// Joins one of the rooms with every session, round-robin.
 ///
 /// # Errors
 /// Fails if the server rejects a request.
-pub fn join(net: &mut Net, links: &[usize], sessions: &mut [BenchSession], room: &str) -> Result<(), BenchError> {
-    submit_all(net, links, sessions, &Operation::Join { room: room.into() }).map(drop)
+pub fn join(net: &mut Net, links: &[usize], sessions: &mut [BenchSession], rooms: &[String]) -> Result<(), BenchError> {
+    let joins: Vec<_> = rooms.iter().map(|room| Operation::Join { room: room.as_str().into() }).collect();
+    submit_all(net, links, sessions, &joins).map(drop)
 }
 
 /// Closes the sessions.
@@ -220,15 +222,18 @@ pub fn join(net: &mut Net, links: &[usize], sessions: &mut [BenchSession], room:
 /// # Errors
 /// Fails if the server rejects a request.
 pub fn close(net: &mut Net, links: &[usize], sessions: &mut [BenchSession]) -> Result<(), BenchError> {
-    submit_all(net, links, sessions, &Operation::Close).map(drop)
+    submit_all(net, links, sessions, &[Operation::Close]).map(drop)
 }
 
-/// Subscribes each connection to a room, starting at position `from`.
+/// Subscribes each connection to one of the rooms, round-robin, starting after that room's position.
 ///
 /// # Errors
 /// Fails if the server rejects a request.
-pub fn subscribe(net: &mut Net, links: &[usize], room: RoomId, from: Position) -> Result<(), BenchError> {
-    let request = |_| Request::Subscribe { id: 1, room, from: StartAt::Position(from), until: StopAt::Forever };
+pub fn subscribe(net: &mut Net, links: &[usize], rooms: &[(RoomId, Position)]) -> Result<(), BenchError> {
+    let request = |n: usize| {
+        let (room, last) = rooms[n % rooms.len()];
+        Request::Subscribe { id: 1, room, from: StartAt::Position(last.next()), until: StopAt::Forever }
+    };
     let exist = net.request_all(links, request, |_, response| match response {
         Response::Subscribed { exists, .. } => Some(exists),
         _ => None,
@@ -239,12 +244,12 @@ pub fn subscribe(net: &mut Net, links: &[usize], room: RoomId, from: Position) -
     Ok(())
 }
 
-/// Unsubscribes each connection from a room.
+/// Undoes [`subscribe`].
 ///
 /// # Errors
 /// Fails if a connection is lost.
-pub fn unsubscribe(net: &mut Net, links: &[usize], room: RoomId) -> Result<(), BenchError> {
-    for &link in links {
+pub fn unsubscribe(net: &mut Net, links: &[usize], rooms: &[(RoomId, Position)]) -> Result<(), BenchError> {
+    for (&link, &(room, _)) in links.iter().zip(rooms.iter().cycle()) {
         net.send(link, |out| {
             crate::protocol::native::encode_request(&Request::Unsubscribe { room }, out);
         })?;

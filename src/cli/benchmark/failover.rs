@@ -13,14 +13,14 @@ use super::gaps::Gaps;
 use super::local_cluster::{LEADER, LocalCluster};
 use super::report::BenchReport;
 use super::schedule::{RateSchedule, SECOND};
-use super::{BenchContext, BenchError, StepError, print_error, seconds};
+use super::{BenchContext, BenchError, ClusterAccess, StepError, print_error, seconds};
 use crate::cli::args::bench::Failover;
 use crate::cli::commands;
 use crate::cli::commands::time::{now_ms, rfc3339};
 use crate::client::core::calls::{Event, Options, Ticket, room_name};
 use crate::client::key;
 use crate::client::link::Client;
-use crate::model::{Operation, Outcome};
+use crate::model::{ErrorCode, KeySecret, Operation, Outcome};
 use crate::tls::trust::TlsConnector;
 use crate::types::RoomId;
 
@@ -212,6 +212,9 @@ impl WriterThread {
                 }
             }
             Event::Done { outcome, .. } => stats.errors.push(format!("a message was rejected: {outcome:?}")),
+            Event::OpenRefused { code: ErrorCode::LoginNeeded, text } => {
+                stats.errors.push(BenchError::login_needed(&text).text);
+            }
             Event::OpenRefused { text, .. } => stats.errors.push(format!("request rejected: {text}")),
             Event::Unknown { .. } => stats.errors.push("the result of a message is unknown".to_string()),
             _ => {}
@@ -219,10 +222,9 @@ impl WriterThread {
     }
 }
 
-fn options(setup: &BenchContext<'_>, servers: Vec<String>, only: bool) -> Options {
-    let (key, _) = key::load(setup.settings.key_file.as_deref());
+fn options(servers: Vec<String>, only: bool, KeySecret(key): KeySecret) -> Options {
     Options {
-        is_guess: false,
+        is_guess: true,
         shows_key: false,
         servers,
         in_order: true,
@@ -234,14 +236,19 @@ fn options(setup: &BenchContext<'_>, servers: Vec<String>, only: bool) -> Option
     }
 }
 
-/// Runs the failover benchmark.
-pub fn run(setup: BenchContext<'_>, args: &Failover, json: bool) -> Result<BenchReport, BenchError> {
+/// Runs the failover benchmark on an existing cluster, or else on its own.
+pub fn run(
+    setup: &BenchContext,
+    access: Option<ClusterAccess>,
+    args: &Failover,
+    json: bool,
+) -> Result<BenchReport, BenchError> {
     let interrupts = commands::interrupts(|| ()).map_err(BenchError::failed)?;
-    let (mut report, all_stats) = if setup.settings.explicit {
-        let (report, stats) = watch(&setup, args, &interrupts, json)?;
+    let (mut report, all_stats) = if let Some(access) = access {
+        let (report, stats) = watch(access, args, &interrupts, json)?;
         (report, vec![stats])
     } else {
-        run_local(&setup, args, &interrupts)?
+        run_local(setup, args, &interrupts)?
     };
     let sum = |of: fn(&WriterStats) -> u64| all_stats.iter().map(of).sum::<u64>();
     let (submitted, acknowledged) = (sum(|stats| stats.submitted), sum(|stats| stats.gaps.count()));
@@ -265,16 +272,17 @@ pub fn run(setup: BenchContext<'_>, args: &Failover, json: bool) -> Result<Bench
 
 /// Starts a local cluster and repeatedly fails its leader. Ctrl-C stops it and reports the completed runs.
 fn run_local(
-    setup: &BenchContext<'_>,
+    setup: &BenchContext,
     args: &Failover,
     interrupts: &Receiver<()>,
 ) -> Result<(BenchReport, Vec<WriterStats>), BenchError> {
     let mut cluster = LocalCluster::start(&setup.processors)?;
     setup.progress.show("starting three servers");
-    let mut all_stats = Vec::new();
+    // The user's credential belongs to another cluster.
+    let (key, mut all_stats) = (KeySecret(key::load(None).0), Vec::new());
     for run in 1..=args.runs {
         setup.progress.show(&format!("run {run} of {}", args.runs));
-        match fail_leader_once(setup, args, &mut cluster, interrupts) {
+        match fail_leader_once(key, args, &mut cluster, interrupts) {
             Err(StepError::Interrupted) if !all_stats.is_empty() => break,
             stats => all_stats.push(stats?),
         }
@@ -296,7 +304,7 @@ fn run_local(
 /// Fails the leader once and measures the pause. Each run needs a new writer, because the previous writer may have
 /// failed over to another server and would not move back.
 fn fail_leader_once(
-    setup: &BenchContext<'_>,
+    key: KeySecret,
     args: &Failover,
     cluster: &mut LocalCluster,
     interrupts: &Receiver<()>,
@@ -306,7 +314,7 @@ fn fail_leader_once(
     if args.at_leader {
         servers.reverse();
     }
-    let writer = FailoverWriter::start(options(setup, servers, true), TlsConnector::off(), args.rate)?;
+    let writer = FailoverWriter::start(options(servers, true, key), TlsConnector::off(), args.rate)?;
     writer.wait_for_acks(writer.now(), interrupts)?;
     let lost = writer.now();
     writer.stats().gaps.reset_longest();
@@ -329,13 +337,12 @@ fn fail_leader_once(
 
 /// Measures pauses in an existing cluster while the user triggers the failures.
 fn watch(
-    setup: &BenchContext<'_>,
+    access: ClusterAccess,
     args: &Failover,
     interrupts: &Receiver<()>,
     json: bool,
 ) -> Result<(BenchReport, WriterStats), BenchError> {
-    let writer =
-        FailoverWriter::start(options(setup, setup.settings.servers.clone(), false), setup.trust.clone(), args.rate)?;
+    let writer = FailoverWriter::start(options(access.servers, false, access.key), access.trust, args.rate)?;
     let end = args.seconds.map(|span| Instant::now() + seconds(span));
     let (mut printed, mut is_waiting) = (0, false);
     while end.is_none_or(|end| Instant::now() < end) && interrupts.recv_timeout(POLL_INTERVAL).is_err() {

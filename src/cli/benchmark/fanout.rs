@@ -9,7 +9,7 @@ use super::report::{BenchReport, Latencies};
 use super::schedule::{Interruption, RateSchedule, SECOND};
 use super::window::{DeliveryError, DeliveryWindow};
 use super::writers::{MessageSpec, WINDOW_MAX, Writers, stamp_of};
-use super::{BenchContext, BenchError};
+use super::{BenchContext, BenchError, ClusterAccess};
 use crate::cli::args::bench::Fanout;
 use crate::model::{EventKind, Response};
 use crate::types::{Position, RoomId};
@@ -77,7 +77,7 @@ impl FanoutLoad {
             let as_sent = match decode(body)? {
                 Response::Item(full) => {
                     full.position == event.position
-                        && full.user.starts_with("bench-")
+                        && self.writers.user() == Some(&full.user)
                         && matches!(&full.what, EventKind::Message(text) if text.len() == self.size && stamp_of(text.as_bytes()).is_some())
                 }
                 _ => false,
@@ -119,19 +119,19 @@ impl Load for FanoutLoad {
 }
 
 /// Runs the fan-out benchmark.
-pub fn run(mut setup: BenchContext<'_>, args: &Fanout) -> Result<BenchReport, BenchError> {
-    let cluster = TargetCluster::discover(&setup)?;
-    let mut net = Net::start(setup.trust.clone())?;
+pub fn run(mut setup: BenchContext, access: ClusterAccess, args: &Fanout) -> Result<BenchReport, BenchError> {
+    let cluster = TargetCluster::discover(access, setup.timeout)?;
+    let mut net = Net::start(cluster.access.trust.clone())?;
     let texts = MessageSpec { rooms: vec!["bench-fanout".to_string()], size: args.size, stamped: true };
-    let writers = Writers::open(&mut net, &setup, &cluster, 1, &texts)?;
+    let writers = Writers::open(&mut net, &cluster, 1, &texts)?;
     let (Some(room), Some(before)) = (writers.room(), writers.start_positions.first().copied()) else {
         return Err(BenchError::failed("cannot create the benchmark room"));
     };
     setup.progress.show(&format!("connecting {} readers", args.readers));
     let readers = cluster.connect(&mut net, args.readers)?;
     let first = before.next();
-    subscribe(&mut net, &readers, room, first)?;
-    let meter = Meter::start(&cluster, setup.timeout, &setup.trust);
+    subscribe(&mut net, &readers, &[(room, before)])?;
+    let meter = Meter::start(&cluster);
 
     let start = net.now();
     let mut end = Net::end_of(start, args.seconds);
@@ -208,7 +208,7 @@ pub fn run(mut setup: BenchContext<'_>, args: &Fanout) -> Result<BenchReport, Be
         ));
         return Ok(report);
     }
-    unsubscribe(&mut net, &readers, room)?;
+    unsubscribe(&mut net, &readers, &[(room, before)])?;
     load.writers.close(&mut net)?;
     Ok(report)
 }

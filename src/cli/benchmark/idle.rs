@@ -6,10 +6,10 @@ use super::connections::{BenchSession, TargetCluster, close, find_or_create_room
 use super::meter::Meter;
 use super::net::{Load, Net};
 use super::report::BenchReport;
-use super::{BenchContext, BenchError, seconds};
+use super::{BenchContext, BenchError, ClusterAccess, seconds};
 use crate::cli::args::bench::Idle;
 
-const ROOM: &str = "bench-idle";
+const ROOM_MEMBERS: usize = 100;
 /// How long to wait between subscribing and measuring, so that servers can release the buffers used during setup.
 const SETTLE: Duration = Duration::from_millis(500);
 
@@ -35,29 +35,23 @@ fn idle_for(net: &mut Net, time: Duration) -> Result<bool, BenchError> {
 }
 
 /// Runs the idle benchmark.
-pub fn run(mut setup: BenchContext<'_>, args: &Idle) -> Result<BenchReport, BenchError> {
-    let cluster = TargetCluster::discover(&setup)?;
-    let mut net = Net::start(setup.trust.clone())?;
-    let mut meter = Meter::start(&cluster, setup.timeout, &setup.trust);
+pub fn run(mut setup: BenchContext, access: ClusterAccess, args: &Idle) -> Result<BenchReport, BenchError> {
+    let cluster = TargetCluster::discover(access, setup.timeout)?;
+    let mut net = Net::start(cluster.access.trust.clone())?;
+    let mut meter = Meter::start(&cluster);
     setup.progress.begin();
     setup.progress.show(&format!("connecting {} clients", args.connections));
     let links = cluster.connect(&mut net, args.connections)?;
-    let mut sessions = BenchSession::open(&mut net, &setup, &links)?;
+    let mut sessions = BenchSession::open(&mut net, &cluster, &links)?;
     let Some((link, session)) = links.first().copied().zip(sessions.first_mut()) else {
         return Err(BenchError::failed("no connection was established"));
     };
-    find_or_create_rooms(&mut net, link, session, &[ROOM.to_string()])?;
+    let names: Vec<_> = (1..=links.len().div_ceil(ROOM_MEMBERS)).map(|n| format!("bench-idle-{n}")).collect();
+    let rooms = find_or_create_rooms(&mut net, link, session, &names)?;
     setup.progress.show(&format!("joining with {} clients", args.connections));
-    join(&mut net, &links, &mut sessions, ROOM)?;
-    // Subscribe only after everyone has joined. Otherwise each client would be notified of every later join.
-    let found = match sessions.first_mut() {
-        Some(session) => find_or_create_rooms(&mut net, link, session, &[ROOM.to_string()])?,
-        None => Vec::new(),
-    };
-    let Some(&(room, position)) = found.first() else {
-        return Err(BenchError::failed("cannot create the benchmark room"));
-    };
-    subscribe(&mut net, &links, room, position.next())?;
+    // Subscribe first, so that the clients are notified of later joins, as real ones are.
+    subscribe(&mut net, &links, &rooms)?;
+    join(&mut net, &links, &mut sessions, &names)?;
     if !idle_for(&mut net, SETTLE)? {
         return Err(BenchError::interrupted());
     }
@@ -70,11 +64,11 @@ pub fn run(mut setup: BenchContext<'_>, args: &Idle) -> Result<BenchReport, Benc
     let usage = meter.stop();
     setup.progress.end();
     let mut report = BenchReport::new("idle", &cluster, usage);
-    report.setup(&format!("{} connections, each with a session and subscribed to {ROOM}", args.connections));
+    report.setup(&format!("{} connections, each with a session, in rooms of {ROOM_MEMBERS}", args.connections));
     let targets: Vec<String> = cluster.targets.iter().map(|target| target.address.clone()).collect();
     report.idle(args.connections, &targets, elapsed);
     // Unsubscribe before closing the sessions. Otherwise each client would be notified as every other client leaves.
-    unsubscribe(&mut net, &links, room)?;
+    unsubscribe(&mut net, &links, &rooms)?;
     close(&mut net, &links, &mut sessions)?;
     Ok(report)
 }

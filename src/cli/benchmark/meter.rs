@@ -4,9 +4,8 @@
 use std::time::Instant;
 
 use super::connections::TargetCluster;
-use crate::cli::status::query::{Endpoint, StatusClient, query_usage_at};
-use crate::tls::trust::TlsConnector;
-use crate::types::{Span, Usage};
+use crate::cli::status::query::query_usage_at;
+use crate::types::Usage;
 use crate::util::machine;
 
 /// The resources that a process used during a run.
@@ -62,35 +61,25 @@ pub struct RunUsage {
 }
 
 /// A measurement in progress.
-pub struct Meter {
-    servers: Vec<(String, Endpoint)>,
-    timeout: Span,
-    trust: TlsConnector,
+pub struct Meter<'a> {
+    cluster: &'a TargetCluster,
     before: Vec<Option<Usage>>,
     from: Vec<Option<Usage>>,
     own: Usage,
     started: Instant,
 }
 
-impl Meter {
+impl Meter<'_> {
     /// Starts measuring.
     #[must_use]
-    pub fn start(cluster: &TargetCluster, timeout: Span, trust: &TlsConnector) -> Meter {
-        let before = query_all(&cluster.servers, timeout, trust);
-        Meter {
-            servers: cluster.servers.clone(),
-            timeout,
-            trust: trust.clone(),
-            from: before.clone(),
-            before,
-            own: machine::usage(),
-            started: Instant::now(),
-        }
+    pub fn start(cluster: &TargetCluster) -> Meter<'_> {
+        let before = query_all(cluster);
+        Meter { cluster, from: before.clone(), before, own: machine::usage(), started: Instant::now() }
     }
 
     /// Restarts the CPU time measurement but keeps the memory baseline.
     pub fn reset_cpu_baseline(&mut self) {
-        self.from = query_all(&self.servers, self.timeout, &self.trust);
+        self.from = query_all(self.cluster);
         self.own = machine::usage();
         self.started = Instant::now();
     }
@@ -100,7 +89,7 @@ impl Meter {
     pub fn stop(self) -> RunUsage {
         let seconds = self.started.elapsed().as_secs_f64();
         let own = machine::usage();
-        let after = query_all(&self.servers, self.timeout, &self.trust);
+        let after = query_all(self.cluster);
         let used = self.before.iter().zip(&self.from).zip(&after);
         let used = used.map(|((before, from), after)| match (before, from, after) {
             // If the CPU time went down, the server was restarted and its usage is unknown.
@@ -112,6 +101,7 @@ impl Meter {
         RunUsage {
             seconds,
             servers: self
+                .cluster
                 .servers
                 .iter()
                 .zip(used)
@@ -126,7 +116,6 @@ fn total(usage: &Usage) -> u64 {
     usage.user_us + usage.system_us
 }
 
-fn query_all(servers: &[(String, Endpoint)], timeout: Span, trust: &TlsConnector) -> Vec<Option<Usage>> {
-    let request = |(_, at): &(String, Endpoint)| query_usage_at(at, timeout, &StatusClient::guest(trust.clone())).ok();
-    servers.iter().map(request).collect()
+fn query_all(cluster: &TargetCluster) -> Vec<Option<Usage>> {
+    cluster.servers.iter().map(|(_, at)| query_usage_at(at, cluster.timeout, &cluster.access.status).ok()).collect()
 }

@@ -8,11 +8,13 @@
 //! exit code 1.
 //!
 //! Suggested reading order:
-//! 1. `net` (the poll loop), `connections` (connection setup) and `writers` (posts and acknowledgments).
+//! 1. `net` (the poll loop), `access` (credentials), `connections` (connection setup) and `writers` (posts and
+//!    acknowledgments).
 //! 2. The benchmarks `publish`, `fanout`, `idle` and `failover`, which uses `local_cluster`.
 //! 3. The helpers `schedule`, `window` and `gaps`, which do no I/O.
 //! 4. `meter` and `report`, which produce the output.
 
+mod access;
 mod connections;
 mod failover;
 mod fanout;
@@ -39,6 +41,7 @@ use crate::client::settings::Settings;
 use crate::tls::trust::TlsConnector;
 use crate::types::Span;
 use crate::util::{build, machine};
+pub(crate) use access::ClusterAccess;
 
 /// Why a step of the failover benchmark did not finish.
 enum StepError {
@@ -91,6 +94,10 @@ impl BenchError {
         BenchError::new(commands::EXIT_REJECTED, format!("request rejected: {text}"))
     }
 
+    fn login_needed(text: &str) -> BenchError {
+        BenchError::rejected(&format!("{text}; a benchmark needs a login or a token, because the operator cannot post"))
+    }
+
     /// A connection was lost.
     fn connection_lost(text: &str) -> BenchError {
         BenchError::new(commands::EXIT_REJECTED, format!("connection lost: {text}"))
@@ -113,10 +120,8 @@ impl BenchError {
 }
 
 /// Settings shared by all benchmarks.
-struct BenchContext<'a> {
-    settings: &'a Settings,
+struct BenchContext {
     timeout: Span,
-    trust: TlsConnector,
     /// The CPUs that this process could run on before it was pinned.
     processors: Vec<u16>,
     progress: Progress,
@@ -125,6 +130,17 @@ struct BenchContext<'a> {
 /// Runs a benchmark and returns the exit code.
 #[must_use]
 pub fn run(bench: &Bench, settings: &Settings, timeout: Span, trust: TlsConnector) -> u8 {
+    run_on(bench, timeout, settings.explicit, || Ok(ClusterAccess::from_settings(settings, trust)))
+}
+
+/// Runs a benchmark on the cluster that `find` returns. The failover benchmark starts its own cluster instead, unless
+/// `is_chosen` says that the command line names one.
+pub(crate) fn run_on(
+    bench: &Bench,
+    timeout: Span,
+    is_chosen: bool,
+    find: impl FnOnce() -> Result<ClusterAccess, BenchError>,
+) -> u8 {
     let all = machine::processors();
     if let Some(processors) = &bench.pin
         && let Err(error) = machine::pin(processors)
@@ -132,12 +148,14 @@ pub fn run(bench: &Bench, settings: &Settings, timeout: Span, trust: TlsConnecto
         print_error(&format!("--pin: {error}"));
         return commands::EXIT_USAGE;
     }
-    let setup = BenchContext { settings, timeout, trust, processors: all, progress: Progress::new() };
+    let setup = BenchContext { timeout, processors: all, progress: Progress::new() };
     let done = match &bench.kind {
-        Workload::Publish(publish) => publish::run(setup, publish),
-        Workload::Fanout(fanout) => fanout::run(setup, fanout),
-        Workload::Idle(idle) => idle::run(setup, idle),
-        Workload::Failover(failover) => failover::run(setup, failover, bench.json),
+        Workload::Publish(publish) => find().and_then(|access| publish::run(setup, access, publish)),
+        Workload::Fanout(fanout) => find().and_then(|access| fanout::run(setup, access, fanout)),
+        Workload::Idle(idle) => find().and_then(|access| idle::run(setup, access, idle)),
+        Workload::Failover(failover) => {
+            is_chosen.then(find).transpose().and_then(|access| failover::run(&setup, access, failover, bench.json))
+        }
     };
     let mut report = match done {
         Ok(report) => report,

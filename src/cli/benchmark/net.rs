@@ -19,7 +19,7 @@ use super::{BenchError, seconds};
 use crate::cli::commands;
 use crate::cli::status::query::Endpoint;
 use crate::limits;
-use crate::model::{Request, Response};
+use crate::model::{ErrorCode, Request, Response};
 use crate::protocol::native::{VERSIONS, decode_response, encode_request};
 use crate::protocol::wire::frame::{Split, split};
 use crate::tls::stream::MaybeTlsStream;
@@ -370,6 +370,8 @@ pub fn decode(body: &[u8]) -> Result<Response, BenchError> {
     let decoded = decode_response(VERSIONS.1, body);
     let decoded = decoded.map_err(|error| BenchError::unexpected(format!("invalid server response: {error}")))?;
     match decoded.into_response().ok_or_else(|| BenchError::unexpected("unknown response type".to_string()))? {
+        Response::Refused { code: ErrorCode::LoginNeeded, text, .. }
+        | Response::OpenRefused { code: ErrorCode::LoginNeeded, text } => Err(BenchError::login_needed(&text)),
         Response::Fatal { text } | Response::Refused { text, .. } | Response::OpenRefused { text, .. } => {
             Err(BenchError::rejected(&text))
         }

@@ -6,7 +6,7 @@ use super::net::{Load, Net};
 use super::report::BenchReport;
 use super::schedule::{Interruption, RateSchedule, SECOND};
 use super::writers::{MessageSpec, Writers};
-use super::{BenchContext, BenchError};
+use super::{BenchContext, BenchError, ClusterAccess};
 use crate::cli::args::bench::Publish;
 
 /// How long to wait for outstanding acknowledgments after the run ends, in nanoseconds.
@@ -36,17 +36,17 @@ impl Load for PublishLoad {
 }
 
 /// Runs the publish benchmark.
-pub fn run(mut setup: BenchContext<'_>, args: &Publish) -> Result<BenchReport, BenchError> {
-    let cluster = TargetCluster::discover(&setup)?;
-    let mut net = Net::start(setup.trust.clone())?;
+pub fn run(mut setup: BenchContext, access: ClusterAccess, args: &Publish) -> Result<BenchReport, BenchError> {
+    let cluster = TargetCluster::discover(access, setup.timeout)?;
+    let mut net = Net::start(cluster.access.trust.clone())?;
     let texts = MessageSpec {
         rooms: (1..=args.rooms).map(|n| format!("bench-{n}")).collect(),
         size: args.size,
         stamped: false,
     };
     let connections = args.connections;
-    let writers = Writers::open(&mut net, &setup, &cluster, connections, &texts)?;
-    let meter = Meter::start(&cluster, setup.timeout, &setup.trust);
+    let writers = Writers::open(&mut net, &cluster, connections, &texts)?;
+    let meter = Meter::start(&cluster);
 
     let start = net.now();
     let end = match args.seconds {

@@ -458,7 +458,10 @@ pub fn thousands(n: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::status::query::Endpoint;
+    use crate::cli::benchmark::ClusterAccess;
+    use crate::cli::status::query::{Endpoint, StatusClient};
+    use crate::tls::trust::TlsConnector;
+    use crate::types::Span;
 
     fn sample_usage(processors: &[u16]) -> ProcessUsage {
         ProcessUsage {
@@ -474,7 +477,11 @@ mod tests {
     }
 
     fn cluster(address: &str) -> TargetCluster {
+        let status = StatusClient::guest(TlsConnector::off());
+        let (trust, key) = (status.trust.clone(), status.key);
         TargetCluster {
+            access: ClusterAccess { servers: Vec::new(), is_named: false, status, trust, key },
+            timeout: Span(0),
             name: "test".to_string(),
             servers: vec![("server1".to_string(), Endpoint::named(address))],
             targets: vec![Endpoint::named(address)],

@@ -2,12 +2,12 @@
 
 use std::collections::VecDeque;
 
+use super::BenchError;
 use super::connections::{BenchSession, TargetCluster, close, find_or_create_rooms};
 use super::frames::{PostAck, for_each_ack};
 use super::net::{Net, decode};
 use super::report::Latencies;
 use super::schedule::RateSchedule;
-use super::{BenchContext, BenchError};
 use crate::limits;
 use crate::model::{Outcome, Response};
 use crate::types::{ClientSeq, Position, RoomId};
@@ -89,13 +89,12 @@ impl Writers {
     /// Fails if a server is unreachable or rejects a request.
     pub fn open(
         net: &mut Net,
-        setup: &BenchContext<'_>,
         cluster: &TargetCluster,
         count: usize,
         spec: &MessageSpec,
     ) -> Result<Writers, BenchError> {
         let links = cluster.connect(net, count)?;
-        let mut sessions = BenchSession::open(net, setup, &links)?;
+        let mut sessions = BenchSession::open(net, cluster, &links)?;
         let first = links.first().copied().zip(sessions.first_mut());
         let Some((link, session)) = first else {
             return Err(BenchError::failed("no connection was established"));
@@ -135,6 +134,12 @@ impl Writers {
     #[must_use]
     pub fn room(&self) -> Option<RoomId> {
         self.rooms.first().copied()
+    }
+
+    /// Returns the user name of the first writer.
+    #[must_use]
+    pub fn user(&self) -> Option<&str> {
+        self.list.first().map(|writer| writer.session.name.as_str())
     }
 
     /// Returns the number of writers.

@@ -66,7 +66,7 @@ pub fn main(commit: Option<&str>) -> ExitCode {
                 Err(text) => fail(&format!("syncnetctl: {text}"), 1),
             };
         }
-        Command::Bench(bench) => return run_benchmark(bench, &given, args.timeout),
+        Command::Bench(bench) => return run_benchmark(bench, given, config.as_deref(), args.timeout),
         Command::Status { .. }
         | Command::Watch { .. }
         | Command::Lead { .. }
@@ -163,15 +163,12 @@ fn plugin_line(text: &str) -> String {
     sanitize(text).replace('|', "/") + "\n"
 }
 
-fn run_benchmark(bench: &Bench, given: &ExplicitSettings, timeout: Span) -> ExitCode {
-    let target = Target::for_benchmark(given, &Environment::from_process());
-    match target.and_then(|target| Ok((target.trust()?, target))) {
-        Ok((trust, target)) => {
-            target.warnings.iter().for_each(|warning| eprintln_quietly(&format!("syncnetctl: {warning}")));
-            ExitCode::from(benchmark::run(bench, &target.settings, timeout, trust))
-        }
-        Err(e) => fail(&format!("syncnetctl: {e}"), 2),
-    }
+fn run_benchmark(bench: &Bench, given: ExplicitSettings, config: Option<&Path>, timeout: Span) -> ExitCode {
+    let is_chosen = !given.servers.is_empty() || config.is_some();
+    // Without fallbacks, the load goes only to the named servers.
+    let given = ExplicitSettings { only: true, ..given };
+    let find = || benchmark::ClusterAccess::of(Operator::resolve(&given, &Environment::from_process(), config));
+    ExitCode::from(benchmark::run_on(bench, timeout, is_chosen, find))
 }
 
 fn run_demo() -> ExitCode {

@@ -81,7 +81,7 @@ impl Operator {
             Err(problem) => operator.target.warnings.push(problem),
             Ok(()) => {}
         }
-        if operator.operator_key.is_some() && operator.target.settings.token.is_none() {
+        if operator.uses_operator_key() {
             return Ok(operator);
         }
         Ok(Operator { target: operator.target.finish()?, ..operator })
@@ -123,15 +123,22 @@ impl Operator {
         local.check_tokens().map_err(|error| error.to_string())
     }
 
+    /// Returns the same cluster with the user's credential, for what the operator may not do.
+    pub(crate) fn user(&self) -> Result<Target, SettingsError> {
+        let target = Target { operator: None, ..self.target.clone() };
+        if self.uses_operator_key() { target.finish() } else { Ok(target) }
+    }
+
+    fn uses_operator_key(&self) -> bool {
+        self.operator_key.is_some() && self.target.settings.token.is_none()
+    }
+
     /// Returns the token, or else the operator key, or else the user's key.
     ///
     /// # Errors
     /// Fails if the user's key is needed and its file is unusable.
     pub fn key(&self) -> Result<Option<Key>, SettingsError> {
-        match self.operator_key {
-            Some(key) if self.target.settings.token.is_none() => Ok(Some(key)),
-            _ => self.target.existing_key(),
-        }
+        if self.uses_operator_key() { Ok(self.operator_key) } else { self.target.existing_key() }
     }
 
     /// Returns the cluster's name and secrets from the configuration, and the servers that the user named, or else the
