@@ -467,9 +467,10 @@ pub const CLIENTS_OUTPUT_BYTES_MAX: usize = 64 * 1024 * 1024;
 pub const OUTPUT_BYTES_GUARANTEED: usize = 16 * 1024;
 /// Maximum bytes of a client's output that the TLS layer holds before writing them to the socket. This is one
 /// maximum-size record. It does not count toward the other limits, and costs 320 MiB if the maximum number of clients
-/// all stop reading. `rustls` also buffers input that it cannot decrypt yet: at most one record, plus up to 64 KiB of
-/// handshake data until [`HELLO_TIMEOUT`] expires.
+/// all stop reading.
 pub const TLS_HELD_BYTES_MAX: usize = 16 * 1024;
+/// Maximum bytes of a client's input that the TLS layer holds because a record or a handshake message is incomplete.
+pub(crate) const TLS_INCOMPLETE_BYTES_MAX: usize = 64 * 1024;
 /// Maximum reads per iteration from clients that are still in the TLS handshake. A handshake takes two or three reads
 /// and costs the server 0.4 ms with an ECDSA P-256 key, 1.4 ms with RSA-2048 and 7 ms with RSA-4096.
 pub const CLIENT_HANDSHAKE_READS_PER_ITERATION: usize = 8;

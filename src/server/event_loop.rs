@@ -314,10 +314,14 @@ impl Server {
                 Token(id) => {
                     let id = ConnId(id as u64);
                     // Errors and EOF are detected by reading.
-                    let readable = event.is_readable() || event.is_read_closed() || event.is_error();
+                    let has_hung_up = event.is_read_closed() || event.is_error();
+                    let readable = event.is_readable() || has_hung_up;
                     let writable = event.is_writable() || event.is_error();
-                    if !self.clients.ready(id, readable, writable) {
+                    if self.clients.ready(id, readable, writable) {
+                        self.clients.record_hangup(id, has_hung_up);
+                    } else {
                         self.network.links.ready(id, readable, writable);
+                        self.network.links.record_hangup(id, has_hung_up);
                     }
                 }
             }

@@ -1,9 +1,9 @@
 //! TLS between clients and servers, based on `rustls`: version 1.3, and on the HTTP port also 1.2. No other module uses
 //! `rustls` connections directly. Depends only on the configuration and basic utilities.
 //!
-//! [`stream`] wraps a client or server socket. [`identity`] loads the server's certificate, using `pem` to parse it.
-//! [`trust`] verifies the certificate on the client, and [`pin`] identifies a key by its fingerprint. [`issue`] creates
-//! certificates.
+//! [`stream`] wraps a client's socket, or with `server_session` a server's. [`identity`] loads the server's certificate,
+//! using `pem` to parse it. [`trust`] verifies the certificate on the client, and [`pin`] identifies a key by its
+//! fingerprint. [`issue`] creates certificates.
 
 mod browser_ca;
 mod certificate;
@@ -12,6 +12,7 @@ pub mod identity;
 pub mod issue;
 mod pem;
 pub mod pin;
+mod server_session;
 pub mod stream;
 pub mod trust;
 mod verifier;

@@ -7,9 +7,10 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::sync::Arc;
 
 use rustls::pki_types::ServerName;
-use rustls::{ClientConfig, ClientConnection, Connection, ServerConfig, ServerConnection};
+use rustls::{ClientConfig, ClientConnection, ServerConfig};
 
 use super::error::describe;
+use super::server_session::ServerSession;
 use crate::limits;
 
 released_paths!(tls::stream);
@@ -18,13 +19,20 @@ released_paths!(tls::stream);
 #[derive(Debug)]
 pub struct MaybeTlsStream<S> {
     pub socket: S,
-    tls: Option<Box<Connection>>,
+    session: Session,
+}
+
+#[derive(Debug)]
+enum Session {
+    Plain,
+    Client(Box<ClientConnection>),
+    Server(Box<ServerSession>),
 }
 
 impl<S> MaybeTlsStream<S> {
     /// Creates a plaintext stream.
     pub fn plain(socket: S) -> MaybeTlsStream<S> {
-        MaybeTlsStream { socket, tls: None }
+        MaybeTlsStream { socket, session: Session::Plain }
     }
 
     /// Creates a client-side TLS stream.
@@ -32,8 +40,9 @@ impl<S> MaybeTlsStream<S> {
     /// # Errors
     /// Fails if the TLS configuration is inconsistent.
     pub fn client(socket: S, config: Arc<ClientConfig>, name: ServerName<'static>) -> io::Result<MaybeTlsStream<S>> {
-        let tls = ClientConnection::new(config, name).map_err(io::Error::other)?;
-        Ok(MaybeTlsStream { socket, tls: Some(bounded(tls.into())) })
+        let mut tls = ClientConnection::new(config, name).map_err(io::Error::other)?;
+        tls.set_buffer_limit(Some(limits::TLS_HELD_BYTES_MAX));
+        Ok(MaybeTlsStream { socket, session: Session::Client(tls.into()) })
     }
 
     /// Switches to TLS as the server.
@@ -41,26 +50,43 @@ impl<S> MaybeTlsStream<S> {
     /// # Errors
     /// Fails if the TLS configuration is inconsistent.
     pub fn accept_tls(&mut self, config: Arc<ServerConfig>) -> io::Result<()> {
-        let tls = ServerConnection::new(config).map_err(io::Error::other)?;
-        self.tls = Some(bounded(tls.into()));
+        self.session = Session::Server(ServerSession::new(config)?.into());
         Ok(())
     }
 
     #[must_use]
     pub fn is_tls(&self) -> bool {
-        self.tls.is_some()
+        !matches!(self.session, Session::Plain)
     }
 
     /// Returns whether the TLS handshake is still in progress.
     #[must_use]
     pub fn is_handshaking(&self) -> bool {
-        self.tls.as_ref().is_some_and(|tls| tls.is_handshaking())
+        match &self.session {
+            Session::Plain => false,
+            Session::Client(tls) => tls.is_handshaking(),
+            Session::Server(session) => session.is_handshaking(),
+        }
+    }
+
+    /// Returns whether the last read, which returned bytes, has taken all that had arrived. `is_short` says whether it left
+    /// space in its buffer.
+    pub(crate) fn is_drained(&self, is_short: bool) -> bool {
+        match &self.session {
+            Session::Plain => is_short,
+            Session::Client(_) => false,
+            Session::Server(session) => session.is_drained(),
+        }
     }
 
     /// Returns whether output is buffered that the socket has not accepted yet.
     #[must_use]
     pub fn has_buffered_output(&self) -> bool {
-        self.tls.as_ref().is_some_and(|tls| tls.wants_write())
+        match &self.session {
+            Session::Plain => false,
+            Session::Client(tls) => tls.wants_write(),
+            Session::Server(session) => session.has_buffered_output(),
+        }
     }
 }
 
@@ -71,7 +97,11 @@ impl<S: Read + Write> MaybeTlsStream<S> {
     /// # Errors
     /// Fails if the bytes are not valid TLS.
     pub fn feed(&mut self, mut bytes: &[u8]) -> io::Result<()> {
-        let Some(tls) = &mut self.tls else { return Ok(()) };
+        let tls = match &mut self.session {
+            Session::Plain => return Ok(()),
+            Session::Server(session) => return session.feed(&mut self.socket, bytes),
+            Session::Client(tls) => tls,
+        };
         while !bytes.is_empty() {
             tls.read_tls(&mut bytes)?;
             advance(tls, &mut self.socket)?;
@@ -81,11 +111,14 @@ impl<S: Read + Write> MaybeTlsStream<S> {
 
     /// Sends `close_notify`, so that the peer can distinguish a clean close from a truncated connection.
     pub fn finish(&mut self) {
-        if let Some(tls) = &mut self.tls {
-            tls.send_close_notify();
-            // All earlier output has already been written. If the socket has failed since then, the alert is not
-            // needed.
-            let _ = write_pending(tls, &mut self.socket);
+        match &mut self.session {
+            Session::Plain => {}
+            Session::Server(session) => session.finish(&mut self.socket),
+            Session::Client(tls) => {
+                tls.send_close_notify();
+                // If the socket has failed, the alert is not needed.
+                let _ = write_pending(tls, &mut self.socket);
+            }
         }
     }
 }
@@ -94,7 +127,11 @@ impl<S: Read + Write> Read for MaybeTlsStream<S> {
     /// Reads like the socket. [`ErrorKind::Interrupted`] means that the received bytes were not application data, and
     /// the caller should read again.
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-        let Some(tls) = &mut self.tls else { return self.socket.read(out) };
+        let tls = match &mut self.session {
+            Session::Plain => return self.socket.read(out),
+            Session::Server(session) => return session.read(&mut self.socket, out),
+            Session::Client(tls) => tls,
+        };
         if let Some(read) = decrypted(tls, out) {
             return read;
         }
@@ -109,7 +146,11 @@ impl<S: Read + Write> Read for MaybeTlsStream<S> {
 impl<S: Read + Write> Write for MaybeTlsStream<S> {
     /// Writes like the socket. Accepted bytes may remain buffered: see [`MaybeTlsStream::has_buffered_output`].
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        let Some(tls) = &mut self.tls else { return self.socket.write(bytes) };
+        let tls = match &mut self.session {
+            Session::Plain => return self.socket.write(bytes),
+            Session::Server(session) => return session.write(&mut self.socket, bytes),
+            Session::Client(tls) => tls,
+        };
         write_pending(tls, &mut self.socket)?;
         match tls.writer().write(bytes)? {
             // This happens only if the buffer fills up during the handshake, which is rare because callers send very
@@ -124,20 +165,16 @@ impl<S: Read + Write> Write for MaybeTlsStream<S> {
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        match &mut self.tls {
-            None => self.socket.flush(),
-            Some(tls) => write_pending(tls, &mut self.socket),
+        match &mut self.session {
+            Session::Plain => self.socket.flush(),
+            Session::Server(session) => session.flush(&mut self.socket),
+            Session::Client(tls) => write_pending(tls, &mut self.socket),
         }
     }
 }
 
-fn bounded(mut tls: Connection) -> Box<Connection> {
-    tls.set_buffer_limit(Some(limits::TLS_HELD_BYTES_MAX));
-    Box::new(tls)
-}
-
 /// Reads buffered plaintext. Returns `None` if there is none.
-fn decrypted(tls: &mut Connection, out: &mut [u8]) -> Option<io::Result<usize>> {
+fn decrypted(tls: &mut ClientConnection, out: &mut [u8]) -> Option<io::Result<usize>> {
     match tls.reader().read(out) {
         Err(error) if error.kind() == ErrorKind::WouldBlock => None,
         // The peer closed without `close_notify`. Treating this as a normal EOF is safe: frames and requests are
@@ -148,13 +185,13 @@ fn decrypted(tls: &mut Connection, out: &mut [u8]) -> Option<io::Result<usize>> 
 }
 
 /// Processes received records and sends any resulting output, including the alert after an error.
-fn advance(tls: &mut Connection, socket: &mut impl Write) -> io::Result<()> {
+fn advance(tls: &mut ClientConnection, socket: &mut impl Write) -> io::Result<()> {
     let advanced = tls.process_new_packets();
     let _ = write_pending(tls, socket);
     advanced.map(drop).map_err(|error| io::Error::new(ErrorKind::InvalidData, describe(&error)))
 }
 
-fn write_pending(tls: &mut Connection, socket: &mut impl Write) -> io::Result<()> {
+fn write_pending(tls: &mut ClientConnection, socket: &mut impl Write) -> io::Result<()> {
     while tls.wants_write() {
         match tls.write_tls(socket) {
             Ok(0) => return Err(ErrorKind::WriteZero.into()),

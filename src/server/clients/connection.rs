@@ -110,6 +110,9 @@ pub struct Connection<S> {
     /// The protocol state.
     pub conversation: ClientProtocol,
     pub(super) receive_buffer: ReceiveBuffer,
+    /// Whether the end of the input would cause another readiness event. If so, a short read means that the socket is
+    /// drained (see epoll(7)), which saves the read that would block.
+    pub(super) awaits_hangup: bool,
     output: Buffer,
     writable: bool,
 }
@@ -135,6 +138,7 @@ impl<S: Read + Write> Connection<S> {
             last_words: None,
             conversation,
             receive_buffer: ReceiveBuffer::Unchecked,
+            awaits_hangup: false,
             output: Buffer::default(),
             writable: true,
         }
@@ -244,6 +248,7 @@ impl<S: Read + Write> Connection<S> {
                 if matches!(self.state, ConnectionState::New | ConnectionState::Open) {
                     self.input.extend(scratch.get(..n).unwrap_or_default());
                 }
+                self.readable &= !(self.awaits_hangup && self.stream.is_drained(n < scratch.len()));
                 ReadStatus::Bytes(n)
             }
             Err(error) if error.kind() == ErrorKind::Interrupted => ReadStatus::Bytes(0),

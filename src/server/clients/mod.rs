@@ -253,6 +253,11 @@ impl Clients {
         true
     }
 
+    /// Records whether a readiness event has reported the end of a connection's input.
+    pub(super) fn record_hangup(&mut self, id: ConnId, has_hung_up: bool) {
+        self.table.get_mut(&id).into_iter().for_each(|conn| conn.awaits_hangup = !has_hung_up);
+    }
+
     /// Reads requests and passes them to the node, within a budget per connection and an overall budget.
     pub fn read(&mut self, node: &mut Node, scratch: &mut [u8], context: &mut LoopContext<'_>) {
         while let Some(id) = self.held.pop() {

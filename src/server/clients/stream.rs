@@ -95,6 +95,11 @@ impl<S> DetectingStream<S> {
         self.inner.is_tls()
     }
 
+    /// See [`MaybeTlsStream::is_drained`](tls::stream::MaybeTlsStream::is_drained).
+    pub(super) fn is_drained(&self, is_short: bool) -> bool {
+        self.records.is_none() && self.inner.is_drained(is_short)
+    }
+
     pub fn socket(&mut self) -> &mut S {
         &mut self.inner.socket
     }

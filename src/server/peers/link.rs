@@ -57,6 +57,8 @@ pub struct PeerLink {
     cipher: Option<(LinkCipher, Buffer)>,
     /// Whether the socket may be readable.
     pub readable: bool,
+    /// Whether the end of the input would cause another readiness event. If so, a short read has drained the socket.
+    pub(super) awaits_hangup: bool,
     /// Whether the socket may be writable.
     pub writable: bool,
     /// When data was last received.
@@ -77,6 +79,7 @@ impl PeerLink {
             output: Buffer::retaining(limits::LINK_BYTES_RETAINED),
             cipher: None,
             readable: false,
+            awaits_hangup: false,
             writable,
             heard: now,
         }

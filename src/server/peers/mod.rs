@@ -313,6 +313,11 @@ impl Peers {
         true
     }
 
+    /// Records whether a readiness event has reported the end of a link's input.
+    pub(super) fn record_hangup(&mut self, id: ConnId, has_hung_up: bool) {
+        self.links.get_mut(&id).into_iter().for_each(|link| link.awaits_hangup = !has_hung_up);
+    }
+
     /// Reads a bounded amount from each ready link and queues the resulting inputs for the node.
     pub fn read(&mut self, scratch: &mut [u8], context: &mut LoopContext<'_>) {
         for _ in 0..self.unread.len() {
@@ -351,6 +356,7 @@ impl Peers {
                 ReadStatus::Closed => return Err("connection closed by peer".to_owned()),
                 ReadStatus::Bytes(n) => {
                     budget = budget.saturating_sub(n);
+                    link.readable = !link.awaits_hangup || n == scratch.len();
                     link.receive(scratch.get(..n).unwrap_or_default())?;
                 }
             }

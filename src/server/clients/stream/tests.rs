@@ -208,6 +208,29 @@ fn malformed_tls_ends_the_connection() {
 }
 
 #[test]
+fn a_failed_handshake_sends_an_alert() {
+    let (mut conn, _client) = connected_pair(1 << 20, 1 << 20);
+    // An empty ClientHello.
+    conn.stream.socket().incoming.borrow_mut().extend([22, 3, 1, 0, 4, 1, 0, 0, 0]);
+    read(&mut conn);
+    let (alert, fatal) = (21, 2);
+    let output = conn.stream.socket().outgoing.borrow();
+    assert_eq!((output.len(), output[0], output[5]), (7, alert, fatal));
+}
+
+#[test]
+fn a_handshake_message_in_endless_small_records_ends_the_connection() {
+    let (mut conn, _client) = connected_pair(1 << 20, 1 << 20);
+    let message = [1, 0, 0xf0, 0].into_iter().chain(std::iter::repeat(0));
+    let records: Vec<u8> = message.take(12_000).flat_map(|byte| [22, 3, 1, 0, 1, byte]).collect();
+    for (part, has_ended) in records.chunks(60_000).zip([false, true]) {
+        conn.stream.socket().incoming.borrow_mut().extend(part);
+        read(&mut conn);
+        assert_eq!(conn.ended, has_ended);
+    }
+}
+
+#[test]
 fn plaintext_is_rejected_before_any_input_is_consumed() {
     let (mut conn, _client) = connected_pair(1 << 20, 1 << 20);
     conn.stream.socket().incoming.borrow_mut().extend(b"GET / HTTP/1.1\r\n\r\n");
