@@ -136,6 +136,9 @@ pub(crate) const FILE_JOBS_MAX: usize = 256;
 /// Bytes written to a file between syncs. A sync of the log may have to wait for this many, so its latency during an upload
 /// is about proportional to this value.
 pub(crate) const FILE_SYNC_BYTES: u64 = 1 << 20;
+/// Bytes at the end of a growing copy that stay in the page cache, for the servers that are fetching it. Reusing the other
+/// pages is faster than allocating new ones, and a large upload then does not evict the log.
+pub(crate) const FILE_CACHED_BYTES: u64 = 16 << 20;
 /// The minimum interval between comparisons of the file table with the disk's contents.
 pub(crate) const FILE_SWEEP_INTERVAL: Span = Span::from_ms(1_000);
 /// The interval between comparisons for each file, if that is longer. A file takes about a microsecond, so comparisons

@@ -12,9 +12,9 @@ use ring::digest::{Context, SHA256};
 
 use super::jobs::StoreError;
 use super::media;
-use crate::limits::{FILE_PIECE_BYTES, FILE_SYNC_BYTES, MEDIA_TYPE_BYTES_MAX};
+use crate::limits::{FILE_CACHED_BYTES, FILE_PIECE_BYTES, FILE_SYNC_BYTES, MEDIA_TYPE_BYTES_MAX};
 use crate::model::{FileContent, FileHash};
-use crate::storage::log::disk::DiskFile;
+use crate::storage::log::disk::{DiskFile, release_cache};
 use crate::types::FileId;
 
 const MAGIC: [u8; 8] = *b"SYNFILE1";
@@ -123,6 +123,8 @@ impl<F: DiskFile> CopyWriter<F> {
         }
         if self.length - self.synced >= FILE_SYNC_BYTES {
             self.file.sync_data()?;
+            let uncached = |length: u64| length.saturating_sub(FILE_CACHED_BYTES);
+            release_cache(&self.file, uncached(self.synced), uncached(self.length));
             self.synced = self.length;
         }
         Ok(())

@@ -5,14 +5,16 @@
 pub mod read_only;
 pub mod simulated;
 
+use std::any::Any;
 use std::fs::{File, OpenOptions};
 use std::io;
+use std::num::NonZeroU64;
 use std::os::fd::AsFd;
 use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use rustix::fs::{AtFlags, OFlags, StatxFlags, fcntl_getfl, fcntl_setfl};
+use rustix::fs::{Advice, AtFlags, OFlags, StatxFlags, fadvise, fcntl_getfl, fcntl_setfl};
 use rustix::io::Errno;
 
 use crate::limits::{BLOCK_BYTES, DESCRIPTORS_RETRY, DESCRIPTORS_TIMEOUT, PREWRITE_STEP_BYTES, READ_RETRY, READ_TRIES};
@@ -187,6 +189,16 @@ pub fn write_zeros<F: DiskFile>(file: &F, from: u64, to: u64) -> io::Result<()> 
         at += step;
     }
     Ok(())
+}
+
+/// Advises the OS to drop the synced range `from..to` of a real file from its cache.
+pub(crate) fn release_cache<F: DiskFile>(file: &F, from: u64, to: u64) {
+    // A length of zero would mean the rest of the file.
+    if let Some((file, length)) =
+        (file as &dyn Any).downcast_ref::<File>().zip(NonZeroU64::new(to.saturating_sub(from)))
+    {
+        let _ = fadvise(file, from, Some(length), Advice::DontNeed);
+    }
 }
 
 /// Wraps a sync error so that it is never mistaken for a retryable disk-full error.
