@@ -55,10 +55,13 @@ tail_anywhere() {
     "$bin/syncnet" tail --no-follow --after "$after" --count 50 bench-1
 }
 
-# Waits until every indexed segment also has a search index.
+count() { find "$work" -name "*.$1" | wc -l; }
+
+# Waits until the checkpoints have indexed the segments, and each of those also has a search index. Besides its active and its
+# preallocated segment, a server may have two that wait for the next checkpoint.
 await_indexes() {
     local deadline=$((SECONDS + 3600))
-    until (($(find "$work" -name '*.wrd' | wc -l) >= $(find "$work" -name '*.idx' | wc -l))); do
+    until (($(count idx) >= $(count seg) - 4 * servers && $(count wrd) >= $(count idx))); do
         ((SECONDS < deadline)) || return 1
         sleep 0.5
     done

@@ -309,9 +309,12 @@ pub const SEARCHES_MAX: usize = 8;
 /// Maximum terms per search. `SEARCH_WORDS_BYTES_MAX` limits their total length in bytes.
 pub const SEARCH_WORDS_MAX: usize = 32;
 pub const SEARCH_WORDS_BYTES_MAX: usize = 1024;
-/// Delay between steps of building a search index, so that indexing does not slow a busy server. Each step reads
-/// `READ_BYTES_MAX` and takes 1 to 2 ms, so a 16 MiB segment takes a few seconds.
+/// Longest delay between steps of building a search index, so that indexing does not slow a busy server. Each step reads
+/// `READ_BYTES_MAX` and takes 1 to 2 ms, so a 16 MiB segment then takes a few seconds.
 pub const SEARCH_INDEX_STEP_DELAY: Span = Span::from_ms(100);
+/// That delay on an idle server. Each entry that was appended during the previous step and delay adds as much, so the delay
+/// reaches its maximum at about 250 entries per second.
+pub(crate) const SEARCH_INDEX_IDLE_DELAY: Span = Span::from_ms(4);
 /// Granularity of the search index, in log bytes. The granularity becomes coarser if an index file would exceed
 /// `SEARCH_INDEX_POSTINGS_MAX` postings besides the first of each term. A file with more terms than that stays empty. A
 /// posting takes 8 bytes of memory while the file is built.

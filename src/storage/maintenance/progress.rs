@@ -158,6 +158,8 @@ pub(super) struct SearchIndexProgress {
     pub public: Vec<RoomId>,
     /// The segment being indexed, the index of its next entry to process, and the writer for its search index.
     pub current: Option<(IndexedSegment, LogIndex, SearchIndexWriter)>,
+    /// The end of the log when the load was last estimated.
+    pub last_entry: LogIndex,
 }
 
 impl SearchIndexProgress {

@@ -10,9 +10,22 @@ use crate::storage::log::index::entries::IndexedSegment;
 use crate::storage::log::index::search::{SearchIndexFile, SearchIndexWriter, file_name};
 use crate::storage::log::segment::DIR_NAME;
 use crate::storage::log::{ReadRequest, ReadResponse};
-use crate::types::{GroupId, LogIndex};
+use crate::types::{GroupId, LogIndex, Span};
 
 impl<D: Disk> MaintenanceWorker<D> {
+    /// Runs an additional indexing step during a pause, if there is work and the log is quiet enough to go faster than one
+    /// step per pause. Returns the delay until the next call.
+    pub(super) fn index_while_idle(&mut self) -> io::Result<Option<Span>> {
+        let progress = &mut self.search_indexing;
+        if progress.current.is_none() && progress.remaining.is_empty() {
+            return Ok(None);
+        }
+        let last = self.shared.read().last(GroupId::ROOT);
+        let appended = last.0.saturating_sub(std::mem::replace(&mut progress.last_entry, last).0);
+        let delay = Span(limits::SEARCH_INDEX_IDLE_DELAY.0.saturating_mul(appended.saturating_add(1)));
+        Ok((delay < limits::SEARCH_INDEX_STEP_DELAY && self.build_search_index()?).then_some(delay))
+    }
+
     /// Runs one indexing step and returns whether there was any work. If a segment cannot be indexed, it is skipped
     /// until the set of segments changes. This is harmless, because search returns the same results without an index,
     /// only more slowly.

@@ -108,7 +108,8 @@ impl<D: Disk> MaintenanceThread<D> {
     }
 
     /// Waits until a job arrives or `pause` has elapsed. Also polls for urgent work discovered by the log reader or
-    /// writer, because they do not send jobs over the channel.
+    /// writer, because they do not send jobs over the channel, and builds search indexes if the server is idle. A failure
+    /// is reported, and returned as a closed channel.
     fn wait(
         &mut self,
         jobs: &mailbox::Receiver<MaintenanceJob>,
@@ -116,7 +117,11 @@ impl<D: Disk> MaintenanceThread<D> {
     ) -> Result<MaintenanceJob, RecvTimeoutError> {
         let mut left = pause;
         loop {
-            let slice = left.min(Duration::from_micros(MAINTENANCE_POLL_INTERVAL.0));
+            let delay = self.maintenance.index_while_idle().map_err(|error| {
+                self.send_failure(&error);
+                RecvTimeoutError::Disconnected
+            })?;
+            let slice = left.min(Duration::from_micros(delay.unwrap_or(MAINTENANCE_POLL_INTERVAL).0));
             match jobs.recv_timeout(slice) {
                 Err(RecvTimeoutError::Timeout) if left > slice && !self.maintenance.has_urgent_work() => left -= slice,
                 other => return other,

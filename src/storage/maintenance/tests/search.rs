@@ -76,3 +76,18 @@ fn finds_every_message_with_and_without_search_indexes() {
     check(&mut fixture);
     assert_eq!(fixture.log_files(".wrd"), full);
 }
+
+#[test]
+fn an_idle_server_indexes_between_its_steps_and_a_busy_one_does_not() {
+    let mut fixture = Fixture::new(LOCAL);
+    fixture.fill_segments(4);
+    fixture.checkpoint();
+    let before = fixture.log_files(".wrd");
+    (0..30).for_each(|_| fixture.post("load"));
+    assert_eq!(fixture.worker.index_while_idle().unwrap(), None);
+    assert!(fixture.log_files(".wrd") == before && before != fixture.log_files(".idx"));
+    while let Some(delay) = fixture.worker.index_while_idle().unwrap() {
+        assert_eq!(delay, crate::limits::SEARCH_INDEX_IDLE_DELAY);
+    }
+    assert_eq!(fixture.log_files(".wrd"), fixture.log_files(".idx"));
+}

@@ -310,6 +310,10 @@ impl EntryIndex {
         self.groups.get(&group).map_or(LogIndex(1), |entries| entries.floor)
     }
 
+    pub(crate) fn last(&self, group: GroupId) -> LogIndex {
+        self.groups.get(&group).map_or(LogIndex(0), |it| LogIndex(it.first.0 + it.positions.len() as u64).previous())
+    }
+
     #[must_use]
     pub fn last_indexed(&self, group: GroupId) -> Option<LogIndex> {
         let entries = self.groups.get(&group)?;
