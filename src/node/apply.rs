@@ -132,7 +132,11 @@ impl Node {
 
     fn apply_commands(&mut self, index: LogIndex, payload: &[u8], iteration: &mut Iteration) -> Result<(), Error> {
         // Decode everything first: clients must never see the state of a partly applied entry.
-        let commands: Vec<_> = entry::parse_commands(payload)?.collect::<Result<_, _>>()?;
+        let parsed = entry::parse_commands(payload)?;
+        let mut commands = Vec::with_capacity(parsed.count_undecoded());
+        for command in parsed {
+            commands.push(command?);
+        }
         self.view.state.begin(index);
         commands.first().into_iter().for_each(|(stamp, _)| self.continuity.on_applied(index, stamp));
         for (part, (stamp, command)) in (0..).zip(commands) {

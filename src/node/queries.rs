@@ -157,7 +157,7 @@ impl Node {
 
     /// Completes the queries whose read index is applied, or all of them if the quorum is lost.
     pub(super) fn complete_ready_queries(&mut self) {
-        let lost = self.view.cannot_read_fresh();
+        let lost = !self.queries.confirmed.is_empty() && self.view.cannot_read_fresh();
         while let Some(first) = self.queries.confirmed.first_entry()
             && (lost || first.key().0 <= self.view.state.applied())
         {

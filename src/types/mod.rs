@@ -267,9 +267,28 @@ pub struct Usage {
 }
 
 /// The `id` of a server in the configuration, stored inline so that it is `Copy`.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct ServerId {
     bytes: [u8; limits::SERVER_ID_BYTES_MAX],
+}
+
+/// Compares like the text. The derived comparison would call `memcmp`, dozens of times per event loop iteration.
+impl Ord for ServerId {
+    #[inline]
+    fn cmp(&self, other: &ServerId) -> std::cmp::Ordering {
+        const _: () = assert!(limits::SERVER_ID_BYTES_MAX <= 16 + 8);
+        let words = |ServerId { bytes }: &ServerId| {
+            (bytes.first_chunk().copied().map(u128::from_be_bytes), bytes.last_chunk().copied().map(u64::from_be_bytes))
+        };
+        words(self).cmp(&words(other))
+    }
+}
+
+impl PartialOrd for ServerId {
+    #[inline]
+    fn partial_cmp(&self, other: &ServerId) -> Option<std::cmp::Ordering> {
+        Some(self.cmp(other))
+    }
 }
 
 impl ServerId {
@@ -475,5 +494,19 @@ impl<'de> Deserialize<'de> for Blob {
             }
         }
         deserializer.deserialize_bytes(Raw)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn server_ids_are_ordered_like_their_text() {
+        let texts = (0..limits::SERVER_ID_BYTES_MAX).flat_map(|n| ["-", "a", "z"].map(|last| "a".repeat(n) + last));
+        let texts: Vec<String> = texts.collect();
+        for (one, other) in texts.iter().flat_map(|one| texts.iter().map(move |other| (one, other))) {
+            assert_eq!(ServerId::new(one).unwrap().cmp(&ServerId::new(other).unwrap()), one.cmp(other));
+        }
     }
 }

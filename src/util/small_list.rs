@@ -138,7 +138,7 @@ impl<T> SmallQueue<T> {
         match self {
             SmallQueue::Inline(inline) if n > 0 => *inline = None,
             SmallQueue::Inline(_) => {}
-            SmallQueue::Many(all) => drop(all.drain(..n.min(all.len()))),
+            SmallQueue::Many(all) => (0..n.min(all.len())).for_each(|_| drop(all.pop_front())),
         }
     }
 

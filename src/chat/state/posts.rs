@@ -193,6 +193,9 @@ impl State {
         if let Some(mentions) = resolved {
             return Cow::Borrowed(mentions);
         }
+        if memchr::memchr(b'@', text.as_bytes()).is_none() {
+            return Cow::Owned(Mentions::default());
+        }
         let named = read_markers::mentioned_names(text).filter_map(|name| self.accounts.named(&name));
         let mut accounts: Vec<_> = named.map(|account| account.id).collect();
         accounts.sort_unstable();

@@ -92,6 +92,11 @@ pub struct Commands<'a> {
 }
 
 impl<'a> Commands<'a> {
+    /// Returns the number of commands that are left, without decoding them.
+    pub(crate) fn count_undecoded(mut self) -> usize {
+        std::iter::from_fn(|| self.split()).take(ENTRY_COMMANDS_MAX).count()
+    }
+
     /// Splits off the next command's stamp and bytes.
     fn split(&mut self) -> Option<(Stamp, &'a [u8])> {
         let length = self
