@@ -95,6 +95,17 @@ export default async function destinations() {
     await post("db", "renewed", { Priority: "5" });
     await until("the new subscription works", () => hashes.length === 2 && pushed(/^renewed$/));
 
+    // The browser cannot tell whether it or another device has removed it.
+    const [, number] = (await page.textContent("#destinations")).match(/This browser No\. (\d+)/);
+    await page.keyboard.press("Escape");
+    await mara.says(`/destination remove ${number}`);
+    await settings_show(/^(?!.*This browser)/s);
+    await page.reload();
+    await shows("#log", /only while this page is open: it was removed from your destinations/);
+    await settings_show(/^(?!.*This browser)/s);
+    await page.click("button:text('Turn on push')");
+    await settings_show(/This browser No\. \dNothing sent yet/);
+
     await mara.settings();
     await page.click("button:text('Log out')");
     await until("the browser has unsubscribed", () => page.evaluate(() => !localStorage.getItem("subscription")));

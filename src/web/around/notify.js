@@ -5,7 +5,7 @@ import { BASE } from "../base/site.js";
 import { always } from "../base/store.js";
 import { excerpt } from "../files/attachment.js";
 import { subject } from "../talk/alerts.js";
-import { sync_push } from "../talk/push.js";
+import { forget_destination, sync_push } from "../talk/push.js";
 
 /** A storm of alerts shows this many notifications in a burst. After that, each replaces the previous one. */
 const BURST = 5;
@@ -28,6 +28,7 @@ export async function follow_choice(chat) {
 export async function choose_notifications(chat, is_on) {
   always.set("notifies", is_on && (await Notification.requestPermission()) === "granted");
   offer(chat);
+  forget_destination();
   await follow_choice(chat);
 }
 

@@ -1,6 +1,6 @@
 // The checks that answer "will I be reached?". Each states what is known, its consequence, and a remedy.
 
-import { choose_notifications, follow_choice, is_possible, is_wanted } from "../around/notify.js";
+import { choose_notifications, is_possible, is_wanted } from "../around/notify.js";
 import { BASE } from "../base/site.js";
 import { push_problem, supports_push } from "../talk/push.js";
 import { show_certificate_steps } from "./certificate.js";
@@ -109,7 +109,7 @@ export function check_push(chat, listing, is_untrusted) {
   if (!is_wanted()) return off("", is_possible() ? { "Turn on push": () => choose_notifications(chat, true) } : {});
   const problem = push_problem() || own?.problem;
   if (problem || !own)
-    return off(problem ? `It fails, because ${problem}.` : "", { "Turn on push": () => follow_choice(chat) });
+    return off(problem ? `It fails, because ${problem}.` : "", { "Turn on push": () => choose_notifications(chat, true) });
   return { is_passed: true, title: "Push is on on this device", text: "You are also notified when SyncNet is closed." };
 }
 

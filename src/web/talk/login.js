@@ -1,6 +1,7 @@
 // Logs in as a guest or with an account, and logs out.
 
 import { always, random } from "../base/store.js";
+import { forget_destination } from "./push.js";
 
 /** @typedef {import("./chat.js").Chat} Chat */
 
@@ -37,6 +38,8 @@ export async function authenticate(chat, request) {
     if (login.code !== "wrong_password") response = login;
   }
   if (response.type === "refused") return response;
+  // The destination of an earlier login has ended with it.
+  forget_destination();
   if (chat.account) {
     // The browser still has the data of a suspended account.
     chat.forget_user({ key, name: request.name });

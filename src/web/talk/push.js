@@ -8,6 +8,8 @@ import { always } from "../base/store.js";
 /** A browser that cannot reach its push service may never answer. */
 const TIMEOUT_MS = 15_000;
 
+const REMOVED = "it was removed from your destinations";
+
 /** Why this browser has no subscription although it should, or an empty string. */
 let problem = "";
 
@@ -45,9 +47,18 @@ export async function unsubscribe() {
 }
 
 /**
+ * Lets the next `sync_push` add this browser although its destination was removed, after a login or at the user's request.
+ * @returns {void}
+ */
+export function forget_destination() {
+  const known = always.get("push", null);
+  if (known) always.set("push", { ...known, endpoint: null });
+}
+
+/**
  * @param {Chat} chat
  * @param {boolean} is_wanted
- * @returns {Promise<string | void>} The server's rejection, if any.
+ * @returns {Promise<string | void>} Why there is no destination, if there should be one.
  */
 async function reconcile(chat, is_wanted) {
   if (!is_wanted && !always.get("push", null)) return;
@@ -61,7 +72,7 @@ async function reconcile(chat, is_wanted) {
   const { pushManager } = await navigator.serviceWorker.ready;
   const subscription = await pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: push_key });
   const { endpoint } = subscription;
-  if (own && !own.expired && endpoint === known?.endpoint) return;
+  if (endpoint === known?.endpoint && !own?.expired) return own ? undefined : REMOVED;
   const [p256dh, auth] = [base64url(subscription.getKey("p256dh")), base64url(subscription.getKey("auth"))];
   const push = { endpoint, p256dh, auth, base_url: BASE.href, label: device_label() };
   const error = await chat.change({ type: "add_destination", destination: { push } });
