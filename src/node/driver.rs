@@ -12,7 +12,7 @@ use crate::consensus::{Cluster, ReplicaRole};
 use crate::limits;
 use crate::model::{AuthMode, CertificateStatus, ClusterHistory, KeyPins, Operation, Request};
 use crate::protocol::http::RejectedRequest;
-use crate::types::{AccountId, ConnId, FeatureLevel, Lamport, LogIndex, Now, Origin, RoomId, ServerId, Tick};
+use crate::types::{AccountId, ConnId, FeatureLevel, Lamport, LogIndex, Now, Origin, RoomId, ServerId, Span, Tick};
 use crate::util::rng::mix;
 
 impl Node {
@@ -56,6 +56,11 @@ impl Node {
     pub(crate) fn randomize_message_ids(&mut self, random: u64) {
         let (low, high) = limits::FIRST_LAMPORT_RANGE;
         self.view.first_lamport = Lamport(low + mix(random) % (high - low));
+    }
+
+    /// Records that an earlier process has reported an outage, which has lasted this long, but not its end.
+    pub(crate) fn resume_outage(&mut self, lasted: Span) {
+        self.delivery.resume_outage(self.view.now.tick, lasted);
     }
 
     /// Sets whether responses must be short.

@@ -29,7 +29,7 @@ use super::peers::addresses::AddressBook;
 use super::peers::datagrams::{DatagramRoute, HeartbeatSocket, reachable};
 use super::signals::Signals;
 use super::workers::certificates::Certificates;
-use super::workers::delivery::DeliveryWorkers;
+use super::workers::delivery::{DeliveryWorkers, OutageFile};
 use super::workers::files::FileWorker;
 use super::workers::hashing::HashWorker;
 use super::workers::logging::Logging;
@@ -46,7 +46,7 @@ use crate::storage::log::data_loss::WorstLoss;
 use crate::storage::log::disk::RealDisk;
 use crate::storage::log::threads;
 use crate::storage::maintenance::thread as maintenance_thread;
-use crate::types::ServerId;
+use crate::types::{ServerId, Span};
 
 impl Server {
     /// Starts a server with the configuration loaded from `path`. The server is listening when this returns. With
@@ -112,6 +112,10 @@ impl Server {
         let setup = Setup { config: Arc::clone(&config), me, directory, boot, recovered, state, replaced, seed };
         let mut node = prior.create_node(setup, clock.now())?;
         node.randomize_message_ids(seed);
+        let (outage, now_ms) = (OutageFile::new(dir.path()), clock.now().wall_ms);
+        if let Some(since_ms) = outage.read(now_ms) {
+            node.resume_outage(Span::from_ms(now_ms.saturating_sub(since_ms)));
+        }
         if loss.is_some() {
             node.record_data_loss();
         }
@@ -123,7 +127,7 @@ impl Server {
         let maintenance = maintenance_thread::spawn_recording(opened.keeper, notify.clone(), worst_loss.clone())
             .map_err(system_error("cannot spawn maintenance thread"))?;
         let secrets = SecretReloader::new(path, notify.clone());
-        let delivery = DeliveryWorkers::new(config.delivery(), notify.clone());
+        let delivery = DeliveryWorkers::new(config.delivery(), outage, notify.clone());
         let store = FileStore::new(RealDisk::new(dir.path()), config.log.segment_size);
         let files = FileWorker::spawn(store, notifier(&waker)).map_err(system_error("cannot spawn file thread"))?;
         let hashing =

@@ -258,8 +258,12 @@ fn servers_send_heartbeats_and_report_a_lost_quorum_and_its_return() {
     assert!(killed.elapsed() > Duration::from_secs(59), "{:?}", killed.elapsed());
     assert_eq!([&notice["type"], &notice["data"]["recipient"]], ["quorum_lost", "ops"]);
     assert_eq!(receiver.all().iter().filter(|it| it.body.contains("server1 of test is serving")).count(), 1);
+    wait_until("the notice is recorded", || cluster.path("server1/outage").exists());
+    cluster.kill("server1");
+    cluster.launch("server1");
     cluster.launch("server2");
     receiver.expect("server1 of test has a quorum again", 200);
+    wait_until("a restart would not repeat the notice", || !cluster.path("server1/outage").exists());
 }
 
 #[test]

@@ -24,7 +24,7 @@ use crate::consensus::ReplicaRole;
 use crate::limits;
 use crate::metrics::MetricsPage;
 use crate::model::{Condition, DeliveryError, DeliveryJob, DeliveryReport, DestinationId, Problem};
-use crate::types::{FeatureLevel, LogIndex, ServerId, Tick};
+use crate::types::{FeatureLevel, LogIndex, ServerId, Span, Tick};
 use address::{address_of, describe, service_of};
 use lane::Sources;
 use operator::OperatorNotices;
@@ -54,6 +54,10 @@ impl DeliveryService {
         let next = || if has_work { view.now.tick } else { self.next_pass(view) };
         let sending = (!view.state.destinations().is_empty() && may_send(view)).then(next);
         sending.into_iter().chain(self.recorder.deadline()).min()
+    }
+
+    pub fn resume_outage(&mut self, now: Tick, lasted: Span) {
+        self.operator.resume_outage(now, lasted);
     }
 
     fn next_pass(&self, view: &View) -> Tick {

@@ -8,7 +8,7 @@ use crate::model::{Address, DeliveryError, DeliveryJob, Notification, Problem, S
 use crate::node::context::Context;
 use crate::node::view::View;
 use crate::node::{Effect, LogLevel};
-use crate::types::Tick;
+use crate::types::{Span, Tick};
 
 /// Sends the latest notification for one endpoint. An earlier one that has not arrived is outdated.
 #[derive(Clone, Debug, Default)]
@@ -58,17 +58,25 @@ impl Channel {
 pub(super) struct OperatorNotices {
     /// Since when this server has had no quorum, and whether it has said so.
     outage: Option<(Tick, bool)>,
+    /// How long the outage had lasted before this process started.
+    earlier: Span,
     outages: Channel,
     heartbeat_at: Tick,
     heartbeats: Channel,
 }
 
 impl OperatorNotices {
+    pub fn resume_outage(&mut self, now: Tick, lasted: Span) {
+        (self.outage, self.earlier) = (Some((now, true)), lasted);
+    }
+
     pub fn advance(&mut self, cx: &mut Context<'_>, workers: &mut Workers) {
         let (now, me) = (cx.now.tick, cx.me);
         // A cluster that has never formed has had no quorum to lose.
         let is_lost = cx.cluster.formed() && (cx.cluster.leader().is_none() || !cx.quorum.can_commit());
-        let ended = self.outage.take_if(|_| !is_lost);
+        // An outage from before a restart ends only once this server knows the cluster's state.
+        let is_known = cx.cluster.formed() && !cx.is_replaying();
+        let ended = self.outage.take_if(|(_, is_reported)| !is_lost && (is_known || !*is_reported));
         self.outage = self.outage.or(is_lost.then_some((now, false)));
         let config = cx.config.delivery();
         if config.outage_endpoint.is_none() && config.heartbeat_endpoint.is_none() {
@@ -81,7 +89,8 @@ impl OperatorNotices {
         let config = cx.config.clone();
         let config = config.delivery();
         if let Some((since, true)) = ended {
-            self.outages.replace(cx, Subject::QuorumRestored(me, now.since(since).as_ms()));
+            let lasted_ms = now.since(since).as_ms() + std::mem::take(&mut self.earlier).as_ms();
+            self.outages.replace(cx, Subject::QuorumRestored(me, lasted_ms));
         }
         if let Some((since, is_reported @ false)) = &mut self.outage
             && config.outage_endpoint.is_some()

@@ -1,6 +1,7 @@
 //! The threads that send push messages and webhooks. They are spawned on demand, and the node limits how many are busy.
 
 mod client;
+mod outage_file;
 #[cfg(test)]
 mod sample;
 mod web_push;
@@ -16,6 +17,7 @@ use crate::config::{DeliveryConfig, Endpoint};
 use crate::limits;
 use crate::model::{Address, DeliveryError, DeliveryJob, DeliveryReport, Notification};
 use client::{Client, Post};
+pub(in crate::server) use outage_file::OutageFile;
 
 /// Besides the jobs for destinations, the node has at most two for the operator, and one for the key.
 const JOBS_MAX: usize = limits::DELIVERY_WORKERS_MAX + 8;
@@ -26,6 +28,7 @@ type Task = (DeliveryJob, Arc<Client>, u64);
 /// The event loop's handle to the threads.
 pub(in crate::server) struct DeliveryWorkers {
     client: Arc<Client>,
+    outage: OutageFile,
     tasks: (Sender<Task>, Receiver<Task>),
     reports: (Sender<Option<DeliveryReport>>, Receiver<Option<DeliveryReport>>),
     notify: Arc<dyn Fn() + Send + Sync>,
@@ -35,9 +38,17 @@ pub(in crate::server) struct DeliveryWorkers {
 
 impl DeliveryWorkers {
     /// `notify` is called whenever a report is ready.
-    pub fn new(config: &DeliveryConfig, notify: Arc<dyn Fn() + Send + Sync>) -> DeliveryWorkers {
+    pub fn new(config: &DeliveryConfig, outage: OutageFile, notify: Arc<dyn Fn() + Send + Sync>) -> DeliveryWorkers {
         let client = Arc::new(Client::new(config.clone()));
-        DeliveryWorkers { client, tasks: bounded(JOBS_MAX), reports: bounded(JOBS_MAX), notify, threads: 0, busy: 0 }
+        DeliveryWorkers {
+            client,
+            outage,
+            tasks: bounded(JOBS_MAX),
+            reports: bounded(JOBS_MAX),
+            notify,
+            threads: 0,
+            busy: 0,
+        }
     }
 
     pub fn set_config(&mut self, config: &DeliveryConfig) {
@@ -62,9 +73,10 @@ impl DeliveryWorkers {
 
     fn spawn(&mut self) -> std::io::Result<()> {
         let (tasks, reports, notify) = (self.tasks.1.clone(), self.reports.0.clone(), Arc::clone(&self.notify));
+        let outage = self.outage.clone();
         thread::Builder::new().name("delivery".to_string()).spawn(move || {
             for (job, client, now_ms) in tasks {
-                if reports.send(run(job, &client, now_ms)).is_err() {
+                if reports.send(run(job, &client, &outage, now_ms)).is_err() {
                     return;
                 }
                 notify();
@@ -86,7 +98,7 @@ impl DeliveryWorkers {
     }
 }
 
-fn run(job: DeliveryJob, client: &Client, now_ms: u64) -> Option<DeliveryReport> {
+fn run(job: DeliveryJob, client: &Client, outage: &OutageFile, now_ms: u64) -> Option<DeliveryReport> {
     match job {
         DeliveryJob::GenerateKey => web_push::generate_key(&SystemRandom::new())
             .inspect_err(|_| log::error!("cannot generate the key for Web Push: no random numbers"))
@@ -95,7 +107,7 @@ fn run(job: DeliveryJob, client: &Client, now_ms: u64) -> Option<DeliveryReport>
         DeliveryJob::Send(ticket, send) => {
             let (address, notification) = &*send;
             let post = build(&client.config, address, notification, now_ms / 1000);
-            Some(DeliveryReport::Sent(ticket, post.and_then(|post| client.send(post))))
+            Some(DeliveryReport::Sent(ticket, outage.track(notification, || client.send(post?))))
         }
     }
 }
