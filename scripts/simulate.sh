@@ -14,7 +14,7 @@ cd "$(dirname "$(readlink -f "$0")")/.."
 usage="usage: scripts/simulate.sh [--mix standard|swarm|authorization|alerts|membership|files|file-access|homes|health|erasure|integrations|aging|delivery|both] [--seeds N] [--from SEED] [--jobs N] | --shrink SEED --mix MIX"
 mix=both
 seeds=1000
-from=1
+from=1000000000000 # FIRST_BATCHING_SEED
 shrink=
 jobs=$(nproc 2>/dev/null || echo 1)
 while [ $# -gt 0 ]; do

@@ -58,6 +58,10 @@ pub fn randomize_message_ids(node: &mut Node, random: u64) {
     node.randomize_message_ids(random);
 }
 
+pub fn enable_batching(node: &mut Node) {
+    node.enable_batching();
+}
+
 pub fn set_disk_full(node: &mut Node, is_full: bool) {
     node.set_disk_full(is_full);
 }

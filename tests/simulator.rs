@@ -14,7 +14,7 @@ use std::time::Instant;
 
 use sim::clock::{Clock, NOMINAL_RATE};
 use sim::coverage_minimums::minimums;
-use sim::mixes::Mix;
+use sim::mixes::{FIRST_BATCHING_SEED, Mix};
 use sim::run::{Case, Failure, Summary, run_many};
 use sim::sabotage::Sabotage;
 use sim::shrink;
@@ -83,7 +83,7 @@ fn commit_seeds() -> Vec<u64> {
     let Some(first) = commit.get(..8).and_then(|head| u64::from_str_radix(head, 16).ok()) else {
         return Vec::new();
     };
-    (0..COMMIT_SEEDS).map(|n| (first << 8) + n).collect()
+    (0..COMMIT_SEEDS).map(|n| FIRST_BATCHING_SEED + (first << 8) + n).collect()
 }
 
 /// Runs `count` seeds of a mix and prints their coverage. Panics if a seed fails or coverage is too low.
@@ -111,10 +111,12 @@ fn assert_seeds_pass(mix: Mix, from: u64, count: u64, threads: usize, failures_m
     assert!(missing.is_empty(), "{count} seeds of the {} mix missed coverage minimums: {missing:#?}", mix.name());
 }
 
-/// Runs a mix's fixed seeds. A short run has a tenth of them, which is too few for coverage minimums.
+/// Runs a mix's fixed seeds, and half as many with batching. A short run has a tenth of them, which is too few for
+/// coverage minimums.
 fn assert_fixed_seeds_pass(mix: Mix, count: u64, failures_max: usize) {
     let count = if is_full() { count } else { scaled(count / 2) };
     assert_seeds_pass(mix, 1, count, 1, failures_max);
+    assert_seeds_pass(mix, FIRST_BATCHING_SEED, count.div_ceil(2), 1, failures_max);
 }
 
 #[test]

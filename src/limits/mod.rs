@@ -363,6 +363,13 @@ pub const CORRUPT_RANGES_MAX: usize = 64;
 /// Maximum corrupt ranges that an offline check reports individually, at about 200 bytes of memory each. The rest are
 /// only counted.
 pub const OFFLINE_CORRUPT_RANGES_MAX: usize = 10_000;
+/// How long after a group of commands the leader may hold the next ones, so that they share a sync. It is the most latency
+/// that this adds, apart from the poll timeout's rounding to a millisecond.
+pub(crate) const GROUP_COMMIT_WINDOW: Span = Span::from_ms(2);
+/// Bytes of commands that are worth a sync of their own. Waiting for more would leave the CPUs idle during the sync.
+pub(crate) const GROUP_COMMIT_BYTES: usize = 48 * 1024;
+/// The longest that iterations which only replicate posts defer other work, such as a notification or a health report.
+pub(crate) const HOUSEKEEPING_INTERVAL: Span = Span::from_ms(5);
 /// Idle time after which the log writer seals the records that it has synced.
 pub const SEAL_AFTER: Span = Span::from_ms(50);
 /// The operating system's minimum unit of file I/O, or a multiple of it.
@@ -393,6 +400,12 @@ pub const CHECKPOINTS_RETAINED_MIN: usize = 8;
 pub const CHECKPOINTS_RETAINED_MAX: usize = 64;
 /// Checkpoints count as small while their total size is at most the log size divided by this value.
 pub const CHECKPOINTS_LOG_DIVISOR: u64 = 16;
+/// A burst has at least `BURST_COMMANDS_MIN` commands in every window, which is 20,000 per second.
+pub(crate) const BURST_WINDOW: Span = Span::from_ms(100);
+pub(crate) const BURST_COMMANDS_MIN: u64 = 2_000;
+/// How many checkpoints a burst may merge into one. A restart after a crash applies that many times `checkpoint_every`
+/// commands again, which by default takes about a second.
+pub(crate) const BURST_CHECKPOINTS_MAX: u64 = 10;
 /// Maximum jobs queued for the maintenance worker.
 pub const MAINTENANCE_JOBS_MAX: usize = 64;
 /// Duration of a full scrub. Short enough to find corruption while peers still have the same data.

@@ -20,7 +20,9 @@ use crate::chat::{LeaderHomeCommand, OperationStatus, Reply};
 use crate::consensus::ReplicaRole;
 use crate::consensus::message::{Entry, EntryKind};
 use crate::limits;
-use crate::model::{Ack, Amendment, Name, Operation, Outcome, PersonalChange, Response, RoomEvent, RoomRole};
+use crate::model::{
+    Ack, Amendment, Name, Operation, Outcome, PersonalChange, Response, RoomEvent, RoomRole, SequencedOperation,
+};
 use crate::protocol::Codec;
 use crate::protocol::wire::{Error, entry};
 use crate::storage::log::{EventRef, FoundEvent, ReadFrom, ReadRequest};
@@ -99,6 +101,7 @@ impl Node {
         match entry.kind {
             EntryKind::Noop | EntryKind::Members => {
                 self.view.state.skip(index);
+                self.housekeeping.request();
                 iteration.applied += 1;
             }
             EntryKind::Command => {
@@ -110,6 +113,7 @@ impl Node {
                     );
                     self.output.log_event(LogLevel::Error, text.clone());
                     self.view.halted = Some(text);
+                    self.housekeeping.request();
                     return;
                 }
             }
@@ -124,7 +128,9 @@ impl Node {
         // If only the log restricts access, a restart must not pass through the states before that.
         let is_restricted = self.view.state.auth() > auth.max(self.view.file.chat.auth) && !self.view.follows_files();
         let is_boundary = matches!(step, Some(RetentionCommand::Roll | RetentionCommand::Checkpoint));
-        let is_due = self.maintenance.is_due(iteration.applied - before, self.view.config.log.checkpoint_every);
+        let every = self.view.config.log.checkpoint_every;
+        let is_due = self.maintenance.is_due(self.view.now.tick, iteration.applied - before, every);
+        self.maintenance.bursts.is_urgent |= is_restricted || is_boundary;
         if is_due || is_restricted || is_boundary {
             self.maintenance.checkpoint_due(index, self.view.state.digest(), is_boundary);
         }
@@ -139,8 +145,11 @@ impl Node {
         }
         self.view.state.begin(index);
         commands.first().into_iter().for_each(|(stamp, _)| self.continuity.on_applied(index, stamp));
-        for (part, (stamp, command)) in (0..).zip(commands) {
-            self.apply_command((index, Part(part)), &stamp, &command, iteration);
+        for (part, (stamp, command)) in (0..).zip(&commands) {
+            if !matches!(command, Command::Act(SequencedOperation { act: Operation::Post { .. }, .. })) {
+                self.housekeeping.request();
+            }
+            self.apply_command((index, Part(part)), stamp, command, iteration);
             iteration.applied += 1;
         }
         Ok(())

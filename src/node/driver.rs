@@ -58,6 +58,12 @@ impl Node {
         self.view.first_lamport = Lamport(low + mix(random) % (high - low));
     }
 
+    /// Turns on group commit, and defers housekeeping and checkpoints. The caller's clock must then advance for the node to
+    /// make progress, which programs written against a release may not expect.
+    pub(crate) fn enable_batching(&mut self) {
+        (self.view.is_batching, self.housekeeping.may_defer) = (true, true);
+    }
+
     /// Records that an earlier process has reported an outage, which has lasted this long, but not its end.
     pub(crate) fn resume_outage(&mut self, lasted: Span) {
         self.delivery.resume_outage(self.view.now.tick, lasted);
@@ -70,7 +76,10 @@ impl Node {
 
     /// Sets whether the log writer is waiting for disk space.
     pub(crate) fn set_disk_full(&mut self, is_full: bool) {
-        self.dirty |= std::mem::replace(&mut self.appender.is_disk_full, is_full) != is_full;
+        if std::mem::replace(&mut self.appender.is_disk_full, is_full) != is_full {
+            self.dirty = true;
+            self.housekeeping.request();
+        }
     }
 
     /// Returns the extra cost to charge to the rate limit.
@@ -138,6 +147,7 @@ impl Node {
     pub(crate) fn on_join_event(&mut self, now: Now, event: JoinEvent) {
         self.clocks.set_time(&mut self.view, now);
         self.dirty = true;
+        self.housekeeping.request();
         match event {
             JoinEvent::Accepted(told, auth) => {
                 let index = told.0;

@@ -3,12 +3,14 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use super::bursts::Bursts;
 use super::context::{Context, context};
 use super::output::PendingRead;
 use super::retention::erasure::ErasureSchedule;
 use super::retention::policy::AgePolicy;
 use super::{Effect, LogLevel, Node};
 use crate::chat::State;
+use crate::config::Retention;
 use crate::consensus::message::{CheckpointId, Entry, Hole};
 use crate::limits;
 use crate::model::{Problem, Severity};
@@ -39,6 +41,7 @@ struct DueCheckpoint {
 pub(super) struct MaintenanceState {
     /// Commands applied since the last checkpoint was due.
     commands: u64,
+    pub bursts: Bursts,
     /// The checkpoints to create, oldest first. At most `limits::CHECKPOINTS_DUE_MAX`.
     due: VecDeque<DueCheckpoint>,
     /// Set when only one checkpoint exists and the log no longer starts at entry 1. A second checkpoint is then created
@@ -93,8 +96,10 @@ impl MaintenanceState {
 
     /// Counts the commands of an applied entry, and returns whether a checkpoint is due at that entry. `every` is the
     /// number of commands between checkpoints. An entry without commands counts as one.
-    pub fn is_due(&mut self, commands: usize, every: u64) -> bool {
+    pub fn is_due(&mut self, now: Tick, commands: usize, every: u64) -> bool {
         self.commands += commands as u64;
+        self.bursts.record_commands(now, commands as u64);
+        self.bursts.is_urgent |= self.needs_spare_checkpoint;
         let is_time = self.commands >= every;
         if is_time {
             self.commands = 0;
@@ -150,10 +155,15 @@ impl MaintenanceState {
 impl Node {
     /// Issues the maintenance jobs that became due in this iteration.
     pub(super) fn issue_maintenance_jobs(&mut self) {
+        let log = &self.view.config.log;
+        // A size limit is enforced at checkpoints.
+        let may_wait = self.view.is_batching && !matches!(log.retention, Retention::Size(_));
         if !self.maintenance.is_checkpointing
+            && !(may_wait && self.maintenance.bursts.postpones(self.view.now.tick, log.checkpoint_every))
             && let Some(DueCheckpoint { index, digest, .. }) = self.maintenance.due.pop_front()
         {
             self.maintenance.is_checkpointing = true;
+            self.maintenance.bursts.record_checkpoint(!self.maintenance.due.is_empty());
             self.output.emit(Effect::Keep(MaintenanceJob::Make { index, digest }));
         }
         // Nothing is removed until a majority has confirmed the same state at that index or later.

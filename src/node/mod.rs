@@ -12,14 +12,14 @@
 //! Suggested reading order:
 //!
 //! - `interface`, `driver`: inputs and effects, and the other calls of the event loop.
-//! - This file: one iteration.
+//! - This file: one iteration. `housekeeping`: the part of it that can be deferred.
 //! - `view`, `output`, `context`: what features share. `view` has authentication and authorization.
 //! - `connections`, `sessions`: per-client state.
 //! - `requests`, `queries`, `commands`, `recalls`: client requests.
-//! - `proposer`: what the leader adds.
+//! - `proposer`, `group_commit`: what the leader adds, and when.
 //! - `apply`: from a committed entry to acknowledgements and room events.
 //! - [`fanout`]: delivery to subscribers.
-//! - `maintenance`: checkpoints and corruption.
+//! - `maintenance`, `bursts`: checkpoints and corruption.
 //!
 //! The features:
 //!
@@ -44,6 +44,7 @@ mod apply_progress;
 mod auth_mode;
 mod availability;
 mod backup;
+mod bursts;
 mod clocks;
 mod command_metadata;
 mod commands;
@@ -60,9 +61,11 @@ pub mod fanout;
 mod feature_levels;
 mod files;
 mod fresh_query;
+mod group_commit;
 mod health;
 mod history;
 mod homes;
+mod housekeeping;
 mod inbox;
 mod interface;
 mod joining;
@@ -108,7 +111,7 @@ use std::sync::Arc;
 use crate::consensus::message::{ClusterMessage, Datagram, Record};
 use crate::consensus::{Cluster, ClusterOutput, JoinPlan, ReplicaIdentity, ReplicaRole};
 use crate::limits;
-use crate::model::{Ack, AuthMode, ErrorCode, Membership, Response, SequencedOperation, StopAt};
+use crate::model::{Ack, AuthMode, ErrorCode, Membership, Operation, Response, SequencedOperation, StopAt};
 use crate::protocol::wire::peer::{OBSOLETE_SINCE, PeerMessage};
 use crate::storage::log::{EventRef, LinkResult, ReadRequest, ReadResponse};
 use crate::types::{ConnId, FeatureLevel, GroupId, LogIndex, Now, ServerId, Tick};
@@ -144,6 +147,7 @@ pub struct Node {
     health: health::HealthMonitor,
     history: history::HistoryRecorder,
     homes: homes::HomeService,
+    housekeeping: housekeeping::Housekeeping,
     inboxes: inbox::Inboxes,
     joining: joining::JoinMonitor,
     maintenance: maintenance::MaintenanceState,
@@ -213,6 +217,7 @@ impl Node {
             health: health::HealthMonitor::default(),
             history: history::HistoryRecorder::default(),
             homes: homes::HomeService::default(),
+            housekeeping: housekeeping::Housekeeping::default(),
             inboxes: inbox::Inboxes::default(),
             joining: joining::JoinMonitor::default(),
             maintenance: maintenance::MaintenanceState::default(),
@@ -237,6 +242,7 @@ impl Node {
     pub fn step(&mut self, now: Now, input: Input) {
         self.clocks.set_time(&mut self.view, now);
         self.dirty = true;
+        self.housekeeping.on_input(&input);
         match input {
             Input::ClientCame(conn, codec, origin) => self.on_client_connected(conn, Some(codec), origin),
             Input::SecretProved(conn) => self.on_secret_proved(conn),
@@ -299,6 +305,9 @@ impl Node {
     pub fn submit_operation(&mut self, now: Now, conn: ConnId, operation: SequencedOperation<'_>, bytes: &[u8]) {
         self.clocks.set_time(&mut self.view, now);
         self.dirty = true;
+        if !matches!(operation.act, Operation::Post { .. }) {
+            self.housekeeping.request();
+        }
         self.handle_operation(conn, operation, bytes);
     }
 
@@ -317,6 +326,11 @@ impl Node {
         if self.dirty || self.output.has_effects() || self.view.apply_progress.has_more() {
             return Some(self.view.now.tick);
         }
+        let features = self.housekeeping.deadline().or_else(|| self.feature_deadline());
+        [self.view.cluster.deadline(), self.output.proposer.group_deadline(), features].into_iter().flatten().min()
+    }
+
+    fn feature_deadline(&self) -> Option<Tick> {
         let notice =
             self.view.unavailable_since.filter(|_| self.announced.1).map(|since| since.after(limits::NO_QUORUM_NOTICE));
         let stuck = self
@@ -332,7 +346,6 @@ impl Node {
             .filter(|_| self.view.cluster.can_propose());
         let touch = (self.view.connections.sessions().next().is_some()).then_some(self.touch_at);
         let all = [
-            self.view.cluster.deadline(),
             self.view.connections.deadline(),
             proposer_deadline,
             stuck,
@@ -403,6 +416,9 @@ impl Node {
 
     fn on_timer(&mut self) {
         let now = self.view.now;
+        if !self.housekeeping.start_timers(now.tick, self.view.cluster.deadline()) {
+            return;
+        }
         self.view.cluster.run_timers(now);
         self.retry_queries();
         for ((conn, room), (id, from)) in self.continuity.take_due_subscriptions(now.tick) {
@@ -426,32 +442,35 @@ impl Node {
         let mut iteration = Iteration::default();
         self.clocks.refresh(&mut self.view);
         loop {
-            self.homes.advance(context!(self));
+            let is_full = self.housekeeping.is_requested();
+            if is_full || self.view.state.homes().is_on() {
+                self.homes.advance(context!(self));
+            }
             self.output.route_commands(&self.view);
-            let mut quiet = !self.output.proposer.propose_pending(&mut self.view);
-            quiet &= !self.members.advance(context!(self), &mut self.files);
-            quiet &= !self.files.propose_decision(context!(self));
-            quiet &= !self.homes.propose_setup(context!(self));
+            let mut quiet = !self.output.proposer.propose_pending(&mut self.view, is_full);
+            if is_full {
+                quiet &= !self.members.advance(context!(self), &mut self.files);
+                quiet &= !self.files.propose_decision(context!(self));
+                quiet &= !self.homes.propose_setup(context!(self));
+            }
             while let Some(output) = self.view.cluster.poll() {
                 quiet = false;
+                self.housekeeping.on_cluster_output(&output);
                 self.on_cluster_output(output, &mut records, &mut iteration);
             }
             quiet &= !self.apply(&mut iteration);
-            self.follow_recorded_settings();
+            if self.housekeeping.is_requested() {
+                self.follow_recorded_settings();
+            }
             if quiet {
                 break;
             }
         }
-        self.update_quorum();
-        self.enforce_access();
+        let is_full = self.housekeeping.is_requested();
         self.output.counters.update(self.view.now.tick, &self.view.cluster);
-        self.clocks.update(context!(self));
-        self.history.update(context!(self));
-        self.health.update(context!(self));
-        self.settings.update(context!(self));
-        self.presence.send_changes(context!(self));
-        self.announce_leader();
-        self.watchers.notify(context!(self));
+        if is_full {
+            self.update_status();
+        }
         self.append(records, iteration.refs.len());
         if !iteration.refs.is_empty() {
             self.output.emit(Effect::Index(std::mem::take(&mut iteration.refs)));
@@ -461,24 +480,49 @@ impl Node {
         }
         // Some queries read the log, whose reader must know this iteration's events and trim first.
         self.complete_ready_queries();
-        self.issue_maintenance_jobs();
-        self.backups.issue_reads(context!(self), &mut self.maintenance);
+        if is_full {
+            self.issue_maintenance_jobs();
+            self.backups.issue_reads(context!(self), &mut self.maintenance);
+        }
         self.output.emit_all(iteration.deferred);
-        self.continuity.advance(context!(self));
-        self.files.advance(context!(self));
-        self.recalls.advance(context!(self));
-        self.delivery.advance(context!(self), &mut self.inboxes, &self.presence);
-        let has_waiting_inboxes = self.inboxes.advance(context!(self), &mut self.watchers);
+        let has_work = is_full && self.advance_features();
         while let Some((&conn, _)) = self.acks.first_key_value() {
             self.send_acks(conn);
         }
         self.deliver();
         // Handling a response may have queued another command.
-        self.dirty = self.output.has_commands() || has_waiting_inboxes || self.members.has_work();
+        self.dirty = self.output.has_commands() || has_work;
+        if !is_full {
+            self.housekeeping.record_skipped();
+        } else if !self.dirty {
+            self.housekeeping.record_done(self.feature_deadline());
+        }
         if self.view.stopping && !self.stopped && self.view.cluster.stopped(self.view.now) {
             self.stopped = true;
             self.output.emit(Effect::Stopped);
         }
+    }
+
+    /// Updates what this server believes about itself and the cluster, and announces the changes.
+    fn update_status(&mut self) {
+        self.update_quorum();
+        self.enforce_access();
+        self.clocks.update(context!(self));
+        self.history.update(context!(self));
+        self.health.update(context!(self));
+        self.settings.update(context!(self));
+        self.presence.send_changes(context!(self));
+        self.announce_leader();
+        self.watchers.notify(context!(self));
+    }
+
+    /// Returns whether a feature needs another iteration.
+    fn advance_features(&mut self) -> bool {
+        self.continuity.advance(context!(self));
+        self.files.advance(context!(self));
+        self.recalls.advance(context!(self));
+        self.delivery.advance(context!(self), &mut self.inboxes, &self.presence);
+        self.inboxes.advance(context!(self), &mut self.watchers) || self.members.has_work()
     }
 
     fn update_quorum(&mut self) {

@@ -7,6 +7,7 @@ use std::collections::VecDeque;
 
 use super::command_metadata::CommandMetadata;
 use super::feature_levels::ACCOUNTS_LEVEL;
+use super::group_commit::GroupCommit;
 use super::retention::leader::{due_steps, next_step};
 use super::retention::policy::AgePolicy;
 use super::view::View;
@@ -34,6 +35,7 @@ pub(super) struct Proposer {
     queued_bytes: usize,
     /// A scratch buffer for payloads that are stamped but not yet proposed. It is empty outside `propose_pending`.
     stamped: BlobBuilder,
+    group: GroupCommit,
 }
 
 /// The size of the most recently stamped entry, to which more commands can still be added.
@@ -117,9 +119,11 @@ impl Proposer {
         *self = Proposer::default();
     }
 
-    /// Proposes as many commands as possible, batched into entries, and then the leader's own. Returns whether anything
-    /// was proposed.
-    pub fn propose_pending(&mut self, view: &mut View) -> bool {
+    /// Proposes as many commands as possible, batched into entries, and then with `includes_own` the leader's own. Returns
+    /// whether anything was proposed.
+    pub fn propose_pending(&mut self, view: &mut View, includes_own: bool) -> bool {
+        let queued = (self.queue.len(), self.queued_bytes);
+        let waits = view.is_batching && self.group.waits(view.now.tick, view.cluster.commit(), queued);
         let (now, config, cluster, state) = (view.now, &view.config, &mut view.cluster, &view.state);
         let start = cluster.term_start();
         if start == LogIndex(0) || state.applied() < start {
@@ -157,6 +161,7 @@ impl Proposer {
         let mut open = OpenEntry::default();
         let bytes_max = entry_bytes_max(config);
         while used < capacity
+            && !waits
             && !stamper.awaits_time_reset
             && let Some((bytes, metadata)) = self.queue.pop_front()
         {
@@ -185,11 +190,12 @@ impl Proposer {
             for payload in self.stamped.take() {
                 cluster.propose(now, EntryKind::Command, payload);
             }
+            self.group.record_group(now.tick, cluster.last().index, queued.0 - self.queue.len());
             if stamper.awaits_time_reset {
                 stamper.proposed = cluster.last().index;
             }
         }
-        if cluster.can_propose() && state.applied() >= stamper.proposed {
+        if includes_own && cluster.can_propose() && state.applied() >= stamper.proposed {
             stamper.advance_age(now.tick);
             for command in due_commands(view, stamper.stamp.age_ms) {
                 stamper.propose(now, &mut view.cluster, &command);
@@ -216,6 +222,11 @@ impl Proposer {
     /// Returns whether all leader-only commands that this leader has proposed are applied.
     pub fn is_settled(&self, state: &State) -> bool {
         self.stamper.as_ref().is_none_or(|stamper| state.applied() >= stamper.proposed)
+    }
+
+    /// Returns when the queued commands stop waiting for a larger group.
+    pub fn group_deadline(&self) -> Option<Tick> {
+        self.group.deadline()
     }
 
     /// Returns when the deferred commands are due, or else the next leader-only command.

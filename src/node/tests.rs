@@ -1,6 +1,7 @@
 //! Tests of a single node. Most cover how the leader manages its log, including retention and delivery to subscribers.
 
 mod backup;
+mod batching;
 mod continuity;
 mod fairness;
 mod inbox;

@@ -112,6 +112,7 @@ impl Server {
         let setup = Setup { config: Arc::clone(&config), me, directory, boot, recovered, state, replaced, seed };
         let mut node = prior.create_node(setup, clock.now())?;
         node.randomize_message_ids(seed);
+        node.enable_batching();
         let (outage, now_ms) = (OutageFile::new(dir.path()), clock.now().wall_ms);
         if let Some(since_ms) = outage.read(now_ms) {
             node.resume_outage(Span::from_ms(now_ms.saturating_sub(since_ms)));

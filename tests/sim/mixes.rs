@@ -29,6 +29,10 @@ use super::plan::{CORRUPTION_FAULTS, Delay, FAULTS, Fault, MORE_FAULTS, Plan, SE
 pub const STANDARD_SPAN: Span = Span::from_ms(60_000);
 /// The time between faults in the standard mix, in microseconds.
 const STANDARD_FAULT_EVERY: u64 = 5_000_000;
+/// From this seed on, servers use group commit and defer their housekeeping, as `syncnetd` does. Lower seeds run the node as
+/// the library creates it, and keep the timing that makes the regression seeds find their bugs.
+pub const FIRST_BATCHING_SEED: u64 = 1_000_000_000_000;
+
 /// The minimum number of client operations per seed in the standard mix.
 pub const STANDARD_OPERATIONS_MIN: u64 = 500;
 
@@ -261,7 +265,7 @@ fn files(seed: u64) -> Plan {
 fn homes(seed: u64) -> Plan {
     let mut rng = Rng::new(seed ^ 0x40E5_91A9);
     let mut plan = match seed % 8 {
-        0 => files(seed / 8),
+        0 => files(seed / 8 + seed / FIRST_BATCHING_SEED * FIRST_BATCHING_SEED),
         1 | 2 => membership(seed),
         3 | 4 => extend_swarm(Plan::draw(seed)),
         _ => Plan { fault_interval: Delay::new(200_000, 4_000_000), ..standard(seed) },

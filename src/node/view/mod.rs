@@ -56,6 +56,8 @@ pub(super) struct View {
     pub stopping: bool,
     /// The Lamport time after which this server starts, if it is the first to lead a new cluster.
     pub first_lamport: Lamport,
+    /// Whether commands wait for a group commit, and checkpoints for the end of a burst.
+    pub is_batching: bool,
 }
 
 impl View {
@@ -81,6 +83,7 @@ impl View {
             quorum: QuorumStatus::default(),
             halted: None,
             stopping: false,
+            is_batching: false,
             first_lamport: Lamport(0),
         }
     }
