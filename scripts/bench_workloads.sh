@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 #
-# Measures common workloads with a temporary cluster of three servers on this machine.
+# Measures common workloads with a temporary, closed TLS cluster of three servers on this machine.
 #
 #   scripts/bench_workloads.sh [--runs N] [--seconds N]
 #
@@ -21,7 +21,7 @@ measure() {
     local run
     rm -f "$work/results"
     for ((run = 0; run < runs; run++)); do
-        start_all
+        start_closed
         await_preferred_leader
         bench "${@:2}" | jq -r "$1" >>"$work/results"
         discard_servers
@@ -36,7 +36,7 @@ workload() {
 }
 
 setup_cluster workloads 3
-write_configuration workloads </dev/null
+write_closed_configuration workloads </dev/null
 export XDG_CONFIG_HOME=$work/home XDG_STATE_HOME=$work/home
 leader=(-s "127.0.0.1:$((base + 3))") follower=(-s "127.0.0.1:$((base + 1))")
 
@@ -46,6 +46,7 @@ workload "1 in flight, at a follower" publish "${follower[@]}" --connections 1 -
 workload "1,024 in flight, at the leader" publish "${leader[@]}" --connections 64 --in-flight 1024
 workload "1,024 in flight, at a follower" publish "${follower[@]}" --connections 64 --in-flight 1024
 workload "1,024 in flight, at the leader, in 10,000 rooms" publish "${leader[@]}" --connections 64 --in-flight 1024 --rooms 10000
+seconds=$((seconds * 8)) workload "1,024 in flight, at the leader, 8 times as long" publish "${leader[@]}" --connections 64 --in-flight 1024
 workload "Deliveries to 10,000 readers on three servers" fanout --readers 10000
 for fault in killed frozen; do
     option=--hang
@@ -53,12 +54,3 @@ for fault in killed frozen; do
     SYNCNET_SERVERS='' bench failover --runs $((runs * 3)) $option |
         jq -r --arg fault $fault '"Longest pause, leader \($fault): median \(.gap_median_ms) ms, worst \(.gap_worst_ms) ms"'
 done
-
-"$bin/syncnetctl" cert --config "$work/cluster.toml" --out "$work/tls" >/dev/null
-write_configuration workloads <<TOML
-[tls]
-certificate_file = "tls/server.crt"
-key_file = "tls/server.key"
-TOML
-measure '[.servers[].bytes_per_connection // 0] | max / 1024' idle "${leader[@]}" --connections 5000 --seconds 1 --tls "$work/tls/ca.crt"
-printf '%-48s %9.2f KiB\n' "Memory per idle TLS connection" "$(median results)"

@@ -9,7 +9,7 @@
 root=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.." && pwd -P)
 bin=${SYNCNET_BIN:-$root/target/release}
 
-work='' base=0 servers=0 keep=''
+work='' base=0 servers=0 keep='' daemon=''
 ids=() addresses=() background_pids=() pipe_fds=() failures=()
 declare -A pid_of=()
 
@@ -138,6 +138,29 @@ TOML
     } >"$work/cluster.toml"
 }
 
+# write_closed_configuration NAME: like write_configuration, for a cluster such as `syncnetctl init` creates: closed, with
+# TLS and encrypted links. Start it with start_closed.
+write_closed_configuration() {
+    {
+        cat
+        printf '[chat]\nauth = "closed"\n[tls]\ncertificate_file = "tls/server.crt"\nkey_file = "tls/server.key"\n'
+    } | write_configuration "$1"
+    sed -i '/^name = /a secret_file = "cluster.secret"' "$work/cluster.toml"
+    [[ -e $work/cluster.secret ]] || "$bin/syncnetctl" secret "$work/cluster.secret" >/dev/null
+    [[ -e $work/tls ]] || "$bin/syncnetctl" cert --config "$work/cluster.toml" >/dev/null
+}
+
+# Starts a new closed cluster, and logs in as its user `bench`. The login is kept in the directory `home`.
+start_closed() {
+    start_all
+    export XDG_CONFIG_HOME=$work/home XDG_STATE_HOME=$work/home
+    echo 'correct horse battery' >"$work/password"
+    {
+        "$bin/syncnetctl" user add bench --config "$work/cluster.toml" --password-file "$work/password" &&
+            "$bin/syncnet" login bench --tls "$work/tls/ca.crt" --password-file "$work/password"
+    } >>"$work/login.log" 2>&1 || die "cannot log in"
+}
+
 # exec_without_pipes COMMAND…: closes the descriptors in `pipe_fds` and executes the command. The reader of a pipe sees
 # EOF only after every copy of the write end is closed.
 exec_without_pipes() {
@@ -146,9 +169,9 @@ exec_without_pipes() {
     exec "$@"
 }
 
-# start ID: starts a server, appending to its log file.
+# start ID: starts a server, appending to its log file. `daemon` selects another program.
 start() {
-    exec_without_pipes "$bin/syncnetd" --config "$work/cluster.toml" --server-id "$1" --data-dir "$work/$1" \
+    exec_without_pipes "${daemon:-$bin/syncnetd}" --config "$work/cluster.toml" --server-id "$1" --data-dir "$work/$1" \
         </dev/null >>"$work/$1.log" 2>&1 &
     pid_of[$1]=$!
 }
@@ -170,13 +193,14 @@ kill_all() {
     for id in "${ids[@]}"; do kill_server "$id"; done
 }
 
-# Kills everything in `pid_of`, and removes the directories of the same names.
+# Kills everything in `pid_of`, and removes the directories of the same names and the login.
 discard_servers() {
     local id
     for id in "${!pid_of[@]}"; do
         [[ -z ${pid_of[$id]} ]] || kill_server "$id"
         rm -rf "${work:?}/$id"
     done
+    rm -rf "${work:?}/home"
     # Keep the removal of these files from slowing the next run's syncs.
     sync -f "$work"
 }

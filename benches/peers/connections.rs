@@ -1,5 +1,6 @@
 //! A poll loop over many connections that speak a line-based protocol. Like the loop of `syncnetctl bench`, it runs in
-//! one thread, takes a short read to mean that a socket is drained, and has a timer with sub-millisecond resolution.
+//! one thread, takes a short plaintext read to mean that a socket is drained, and has a timer with sub-millisecond
+//! resolution.
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::SocketAddr;
@@ -10,6 +11,8 @@ use mio::net::TcpStream;
 use mio::unix::SourceFd;
 use mio::{Events, Interest, Poll, Token};
 use rustix::time::{Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, timerfd_create, timerfd_settime};
+use syncnet::tls::stream::MaybeTlsStream;
+use syncnet::tls::trust::TlsConnector;
 
 use crate::Result;
 
@@ -27,13 +30,14 @@ pub struct Line<'a> {
 }
 
 struct Connection {
-    stream: TcpStream,
+    stream: MaybeTlsStream<TcpStream>,
     /// The start of a line whose end has not arrived.
     partial: Vec<u8>,
 }
 
 pub struct Connections {
     address: SocketAddr,
+    trust: TlsConnector,
     poll: Poll,
     events: Events,
     timer: OwnedFd,
@@ -42,12 +46,12 @@ pub struct Connections {
 }
 
 impl Connections {
-    pub fn new(address: SocketAddr) -> Result<Connections> {
+    pub fn new(address: SocketAddr, trust: TlsConnector) -> Result<Connections> {
         let poll = Poll::new()?;
         let timer = timerfd_create(TimerfdClockId::Monotonic, TimerfdFlags::NONBLOCK)?;
         poll.registry().register(&mut SourceFd(&timer.as_raw_fd()), TIMER, Interest::READABLE)?;
         let (events, buffer) = (Events::with_capacity(4096), vec![0; 1 << 21]);
-        Ok(Connections { address, poll, events, timer, all: Vec::new(), buffer })
+        Ok(Connections { address, trust, poll, events, timer, all: Vec::new(), buffer })
     }
 
     /// Opens a connection and returns its number. Numbers start at 0.
@@ -58,8 +62,18 @@ impl Connections {
         let mut stream = TcpStream::from_std(stream);
         let number = self.all.len();
         self.poll.registry().register(&mut stream, Token(number), Interest::READABLE)?;
+        let stream = self.trust.connect(stream, &self.address.to_string())?;
         self.all.push(Connection { stream, partial: Vec::new() });
         Ok(number)
+    }
+
+    /// Completes the TLS handshakes, so that they do not count toward a measurement.
+    pub fn finish_handshakes(&mut self) -> Result<()> {
+        self.all.iter_mut().try_for_each(|connection| connection.stream.flush())?;
+        while self.all.iter().any(|connection| connection.stream.is_handshaking()) {
+            self.receive(|_| Ok(()))?;
+        }
+        Ok(())
     }
 
     /// Sends bytes. The workloads never have more outstanding than a socket's buffer holds.
@@ -92,6 +106,7 @@ impl Connections {
                     Ok(0) => return Err("the server closed a connection".into()),
                     Ok(length) => held + length,
                     Err(error) if error.kind() == ErrorKind::WouldBlock => break,
+                    Err(error) if error.kind() == ErrorKind::Interrupted => continue,
                     Err(error) => return Err(error.into()),
                 };
                 let mut start = 0;
@@ -103,7 +118,7 @@ impl Connections {
                 partial.extend_from_slice(&self.buffer[start..length]);
                 stream.write_all(&reply)?;
                 reply.clear();
-                if length < self.buffer.len() {
+                if length < self.buffer.len() && !stream.is_tls() {
                     break;
                 }
             }

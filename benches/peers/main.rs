@@ -1,5 +1,5 @@
 //! The load generator that `scripts/compare.sh` runs against Redis, InspIRCd and ntfy. Its workloads are those of
-//! `syncnetctl bench`, and it prints the same JSON fields.
+//! `syncnetctl bench`, and it prints the same JSON fields. If `PEERS_CA` names a CA certificate, it uses TLS.
 
 mod connections;
 mod protocols;
@@ -11,6 +11,7 @@ use connections::Connections;
 use hdrhistogram::Histogram;
 use protocols::{Protocol, stamp_of};
 use serde_json::{Value, json};
+use syncnet::tls::trust::{TlsConnector, TlsMode};
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
@@ -47,7 +48,8 @@ fn run(arguments: &[String]) -> Result<Value> {
         ("ntfy", _) => Protocol::Ntfy,
         _ => return Err(USAGE.into()),
     };
-    let net = &mut Connections::new(address.parse()?)?;
+    let tls = std::env::var_os("PEERS_CA").map_or(TlsMode::Off, |file| TlsMode::Authorities(file.into()));
+    let net = &mut Connections::new(address.parse()?, TlsConnector::new(&tls)?)?;
     let span = |seconds: usize| Duration::from_secs(seconds as u64);
     match (workload.as_str(), numbers.as_slice()) {
         _ if numbers.contains(&0) => Err(USAGE.into()),
@@ -70,13 +72,17 @@ fn publish(net: &mut Connections, protocol: Protocol, count: usize, in_flight: u
     for _ in 0..count {
         net.open()?;
     }
+    net.finish_handshakes()?;
     let start = Instant::now();
     (0..count).try_for_each(|connection| net.send(connection, &request))?;
     let (mut waiting, mut acknowledged) = (count, 0);
+    let (mut latencies, mut sent_at) = (Histogram::<u64>::new(3)?, vec![start; count]);
     while waiting > 0 {
         net.receive(|line| {
             if protocol.is_acknowledgment(line.bytes)? {
                 acknowledged += batch;
+                let sent = std::mem::replace(&mut sent_at[line.connection], line.received);
+                latencies.record((line.received - sent).as_nanos() as u64)?;
                 if line.received < start + span {
                     line.reply.extend(&request);
                 } else {
@@ -86,7 +92,13 @@ fn publish(net: &mut Connections, protocol: Protocol, count: usize, in_flight: u
             Ok(())
         })?;
     }
-    Ok(json!({ "messages_per_s": acknowledged as f64 / start.elapsed().as_secs_f64() }))
+    let rate = acknowledged as f64 / start.elapsed().as_secs_f64();
+    Ok(json!({ "messages_per_s": rate, "latency_ms": percentiles(&latencies) }))
+}
+
+fn percentiles(nanoseconds: &Histogram<u64>) -> Value {
+    let ms = |quantile| nanoseconds.value_at_quantile(quantile) as f64 / 1e6;
+    json!({ "p50": ms(0.5), "p99": ms(0.99) })
 }
 
 /// Opens `count` connections, and subscribes each to one of `rooms` rooms.
@@ -161,10 +173,9 @@ fn fanout(
             Ok(())
         })?;
     }
-    let median = latencies.value_at_quantile(0.5) as f64 / 1e6;
     Ok(json!({
         "deliveries_per_s": deliveries as f64 / start.elapsed().as_secs_f64(),
-        "latency_ms": rate.map(|_| json!({ "p50": median })),
+        "latency_ms": rate.map(|_| percentiles(&latencies)),
     }))
 }
 
