@@ -157,9 +157,11 @@ impl Node {
     pub(super) fn issue_maintenance_jobs(&mut self) {
         let log = &self.view.config.log;
         // A size limit is enforced at checkpoints.
-        let may_wait = self.view.is_batching && !matches!(log.retention, Retention::Size(_));
+        let is_postponed = self.view.is_batching
+            && !matches!(log.retention, Retention::Size(_))
+            && self.maintenance.bursts.postpones(self.view.now.tick, log.checkpoint_every);
         if !self.maintenance.is_checkpointing
-            && !(may_wait && self.maintenance.bursts.postpones(self.view.now.tick, log.checkpoint_every))
+            && !is_postponed
             && let Some(DueCheckpoint { index, digest, .. }) = self.maintenance.due.pop_front()
         {
             self.maintenance.is_checkpointing = true;

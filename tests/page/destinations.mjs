@@ -100,6 +100,7 @@ export default async function destinations() {
     await page.keyboard.press("Escape");
     await mara.says(`/destination remove ${number}`);
     await settings_show(/^(?!.*This browser)/s);
+    await page.keyboard.press("Escape");
     await page.reload();
     await shows("#log", /only while this page is open: it was removed from your destinations/);
     await settings_show(/^(?!.*This browser)/s);

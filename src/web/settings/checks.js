@@ -109,7 +109,9 @@ export function check_push(chat, listing, is_untrusted) {
   if (!is_wanted()) return off("", is_possible() ? { "Turn on push": () => choose_notifications(chat, true) } : {});
   const problem = push_problem() || own?.problem;
   if (problem || !own)
-    return off(problem ? `It fails, because ${problem}.` : "", { "Turn on push": () => choose_notifications(chat, true) });
+    return off(problem ? `It fails, because ${problem}.` : "", {
+      "Turn on push": () => choose_notifications(chat, true),
+    });
   return { is_passed: true, title: "Push is on on this device", text: "You are also notified when SyncNet is closed." };
 }
 
