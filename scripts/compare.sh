@@ -27,7 +27,8 @@ parse_counts 'runs seconds' "$@"
 systems=" ${SYSTEMS-redis inspircd ntfy} "
 PATH+=:/usr/sbin:$root/target/foreign/ntfy/bin
 [[ $systems != *' ntfy '* ]] || command -v ntfy >/dev/null || "$root/scripts/install_ntfy.sh" || true
-for program in jq $systems; do
+# SYSTEMS may name syncnet, which always runs and need not be installed.
+for program in jq ${systems//syncnet/}; do
     command -v "${program/redis/redis-server}" >/dev/null ||
         { echo "$program is not installed; see the top of scripts/compare.sh" >&2; exit 2; }
 done
