@@ -61,9 +61,8 @@ write() {
 }
 
 setup_cluster backup 3
-"$bin/syncnetctl" secret "$work/cluster.secret" >/dev/null
 write_configuration backup </dev/null
-sed -i '/^name = /a secret_file = "cluster.secret"' "$work/cluster.toml"
+add_secret
 cat >"$work/restored.toml" <<TOML
 [cluster]
 name = "restored"

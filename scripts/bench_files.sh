@@ -170,10 +170,9 @@ speed() { printf '%-50s %8.2f s  %8.1f MiB/s\n' "$1" "$(median "$2")" "$(quotien
 
 setup_cluster files 3
 export SYNCNET_KEY_FILE=$work/key SYNCNET_USER=uploader
-"$bin/syncnetctl" secret "$work/cluster.secret" >/dev/null
 printf '[files]\nsize_max = "%dMiB"\nuser_quota = "%dMiB"\ntotal_quota = "%dMiB"\n' "$mib" $((2 * mib)) $((2 * mib)) |
     write_configuration files
-sed -i '/^name = /a secret_file = "cluster.secret"' "$work/cluster.toml"
+add_secret
 head -c $((mib << 20)) /dev/urandom >"$work/file.bin"
 
 for ((run = 1; run <= runs; run++)); do

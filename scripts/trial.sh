@@ -138,6 +138,12 @@ TOML
     } >"$work/cluster.toml"
 }
 
+# Adds a cluster secret to the configuration, so that the links between servers are encrypted.
+add_secret() {
+    sed -i '/^name = /a secret_file = "cluster.secret"' "$work/cluster.toml"
+    [[ -e $work/cluster.secret ]] || "$bin/syncnetctl" secret "$work/cluster.secret" >/dev/null
+}
+
 # write_closed_configuration NAME: like write_configuration, for a cluster such as `syncnetctl init` creates: closed, with
 # TLS and encrypted links. Start it with start_closed.
 write_closed_configuration() {
@@ -145,8 +151,7 @@ write_closed_configuration() {
         cat
         printf '[chat]\nauth = "closed"\n[tls]\ncertificate_file = "tls/server.crt"\nkey_file = "tls/server.key"\n'
     } | write_configuration "$1"
-    sed -i '/^name = /a secret_file = "cluster.secret"' "$work/cluster.toml"
-    [[ -e $work/cluster.secret ]] || "$bin/syncnetctl" secret "$work/cluster.secret" >/dev/null
+    add_secret
     [[ -e $work/tls ]] || "$bin/syncnetctl" cert --config "$work/cluster.toml" >/dev/null
 }
 
