@@ -441,6 +441,22 @@ fn pasted_color_codes_are_removed() {
 }
 
 #[test]
+fn escape_holds_back_no_message_and_a_pasted_tab_is_posted() {
+    let cluster = cluster_with_room();
+    let mut ann = start_chat(&cluster, "ann", &["ops"]);
+    ann.expect_text("you are in ops");
+    ann.expect_prompt("");
+    ann.send_keys("\x1b");
+    std::thread::sleep(std::time::Duration::from_millis(200));
+    cluster.syncnet(&["send", "-u", "bob", "ops", "still there?"], "").code(0);
+    ann.expect_text("bob: still there?");
+    ann.send_keys("bo\t97%\r");
+    let last = || cluster.messages("server3", "ops").texts("text").pop().unwrap();
+    ann.wait_until("the line is posted", |_| last() != "still there?");
+    assert_eq!(last(), "bo\t97%");
+}
+
+#[test]
 fn the_second_ctrl_c_ends_the_chat() {
     let cluster = cluster_with_room();
     let mut ann = start_chat(&cluster, "ann", &["ops"]);
@@ -594,7 +610,11 @@ fn users_on_different_servers_share_a_private_room() {
     bob.enter("/join plans");
     bob.expect_text("ann: @bob the disk is empty again");
     bob.type_text("/sear");
-    bob.send_keys("\tdisk db1 from:an\t\r");
+    bob.send_keys("\t");
+    bob.expect_prompt("/search");
+    bob.send_keys("disk db1 from:an\t");
+    bob.expect_prompt("/search disk db1 from:ann");
+    bob.send_keys("\r");
     bob.expect_text("[plans] ");
     cy.enter("/search disk");
     cy.expect_text("no messages found");

@@ -21,7 +21,8 @@ use rustyline::{Cmd, ConditionalEventHandler, Event, EventContext, KeyEvent, Mod
 use super::paste::PasteFilter;
 
 /// How long to wait for the rest of a control sequence before its first byte counts as the Escape key.
-const ESCAPE_WAIT: Timespec = Timespec { tv_sec: 0, tv_nsec: 50_000_000 };
+pub(super) const ESCAPE_WAIT_MS: u16 = 50;
+const ESCAPE_WAIT: Timespec = Timespec { tv_sec: 0, tv_nsec: ESCAPE_WAIT_MS as i64 * 1_000_000 };
 
 const CTRL_Z: u8 = 0x1a;
 

@@ -24,8 +24,13 @@ impl PasteFilter {
     /// Consumes input, and returns what the editor should read. A bracketed paste is returned when it is complete.
     pub fn feed(&mut self, input: &[u8]) -> Vec<u8> {
         let mut output = Vec::new();
-        for &byte in input {
+        let text_end = input.iter().rposition(|byte| *byte != b'\t').unwrap_or(0);
+        for (at, &byte) in input.iter().enumerate() {
             match (self.sequence.as_slice(), byte) {
+                // A tab that arrives together with later text was pasted. As a key, it would complete a word and vanish.
+                ([], b'\t') if self.pasted.is_none() && at < text_end => {
+                    output.extend([PASTE_START, b"\t", PASTE_END].concat())
+                }
                 ([], _) => self.on_byte(byte, &mut output),
                 // A character set, as from `tput sgr0`, or a hyperlink. `end_paste` removes those in a bracketed paste.
                 ([ESCAPE], b'(' | b')' | b']') if self.pasted.is_none() => self.sequence.push(byte),
@@ -150,6 +155,11 @@ mod tests {
         for end in ["\x1b\x1b[201~", "\x1b[\x1b[201~", "\x1b[31;\x1b[201~", "\x03", "\x1b[3\x03"] {
             assert_eq!(filtered(&format!("\x1b[200~a\r\tb\x15{end}c")), "\x1b[200~a\r\tb\x1b[201~c");
         }
+    }
+
+    #[test]
+    fn a_tab_is_a_key_only_at_the_end_of_the_input() {
+        assert_eq!(PasteFilter::default().feed(b"a\tb\t\t"), b"a\x1b[200~\t\x1b[201~b\t\t");
     }
 
     #[test]

@@ -16,7 +16,7 @@ use rustyline::history::FileHistory;
 use rustyline::{Editor, EventHandler, ExternalPrinter};
 
 use super::completion::Completions;
-use super::keyboard::{Keyboard, set_bracketed_paste};
+use super::keyboard::{ESCAPE_WAIT_MS, Keyboard, set_bracketed_paste};
 use super::model::{ChatModel, Effect};
 use super::screen::AbovePrompt;
 use super::transfers::{ChatTransfers, Report};
@@ -169,6 +169,8 @@ pub fn run(options: Options, trust: TlsConnector, room: String, style: Style, hi
 /// Creates the line editor and the printer for output above its prompt.
 fn prompt(names: Completions) -> rustyline::Result<(Editor<Completions, FileHistory>, impl ExternalPrinter + 'static)> {
     let config = Config::builder().max_history_size(limits::CLIENT_HISTORY_LINES_MAX)?;
+    // By default, the editor waits forever for the rest of a sequence after Escape, and shows no messages meanwhile.
+    let config = config.keyseq_timeout(Some(ESCAPE_WAIT_MS));
     // Force color mode so that the editor calls the highlighter. `Completions` highlights nothing, but uses that hook
     // to detect Ctrl-R.
     let config =
