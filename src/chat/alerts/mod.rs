@@ -13,7 +13,7 @@ use super::shares::{Counts, Owner, SharedTable, has_share};
 use super::versions::Slot;
 use crate::limits;
 use crate::model::{AlertState, Notice};
-use crate::types::{LogIndex, Position, RoomId, Seq};
+use crate::types::{Lamport, LogIndex, Position, RoomId, Seq};
 pub(super) use group::{GroupDetails, GroupState, Merged};
 
 /// An alert's room and the number of the message that opened it.
@@ -93,9 +93,18 @@ pub(super) struct Details {
     pub is_superseded: bool,
     /// Whether it was superseded by an alert that turned out to be of the same site, instead of by a later incident.
     pub is_merged: bool,
+    /// The ids by which the sender can name the alert even after their messages have expired: of its first message, of its
+    /// latest, and the last that a message has named.
+    pub ids: [Option<Lamport>; 3],
 }
 
 impl Details {
+    /// Records a message of the alert, and the id that its replacement key is, if any.
+    pub fn add_id(&mut self, id: Lamport, named: Option<Lamport>) {
+        let [first, _, last_named] = self.ids;
+        self.ids = [first.or(Some(id)), Some(id), named.or(last_named)];
+    }
+
     pub fn add_notification(&mut self, seq: Seq) {
         self.notifications.push(seq);
         keep_latest(&mut self.notifications);
@@ -254,6 +263,13 @@ impl Alerts {
     pub(super) fn in_group(&self, room: RoomId, group: Slot) -> impl Iterator<Item = (AlertId, &Alert)> {
         let ids = self.by_group.range((room, group, Seq(0))..=(room, group, Seq(u64::MAX)));
         ids.filter_map(|(room, _, seq)| Some(((*room, *seq), self.get((*room, *seq))?)))
+    }
+
+    /// Returns the alert that `user`, who is `author`, can name by this message id.
+    pub(super) fn with_id(&self, room: RoomId, (user, author): (&str, KeyId), id: Lamport) -> Option<AlertId> {
+        let is_named = |it: &Alert| it.details.ids.contains(&Some(id)) && it.author == Some(author) && it.user == user;
+        let mut alerts = self.alerts.range((room, Seq(0))..=(room, Seq(u64::MAX)));
+        alerts.find(|(_, alert)| is_named(alert)).map(|(id, _)| *id)
     }
 
     pub(super) fn with_latest(&self, room: RoomId, seq: Seq) -> Option<AlertId> {

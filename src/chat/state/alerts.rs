@@ -80,15 +80,16 @@ impl State {
     }
 
     /// Returns the alert whose messages a notice with this key replaces.
-    fn replaced_alert(&self, room: RoomId, user: &str, key: &str) -> Option<AlertId> {
+    fn replaced_alert(&self, room: RoomId, sender @ (user, _): (&str, KeyId), key: &str) -> Option<AlertId> {
         if key.is_empty() {
             return None;
         }
         self.alerts.in_room(room).next()?;
         let slot = self.versions.family(room, Slot::of(user, key));
         self.alerts.in_slot(room, slot).or_else(|| {
-            Lamport::from_message_id(key)?;
-            self.versions.in_slot(room, slot).find_map(|seq| self.alert_with_version(room, seq))
+            let id = Lamport::from_message_id(key)?;
+            let by_version = self.versions.in_slot(room, slot).find_map(|seq| self.alert_with_version(room, seq));
+            by_version.or_else(|| self.alerts.with_id(room, sender, id))
         })
     }
 
@@ -106,7 +107,7 @@ impl State {
         let (room, now, is_firing) = (posted.room, self.clock.age_ms, notice.is_firing());
         let replaced = match &update {
             Some(update) => update.linked.clone(),
-            None => self.replaced_alert(room, user, &notice.key).into_iter().collect(),
+            None => self.replaced_alert(room, (user, author), &notice.key).into_iter().collect(),
         };
         let stays_done = update.as_ref().is_some_and(|update| update.stays_done);
         let if_resolved =
@@ -132,6 +133,8 @@ impl State {
         (alert.user, alert.assignee, alert.count) = (user.to_string(), assignee, alert.count.saturating_add(1));
         if self.level >= FeatureLevel::AGING {
             (alert.index, alert.author) = (self.applied, Some(author));
+            let named = Lamport::from_message_id(&notice.key).filter(|_| id.1 != posted.seq);
+            alert.details.add_id(posted.lamport, named);
         }
         let content = self.has_alerting().then(|| Slot::of(&notice.title, &notice.text));
         let is_repeat = match std::mem::replace(&mut alert.details.content, content) {

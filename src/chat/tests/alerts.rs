@@ -320,3 +320,20 @@ fn an_alert_outlives_its_message_without_the_text() {
     log.perform(ann, notice("expires", 3));
     assert_eq!(log.open_alerts(), [(3, AlertState::Firing, None)]);
 }
+
+#[test]
+fn the_id_of_an_expired_message_still_resolves_its_alert() {
+    for named in 0..2 {
+        let (mut log, [ann, bob, _]) = at_level_8();
+        let ids = [(); 2].map(|()| match log.perform(ann, notice("disk", 5)) {
+            Outcome::Posted { lamport, .. } => lamport.message_id(),
+            other => panic!("{other:?}"),
+        });
+        for (session, priority, open) in [(bob, 3, 1), (ann, 5, 1), (ann, 5, 1), (ann, 3, 0)] {
+            log.apply(&Command::Leader(LeaderCommand::Trim { index: log.state.applied() }));
+            log.touch(ann);
+            assert!(is_posted(&log.perform(session, notice(&ids[named], priority))));
+            assert_eq!(log.open_alerts().len(), open, "version {named}, priority {priority}");
+        }
+    }
+}

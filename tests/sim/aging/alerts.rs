@@ -25,15 +25,16 @@ struct Alert {
 
 impl Alert {
     /// Returns whether an event about the version `seq` reaches this alert. The key of its first message always does, and so
-    /// do retained links. If only the id of an expired message connects them, servers may have forgotten it, so the
-    /// replica decides.
+    /// do retained links, and a message that names the first or the latest by id. If only another id of an expired message
+    /// connects them, servers may have forgotten it, so the replica decides.
     fn is_linked(&self, &Step { room, event, now, .. }: &Step<'_>, seq: Seq, replica: &State) -> bool {
         let (first, key) = (&room.messages[&self.first].event, key_of(&room.messages[&seq].event));
         let has_key = match key_of(first) {
             "" => key == first.id(),
             own => key == own && room.messages.values().all(|it| it.event.id() != own),
         };
-        if has_key || room.versions(seq, now).contains(&self.latest) || !room.has_expired_link(seq, now) {
+        let has_id = event.seq == seq && [self.first, self.latest].iter().any(|it| room.messages[it].event.id() == key);
+        if has_key || has_id || room.versions(seq, now).contains(&self.latest) || !room.has_expired_link(seq, now) {
             return true;
         }
         match open_alert(replica, self.room, self.first) {
