@@ -450,8 +450,8 @@ impl SnapshotBuilder {
             return Err(SnapshotError::Bounds("room topic"));
         }
         let rooms = &mut self.state.rooms;
-        // The audit log room does not count against the limit, so there may be one extra room.
-        if rooms.len() > Capacity::Rooms.ceiling() {
+        // The audit log and the notices of accounts may exceed the limit.
+        if rooms.len() > Capacity::Rooms.ceiling() + Capacity::Accounts.ceiling() {
             return Err(SnapshotError::Bounds("rooms"));
         }
         let applied = self.state.applied;

@@ -40,7 +40,9 @@ impl State {
 
     fn create_notices(&mut self, account: AccountId) -> Option<RoomId> {
         let id = RoomId(self.id_at(self.applied));
-        if self.rooms.get(id).is_some() || self.rooms.len() >= self.capacity(Capacity::Rooms) {
+        // A full table must not hide a reset, so each account has a place beyond the limit.
+        let rooms_max = self.capacity(Capacity::Rooms) + self.capacity(Capacity::Accounts);
+        if self.rooms.get(id).is_some() || self.rooms.len() >= rooms_max {
             return None;
         }
         let mut room = Room::new(id, self.name_of_notices(account)?);

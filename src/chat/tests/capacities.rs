@@ -124,3 +124,15 @@ fn each_limit_warns_at_80_percent_and_can_be_raised() {
         assert_eq!(snapshot::build(log.state.rows()).as_ref(), Ok(&log.state));
     }
 }
+
+#[test]
+fn a_user_learns_of_a_password_reset_although_the_table_of_rooms_is_full() {
+    let (mut log, [ann, ..]) = aging();
+    (0..64).for_each(|_| assert!(create(&mut log, ann).is_ok()));
+    log.change(Actor::Operator, "", Change::Configure(Setting::Capacity(Capacity::Rooms, 64))).0.unwrap();
+    assert!(create(&mut log, ann).is_err());
+    let account = log.account("ann").id;
+    log.change(Actor::Operator, "ann", Change::PasswordAndRevoke { account, hash: None }).0.unwrap();
+    assert!(log.state.notices_of(account).is_some());
+    assert_eq!(snapshot::build(log.state.rows()).as_ref(), Ok(&log.state));
+}
