@@ -73,3 +73,10 @@ addEventListener("push", (event) => {
   const { title, body, tag, timestamp, requireInteraction, data } = event.data.json().notification;
   event.waitUntil(self.registration.showNotification(title, { body, tag, timestamp, requireInteraction, data, icon: `${BASE}app/mark.svg` }));
 });
+
+// Only a page has the login that a new subscription needs. It closes this notification once it has subscribed again.
+addEventListener("pushsubscriptionchange", (event) => {
+  const options = { body: "Open SyncNet to turn them on again.", tag: "push-ended", requireInteraction: true, icon: `${BASE}app/mark.svg` };
+  const tell_pages = async () => (await self.clients.matchAll()).forEach((client) => client.postMessage({ is_push_ended: true }));
+  event.waitUntil(self.registration.showNotification("Notifications have stopped", options).finally(tell_pages));
+});

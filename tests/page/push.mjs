@@ -14,10 +14,12 @@ const LAUNCH_TIMEOUT_MS = 120_000;
 /**
  * Starts a service that speaks the WebSocket protocol of Mozilla's.
  * @param {any} WebSocketServer
- * @returns {Promise<{url: string, settings: string, seen: any[], close: () => void}>} `seen` are Firefox's messages.
+ * @returns {Promise<{url: string, settings: string, seen: any[], forget: () => void, close: () => void}>} `seen` are
+ *   Firefox's messages, and `forget` ends its subscriptions.
  */
 async function start_service(WebSocketServer) {
   const [[port], seen] = [await free_ports(1), []];
+  let uaid = "a".repeat(32);
   const sockets = new WebSocketServer({ host: "127.0.0.1", port });
   /** @type {(message: object) => void} */
   const send = (message) => sockets.clients.forEach((socket) => socket.send(JSON.stringify(message)));
@@ -31,11 +33,16 @@ async function start_service(WebSocketServer) {
       const message = JSON.parse(text);
       const { messageType, channelID } = message;
       seen.push(message);
-      if (messageType === "hello") send({ messageType, status: 200, uaid: "a".repeat(32), use_webpush: true });
+      if (messageType === "hello") send({ messageType, status: 200, uaid, use_webpush: true });
       else if (channelID) send({ messageType, status: 200, channelID, pushEndpoint: `${origin}/${channelID}` });
     }),
   );
-  return { url: `ws://127.0.0.1:${port}/`, settings, seen, close: () => [sockets.close(), close()] };
+  /** @type {() => void} */
+  const forget = () => {
+    uaid = crypto.randomUUID().replaceAll("-", "");
+    sockets.clients.forEach((socket) => socket.close());
+  };
+  return { url: `ws://127.0.0.1:${port}/`, settings, seen, forget, close: () => [sockets.close(), close()] };
 }
 
 /** @returns {Promise<string | void>} Why the scenario was skipped, if it was. */
@@ -61,6 +68,7 @@ export default async function push() {
         "alerts.useSystemBackend": false,
         "dom.push.alwaysConnect": true,
         "dom.push.connection.enabled": true,
+        "dom.push.retryBaseInterval": 200,
         "dom.push.serverURL": service.url,
         "dom.push.testing.allowInsecureServerURL": true,
         "permissions.default.desktop-notification": 1,
@@ -86,15 +94,22 @@ export default async function push() {
     // This document has no scripts, so only the service worker can have shown the notification.
     const probe = await browser.newPage();
     await probe.goto(`http://127.0.0.1:${http[0]}/livez`);
-    let shown = [];
-    await until("the notification is shown", async () => {
-      shown = await probe.evaluate(async () => {
+    /** @type {() => Promise<string[][]>} */
+    const shown = () =>
+      probe.evaluate(async () => {
         const all = await (await navigator.serviceWorker.ready).getNotifications();
-        return all.map(({ title, body, data }) => [title, body, data.url]);
+        return all.map(({ title, body, data }) => [title, body, data?.url]);
       });
-      return shown.length;
-    });
-    assert.deepEqual(shown, [["Disk (web in db)", "97% used", `http://127.0.0.1:${http[0]}/#db/2`]]);
+    await until("the notification is shown", async () => (await shown()).length);
+    assert.deepEqual(await shown(), [["Disk (web in db)", "97% used", `http://127.0.0.1:${http[0]}/#db/2`]]);
+
+    /** @type {() => Promise<boolean>} */
+    const is_told = async () => (await shown()).some(([title]) => title === "Notifications have stopped");
+    service.forget();
+    await until("the user is told that the subscription has ended", is_told);
+    await probe.goto(`http://127.0.0.1:${http[0]}/#lobby`);
+    await until("the page has subscribed again", async () => !(await is_told()));
+    assert.equal(service.seen.filter(({ messageType }) => messageType === "register").length, 2);
   } finally {
     await browser?.close();
     await end();

@@ -49,8 +49,9 @@ export class Notifier {
     this.burst = { began: 0, count: 0 };
     for (const type of ["blur", "visibilitychange"]) addEventListener(type, () => this.share_watching());
     setInterval(() => this.share_watching(), WATCHING_EVERY);
-    // The service worker reports a click on one of its notifications.
-    navigator.serviceWorker?.addEventListener("message", ({ data }) => chat.subscriptions.open_message(data.room, data.position));
+    // The service worker reports the end of the push subscription, and a click on one of its notifications.
+    navigator.serviceWorker?.addEventListener("message", ({ data }) =>
+      data.is_push_ended ? follow_choice(chat) : chat.subscriptions.open_message(data.room, data.position));
   }
 
   /** Tells the other tabs not to notify about the room that is watched here. */

@@ -69,14 +69,15 @@ async function reconcile(chat, is_wanted) {
   if (!push_key) return;
   const known = always.get("push", null);
   if (own?.expired || known?.account !== chat.account || known.push_key !== push_key) await unsubscribe();
-  const { pushManager } = await navigator.serviceWorker.ready;
-  const subscription = await pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: push_key });
+  const worker = await navigator.serviceWorker.ready;
+  const subscription = await worker.pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: push_key });
   const { endpoint } = subscription;
   if (endpoint === known?.endpoint && !own?.expired) return own ? undefined : REMOVED;
   const [p256dh, auth] = [base64url(subscription.getKey("p256dh")), base64url(subscription.getKey("auth"))];
   const push = { endpoint, p256dh, auth, base_url: BASE.href, label: device_label() };
   const error = await chat.change({ type: "add_destination", destination: { push } });
   always.set("push", { account: chat.account, push_key, endpoint: error ? null : endpoint });
+  if (!error) for (const notice of await worker.getNotifications({ tag: "push-ended" })) notice.close();
   return error;
 }
 
