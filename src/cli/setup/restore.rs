@@ -122,6 +122,13 @@ fn warnings(plan: &Plan<'_>, restored: &Restored, config: &Config) -> Vec<String
             false => format!("the source has no message history from before {first} (messages: {count})"),
         });
     }
+    if restored.cuts_misdated {
+        warnings.push(
+            "a wrong clock has dated the end of the source in the future, so --until may have left out entries from \
+             before that time; to keep them, restore without --until"
+                .to_owned(),
+        );
+    }
     if restored.lost_entries > 0 {
         warnings.push(format!(
             "everything after {time} is lost (entries: {}), because no usable checkpoint follows the corruption; check \

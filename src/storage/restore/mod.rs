@@ -28,7 +28,7 @@ use super::log::disk::read_only::ReadOnlyDisk;
 use super::maintenance::import::{Import, ImportError};
 use super::maintenance::replay::Replay;
 use crate::chat::command::{AccountCommand, Actor, Change, Command, LeaderCommand, Stamp};
-use crate::chat::time_resets::TimeResets;
+use crate::chat::time_resets::{TimeResets, is_in_future};
 use crate::chat::{LeaderFileCommand, State};
 use crate::config::{LogConfig, ServerConfig, Setting};
 use crate::consensus::members::{encode_membership, restored_membership};
@@ -36,7 +36,7 @@ use crate::consensus::message::{Entry, EntryKind, LogPosition};
 use crate::limits;
 use crate::model::AuthMode;
 use crate::protocol::wire::{command, entry};
-use crate::types::{Blob, ClusterId, LogIndex};
+use crate::types::{Blob, ClusterId, FeatureLevel, LogIndex};
 use salvage::Range;
 use source::Source;
 
@@ -81,6 +81,8 @@ pub(crate) struct Restored {
     pub auth: AuthMode,
     /// Where the source ends. Set if the plan has a time limit.
     pub end: Option<SourceEnd>,
+    /// Whether the time limit has left out entries whose real time is unknown, because they are dated in the future.
+    pub cuts_misdated: bool,
     /// If the source lacks history that retention had not removed, the time at which its history starts.
     pub history_from_ms: Option<u64>,
     /// Corruption in parts of the source that were not needed, or were skipped.
@@ -137,6 +139,7 @@ pub(crate) fn restore(plan: &Plan<'_>, progress: &mut dyn FnMut(u64, u64, &str))
         files,
         // Going back in time must not open a cluster that was closed later.
         auth: end.iter().map(|end| end.auth).fold(state.auth(), AuthMode::max),
+        cuts_misdated: end.iter().any(|end| end.index > state.applied() && is_in_future(end.time_ms, plan.now_ms)),
         end,
         history_from_ms: (first > state.trimmed()).then_some(first_ms),
         problems: [source.into_problems(), range.problems].concat(),
@@ -240,6 +243,9 @@ fn append_final_commands(import: &mut Import<RealDisk>, plan: &Plan<'_>, restore
     let user = format!("operator of {}", plan.server.id);
     let (user, text) = (Cow::Borrowed(user.as_str()), text.into());
     let end = Command::Leader(LeaderCommand::Restored { first_id, revokes_credentials, user: user.clone(), text });
+    // Below this level, the restore would not pause delivery, and a drill would send heartbeats and outage notices.
+    let level = FeatureLevel::DELIVERY;
+    let raise = (state.level() < level).then_some(Command::Leader(LeaderCommand::Raise { level }));
     let close = (restored.auth != state.auth()).then(|| {
         let change = Change::Configure(Setting::Auth(restored.auth));
         Command::Account(
@@ -255,7 +261,7 @@ fn append_final_commands(import: &mut Import<RealDisk>, plan: &Plan<'_>, restore
     let clock = state.clock();
     let lamport = ids::first_lamport(clock.lamport, plan.now_ms);
     let mut stamp = Stamp { lamport, time_ms: clock.time_ms.max(plan.now_ms), ..clock };
-    for command in [end].into_iter().chain(close).chain(removals) {
+    for command in raise.into_iter().chain([end]).chain(close).chain(removals) {
         let payload = entry::payload(&stamp, &command::encode(&command));
         let (index, term) = (import.last().index.next(), restored.last.term.next());
         import.push(Entry { index, term, kind: EntryKind::Command, payload }).map_err(|error| match error {

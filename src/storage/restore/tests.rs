@@ -316,7 +316,7 @@ fn skipping_continues_from_the_next_checkpoint_or_ends_before_the_corruption() {
     let old = survivor_to_salvage();
     assert_eq!(old.restore(("old", "intact"), None).unwrap().readable_messages, 260);
     for (corrupt, until_ms, first, last) in
-        [(10, None, 101, 260), (150, Some(180_000), 101, 149), (160, None, 201, 260), (230, None, 201, 229)]
+        [(10, None, 101, 260), (140, Some(180_000), 101, 139), (160, None, 201, 260), (230, None, 201, 229)]
     {
         let name = format!("message {corrupt:04}");
         old.corrupt("seg", name.as_bytes());
@@ -343,4 +343,13 @@ fn skipping_gets_past_an_old_segment_that_is_zeroed_short_or_missing() {
         }
         fs::write(path, intact).unwrap();
     }
+}
+
+#[test]
+fn delivery_is_paused_after_a_restore_from_an_earlier_feature_level() {
+    let mut old = Survivor::new();
+    old.post(1);
+    old.stop();
+    old.restore(("old", "new"), None).unwrap();
+    assert!(old.state.level() < FeatureLevel::DELIVERY && old.inspect("new").0.is_delivery_paused());
 }
