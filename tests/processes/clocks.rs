@@ -120,6 +120,10 @@ fn a_cluster_returns_from_the_future() {
     let while_frozen = pause();
     syncnet(&cluster, "send ops frozen");
     ctl(&cluster, "backup create backup").code(0);
+    let cut = syncnet(&cluster, "tail --json --after 0 --until now ops");
+    assert!(cut.texts("text") == ["first"] && cut.stderr.contains("dated in the future"), "{}", cut.stderr);
+    let cut = ctl(&cluster, "restore --from backup --data-dir drill --keep-credentials --until now").code(0);
+    assert!(cut.stderr.contains("restore without --until"), "{}", cut.stderr);
 
     assert!(ctl(&cluster, "reset-time").code(1).stderr.contains("add --force"));
     assert!(!run(cluster.command("syncnetctl", &["reset-time", "--force"]), "").status.success(), "as a member");
@@ -133,7 +137,7 @@ fn a_cluster_returns_from_the_future() {
     syncnet(&cluster, "send ops last");
     let texts = |line: String| syncnet(&cluster, &line).texts("text");
     assert_eq!(texts(format!("tail --json --no-follow --since {later} ops")), ["last"]);
-    assert_eq!(texts(format!("tail --json --no-follow --since 1h --until {later} ops")), ["first", "right"]);
+    assert_eq!(texts(format!("tail --json --since 1h --until {later} ops")), ["first", "wrong", "frozen", "right"]);
     assert_eq!(texts(format!("search --json in:ops after:{later}")), ["last"]);
     assert_eq!(texts(format!("search --json in:ops before:{later}")).len(), 4);
 
@@ -172,6 +176,7 @@ fn threads_inboxes_and_pruning_treat_misdated_messages_as_posted_at_the_reset() 
     let texts = |line: &str| syncnet(&cluster, &format!("tail --json {line}")).texts("text");
     assert_eq!(texts("--thread 2 ops"), ["parent", "@ann wrong", "@ann right"]);
     assert_eq!(texts("--inbox --no-follow --since 1h"), ["@ann wrong", "@ann right"]);
+    assert_eq!(texts("--inbox --since 1h --until now"), ["@ann wrong", "@ann right"]);
     assert_eq!(texts(&format!("--inbox --no-follow --since {later}")), ["@ann right"]);
 
     ctl(&cluster, "backup create backup").code(0);

@@ -35,7 +35,7 @@ fn an_idle_cluster_erases_expired_text_from_every_file_despite_a_restart() {
     cluster.kill_all();
     cluster.launch_all();
     cluster.await_leader("server3");
-    cluster.syncnet(&["send", "ops", "recent"], "").code(0);
+    cluster.syncnet(&["send", "--reply-to", "1", "ops", "recent"], "").code(0);
     while copies(&cluster, "confidential") != [false; 3] {
         assert!(posted.elapsed() < Duration::from_secs(60 + 6 + 60), "{:?}", copies(&cluster, "confidential"));
         thread::sleep(Duration::from_secs(1));
@@ -46,6 +46,10 @@ fn an_idle_cluster_erases_expired_text_from_every_file_despite_a_restart() {
     cluster.await_leader("server3");
     for id in IDS {
         assert_eq!(cluster.get(id, "/ops/raw?poll=1"), "recent\n");
+    }
+    for options in [&["--since", "1h", "--no-follow"][..], &["--thread", "2"]] {
+        let read = cluster.syncnet(&[&["tail"], options, &["ops"]].concat(), "").code(0);
+        assert!(read.stdout.contains("recent") && read.stderr.contains("no longer retained"), "{}", read.stderr);
     }
 }
 

@@ -7,6 +7,7 @@ use crossbeam_channel::{Receiver, RecvTimeoutError};
 use super::STDOUT_CHECK_INTERVAL;
 use super::tail_options::{StartPosition, TailOptions};
 use super::{ConnectionStatus, Output, OutputError, json, print_error, render};
+use crate::chat::time_resets::is_in_future;
 use crate::cli::commands;
 use crate::client::core::calls::{Event, Query};
 use crate::client::core::notifications::{NotificationEvent, NotificationQuery};
@@ -44,7 +45,8 @@ pub(super) fn run(client: &Client, events: &Receiver<Event>, tail: TailOptions) 
     // This fails only if the client thread has exited, which the event loop detects from the closed channel.
     let _ = client.query(Query::Notifications(NotificationQuery::Inbox { from, watch: tail.follow }));
     let connection = ConnectionStatus::default();
-    let mut reader = InboxReader { tail, out: Output::default(), connection, printed: 0, is_caught_up: false };
+    let mut reader =
+        InboxReader { tail, out: Output::default(), connection, printed: 0, is_caught_up: false, held: Vec::new() };
     reader.event_loop(events).unwrap_or_else(|stop| stop.code())
 }
 
@@ -56,6 +58,8 @@ struct InboxReader {
     printed: u64,
     /// Whether the latest page was the last.
     is_caught_up: bool,
+    /// The items that are dated after `--until`. If an earlier time follows, a wrong clock has dated them.
+    held: Vec<InboxItem>,
 }
 
 impl InboxReader {
@@ -125,17 +129,24 @@ impl InboxReader {
         }
         for item in &page.items {
             if self.tail.until.is_some_and(|until| item.time > until) {
-                return Ok(Some(commands::EXIT_OK));
-            }
-            // A start in the future does not restrict the items that arrive later.
-            if matches!(self.tail.begin, StartPosition::Since(since) if item.time < since) {
+                self.held.push(item.clone());
                 continue;
             }
-            self.print(item)?;
-            self.printed += 1;
-            if self.tail.count == Some(self.printed) {
-                return Ok(Some(commands::EXIT_OK));
+            // A start in the future does not restrict the items that arrive later.
+            let is_early = matches!(self.tail.begin, StartPosition::Since(since) if item.time < since);
+            for item in std::mem::take(&mut self.held).iter().chain([item]).filter(|_| !is_early) {
+                self.print(item)?;
+                self.printed += 1;
+                if self.tail.count == Some(self.printed) {
+                    return Ok(Some(commands::EXIT_OK));
+                }
             }
+        }
+        if !page.more && !self.held.is_empty() {
+            if self.held.iter().any(|item| is_in_future(item.time, commands::time::now_ms())) {
+                print_error(super::time_limits::MISDATED);
+            }
+            return Ok(Some(commands::EXIT_OK));
         }
         self.is_caught_up = !page.more;
         Ok(match (self.tail.follow || page.more, page.fresh) {

@@ -151,6 +151,9 @@ fn list_messages(
     if all.events.is_empty() && all.fresh {
         print_error("no messages found");
     }
+    if matches!(selection, Selection::Thread(_)) && all.events.first().is_some_and(|it| it.reply_to().is_some()) {
+        print_error("the start of this thread was deleted or is no longer retained");
+    }
     let lines = match format {
         Format::Json => all.messages().map(|(message, editor)| json::edited_message(name, &message, editor)).collect(),
         Format::Piped => message_lines(&all, None, Style { colour: false }),

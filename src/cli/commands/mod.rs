@@ -25,6 +25,7 @@ pub mod settings;
 pub mod tail;
 mod tail_options;
 pub mod time;
+mod time_limits;
 pub mod timeline;
 mod transfer;
 

@@ -14,10 +14,10 @@ use super::late_changes::LateChanges;
 use super::render;
 use super::requester::Failure;
 pub use super::tail_options::{StartPosition, TailOptions};
+use super::time_limits::{self, Place, TimeLimits};
 use super::timeline::Timeline;
 use super::{STDOUT_CHECK_INTERVAL, inbox, json, listing};
 use crate::chat::authorization::AUDIT_ROOM;
-use crate::chat::time_resets::is_in_future;
 use crate::cli::args::syncnet::INBOX;
 use crate::cli::commands::{self, ConnectionStatus, Output, OutputError, print_error};
 use crate::client::core::calls::{Event, Options, Query, Ticket};
@@ -92,6 +92,9 @@ fn read(options: Options, trust: TlsConnector, tail: TailOptions, downloads: Opt
         resume_point: None,
         search: None,
         search_start: Instant::now(),
+        time_limits: TimeLimits::default(),
+        start: None,
+        has_omitted: false,
         backlog: Backlog::new(Position(0)),
         late_changes,
         timeline: Timeline::default(),
@@ -136,6 +139,11 @@ struct TailReader {
     /// Set while the start of `--last` is being determined. Nothing is printed meanwhile.
     search: Option<LastMessages>,
     search_start: Instant,
+    time_limits: TimeLimits,
+    /// Where to start printing, while the time limits are being placed.
+    start: Option<(RoomId, model::StartAt)>,
+    /// Whether a misdated event was left out.
+    has_omitted: bool,
     backlog: Backlog,
     late_changes: LateChanges,
     timeline: Timeline,
@@ -240,17 +248,17 @@ impl TailReader {
             Event::Rooms { ticket, rooms, .. } if ticket == self.lookup => {
                 return self.on_looked_up(listing::find_direct(rooms, &self.tail.room));
             }
-            Event::Messages { ticket, page } if ticket == self.lookup => self.continue_search(Some(&page)),
+            Event::Messages { ticket, page } if ticket == self.lookup => self.on_page(Some(&page))?,
             Event::AskRefused { ticket, .. } if ticket != self.lookup => {}
-            Event::AskRefused { code: ErrorCode::NotYet, .. } if self.search.is_some() => self.continue_search(None),
+            Event::AskRefused { code: ErrorCode::NotYet, .. } if self.awaits_page() => self.on_page(None)?,
             // The subscription was for a room id that was looked up just before the change.
             Event::SubscribeRefused { .. } if self.room.is_none() => {}
             Event::AskRefused { code, text, .. } | Event::SubscribeRefused { code, text, .. } => {
                 print_error(&render::sanitize(&text));
                 return Err(TailExit::Code(commands::rejection_code(code)));
             }
-            Event::HistoryChanged(_) if self.search.is_some() => {
-                (self.room, self.search) = (None, None);
+            Event::HistoryChanged(_) if self.awaits_page() => {
+                (self.room, self.search, self.start) = (None, None, None);
                 self.look_up_room();
             }
             Event::HistoryChanged(change) => {
@@ -264,7 +272,7 @@ impl TailReader {
                     return Err(TailExit::Code(commands::EXIT_REJECTED));
                 }
                 self.resume_point = change.subscriptions.first().map(|(_, point)| *point).or(self.resume_point);
-                (self.room, self.timeline) = (None, Timeline::default());
+                (self.room, self.timeline, self.time_limits) = Default::default();
                 self.tail.wait |= self.resume_point.is_some();
                 self.look_up_room();
             }
@@ -343,8 +351,8 @@ impl TailReader {
             && !(self.was_awaited || self.tail.stale || self.tail.events || self.backlog.keeps_replaced)
             && let Some((search, range)) = LastMessages::start(count, info)
         {
-            self.search_start = Instant::now();
-            return self.read_page(info.room, search, range);
+            (self.search, self.search_start) = (Some(search), Instant::now());
+            return self.read_page(info.room, range);
         }
         let from = match self.tail.begin {
             StartPosition::After(seq) => model::StartAt::AfterSeq(seq),
@@ -352,16 +360,45 @@ impl TailReader {
             StartPosition::Last(count) => subscriptions::last(count, info),
             StartPosition::Since(time_ms) => model::StartAt::Time(time_ms),
         };
-        self.print_from(info.room, from);
+        // Without a quorum, a page would wait as long as the lookup did.
+        if self.is_lookup_fresh && !self.tail.stale {
+            self.time_limits = TimeLimits::new(&self.tail, info.seq);
+        }
+        self.place_limits(info.room, from);
     }
 
-    fn read_page(&mut self, room: RoomId, search: LastMessages, range: HistoryRange) {
+    /// Starts printing once the time limits are placed.
+    fn place_limits(&mut self, room: RoomId, from: model::StartAt) {
+        let Some(range) = self.time_limits.next_page() else { return self.print_from(room, from) };
+        self.start = Some((room, from));
+        self.read_page(room, range);
+    }
+
+    fn awaits_page(&self) -> bool {
+        self.search.is_some() || self.start.is_some()
+    }
+
+    /// There is no page if the server does not know the request.
+    fn on_page(&mut self, page: Option<&MessagePage>) -> Result<(), OutputError> {
+        let Some((room, from)) = self.start.take() else {
+            self.continue_search(page);
+            return Ok(());
+        };
+        if self.time_limits.push(page.unwrap_or(&MessagePage::default())) {
+            print_error(time_limits::EXPIRED);
+            self.print_export(|export| export.omission("Earlier messages are no longer retained."))?;
+        }
+        self.place_limits(room, from);
+        Ok(())
+    }
+
+    fn read_page(&mut self, room: RoomId, range: HistoryRange) {
         if let Ok(ticket) = self.client.query(Query::Messages(MessageQuery::new(room, Selection::History(range)))) {
-            (self.lookup, self.search) = (ticket, Some(search));
+            self.lookup = ticket;
         }
     }
 
-    /// Continues the search for the start of `--last`. There is no page if the server does not know the request.
+    /// Continues the search for the start of `--last`.
     fn continue_search(&mut self, page: Option<&MessagePage>) {
         let Some((room, mut search)) = self.room.zip(self.search.take()) else { return };
         let Some(page) = page else { return self.print_from(room, model::StartAt::Last(search.count)) };
@@ -383,7 +420,8 @@ impl TailReader {
                         "reading past many replaced or deleted messages; --since or a smaller --last is faster",
                     );
                 }
-                self.read_page(room, search, range);
+                self.search = Some(search);
+                self.read_page(room, range);
             }
         }
     }
@@ -409,10 +447,10 @@ impl TailReader {
 
     fn print_event(&mut self, room_event: &RoomEvent<'static>) -> Result<(), TailExit> {
         let message = room_event.what.is_message();
-        if self.tail.until.is_some_and(|until| room_event.time_ms > until) {
-            // If a wrong clock dated this event, earlier times may follow it.
-            let is_misdated = !self.tail.follow && is_in_future(room_event.time_ms, commands::time::now_ms());
-            return if is_misdated { Ok(()) } else { Err(TailExit::Code(commands::EXIT_OK)) };
+        match self.time_limits.place(self.tail.until, (room_event.position, room_event.time_ms)) {
+            Place::Within => {}
+            Place::Unknown if !self.tail.follow => return Ok(self.omit_misdated(message)?),
+            Place::After | Place::Unknown => return Err(TailExit::Code(commands::EXIT_OK)),
         }
         // Filter by time here too. Servers running the first release cannot seek by time and send the whole history.
         let is_early = matches!(self.tail.begin, StartPosition::Since(since) if room_event.time_ms < since);
@@ -460,6 +498,14 @@ impl TailReader {
             return Err(TailExit::Code(commands::EXIT_OK));
         }
         Ok(())
+    }
+
+    fn omit_misdated(&mut self, is_message: bool) -> Result<(), OutputError> {
+        if !is_message || std::mem::replace(&mut self.has_omitted, true) {
+            return Ok(());
+        }
+        print_error(time_limits::MISDATED);
+        self.print_export(|export| export.omission("Messages that are dated in the future are not included."))
     }
 
     /// Saves the file of a message, if that is wanted and possible, and returns its path.
