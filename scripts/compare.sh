@@ -132,6 +132,8 @@ measure() {
         for system in "${selected[@]}"; do
             tls=${system#"${system%-tls}"}
             "start_${system%-tls}"
+            # The first clients load a program's code into memory, which is no cost per connection.
+            [[ $3 != idle ]] || load "${system%-tls}" idle 10 >>"$work/load.log" 2>&1 || die "$title: $system failed"
             load "${system%-tls}" "${@:3}" 2>>"$work/load.log" >>"$work/reports.$system" || die "$title: $system failed"
             discard_servers
         done

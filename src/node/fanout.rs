@@ -128,7 +128,7 @@ impl Fanout {
             ReadFrom::Position(at) => CursorPosition::Position(Position(at.0.max(1))),
             ReadFrom::AfterSeq(Seq(0)) => CursorPosition::Position(Position(1)),
             ReadFrom::AfterSeq(seq) => CursorPosition::AfterSeq(seq),
-            ReadFrom::Since(lamport, time_ms) => CursorPosition::Since(lamport, time_ms),
+            ReadFrom::Since(_, time_ms) => CursorPosition::Since(time_ms),
         };
         let cursor = Cursor {
             channel,
@@ -136,7 +136,7 @@ impl Fanout {
             end: end.unwrap_or(Position(u64::MAX)),
             awaited_read: 0,
             gap: None,
-            skip_until: Lamport(0),
+            skip_until: if let ReadFrom::Since(lamport, _) = from { lamport } else { Lamport(0) },
             next_lamport: None,
         };
         if cursor.is_done() {

@@ -6,6 +6,9 @@ use crate::model::presentation::Presentation;
 use crate::protocol::{Codec, websocket};
 use crate::types::{Lamport, Position};
 
+/// An event of up to this size, such as a join or a short message, never doubles a block's buffer.
+const SMALL_EVENT_BYTES: usize = 256;
+
 /// Consecutive encoded events of one room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Block {
@@ -42,6 +45,9 @@ impl Block {
 
     /// Encodes and appends an event. `room` is the name of its room.
     pub fn push(&mut self, codec: Codec, room: &str, event: &RoomEvent<'_>, presentation: Option<&Presentation>) {
+        reserve(&mut self.starts, 1);
+        reserve(&mut self.lamports, 1);
+        reserve(&mut self.bytes, SMALL_EVENT_BYTES);
         self.starts.push(self.bytes.len());
         self.lamports.push(event.lamport);
         match codec {
@@ -90,5 +96,12 @@ impl Block {
             *start -= offset;
         }
         self.start = cut;
+    }
+}
+
+/// Grows by an eighth instead of doubling, because every room with a subscriber keeps its tail while it is idle.
+fn reserve<T>(items: &mut Vec<T>, count: usize) {
+    if items.capacity() - items.len() < count {
+        items.reserve_exact(count + items.len() / 8);
     }
 }

@@ -12,8 +12,8 @@ pub(super) enum CursorPosition {
     Position(Position),
     /// After the message with this number. The log reader resolves the position.
     AfterSeq(Seq),
-    /// At the first event since this Lamport time and wall-clock time. The log reader resolves the position.
-    Since(Lamport, u64),
+    /// At the first event after [`Cursor::skip_until`] and since this wall-clock time. The log reader resolves the position.
+    Since(u64),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -49,7 +49,7 @@ impl Cursor {
         match self.at {
             CursorPosition::Position(at) => ReadFrom::Position(at),
             CursorPosition::AfterSeq(seq) => ReadFrom::AfterSeq(seq),
-            CursorPosition::Since(lamport, time_ms) => ReadFrom::Since(lamport, time_ms),
+            CursorPosition::Since(time_ms) => ReadFrom::Since(self.skip_until, time_ms),
         }
     }
 
@@ -64,11 +64,7 @@ impl Cursor {
             CursorPosition::Position(at) if start <= at => return,
             CursorPosition::Position(Position(1)) => (Position(1), Seq(1)),
             CursorPosition::Position(at) => (at, Seq(0)),
-            CursorPosition::Since(lamport, _) => {
-                self.seek(start);
-                self.skip_until = lamport;
-                return;
-            }
+            CursorPosition::Since(_) => return self.seek(start),
             CursorPosition::AfterSeq(seq) if before <= seq => {
                 // No requested message is missing, so there is no gap to report. Other kinds of events may have been
                 // trimmed, but the client did not request those.
