@@ -18,7 +18,7 @@ use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use rustix::termios::{OptionalActions, SpecialCodeIndex, Termios, tcgetattr, tcsetattr};
 use rustyline::{Cmd, ConditionalEventHandler, Event, EventContext, KeyEvent, Modifiers, RepeatCount};
 
-use super::paste::PasteFilter;
+use super::paste::{PasteFilter, with_pasted_tabs};
 
 /// How long to wait for the rest of a control sequence before its first byte counts as the Escape key.
 pub(super) const ESCAPE_WAIT_MS: u16 = 50;
@@ -143,7 +143,7 @@ fn copy_filtered(mut terminal: &File, prompt: &PromptState, mut editor: File) ->
         match terminal.read(&mut buffer) {
             // Ctrl-D between two prompts also causes an empty read.
             Ok(0) if !terminal.is_terminal() => return Ok(()),
-            Ok(length) => editor.write_all(until_suspend(&filter.feed(&buffer[..length])))?,
+            Ok(length) => editor.write_all(&with_pasted_tabs(until_suspend(&filter.feed(&buffer[..length]))))?,
             // Another program may have left the terminal in non-blocking mode.
             Err(error) if matches!(error.kind(), ErrorKind::Interrupted | ErrorKind::WouldBlock) => {}
             Err(error) => return Err(error),

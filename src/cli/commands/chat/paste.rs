@@ -24,13 +24,8 @@ impl PasteFilter {
     /// Consumes input, and returns what the editor should read. A bracketed paste is returned when it is complete.
     pub fn feed(&mut self, input: &[u8]) -> Vec<u8> {
         let mut output = Vec::new();
-        let text_end = input.iter().rposition(|byte| *byte != b'\t').unwrap_or(0);
-        for (at, &byte) in input.iter().enumerate() {
+        for &byte in input {
             match (self.sequence.as_slice(), byte) {
-                // A tab that arrives together with later text was pasted. As a key, it would complete a word and vanish.
-                ([], b'\t') if self.pasted.is_none() && at < text_end => {
-                    output.extend([PASTE_START, b"\t", PASTE_END].concat())
-                }
                 ([], _) => self.on_byte(byte, &mut output),
                 // A character set, as from `tput sgr0`, or a hyperlink. `end_paste` removes those in a bracketed paste.
                 ([ESCAPE], b'(' | b')' | b']') if self.pasted.is_none() => self.sequence.push(byte),
@@ -103,6 +98,23 @@ impl PasteFilter {
     }
 }
 
+/// Brackets the tabs that one read has returned together with later text, because those were pasted. As keys, they would
+/// complete a word and vanish. `filtered` is the filter's output for that read.
+pub(super) fn with_pasted_tabs(filtered: &[u8]) -> Vec<u8> {
+    let text_end = filtered.iter().rposition(|byte| *byte != b'\t').unwrap_or(0);
+    let (mut output, mut is_bracketed) = (Vec::new(), false);
+    for (at, &byte) in filtered.iter().enumerate() {
+        is_bracketed =
+            (is_bracketed || filtered[at..].starts_with(PASTE_START)) && !filtered[at..].starts_with(PASTE_END);
+        if byte == b'\t' && at < text_end && !is_bracketed {
+            output.extend([PASTE_START, b"\t", PASTE_END].concat());
+        } else {
+            output.push(byte);
+        }
+    }
+    output
+}
+
 /// Returns whether a sequence has the parameters of a key: none, or a key number and an optional modifier. The editor
 /// reads such a sequence to its end, even if it does not know the key.
 fn may_be_key(parameters: &[u8]) -> bool {
@@ -158,8 +170,9 @@ mod tests {
     }
 
     #[test]
-    fn a_tab_is_a_key_only_at_the_end_of_the_input() {
-        assert_eq!(PasteFilter::default().feed(b"a\tb\t\t"), b"a\x1b[200~\t\x1b[201~b\t\t");
+    fn a_tab_is_a_key_only_at_the_end_of_a_read() {
+        let bracketed = b"a\x1b[200~\t\x1b[201~b\t\t";
+        assert_eq!([with_pasted_tabs(b"a\tb\t\t"), with_pasted_tabs(bracketed)], [bracketed; 2]);
     }
 
     #[test]
