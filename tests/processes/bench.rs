@@ -85,7 +85,7 @@ fn benchmark_counts_match_the_stored_messages() {
 
 #[test]
 fn on_a_closed_cluster_a_benchmark_posts_with_the_login_or_token_and_never_as_the_operator() {
-    let (cluster, laptop) = (launch_with_ann(configure_secure(false)), Laptop::new());
+    let (mut cluster, laptop) = (launch_with_ann(configure_secure(false)), Laptop::new());
     let config = format!(" --config {}", cluster.path("cluster.toml").display());
     let publish = "syncnetctl bench publish --json --count 10";
     let failover = format!("syncnetctl bench failover --json --seconds 0.5{config}");
@@ -111,6 +111,15 @@ fn on_a_closed_cluster_a_benchmark_posts_with_the_login_or_token_and_never_as_th
     let rooms = laptop.run("syncnetctl room list").code(0).stdout;
     assert!(rooms.contains("bench-idle-2") && !rooms.contains("bench-idle-3"), "{rooms}");
     assert!(result(&laptop.run(&failover).code(0))["messages"].as_u64() > Some(0));
+
+    for scope in ["read", "post"] {
+        let token = laptop.run(&format!("syncnet token new --scope {scope} {scope}er")).code(0).stdout;
+        let rejected = laptop.run_with("SYNCNET_TOKEN", &token, publish).code(1);
+        assert!(rejected.stderr.contains("scope write"), "{rejected:?}");
+    }
+    cluster.kill("server1");
+    let degraded = laptop.run(publish).code(0);
+    assert!(degraded.stderr.contains("DEGRADED") && degraded.stderr.contains("server1"), "{degraded:?}");
 }
 
 #[test]

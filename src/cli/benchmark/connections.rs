@@ -2,12 +2,13 @@
 
 use super::frames::{RawPost, push_post};
 use super::net::Net;
-use super::{BenchError, ClusterAccess};
+use super::{BenchError, ClusterAccess, print_error};
 use crate::cli::status::query::{Endpoint, survey};
 use crate::client::key;
 use crate::limits;
 use crate::model::{
-    AuthMode, Operation, OperationHeader, Outcome, Request, Response, Role, SequencedOperation, StartAt, StopAt,
+    AuthMode, ErrorCode, Operation, OperationHeader, Outcome, Request, Response, Role, SequencedOperation, StartAt,
+    StopAt,
 };
 use crate::types::{ClientSeq, Lamport, Position, RoomId, SessionId, Span};
 use crate::util::machine;
@@ -39,9 +40,13 @@ impl TargetCluster {
         let survey = survey(&access.servers, timeout, &access.status);
         let mut online: Vec<_> = survey.online().collect();
         let Some(name) = survey.cluster.clone().filter(|_| !online.is_empty()) else {
+            if let Some(cause) = survey.denial() {
+                return Err(BenchError::denied(cause));
+            }
             let notes = survey.notes().join("; ");
             return Err(BenchError::no_response(&format!("no server responded with its status: {notes}")));
         };
+        survey.trouble().iter().for_each(|text| print_error(text));
         let servers = online.iter().map(|(row, endpoint)| (row.id.to_string(), endpoint.clone())).collect();
         online.sort_by_key(|(row, _)| row.role != Role::Leader);
         let endpoints = || online.iter().map(|(_, endpoint)| endpoint.clone());
@@ -178,6 +183,7 @@ fn submit_all(
         session.acknowledged = session.last;
     }
     match outcomes.iter().find(|outcome| matches!(outcome, Outcome::Refused(_))) {
+        Some(Outcome::Refused(code @ ErrorCode::NotPermitted)) => Err(BenchError::denied(&code.to_string())),
         Some(Outcome::Refused(code)) => Err(BenchError::rejected(&code.to_string())),
         _ => Ok(outcomes),
     }

@@ -213,7 +213,7 @@ impl WriterThread {
             }
             Event::Done { outcome, .. } => stats.errors.push(format!("a message was rejected: {outcome:?}")),
             Event::OpenRefused { code: ErrorCode::LoginNeeded, text } => {
-                stats.errors.push(BenchError::login_needed(&text).text);
+                stats.errors.push(BenchError::denied(&text).text);
             }
             Event::OpenRefused { text, .. } => stats.errors.push(format!("request rejected: {text}")),
             Event::Unknown { .. } => stats.errors.push("the result of a message is unknown".to_string()),

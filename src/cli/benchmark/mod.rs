@@ -94,8 +94,11 @@ impl BenchError {
         BenchError::new(commands::EXIT_REJECTED, format!("request rejected: {text}"))
     }
 
-    fn login_needed(text: &str) -> BenchError {
-        BenchError::rejected(&format!("{text}; a benchmark needs a login or a token, because the operator cannot post"))
+    /// A server rejected the credentials.
+    fn denied(text: &str) -> BenchError {
+        BenchError::rejected(&format!(
+            "{text}; a benchmark needs a login or a token of scope write for all rooms, because the operator cannot post"
+        ))
     }
 
     /// A connection was lost.

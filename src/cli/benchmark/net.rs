@@ -370,8 +370,10 @@ pub fn decode(body: &[u8]) -> Result<Response, BenchError> {
     let decoded = decode_response(VERSIONS.1, body);
     let decoded = decoded.map_err(|error| BenchError::unexpected(format!("invalid server response: {error}")))?;
     match decoded.into_response().ok_or_else(|| BenchError::unexpected("unknown response type".to_string()))? {
-        Response::Refused { code: ErrorCode::LoginNeeded, text, .. }
-        | Response::OpenRefused { code: ErrorCode::LoginNeeded, text } => Err(BenchError::login_needed(&text)),
+        Response::Refused { code: ErrorCode::LoginNeeded | ErrorCode::NotPermitted, text, .. }
+        | Response::OpenRefused { code: ErrorCode::LoginNeeded | ErrorCode::NotPermitted, text } => {
+            Err(BenchError::denied(&text))
+        }
         Response::Fatal { text } | Response::Refused { text, .. } | Response::OpenRefused { text, .. } => {
             Err(BenchError::rejected(&text))
         }

@@ -55,6 +55,16 @@ impl Survey {
         errors.min_by_key(|error| !error.is_login_needed()).filter(|_| self.rows.iter().all(|row| row.answer.is_none()))
     }
 
+    /// Returns why the servers have rejected the credentials, if none has reported its status.
+    pub(crate) fn denial(&self) -> Option<&str> {
+        self.rejection().filter(|error| error.denial().is_some()).map(QueryError::cause)
+    }
+
+    /// Returns the verdict, unless the cluster is healthy.
+    pub(crate) fn trouble(&self) -> Option<String> {
+        Some(self.verdict()).filter(|verdict| verdict.health != Health::Healthy).map(|verdict| verdict.to_string())
+    }
+
     /// Returns the word for a server's state in the table, in JSON and in `--simple` output.
     pub(super) fn state_of(&self, row: &ServerRow) -> &'static str {
         let errors = || self.failures.iter().filter(|(address, _)| *address == row.address);
