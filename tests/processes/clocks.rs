@@ -138,6 +138,7 @@ fn a_cluster_returns_from_the_future() {
     let texts = |line: String| syncnet(&cluster, &line).texts("text");
     assert_eq!(texts(format!("tail --json --no-follow --since {later} ops")), ["last"]);
     assert_eq!(texts(format!("tail --json --since 1h --until {later} ops")), ["first", "wrong", "frozen", "right"]);
+    assert_eq!(texts(format!("tail --json --last 2 --until {later} ops")), ["frozen", "right"]);
     assert_eq!(texts(format!("search --json in:ops after:{later}")), ["last"]);
     assert_eq!(texts(format!("search --json in:ops before:{later}")).len(), 4);
 
@@ -177,6 +178,7 @@ fn threads_inboxes_and_pruning_treat_misdated_messages_as_posted_at_the_reset() 
     assert_eq!(texts("--thread 2 ops"), ["parent", "@ann wrong", "@ann right"]);
     assert_eq!(texts("--inbox --no-follow --since 1h"), ["@ann wrong", "@ann right"]);
     assert_eq!(texts("--inbox --since 1h --until now"), ["@ann wrong", "@ann right"]);
+    assert_eq!(syncnet(&cluster, "tail --thread 3 ops").stderr, "");
     assert_eq!(texts(&format!("--inbox --no-follow --since {later}")), ["@ann right"]);
 
     ctl(&cluster, "backup create backup").code(0);
@@ -190,4 +192,8 @@ fn threads_inboxes_and_pruning_treat_misdated_messages_as_posted_at_the_reset() 
     assert_eq!(readable_after("1h"), 4);
     pause();
     assert_eq!(readable_after("1s"), 0);
+
+    let until = pause();
+    mention(&cluster, "late");
+    assert_eq!(texts(&format!("--inbox --last 1 --until {until}")), ["@ann right"]);
 }

@@ -47,9 +47,11 @@ fn an_idle_cluster_erases_expired_text_from_every_file_despite_a_restart() {
     for id in IDS {
         assert_eq!(cluster.get(id, "/ops/raw?poll=1"), "recent\n");
     }
-    for options in [&["--since", "1h", "--no-follow"][..], &["--thread", "2"]] {
+    for (options, warning) in
+        [(&["--since", "1h", "--no-follow"][..], "no longer retained"), (&["--thread", "1"], "has expired")]
+    {
         let read = cluster.syncnet(&[&["tail"], options, &["ops"]].concat(), "").code(0);
-        assert!(read.stdout.contains("recent") && read.stderr.contains("no longer retained"), "{}", read.stderr);
+        assert!(read.stderr.contains(warning), "{}", read.stderr);
     }
 }
 

@@ -37,7 +37,9 @@ pub(super) fn run(client: &Client, events: &Receiver<Event>, tail: TailOptions) 
     if tail.count == Some(0) {
         return commands::EXIT_OK;
     }
+    let range = TimeRange { begin: tail.begin, until: tail.until, selected: Vec::new(), later: Vec::new() };
     let from = match tail.begin {
+        StartPosition::Last(_) if tail.until.is_some() => StartAt::After(Lamport(0)),
         StartPosition::After(id) => StartAt::After(Lamport(id.0)),
         StartPosition::Last(count) => StartAt::Last(count),
         StartPosition::Since(time_ms) => StartAt::Time(time_ms),
@@ -45,9 +47,39 @@ pub(super) fn run(client: &Client, events: &Receiver<Event>, tail: TailOptions) 
     // This fails only if the client thread has exited, which the event loop detects from the closed channel.
     let _ = client.query(Query::Notifications(NotificationQuery::Inbox { from, watch: tail.follow }));
     let connection = ConnectionStatus::default();
-    let mut reader =
-        InboxReader { tail, out: Output::default(), connection, printed: 0, is_caught_up: false, held: Vec::new() };
+    let mut reader = InboxReader { tail, out: Output::default(), connection, printed: 0, is_caught_up: false, range };
     reader.event_loop(events).unwrap_or_else(|stop| stop.code())
+}
+
+/// Applies `--since` and `--until` to the pages of an inbox.
+struct TimeRange {
+    begin: StartPosition,
+    until: Option<u64>,
+    selected: Vec<InboxItem>,
+    /// The items that are dated after `--until`. If an earlier time follows, a wrong clock has dated them.
+    later: Vec<InboxItem>,
+}
+
+impl TimeRange {
+    /// Returns the items to print now.
+    fn select(&mut self, page: &InboxPage) -> Vec<InboxItem> {
+        for item in &page.items {
+            self.later.push(item.clone());
+            // A start in the future does not restrict the items that arrive later.
+            if matches!(self.begin, StartPosition::Since(since) if item.time < since) {
+                self.later.clear();
+            } else if self.until.is_none_or(|until| item.time <= until) {
+                self.selected.append(&mut self.later);
+            }
+        }
+        if let (StartPosition::Last(count), Some(_)) = (self.begin, self.until) {
+            self.selected.drain(..self.selected.len().saturating_sub(count as usize));
+            if page.more {
+                return Vec::new();
+            }
+        }
+        std::mem::take(&mut self.selected)
+    }
 }
 
 struct InboxReader {
@@ -58,8 +90,7 @@ struct InboxReader {
     printed: u64,
     /// Whether the latest page was the last.
     is_caught_up: bool,
-    /// The items that are dated after `--until`. If an earlier time follows, a wrong clock has dated them.
-    held: Vec<InboxItem>,
+    range: TimeRange,
 }
 
 impl InboxReader {
@@ -127,23 +158,15 @@ impl InboxReader {
                 }
             }
         }
-        for item in &page.items {
-            if self.tail.until.is_some_and(|until| item.time > until) {
-                self.held.push(item.clone());
-                continue;
-            }
-            // A start in the future does not restrict the items that arrive later.
-            let is_early = matches!(self.tail.begin, StartPosition::Since(since) if item.time < since);
-            for item in std::mem::take(&mut self.held).iter().chain([item]).filter(|_| !is_early) {
-                self.print(item)?;
-                self.printed += 1;
-                if self.tail.count == Some(self.printed) {
-                    return Ok(Some(commands::EXIT_OK));
-                }
+        for item in self.range.select(page) {
+            self.print(&item)?;
+            self.printed += 1;
+            if self.tail.count == Some(self.printed) {
+                return Ok(Some(commands::EXIT_OK));
             }
         }
-        if !page.more && !self.held.is_empty() {
-            if self.held.iter().any(|item| is_in_future(item.time, commands::time::now_ms())) {
+        if !page.more && !self.range.later.is_empty() {
+            if self.range.later.iter().any(|item| is_in_future(item.time, commands::time::now_ms())) {
                 print_error(super::time_limits::MISDATED);
             }
             return Ok(Some(commands::EXIT_OK));

@@ -151,8 +151,12 @@ fn list_messages(
     if all.events.is_empty() && all.fresh {
         print_error("no messages found");
     }
-    if matches!(selection, Selection::Thread(_)) && all.events.first().is_some_and(|it| it.reply_to().is_some()) {
-        print_error("the start of this thread was deleted or is no longer retained");
+    // A replaced message is listed under the number of its latest version.
+    if let Selection::Thread(seq) = *selection
+        && all.fresh
+        && all.events.first().is_none_or(|first| first.seq != seq && first.reply_to().is_some())
+    {
+        print_error(&missing_message(seq));
     }
     let lines = match format {
         Format::Json => all.messages().map(|(message, editor)| json::edited_message(name, &message, editor)).collect(),

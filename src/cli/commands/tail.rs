@@ -380,13 +380,17 @@ impl TailReader {
 
     /// There is no page if the server does not know the request.
     fn on_page(&mut self, page: Option<&MessagePage>) -> Result<(), OutputError> {
-        let Some((room, from)) = self.start.take() else {
+        let Some((room, mut from)) = self.start.take() else {
             self.continue_search(page);
             return Ok(());
         };
         if self.time_limits.push(page.unwrap_or(&MessagePage::default())) {
             print_error(time_limits::EXPIRED);
             self.print_export(|export| export.omission("Earlier messages are no longer retained."))?;
+        }
+        if let (StartPosition::Last(count), Some(last)) = (self.tail.begin, self.time_limits.last) {
+            from = model::StartAt::AfterSeq(Seq(last.0.saturating_sub(count.into())));
+            self.export = self.tail.markdown.then(|| Export::new(&self.tail, last));
         }
         self.place_limits(room, from);
         Ok(())

@@ -18,6 +18,8 @@ pub(super) struct TimeLimits {
     until: Option<u64>,
     /// The events before this position were posted until the limit, whatever their timestamps.
     end: Position,
+    /// The last message before `end`, if there is one.
+    pub last: Option<Seq>,
 }
 
 impl TimeLimits {
@@ -26,13 +28,13 @@ impl TimeLimits {
         let since = if let StartPosition::Since(since) = tail.begin { Some(since) } else { None };
         // A server takes a time in the future for the timestamp of a misdated event.
         let until = tail.until.map(|until| until.min(now_ms()));
-        TimeLimits { since: since.filter(|_| last > Seq(0)), until, end: Position(0) }
+        TimeLimits { since: since.filter(|_| last > Seq(0)), until, ..TimeLimits::default() }
     }
 
     /// Returns the page to read next, until both limits are placed.
     pub fn next_page(&self) -> Option<HistoryRange> {
-        let (time_ms, count) = self.since.map(|since| (since, 1)).or(self.until.map(|until| (until + 1, 0)))?;
-        Some(HistoryRange::new(HistoryAnchor::Time(time_ms), 0, count))
+        let first = self.since.map(|since| HistoryRange::new(HistoryAnchor::Time(since), 0, 1));
+        first.or(self.until.map(|until| HistoryRange::new(HistoryAnchor::Time(until + 1), 1, 0)))
     }
 
     /// Takes that page. Returns whether messages from after `--since` may have expired.
@@ -43,6 +45,7 @@ impl TimeLimits {
             return starts_at_oldest && page.numbers().next() != Some(Seq(1));
         }
         (self.until, self.end) = (None, info.map_or(Position(0), |info| info.anchor));
+        self.last = page.numbers().last();
         false
     }
 
@@ -90,7 +93,7 @@ mod tests {
     #[test]
     fn a_misdated_event_does_not_end_the_period_after_its_date_has_passed() {
         let mut limits = TimeLimits { until: Some(100), ..TimeLimits::default() };
-        assert_eq!(limits.next_page(), Some(HistoryRange::new(HistoryAnchor::Time(101), 0, 0)));
+        assert_eq!(limits.next_page(), Some(HistoryRange::new(HistoryAnchor::Time(101), 1, 0)));
         limits.push(&page(1, 8));
         let place = |position, time_ms| limits.place(Some(100), (Position(position), time_ms));
         assert_eq!([place(7, 900), place(8, 100)], [Place::Within; 2]);
