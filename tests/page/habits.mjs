@@ -110,6 +110,7 @@ async function unread_and_names(mara, jonas, { http, post }) {
   await mara.page.keyboard.press("Enter");
   await mara.shows("#settings-content", /Saved/);
   await jonas.page.reload();
+  await jonas.shows("#room-list", /ops/);
   await jonas.goes("ops");
   await jonas.shows("#log .heading", /^Mara <b>L<\/b> @mara /m);
 }
