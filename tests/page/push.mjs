@@ -40,7 +40,7 @@ async function start_service(WebSocketServer) {
   /** @type {() => void} */
   const forget = () => {
     uaid = crypto.randomUUID().replaceAll("-", "");
-    sockets.clients.forEach((socket) => socket.close());
+    sockets.clients.forEach((socket) => socket.terminate());
   };
   return { url: `ws://127.0.0.1:${port}/`, settings, seen, forget, close: () => [sockets.close(), close()] };
 }
