@@ -1,4 +1,4 @@
-# The SyncNet image: the three programs and the libraries that they link to, without a shell. See docs/docker.md.
+# The SyncNet image: one executable for the three programs and its libraries, without a shell. See docs/docker.md.
 
 # Any glibc-based image with a Rust toolchain and a C compiler.
 ARG SYNCNET_BUILDER=docker.io/library/rust:1-slim-bookworm
@@ -8,10 +8,12 @@ WORKDIR /src
 COPY . .
 # The commit that --version prints.
 ARG SYNCNET_COMMIT
-RUN CARGO_PROFILE_DIST_DEBUG=0 CARGO_PROFILE_DIST_STRIP=symbols cargo build --locked --profile dist --bins
+RUN SYNCNET_MULTICALL=1 CARGO_PROFILE_DIST_DEBUG=0 CARGO_PROFILE_DIST_STRIP=symbols \
+    cargo build --locked --profile dist --bin syncnetd
 WORKDIR /image
-RUN install -D -t usr/bin /src/target/dist/syncnetd /src/target/dist/syncnet /src/target/dist/syncnetctl \
-    && ldd usr/bin/* | grep -o '[[:space:]]/[^ ]*' | sort -u | xargs cp --parents --dereference -t . \
+RUN install -D -t usr/bin /src/target/dist/syncnetd \
+    && ln -s syncnetd usr/bin/syncnet && ln -s syncnetd usr/bin/syncnetctl \
+    && ldd usr/bin/syncnetd | grep -o '[[:space:]]/[^ ]*' | sort -u | xargs cp --parents --dereference -t . \
     && cp --parents /etc/ssl/certs/ca-certificates.crt . \
     && install -D -m 644 /src/LICENSE usr/share/doc/syncnet/LICENSE \
     && install -d etc/syncnet \
