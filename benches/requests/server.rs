@@ -8,7 +8,7 @@ use std::time::Duration;
 use syncnet::chat::State;
 use syncnet::chat::command::PasswordHash;
 use syncnet::consensus::message::{Entry, Record, Recovered};
-use syncnet::internals::LinkResult;
+use syncnet::internals::{LinkQuery, LinkResult};
 use syncnet::model::{Operation, OperationHeader, Outcome, Request, Response, SequencedOperation};
 use syncnet::node::{Effect, HashResult, Input, Node, Setup};
 use syncnet::protocol::Codec;
@@ -218,8 +218,16 @@ impl Server {
                     self.events[&room][start.0 as usize - 1..].iter().take(bytes_max.div_ceil(64)).map(load).collect();
                 ReadResponse::Items { token, room, start, before: Seq(0), items: events }
             }
-            ReadRequest::Links { token, .. } => {
-                ReadResponse::Links { token, result: LinkResult::Edits(Vec::new()).into() }
+            ReadRequest::Links { token, query } => {
+                let result = match *query {
+                    LinkQuery::Edits { .. } => LinkResult::Edits(Vec::new()),
+                    LinkQuery::Target { .. } => LinkResult::Target(None),
+                    LinkQuery::Text { room, position } => {
+                        LinkResult::Text(self.events[&room].get(position.0 as usize - 1).map(load))
+                    }
+                    other => panic!("{other:?}"),
+                };
+                ReadResponse::Links { token, result: result.into() }
             }
             ReadRequest::Search { token, .. } => {
                 let hits = self.events[&self.message.0].iter().rev().take(limits::SEARCH_HITS);
