@@ -139,6 +139,7 @@ fn a_cluster_returns_from_the_future() {
     assert_eq!(texts(format!("tail --json --no-follow --since {later} ops")), ["last"]);
     assert_eq!(texts(format!("tail --json --since 1h --until {later} ops")), ["first", "wrong", "frozen", "right"]);
     assert_eq!(texts(format!("tail --json --last 2 --until {later} ops")), ["frozen", "right"]);
+    assert_eq!(texts(format!("tail --json --stale --last 2 --until {later} ops")), ["frozen", "right"]);
     assert_eq!(texts(format!("search --json in:ops after:{later}")), ["last"]);
     assert_eq!(texts(format!("search --json in:ops before:{later}")).len(), 4);
 

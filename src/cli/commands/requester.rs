@@ -8,9 +8,9 @@ use super::render::sanitize;
 use super::{ConnectionStatus, EXIT_REJECTED, EXIT_UNKNOWN, rejection_code};
 use crate::client::core::calls::{Event, Options, Query, Ticket};
 use crate::client::link::Client;
-use crate::model::{ClusterInfo, ErrorCode, INVALID_TOKEN};
+use crate::model::{ClusterInfo, ErrorCode, INVALID_TOKEN, StartAt, StopAt};
 use crate::tls::trust::TlsConnector;
-use crate::types::FeatureLevel;
+use crate::types::{FeatureLevel, RoomId, Seq};
 
 /// An exit code and an error message.
 pub type Failure = (u8, String);
@@ -93,16 +93,47 @@ impl Requester {
         self.wait(false)?.map_err(|(code, text)| (rejection_code(code), text))
     }
 
+    /// Returns the number of a room's first message from `time_ms` on. Unlike a page of history, this needs no quorum, and
+    /// every release supports it. `timeout` applies to each event.
+    pub(super) fn first_message_since(
+        &mut self,
+        room: RoomId,
+        time_ms: u64,
+        timeout: Option<Duration>,
+    ) -> Result<Option<Seq>, Failure> {
+        self.client
+            .subscribe(room, StartAt::Time(time_ms), StopAt::Here, true)
+            .map_err(|error| cannot_start(&error))?;
+        let deadline = || timeout.map(|timeout| Instant::now() + timeout);
+        self.deadline = deadline();
+        loop {
+            let event = self.next_event().ok_or_else(|| self.status.failure())?;
+            self.status.watch(&event)?;
+            match event {
+                // Servers of the first release cannot seek by time.
+                Event::Item(event) if event.seq > Seq(0) && event.time_ms >= time_ms => return Ok(Some(event.seq)),
+                Event::Item(_) => self.deadline = deadline(),
+                Event::End { .. } | Event::HistoryChanged(_) => return Ok(None),
+                Event::SubscribeRefused { code, text, .. } => return Err((rejection_code(code), sanitize(&text))),
+                _ => {}
+            }
+        }
+    }
+
+    /// Returns `None` after the timeout, or if the client has stopped.
+    fn next_event(&self) -> Option<Event> {
+        match self.deadline {
+            Some(deadline) => self.events.recv_deadline(deadline).ok(),
+            None => self.events.recv().ok(),
+        }
+    }
+
     fn wait(&mut self, is_change: bool) -> Result<Result<Event, (ErrorCode, String)>, Failure> {
         let expected = self.ticket;
         let mut may_be_applied = false;
         loop {
             may_be_applied |= is_change && self.status.connected && !self.status.no_quorum;
-            let event = match self.deadline {
-                Some(deadline) => self.events.recv_deadline(deadline).map_err(|_| ()),
-                None => self.events.recv().map_err(|_| ()),
-            };
-            let Ok(event) = event else {
+            let Some(event) = self.next_event() else {
                 let text =
                     "no response in time, but the change may have been made; check, or retry with a longer --timeout";
                 return Err(if may_be_applied { (EXIT_UNKNOWN, text.to_string()) } else { self.status.failure() });

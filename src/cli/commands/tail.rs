@@ -12,8 +12,9 @@ use super::export::Export;
 use super::last_messages::LastMessages;
 use super::late_changes::LateChanges;
 use super::render;
-use super::requester::Failure;
+use super::requester::{Failure, Requester};
 pub use super::tail_options::{StartPosition, TailOptions};
+use super::time::now_ms;
 use super::time_limits::{self, Place, TimeLimits};
 use super::timeline::Timeline;
 use super::{STDOUT_CHECK_INTERVAL, inbox, json, listing};
@@ -68,7 +69,7 @@ pub fn run_with_downloads(options: Options, trust: TlsConnector, tail: TailOptio
 
 fn read(options: Options, trust: TlsConnector, tail: TailOptions, downloads: Option<Downloads>) -> u8 {
     let late_changes = LateChanges::new(options.clone(), trust.clone(), tail.timeout);
-    let (client, events) = match Client::start(options, trust) {
+    let (client, events) = match Client::start(options.clone(), trust.clone()) {
         Ok(started) => started,
         Err(error) => {
             print_error(&format!("cannot start the client: {error}"));
@@ -82,6 +83,7 @@ fn read(options: Options, trust: TlsConnector, tail: TailOptions, downloads: Opt
     let mut reader = TailReader {
         tail,
         client,
+        servers: (options, trust),
         out: Output::default(),
         connection: ConnectionStatus::default(),
         printed: 0,
@@ -123,6 +125,8 @@ fn read(options: Options, trust: TlsConnector, tail: TailOptions, downloads: Opt
 struct TailReader {
     tail: TailOptions,
     client: Client,
+    /// What another connection needs.
+    servers: (Options, TlsConnector),
     out: Output,
     connection: ConnectionStatus,
     /// Number of messages printed.
@@ -308,7 +312,7 @@ impl TailReader {
     fn on_looked_up(&mut self, room: Option<RoomInfo>) -> Result<Option<Duration>, TailExit> {
         match room {
             // After a change of the history, a lagging server might name a room that no longer has this name.
-            Some(info) if self.is_lookup_fresh || self.resume_point.is_none() => self.subscribe(&info),
+            Some(info) if self.is_lookup_fresh || self.resume_point.is_none() => self.subscribe(&info)?,
             _ => return self.on_missing_room(self.is_lookup_fresh).map(Some),
         }
         Ok(None)
@@ -332,12 +336,12 @@ impl TailReader {
         Ok(Duration::from_micros(limits::CLIENT_BUSY_RETRY_DELAY.0))
     }
 
-    fn subscribe(&mut self, info: &RoomInfo) {
+    fn subscribe(&mut self, info: &RoomInfo) -> Result<(), TailExit> {
         self.room = Some(info.room);
         if let Some(point) = self.resume_point.take() {
             self.backlog = Backlog::new(Position(0));
             let _ = self.client.resume(info.room, point);
-            return;
+            return Ok(());
         }
         self.export = self.tail.markdown.then(|| Export::new(&self.tail, info.seq));
         // With `--events`, print the history unmodified, including text that was later edited.
@@ -352,7 +356,8 @@ impl TailReader {
             && let Some((search, range)) = LastMessages::start(count, info)
         {
             (self.search, self.search_start) = (Some(search), Instant::now());
-            return self.read_page(info.room, range);
+            self.read_page(info.room, range);
+            return Ok(());
         }
         let from = match self.tail.begin {
             StartPosition::After(seq) => model::StartAt::AfterSeq(seq),
@@ -364,14 +369,34 @@ impl TailReader {
         if self.is_lookup_fresh && !self.tail.stale {
             self.time_limits = TimeLimits::new(&self.tail, info.seq);
         }
-        self.place_limits(info.room, from);
+        self.place_limits(info.room, from)
     }
 
     /// Starts printing once the time limits are placed.
-    fn place_limits(&mut self, room: RoomId, from: model::StartAt) {
-        let Some(range) = self.time_limits.next_page() else { return self.print_from(room, from) };
-        self.start = Some((room, from));
-        self.read_page(room, range);
+    fn place_limits(&mut self, room: RoomId, mut from: model::StartAt) -> Result<(), TailExit> {
+        if let Some(range) = self.time_limits.next_page() {
+            self.start = Some((room, from));
+            self.read_page(room, range);
+            return Ok(());
+        }
+        if let (StartPosition::Last(count), Some(until)) = (self.tail.begin, self.tail.until)
+            && let Some(last) = self.last_message_until(room, until).map_err(fail)?
+        {
+            from = model::StartAt::AfterSeq(Seq(last.0.saturating_sub(count.into())));
+            self.export = self.tail.markdown.then(|| Export::new(&self.tail, last));
+        }
+        self.print_from(room, from);
+        Ok(())
+    }
+
+    /// Returns the message from which `--last` counts back, or `None` for the end of the room.
+    fn last_message_until(&self, room: RoomId, until: u64) -> Result<Option<Seq>, Failure> {
+        if self.time_limits.has_end() || until >= now_ms() {
+            return Ok(self.time_limits.last);
+        }
+        let (options, trust) = self.servers.clone();
+        let next = Requester::start(options, trust, None)?.first_message_since(room, until + 1, self.tail.timeout)?;
+        Ok(next.map(Seq::previous))
     }
 
     fn awaits_page(&self) -> bool {
@@ -379,8 +404,8 @@ impl TailReader {
     }
 
     /// There is no page if the server does not know the request.
-    fn on_page(&mut self, page: Option<&MessagePage>) -> Result<(), OutputError> {
-        let Some((room, mut from)) = self.start.take() else {
+    fn on_page(&mut self, page: Option<&MessagePage>) -> Result<(), TailExit> {
+        let Some((room, from)) = self.start.take() else {
             self.continue_search(page);
             return Ok(());
         };
@@ -388,12 +413,7 @@ impl TailReader {
             print_error(time_limits::EXPIRED);
             self.print_export(|export| export.omission("Earlier messages are no longer retained."))?;
         }
-        if let (StartPosition::Last(count), Some(last)) = (self.tail.begin, self.time_limits.last) {
-            from = model::StartAt::AfterSeq(Seq(last.0.saturating_sub(count.into())));
-            self.export = self.tail.markdown.then(|| Export::new(&self.tail, last));
-        }
-        self.place_limits(room, from);
-        Ok(())
+        self.place_limits(room, from)
     }
 
     fn read_page(&mut self, room: RoomId, range: HistoryRange) {

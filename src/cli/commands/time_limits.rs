@@ -49,6 +49,11 @@ impl TimeLimits {
         false
     }
 
+    /// Returns whether a page has placed `--until`.
+    pub fn has_end(&self) -> bool {
+        self.end > Position(0)
+    }
+
     /// Returns where an event lies in relation to `--until`.
     pub fn place(&self, until: Option<u64>, (position, time_ms): (Position, u64)) -> Place {
         match until {
