@@ -39,7 +39,7 @@ fn compare(
     match (&query.request, response) {
         (Request::Messages { query, .. }, Response::Messages { page, .. }) => selection(model, query, page, at),
         (Request::Search { search, before, .. }, Response::Found { hits, .. }) => {
-            search_hits(model, query.account, (&search.words[0], *before), hits, (at, last))
+            search_hits(model, query, (&search.words[0], *before), hits, (at, last))
         }
         (&Request::Subscribe { room, from: StartAt::Position(next), .. }, _) => {
             stream(model.room(room), next, response, at)
@@ -104,7 +104,7 @@ fn selection(model: &Model, query: &MessageQuery, page: &MessagePage, at: Moment
 
 fn search_hits(
     model: &Model,
-    account: usize,
+    &Query { account, sent_at, .. }: &Query,
     (word, before): (&str, Option<Lamport>),
     hits: &Hits,
     (at, last): (Moment, Moment),
@@ -118,7 +118,12 @@ fn search_hits(
             room.retained(at).filter(|it| it.what.text().is_some_and(|it| it.contains(word.trim_end_matches('*'))));
         let current = matching.filter(|it| !room.is_deleted(it.subject(), at) && room.current(it.subject(), at) == *it);
         // Escalations and reminders are not searched, and a text that is edited during the search may be withheld.
-        let is_due = |it: &RoomEvent<'static>| room.current(it.subject(), last) == it || actual.contains(it);
+        // An edit is not found once its message has expired.
+        let is_due = |it: &RoomEvent<'static>| {
+            let posted = room.messages[&it.subject()].index;
+            (room.current(it.subject(), last) == it && posted > last.trimmed)
+                || (actual.contains(it) && posted > model.moment(sent_at).trimmed)
+        };
         expected.extend(current.filter(|it| it.session.0 > 0 && ids.contains(&it.lamport) && is_due(it)).cloned());
     }
     expected.sort_by_key(|event| Reverse(event.lamport));

@@ -4,12 +4,13 @@
 use super::{LogReader, ReadError};
 use crate::consensus::message::{Entry, EntryKind};
 use crate::limits::{READ_BYTES_MAX, SEARCH_BYTES, SEARCH_ENTRIES, SEARCH_HITS, SEARCH_SEGMENT_BYTES};
+use crate::protocol::wire::links;
 use crate::protocol::wire::search::PreparedQuery;
 use crate::storage::log::FoundEvent;
 use crate::storage::log::disk::Disk;
 use crate::storage::log::index::entries::IndexedSegment;
 use crate::storage::log::index::search::{SearchIndexFile, file_name};
-use crate::types::{GroupId, LogIndex, Part, RoomId};
+use crate::types::{GroupId, LogIndex, Part, RoomId, Seq};
 
 /// The matches, newest first, and a continuation index. If the index is set, the entries before it have not been
 /// searched yet.
@@ -48,7 +49,11 @@ impl<D: Disk> LogReader<D> {
                     for (part, room) in query.find(&entry.payload).into_iter().rev() {
                         // A command that produced no event was rejected when it was applied, so it is left out of the
                         // results.
-                        found.extend(self.event_of(segment, room, entry, part)?.map(|event| (room, event)));
+                        if let Some(event) = self.event_of(segment, room, entry, part)?
+                            && !self.amends_expired(room, &event)?
+                        {
+                            found.push((room, event));
+                        }
                     }
                     if found.len() >= SEARCH_HITS {
                         return Ok((found, (entry.index > first).then_some(entry.index)));
@@ -127,6 +132,14 @@ impl<D: Disk> LogReader<D> {
             }
         }
         Ok(low)
+    }
+
+    /// Returns whether an event changes a message that has expired, as an edit can that outlives it.
+    fn amends_expired(&mut self, room: RoomId, found: &FoundEvent) -> Result<bool, ReadError> {
+        let decode = || links::event(&found.entry.payload, found.part, (room, found.position, found.seq));
+        let Some((event, _)) = (found.seq == Seq(0)).then(decode).flatten() else { return Ok(false) };
+        let (_, expired) = self.visible(GROUP, room)?.first;
+        Ok((Seq(1)..=expired).contains(&event.subject()))
     }
 
     /// Returns the event that a command produced, if any.
