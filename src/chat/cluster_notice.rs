@@ -1,4 +1,4 @@
-//! The notices that the leader posts in order to open or close an alert.
+//! The notices that the leader posts in order to open or close an alert, or to warn of one.
 
 use std::sync::Arc;
 
@@ -28,13 +28,23 @@ pub(crate) enum NoticeCause {
     Monitor(Arc<str>, Lamport),
     /// The first message of an alert that a later incident of its group has superseded.
     Superseded(Seq),
+    /// The first message of a resolved alert that may be firing again, and whether the notice mentions everyone.
+    PossibleRefire { first: Seq, notifies: bool },
 }
 
 impl ClusterNotice {
     /// Returns the notice as clients see it. It is part of the replicated history, so it must not change.
     pub(crate) fn notice(&self) -> Notice<'_> {
-        let (tags, priority) = if self.is_firing { (FIRING_TAG, 4) } else { (RESOLVED_TAG, Notice::DEFAULT_PRIORITY) };
+        let (tags, priority) = match self.cause {
+            NoticeCause::PossibleRefire { .. } => ("", Notice::DEFAULT_PRIORITY),
+            _ if self.is_firing => (FIRING_TAG, 4),
+            _ => (RESOLVED_TAG, Notice::DEFAULT_PRIORITY),
+        };
         let [title, text, key] = [&self.title, &self.text, &self.key].map(|text| text.as_str().into());
         Notice { title, text, link: "".into(), tags: tags.into(), key, priority }
+    }
+
+    pub(super) fn mentions_everyone(&self) -> bool {
+        matches!(self.cause, NoticeCause::PossibleRefire { notifies: true, .. })
     }
 }

@@ -32,6 +32,7 @@ mod personal;
 mod pins;
 mod posts;
 mod recall;
+mod refires;
 mod reports;
 mod restore;
 mod rooms;
@@ -566,7 +567,8 @@ impl State {
         let expires_files = self.file_expiry_due().is_some_and(|due_ms| due_ms <= age_ms);
         // Repeating the settings changes nothing but the clock.
         let records_age = self.age_record_due().is_some_and(|due_ms| due_ms <= age_ms);
-        let notices = self.due_monitor_notices(age_ms).chain(self.superseded_notices());
+        let notices =
+            self.due_monitor_notices(age_ms).chain(self.superseded_notices()).chain(self.due_refire_warnings(age_ms));
         self.due_aborts(age_ms)
             .chain(releases)
             .chain(expiries)
@@ -596,6 +598,7 @@ impl State {
             self.alerts.escalations().next().map(|(at_ms, _)| at_ms),
             self.monitors.timers().next().map(|(at_ms, _)| *at_ms),
             self.alerts.superseded().next().map(|_| 0),
+            self.alerts.possible_refires().next().map(|(at_ms, _)| at_ms),
             self.age_record_due(),
             self.homes.transactions.all().map(|transaction| transaction.deadline_ms).min(),
         ]

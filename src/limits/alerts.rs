@@ -38,6 +38,9 @@ pub(crate) const CLIENT_CLOSING_ALERTS_MAX: usize = 32;
 /// delayed copy. After that it is believed, because Alertmanager reuses the start time of an alert that timed out while
 /// it was still firing. Covers `PROXY_TIMEOUT` and the 15 seconds by which Alertmanager's second instance lags.
 pub(crate) const REORDER_WINDOW: Span = Span::from_ms(30_000);
+/// How long the sender of such a notification has to report the resolution too, before users are warned that the alert
+/// may be firing.
+pub(crate) const REFIRE_WARNING_DELAY: Span = Span::from_ms(60_000);
 /// Two instances of a sender can disagree on an alert's start time. A smaller difference is not a new occurrence.
 pub(crate) const ALERT_TIME_TOLERANCE: Span = Span::from_ms(60_000);
 /// How long a closed alert group keeps its replacement key before another site of the group may reuse it.

@@ -377,6 +377,7 @@ const ALERTS: &[(&str, u64)] = &[
     ("notifications truncated", 9_000),
     ("outages of jobs ended", 5_500),
     ("pings applied", 37_000),
+    ("possible refires reported", 150),
     ("reads from the log", 65_000),
     ("repeated escalations checked", 10_000),
     ("reports resubmitted", 350),

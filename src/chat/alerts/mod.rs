@@ -96,6 +96,23 @@ pub(super) struct Details {
     /// The ids by which the sender can name the alert even after their messages have expired: of its first message, of its
     /// latest, and the last that a message has named.
     pub ids: [Option<Lamport>; 3],
+    pub possible_refire: Option<PossibleRefire>,
+}
+
+/// An ignored notification that has reported a resolved group as firing. The order of the fields is part of the checkpoint
+/// format.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct PossibleRefire {
+    /// The log age at which users are warned.
+    pub due_at: u64,
+    pub title: String,
+    pub link: String,
+}
+
+impl PossibleRefire {
+    fn is_valid(&self) -> bool {
+        self.title.len() <= limits::ALERT_EXCERPT_BYTES && self.link.len() <= limits::ALERT_LINK_BYTES_MAX
+    }
 }
 
 impl Details {
@@ -183,6 +200,7 @@ impl Alert {
             && self.assignee.iter().chain([&self.user]).all(|name| name.len() <= limits::NAME_BYTES_MAX)
             && self.details.earlier_escalations.len() < limits::ESCALATION_STEPS_MAX + limits::ESCALATION_REPEATS_MAX
             && self.details.notifications.len() <= limits::ALERT_NOTIFICATIONS_MAX
+            && self.details.possible_refire.as_ref().is_none_or(PossibleRefire::is_valid)
             && self.group.as_ref().is_none_or(|(_, group)| group.is_valid())
     }
 }
@@ -202,6 +220,7 @@ pub(crate) struct Alerts {
     closed: BTreeSet<(u64, AlertId)>,
     escalations: BTreeSet<(u64, AlertId)>,
     superseded: BTreeSet<AlertId>,
+    possible_refires: BTreeSet<(u64, AlertId)>,
     /// The untaken alerts without a key, by owner and age.
     unkeyed: BTreeSet<(Owner, u64, AlertId)>,
     /// The open, untaken alerts by owner, priority and age.
@@ -227,6 +246,11 @@ impl Alerts {
 
     pub(super) fn superseded(&self) -> impl Iterator<Item = AlertId> {
         self.superseded.iter().copied()
+    }
+
+    /// Returns the pending refire warnings with their due times, earliest first.
+    pub(super) fn possible_refires(&self) -> impl Iterator<Item = (u64, AlertId)> {
+        self.possible_refires.iter().copied()
     }
 
     /// Returns the open alerts after `id`, in order of room and age.
@@ -322,6 +346,7 @@ impl Alerts {
         self.by_group.extend(alert.group.as_ref().map(|(group, _)| (room, *group, seq)));
         self.by_escalation.extend(alert.escalations().map(|message| ((room, message), seq)));
         self.superseded.extend(alert.details.is_superseded.then_some(id));
+        self.possible_refires.extend(alert.details.possible_refire.as_ref().map(|refire| (refire.due_at, id)));
         self.escalations.extend(alert.escalate_at.map(|at| (at, id)));
         match alert.closed_at() {
             Some(at) => drop(self.closed.insert((at, id))),
@@ -345,6 +370,9 @@ impl Alerts {
             self.by_group.remove(&(room, *group, seq));
         }
         self.superseded.remove(&id);
+        if let Some(refire) = &alert.details.possible_refire {
+            self.possible_refires.remove(&(refire.due_at, id));
+        }
         for message in alert.escalations() {
             self.by_escalation.remove(&(room, message));
         }

@@ -85,6 +85,9 @@ impl State {
                 NoticeCause::Monitor(name, cause) => {
                     self.post_monitor_notice(stamp, ((notice.room, name.clone()), *cause), notice, events)
                 }
+                NoticeCause::PossibleRefire { first, .. } => {
+                    self.warn_of_refire(stamp, (notice.room, *first), notice, events)
+                }
                 NoticeCause::Superseded(first) => self.close_superseded(stamp, (notice.room, *first), notice, events),
             },
             LeaderCommand::Restored { first_id, revokes_credentials, .. } => {

@@ -153,7 +153,7 @@ impl State {
         Ok(posted.outcome())
     }
 
-    /// Posts a notice that no session has sent. It mentions no one.
+    /// Posts a notice that no session has sent. Its text is not searched for mentions.
     pub(super) fn post_cluster_notice(
         &mut self,
         stamp: &Stamp,
@@ -167,11 +167,14 @@ impl State {
         events.push(location);
         self.messages += 1;
         let (user, notice) = (&posted.user, posted.notice());
+        let mentions = Mentions { accounts: Vec::new(), everyone: posted.mentions_everyone() };
         let posted = PostedMessage { room, seq, position, lamport: stamp.lamport, time_ms: stamp.time_ms };
-        self.add_version(user, (None, Author { id, owner }), &posted, &notice);
+        if !notice.key.is_empty() {
+            self.add_version(user, (None, Author { id, owner }), &posted, &notice);
+        }
         let urgency = self.track_alert((user, id, owner), &posted, &notice, None);
         if !self.accounts.is_unused() {
-            self.notify_post(Poster::Cluster(owner), location, &Mentions::default(), urgency);
+            self.notify_post(Poster::Cluster(owner), location, &mentions, urgency);
         }
         self.evict_versions();
     }

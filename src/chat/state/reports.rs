@@ -175,6 +175,7 @@ impl State {
         let session = self.sessions.get(id).ok_or(ErrorCode::NoSuchSession)?;
         let update = self.plan(session, room, report);
         if update.is_outdated() {
+            self.track_refire(&update, notice);
             for id in update.linked {
                 if let Some(state) = self.alerts.group_mut(id) {
                     state.advance(report, self.clock.age_ms);

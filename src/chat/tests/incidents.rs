@@ -94,6 +94,44 @@ fn a_resolution_can_overtake_the_truncated_start_of_a_later_incident() {
 }
 
 #[test]
+fn users_are_warned_if_an_alert_may_have_fired_again_with_its_old_start_time() {
+    let [firing, resolved] = [group(&[(1, FIRING, 10)], 0), group(&[(1, RESOLVED, 20)], 0)];
+    // In the second, `max_alerts` may have cut a firing alert.
+    for ambiguous in [firing.clone(), group(&[(1, RESOLVED, 20)], 1)] {
+        let (mut log, [ann, ..]) = at_level_8();
+        log.report(ann, firing.clone());
+        log.report(ann, resolved.clone());
+        assert_eq!(log.report(ann, ambiguous.clone()), None);
+        assert_eq!(log.notices_after(20_000), [""; 0]);
+        assert_eq!(log.report(ann, ambiguous), None, "a repeat does not postpone the warning");
+        assert_eq!(snapshot::build(log.state.rows()).as_ref(), Ok(&log.state));
+        log.age_ms += 40_000;
+        let [command] = &log.due_notices()[..] else { panic!("expected one notice") };
+        let is_plain = |notice: Notice<'_>| notice.key.is_empty() && notice.tags.is_empty();
+        assert!(command.notice().is_some_and(|(.., notice)| is_plain(notice)), "clients must not show it as resolved");
+        assert!(matches!(&log.notices_after(0)[..], [text] if text.starts_with("MAY BE FIRING: disk")));
+        assert_eq!(log.state.unread(log.account("bob").id, log.state.room(LOBBY).unwrap()).mentions, 1);
+        assert_eq!(log.open_alerts(), []);
+        assert_eq!(log.report(ann, resolved.clone()), None);
+    }
+}
+
+#[test]
+fn a_later_notification_makes_the_warning_unnecessary() {
+    let [firing, resolved] = [group(&[(1, FIRING, 10)], 0), group(&[(1, RESOLVED, 20)], 0)];
+    for (later, open_count) in [(resolved.clone(), 0), (firing.clone(), 1)] {
+        let (mut log, [ann, ..]) = at_level_8();
+        [&firing, &resolved, &firing].into_iter().for_each(|report| drop(log.report(ann, report.clone())));
+        log.age_ms += HOUR_MS;
+        log.post_text(ann, LOBBY, "advances the log age");
+        let [proposed] = &log.due_notices()[..] else { panic!("expected one notice") };
+        log.report(ann, later);
+        assert_eq!((log.apply(proposed).items.len(), log.due_notices().len()), (0, 0));
+        assert_eq!(log.open_alerts().len(), open_count);
+    }
+}
+
+#[test]
 fn the_message_of_a_merged_alert_is_closed() {
     let (mut log, [ann, ..]) = at_level_8();
     for members in [&[(1, FIRING, 10)][..], &[(2, FIRING, 10)], &[(1, FIRING, 10), (2, FIRING, 10)]] {

@@ -19,6 +19,7 @@ use super::escalation::Policy;
 use super::inboxes::Inboxes;
 use super::jobs::{JOBS, Monitor, PUNCTUAL};
 use super::model::{Alert, Message, Model};
+use super::refires::Refires;
 use super::users::{Rooms, Targets};
 use super::webhooks::LINK_PREFIX;
 use crate::sim::coverage::Coverage;
@@ -50,6 +51,7 @@ pub struct Checker {
     /// Whether the punctual job has stopped, so that it may have an alert.
     pub has_punctual_stopped: bool,
     policy: Policy,
+    refires: Refires,
     /// The room and slot of each superseded alert whose message has not been closed, and since when.
     superseded: BTreeMap<(RoomId, (String, String)), u64>,
     /// The same for alerts that may have been merged instead.
@@ -159,6 +161,12 @@ impl Checker {
                 counts.increment("pings applied");
             }
             (_, Some(Operation::ConfigureAlerts { change, .. }), _, Some(event)) => self.configure(change, event),
+            (Command::Leader(LeaderCommand::Notice(notice)), _, _, Some(event)) if notice.key.is_empty() => {
+                let number = notice.text.split_once(LINK_PREFIX).and_then(|(_, number)| number.parse().ok());
+                let number: usize = number.ok_or("a warning has lost its link")?;
+                self.inboxes.escalation(&[], event, self.index);
+                counts.increment(self.refires.warn(senders.sent[number].site, self.replica.clock().age_ms)?);
+            }
             (Command::Leader(LeaderCommand::Notice(notice)), _, _, Some(event)) => {
                 counts.increment(self.cluster_notice(notice, event)?);
             }
@@ -208,6 +216,8 @@ impl Checker {
         counts.add("notifications truncated", u64::from(notification.truncated > 0));
         counts.add("notifications of large groups", u64::from(notification.listed.len() > 128));
 
+        let has_alert = self.model.alerts.iter().any(|alert| alert.site == site);
+        self.refires.report(notification, event.is_some(), has_alert, now);
         let Some(event) = event else {
             counts.increment("notifications outdated");
             ensure!(!has_new_host && !must_resolve, "a change was not posted: {notification:?}");
@@ -396,6 +406,7 @@ impl Checker {
                 "the monitor of job {job} has not posted by the log age {now}: {monitor:?}"
             );
         }
+        self.refires.check_timers(now, TIMER_SLACK_MS)?;
         let open = self.superseded.iter().find(|(_, at)| is_overdue(Some(**at)));
         open.map_or(Ok(()), |message| Err(format!("the superseded message {message:?} still fires")))
     }

@@ -6,7 +6,7 @@
 //! | `alertmanager`, `webhooks` | generate notifications, and deliver them late, repeatedly and out of order |
 //! | `users`, `watchers`, `connection` | send operations, and follow the open alerts and the inboxes |
 //! | `jobs` | sends pings, and has the reference model of a monitor |
-//! | `model`, `delivered`, `escalation`, `inboxes` | the reference models |
+//! | `model`, `delivered`, `escalation`, `inboxes`, `refires` | the reference models |
 //! | `checker` | applies the committed log to the models |
 
 mod alertmanager;
@@ -17,6 +17,7 @@ mod escalation;
 mod inboxes;
 mod jobs;
 mod model;
+mod refires;
 pub mod users;
 mod watchers;
 mod webhooks;

@@ -357,6 +357,11 @@ fn golden_bytes_of_alerting() {
         (operation_command(Operation::Amend { room, seq: Seq(7), amendment: Amendment::Reopened }), 13, "START 07 08"),
         (notice(NoticeCause::Monitor("j".into(), Lamport(5))), 60, "01 00 016a 05 0175 016b 0154 0174 01"),
         (notice(NoticeCause::Superseded(Seq(5))), 60, "01 01 05 0175 016b 0154 0174 01"),
+        (
+            notice(NoticeCause::PossibleRefire { first: Seq(5), notifies: true }),
+            60,
+            "01 02 05 01 0175 016b 0154 0174 01",
+        ),
     ] {
         let body = body.replace("START", "fb2c010705fc70110100 03416e6e 01").replace(' ', "");
         let golden = format!("{kind:02x}000100{:02x}000000{body}", body.len() / 2);
