@@ -342,6 +342,8 @@ pub enum ServerCommand {
     Homes(ServerHomeCommand),
     /// Records what the server has sent to destinations. Requires feature level 8.
     Delivery(DeliveryCommand),
+    /// Like `Seen`, but the replies that stay in their threads remain unread. Requires feature level 8.
+    SeenInTimeline { marks: Vec<(AccountId, RoomId, Seq)> },
 }
 
 /// A command that only the leader submits.
@@ -427,6 +429,7 @@ impl<'a> Command<'a> {
             | Command::Server(
                 ServerCommand::Touch { .. }
                 | ServerCommand::Seen { .. }
+                | ServerCommand::SeenInTimeline { .. }
                 | ServerCommand::BackedUp { .. }
                 | ServerCommand::Files(_)
                 | ServerCommand::Delivery(_)

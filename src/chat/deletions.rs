@@ -10,7 +10,7 @@ use crate::types::{RoomId, Seq};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Deletions {
-    /// The messages that were deleted from feature level 8 on.
+    /// The deleted messages whose numbers are known. Empty below feature level 8.
     pub numbers: MessageSet,
     /// The earlier deletions, and those with too many versions to list. The value is the slot of the replacement key.
     messages: SharedTable<(RoomId, Seq), Option<Slot>>,
@@ -56,6 +56,11 @@ impl Deletions {
         if let Some(Some(slot)) = self.messages.remove(&(room, seq)) {
             self.slots.remove(&(room, slot, seq));
         }
+    }
+
+    /// Switches to feature level 8, where unread counts omit the messages in `numbers`.
+    pub fn start_counting(&mut self) {
+        self.messages.keys(..).for_each(|(room, seq)| self.numbers.add(room, seq));
     }
 
     pub fn set_ranks(&mut self, rank: u64) {

@@ -55,6 +55,7 @@ released_paths!(chat);
 
 #[cfg(test)]
 mod tests;
+mod thread_replies;
 mod threads;
 pub(crate) mod time_resets;
 pub(crate) mod versions;

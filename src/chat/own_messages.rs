@@ -1,4 +1,5 @@
-//! The messages that an account has posted after its read marker, which do not count as unread.
+//! The latest messages of each account in each room, which do not count as unread for it. Those before its read marker
+//! matter once it marks an earlier message as unread.
 
 use std::ops::Range;
 
@@ -29,7 +30,7 @@ impl Run {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct OwnMessages {
-    /// The runs are in ascending order.
+    /// The runs are in ascending order. An entry has no owner while all are before the read marker, and is evicted first.
     pub table: SharedTable<(RoomId, AccountId), Vec<Run>>,
 }
 
@@ -45,33 +46,26 @@ impl OwnMessages {
         runs.iter().enumerate().map(remaining).sum()
     }
 
-    /// Adds a room's latest message. Returns false if the account has no entry for the room.
-    pub fn append(&mut self, account: AccountId, room: RoomId, seq: Seq) -> bool {
-        let Some(runs) = self.table.get_mut(&(room, account)) else { return false };
-        if let Some(last) = runs.last_mut().filter(|last| last.end() == seq.0) {
-            last.count += 1;
-            return true;
+    /// Adds a room's latest message. `rank` applies if the account's earlier ones are all before its `marker`.
+    pub fn add(&mut self, account: AccountId, (room, seq): (RoomId, Seq), marker: Seq, rank: u64) {
+        let has_unread = self.table.entry(&(room, account)).is_some_and(|entry| entry.owner != Owner::Unknown);
+        if has_unread && let Some(runs) = self.table.get_mut(&(room, account)) {
+            return append(runs, seq, marker);
         }
-        if runs.len() >= limits::OWN_RUNS_MAX {
-            let second = runs.remove(1);
-            runs[0].count += second.count;
-        }
-        runs.push(Run { first: seq, count: 1 });
-        true
-    }
-
-    /// Adds an entry with one message.
-    pub fn start(&mut self, account: AccountId, (room, seq): (RoomId, Seq), rank: u64) {
-        let entry = Entry { owner: Owner::Account(account), rank, value: vec![Run { first: seq, count: 1 }] };
-        self.table.insert_evicting((room, account), entry, limits::evicting(limits::OWN_MESSAGE_ROOMS_MAX));
-    }
-
-    /// Forgets the runs up to a new read marker.
-    pub fn mark_read(&mut self, account: AccountId, (room, seq): (RoomId, Seq), rank: u64) {
         let mut runs = self.table.remove(&(room, account)).unwrap_or_default();
-        runs.retain(|run| run.after(seq) > 0);
-        if !runs.is_empty() {
-            self.table.insert((room, account), Entry { owner: Owner::Account(account), rank, value: runs });
+        append(&mut runs, seq, marker);
+        self.table.insert((room, account), Entry { owner: Owner::Account(account), rank, value: runs });
+        if let Some(victim) = self.table.victim_preferring_unowned(limits::evicting(limits::OWN_MESSAGE_ROOMS_MAX), 0) {
+            self.table.remove(&victim);
+        }
+    }
+
+    /// Updates the eviction order after a read marker has moved.
+    pub fn set_marker(&mut self, account: AccountId, (room, seq): (RoomId, Seq), rank: u64) {
+        if let Some(runs) = self.table.remove(&(room, account)) {
+            let is_unread = runs.last().is_some_and(|run| run.after(seq) > 0);
+            let owner = if is_unread { Owner::Account(account) } else { Owner::Unknown };
+            self.table.insert((room, account), Entry { owner, rank, value: runs });
         }
     }
 
@@ -82,7 +76,8 @@ impl OwnMessages {
     }
 
     pub fn forget_account(&mut self, account: AccountId) {
-        for key in self.table.keys_of(Owner::Account(account)) {
+        let read = self.table.keys_of(Owner::Unknown).into_iter().filter(|(_, other)| *other == account);
+        for key in read.chain(self.table.keys_of(Owner::Account(account))) {
             self.table.remove(&key);
         }
     }
@@ -96,4 +91,18 @@ impl OwnMessages {
             && self.table.len() < limits::OWN_MESSAGE_ROOMS_MAX;
         is_valid.then(|| self.table.insert(key, entry))
     }
+}
+
+fn append(runs: &mut Vec<Run>, seq: Seq, marker: Seq) {
+    if let Some(last) = runs.last_mut().filter(|last| last.end() == seq.0) {
+        last.count += 1;
+        return;
+    }
+    if runs.len() >= limits::OWN_RUNS_MAX {
+        let oldest = runs.remove(0);
+        if oldest.after(marker) > 0 {
+            runs[0] = Run { first: oldest.first, count: oldest.count + runs[0].count };
+        }
+    }
+    runs.push(Run { first: seq, count: 1 });
 }

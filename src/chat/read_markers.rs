@@ -6,6 +6,7 @@ use super::late_mentions::LateMentions;
 use super::marker_table::MarkerTable;
 use super::own_messages::OwnMessages;
 use super::shares::{Counts, has_share};
+use super::thread_replies::ThreadReplies;
 use crate::limits;
 use crate::types::{AccountId, RoomId, Seq};
 
@@ -24,6 +25,7 @@ pub struct ReadMarkers {
     /// The number of mentions per room and account, so that deleting a room does not require a full scan.
     by_room: Counts<(RoomId, AccountId)>,
     pub(super) late_mentions: LateMentions,
+    pub(super) replies: ThreadReplies,
 }
 
 impl ReadMarkers {
@@ -59,9 +61,24 @@ impl ReadMarkers {
 
     /// Returns whether an inbox item is unread. An invitation has the number 0.
     pub(crate) fn is_unread(&self, account: AccountId, room: RoomId, seq: Seq) -> bool {
-        self.last_read(account, room).is_none_or(|read| read < seq)
+        let follows_marker = || self.last_read(account, room).is_none_or(|read| read < seq);
+        self.replies.is_unread((room, account, seq)).unwrap_or_else(follows_marker)
             || self.late_mentions_in(account, room).any(|other| other == seq)
             || (self.of(account, room).is_none() && self.mentions_in(account, room).any(|other| other == seq))
+    }
+
+    /// Returns whether a message is a reply that the account reads in its thread, whatever the read marker is.
+    pub(crate) fn is_read_in_thread(&self, account: AccountId, room: RoomId, seq: Seq) -> bool {
+        self.replies.is_unread((room, account, seq)).is_some()
+    }
+
+    pub(crate) fn has_unread_reply_near(&self, account: AccountId, room: RoomId, marker: Seq) -> bool {
+        self.replies.has_unread_near((room, account), marker)
+    }
+
+    /// Returns the number of replies that are read in their threads, of all accounts.
+    pub(crate) fn reply_count(&self) -> usize {
+        self.replies.table.len()
     }
 
     /// Returns the value of a marker after the account has read up to `seq`. It never decreases.

@@ -19,9 +19,11 @@ pub(crate) const LINKS_PER_READ_MAX: usize = 262_144;
 pub(crate) const UNFILED_LINKS_MAX: usize = 2 * 1024 * 1024;
 /// Events per file when the author index is rebuilt. A file has at most one row of 40 bytes per event.
 pub(crate) const AUTHOR_FILE_EVENTS: usize = 100_000;
-/// Maximum messages that one deletion lists, at up to 5 bytes each in its command. Versions that only share a replacement
-/// key need not be listed.
-pub(crate) const DELETED_TOGETHER_MAX: usize = 32_768;
+/// Versions that only share a replacement key, and quotes of them, are hidden without being listed. A deletion lists this
+/// many of the latest of each anyway, so that they do not count as unread.
+pub(crate) const DELETED_LATEST_MAX: usize = 1024;
+/// Maximum messages that one deletion lists, at up to 5 bytes each in its command.
+pub(crate) const DELETED_TOGETHER_MAX: usize = 32_768 + 2 * DELETED_LATEST_MAX;
 /// Maximum pinned or reminded versions that any other command lists, so that it still fits beside the longest text.
 pub(crate) const RECALLED_VERSIONS_MAX: usize = 16;
 /// Maximum concurrent log reads for the admission of operations. Connections take turns.

@@ -11,6 +11,11 @@ pub(crate) const THREAD_MESSAGES_MAX: usize = 32_768;
 /// Maximum stored choices to follow or unfollow a thread, at about 200 bytes each. The account with the most loses its
 /// oldest.
 pub(crate) const THREAD_CHOICES_MAX: usize = 131_072;
+/// Maximum pairs of account and reply that are read separately from their room, at about 200 bytes each. The account with
+/// the most loses its oldest, which then follows the read marker.
+pub(crate) const THREAD_REPLIES_MAX: usize = 32_768;
+/// Maximum replies that one operation marks as read. The web UI loads as many inbox items.
+pub(crate) const READ_REPLIES_MAX: usize = 100;
 /// Maximum replies that are followed back to find a thread's first message. Only those from before feature level 8 do not
 /// name it themselves.
 pub(crate) const REPLY_DEPTH_MAX: usize = 32;
@@ -30,3 +35,6 @@ pub(crate) const ROOM_TYPING_INTERVAL: Span = Span::from_ms(400);
 /// Maximum recent changes of read markers that a server remembers, at 24 bytes each, so that a user's other devices list
 /// those rooms again.
 pub(crate) const MARKER_CHANGES_MAX: usize = 4096;
+
+/// The messages up to a read marker that its client has shown, even if the marker was past them already.
+pub(crate) const SHOWN_WITH_MARKER: u32 = 10;

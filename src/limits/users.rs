@@ -56,9 +56,10 @@ pub const READ_MARKERS_MAX: usize = 262_144;
 pub(crate) const EVICTABLE_MARKERS_MAX: usize = 1_048_576;
 /// An eviction sorts an account's markers, so it removes 1/16 of them at once.
 pub(crate) const MARKER_EVICTION_DIVISOR: usize = 16;
-/// Maximum pairs of account and room with own messages after the read marker, at 300 to 800 bytes each.
+/// Maximum pairs of account and room whose own messages are tracked, at 300 to 800 bytes each.
 pub(crate) const OWN_MESSAGE_ROOMS_MAX: usize = 32_768;
-/// Maximum runs of consecutive own messages per pair, at 16 bytes each. Older runs are merged.
+/// Maximum runs of consecutive own messages per pair, at 16 bytes each. Older runs are merged, or dropped if they
+/// were read.
 pub(crate) const OWN_RUNS_MAX: usize = 32;
 /// Maximum mentions tracked for a user.
 pub const MENTIONS_MAX: usize = 64;
@@ -148,7 +149,7 @@ pub(crate) const VERSIONS_MAX: usize = 32_768;
 /// Message versions tracked per replacement key, so that a frequently updated message such as a progress bar does not
 /// evict its author's other keys.
 pub(crate) const VERSIONS_PER_KEY: usize = 16;
-/// Maximum versions of a message that `apply` follows in its tables, and that a deletion lists without need.
+/// Maximum versions of a message that `apply` follows in its tables. A deletion of more also hides them by their key.
 pub(crate) const LINKED_VERSIONS_MAX: usize = 256;
 /// Maximum feature level 6 records per snapshot row. The largest record is a token with all its rooms.
 pub(crate) const SNAPSHOT_RECORDS_MAX: usize = 48;

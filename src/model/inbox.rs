@@ -51,7 +51,7 @@ pub struct InboxItem {
     pub link: String,
     /// How urgently to notify, from 1 to 5.
     pub priority: u8,
-    /// Whether the account's read marker in the room is before the message.
+    /// Whether the account has yet to read the message.
     pub unread: bool,
     /// The message, if it has a file and has not been edited. The fields above then hold its text form, which is all
     /// that the native protocol carries.
@@ -69,6 +69,9 @@ pub struct InboxItem {
     /// For a reply that has not been edited, the first message of its thread.
     #[serde(skip)]
     pub(crate) thread: Option<Seq>,
+    /// Whether it is a reply that is read in its thread, so that `unread` does not follow the room's read marker.
+    #[serde(skip)]
+    pub(crate) in_thread: bool,
 }
 
 impl InboxItem {

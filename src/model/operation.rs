@@ -281,7 +281,7 @@ operations! {
         weight: SizedChange, needs_name: true, room: RoomUse::History(*room), text_bytes: change.text_bytes();
     Personal { change } = 31, level: FeatureLevel::THREADS,
         weight: SizedChange, needs_name: true, room: change.room().map_or(RoomUse::None, RoomUse::Reference),
-        text_bytes: if let PersonalChange::FullName(name) = &**change { name.len() } else { 0 };
+        text_bytes: change.text_bytes();
 }
 
 fn amendment_level(amendment: &Amendment<'_>) -> FeatureLevel {

@@ -14,13 +14,26 @@ pub enum PersonalChange {
     MarkUnread { room: RoomId, seq: Seq },
     /// Sets the name that is shown beside the user name. An empty one removes it.
     FullName(String),
+    /// Marks replies that stay in their threads as read. Other numbers are ignored.
+    ReadReplies { room: RoomId, replies: Vec<Seq> },
 }
 
 impl PersonalChange {
     pub(crate) fn room(&self) -> Option<RoomId> {
         match *self {
-            PersonalChange::Follow { room, .. } | PersonalChange::MarkUnread { room, .. } => Some(room),
+            PersonalChange::Follow { room, .. }
+            | PersonalChange::MarkUnread { room, .. }
+            | PersonalChange::ReadReplies { room, .. } => Some(room),
             PersonalChange::FullName(_) => None,
+        }
+    }
+
+    /// Returns the size of the part whose length the client chooses.
+    pub(crate) fn text_bytes(&self) -> usize {
+        match self {
+            PersonalChange::FullName(name) => name.len(),
+            PersonalChange::ReadReplies { replies, .. } => size_of_val(&replies[..]),
+            PersonalChange::Follow { .. } | PersonalChange::MarkUnread { .. } => 0,
         }
     }
 }

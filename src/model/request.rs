@@ -104,6 +104,9 @@ pub enum Request {
     Typing { room: RoomId, thread: Option<Seq> },
     /// Selects the one room for which the connection receives `Typing`. There is no response.
     WatchTyping { room: Option<RoomId> },
+    /// Like `Seen`, for a client that hides the replies that stay in their threads. Those that have notified the caller
+    /// remain unread.
+    SeenInTimeline { room: RoomId, seq: Seq },
 }
 
 /// Where a subscription starts.

@@ -165,6 +165,7 @@ impl Node {
         let (trimmed, ordering) = (self.view.state.trimmed(), self.view.state.homes().ordering());
         let extra_cost = command_cost(&self.view, command);
         let memberships = self.view.state.private_memberships();
+        let reply_count = self.view.state.read_markers().reply_count();
         let applied = self.view.state.command(stamp, command);
         self.view.state.record_author(&mut self.recalls.authors, stamp, command, &applied.items);
         // Otherwise a user without access to a large room could use up the budget with operations on it.
@@ -227,6 +228,7 @@ impl Node {
             }
             self.handle_side_effects(index, &operation.act);
         }
+        self.watchers.record_read_replies(&self.view, command, reply_count);
         self.handle_reply(index, command, applied.result);
     }
 
@@ -235,7 +237,10 @@ impl Node {
         match reply {
             // The `auth` mode may have changed.
             Reply::None if matches!(command, Command::Leader(LeaderCommand::Admit { .. })) => self.recheck_auth_mode(),
-            Reply::None if let Command::Server(ServerCommand::Seen { marks }) = command => {
+            Reply::None
+                if let Command::Server(ServerCommand::Seen { marks } | ServerCommand::SeenInTimeline { marks }) =
+                    command =>
+            {
                 self.read_markers.on_applied(marks);
                 let now = self.view.now.tick;
                 marks.iter().for_each(|&(account, room, _)| self.room_changes.record_marker(account, room, now));

@@ -71,7 +71,7 @@ pub(super) fn command_cost(view: &View, command: &Command<'_>) -> usize {
                 + mentions.as_ref().map_or(0, |it| it.accounts.len() * limits::MESSAGES_PER_MENTION)
                 + recall.target.as_ref().map_or(0, |target| target.related.len())
         }
-        Command::Server(ServerCommand::Seen { marks }) => marks.len(),
+        Command::Server(ServerCommand::Seen { marks } | ServerCommand::SeenInTimeline { marks }) => marks.len(),
         Command::Mentioning(mentioning) => {
             extra_cost(view, &mentioning.0.act) + mentioning.1.accounts.len() * limits::MESSAGES_PER_MENTION
         }

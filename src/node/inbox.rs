@@ -335,6 +335,7 @@ fn inbox_item(
         file,
         presentation: presentation.clone(),
         thread: event.reply_to().map(|parent| ThreadPlace::of(parent, presentation.as_deref()).root),
+        in_thread: view.state.read_markers().is_read_in_thread(account, item.room, item.seq),
         replaces,
         clears,
     })

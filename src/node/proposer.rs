@@ -95,6 +95,7 @@ impl Proposer {
                 return;
             }
             Ok(Command::Recalled(_)) if level < FeatureLevel::AGING => return,
+            Ok(Command::Server(ServerCommand::SeenInTimeline { .. })) if level < FeatureLevel::THREADS => return,
             Ok(Command::Server(ServerCommand::Files(_))) if level < FeatureLevel::FILES => return,
             Ok(Command::Server(ServerCommand::Delivery(_))) if level < FeatureLevel::DELIVERY => return,
             Ok(Command::Server(ServerCommand::Homes(_))) if level < FeatureLevel::HOMES => return,

@@ -8,9 +8,10 @@ use crate::chat::accounts::Principal;
 use crate::chat::command::{Command, ServerCommand};
 use crate::limits;
 use crate::model::Scope;
-use crate::types::{AccountId, ConnId, RoomId, Seq, Tick};
+use crate::types::{AccountId, ConnId, FeatureLevel, RoomId, Seq, Tick};
 
-type Markers = BTreeMap<(AccountId, RoomId), Seq>;
+/// The key starts with whether the marker skips the replies that stay in their threads.
+type Markers = BTreeMap<(bool, AccountId, RoomId), Seq>;
 
 /// The read markers that are not applied yet.
 #[derive(Clone, Debug, Default)]
@@ -31,8 +32,7 @@ impl PendingMarkers {
     }
 
     /// Keeps a marker for the next batch. Too many are waiting only if the cluster does not commit them.
-    pub fn insert(&mut self, now: Tick, account: AccountId, room: RoomId, seq: Seq) {
-        let key = (account, room);
+    pub fn insert(&mut self, now: Tick, key: (bool, AccountId, RoomId), seq: Seq) {
         let before = self.proposed.remove(&key).or_else(|| self.unsent.remove(&key));
         if self.unsent.len() + self.proposed.len() < limits::READ_MARKERS_MAX {
             self.unsent.insert(key, seq.max(before.unwrap_or_default()));
@@ -41,26 +41,31 @@ impl PendingMarkers {
     }
 
     pub fn discard(&mut self, account: AccountId, room: RoomId) {
-        self.unsent.remove(&(account, room));
-        self.proposed.remove(&(account, room));
+        for key in [(false, account, room), (true, account, room)] {
+            self.unsent.remove(&key);
+            self.proposed.remove(&key);
+        }
     }
 
     /// Forgets the markers that a command has stored. The state may already have evicted them at the next batch.
     pub fn on_applied(&mut self, markers: &[(AccountId, RoomId, Seq)]) {
         for &(account, room, seq) in markers {
-            if self.proposed.get(&(account, room)).is_some_and(|proposed| *proposed <= seq) {
-                self.proposed.remove(&(account, room));
+            for key in [(false, account, room), (true, account, room)] {
+                if self.proposed.get(&key).is_some_and(|proposed| *proposed <= seq) {
+                    self.proposed.remove(&key);
+                }
             }
         }
     }
 
     /// Records the marker of a connection's account, if it may read the room. A read-only token changes nothing.
-    pub fn record(&mut self, view: &View, conn: ConnId, room: RoomId, seq: Seq) {
+    pub fn record(&mut self, view: &View, conn: ConnId, (room, seq): (RoomId, Seq), skips_replies: bool) {
         if let Principal::Account(account, reach) = view.principal_of(conn)
             && reach.scope > Scope::Read
             && view.readable_room(conn, room).is_some()
         {
-            self.insert(view.now.tick, account.id, room, seq);
+            let skips_replies = skips_replies && view.state.level() >= FeatureLevel::THREADS;
+            self.insert(view.now.tick, (skips_replies, account.id, room), seq);
         }
     }
 
@@ -72,17 +77,24 @@ impl PendingMarkers {
             return;
         }
         let state = &cx.state;
-        let markers = std::mem::take(&mut self.unsent).into_iter().filter_map(|((account, room), seq)| {
-            let seq = seq.min(state.room(room)?.seq);
-            // A marker at 0 makes the first messages of an empty room count as unread.
-            let is_new = state.read_markers().of(account, room) < Some(seq)
-                || state.read_markers().late_mentions_in(account, room).any(|mention| mention <= seq);
-            (is_new && state.accepts_marker(account, room, seq)).then_some((account, room, seq))
-        });
+        let markers =
+            std::mem::take(&mut self.unsent).into_iter().filter_map(|(key @ (skips_replies, account, room), seq)| {
+                let seq = seq.min(state.room(room)?.seq);
+                // A marker at 0 makes the first messages of an empty room count as unread.
+                let is_new = state.read_markers().of(account, room) < Some(seq)
+                    || state.read_markers().late_mentions_in(account, room).any(|mention| mention <= seq)
+                    || (!skips_replies && state.read_markers().has_unread_reply_near(account, room, seq));
+                (is_new && state.accepts_marker(account, room, seq)).then_some((key, seq))
+            });
         let markers: Vec<_> = markers.collect();
-        self.proposed.extend(markers.iter().map(|&(account, room, seq)| ((account, room), seq)));
-        for markers in markers.chunks(limits::READ_MARKERS_PER_COMMAND) {
-            cx.output.push_command(&Command::Server(ServerCommand::Seen { marks: markers.to_vec() }));
+        self.proposed.extend(markers.iter().copied());
+        let kinds = markers.chunk_by(|((one, ..), _), ((next, ..), _)| one == next);
+        for markers in kinds.flat_map(|markers| markers.chunks(limits::READ_MARKERS_PER_COMMAND)) {
+            let ((skips_replies, ..), _) = markers[0];
+            let marks = markers.iter().map(|&((_, account, room), seq)| (account, room, seq)).collect();
+            let command =
+                if skips_replies { ServerCommand::SeenInTimeline { marks } } else { ServerCommand::Seen { marks } };
+            cx.output.push_command(&Command::Server(command));
         }
         if !self.proposed.is_empty() {
             self.due.get_or_insert(cx.now.tick.after(limits::READ_MARKERS_INTERVAL));

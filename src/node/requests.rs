@@ -97,7 +97,8 @@ impl Node {
                 list_rooms(context!(self), &mut self.room_changes, conn, id, after, (within_ms, include))
             }
             Request::OwnRooms { id } => list_own_rooms(context!(self), conn, id),
-            Request::Seen { room, seq } => self.read_markers.record(&self.view, conn, room, seq),
+            Request::Seen { room, seq } => self.read_markers.record(&self.view, conn, (room, seq), false),
+            Request::SeenInTimeline { room, seq } => self.read_markers.record(&self.view, conn, (room, seq), true),
             Request::Search { id, search, .. } | Request::SearchFiles { id, search, .. }
                 if search::is_too_long(&search) =>
             {

@@ -7,10 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::context::Context;
 use super::view::View;
-use crate::chat::command::{Command, LeaderCommand, Stamp};
+use crate::chat::command::{Command, LeaderCommand, ServerCommand, Stamp};
 use crate::chat::inbox::Audience;
 use crate::chat::{EventLocation, Room};
-use crate::model::{Amendment, Operation, Privacy, Response, Watched};
+use crate::model::{Amendment, Operation, PersonalChange, Privacy, Response, SequencedOperation, Watched};
 use crate::types::{AccountId, ConnId, LogIndex, RoomId};
 
 /// The connections that watch one thing, and the changes that they have not been told about.
@@ -130,6 +130,20 @@ impl Watchers {
             }
         }
         is_added
+    }
+
+    /// Tells an account's inbox watchers if a command has marked its replies in threads as read, which its read marker does
+    /// not show. `reply_count` is from before the command.
+    pub fn record_read_replies(&mut self, view: &View, command: &Command<'_>, reply_count: usize) {
+        if let Command::Server(ServerCommand::Seen { marks }) = command
+            && view.state.read_markers().reply_count() < reply_count
+        {
+            self.inbox.changed_accounts.extend(marks.iter().map(|(account, ..)| *account));
+        } else if let Some(SequencedOperation { head, act: Operation::Personal { change }, .. }) = command.operation()
+            && let PersonalChange::ReadReplies { .. } = **change
+        {
+            self.inbox.changed_accounts.extend(view.state.authorship(head.session).account);
+        }
     }
 
     pub fn notify(&mut self, cx: &mut Context<'_>) {

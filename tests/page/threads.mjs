@@ -15,6 +15,13 @@ const reply_row = ({ page }, text) =>
   page.locator("#panel-list > li", { has: page.locator(".text", { hasText: text }) });
 
 /**
+ * Runs in the browser.
+ * @type {(seq: number) => boolean}
+ */
+const has_read_marker = (seq) =>
+  Object.entries(localStorage).some(([key, value]) => key.endsWith(".read") && value.includes(`:${seq}`));
+
+/**
  * @param {User} mara
  * @param {User} jonas
  * @param {User} aiko
@@ -41,19 +48,29 @@ async function quotes_and_notifications(mara, jonas, aiko) {
   await jonas.shows("#panel .quoted", /^jonas No\. Drop the old replica instead\?$/);
   await aiko.shows("#following", /^Following$/);
 
-  // The room shows only a summary, and opening it clears the count. The replies are pointed out.
+  // The room shows only a summary, so its replies stay unread until the thread is opened, also after a reload.
   await mara.shows("#room-list", /ops, 2 in threads/);
   await mara.goes("ops");
   await mara.shows("#log .summary", /2 replies/);
   await mara.shows(ROOM_MESSAGES, /^Should[^\n]*$/);
-  await mara.shows("#rooms [aria-current]", /^ops$/);
+  await until("the room is read", () => mara.page.evaluate(has_read_marker, 3));
+  await mara.page.reload();
+  await mara.shows("#room-list", /ops, 2 in threads/);
   await mara.shows("#replies:not([hidden])", /^aiko replied in a thread: yes, do it1 more/);
+  const other_tab = await mara.context.newPage();
+  await other_tab.goto(mara.page.url());
+  await other_tab.waitForSelector("#replies:not([hidden])");
   await mara.page.click("#replies >> text=Open");
+  await other_tab.waitForSelector("#replies", { state: "hidden" });
+  await other_tab.close();
   await mara.shows("#panel .found .text", /^yes, do it$/);
+  await mara.shows("#rooms [aria-current]", /^ops$/);
 
   await mara.page.click("#following");
   await mara.shows("#following", /^Follow$/);
   await mara.page.reload();
+  await mara.shows("#log .summary", /2 replies/);
+  await mara.shows("#rooms [aria-current]", /^ops$/);
   await mara.page.click("#log .summary");
   await mara.shows("#following:not([hidden])", /^Follow$/);
   await mara.attention("hidden");

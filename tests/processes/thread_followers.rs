@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::files_websocket::Client;
 use super::threads::{field, log_in, single_server, syncnet};
+use crate::support::wait_until;
 
 fn inbox(client: &mut Client) -> Value {
     let page = client.request(&json!({"type": "inbox", "id": 5, "from": {"after": 0}}), "inbox");
@@ -73,6 +74,54 @@ fn a_reply_that_stays_in_its_thread_is_not_unread_and_other_clients_see_it() {
     assert_eq!(all.texts("text"), ["question", "aside", "for everyone"]);
     ann.submit(&json!({"delete": {"room": 1, "seq": 2}}));
     assert_eq!(unread(&mut bob), 2, "a deleted reply is subtracted once");
+}
+
+/// Waits until the room has this read marker, and returns which inbox items are unread.
+fn unread_items(client: &mut Client, marker: u64) -> Value {
+    wait_until("the read marker is stored", || {
+        client.request(&json!({"type": "own_rooms", "id": 7}), "rooms")["rooms"][0]["read"] == marker
+    });
+    field(&client.request(&json!({"type": "inbox", "id": 5, "from": {"after": 0}}), "inbox")["items"], "unread")
+}
+
+#[test]
+fn a_reply_stays_unread_until_a_client_has_shown_it() {
+    let cluster = single_server();
+    let (mut ann, mut bob) = (log_in(&cluster, "ann", "1"), log_in(&cluster, "bob", "2"));
+    ann.submit(&json!({"post": {"room": 1, "text": "question"}}));
+    ["first", "@ann second"].into_iter().for_each(|text| reply(&mut bob, 1, text));
+    bob.submit(&json!({"post": {"room": 1, "text": "also in the room", "reply_to": 1}}));
+    ["fifth", "sixth", "seventh"].into_iter().for_each(|text| reply(&mut bob, 1, text));
+
+    ann.send(&json!({"type": "seen", "room": 1, "seq": 4, "skip_replies": true}));
+    assert_eq!(unread_items(&mut ann, 4), json!([true, true, false, true, true, true]));
+    ann.submit(&json!({"read_replies": {"room": 1, "replies": [3, 7, 99]}}));
+    assert_eq!(unread_items(&mut ann, 4), json!([true, false, false, true, true, false]));
+    // A client that shows all replies in the room has shown the last ten messages, but not the first reply.
+    cluster.syncnet(&["-u", "ci", "send", "lobby"], &"later\n".repeat(6)).code(0);
+    ann.send(&json!({"type": "seen", "room": 1, "seq": 13, "skip_replies": true}));
+    assert_eq!(unread_items(&mut ann, 13), json!([true, false, false, true, true, false]));
+    ann.request(&json!({"type": "inbox", "id": 5, "from": {"last": 1}, "watch": true}), "inbox");
+    ann.send(&json!({"type": "seen", "room": 1, "seq": 13}));
+    assert_eq!(ann.receive("changed")["watched"], "inbox");
+    assert_eq!(unread_items(&mut ann, 13), json!([true, false, false, false, false, false]));
+    assert_eq!(ann.submit(&json!({"read_replies": {"room": 1, "replies": vec![2; 101]}}))["code"], "malformed");
+}
+
+#[test]
+fn a_deletion_of_many_versions_leaves_none_unread() {
+    let cluster = single_server();
+    let mut ann = log_in(&cluster, "ann", "1");
+    let room = ann.submit(&json!({"create": {"room": "ops"}}))["room"].clone();
+    syncnet(&cluster, &["send", "ops", "hello"]).code(0);
+    ann.submit(&json!({"mark_unread": {"room": room, "seq": 1}}));
+    cluster.syncnet(&["-u", "ci", "send", "--replace", "load", "ops"], &"high\n".repeat(300)).code(0);
+    let unread = |client: &mut Client| {
+        client.request(&json!({"type": "lookup", "id": 7, "name": "ops"}), "room")["room"]["unread"].clone()
+    };
+    assert_eq!(unread(&mut ann), 301);
+    assert_eq!(ann.submit(&json!({"delete": {"room": room, "seq": 301}}))["code"], Value::Null);
+    assert_eq!(unread(&mut ann), 1);
 }
 
 #[test]

@@ -553,6 +553,7 @@ const AGING: &[(&str, u64)] = &[
     ("read markers evicted", 6_000),
     ("reminders fired", 1_000),
     ("replies not notified by choice", 1_500),
+    ("replies read in their threads", 3_000),
     ("replies to replies", 15_000),
     ("searches compared", 15_000),
     ("streams compared", 6_000),

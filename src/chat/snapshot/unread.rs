@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::super::own_messages::Run;
 use super::super::shares::Entry;
 use super::super::state::State;
+use super::super::thread_replies::ReplyKey;
 use crate::types::{AccountId, FeatureLevel, LogIndex, RoomId, Seq};
 
 /// The order of variants and fields is part of the checkpoint format.
@@ -14,6 +15,8 @@ pub(super) enum UnreadRecord {
     EvictedMarker(RoomId, Seq),
     EvictedAccount(AccountId),
     OwnMessages((RoomId, AccountId), Entry<Vec<Run>>),
+    /// Whether the reply is unread, and its rank.
+    ThreadReply(ReplyKey, bool, u64),
 }
 
 impl UnreadRecord {
@@ -24,6 +27,7 @@ impl UnreadRecord {
             .chain(markers.evicted.iter().map(|(room, seq)| UnreadRecord::EvictedMarker(*room, *seq)))
             .chain(markers.evicted_accounts.iter().copied().map(UnreadRecord::EvictedAccount))
             .chain(markers.own.table.iter().map(|(key, entry)| UnreadRecord::OwnMessages(key, entry)))
+            .chain(markers.replies.table.iter().map(|(key, it)| UnreadRecord::ThreadReply(key, it.value, it.rank)))
     }
 
     /// Returns `None` if the record is invalid.
@@ -44,6 +48,9 @@ impl UnreadRecord {
             UnreadRecord::OwnMessages(key @ (room, account), entry) => {
                 state.accounts.get(account)?;
                 markers.own.restore(key, entry, state.rooms.get(room)?.seq)
+            }
+            UnreadRecord::ThreadReply(key, is_unread, rank) => {
+                (rank <= state.applied.0).then(|| markers.replies.insert(key, is_unread, rank))
             }
         }
     }

@@ -39,10 +39,9 @@ impl State {
                 }
                 Reply::None
             }
-            ServerCommand::Seen { marks: markers } => {
-                for (account_id, room, seq) in markers {
-                    self.mark_read(*account_id, *room, *seq);
-                }
+            ServerCommand::Seen { marks } | ServerCommand::SeenInTimeline { marks } => {
+                let skips_replies = matches!(command, ServerCommand::SeenInTimeline { .. });
+                marks.iter().for_each(|marker| self.mark_read(*marker, skips_replies));
                 Reply::None
             }
         }

@@ -1,5 +1,7 @@
 //! Adds items to inboxes, and sets notification levels.
 
+use std::collections::BTreeSet;
+
 use super::super::accounts::Principal;
 use super::super::authorization::{Permission, authorize};
 use super::super::event_locations::EventLocation;
@@ -128,13 +130,22 @@ impl State {
         }
     }
 
-    /// Notifies the followers of a thread of a reply, except those whom it has notified for another reason.
+    /// Notifies the followers of a thread of a reply, except those whom it has notified for another reason. If it stays
+    /// in its thread, it is unread for the followers and for those whom it addresses until they see it.
     pub(super) fn notify_followers(&mut self, id: SessionId, location: EventLocation, followers: &[AccountId]) {
         let ((room, _, seq), Some(sender)) = (location, self.sender(id)) else { return };
         let notified: Vec<_> = self.inbox.added_by(self.clock.lamport, room, seq).collect();
-        for audience in self.readers_among(room, followers).into_iter().map(Audience::Account) {
+        let followers = self.readers_among(room, followers);
+        for audience in followers.iter().copied().map(Audience::Account) {
             if !notified.contains(&audience) && !notified.contains(&Audience::Readers) {
                 self.add_item(audience, location, sender, InboxReason::Message);
+            }
+        }
+        if self.threads.thread_only.contains(room, seq) {
+            let addressed =
+                notified.iter().filter_map(|it| if let Audience::Account(id) = it { Some(*id) } else { None });
+            for account in addressed.chain(followers).collect::<BTreeSet<_>>() {
+                self.read_markers.replies.insert((room, account, seq), true, self.applied.0);
             }
         }
     }

@@ -23,6 +23,7 @@ impl State {
                 self.check_message(room, seq)?;
                 self.mark_unread(account, room, seq);
             }
+            PersonalChange::ReadReplies { room, ref replies } => self.mark_replies_read(account, room, replies),
             PersonalChange::FullName(ref name) if name.len() > limits::FULL_NAME_BYTES_MAX => {
                 return Err(ErrorCode::TextTooLong);
             }

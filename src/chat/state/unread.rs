@@ -50,8 +50,11 @@ impl State {
         fits && self.accounts.get(account).is_some() && self.rooms.get(room).is_some_and(|room| seq <= room.seq)
     }
 
-    pub(super) fn mark_read(&mut self, account: AccountId, room: RoomId, seq: Seq) {
+    /// Advances a read marker. `skips_replies` says that the client has not shown the replies that stay in their threads.
+    pub(super) fn mark_read(&mut self, (account, room, seq): (AccountId, RoomId, Seq), skips_replies: bool) {
         if self.accepts_marker(account, room, seq) {
+            let old = self.read_markers.of(account, room).unwrap_or_default();
+            self.read_markers.replies.advance((room, account), (old, seq), skips_replies);
             self.read_markers.late_mentions.mark_read(account, room, seq);
             self.set_marker(account, room, self.read_markers.advanced(account, room, seq));
         }
@@ -63,7 +66,7 @@ impl State {
             if is_evictable && self.read_markers.of(account, room).is_none() {
                 self.make_space_for_marker();
             }
-            self.read_markers.own.mark_read(account, (room, seq), self.applied.0);
+            self.read_markers.own.set_marker(account, (room, seq), self.applied.0);
             self.inbox.mark_read(account, room, seq);
         }
         self.read_markers.table.insert(account, Marker { room, seq, is_evictable });
@@ -73,6 +76,11 @@ impl State {
     pub(super) fn mark_unread(&mut self, account: AccountId, room: RoomId, seq: Seq) {
         self.set_marker(account, room, seq.previous());
         self.read_markers.forget_late_mentions_after(account, room, seq.previous());
+    }
+
+    pub(super) fn mark_replies_read(&mut self, account: AccountId, room: RoomId, replies: &[Seq]) {
+        let marker = self.read_markers.of(account, room).unwrap_or_default();
+        replies.iter().for_each(|seq| self.read_markers.replies.mark_read((room, account, *seq), marker));
     }
 
     pub(in crate::chat) fn is_marker_evictable(&self, account: AccountId, room: RoomId) -> bool {
@@ -127,11 +135,12 @@ impl State {
             self.sessions.get(session).is_some_and(|session| self.accounts.is_token(&session.key))
                 && audiences.any(|audience| [Audience::Account(account), Audience::Readers].contains(&audience))
         };
-        if author.id != holder_of(account) || notifies_author() || self.read_markers.own.append(account, id, seq) {
+        if author.id != holder_of(account) || notifies_author() {
             return;
         }
+        let marker = self.read_markers.last_read(account, id);
         // Where nothing counts as unread yet, the entry is evicted first.
-        let is_counted = room.privacy() != Privacy::Everybody || self.read_markers.last_read(account, id).is_some();
-        self.read_markers.own.start(account, (id, seq), if is_counted { self.applied.0 } else { 0 });
+        let rank = if room.privacy() != Privacy::Everybody || marker.is_some() { self.applied.0 } else { 0 };
+        self.read_markers.own.add(account, (id, seq), marker.unwrap_or_default(), rank);
     }
 }

@@ -18,6 +18,7 @@ impl State {
                 self.alerts.set_source(id, self.applied, self.versions.get((room, seq)).map(|version| version.author));
             }
             self.versions.start_recalling(self.rooms.after(RoomId(0)).map(|room| (room.id, room.seq)));
+            self.deleted.start_counting();
         }
         if self.level < FeatureLevel::TIMED_RETENTION && level >= FeatureLevel::TIMED_RETENTION {
             self.retention.is_unconfirmed = self.messages > 0;

@@ -116,9 +116,14 @@ fn random_operation(
             Operation::Notify { room, notice, dedup: None }
         }
         56 if state.level() >= crate::types::FeatureLevel::THREADS && rng.chance(50) => {
-            use crate::model::PersonalChange::{Follow, FullName, MarkUnread};
+            use crate::model::PersonalChange::{Follow, FullName, MarkUnread, ReadReplies};
             let (seq, is_on) = (Seq(rng.below(3)), rng.chance(50));
-            let changes = [Follow { room, thread: seq, is_on }, MarkUnread { room, seq }, FullName("A B".into())];
+            let changes = [
+                Follow { room, thread: seq, is_on },
+                MarkUnread { room, seq },
+                FullName("A B".into()),
+                ReadReplies { room, replies: vec![seq] },
+            ];
             Operation::Personal { change: rng.pick(&changes).cloned().expect("list is not empty").into() }
         }
         56 if state.has_notifications() => {

@@ -5,7 +5,7 @@ use super::*;
 use crate::chat::command::Actor;
 use crate::chat::inbox::Audience;
 use crate::chat::mentions::Mentions;
-use crate::model::{AccountRole, Amendment, RoomChange, RoomRole};
+use crate::model::{AccountRole, Amendment, PersonalChange, RoomChange, RoomRole};
 use crate::types::FeatureLevel;
 use crate::util::rng::Rng;
 use crate::util::table_size::shrink_tables;
@@ -120,6 +120,34 @@ fn own_messages_are_never_unread() {
         let expected = authors[marker..].iter().filter(|author| **author == bob).count();
         assert_eq!(unread(&log, "ann", room).0, expected as u64);
     }
+}
+
+#[test]
+fn own_messages_are_not_unread_after_an_earlier_one_is_marked_as_unread() {
+    let (mut log, [ann, bob, _]) = aging();
+    let (mut rng, mut authors) = (Rng::new(3), Vec::new());
+    for n in 1..=400 {
+        authors.push(if rng.chance(50) { ann } else { bob });
+        log.post_text(authors[n - 1], LOBBY, "x");
+        read(&mut log, "ann", LOBBY, n as u64);
+        let first = n - rng.below(n.min(60) as u64) as usize;
+        let change = PersonalChange::MarkUnread { room: LOBBY, seq: Seq(first as u64) };
+        log.perform(ann, Operation::Personal { change: change.into() });
+        let expected = authors[first - 1..].iter().filter(|author| **author == bob).count();
+        assert_eq!(unread(&log, "ann", LOBBY).0, expected as u64, "from {first} of {n}");
+        read(&mut log, "ann", LOBBY, n as u64);
+    }
+}
+
+#[test]
+fn messages_that_were_deleted_before_the_upgrade_are_not_unread() {
+    let (mut log, [ann, ..]) = rooms::three_users();
+    read(&mut log, "bob", LOBBY, 0);
+    (0..3).for_each(|_| drop(log.post_text(ann, LOBBY, "x")));
+    assert_eq!(log.amend(ann, LOBBY, 2, Amendment::Deleted), Outcome::Done);
+    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::AGING }));
+    assert_eq!(unread(&log, "bob", LOBBY).0, 2);
+    assert_eq!(snapshot::build(log.state.rows()).as_ref(), Ok(&log.state));
 }
 
 #[test]

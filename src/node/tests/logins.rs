@@ -206,7 +206,7 @@ fn read_marker_that_cannot_be_stored_is_not_proposed_forever() {
     let mut server = server_with_ann();
     let audit = server.node.state().room_named(None, crate::chat::authorization::AUDIT_ROOM).unwrap().id;
     let deleted_account = AccountId(u64::MAX);
-    server.node.read_markers.insert(server.now().tick, deleted_account, audit, Seq(1));
+    server.node.read_markers.insert(server.now().tick, (false, deleted_account, audit), Seq(1));
     assert!(server.node.read_markers.deadline().is_some());
     server.run(10_000);
     assert_eq!(server.node.read_markers.deadline(), None);

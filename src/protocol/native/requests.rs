@@ -48,6 +48,7 @@ const SEARCH_FILES: u8 = 38;
 const PROFILES: u8 = 39;
 const TYPING: u8 = 40;
 const WATCH_TYPING: u8 = 41;
+const SEEN_IN_TIMELINE: u8 = 42;
 
 /// A decoded client frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -125,6 +126,7 @@ pub fn encode_request(request: &Request, out: &mut Vec<u8>) {
             Request::OwnFiles { id, after } => out.field(OWN_FILES).field((id, after)),
             Request::Profiles { id, names } => out.field(PROFILES).field((id, names)),
             Request::Typing { room, thread } => out.field(TYPING).field((room, thread)),
+            Request::SeenInTimeline { room, seq } => out.field(SEEN_IN_TIMELINE).field((room, seq)),
             Request::WatchTyping { room } => out.field(WATCH_TYPING).field(room),
             Request::Users { id, after } => out.field(USERS).field((id, after)),
             Request::File { id, request } => out.field(FILE).field((id, request)),
@@ -239,6 +241,9 @@ pub fn decode_request(version: u16, body: &[u8]) -> Result<RequestFrame<'_>, Err
         }
         PROFILES if version >= RECORDS_VERSION => Request::Profiles { id: fields.field()?, names: fields.field()? },
         TYPING if version >= RECORDS_VERSION => Request::Typing { room: fields.field()?, thread: fields.field()? },
+        SEEN_IN_TIMELINE if version >= RECORDS_VERSION => {
+            Request::SeenInTimeline { room: fields.field()?, seq: fields.field()? }
+        }
         WATCH_TYPING if version >= RECORDS_VERSION => Request::WatchTyping { room: fields.field()? },
         USERS if version >= RECORDS_VERSION => Request::Users { id: fields.field()?, after: fields.field()? },
         FILE if version >= RECORDS_VERSION => Request::File { id: fields.field()?, request: fields.field()? },

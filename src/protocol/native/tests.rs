@@ -483,6 +483,7 @@ fn golden_bytes_of_alert_chunks_own_files_and_typing() {
         (Request::Profiles { id: 5, names: vec!["a".into()] }, "2705 010161"),
         (Request::Typing { room: room_id, thread: Some(seq) }, "28 01 0102"),
         (Request::WatchTyping { room: Some(room_id) }, "29 0101"),
+        (Request::SeenInTimeline { room: room_id, seq }, "2a 01 02"),
     ] {
         let mut out = Vec::new();
         encode_request(&request, &mut out);

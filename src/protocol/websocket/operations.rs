@@ -144,6 +144,10 @@ pub(super) enum WebSocketOperation {
         room: RoomId,
         seq: Seq,
     },
+    ReadReplies {
+        room: RoomId,
+        replies: Vec<Seq>,
+    },
     FullName {
         name: String,
     },
@@ -219,6 +223,9 @@ impl WebSocketOperation {
                 personal(PersonalChange::Follow { room, thread, is_on: on })
             }
             WebSocketOperation::MarkUnread { room, seq } => personal(PersonalChange::MarkUnread { room, seq }),
+            WebSocketOperation::ReadReplies { room, replies } => {
+                personal(PersonalChange::ReadReplies { room, replies })
+            }
             WebSocketOperation::FullName { name } => personal(PersonalChange::FullName(name)),
             WebSocketOperation::CancelFile { file } => Operation::CancelFile { file },
             WebSocketOperation::Close => Operation::Close,

@@ -190,6 +190,7 @@ enum WebSocketRequest {
     Seen {
         room: RoomId,
         seq: Seq,
+        skip_replies: Option<bool>,
     },
     Search {
         id: u64,
@@ -411,7 +412,8 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
         WebSocketRequest::CheckHistory { id, room, position, lamport, time } => {
             Request::CheckHistory { id, mark: EventMark::new(room, position, lamport, time) }
         }
-        WebSocketRequest::Seen { room, seq } => Request::Seen { room, seq },
+        WebSocketRequest::Seen { room, seq, skip_replies: Some(true) } => Request::SeenInTimeline { room, seq },
+        WebSocketRequest::Seen { room, seq, .. } => Request::Seen { room, seq },
         WebSocketRequest::Search { id, words, user, room, since, until, before, has_file } => {
             let search = Search { words, user, room, since_ms: since, until_ms: until };
             if has_file { Request::SearchFiles { id, search, before } } else { Request::Search { id, search, before } }

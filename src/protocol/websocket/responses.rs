@@ -326,6 +326,8 @@ struct InboxItemJson<'a> {
     #[serde(flatten)]
     item: &'a InboxItem,
     #[serde(skip_serializing_if = "Option::is_none")]
+    in_thread: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     thread: Option<Seq>,
     #[serde(skip_serializing_if = "Option::is_none")]
     attachment: Option<PostedFileJson<'a>>,
@@ -493,6 +495,7 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
             let items = items.iter().map(|item| InboxItemJson {
                 item,
                 thread: item.thread,
+                in_thread: item.in_thread.then_some(true),
                 attachment: item.file.as_deref().map(Into::into),
             });
             WebSocketResponse::Inbox { id, items: items.collect(), cursor, more, fresh }

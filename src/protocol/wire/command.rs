@@ -53,6 +53,7 @@ command_kinds! {
     RECALLED = 56,
     NOTICE = 60,
     DELIVERY = 61,
+    SEEN_IN_TIMELINE = 62,
     ACCOUNT = 64,
 }
 
@@ -93,6 +94,7 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
         Command::Server(ServerCommand::Skip { head, code }) => write_command(SKIP, (head, code), out),
         Command::Server(ServerCommand::Touch { server, sessions }) => write_command(TOUCH, (server, sessions), out),
         Command::Server(ServerCommand::Seen { marks }) => write_command(SEEN, marks, out),
+        Command::Server(ServerCommand::SeenInTimeline { marks }) => write_command(SEEN_IN_TIMELINE, marks, out),
         Command::Server(ServerCommand::BackedUp { index }) => write_command(BACKED_UP, index, out),
         Command::Server(ServerCommand::Files(command)) => write_command(SERVER_FILES, command, out),
         Command::Server(ServerCommand::Homes(command)) => write_command(SERVER_HOMES, command, out),
@@ -233,6 +235,7 @@ pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
         TRIM => Command::Leader(LeaderCommand::Trim { index: read_body(body, "trim")? }),
         RAISE => Command::Leader(LeaderCommand::Raise { level: read_body(body, "level")? }),
         SEEN => Command::Server(ServerCommand::Seen { marks: read_body(body, "seen")? }),
+        SEEN_IN_TIMELINE => Command::Server(ServerCommand::SeenInTimeline { marks: read_body(body, "seen")? }),
         BACKED_UP => Command::Server(ServerCommand::BackedUp { index: read_body(body, "backed up")? }),
         SERVER_HOMES => Command::Server(ServerCommand::Homes(read_body(body, "transaction step")?)),
         DELIVERY => Command::Server(ServerCommand::Delivery(read_body(body, "delivery report")?)),

@@ -84,6 +84,6 @@ pub struct FoundTarget {
     pub(crate) versions: Vec<Seq>,
     /// The escalations and reminder posts that repeat their texts.
     pub(crate) quotes: Vec<Seq>,
-    /// Whether those are left out that have no amendments, and that `family` or the quoted message suffices to hide.
+    /// Whether older ones may be left out that have no amendments, and that `family` or the quoted message suffices to hide.
     pub(crate) is_partial: bool,
 }

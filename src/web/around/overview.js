@@ -187,7 +187,7 @@ export class Overview {
         make(
           "span",
           { class: "small" },
-          `${item.thread && item.reason === "message" ? "Reply" : REASONS[item.reason]} · ${moment(item.time)}`,
+          `${(item.thread || item.in_thread) && item.reason === "message" ? "Reply" : REASONS[item.reason]} · ${moment(item.time)}`,
         ),
         is_unread && make("span", { class: "name-of-you small" }, "New"),
       ),

@@ -77,7 +77,7 @@ export class RoomView {
     this.unsent = new Unsent(chat, composer, this.panel);
     this.replies = new RepliesBar(
       chat,
-      (item) => this.room && this.panel.show(this.room, item.thread ?? 0, item.position),
+      (item) => this.room && this.panel.show(this.room, item.thread ?? item.seq, item.position),
     );
     at("rejoin").addEventListener("click", () => this.room && chat.membership.join(this.room));
     this.#listen_to_pointer();
@@ -263,6 +263,7 @@ export class RoomView {
   /** Shows the panel, and which thread it has. */
   #draw_panel() {
     this.panel.draw();
+    this.panel.read();
     if (this.room) this.replies.draw(this.room, this.panel.thread);
     for (const summary of at("log").querySelectorAll("[data-thread]")) {
       summary.ariaExpanded = String(Number(summary.getAttribute("data-thread")) === this.panel.thread);

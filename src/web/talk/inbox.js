@@ -7,7 +7,8 @@ const ITEMS_MAX = 100;
 /**
  * @typedef {{id: number, reason: "message" | "mention" | "direct" | "invitation" | "alert" | "escalation",
  *   room: string, room_id: number, seq: number, position: number, time: number, user: string, title: string,
- *   text: string, unread: boolean, thread?: number, attachment?: import("../files/attachment.js").Attachment}} InboxItem
+ *   text: string, unread: boolean, thread?: number, in_thread?: boolean,
+ *   attachment?: import("../files/attachment.js").Attachment}} InboxItem
  */
 
 export class Inbox {
@@ -45,14 +46,16 @@ export class Inbox {
   /** @returns {Promise<{fresh?: boolean, code?: string}>} */
   async #load() {
     const is_first = this.#cursor === null;
-    const is_reload = this.#needs_reload && this.items.length > 0;
+    // Another device may have read a reply, which the room's read marker does not show.
+    const kept = this.#needs_reload ? 0 : this.items.findIndex((item) => item.in_thread && item.unread);
+    const is_reload = kept in this.items;
     // While the list is fresh, an item that is already read comes from an edit that added a mention.
     const is_live = this.watcher.status === "fresh";
     this.#needs_reload = false;
     /** @type {object} */
-    let from = is_first ? { last: ITEMS_MAX } : { after: is_reload ? this.items[0].id - 1 : this.#cursor };
+    let from = is_first ? { last: ITEMS_MAX } : { after: is_reload ? this.items[kept].id - 1 : this.#cursor };
     /** @type {InboxItem[]} */
-    let items = is_first || is_reload ? [] : this.items;
+    let items = is_first ? [] : this.items.slice(0, is_reload ? kept : undefined);
     for (;;) {
       const page = await this.#ask({ type: "inbox", from, watch: true });
       if (page.code) {

@@ -13,7 +13,7 @@ export class ReadState {
   baseline = Infinity;
   /** The messages that are known to mention the user. @type {Set<number>} */
   mentioned = new Set();
-  /** The replies in the inbox, from the threads that the user follows. @type {number[]} */
+  /** The replies in the inbox, from the threads that the user follows. @type {import("./inbox.js").InboxItem[]} */
   replied = [];
   /** The number of unread mentions in the server's last room list. */
   listed_mentions = 0;

@@ -104,7 +104,9 @@ export class Room {
 
   /** The number of unread replies in the threads that the user follows. */
   get replies() {
-    return this.reading.replied.filter((seq) => seq > this.reading.seq).length;
+    // A mention counts as such until the read marker passes it.
+    const { replied, seq: read } = this.reading;
+    return replied.filter(({ seq, reason, in_thread }) => (seq > read ? reason !== "mention" : in_thread)).length;
   }
 
   /** Whether the messages that were there when the room was opened are still arriving. */

@@ -16,6 +16,8 @@ export class Unread {
   /** The read markers that this browser's tabs share. @type {Record<number, number>} */
   #stored = always.get("read", {});
   #is_storing = false;
+  /** The inbox items whose replies were read here. A loaded item may not reflect that yet. @type {Set<number>} */
+  #read_replies = new Set();
   #chat;
 
   /** @param {import("./chat.js").Chat} chat */
@@ -44,9 +46,10 @@ export class Unread {
    * @param {InboxItem} item
    * @returns {boolean}
    */
-  includes({ room_id, seq, unread, reason }) {
+  includes({ id, room_id, seq, unread, reason, in_thread }) {
     const reading = this.#chat.rooms.get(room_id)?.reading;
     if (!unread || !reading) return false;
+    if (in_thread) return !this.#read_replies.has(id);
     // Only the server counts a mention that an edit has added to a message that was read.
     if (reason === "mention" && reading.listed_mentions > reading.known_mentions) return true;
     return seq ? seq > reading.seq : !reading.read_at;
@@ -55,6 +58,7 @@ export class Unread {
   /** Forgets all read markers and the inbox, because the history has changed. */
   reset() {
     this.#stored = {};
+    this.#read_replies.clear();
     always.set("read", null);
     this.inbox.reset();
   }
@@ -79,6 +83,26 @@ export class Unread {
     room.reading.read(Math.max(seq, Number.isFinite(room.reading.seq) ? room.reading.seq : 0));
     if (!room.unread) room.is_anchored = false;
     this.save_marker(room);
+    this.#chat.by.counts();
+  }
+
+  /**
+   * Marks replies that stay in their threads as read, on all of the user's devices. Reading the room does not.
+   * @param {Room} room
+   * @param {(item: InboxItem) => boolean} is_seen
+   */
+  read_replies(room, is_seen) {
+    const items = this.inbox.items.filter(
+      (item) => item.in_thread && item.room_id === room.id && this.includes(item) && is_seen(item),
+    );
+    if (!items.length) return;
+    for (const item of items) {
+      item.unread = false;
+      this.#read_replies.add(item.id);
+    }
+    const replies = items.map(({ seq }) => seq);
+    this.#chat.session.do({ read_replies: { room: room.id, replies } }, { is_quiet: true });
+    this.#count_replies();
     this.#chat.by.counts();
   }
 
@@ -135,7 +159,7 @@ export class Unread {
       reading.anchor(seq);
     if (reading.marker === null || chat.is_left) return;
     if (chat.account && chat.session.is_open && chat.has_quorum && reading.take_unsaved()) {
-      chat.link.send({ type: "seen", room: id, seq: reading.marker });
+      chat.link.send({ type: "seen", room: id, seq: reading.marker, skip_replies: true });
     }
     // After a reload, a copy of a stored marker would undo "Mark as unread" on another device.
     const is_copied = !chat.account || !reading.is_stored;
@@ -208,9 +232,9 @@ export class Unread {
     const room = this.#chat.rooms.discover(item, PRIVACY_BY_REASON[item.reason]);
     room.seq = Math.max(room.seq, item.seq);
     if (item.seq && item.unread) room.reading.count_from(item.seq);
-    else if (item.seq && !room.reading.is_stored) room.reading.advance(item.seq);
+    else if (item.seq && !item.in_thread && !room.reading.is_stored) room.reading.advance(item.seq);
     if (is_new && item.seq && item.seq <= room.reading.seq) this.#chat.rooms.look_up(room.name);
-    if (is_new || item.unread) this.#chat.by.inbox_item(room, item);
+    if (is_new || (item.unread && !this.#read_replies.has(item.id))) this.#chat.by.inbox_item(room, item);
     if (is_new) this.#chat.by.notify(room, item);
   }
 
@@ -218,12 +242,23 @@ export class Unread {
   #on_inbox() {
     const { rooms, by } = this.#chat;
     if (this.#has_inbox) rooms.forEach((room) => room.reading.mentioned.clear());
-    rooms.forEach((room) => (room.reading.replied = []));
-    for (const { reason, room_id, seq, thread } of this.inbox.items) {
-      if (thread && reason !== "mention") rooms.get(room_id)?.reading.replied.push(seq);
+    const oldest = this.inbox.items[0]?.id ?? 0;
+    for (const id of this.#read_replies) if (id < oldest) this.#read_replies.delete(id);
+    this.#count_replies();
+    for (const { reason, room_id, seq } of this.inbox.items) {
       if (reason === "mention" || reason === "escalation") rooms.get(room_id)?.reading.mentioned.add(seq);
     }
     rooms.forEach((room) => this.save_marker(room));
     by.counts();
+  }
+
+  /** Takes the rooms' replies from the inbox. */
+  #count_replies() {
+    const { rooms } = this.#chat;
+    rooms.forEach((room) => (room.reading.replied = []));
+    for (const item of this.inbox.items) {
+      const is_counted = item.in_thread ? this.includes(item) : item.thread && item.reason !== "mention";
+      if (is_counted) rooms.get(item.room_id)?.reading.replied.push(item);
+    }
   }
 }

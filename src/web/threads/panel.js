@@ -93,6 +93,18 @@ export class MessagePanel {
     return this.#selection !== null;
   }
 
+  /** Marks the replies of the open thread as read, if the user can see them. */
+  read() {
+    const selection = this.#selection;
+    const is_watched = document.visibilityState === "visible" && document.hasFocus() && this.#scroll.clientHeight > 0;
+    if (!selection?.root || !is_watched) return;
+    const is_complete = Boolean(selection.result && !selection.result.error);
+    this.#chat.unread.read_replies(
+      selection.room,
+      (item) => (is_complete && item.thread === selection.root) || selection.items.some(({ seq }) => seq === item.seq),
+    );
+  }
+
   /**
    * @param {Room} room
    * @param {number | null} root The number of the message that starts a thread, or `null` for the pins.

@@ -1,5 +1,4 @@
-// Points out the new replies for the user that stay in their threads. The room's timeline does not show them, and
-// reading the room marks them as read.
+// Points out the new replies for the user that stay in their threads. The room's timeline does not show them.
 
 import { at, button, make } from "../base/dom.js";
 import { icon } from "../base/icons.js";
@@ -35,7 +34,7 @@ export class RepliesBar {
 
   /** @param {InboxItem} item An unread item of the open room. */
   add(item) {
-    if (item.thread && !this.#items.has(item.id)) this.#items.set(item.id, item);
+    if ((item.thread || item.in_thread) && !this.#items.has(item.id)) this.#items.set(item.id, item);
   }
 
   /**
@@ -43,9 +42,14 @@ export class RepliesBar {
    * @param {number | null} open_thread
    */
   draw(room, open_thread) {
+    const { inbox, unread } = this.#chat;
     const unseen = [...this.#items.values()].flatMap((item) => {
       const loaded = item && room.timeline.get(item.seq);
-      const is_seen = item?.thread === open_thread || (loaded && (!loaded.thread_only || loaded.event === "removed"));
+      const current = item?.in_thread && inbox.items.find(({ id }) => id === item.id);
+      const is_seen =
+        item?.thread === open_thread ||
+        (loaded && (!loaded.thread_only || loaded.event === "removed")) ||
+        (current && !unread.includes(current));
       if (item && is_seen) this.#items.set(item.id, null);
       return item && !is_seen ? [item] : [];
     });
@@ -59,6 +63,7 @@ export class RepliesBar {
     /** @type {() => void} */
     const dismiss = () => {
       unseen.forEach(({ id }) => this.#items.set(id, null));
+      unread.read_replies(room, (item) => unseen.some(({ id }) => id === item.id));
       this.draw(room, open_thread);
     };
     const text = [make("b", {}, make("bdi", {}, name), " replied in a thread: "), excerpt(latest, EXCERPT_LENGTH_MAX)];

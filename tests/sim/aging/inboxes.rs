@@ -104,6 +104,8 @@ impl Inboxes {
             let text_at = |index| model.room(item.room_id).current(item.seq, model.moment(LogIndex(index))).what.text();
             let is_current = (at.index.0..=last.index.0).any(|index| text_at(index) == Some(&item.text));
             ensure!(is_current, "an inbox item has an outdated text: {item:?}");
+            let compare_at = |index| model.tables(model.moment(LogIndex(index))).replies.compare(account, item);
+            (at.index.0..=last.index.0).map(compare_at).reduce(Result::or).expect("a position")?;
         }
         Ok("inboxes compared")
     }

@@ -18,6 +18,8 @@ const EXACT_OWN_MESSAGES_MAX: usize = 31;
 struct OwnMessages {
     /// The eviction order.
     since: LogIndex,
+    /// Whether all are before the marker. Such entries are evicted first.
+    is_read: bool,
     numbers: Vec<Seq>,
 }
 
@@ -28,8 +30,6 @@ pub struct Markers {
     evicted: BTreeMap<RoomId, Seq>,
     losers: BTreeSet<usize>,
     own: BTreeMap<(usize, RoomId), OwnMessages>,
-    /// The highest marker so far. Once it is set back, the account's own messages up to there may count as unread.
-    highest: BTreeMap<(usize, RoomId), Seq>,
 }
 
 /// Returns the account that has the most entries. A tie goes to the newest account.
@@ -43,6 +43,10 @@ impl Markers {
         self.markers.get(&(account, room.id)).or(evicted).copied().or(room.is_direct.then_some(Seq(0)))
     }
 
+    pub fn stored(&self, key: (usize, RoomId)) -> Seq {
+        self.markers.get(&key).copied().unwrap_or_default()
+    }
+
     /// Returns the marker after an account has read up to `seq`. A new one may start anywhere up to the room's evicted
     /// marker, depending on unread mentions, so `stored` decides within that range.
     pub fn advanced(&self, key: (usize, RoomId), seq: Seq, stored: Seq) -> Seq {
@@ -52,9 +56,8 @@ impl Markers {
 
     pub fn set(&mut self, key: (usize, RoomId), marker: Seq, index: LogIndex) {
         self.markers.insert(key, marker);
-        self.highest.entry(key).and_modify(|highest| *highest = marker.max(*highest)).or_insert(marker);
-        if let Some(own) = self.own.remove(&key).filter(|own| own.numbers.last() > Some(&marker)) {
-            self.own.insert(key, OwnMessages { since: index, ..own });
+        if let Some(own) = self.own.get_mut(&key) {
+            (own.since, own.is_read) = (index, own.numbers.last() <= Some(&marker));
         }
     }
 
@@ -81,13 +84,14 @@ impl Markers {
     pub fn post(&mut self, &Step { room, event, sender, now, capacity, .. }: &Step<'_>) {
         let Some(account) = sender.account.filter(|_| sender.kind != Kind::Bot) else { return };
         let since = self.last_read(account, room).map_or(LogIndex(0), |_| now.index);
-        self.own
-            .entry((account, room.id))
-            .or_insert(OwnMessages { since, numbers: Vec::new() })
-            .numbers
-            .push(event.seq);
+        let own = self.own.entry((account, room.id)).or_insert(OwnMessages { is_read: true, ..Default::default() });
+        if std::mem::take(&mut own.is_read) {
+            own.since = since;
+        }
+        own.numbers.push(event.seq);
         let loser = heaviest(self.own.keys());
-        let oldest = self.own.iter().filter(|(key, _)| key.0 == loser).min_by_key(|(_, own)| own.since);
+        let candidates = self.own.iter().filter(|(key, own)| own.is_read || key.0 == loser);
+        let oldest = candidates.min_by_key(|((account, room), own)| (!own.is_read, own.since, room, account));
         if let Some((&key, _)) = oldest.filter(|_| self.own.len() > capacity) {
             self.own.remove(&key);
         }
@@ -107,11 +111,11 @@ impl Markers {
             let own = self.own.get(&(account, room.id)).map_or(&[][..], |own| &own.numbers);
             let is_shown = |seq: &Seq| !matches!(room.messages[seq].thread, Some((_, true)));
             let later = || (read.0 + 1..=last.0).map(Seq).filter(|seq| !own.contains(seq) && is_shown(seq));
-            let rewound = own.iter().filter(|seq| **seq > read && Some(*seq) <= self.highest.get(&(account, room.id)));
+            let inexact = own.iter().filter(|seq| **seq > read).skip(EXACT_OWN_MESSAGES_MAX);
             let expected = later().filter(|seq| !room.is_deleted(*seq, at)).count() as u64;
             // A message that is hidden through its key or through the message that it quotes still counts.
             let unlisted = later().filter(|seq| room.is_deleted(*seq, at) && room.messages[seq].is_unlisted);
-            let slack = (unlisted.count() + rewound.count() + own.len().saturating_sub(EXACT_OWN_MESSAGES_MAX)) as u64;
+            let slack = (unlisted.count() + inexact.count()) as u64;
             let is_right = (expected..=expected + slack).contains(&actual);
             ensure!(
                 is_right,

@@ -18,6 +18,7 @@ mod pages;
 mod principals;
 mod readers;
 mod reads;
+mod replies;
 mod room;
 mod threads;
 mod timeline;

@@ -22,6 +22,7 @@ use super::inboxes::Inboxes;
 use super::keys::Keys;
 use super::markers::Markers;
 use super::principals::{ACCOUNTS, PRINCIPALS, Principal};
+use super::replies::Replies;
 use super::room::{Message, Moment, Room};
 use super::threads::{self, Threads};
 use super::timeline::amendment_of;
@@ -34,6 +35,7 @@ pub struct Tables {
     pub inboxes: Inboxes,
     pub keys: Keys,
     pub markers: Markers,
+    pub replies: Replies,
     threads: Threads,
     trimmed: LogIndex,
 }
@@ -137,10 +139,14 @@ impl Model {
         trace: bool,
     ) -> Result<(), String> {
         // A marker can evict an earlier one of its command, and the model must see each in the replica.
-        if let Command::Server(ServerCommand::Seen { marks }) = command
+        let skips_replies = matches!(command, Command::Server(ServerCommand::SeenInTimeline { .. }));
+        if let Command::Server(ServerCommand::Seen { marks } | ServerCommand::SeenInTimeline { marks }) = command
             && marks.len() > 1
         {
-            let mut singles = marks.iter().map(|mark| Command::Server(ServerCommand::Seen { marks: vec![*mark] }));
+            let seen = |marks| {
+                if skips_replies { ServerCommand::SeenInTimeline { marks } } else { ServerCommand::Seen { marks } }
+            };
+            let mut singles = marks.iter().map(|mark| Command::Server(seen(vec![*mark])));
             return singles.try_for_each(|single| self.command(stamp, &single, counts, trace));
         }
         let applied = self.replica.command(stamp, command);
@@ -163,10 +169,12 @@ impl Model {
             (Command::Account(it), _) if let Change::AddKey { account, .. } = it.change => {
                 self.accounts.extend(ACCOUNTS.iter().position(|name| *name == it.name).map(|number| (account, number)));
             }
-            (Command::Server(ServerCommand::Seen { marks }), _) => {
+            (Command::Server(ServerCommand::Seen { marks } | ServerCommand::SeenInTimeline { marks }), _) => {
                 for &(account, room, seq) in marks {
                     let (key, stored) =
                         ((self.accounts[&account], room), self.replica.read_markers().of(account, room));
+                    let first = self.tables.markers.stored(key).min(Seq(seq.0.saturating_sub(10))).next();
+                    self.tables.replies.pass(key, first..seq.next(), skips_replies);
                     self.set_marker(key, self.tables.markers.advanced(key, seq, stored.unwrap_or_default()), counts);
                 }
             }
@@ -211,6 +219,11 @@ impl Model {
             PersonalChange::MarkUnread { room, seq } => {
                 self.set_marker((account, room), Seq(seq.0 - 1), counts);
                 counts.increment("messages marked as unread");
+            }
+            PersonalChange::ReadReplies { room, ref replies } => {
+                let marker = self.tables.markers.stored((account, room));
+                let read = replies.iter().filter(|seq| self.tables.replies.read((room, account, **seq), marker));
+                counts.add("replies read in their threads", read.count() as u64);
             }
             _ => {}
         }
@@ -279,7 +292,7 @@ impl Model {
         let alert = room.messages.get(&seq).and_then(|it| it.quotes).filter(|_| is_escalation);
         let Some(sender) = author.or_else(|| room.messages[&alert?].author) else { return Ok(()) };
         let step = Step { room, event, sender, is_escalation, now, capacity: self.capacity };
-        let Tables { alerts, inboxes, markers, threads, .. } = &mut self.tables;
+        let Tables { alerts, inboxes, markers, replies, threads, .. } = &mut self.tables;
         let is_alert = alerts.apply(&step, &self.replica, counts)?;
         inboxes.items.retain(|item| !self.replica.is_deleted(item.room, item.seq));
         let notified = Vec::from_iter(notified_accounts(&self.replica, event).iter().map(|id| self.accounts[id]));
@@ -288,6 +301,11 @@ impl Model {
             && room.messages.get(&event.seq).is_some_and(Message::is_post)
         {
             markers.post(&step);
+        }
+        if let Some((_, true)) = room.messages.get(&event.seq).and_then(|it| it.thread) {
+            for account in BTreeSet::from_iter(notified.iter().chain(&followers)) {
+                replies.add((room.id, *account, event.seq), now.index, self.capacity);
+            }
         }
         Ok(())
     }

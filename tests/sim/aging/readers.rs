@@ -54,7 +54,7 @@ impl Readers {
         };
         let connection = Connection::open(world, server, key);
         connection.send(world, request.clone());
-        if let Request::Seen { .. } = request {
+        if let Request::Seen { .. } | Request::SeenInTimeline { .. } = request {
             connection.close(world);
         } else {
             self.pending.insert(connection.id, Query { connection, account, request, sent_at });

@@ -69,6 +69,10 @@ pub fn operation(model: &mut Model, principal: &Principal, rng: &mut Rng) -> Ope
 }
 
 fn personal_change(model: &Model, principal: &Principal, rng: &mut Rng) -> Option<PersonalChange> {
+    let unread = Vec::from_iter(model.tables(model.now()).replies.unread(principal.account?));
+    if let Some(&(room, seq)) = rng.pick(&unread).filter(|_| rng.chance(30)) {
+        return Some(PersonalChange::ReadReplies { room, replies: vec![seq] });
+    }
     let room = room(model, principal.account, rng);
     let (thread, _) = message(model, room, rng, |it| it.thread.is_some())?.thread?;
     Some(match rng.chance(70) {
@@ -146,7 +150,8 @@ pub fn query(model: &Model, account: usize, rng: &mut Rng) -> Request {
         _ => {
             let room = rng.pick(&model.rooms).filter(|_| rng.chance(60)).unwrap_or(room);
             let seq = Seq((room.messages.len() as u64).saturating_sub(pick(rng, &[0, 0, 1, 10])));
-            return Request::Seen { room: room.id, seq };
+            let room = room.id;
+            return if rng.chance(50) { Request::Seen { room, seq } } else { Request::SeenInTimeline { room, seq } };
         }
     };
     Request::Messages { id, query: MessageQuery::new(room.id, selection) }

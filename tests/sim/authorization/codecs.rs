@@ -262,6 +262,9 @@ fn operation_json(operation: &Operation<'_>) -> Option<Value> {
                 json!({"follow": {"room": room, "thread": thread, "on": is_on}})
             }
             PersonalChange::MarkUnread { room, seq } => json!({"mark_unread": {"room": room, "seq": seq}}),
+            PersonalChange::ReadReplies { room, replies } => {
+                json!({"read_replies": {"room": room, "replies": replies}})
+            }
             PersonalChange::FullName(name) => json!({"full_name": {"name": name}}),
             _ => return None,
         },

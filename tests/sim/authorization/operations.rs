@@ -87,7 +87,10 @@ pub fn apply(
         (Operation::Personal { change }, _) => {
             let account = actor.account.ok_or("a guest changed a personal setting")?;
             actor.require(model, Permission::ManageAccount(account))?;
-            if let PersonalChange::Follow { room, .. } | PersonalChange::MarkUnread { room, .. } = **change {
+            if let PersonalChange::Follow { room, .. }
+            | PersonalChange::MarkUnread { room, .. }
+            | PersonalChange::ReadReplies { room, .. } = **change
+            {
                 actor.require(model, Permission::Read(room))?;
             }
             if let PersonalChange::Follow { room, is_on: true, .. } = **change {

@@ -380,12 +380,20 @@ fn golden_bytes_of_personal_changes() {
         (PersonalChange::Follow { room: RoomId(1), thread: Seq(7), is_on: true }, "00 01 07 01"),
         (PersonalChange::MarkUnread { room: RoomId(1), seq: Seq(7) }, "01 01 07"),
         (PersonalChange::FullName("A".into()), "02 0141"),
+        (PersonalChange::ReadReplies { room: RoomId(1), replies: vec![Seq(7), Seq(9)] }, "03 01 02 07 09"),
     ] {
         let command = operation_command(Operation::Personal { change: change.into() });
         let body = format!("fb2c010705fc70110100 03416e6e {body}").replace(' ', "");
         assert_eq!(hex::encode(&*encode(&command)), format!("1f000100{:02x}000000{body}", body.len() / 2));
         assert_eq!(decode(&encode(&command)), Ok(command));
     }
+}
+
+#[test]
+fn golden_bytes_of_markers_that_skip_replies() {
+    let command = Command::Server(ServerCommand::SeenInTimeline { marks: vec![(AccountId(5), RoomId(1), Seq(7))] });
+    assert_eq!(hex::encode(&*encode(&command)), "3e0001000400000001050107");
+    assert_eq!(decode(&encode(&command)), Ok(command));
 }
 
 #[test]

@@ -291,6 +291,10 @@ fn command(command: &Command) -> Fields {
                     PersonalChange::MarkUnread { room, seq } => {
                         by("mark-unread").number("room", room.0).number("seq", seq.0)
                     }
+                    PersonalChange::ReadReplies { room, replies } => {
+                        let replies = replies.iter().map(|seq| Fields::new().number("seq", seq.0));
+                        by("read-replies").number("room", room.0).with("replies", FieldValue::Rows(replies.collect()))
+                    }
                     PersonalChange::FullName(name) => by("full-name").text("text", &**name),
                 },
                 Operation::Ping { room, ping } => {
@@ -380,11 +384,12 @@ fn command(command: &Command) -> Fields {
             DeliveryCommand::Key(_) => of("push_key"),
         },
         Command::Server(ServerCommand::BackedUp { index }) => of("backed_up").number("until", index.0),
-        Command::Server(ServerCommand::Seen { marks }) => {
+        Command::Server(seen @ (ServerCommand::Seen { marks } | ServerCommand::SeenInTimeline { marks })) => {
             let mark = |(member, room, seq): &(AccountId, RoomId, Seq)| {
                 Fields::new().number("account", member.0).number("room", room.0).number("seq", seq.0)
             };
-            of("seen").with("marks", FieldValue::Rows(marks.iter().map(mark).collect()))
+            let kind = if let ServerCommand::Seen { .. } = seen { "seen" } else { "seen_in_timeline" };
+            of(kind).with("marks", FieldValue::Rows(marks.iter().map(mark).collect()))
         }
         Command::Leader(command) => match command {
             LeaderCommand::Homes(command) => home_commands::leader_command(*command),

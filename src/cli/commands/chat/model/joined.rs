@@ -9,7 +9,7 @@ use crate::model::HistoryAnchor;
 use crate::types::{Position, RoomId, Seq};
 
 /// Number of recent messages shown after joining a room.
-pub(super) const SHOWN_AT_JOIN: u32 = 10;
+pub(super) const SHOWN_AT_JOIN: u32 = crate::limits::SHOWN_WITH_MARKER;
 
 /// The unread messages that precede those that were displayed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -38,8 +38,11 @@ pub(super) fn find<D: Disk>(
     let (mut quotes, named) = quotes(room, links.into_iter().filter(is_own).collect())?;
     let is_partial = versions.len() + quotes.len() > limits::evicting(limits::LINKED_VERSIONS_MAX);
     if is_partial {
-        versions.retain(|version| version.to != root || version.seq == latest.seq || named.contains(&version.seq));
-        quotes.retain(|seq| named.contains(seq));
+        let count = limits::evicting(limits::DELETED_LATEST_MAX);
+        let oldest = versions.iter().rev().take(count).next_back().map_or(latest.seq, |version| version.seq);
+        versions.retain(|version| version.to != root || version.seq >= oldest || named.contains(&version.seq));
+        let unlisted = quotes.len().saturating_sub(count);
+        quotes.extract_if(..unlisted, |seq| !named.contains(seq)).for_each(drop);
     }
     let is_filed = message.found.entry.index <= authors_until && message.event.session != SessionId(0);
     Ok(Some(FoundTarget {
