@@ -10,7 +10,7 @@ use crate::client::core::calls::{Event, Options, Query, Ticket};
 use crate::client::link::Client;
 use crate::model::{ClusterInfo, ErrorCode, INVALID_TOKEN, StartAt, StopAt};
 use crate::tls::trust::TlsConnector;
-use crate::types::{FeatureLevel, RoomId, Seq};
+use crate::types::{FeatureLevel, Position, RoomId, Seq};
 
 /// An exit code and an error message.
 pub type Failure = (u8, String);
@@ -93,14 +93,14 @@ impl Requester {
         self.wait(false)?.map_err(|(code, text)| (rejection_code(code), text))
     }
 
-    /// Returns the number of a room's first message from `time_ms` on. Unlike a page of history, this needs no quorum, and
+    /// Returns the position and number of a room's first message from `time_ms` on. Unlike a page of history, this needs no quorum, and
     /// every release supports it. `timeout` applies to each event.
     pub(super) fn first_message_since(
         &mut self,
         room: RoomId,
         time_ms: u64,
         timeout: Option<Duration>,
-    ) -> Result<Option<Seq>, Failure> {
+    ) -> Result<Option<(Position, Seq)>, Failure> {
         self.client
             .subscribe(room, StartAt::Time(time_ms), StopAt::Here, true)
             .map_err(|error| cannot_start(&error))?;
@@ -111,7 +111,9 @@ impl Requester {
             self.status.watch(&event)?;
             match event {
                 // Servers of the first release cannot seek by time.
-                Event::Item(event) if event.seq > Seq(0) && event.time_ms >= time_ms => return Ok(Some(event.seq)),
+                Event::Item(event) if event.seq > Seq(0) && event.time_ms >= time_ms => {
+                    return Ok(Some((event.position, event.seq)));
+                }
                 Event::Item(_) => self.deadline = deadline(),
                 Event::End { .. } | Event::HistoryChanged(_) => return Ok(None),
                 Event::SubscribeRefused { code, text, .. } => return Err((rejection_code(code), sanitize(&text))),

@@ -390,13 +390,14 @@ impl TailReader {
     }
 
     /// Returns the message from which `--last` counts back, or `None` for the end of the room.
-    fn last_message_until(&self, room: RoomId, until: u64) -> Result<Option<Seq>, Failure> {
+    fn last_message_until(&mut self, room: RoomId, until: u64) -> Result<Option<Seq>, Failure> {
         if self.time_limits.has_end() || until >= now_ms() {
             return Ok(self.time_limits.last);
         }
         let (options, trust) = self.servers.clone();
         let next = Requester::start(options, trust, None)?.first_message_since(room, until + 1, self.tail.timeout)?;
-        Ok(next.map(Seq::previous))
+        next.into_iter().for_each(|message| self.time_limits.end_before(message));
+        Ok(self.time_limits.last)
     }
 
     fn awaits_page(&self) -> bool {

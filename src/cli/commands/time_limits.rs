@@ -49,7 +49,12 @@ impl TimeLimits {
         false
     }
 
-    /// Returns whether a page has placed `--until`.
+    /// Places `--until` without a page, given the first message after it.
+    pub fn end_before(&mut self, (position, seq): (Position, Seq)) {
+        (self.end, self.last) = (position, Some(seq.previous()));
+    }
+
+    /// Returns whether `--until` is placed.
     pub fn has_end(&self) -> bool {
         self.end > Position(0)
     }
