@@ -113,10 +113,14 @@ pub fn thread_place(reply: &Operation<'_>) -> Option<(Seq, bool)> {
     reply.reply().map(|(.., place)| (place.root, place.is_thread_only))
 }
 
-/// Returns the accounts for which an event has added a personal inbox item.
+/// Returns the accounts for which an event has added a personal inbox item, or an unread reply in a thread.
 pub fn notified_accounts(state: &State, event: &RoomEvent<'_>) -> Vec<AccountId> {
     let audiences = state.inbox().added_by(event.lamport, event.room, event.seq);
-    audiences.filter_map(|it| if let Audience::Account(account) = it { Some(account) } else { None }).collect()
+    let addressed =
+        Vec::from_iter(audiences.filter_map(|it| if let Audience::Account(id) = it { Some(id) } else { None }));
+    let has_reply = |account: &AccountId| state.read_markers().is_read_in_thread(*account, event.room, event.seq);
+    let all = state.accounts().after("").map(|account| account.id);
+    all.filter(|account| addressed.contains(account) || has_reply(account)).collect()
 }
 
 pub fn history_info(page: &MessagePage) -> Option<&HistoryInfo> {

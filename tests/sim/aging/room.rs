@@ -211,7 +211,12 @@ impl Room {
         for &(index, ref event) in self.events.iter().take_while(|(index, _)| *index <= at.index) {
             let change = if let Some(Amendment::Pinned(is_on)) = amendment_of(event) { Some(*is_on) } else { None };
             if change.is_some() || !key_of(event).is_empty() {
-                let versions = self.versions(event.subject(), Moment { index, trimmed: trimmed_at(index), ..at });
+                let mut trimmed = trimmed_at(index);
+                // A pin is accepted only if its message had not expired when the server read its versions.
+                if change == Some(true) {
+                    trimmed = trimmed.min(self.messages[&event.subject()].index.previous());
+                }
+                let versions = self.versions(event.subject(), Moment { index, trimmed, ..at });
                 pinned.retain(|seq| self.messages[seq].deleted_event.is_none_or(|at| at > event.position));
                 let was_pinned = pinned.extract_if(.., |seq| versions.contains(seq)).count() > 0;
                 pinned.extend(versions.last().copied().filter(|_| change.unwrap_or(was_pinned)));

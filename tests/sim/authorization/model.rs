@@ -169,7 +169,7 @@ pub struct Model {
     /// the private room.
     pub former_public_names: BTreeSet<String>,
     pub levels: BTreeMap<(AccountId, RoomId), NotificationLevel>,
-    /// The accounts that have chosen to follow a thread of the room.
+    /// The accounts that have chosen to follow a thread of the room, or have posted a message by changing its settings.
     pub thread_followers: BTreeSet<(AccountId, RoomId)>,
     /// The delay and the users of each room's escalation.
     pub escalations: BTreeMap<RoomId, (u64, Vec<AccountId>)>,

@@ -107,9 +107,13 @@ pub fn apply(
             } else {
                 model.escalations.insert(*room, (*after_ms, accounts));
             }
+            model.thread_followers.extend(actor.account.map(|account| (account, *room)));
             Ok("escalations set")
         }
-        (Operation::ConfigureAlerts { room, change }, _) => configure_alerts(model, actor, *room, change),
+        (Operation::ConfigureAlerts { room, change }, _) => {
+            model.thread_followers.extend(actor.account.map(|account| (account, *room)));
+            configure_alerts(model, actor, *room, change)
+        }
         (Operation::Ping { room, .. }, _) => actor.require(model, Permission::Post(*room)).map(|()| "pings"),
         (Operation::Report { room, .. }, Outcome::Done) => {
             actor.require(model, Permission::Post(*room)).map(|()| "outdated reports")

@@ -332,12 +332,9 @@ impl Workload<'_> {
             _ if self.rng.chance(10) => {
                 let (seq, is_on) = (Seq(self.rng.between(1, 3)), self.rng.chance(70));
                 let follow = PersonalChange::Follow { room, thread: seq, is_on };
-                let all = [
-                    follow,
-                    PersonalChange::MarkUnread { room, seq },
-                    PersonalChange::FullName("A B".into()),
-                    PersonalChange::ReadReplies { room, replies: vec![seq] },
-                ];
+                let read = PersonalChange::ReadReplies { room, replies: vec![seq] };
+                let marker = if is_on { PersonalChange::MarkUnread { room, seq } } else { read };
+                let all = [follow, marker, PersonalChange::FullName("A B".into())];
                 Operation::Personal { change: self.pick(&all).into() }
             }
             ..3 => {
