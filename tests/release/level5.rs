@@ -62,12 +62,18 @@ fn the_log_replays_to_the_checkpoints_of_the_release() {
     }
 }
 
+/// The release counted the two deleted messages of each team's room as unread.
+fn data_script() -> String {
+    let script = fs::read_to_string(fixture("data.txt")).expect("a readable file");
+    script.replace(r#"⚠","unread":5"#, r#"⚠","unread":3"#).replace(r#"⚠","unread":4"#, r#"⚠","unread":2"#)
+}
+
 #[test]
 fn a_restored_data_directory_keeps_accounts_tokens_and_private_rooms() {
     let cluster = unpacked_with_tail();
     super::restore_server1(&cluster, "server1");
     // A restore closes the session that was in a room.
-    let (script, file) = (fs::read_to_string(fixture("data.txt")).expect("a readable file"), cluster.path("data.txt"));
+    let (script, file) = (data_script(), cluster.path("data.txt"));
     fs::write(&file, script.replace(r#""members":1"#, r#""members":0"#)).expect("a writable directory");
     transcript::play(&file, &start(cluster, &current_build()));
 }
@@ -75,7 +81,8 @@ fn a_restored_data_directory_keeps_accounts_tokens_and_private_rooms() {
 #[test]
 fn a_data_directory_keeps_accounts_tokens_and_private_rooms() {
     let mut cluster = start(unpacked_with_tail(), &current_build());
-    transcript::play(&fixture("data.txt"), &cluster);
+    fs::write(cluster.path("data.txt"), data_script()).expect("a writable directory");
+    transcript::play(&cluster.path("data.txt"), &cluster);
     assert_eq!(cluster.stop("server1").0.code(), Some(0));
     run(cluster.command("syncnetctl", &["log", "verify", "server1"]), "").code(0);
 }
