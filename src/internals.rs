@@ -116,8 +116,7 @@ pub fn thread_place(reply: &Operation<'_>) -> Option<(Seq, bool)> {
 /// Returns the accounts for which an event has added a personal inbox item, or an unread reply in a thread.
 pub fn notified_accounts(state: &State, event: &RoomEvent<'_>) -> Vec<AccountId> {
     let audiences = state.inbox().added_by(event.lamport, event.room, event.seq);
-    let addressed =
-        Vec::from_iter(audiences.filter_map(|it| if let Audience::Account(id) = it { Some(id) } else { None }));
+    let addressed = Vec::from_iter(audiences.filter_map(Audience::account));
     let has_reply = |account: &AccountId| state.read_markers().is_read_in_thread(*account, event.room, event.seq);
     let all = state.accounts().after("").map(|account| account.id);
     all.filter(|account| addressed.contains(account) || has_reply(account)).collect()

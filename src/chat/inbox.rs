@@ -24,6 +24,12 @@ pub(crate) enum Audience {
     Followers,
 }
 
+impl Audience {
+    pub fn account(self) -> Option<AccountId> {
+        if let Audience::Account(account) = self { Some(account) } else { None }
+    }
+}
+
 /// The order of the fields is part of the checkpoint format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Reference {

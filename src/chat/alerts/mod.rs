@@ -189,7 +189,7 @@ impl Alert {
 
     pub(super) fn describe(&mut self, notice: &Notice<'_>) {
         (self.title, self.text) = (excerpt(&notice.title), excerpt(&notice.text));
-        self.link = if notice.link.len() <= limits::ALERT_LINK_BYTES_MAX { &notice.link } else { "" }.to_string();
+        self.link = stored_link(&notice.link);
         self.priority = notice.priority;
     }
 
@@ -203,6 +203,11 @@ impl Alert {
             && self.details.possible_refire.as_ref().is_none_or(PossibleRefire::is_valid)
             && self.group.as_ref().is_none_or(|(_, group)| group.is_valid())
     }
+}
+
+/// Returns the link, or nothing if it is too long to store.
+pub(super) fn stored_link(link: &str) -> String {
+    if link.len() <= limits::ALERT_LINK_BYTES_MAX { link } else { "" }.to_string()
 }
 
 pub(super) fn excerpt(text: &str) -> String {

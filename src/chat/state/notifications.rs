@@ -142,8 +142,7 @@ impl State {
             }
         }
         if self.threads.thread_only.contains(room, seq) {
-            let addressed =
-                notified.iter().filter_map(|it| if let Audience::Account(id) = it { Some(*id) } else { None });
+            let addressed = notified.into_iter().filter_map(Audience::account);
             for account in addressed.chain(followers).collect::<BTreeSet<_>>() {
                 self.read_markers.replies.insert((room, account, seq), true, self.applied.0);
             }

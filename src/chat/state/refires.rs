@@ -4,7 +4,7 @@
 //! also be a new occurrence with the old start time. A sender that was merely late reports the resolution too. If none
 //! does, the leader posts a warning. It is a message of its own, because clients show a new version as firing or resolved.
 
-use super::super::alerts::{AlertId, PossibleRefire, Status, excerpt};
+use super::super::alerts::{AlertId, PossibleRefire, Status, excerpt, stored_link};
 use super::super::cluster_notice::{ClusterNotice, NoticeCause};
 use super::super::command::Stamp;
 use super::reports::GroupUpdate;
@@ -31,9 +31,7 @@ impl State {
             let Some(mut alert) = changes.then(|| self.alerts.remove(id)).flatten() else { continue };
             let subject = ["RESOLVED: ", "FIRING: "].into_iter().find_map(|state| notice.title.strip_prefix(state));
             let due_at = self.clock.age_ms.saturating_add(limits::REFIRE_WARNING_DELAY.as_ms());
-            let link =
-                Some(&*notice.link).filter(|link| link.len() <= limits::ALERT_LINK_BYTES_MAX).unwrap_or_default();
-            let (title, link) = (excerpt(subject.unwrap_or(&notice.title)), link.to_string());
+            let (title, link) = (excerpt(subject.unwrap_or(&notice.title)), stored_link(&notice.link));
             alert.details.possible_refire = update.describes_alert.then_some(PossibleRefire { due_at, title, link });
             self.alerts.insert(id, alert);
         }

@@ -93,8 +93,8 @@ impl Requester {
         self.wait(false)?.map_err(|(code, text)| (rejection_code(code), text))
     }
 
-    /// Returns the position and number of a room's first message from `time_ms` on. Unlike a page of history, this needs no quorum, and
-    /// every release supports it. `timeout` applies to each event.
+    /// Returns the position and number of a room's first message from `time_ms` on. Unlike a page of history, this needs no
+    /// quorum, and every release supports it. `timeout` applies to each event.
     pub(super) fn first_message_since(
         &mut self,
         room: RoomId,
