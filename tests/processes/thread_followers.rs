@@ -4,6 +4,8 @@ use serde_json::{Value, json};
 
 use super::files_websocket::Client;
 use super::threads::{field, log_in, single_server, syncnet};
+use crate::support::run::run;
+use crate::support::terminal::Terminal;
 use crate::support::wait_until;
 
 fn inbox(client: &mut Client) -> Value {
@@ -106,6 +108,41 @@ fn a_reply_stays_unread_until_a_client_has_shown_it() {
     assert_eq!(ann.receive("changed")["watched"], "inbox");
     assert_eq!(unread_items(&mut ann, 13), json!([true, false, false, false, false, false]));
     assert_eq!(ann.submit(&json!({"read_replies": {"room": 1, "replies": vec![2; 101]}}))["code"], "malformed");
+}
+
+#[test]
+fn the_terminal_chat_reads_the_old_replies_that_it_shows() {
+    let cluster = single_server();
+    let (mut ann, mut bob) = (log_in(&cluster, "ann", "1"), log_in(&cluster, "bob", "2"));
+    for (question, first) in [("by since", 1), ("by history", 15), ("by thread", 29)] {
+        ann.submit(&json!({"post": {"room": 1, "text": question}}));
+        reply(&mut bob, first, "answer");
+        cluster.syncnet(&["-u", "ci", "send", "lobby"], &"later\n".repeat(12)).code(0);
+    }
+    reply(&mut bob, 29, "recent");
+    ann.send(&json!({"type": "seen", "room": 1, "seq": 43, "skip_replies": true}));
+    assert_eq!(unread_items(&mut ann, 43), json!([true, true, true, true]));
+
+    let command = |args: &[&str]| {
+        let mut command = cluster.command("syncnet", args);
+        command.env("TERM", "xterm").env("HOME", cluster.path("ann")).env("SYNCNET_USER", "ann");
+        command.env("SYNCNET_KEY_FILE", cluster.path("ann.key")).env("SYNCNET_PASSWORD", "correct horse");
+        command
+    };
+    run(command(&["login", "ann"]), "").code(0);
+    let mut chat = Terminal::start(&command(&["lobby"]));
+    let mut expect = |unread: [bool; 4]| {
+        wait_until(&format!("the unread items are {unread:?}"), || unread_items(&mut ann, 43) == json!(unread));
+    };
+    chat.expect_text("recent");
+    expect([true, true, true, false]);
+    chat.enter("/thread recent");
+    expect([true, true, false, false]);
+    chat.enter("/history #16");
+    expect([true, false, false, false]);
+    chat.enter("/since 1h");
+    expect([false; 4]);
+    assert_eq!(chat.count("uptime"), 0, "{chat:?}");
 }
 
 #[test]

@@ -89,7 +89,13 @@ impl ChatModel {
                 let from = self.connection.server().map_or_else(String::new, |server| format!(" from {server}"));
                 self.note(&format!("pong{from} in {}.{:03} ms", span.0 / 1000, span.0 % 1000));
             }
-            Event::Status { ticket, row, cluster, .. } => self.show_status(ticket, &row, &cluster),
+            Event::Status { ticket, row, cluster, .. } => match self.requests.remove(ticket) {
+                Some(PendingRequest::ShownReplies(room, replies)) => {
+                    self.submit_read_replies(room, &replies, row.level)
+                }
+                Some(_) => self.show_status(&row, &cluster),
+                None => {}
+            },
             Event::Remark(text) => self.note(&render::sanitize(&text)),
             // Interactive requests have no deadline.
             Event::TimedOut { .. } => {}
@@ -181,8 +187,7 @@ impl ChatModel {
         }
     }
 
-    fn show_status(&mut self, ticket: Ticket, row: &StatusRow, cluster: &str) {
-        self.requests.remove(ticket);
+    fn show_status(&mut self, row: &StatusRow, cluster: &str) {
         let leader = row.leader.map_or_else(|| "unknown".to_string(), |leader| leader.to_string());
         self.note(&format!(
             "{}: {} ({}), uptime {} s, other clients: {}, messages: {}; leader {leader}, term {}",
@@ -244,6 +249,8 @@ impl ChatModel {
                 self.report_unsent(&text, code);
             }
             (PendingRequest::CloseAlert, outcome) => self.on_alert_closed(Ok(outcome)),
+            // If it is rejected, the inbox still shows the replies as unread.
+            (PendingRequest::ReadReplies, _) => {}
             (PendingRequest::Reopen(lost), outcome) => self.on_reopened(lost, outcome),
             // Naming the recipients also reveals a second name that was taken for the start of the text.
             (PendingRequest::Post { announced, to, text }, _) if announced || !to.is_empty() => {
@@ -391,9 +398,9 @@ impl ChatModel {
         // On a terminal, replaced messages are rewritten in place, so the backlog must not drop them. This way the
         // display still shows who took an earlier version of an alert.
         room.backlog.keeps_replaced = !self.is_recorded;
-        for event in room.backlog.push(event) {
-            self.show(&event);
-        }
+        let (shown, history) = (room.backlog.push(event), room.history);
+        shown.iter().for_each(|event| self.show(event));
+        self.read_replies(id, shown.iter().filter(|event| event.position <= history));
         if is_read {
             self.mark_read(id);
         }

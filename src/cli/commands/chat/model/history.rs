@@ -113,6 +113,7 @@ impl ChatModel {
         if !fresh {
             self.note(listing::OUT_OF_DATE);
         }
+        self.read_replies(room, messages.iter().map(|message| &message.item));
         let Some(joined) = self.rooms.joined.get_mut(&room) else { return };
         if let Some((first, last)) = messages.first().zip(messages.last()).filter(|_| range.after == 0)
             && last.item.seq.next() >= joined.first_shown

@@ -14,6 +14,7 @@ mod joined;
 mod notifications;
 mod requests;
 mod restore;
+mod shown_replies;
 mod threads;
 mod unread;
 
@@ -312,7 +313,7 @@ impl ChatModel {
             self.on_alert_closed(Err(OUTBOX_FULL));
         } else if let Some(PendingRequest::Post { text, .. } | PendingRequest::DirectMessage { text, .. }) = request {
             self.report_unsent(&text, OUTBOX_FULL);
-        } else {
+        } else if request != Some(PendingRequest::ReadReplies) {
             self.note(&format!("✗ {OUTBOX_FULL}"));
             if !self.is_switching() {
                 self.drop_deferred();
@@ -621,7 +622,10 @@ impl ChatModel {
     }
 
     fn query(&mut self, pending_request: PendingRequest, query: Query) {
-        let is_background = matches!(pending_request, PendingRequest::OwnRooms | PendingRequest::FollowInbox);
+        let is_background = matches!(
+            pending_request,
+            PendingRequest::OwnRooms | PendingRequest::FollowInbox | PendingRequest::ShownReplies(..)
+        );
         let ticket = self.requests.track(pending_request);
         self.effects.push_back(Effect::Call(Call::Ask { ticket, question: query }));
         if self.connection.server().is_none() && !is_background {

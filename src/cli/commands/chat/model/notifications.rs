@@ -105,7 +105,9 @@ impl ChatModel {
             // These are background queries, so their failure is not shown.
             (
                 Some(
-                    PendingRequest::OwnRooms | PendingRequest::AlertSettings(_, NotificationCommand::CheckDestinations),
+                    PendingRequest::OwnRooms
+                    | PendingRequest::ShownReplies(..)
+                    | PendingRequest::AlertSettings(_, NotificationCommand::CheckDestinations),
                 ),
                 _,
             ) => {}

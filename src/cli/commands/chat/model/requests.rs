@@ -80,6 +80,9 @@ pub(super) enum PendingRequest {
     History(HistoryRequest),
     /// Finds out how much of this room the user has read.
     ReadMarker(RoomId),
+    /// Finds out whether the cluster can mark these replies as read.
+    ShownReplies(RoomId, Vec<Seq>),
+    ReadReplies,
 }
 
 impl PendingRequest {
@@ -181,6 +184,14 @@ impl PendingRequests {
         self.table.values().any(|other| other == request)
     }
 
+    /// Returns the replies of a room that wait to be marked as read.
+    pub fn shown_replies(&mut self, room: RoomId) -> Option<&mut Vec<Seq>> {
+        self.table.values_mut().find_map(|request| match request {
+            PendingRequest::ShownReplies(other, replies) if *other == room => Some(replies),
+            _ => None,
+        })
+    }
+
     /// Counts the messages, including those that wait for their conversation.
     pub fn messages(&self) -> usize {
         self.count(|request| matches!(request, PendingRequest::Post { .. } | PendingRequest::DirectMessage { .. }))
@@ -233,11 +244,18 @@ impl PendingRequests {
 
     /// Forgets the requests whose results would be applied to whichever room has their room id in a changed history.
     pub fn forget_room_ids(&mut self) {
-        use PendingRequest::{AlertAction, History, Leave, Messages, ReadMarker, Rejoin, Settings};
+        use PendingRequest::{AlertAction, History, Leave, Messages, ReadMarker, Rejoin, Settings, ShownReplies};
         self.table.retain(|_, request| {
             !matches!(
                 request,
-                Rejoin | Leave(_) | Settings(..) | AlertAction(_) | Messages(_) | History(_) | ReadMarker(_)
+                Rejoin
+                    | Leave(_)
+                    | Settings(..)
+                    | AlertAction(_)
+                    | Messages(_)
+                    | History(_)
+                    | ReadMarker(_)
+                    | ShownReplies(..)
             )
         });
     }

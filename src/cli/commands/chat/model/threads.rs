@@ -112,6 +112,7 @@ impl ChatModel {
             Purpose::Show(note) if received.events.is_empty() && received.fresh => self.note(note),
             Purpose::Show(_) | Purpose::Thread(_) => {
                 self.show_selection(&received);
+                self.read_replies(room, &received.events);
                 if let Some(joined) = self.rooms.joined.get_mut(&room) {
                     received.messages().for_each(|(event, _)| joined.paged.get_or_insert_default().include(&event));
                 }

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::client::core::continuity::HistoryChange;
+use crate::types::FeatureLevel;
 
 fn info(room: RoomId, name: &str, unread: u64) -> RoomInfo {
     RoomInfo { room, name: name.into(), seq: Seq(30), unread: (unread, 0), ..RoomInfo::default() }
@@ -62,4 +63,16 @@ fn the_topic_is_read_from_the_latest_state() {
     let mut chat = Harness::in_lobby();
     chat.typed("/topic");
     assert!(matches!(chat.calls.last(), Some(Call::Ask { question: Query::Lookup { fresh: true, .. }, .. })));
+}
+
+#[test]
+fn shown_replies_are_read_in_batches_and_only_if_the_cluster_knows_how() {
+    let replies: Vec<Seq> = (0..=limits::READ_REPLIES_MAX as u64).map(Seq).collect();
+    for (level, operations) in [(FeatureLevel::NOTIFICATIONS, 0), (FeatureLevel::THREADS, 2)] {
+        let mut chat = Harness::in_lobby();
+        chat.model.submit_read_replies(ROOM, &replies, level);
+        chat.drain();
+        let is_read = |call: &&Call| matches!(call, Call::Submit { act: Operation::Personal { .. }, .. });
+        assert_eq!(chat.calls.iter().filter(is_read).count(), operations);
+    }
 }
