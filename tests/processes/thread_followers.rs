@@ -114,14 +114,14 @@ fn a_reply_stays_unread_until_a_client_has_shown_it() {
 fn the_terminal_chat_reads_the_old_replies_that_it_shows() {
     let cluster = single_server();
     let (mut ann, mut bob) = (log_in(&cluster, "ann", "1"), log_in(&cluster, "bob", "2"));
-    for (question, first) in [("by since", 1), ("by history", 15), ("by thread", 29)] {
+    for (question, first) in [("by since", 1), ("by history", 15), ("by thread", 29), ("unread", 43)] {
         ann.submit(&json!({"post": {"room": 1, "text": question}}));
         reply(&mut bob, first, "answer");
         cluster.syncnet(&["-u", "ci", "send", "lobby"], &"later\n".repeat(12)).code(0);
     }
     reply(&mut bob, 29, "recent");
-    ann.send(&json!({"type": "seen", "room": 1, "seq": 43, "skip_replies": true}));
-    assert_eq!(unread_items(&mut ann, 43), json!([true, true, true, true]));
+    ann.send(&json!({"type": "seen", "room": 1, "seq": 57, "skip_replies": true}));
+    assert_eq!(unread_items(&mut ann, 57), json!([true, true, true, true, true]));
 
     let command = |args: &[&str]| {
         let mut command = cluster.command("syncnet", args);
@@ -131,18 +131,38 @@ fn the_terminal_chat_reads_the_old_replies_that_it_shows() {
     };
     run(command(&["login", "ann"]), "").code(0);
     let mut chat = Terminal::start(&command(&["lobby"]));
-    let mut expect = |unread: [bool; 4]| {
-        wait_until(&format!("the unread items are {unread:?}"), || unread_items(&mut ann, 43) == json!(unread));
+    let mut expect = |unread: [bool; 5]| {
+        wait_until(&format!("the unread items are {unread:?}"), || unread_items(&mut ann, 57) == json!(unread));
     };
     chat.expect_text("recent");
-    expect([true, true, true, false]);
+    expect([true, true, true, true, false]);
     chat.enter("/thread recent");
-    expect([true, true, false, false]);
+    expect([true, true, false, true, false]);
+    chat.enter("/inbox");
+    chat.expect_text("answer (message 16)");
     chat.enter("/history #16");
-    expect([true, false, false, false]);
-    chat.enter("/since 1h");
-    expect([false; 4]);
+    expect([true, false, false, true, false]);
+    chat.enter("/history 15");
+    expect([true, false, false, false, false]);
+    chat.enter("/since");
+    chat.expect_text("unread in your inbox:");
+    expect([false; 5]);
+    chat.enter("/since");
+    chat.expect_text("no unread messages in this room");
     assert_eq!(chat.count("uptime"), 0, "{chat:?}");
+
+    chat.enter_last("/quit");
+    assert_eq!(chat.wait_for_exit(), Some(0), "{chat:?}");
+    reply(&mut bob, 1, "late");
+    cluster.syncnet(&["-u", "ci", "send", "lobby"], &"last\n".repeat(12)).code(0);
+    ann.send(&json!({"type": "seen", "room": 1, "seq": 70, "skip_replies": true}));
+    assert_eq!(unread_items(&mut ann, 70)[5], true);
+    let mut chat = Terminal::start(&command(&["lobby"]));
+    chat.expect_text("ci: last");
+    chat.enter("/inbox");
+    chat.expect_text("late (message 58)");
+    chat.enter("/since 1h");
+    wait_until("a replay reads the reply", || unread_items(&mut ann, 70)[5] == false);
 }
 
 #[test]

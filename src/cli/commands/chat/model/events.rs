@@ -482,7 +482,7 @@ impl ChatModel {
         if !unread_rooms.is_empty() {
             self.note(&format!("unread: {}; use /since in a room to read them", unread_rooms.join(", ")));
         }
-        // `/since` would not show these: an edit has added them, or the user has never read the room.
+        // An edit has added these, or the user has never read the room.
         let mentioning = rooms.iter().filter(|info| matches!(info.unread, (0, 1..)));
         let mentioning: Vec<String> = mentioning.map(|info| render::sanitize(&info.name)).collect();
         if !mentioning.is_empty() {

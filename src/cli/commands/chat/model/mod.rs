@@ -558,10 +558,9 @@ impl ChatModel {
     /// startup.
     fn since(&mut self, ago: Option<Span>) {
         let Some(room) = self.rooms.current else { return self.report_no_room(None) };
-        match (ago, self.last_read(room)) {
-            (Some(ago), _) => self.replay(room, StartAt::Ago(ago.as_ms())),
-            (None, Some(seq)) => self.replay(room, StartAt::AfterSeq(seq)),
-            (None, None) => self.note("no unread messages in this room"),
+        match ago {
+            Some(ago) => self.replay(room, StartAt::Ago(ago.as_ms())),
+            None => self.show_unread(room),
         }
     }
 

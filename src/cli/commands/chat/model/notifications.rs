@@ -138,12 +138,17 @@ impl ChatModel {
                 self.inbox.cursor = Some(page.cursor);
                 page.items.iter().for_each(|item| self.announce(item));
             }
-            Some(PendingRequest::Inbox(items)) => {
+            Some(PendingRequest::Inbox(items) | PendingRequest::UnreadItems { items, .. }) => {
                 items.extend(page.items);
-                if !page.more {
-                    let items = std::mem::take(items);
-                    self.requests.remove(ticket);
-                    self.show_inbox(&items, page.fresh);
+                if page.more {
+                    return;
+                }
+                let items = std::mem::take(items);
+                match self.requests.remove(ticket) {
+                    Some(PendingRequest::UnreadItems { room, marker, .. }) => {
+                        self.show_unread_items(room, marker, &items)
+                    }
+                    _ => self.show_inbox(&items, page.fresh),
                 }
             }
             _ => {}
@@ -176,7 +181,9 @@ impl ChatModel {
                 self.print(self.style.dim(&day));
             }
             let mark = if item.unread { "(unread) " } else { "" };
-            self.print(format!("  {mark}{}", inbox::line(&time, item, self.style)));
+            let number =
+                if item.seq > Seq(0) { self.style.dim(&format!(" (message {})", item.seq)) } else { String::new() };
+            self.print(format!("  {mark}{}{number}", inbox::line(&time, item, self.style)));
         }
         if !fresh {
             self.note("no quorum; newer items may exist");

@@ -70,6 +70,12 @@ pub(super) enum PendingRequest {
     Configure(RoomId, String, AlertChange),
     /// `/inbox`, with the items received so far.
     Inbox(Vec<InboxItem>),
+    /// `/since`, with the inbox items received so far and the message after which it has replayed the room.
+    UnreadItems {
+        room: RoomId,
+        marker: Option<Seq>,
+        items: Vec<InboxItem>,
+    },
     FollowInbox,
     /// A command that shows or changes the notification settings of a room.
     Settings(RoomId, NotificationCommand),
@@ -244,7 +250,9 @@ impl PendingRequests {
 
     /// Forgets the requests whose results would be applied to whichever room has their room id in a changed history.
     pub fn forget_room_ids(&mut self) {
-        use PendingRequest::{AlertAction, History, Leave, Messages, ReadMarker, Rejoin, Settings, ShownReplies};
+        use PendingRequest::{
+            AlertAction, History, Leave, Messages, ReadMarker, Rejoin, Settings, ShownReplies, UnreadItems,
+        };
         self.table.retain(|_, request| {
             !matches!(
                 request,
@@ -256,6 +264,7 @@ impl PendingRequests {
                     | History(_)
                     | ReadMarker(_)
                     | ShownReplies(..)
+                    | UnreadItems { .. }
             )
         });
     }

@@ -80,7 +80,7 @@ impl ChatModel {
         self.select(Selection::Thread(first), Purpose::Thread(first));
     }
 
-    fn select(&mut self, selection: Selection, purpose: Purpose) {
+    pub(super) fn select(&mut self, selection: Selection, purpose: Purpose) {
         let Some(room) = self.rooms.current else { return self.report_no_room(None) };
         let request = MessageRequest { room, purpose, received: MessagePage { fresh: true, ..MessagePage::default() } };
         self.query(PendingRequest::Messages(request), Query::Messages(MessageQuery::new(room, selection)));

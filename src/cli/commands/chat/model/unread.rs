@@ -1,10 +1,18 @@
-//! Moves the read marker. It covers all earlier messages, so it waits while unread ones have not been displayed.
+//! Shows unread messages and moves the read marker. It covers all earlier messages, so it waits while unread ones have
+//! not been displayed.
+
+use std::collections::BTreeSet;
 
 use super::joined::{SHOWN_AT_JOIN, Skipped};
+use super::requests::Purpose;
 use super::{ChatModel, Effect, PendingRequest};
 use crate::client::core::calls::{Call, Query};
-use crate::model::RoomInfo;
+use crate::client::core::notifications::NotificationQuery;
+use crate::limits;
+use crate::model::{InboxItem, RoomInfo, Selection, StartAt};
 use crate::types::{RoomId, Seq};
+
+const NO_UNREAD: &str = "no unread messages in this room";
 
 impl ChatModel {
     /// Marks the displayed messages as read, if the room is the current one.
@@ -46,8 +54,39 @@ impl ChatModel {
         self.mark_read(id);
     }
 
+    /// Shows the messages after the read marker. Only the inbox knows of unread replies and mentions before it.
+    pub(super) fn show_unread(&mut self, room: RoomId) {
+        let marker = self.last_read(room);
+        if let Some(seq) = marker {
+            self.replay(room, StartAt::AfterSeq(seq));
+        }
+        if self.inbox.cursor.is_some() {
+            let query = NotificationQuery::Inbox { from: StartAt::Last(limits::READ_REPLIES_MAX as u32), watch: false };
+            self.query(PendingRequest::UnreadItems { room, marker, items: Vec::new() }, Query::Notifications(query));
+        } else if marker.is_none() {
+            self.note(NO_UNREAD);
+        }
+    }
+
+    /// Shows the unread messages of a room's inbox items, except those that were replayed because they follow `marker`.
+    pub(super) fn show_unread_items(&mut self, room: RoomId, marker: Option<Seq>, items: &[InboxItem]) {
+        let unread = items.iter().filter(|item| item.room_id == room && item.unread).map(|item| item.seq);
+        let unread: BTreeSet<Seq> =
+            unread.filter(|seq| (Seq(1)..=marker.unwrap_or(Seq(u64::MAX))).contains(seq)).collect();
+        if self.rooms.current != Some(room) {
+            return;
+        }
+        if !unread.is_empty() {
+            self.note("unread in your inbox:");
+            let numbers = unread.into_iter().take(limits::MESSAGES_PER_PAGE).collect();
+            self.select(Selection::Numbers(numbers), Purpose::Show("those messages no longer exist"));
+        } else if marker.is_none() {
+            self.note(NO_UNREAD);
+        }
+    }
+
     /// Returns the message after which `/since` starts.
-    pub(super) fn last_read(&self, id: RoomId) -> Option<Seq> {
+    fn last_read(&self, id: RoomId) -> Option<Seq> {
         match self.rooms.joined.get(&id)?.skipped {
             Skipped::After(marker) => Some(marker),
             _ => self.read_markers.as_ref()?.get(&id).copied(),
