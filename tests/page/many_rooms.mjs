@@ -25,14 +25,42 @@ function refresh(user) {
   });
 }
 
+/**
+ * Checks that a tab stops following a very busy room, and still counts its messages and mentions.
+ * @param {any} user
+ * @param {Function} program
+ * @param {Function} post
+ */
+async function flood(user, program, post) {
+  await user.goes("logs", "Create room logs");
+  await user.goes("lobby");
+  /** @type {() => void} */
+  const send = () => program("syncnet", ["send", "logs"], "noise\n".repeat(2000));
+  send();
+  await user.shows("#rooms", /logs, 2000 unread/);
+  const received = await received_during(user, async () => {
+    send();
+    await post("logs", "@mara the last one");
+    await user.shows("#rooms", /logs, 4001 unread, 1 mention/);
+  });
+  assert.equal(received.events, 0);
+  await user.goes("logs");
+  await user.says("stop it");
+  await user.sees("the last one");
+  await post("logs", "followed again");
+  await user.sees("followed again");
+  await user.goes("lobby");
+}
+
 /** @returns {Promise<void>} */
 export default async function many_rooms() {
-  const { http, post, end } = await cluster();
+  const { http, post, program, end } = await cluster();
   try {
     const mara = await person("mara", http[2], { password: PASSWORD, room: "lobby", init: count_received });
     const { page } = mara;
     /** @type {(acts: object[]) => Promise<any[]>} */
     const submit = (acts) => perform(mara, http[2], acts);
+    await flood(mara, program, post);
     // A hidden tab does not refresh its list.
     await page.evaluate(() => void Object.defineProperty(document, "visibilityState", { value: "hidden" }));
     const rooms = await submit(times(PUBLIC, (n) => ({ create: { room: `room-${n}` } })));

@@ -11,6 +11,9 @@ const GLANCE = 30;
 const UNOPENED_MAX = 100;
 /** The number of rooms that are followed at once. A server allows 256 subscriptions. */
 const FOLLOWED_MAX = 200;
+/** A room that is not open is no longer followed once it has this many events within `FLOOD_MS`. */
+const FLOOD_EVENTS = 1000;
+const FLOOD_MS = 10_000;
 const RETRY_MS = 1000;
 /** The number of events of the open room that survive a reload. */
 const REMEMBERED_EVENTS = 50;
@@ -28,6 +31,8 @@ export class Subscriptions {
   #sought = null;
   /** The followed rooms, starting with the least recently opened. @type {Set<Room>} */
   #followed = new Set();
+  /** The events of each room since a time. @type {WeakMap<Room, {since: number, events: number}>} */
+  #traffic = new WeakMap();
   #chat;
 
   /** @param {import("./chat.js").Chat} chat */
@@ -170,6 +175,21 @@ export class Subscriptions {
       chat.by.sought(room, item.position);
     }
     if (room.is_overfull && !room.request) chat.history.recenter(room, Math.floor(room.viewed) || room.next);
+    // The room list still counts its messages, and the inbox has those that notify.
+    if (!room.is_open && chat.unread.has_inbox && this.#is_flooded(room)) this.release(room);
+  }
+
+  /**
+   * Counts an event of a room that is not open.
+   * @param {Room} room
+   * @returns {boolean} Whether it has so many that they would stall the tab.
+   */
+  #is_flooded(room) {
+    const [now, last] = [performance.now(), this.#traffic.get(room)];
+    const traffic = last && now - last.since < FLOOD_MS ? last : { since: now, events: 0 };
+    this.#traffic.set(room, traffic);
+    traffic.events += 1;
+    return traffic.events >= FLOOD_EVENTS;
   }
 
   /** @param {any} gap A range that retention has removed. */

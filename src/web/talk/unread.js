@@ -38,7 +38,7 @@ export class Unread {
   }
 
   /** @returns {boolean} Whether mentions come from the inbox, and not from the messages of the followed rooms. */
-  get #has_inbox() {
+  get has_inbox() {
     return this.#chat.account !== null && this.inbox.watcher.status !== "unsupported";
   }
 
@@ -181,7 +181,7 @@ export class Unread {
    */
   on_room_list(listed) {
     const is_outdated = listed.some(({ reading }) => reading.known_mentions > reading.listed_mentions);
-    if (this.#has_inbox && is_outdated) this.inbox.reload();
+    if (this.has_inbox && is_outdated) this.inbox.reload();
   }
 
   /**
@@ -197,7 +197,7 @@ export class Unread {
     const is_rewrite = event.event === "edited" || event.event === "deleted";
     if (is_own && event.seq === room.reading.seq + 1) this.mark_read(room, event.seq);
     if (event.seq) this.save_marker(room);
-    if (!this.#has_inbox) {
+    if (!this.has_inbox) {
       if (event.seq || is_rewrite) this.#count_without_inbox(room, event, message);
     } else if (is_rewrite && event.position > room.told) {
       if (this.inbox.items.some((item) => item.room_id === room.id && item.seq === event.of)) this.inbox.reload();
@@ -241,7 +241,7 @@ export class Unread {
   /** Takes the rooms' mentions from the inbox. */
   #on_inbox() {
     const { rooms, by } = this.#chat;
-    if (this.#has_inbox) rooms.forEach((room) => room.reading.mentioned.clear());
+    if (this.has_inbox) rooms.forEach((room) => room.reading.mentioned.clear());
     const oldest = this.inbox.items[0]?.id ?? 0;
     for (const id of this.#read_replies) if (id < oldest) this.#read_replies.delete(id);
     this.#count_replies();
