@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::args::backup::{BackupAction, BackupCommand};
 use super::args::syncnetctl::Args;
 use super::commands::meter::Meter;
-use super::commands::render::sanitize;
+use super::commands::render::{count, sanitize};
 use super::commands::time::{format_utc, now_ms, rfc3339};
 use super::commands::{EXIT_OK, EXIT_REJECTED, EXIT_USAGE, interrupts};
 use crate::limits;
@@ -317,10 +317,6 @@ fn describe_pruned(
 
 fn count_readable(messages: u64) -> String {
     count(messages, "readable message", "readable messages")
-}
-
-fn count(number: u64, singular: &str, plural: &str) -> String {
-    format!("{number} {}", if number == 1 { singular } else { plural })
 }
 
 fn print(command: &BackupCommand, text: &str, fields: &Value) -> Result<(), Failure> {

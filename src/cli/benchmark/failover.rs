@@ -16,6 +16,7 @@ use super::schedule::{RateSchedule, SECOND};
 use super::{BenchContext, BenchError, ClusterAccess, StepError, print_error, seconds};
 use crate::cli::args::bench::Failover;
 use crate::cli::commands;
+use crate::cli::commands::render::count;
 use crate::cli::commands::time::{now_ms, rfc3339};
 use crate::client::core::calls::{Event, Options, Ticket, room_name};
 use crate::client::key;
@@ -292,8 +293,8 @@ fn run_local(
     let failure = if args.hang { "stopped" } else { "killed" };
     let at = if args.at_leader { "the leader" } else { "a follower" };
     report.setup(&format!(
-        "{} runs, 3 servers, leader {failure}, {} messages per second from a client connected to {at}",
-        all_stats.len(),
+        "{}, 3 servers, leader {failure}, {} messages per second from a client connected to {at}",
+        count(all_stats.len() as u64, "run", "runs"),
         args.rate
     ));
     let gaps: Vec<u64> = all_stats.iter().map(|stats| stats.gaps.longest()).collect();

@@ -11,6 +11,7 @@ use super::window::{DeliveryError, DeliveryWindow};
 use super::writers::{MessageSpec, WINDOW_MAX, Writers, stamp_of};
 use super::{BenchContext, BenchError, ClusterAccess};
 use crate::cli::args::bench::Fanout;
+use crate::cli::commands::render::count;
 use crate::model::{EventKind, Response};
 use crate::types::{Position, RoomId};
 
@@ -186,7 +187,7 @@ pub fn run(mut setup: BenchContext, access: ClusterAccess, args: &Fanout) -> Res
         None => format!("{} messages outstanding", args.outstanding),
     };
     let mut report = BenchReport::new("fanout", &cluster, usage);
-    report.setup(&format!("{} readers, {} bytes, {mode}", args.readers, args.size));
+    report.setup(&format!("{}, {} bytes, {mode}", count(args.readers as u64, "reader", "readers"), args.size));
     report.messages(load.writers.acknowledged, load.last.saturating_sub(start));
     report.deliveries(load.deliveries);
     let description = match load.sample_interval {

@@ -8,6 +8,7 @@ use super::net::{Load, Net};
 use super::report::BenchReport;
 use super::{BenchContext, BenchError, ClusterAccess, seconds};
 use crate::cli::args::bench::Idle;
+use crate::cli::commands::render::count;
 
 const ROOM_MEMBERS: usize = 100;
 /// How long to wait between subscribing and measuring, so that servers can release the buffers used during setup.
@@ -64,7 +65,8 @@ pub fn run(mut setup: BenchContext, access: ClusterAccess, args: &Idle) -> Resul
     let usage = meter.stop();
     setup.progress.end();
     let mut report = BenchReport::new("idle", &cluster, usage);
-    report.setup(&format!("{} connections, each with a session, in rooms of {ROOM_MEMBERS}", args.connections));
+    let connections = count(args.connections as u64, "connection", "connections");
+    report.setup(&format!("{connections}, each with a session, in rooms of {ROOM_MEMBERS}"));
     let targets: Vec<String> = cluster.targets.iter().map(|target| target.address.clone()).collect();
     report.idle(args.connections, &targets, elapsed);
     // Unsubscribe before closing the sessions. Otherwise each client would be notified as every other client leaves.

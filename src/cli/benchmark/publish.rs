@@ -8,6 +8,7 @@ use super::schedule::{Interruption, RateSchedule, SECOND};
 use super::writers::{MessageSpec, Writers};
 use super::{BenchContext, BenchError, ClusterAccess};
 use crate::cli::args::bench::Publish;
+use crate::cli::commands::render::count;
 
 /// How long to wait for outstanding acknowledgments after the run ends, in nanoseconds.
 const DRAIN_TIMEOUT: u64 = 30 * SECOND;
@@ -98,8 +99,8 @@ pub fn run(mut setup: BenchContext, access: ClusterAccess, args: &Publish) -> Re
         Some(rate) => format!("{rate} per second"),
         None => format!("{} in flight", args.in_flight),
     };
-    let (size, rooms) = (args.size, args.rooms);
-    report.setup(&format!("{size} bytes, {mode}, {connections} connections, {rooms} rooms"));
+    let connections = count(connections as u64, "connection", "connections");
+    report.setup(&format!("{} bytes, {mode}, {connections}, {}", args.size, count(args.rooms as u64, "room", "rooms")));
     report.messages(writers.acknowledged, writers.last.saturating_sub(start));
     report.latency("from send to acknowledgment", &writers.latencies);
     if args.rate.is_some() {

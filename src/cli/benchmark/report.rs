@@ -360,7 +360,9 @@ impl BenchReport {
         if let Some(late) = &self.late_ms {
             row("generator delay", late.text());
         }
-        if let Some(gaps) = &self.gaps_ms {
+        if self.gaps_ms.as_ref().is_some_and(Vec::is_empty) {
+            row("pauses", if self.problems.is_empty() { "none" } else { "none that ended" }.to_string());
+        } else if let Some(gaps) = &self.gaps_ms {
             let list: Vec<String> = gaps.iter().map(|gap| format!("{gap:.1}")).collect();
             row("longest gaps (ms)", list.join("  "));
             let (median, worst) = (self.gap_median_ms.unwrap_or(0.0), self.gap_worst_ms.unwrap_or(0.0));
@@ -566,6 +568,15 @@ total server CPU      2.000 s
         let targets = ["192.0.2.1:1".to_string(), "192.0.2.2:1".to_string()];
         report.idle(2048, &targets, Duration::from_secs(5));
         assert!(report.table().contains(", 4096 bytes per connection, "), "{}", report.table());
+    }
+
+    #[test]
+    fn a_run_without_pauses_reports_no_median() {
+        let mut report = BenchReport::without_usage("failover", "");
+        report.gaps(&[]);
+        assert!(report.table().contains(" none\n") && !report.table().contains("median"), "{}", report.table());
+        report.problem("1 of 2 messages were not acknowledged".to_string());
+        assert!(report.table().contains(" none that ended\n"), "{}", report.table());
     }
 
     #[test]

@@ -243,6 +243,11 @@ pub fn columns<const N: usize>(rows: &[[String; N]]) -> (Vec<String>, usize) {
     (rows.iter().map(line).collect(), widths.iter().sum::<usize>() + 2 * (N - 1))
 }
 
+/// Formats a number with its noun, as in `1 entry`.
+pub(crate) fn count(number: u64, singular: &str, plural: &str) -> String {
+    format!("{number} {}", if number == 1 { singular } else { plural })
+}
+
 #[cfg(test)]
 mod tests {
     use pulldown_cmark::{Event, Options, Parser, Tag};
