@@ -119,9 +119,14 @@ test_git() {
     PATH=$work/git/bin:$PATH check_demo "$work/git/bin"
 }
 
+# Reuses only the compiled dependencies. Cargo would take the build of an earlier commit from a git URL for current.
+cargo_install() {
+    rm -rf "$work"/target/demo/.fingerprint/syncnet-*
+    cargo install --quiet --locked --profile demo --target-dir "$work/target" "$@"
+}
+
 # Builds every installation from a clone, which is deleted so that the programs cannot depend on it.
 build() {
-    local install=(cargo install --quiet --locked --profile demo --target-dir "$work/target")
     rm -rf "$work"/{source,unpacked,crate,git}
     git clone --quiet --no-checkout "$root" "$work/source"
     cd "$work/source"
@@ -129,8 +134,8 @@ build() {
     cargo package --quiet --locked --no-verify --target-dir target
     mkdir "$work/unpacked"
     tar -xf target/package/*.crate --touch --strip-components 1 -C "$work/unpacked"
-    "${install[@]}" --root "$work/crate" --path "$work/unpacked"
-    "${install[@]}" --root "$work/git" --git "file://$work/source" --rev "$(git rev-parse HEAD)" syncnet
+    cargo_install --root "$work/crate" --path "$work/unpacked"
+    cargo_install --root "$work/git" --git "file://$work/source" --rev "$(git rev-parse HEAD)" syncnet
     PATH=$root/target/tools/bin:$PATH SYNCNET_BIN=$work/git/bin scripts/package.sh -- --fast
     rm -rf "$work/unpacked" ./{bin,conf,docs,man,src}
 }
