@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::super::voters::describe_voters;
 use crate::cli::args::member::RequestedChange;
-use crate::cli::commands::render::{columns, sanitize};
+use crate::cli::commands::render::{columns, count, sanitize};
 use crate::config::join_host_port;
 use crate::limits;
 use crate::model::{
@@ -52,7 +52,7 @@ pub(super) fn names(ids: impl Iterator<Item = ServerId>) -> String {
 }
 
 pub(super) fn entries_behind(lag: u64) -> String {
-    format!("{lag} {} behind", if lag == 1 { "entry" } else { "entries" })
+    format!("{} behind", count(lag, "entry", "entries"))
 }
 
 fn rows(list: &MemberList) -> impl Iterator<Item = (&Member, &MemberState)> {

@@ -30,6 +30,11 @@ pub(super) struct InboxFollower {
 }
 
 impl InboxFollower {
+    /// Returns whether a server has sent a page of the inbox, which only an account has.
+    pub fn is_available(&self) -> bool {
+        self.cursor.is_some()
+    }
+
     /// Returns whether a message was announced, and forgets it.
     pub fn take_announced(&mut self, message: (RoomId, Seq)) -> bool {
         self.announced.iter().position(|other| *other == message).and_then(|at| self.announced.remove(at)).is_some()

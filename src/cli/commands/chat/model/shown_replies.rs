@@ -10,9 +10,8 @@ impl ChatModel {
     /// Handles displayed messages. It asks for the feature level first, because an older server would close the
     /// connection each time that it receives the operation.
     pub(super) fn read_replies<'a>(&mut self, room: RoomId, shown: impl IntoIterator<Item = &'a RoomEvent<'static>>) {
-        let has_inbox = self.inbox.cursor.is_some();
         let replies: Vec<Seq> = shown.into_iter().filter(|it| it.reply_to().is_some()).map(|it| it.seq).collect();
-        if replies.is_empty() || !has_inbox || self.rooms.current != Some(room) {
+        if replies.is_empty() || !self.inbox.is_available() || self.rooms.current != Some(room) {
             return;
         }
         match self.requests.shown_replies(room) {
@@ -22,7 +21,10 @@ impl ChatModel {
     }
 
     pub(super) fn submit_read_replies(&mut self, room: RoomId, replies: &[Seq], level: FeatureLevel) {
-        for replies in replies.chunks(limits::READ_REPLIES_MAX).filter(|_| level >= FeatureLevel::THREADS) {
+        if level < FeatureLevel::THREADS {
+            return;
+        }
+        for replies in replies.chunks(limits::READ_REPLIES_MAX) {
             let change = PersonalChange::ReadReplies { room, replies: replies.to_vec() };
             self.submit(PendingRequest::ReadReplies, Operation::Personal { change: change.into() });
         }

@@ -60,7 +60,7 @@ impl ChatModel {
         if let Some(seq) = marker {
             self.replay(room, StartAt::AfterSeq(seq));
         }
-        if self.inbox.cursor.is_some() {
+        if self.inbox.is_available() {
             let query = NotificationQuery::Inbox { from: StartAt::Last(limits::READ_REPLIES_MAX as u32), watch: false };
             self.query(PendingRequest::UnreadItems { room, marker, items: Vec::new() }, Query::Notifications(query));
         } else if marker.is_none() {
