@@ -28,6 +28,7 @@ pub use crate::model::notification::{
 pub use crate::model::personal::PersonalChange;
 pub use crate::model::selection::{HistoryAnchor, HistoryInfo, HistoryRange};
 pub use crate::storage::log::link_query::{LinkQuery, LinkResult};
+pub use crate::util::marks::take_marks;
 pub use crate::util::table_size::shrink_tables;
 
 pub const REPORT_MEMBERS_MAX: usize = limits::REPORT_MEMBERS_MAX;

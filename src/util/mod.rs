@@ -6,6 +6,7 @@ pub(crate) mod file_name;
 pub(crate) mod json_line;
 pub mod machine;
 pub mod mailbox;
+pub(crate) mod marks;
 pub(crate) mod ordered_set;
 pub mod ordered_table;
 pub(crate) mod percent;
