@@ -19,6 +19,8 @@ mod health_samples;
 mod home_samples;
 #[path = "decoders/json.rs"]
 mod json;
+#[path = "decoders/largest_inputs.rs"]
+mod largest_inputs;
 #[path = "decoders/message_samples.rs"]
 mod message_samples;
 #[path = "decoders/presentation_samples.rs"]

@@ -10,6 +10,8 @@ pub(crate) const JSON_VALUES_MAX: usize = super::HTTP_BODY_BYTES_MAX / 8;
 pub(crate) const JSON_MEMBERS_MAX: usize = 4096;
 /// Maximum attachments read from a Slack message, at eight lookups each. At most 100 of their texts are shown.
 pub(crate) const SLACK_ATTACHMENTS_MAX: usize = 4096;
+/// Maximum texts and list elements read from a Slack message, at about five allocations each. Slack allows 50 blocks.
+pub(crate) const SLACK_PARTS_MAX: usize = 2 * SLACK_ATTACHMENTS_MAX;
 /// Maximum action buttons read from a published message, each of which adds a line to its text. ntfy allows three.
 pub(crate) const PUBLISH_ACTIONS_MAX: usize = 16;
 /// Maximum size of a message's buttons, icon and external attachment together, in bytes of JSON. That is twice what ntfy
@@ -27,6 +29,11 @@ pub(crate) const PUBLISH_MARGIN_BYTES: usize = 2 * super::NOTICE_LINE_BYTES_MAX;
 /// Maximum values in a WebSocket request, which serde buffers at up to 256 bytes each. The largest valid request has
 /// 41.
 pub(crate) const WEBSOCKET_VALUES_MAX: usize = 1024;
+/// Maximum list elements and fields in a native request, each of which can cost an allocation. The largest valid request
+/// is a presentation of nothing but empty headers, at three values per six bytes.
+pub(crate) const REQUEST_VALUES_MAX: usize = PRESENTATION_BYTES_MAX / 2 + 1024;
+/// Maximum size of an HTTP body that names the users on call or a destination. A push subscription takes up to 3 KiB.
+pub(crate) const SETTINGS_BODY_BYTES_MAX: usize = 16 * 1024;
 /// Maximum frames per WebSocket message. All frames are parsed again whenever more bytes arrive, and a size limit alone
 /// would not bound the number of empty frames.
 pub(crate) const WEBSOCKET_FRAGMENTS_MAX: usize = 4096;

@@ -7,10 +7,11 @@ use super::fairness::{extra_weight, query_cost};
 use super::rejections::CredentialKind;
 use super::{JoinEvent, Node};
 use crate::chat::State;
+use crate::chat::accounts::Principal;
 use crate::consensus::message::SenderIdentity;
 use crate::consensus::{Cluster, ReplicaRole};
 use crate::limits;
-use crate::model::{AuthMode, CertificateStatus, ClusterHistory, KeyPins, Operation, Request};
+use crate::model::{AuthMode, CertificateStatus, ClusterHistory, KeyPins, Operation, Request, Scope};
 use crate::protocol::http::RejectedRequest;
 use crate::types::{AccountId, ConnId, FeatureLevel, Lamport, LogIndex, Now, Origin, RoomId, ServerId, Span, Tick};
 use crate::util::rng::mix;
@@ -170,6 +171,11 @@ impl Node {
     #[must_use]
     pub fn account_on(&self, conn: ConnId) -> Option<AccountId> {
         self.view.account_on(conn)
+    }
+
+    /// Returns whether a connection authenticates with a token of scope `read`.
+    pub(crate) fn is_read_only(&self, conn: ConnId) -> bool {
+        matches!(self.view.principal_of(conn), Principal::Account(_, token) if token.scope == Scope::Read)
     }
 
     /// Returns false if uploads are turned off, or wait for an upgrade. If this server's state may be out of date, or the

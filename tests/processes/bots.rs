@@ -103,3 +103,18 @@ fn a_local_sender_with_a_wrong_signature_is_not_a_guest() {
         assert_eq!(response.split(' ').nth(1), Some(status), "{response}");
     }
 }
+
+/// An invalid body gets status 400 only from a server that has parsed it.
+#[test]
+fn the_scope_of_a_token_is_checked_before_the_body() {
+    let (cluster, ann) = (launch_with_ann(configure_secure(true)), Laptop::new());
+    ann.log_in(&cluster);
+    for (scope, expected) in [("read", ["403"; 3]), ("post", ["400", "400", "403"]), ("write", ["400"; 3])] {
+        let token = ann.run(&format!("syncnet token new --scope {scope} {scope}")).code(0).stdout;
+        let statuses = ["/", "/hooks/grafana/lobby", "/api/v1/oncall/lobby"].map(|path| {
+            let headers = format!("Authorization: Bearer {}\r\nContent-Length: 3\r\n", token.trim());
+            cluster.http_request("server1", &format!("PUT {path} HTTP/1.0\r\n{headers}\r\n{{"))[9..12].to_string()
+        });
+        assert_eq!(statuses, expected, "{scope}");
+    }
+}

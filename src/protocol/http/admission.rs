@@ -11,7 +11,9 @@ use super::routes::Route;
 use super::source::{Gate, RequestSource};
 use super::tokens::{self, TokenId, TokenSources};
 use super::{HttpAccess, Outgoing};
-use crate::model::{AccountRequest, AccountResponse, AuthMode, ErrorCode, INVALID_TOKEN, KeySecret, Request, Response};
+use crate::model::{
+    AccountRequest, AccountResponse, AuthMode, ErrorCode, INVALID_TOKEN, KeySecret, Request, Response, is_bot,
+};
 use crate::protocol::ClientMessage;
 use crate::types::Origin;
 
@@ -129,6 +131,8 @@ pub(super) struct Authenticating {
     pub request: HttpRequest,
     pub responder: Responder,
     pub key: KeySecret,
+    /// Whether the key has the scope `read`. Valid once the key is verified.
+    pub is_read_only: bool,
     /// The error of the guard that applies unless the key is valid.
     guard: Option<HttpError>,
     /// The number of `Welcome` responses received so far. The node sends the first in reply to the hello, and the
@@ -138,7 +142,19 @@ pub(super) struct Authenticating {
 
 impl Authenticating {
     pub fn new(request: HttpRequest, responder: Responder, key: KeySecret, guard: Option<HttpError>) -> Authenticating {
-        Authenticating { request, responder, key, guard, welcomes: 0 }
+        Authenticating { request, responder, key, is_read_only: false, guard, welcomes: 0 }
+    }
+
+    /// Rejects a request that its token's scope permits in no room, before its body is parsed. The node authorizes all
+    /// other requests.
+    pub fn check_scope<'a>(&self, route: Route<'a>, account: &str) -> Result<Route<'a>, HttpError> {
+        let is_excluded = match route {
+            Route::Publish(..) | Route::PublishJson | Route::Webhook(..) | Route::Ping(..) => self.is_read_only,
+            Route::OnCall(_, true) | Route::Destinations(_) => self.is_read_only || is_bot(account),
+            _ => false,
+        };
+        let code = ErrorCode::NotPermitted;
+        if is_excluded { Err(HttpError::from_code(code, code.message())) } else { Ok(route) }
     }
 
     /// Records a response from the node. Returns the account's name once the key is verified.

@@ -1,19 +1,20 @@
 //! `/api/v1/oncall` and `/api/v1/monitors`: reads and changes a room's alert settings.
 
-use serde::Deserialize;
 use serde_json::json;
 
 use super::call::Call;
-use super::error::HttpError;
+use super::error::{HttpError, check_settings_size};
 use super::pending::PendingResponse;
 use super::publish::parameter;
 use super::reply::Responder;
 use super::{HttpStage, OK, Outgoing, PLAIN, stage_after};
+use crate::limits;
 use crate::model::proxy::{ProxyMessage, ProxyOperation, Submission};
 use crate::model::{
     AlertChange, ErrorCode, MonitorChange, MonitorCursor, Name, Outcome, Request, Response, no_destination_warning,
 };
 use crate::protocol::ClientMessage;
+use crate::protocol::json::Document;
 use crate::types::RoomId;
 use crate::util::plain_text::repair_line;
 
@@ -72,25 +73,28 @@ fn change(call: &Call<'_>, room: &str, change: AlertChange) -> Result<Action, Ht
 
 /// Reads names that are separated by commas or white space, or a JSON object like that of the response.
 fn read_users(body: &[u8]) -> Result<Vec<Name>, HttpError> {
-    #[derive(Deserialize)]
-    struct OnCall {
-        on_call: Vec<String>,
-    }
     let invalid = || {
         let text = r#"send user names in UTF-8 as the body, or {"on_call":["NAME"]}; DELETE takes everyone off call"#;
         HttpError::new(400, "bad_parameter", text)
     };
+    let too_many = |text: &str| HttpError::from_code(ErrorCode::TooManyOnCall, text);
+    check_settings_size(body).map_err(|cause| too_many(&format!("{cause}: {}", ErrorCode::TooManyOnCall.message())))?;
     let text = repair_line(str::from_utf8(body).map_err(|_| invalid())?);
-    let names = match text.chars().next() {
+    let user = |name: &str| Name::from(name.strip_prefix('@').unwrap_or(name));
+    let enough = limits::ESCALATION_USERS_MAX + 1;
+    let users: Option<Vec<Name>> = if text.starts_with('{') {
+        let document = Document::parse(text.as_bytes(), limits::JSON_VALUES_MAX).map_err(|_| invalid())?;
+        let list = Some(document.root().get("on_call")).filter(|list| list.is_array());
+        list.and_then(|list| list.elements().take(enough).map(|name| name.as_str().map(user)).collect())
+    } else {
+        let names = text.split([' ', ',']).filter(|name| !name.is_empty());
         // A script whose lookup has failed must not leave the room without anyone on call.
-        None => return Err(invalid()),
-        Some('{') => serde_json::from_str::<OnCall>(&text).map_err(|_| invalid())?.on_call,
-        Some(_) => text.split([' ', ',']).filter(|name| !name.is_empty()).map(str::to_string).collect(),
+        Some(Vec::from_iter(names.take(enough).map(user))).filter(|users| !users.is_empty())
     };
-    if names.is_empty() && !text.starts_with('{') {
-        return Err(invalid());
+    match users {
+        Some(users) if users.len() == enough => Err(too_many(ErrorCode::TooManyOnCall.message())),
+        users => users.ok_or_else(invalid),
     }
-    Ok(names.iter().map(|name| name.strip_prefix('@').unwrap_or(name).into()).collect())
 }
 
 impl SettingsRequest {

@@ -2,7 +2,7 @@
 
 use super::admission::Credential;
 use super::call::Call;
-use super::error::HttpError;
+use super::error::{HttpError, check_settings_size};
 use super::pending::PendingResponse;
 use super::{HttpStage, Outgoing};
 use crate::model::{AccountRequest, DestinationId, DestinationRequest, ErrorCode, NewDestination, Request};
@@ -34,6 +34,7 @@ fn read(body: &[u8]) -> Result<DestinationRequest, HttpError> {
         let text = format!(r#"{cause}; send JSON such as {{"endpoint":"pager","recipient":"+15550100"}}"#);
         HttpError::from_code(ErrorCode::BadDestination, &text)
     };
+    check_settings_size(body).map_err(invalid)?;
     let body = body.strip_prefix("\u{FEFF}".as_bytes()).unwrap_or(body);
     let new: NewDestination = serde_json::from_slice(body).map_err(|error| invalid(error.to_string()))?;
     new.into_request().map_err(invalid)

@@ -78,3 +78,9 @@ pub(super) fn too_long(bytes_max: usize) -> HttpError {
     let text = format!("the body exceeds the limit of {} KiB", bytes_max / 1024);
     HttpError::new(413, "body_too_long", &text)
 }
+
+/// Checks the size of a body that holds settings. Returns the cause, for an error with the route's own code.
+pub(super) fn check_settings_size(body: &[u8]) -> Result<(), String> {
+    let bytes_max = crate::limits::SETTINGS_BODY_BYTES_MAX;
+    if body.len() > bytes_max { Err(too_long(bytes_max).text) } else { Ok(()) }
+}

@@ -30,6 +30,10 @@ impl HttpProtocol {
         out: &mut Vec<u8>,
     ) -> DecodeResult<'a> {
         if let Some(message) = self.outgoing.pop_front() {
+            // The last message of this stage follows the node's acceptance of the key.
+            if let HttpStage::Authenticating(authenticating) = &mut self.stage {
+                authenticating.is_read_only = gate.is_read_only();
+            }
             if self.outgoing.is_empty() {
                 // Free the queue's memory, because thousands of subscriptions may stay open for days.
                 self.outgoing = Outgoing::new();
@@ -72,7 +76,7 @@ impl HttpProtocol {
                 let mut responder = Responder::for_request(&request, self.now_ms);
                 self.is_body_unread = request.unread_body.is_some();
                 responder.keep_alive &= !self.is_body_unread;
-                let handled = self.handle_request(&request, &mut responder, gate, out);
+                let handled = self.handle_request(request, &mut responder, gate, out);
                 self.stage = handled.unwrap_or_else(|rejection| self.reject(responder, rejection, out));
                 DecodeResult::Complete(None, used)
             }
@@ -119,27 +123,28 @@ impl HttpProtocol {
     /// Authenticates and routes a request, then responds or forwards it to the node.
     fn handle_request(
         &mut self,
-        request: &HttpRequest,
+        request: HttpRequest,
         responder: &mut Responder,
         gate: &mut dyn Gate,
         out: &mut Vec<u8>,
     ) -> Result<HttpStage, HttpError> {
-        let source = RequestSource::of(request, self.peer, self.socket_address, &self.access.trust);
-        let route = proxy::check_path(request, route(request), self.access.public_url.as_ref());
+        let source = RequestSource::of(&request, self.peer, self.socket_address, &self.access.trust);
+        let route = proxy::check_path(&request, route(&request), self.access.public_url.as_ref());
         (self.origin, self.endpoint) = (source.origin, route.as_ref().map_or(NO_ENDPOINT, Route::name));
         responder.linked_file.take_if(|_| !self.access.serves_web_ui(&source));
-        let admitted = admission::admit(request, route, &source, (&self.access, self.auth), gate)?;
+        let admitted = admission::admit(&request, route, &source, (&self.access, self.auth), gate)?;
         (self.origin, self.credential) = (admitted.origin, admitted.credential);
         let format = if let Route::Subscribe(format, _) = admitted.route { format } else { StreamFormat::LAST };
         let hello = ClientMessage::Hello(Codec::Web(format));
         if let Some(key) = admitted.key {
             self.is_known_to_node = true;
             self.outgoing.extend([hello, ClientMessage::Ask(Request::Identify { key })]);
-            let authenticating = Authenticating::new(request.clone(), *responder, key, admitted.guard);
+            let guard = admitted.guard;
+            let authenticating = Authenticating::new(request, *responder, key, guard);
             return Ok(HttpStage::Authenticating(authenticating.into()));
         }
         responder.is_cross_origin = admitted.guard.is_some();
-        let stage = self.serve(request, admitted.route, (KeySecret::default(), ""), *responder, out)?;
+        let stage = self.serve(&request, admitted.route, (KeySecret::default(), ""), *responder, out)?;
         // Send a hello to reset the connection's identity on the node. A proxy can send requests from different users
         // over the same connection.
         if matches!(

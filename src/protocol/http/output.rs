@@ -30,6 +30,7 @@ impl HttpProtocol {
                 Ok(Some(account)) => {
                     let Authenticating { request, responder, key, .. } = &*waiting;
                     route(request)
+                        .and_then(|route| waiting.check_scope(route, account))
                         .and_then(|route| self.serve(request, route, (*key, account), *responder, out))
                         .unwrap_or_else(|rejection| self.reject(*responder, rejection, out))
                 }

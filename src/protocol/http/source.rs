@@ -39,6 +39,11 @@ pub(crate) trait Gate {
         false
     }
 
+    /// Returns whether the connection has authenticated with a token of scope `read`.
+    fn is_read_only(&self) -> bool {
+        false
+    }
+
     /// Returns why the server cannot tell yet what guests may do.
     fn provisional_reason(&self) -> Option<&'static str> {
         None

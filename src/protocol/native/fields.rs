@@ -48,13 +48,16 @@ impl FieldWriter<'_> {
 pub(super) struct FieldReader<'a> {
     pub version: u16,
     pub rest: &'a [u8],
+    /// The most list elements and nested fields that one field may have.
+    pub values_max: usize,
 }
 
 impl<'a> FieldReader<'a> {
     pub fn field<T: Deserialize<'a>>(&mut self) -> Result<T, Error> {
         let is_missing = self.rest.is_empty() && self.version >= RECORDS_VERSION;
         let bytes = if is_missing { &ZEROS } else { self.rest };
-        let (value, used) = decode_prefix::<_, { 4 * limits::CLIENT_FRAME_BYTES_MAX }>(bytes, "frame")?;
+        let (value, used) =
+            decode_prefix::<_, { 4 * limits::CLIENT_FRAME_BYTES_MAX }>(bytes, "frame", self.values_max)?;
         if !is_missing {
             self.rest = &self.rest[used..];
         }
@@ -66,7 +69,7 @@ impl<'a> FieldReader<'a> {
             return read(self);
         }
         let rest: &'a [u8] = self.field()?;
-        read(&mut FieldReader { version: self.version, rest })
+        read(&mut FieldReader { rest, ..*self })
     }
 
     pub fn records<T>(&mut self, read: impl Fn(&mut FieldReader<'a>) -> Result<T, Error>) -> Result<Vec<T>, Error> {

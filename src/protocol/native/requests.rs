@@ -3,6 +3,7 @@
 use super::accounts;
 use super::fields::{FieldReader, FieldWriter};
 use super::{MAGIC, RECORDS_VERSION, VERSIONS};
+use crate::limits;
 use crate::model::{BackupRequest, Request, Search, Selection, SequencedOperation, StartAt, StopAt};
 use crate::protocol::wire::{Error, command, common_version, frame, varint};
 use crate::types::Blob;
@@ -158,7 +159,7 @@ pub fn decode_request(version: u16, body: &[u8]) -> Result<RequestFrame<'_>, Err
         let bytes = bytes.ok_or_else(|| Error::Malformed { what: "operation", why: "length mismatch".to_string() })?;
         return Ok(RequestFrame::Act(command::decode_operation(bytes)?, bytes));
     }
-    let mut fields = FieldReader { version, rest };
+    let mut fields = FieldReader { version, rest, values_max: limits::REQUEST_VALUES_MAX };
     let request = match kind {
         HELLO => {
             let (magic, versions, agent): (u32, _, _) = fields.field()?;

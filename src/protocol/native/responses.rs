@@ -282,7 +282,7 @@ fn kind_tag(what: &EventKind<'_>) -> u8 {
 /// # Errors
 /// [`Error::Malformed`].
 pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error> {
-    let mut fields = FieldReader { version, rest: body };
+    let mut fields = FieldReader { version, rest: body, values_max: usize::MAX };
     let kind: u8 = fields.field()?;
     let response = match kind {
         WELCOME => {
@@ -492,7 +492,7 @@ fn read_hit(fields: &mut FieldReader<'_>) -> Result<Option<Hit>, Error> {
 /// Decodes an event within a response. Returns `None` if its kind is unknown.
 fn read_nested_event(fields: &mut FieldReader<'_>) -> Result<Option<RoomEvent<'static>>, Error> {
     let bytes: Vec<u8> = fields.field()?;
-    let mut event = FieldReader { version: fields.version, rest: &bytes };
+    let mut event = FieldReader { rest: &bytes, ..*fields };
     if event.field::<u8>()? != EVENT {
         return Err(Error::Malformed { what: "response", why: "record is not an event".to_string() });
     }

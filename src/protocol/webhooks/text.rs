@@ -10,7 +10,7 @@ use crate::model::Notice;
 use crate::util::plain_text::without_sequences;
 
 /// Ends a text that exceeded the message size limit.
-const TRUNCATED: &str = " [truncated]";
+pub const TRUNCATED: &str = " [truncated]";
 
 /// Sanitizes and truncates a notice so that it fits in `bytes_max` bytes. Otherwise the cluster would reject an
 /// overlong alert, and the alert would be lost. The notice's key is not truncated, so it must come from [`key`].

@@ -6,7 +6,7 @@ use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Error, decode as decode_body, encode as encode_body, varint};
+use super::{Error, decode as decode_body, decode_bounded, encode as encode_body, varint};
 use crate::chat::command::{AccountCommand, Command, LeaderCommand, OpenCommand, ServerCommand};
 use crate::limits;
 use crate::model::{IdempotencyKey, Notice, Operation, OperationHeader, OperationKind, SequencedOperation};
@@ -304,6 +304,12 @@ fn read_body<'a, T: Deserialize<'a>>(body: &'a [u8], what: &'static str) -> Resu
     decode_body::<_, { 2 * limits::PAYLOAD_BYTES_MAX }>(body, what)
 }
 
+/// Limits the number of values, because a client can send an operation before it authenticates. Admission has lower limits,
+/// so every logged operation is within this one.
+fn read_operation<'a, T: Deserialize<'a>>(body: &'a [u8], what: &'static str) -> Result<T, Error> {
+    decode_bounded::<_, { 2 * limits::PAYLOAD_BYTES_MAX }>(body, what, limits::REQUEST_VALUES_MAX)
+}
+
 /// Decodes the operation in a command body. Returns `None` if `kind` is not a session operation.
 fn parse_operation(kind: u16, body: &[u8]) -> Result<Option<SequencedOperation<'_>>, Error> {
     let Some(kind) = OperationKind::from_number(kind) else { return Ok(None) };
@@ -312,88 +318,88 @@ fn parse_operation(kind: u16, body: &[u8]) -> Result<Option<SequencedOperation<'
             if let Some(post) = decode_post_fast(body) {
                 return Ok(Some(post));
             }
-            let (head, room, user, text, dedup): (_, _, _, &str, _) = read_body(body, "post")?;
+            let (head, room, user, text, dedup): (_, _, _, &str, _) = read_operation(body, "post")?;
             (head, user, Operation::Post { room, text: text.into(), dedup })
         }
         OperationKind::Notify => {
-            let (head, room, user, text, dedup, details): (_, _, _, &str, _, _) = read_body(body, "notice")?;
+            let (head, room, user, text, dedup, details): (_, _, _, &str, _, _) = read_operation(body, "notice")?;
             (head, user, Operation::Notify { room, notice: notice(text, details), dedup })
         }
         OperationKind::Report => {
-            let (head, room, user, text, dedup, details, report) = read_body(body, "report")?;
+            let (head, room, user, text, dedup, details, report) = read_operation(body, "report")?;
             (head, user, Operation::Report { room, notice: notice(text, details), report, dedup })
         }
         OperationKind::ReserveFile => {
-            let (head, user, room, size, dedup) = read_body(body, "reserve file")?;
+            let (head, user, room, size, dedup) = read_operation(body, "reserve file")?;
             (head, user, Operation::ReserveFile { room, size, dedup })
         }
         OperationKind::PostFile => {
-            let (head, room, user, text, dedup, details, attachment) = read_body(body, "post file")?;
+            let (head, room, user, text, dedup, details, attachment) = read_operation(body, "post file")?;
             (head, user, Operation::PostFile { room, notice: notice(text, details), attachment, dedup })
         }
         OperationKind::Presented => return parse_presented(body).map(Some),
         OperationKind::CancelFile => {
-            let (head, user, file) = read_body(body, "cancel file")?;
+            let (head, user, file) = read_operation(body, "cancel file")?;
             (head, user, Operation::CancelFile { file })
         }
         OperationKind::SetNotificationLevel => {
-            let (head, user, room, level) = read_body(body, "notification level")?;
+            let (head, user, room, level) = read_operation(body, "notification level")?;
             (head, user, Operation::SetNotificationLevel { room, level })
         }
         OperationKind::SetEscalation => {
-            let (head, user, room, after_ms, users) = read_body(body, "escalation")?;
+            let (head, user, room, after_ms, users) = read_operation(body, "escalation")?;
             (head, user, Operation::SetEscalation { room, after_ms, users })
         }
         OperationKind::Ping => {
-            let (head, user, room, ping) = read_body(body, "ping")?;
+            let (head, user, room, ping) = read_operation(body, "ping")?;
             (head, user, Operation::Ping { room, ping })
         }
         OperationKind::ConfigureAlerts => {
-            let (head, user, room, change) = read_body(body, "alert settings")?;
+            let (head, user, room, change) = read_operation(body, "alert settings")?;
             (head, user, Operation::ConfigureAlerts { room, change })
         }
         OperationKind::Personal => {
-            let (head, user, change) = read_body(body, "personal change")?;
+            let (head, user, change) = read_operation(body, "personal change")?;
             (head, user, Operation::Personal { change })
         }
         OperationKind::Create => {
-            let (head, user, room, or_find) = read_body(body, "create")?;
+            let (head, user, room, or_find) = read_operation(body, "create")?;
             (head, user, Operation::Create { room, or_find })
         }
         OperationKind::Join => {
-            let (head, user, room) = read_body(body, "join")?;
+            let (head, user, room) = read_operation(body, "join")?;
             (head, user, Operation::Join { room })
         }
         OperationKind::Leave => {
-            let (head, user, room) = read_body(body, "leave")?;
+            let (head, user, room) = read_operation(body, "leave")?;
             (head, user, Operation::Leave { room })
         }
         OperationKind::Topic => {
-            let (head, user, room, text): (_, _, _, &str) = read_body(body, "topic")?;
+            let (head, user, room, text): (_, _, _, &str) = read_operation(body, "topic")?;
             (head, user, Operation::Topic { room, text: text.into() })
         }
         OperationKind::Rename => {
-            let (head, user, name) = read_body(body, "rename")?;
+            let (head, user, name) = read_operation(body, "rename")?;
             (head, user, Operation::Rename { name })
         }
         OperationKind::Close => {
-            let (head, user) = read_body(body, "close")?;
+            let (head, user) = read_operation(body, "close")?;
             (head, user, Operation::Close)
         }
         OperationKind::Gather => {
-            let (head, user, name, users) = read_body(body, "gather")?;
+            let (head, user, name, users) = read_operation(body, "gather")?;
             (head, user, Operation::Gather { name, people: users })
         }
         OperationKind::Place => {
-            let (head, user, room, principal, role) = read_body(body, "place")?;
+            let (head, user, room, principal, role) = read_operation(body, "place")?;
             (head, user, Operation::Place { room, person: principal, standing: role })
         }
         OperationKind::Change => {
-            let (head, user, room, change) = read_body(body, "change")?;
+            let (head, user, room, change) = read_operation(body, "change")?;
             (head, user, Operation::Change { room, change })
         }
         OperationKind::Amend => {
-            let (head, user, room, seq, amendment) = read_body(body, "amend")?;
+            let (head, user, room, seq, amendment) = read_operation(body, "amend")?;
             (head, user, Operation::Amend { room, seq, amendment })
         }
     };
@@ -401,7 +407,7 @@ fn parse_operation(kind: u16, body: &[u8]) -> Result<Option<SequencedOperation<'
 }
 
 fn parse_presented(body: &[u8]) -> Result<SequencedOperation<'_>, Error> {
-    let (presentation, inner): (_, &[u8]) = read_body(body, "presented")?;
+    let (presentation, inner): (_, &[u8]) = read_operation(body, "presented")?;
     // Checking the kind first also bounds the recursion.
     let (kind, _) = split_envelope(inner)?;
     if !OperationKind::from_number(kind).is_some_and(OperationKind::is_presentable) {

@@ -27,10 +27,12 @@ pub mod search;
 pub(crate) mod varint;
 
 use serde::{Deserialize, Deserializer, Serialize};
+use std::cell::Cell;
 use std::fmt;
+use std::marker::PhantomData;
 
 use crate::types::{Blob, BlobBuilder};
-use no_prealloc::NoPrealloc;
+use no_prealloc::Wrapper;
 
 /// A decoding error. It always indicates bad input, never a local failure.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -92,22 +94,30 @@ pub(crate) fn decode<'a, T: Deserialize<'a>, const LIMIT: usize>(
     bytes: &'a [u8],
     what: &'static str,
 ) -> Result<T, Error> {
-    match decode_prefix::<_, LIMIT>(bytes, what)? {
+    decode_bounded::<_, LIMIT>(bytes, what, usize::MAX)
+}
+
+/// Like [`decode`], but fails if the value has more than `values_max` list elements and fields.
+fn decode_bounded<'a, T: Deserialize<'a>, const LIMIT: usize>(
+    bytes: &'a [u8],
+    what: &'static str,
+    values_max: usize,
+) -> Result<T, Error> {
+    match decode_prefix::<_, LIMIT>(bytes, what, values_max)? {
         (value, used) if used == bytes.len() => Ok(value),
         (_, used) => Err(Error::Malformed { what, why: format!("{} trailing bytes", bytes.len() - used) }),
     }
 }
 
-/// Like [`decode`], but decodes a prefix of `bytes` and also returns the number of bytes consumed.
+/// Like [`decode_bounded`], but decodes a prefix of `bytes` and also returns the number of bytes consumed.
 pub(crate) fn decode_prefix<'a, T: Deserialize<'a>, const LIMIT: usize>(
     bytes: &'a [u8],
     what: &'static str,
+    values_max: usize,
 ) -> Result<(T, usize), Error> {
     let config = bincode::config::standard().with_limit::<LIMIT>();
-    match bincode::serde::borrow_decode_from_slice(bytes, config) {
-        Ok((NoPrealloc(value), used)) => Ok((value, used)),
-        Err(error) => Err(Error::Malformed { what, why: error.to_string() }),
-    }
+    bincode::serde::seed_decode_from_slice(Wrapper(PhantomData, &Cell::new(values_max)), bytes, config)
+        .map_err(|error| Error::Malformed { what, why: error.to_string() })
 }
 
 /// Returns the highest version that both sides support.

@@ -1,41 +1,21 @@
 //! Decoding that never allocates based on an untrusted length. Sequences and strings are length-prefixed, and
 //! deserializers normally preallocate space for the stated length. A few bytes from an untrusted client could therefore
 //! force a huge allocation. This wrapper around bincode's deserializer grows a sequence as its elements are decoded,
-//! and copies a string only if all its bytes are present. Everything else is delegated unchanged.
+//! and copies a string only if all its bytes are present. It also counts the elements of sequences and the fields
+//! of tuples against a budget, before it decodes them. Everything else is delegated unchanged.
 
-use serde::de::{
-    Deserialize, DeserializeSeed, Deserializer, EnumAccess, Error as _, SeqAccess, VariantAccess, Visitor,
-};
+use serde::de::{DeserializeSeed, Deserializer, EnumAccess, Error as _, SeqAccess, VariantAccess, Visitor};
+use std::cell::Cell;
 use std::fmt;
-use std::marker::PhantomData;
-
-/// A value that is decoded without trusting length prefixes.
-pub(crate) struct NoPrealloc<T>(pub(crate) T);
-
-impl<'de, T: Deserialize<'de>> Deserialize<'de> for NoPrealloc<T> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<NoPrealloc<T>, D::Error> {
-        Seed(PhantomData::<T>).deserialize(deserializer).map(NoPrealloc)
-    }
-}
 
 /// Wraps a serde deserializer, visitor, seed or accessor. Any such object that it hands out is wrapped too, so nested
-/// values are also protected.
-struct Wrapper<T>(T);
+/// values are also protected. The second field is the number of values that may still be decoded.
+pub(super) struct Wrapper<'b, T>(pub T, pub &'b Cell<usize>);
 
-/// A stateless seed for values of type `T`.
-struct Seed<T>(PhantomData<T>);
-
-impl<'de, T: Deserialize<'de>> DeserializeSeed<'de> for Seed<T> {
-    type Value = T;
-    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<T, D::Error> {
-        T::deserialize(Wrapper(deserializer))
-    }
-}
-
-impl<'de, S: DeserializeSeed<'de>> DeserializeSeed<'de> for Wrapper<S> {
+impl<'de, S: DeserializeSeed<'de>> DeserializeSeed<'de> for Wrapper<'_, S> {
     type Value = S::Value;
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<S::Value, D::Error> {
-        self.0.deserialize(Wrapper(deserializer))
+        self.0.deserialize(Wrapper(deserializer, self.1))
     }
 }
 
@@ -43,12 +23,12 @@ impl<'de, S: DeserializeSeed<'de>> DeserializeSeed<'de> for Wrapper<S> {
 macro_rules! pass_on {
     ($($method:ident => $inner:ident),* $(,)?) => {
         $(fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
-            self.0.$inner(Wrapper(visitor))
+            self.0.$inner(Wrapper(visitor, self.1))
         })*
     };
 }
 
-impl<'de, D: Deserializer<'de>> Deserializer<'de> for Wrapper<D> {
+impl<'de, D: Deserializer<'de>> Deserializer<'de> for Wrapper<'_, D> {
     type Error = D::Error;
 
     pass_on! {
@@ -79,15 +59,15 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Wrapper<D> {
     }
 
     fn deserialize_unit_struct<V: Visitor<'de>>(self, name: &'static str, visitor: V) -> Result<V::Value, D::Error> {
-        self.0.deserialize_unit_struct(name, Wrapper(visitor))
+        self.0.deserialize_unit_struct(name, Wrapper(visitor, self.1))
     }
 
     fn deserialize_newtype_struct<V: Visitor<'de>>(self, name: &'static str, visitor: V) -> Result<V::Value, D::Error> {
-        self.0.deserialize_newtype_struct(name, Wrapper(visitor))
+        self.0.deserialize_newtype_struct(name, Wrapper(visitor, self.1))
     }
 
     fn deserialize_tuple<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value, D::Error> {
-        self.0.deserialize_tuple(length, Wrapper(visitor))
+        self.0.deserialize_tuple(length, Wrapper(visitor, self.1))
     }
 
     fn deserialize_tuple_struct<V: Visitor<'de>>(
@@ -96,7 +76,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Wrapper<D> {
         length: usize,
         visitor: V,
     ) -> Result<V::Value, D::Error> {
-        self.0.deserialize_tuple_struct(name, length, Wrapper(visitor))
+        self.0.deserialize_tuple_struct(name, length, Wrapper(visitor, self.1))
     }
 
     fn deserialize_struct<V: Visitor<'de>>(
@@ -105,7 +85,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Wrapper<D> {
         fields: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, D::Error> {
-        self.0.deserialize_struct(name, fields, Wrapper(visitor))
+        self.0.deserialize_struct(name, fields, Wrapper(visitor, self.1))
     }
 
     fn deserialize_enum<V: Visitor<'de>>(
@@ -114,7 +94,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Wrapper<D> {
         variants: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, D::Error> {
-        self.0.deserialize_enum(name, variants, Wrapper(visitor))
+        self.0.deserialize_enum(name, variants, Wrapper(visitor, self.1))
     }
 
     fn is_human_readable(&self) -> bool {
@@ -131,7 +111,7 @@ macro_rules! show {
     };
 }
 
-impl<'de, V: Visitor<'de>> Visitor<'de> for Wrapper<V> {
+impl<'de, V: Visitor<'de>> Visitor<'de> for Wrapper<'_, V> {
     type Value = V::Value;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -166,15 +146,19 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for Wrapper<V> {
     }
 
     fn visit_some<D: Deserializer<'de>>(self, deserializer: D) -> Result<V::Value, D::Error> {
-        self.0.visit_some(Wrapper(deserializer))
+        self.0.visit_some(Wrapper(deserializer, self.1))
     }
 
     fn visit_newtype_struct<D: Deserializer<'de>>(self, deserializer: D) -> Result<V::Value, D::Error> {
-        self.0.visit_newtype_struct(Wrapper(deserializer))
+        self.0.visit_newtype_struct(Wrapper(deserializer, self.1))
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, access: A) -> Result<V::Value, A::Error> {
-        self.0.visit_seq(Wrapper(access))
+        let Some(left) = self.1.get().checked_sub(access.size_hint().unwrap_or(0)) else {
+            return Err(A::Error::custom("a list has too many elements"));
+        };
+        self.1.set(left);
+        self.0.visit_seq(Wrapper(access, self.1))
     }
 
     fn visit_map<A: serde::de::MapAccess<'de>>(self, _: A) -> Result<V::Value, A::Error> {
@@ -182,15 +166,15 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for Wrapper<V> {
     }
 
     fn visit_enum<A: EnumAccess<'de>>(self, access: A) -> Result<V::Value, A::Error> {
-        self.0.visit_enum(Wrapper(access))
+        self.0.visit_enum(Wrapper(access, self.1))
     }
 }
 
-impl<'de, A: SeqAccess<'de>> SeqAccess<'de> for Wrapper<A> {
+impl<'de, A: SeqAccess<'de>> SeqAccess<'de> for Wrapper<'_, A> {
     type Error = A::Error;
 
     fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, A::Error> {
-        self.0.next_element_seed(Wrapper(seed))
+        self.0.next_element_seed(Wrapper(seed, self.1))
     }
 
     /// The claimed length is untrusted, so give no hint.
@@ -199,17 +183,17 @@ impl<'de, A: SeqAccess<'de>> SeqAccess<'de> for Wrapper<A> {
     }
 }
 
-impl<'de, A: EnumAccess<'de>> EnumAccess<'de> for Wrapper<A> {
+impl<'de, 'b, A: EnumAccess<'de>> EnumAccess<'de> for Wrapper<'b, A> {
     type Error = A::Error;
-    type Variant = Wrapper<A::Variant>;
+    type Variant = Wrapper<'b, A::Variant>;
 
     fn variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<(S::Value, Self::Variant), A::Error> {
-        let (value, variant) = self.0.variant_seed(Wrapper(seed))?;
-        Ok((value, Wrapper(variant)))
+        let (value, variant) = self.0.variant_seed(Wrapper(seed, self.1))?;
+        Ok((value, Wrapper(variant, self.1)))
     }
 }
 
-impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Wrapper<A> {
+impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Wrapper<'_, A> {
     type Error = A::Error;
 
     fn unit_variant(self) -> Result<(), A::Error> {
@@ -217,11 +201,11 @@ impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Wrapper<A> {
     }
 
     fn newtype_variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<S::Value, A::Error> {
-        self.0.newtype_variant_seed(Wrapper(seed))
+        self.0.newtype_variant_seed(Wrapper(seed, self.1))
     }
 
     fn tuple_variant<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value, A::Error> {
-        self.0.tuple_variant(length, Wrapper(visitor))
+        self.0.tuple_variant(length, Wrapper(visitor, self.1))
     }
 
     fn struct_variant<V: Visitor<'de>>(
@@ -229,6 +213,6 @@ impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Wrapper<A> {
         fields: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, A::Error> {
-        self.0.struct_variant(fields, Wrapper(visitor))
+        self.0.struct_variant(fields, Wrapper(visitor, self.1))
     }
 }

@@ -95,6 +95,10 @@ impl Gate for RequestGate<'_> {
         self.node.stores_presentations()
     }
 
+    fn is_read_only(&self) -> bool {
+        self.node.is_read_only(self.conn)
+    }
+
     fn provisional_reason(&self) -> Option<&'static str> {
         self.node.provisional_reason()
     }

@@ -94,6 +94,8 @@ pub fn parse(text: &str) -> Actions {
 /// Reads an array of actions, or a single one.
 pub fn from_json(list: Json<'_>) -> Actions {
     let mut actions = Actions::default();
+    // More pairs than this exceed the size limit of a presentation anyway.
+    let mut pairs_left = limits::PRESENTATION_BYTES_MAX / 4;
     for action in list.elements().take(limits::PUBLISH_ACTIONS_MAX).chain([list]) {
         let [kind, label, url, method, body, intent, value] =
             ["action", "label", "url", "method", "body", "intent", "value"].map(|name| field(action, name));
@@ -104,8 +106,12 @@ pub fn from_json(list: Json<'_>) -> Actions {
                 .all(|value| !value.is_array() && !value.is_object());
         let [kind, label, url] = [kind, label, url].map(|text| text.as_str().unwrap_or_default().to_string());
         let [method, body, intent, value] = [method, body, intent, value].map(|text| text.to_text().into_owned());
-        let [headers, extras] = [headers, extras]
-            .map(|pairs| pairs.members().map(|(name, value)| (name.to_string(), value.to_text().into())).collect());
+        let is_intact = is_intact && pairs_left >= headers.members().count() + extras.members().count();
+        let [headers, extras] = [headers, extras].map(|pairs| {
+            let pairs = pairs.members().filter(|_| is_intact);
+            Vec::from_iter(pairs.map(|(name, value)| (name.to_string(), value.to_text().into())))
+        });
+        pairs_left -= headers.len() + extras.len();
         let clear = boolean(&field(action, "clear").to_text()).unwrap_or_default();
         let button = Button { label, clear, url, method, headers, body, intent, extras, value, ..Button::default() };
         actions.add(&kind, button, is_intact);

@@ -3,7 +3,7 @@
 use super::builder::NoticeBuilder;
 use super::markup;
 use crate::protocol::json::Json;
-use crate::protocol::webhooks::payload::{first, list, scalar, text};
+use crate::protocol::webhooks::payload::{first, scalar, text};
 
 /// Appends a block or one of its elements. The JSON parser's depth limit bounds the recursion.
 pub fn block(builder: &mut NoticeBuilder, json: Json<'_>) {
@@ -15,23 +15,24 @@ pub fn block(builder: &mut NoticeBuilder, json: Json<'_>) {
             }
         }
         "section" => {
-            for part in std::iter::once(json.get("text")).chain(list(json, "fields")) {
+            for part in std::iter::once(json.get("text")).chain(builder.parts.of(json.get("fields"))) {
                 section(builder, &text_of(part));
             }
             block(builder, json.get("accessory"));
         }
         // The images of a context are icons.
         "context" => {
-            for element in list(json, "elements") {
+            for element in builder.parts.of(json.get("elements")) {
                 builder.add_text(&text_of(element));
                 builder.add_text(text(element, "alt_text"));
             }
         }
-        "rich_text" => builder.add_text(&rich(json)),
+        "rich_text" => builder.add_collected(&rich(builder, json)),
         "table" => {
-            for row in list(json, "rows") {
-                let cells: Vec<String> = row.elements().map(|cell| rich(cell).trim().replace('\n', " ")).collect();
-                builder.add_text(&cells.join(" | "));
+            for row in builder.parts.of(json.get("rows")) {
+                let cells: Vec<String> =
+                    builder.parts.of(row).map(|cell| rich(builder, cell).trim().replace('\n', " ")).collect();
+                builder.add_collected(&cells.join(" | "));
             }
         }
         "image" => {
@@ -43,7 +44,10 @@ pub fn block(builder: &mut NoticeBuilder, json: Json<'_>) {
         }
         "button" => builder.add_button(&text_of(json.get("text")), text(json, "url")),
         "overflow" => {
-            list(json, "options").for_each(|option| builder.add_button(text(option, "text.text"), text(option, "url")));
+            builder
+                .parts
+                .of(json.get("options"))
+                .for_each(|option| builder.add_button(text(option, "text.text"), text(option, "url")));
         }
         "" if !json.is_object() => {}
         // `markdown`, `actions`, and kinds of blocks that Slack adds later.
@@ -51,7 +55,11 @@ pub fn block(builder: &mut NoticeBuilder, json: Json<'_>) {
             for name in ["title", "label", "subtitle", "text", "body"] {
                 builder.add_text(&text_of(json.get(name)));
             }
-            list(json, "elements").chain(list(json, "actions")).for_each(|element| block(builder, element));
+            builder
+                .parts
+                .of(json.get("elements"))
+                .chain(builder.parts.of(json.get("actions")))
+                .for_each(|element| block(builder, element));
         }
     }
 }
@@ -61,9 +69,9 @@ fn text_of(json: Json<'_>) -> String {
     if json.is_object() { scalar(json, "text") } else { json.to_text().into_owned() }
 }
 
-fn rich(json: Json<'_>) -> String {
+fn rich(builder: &NoticeBuilder, json: Json<'_>) -> String {
     let mut markup = json.to_text().into_owned();
-    markup::rich(json, &mut markup);
+    markup::rich(json, &builder.parts, &mut markup);
     markup
 }
 

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use super::markup;
+use super::parts::PartBudget;
 use crate::limits::{MESSAGE_BYTES_CEILING, WEBHOOK_TITLE_BYTES_MAX};
 use crate::model::Notice;
-use crate::protocol::webhooks::text::{line, lines, link};
+use crate::protocol::webhooks::text::{TRUNCATED, line, lines, link};
 
 /// All `markup` arguments are in Slack's format. Repeated texts are kept, because each belongs to another part.
 #[derive(Default)]
@@ -14,6 +15,7 @@ pub struct NoticeBuilder {
     /// The lines of the text, each followed by a line break.
     body: String,
     link: String,
+    pub parts: PartBudget,
 }
 
 impl NoticeBuilder {
@@ -26,8 +28,13 @@ impl NoticeBuilder {
         self.title.len() + self.body.len()
     }
 
-    /// Converts markup to plain text. Returns nothing once the body is so long that it will be truncated anyway.
+    /// Counts a text as a part, and converts it.
     fn plain(&mut self, markup: &str) -> String {
+        if markup.is_empty() || !self.parts.admit() { String::new() } else { self.convert(markup) }
+    }
+
+    /// Converts markup to plain text. Returns nothing once the body is so long that it will be truncated anyway.
+    fn convert(&mut self, markup: &str) -> String {
         if markup.is_empty() || self.body.len() > MESSAGE_BYTES_CEILING {
             return String::new();
         }
@@ -45,6 +52,12 @@ impl NoticeBuilder {
 
     pub fn add_text(&mut self, markup: &str) {
         let plain = self.plain(markup);
+        self.push(&plain);
+    }
+
+    /// Appends markup whose parts have been counted.
+    pub fn add_collected(&mut self, markup: &str) {
+        let plain = self.convert(markup);
         self.push(&plain);
     }
 
@@ -96,7 +109,7 @@ impl NoticeBuilder {
         fn words(text: &str) -> impl Iterator<Item = &str> {
             text.split_whitespace().map(|word| word.trim_matches(['*', '_', '`', ':', ',', '.']))
         }
-        let plain = self.plain(markup);
+        let plain = self.convert(markup);
         let mut missing: BTreeSet<&str> = words(&plain).collect();
         for word in words(&self.title).chain(words(&self.body)) {
             missing.remove(word);
@@ -108,6 +121,9 @@ impl NoticeBuilder {
 
     /// Builds the notice. Its author is `slack` or an account, so it shows `username` to identify the sender.
     pub fn notice(mut self, username: &str, priority: u8) -> Notice<'static> {
+        if self.parts.is_exceeded() {
+            self.push(TRUNCATED.trim_start());
+        }
         let username = line(username, WEBHOOK_TITLE_BYTES_MAX);
         if self.title.is_empty() {
             self.title = username;

@@ -1,7 +1,10 @@
 //! Converts Slack's markup to plain text.
 
+use std::borrow::Cow;
+
+use super::parts::PartBudget;
 use crate::protocol::json::Json;
-use crate::protocol::webhooks::payload::{first, list, scalar, text};
+use crate::protocol::webhooks::payload::{first, scalar, text};
 use crate::protocol::webhooks::text::link;
 
 /// Converts Slack markup to plain text. If `main_link` is empty, it receives the URL of the first link that has a
@@ -62,7 +65,7 @@ fn append_reference(inside: &str, plain: &mut String, main_link: &mut String) {
                 *main_link = link([&*address]).to_string();
             }
             if *main_link != address {
-                plain.push_str(&format!(" ({target})"));
+                plain.extend([" (", target, ")"]);
             }
         }
         // `<@U1>`, `<#C1|ops>`, `<!subteam^S1|@ops>`, `<!date^…|today>`.
@@ -75,7 +78,7 @@ fn append_reference(inside: &str, plain: &mut String, main_link: &mut String) {
             plain.push_str(label);
         }
         // Not a reference: the sender did not escape its angle brackets.
-        _ => plain.push_str(&format!("<{inside}>")),
+        _ => plain.extend(["<", inside, ">"]),
     }
 }
 
@@ -84,12 +87,15 @@ fn escaped(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
 }
 
-fn unescaped(text: &str) -> String {
-    text.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&")
+fn unescaped(text: &str) -> Cow<'_, str> {
+    if !text.contains('&') {
+        return text.into();
+    }
+    text.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&").into()
 }
 
 /// Appends the markup of a `rich_text` block or element. The JSON parser's depth limit bounds the recursion.
-pub fn rich(part: Json<'_>, markup: &mut String) {
+pub fn rich(part: Json<'_>, parts: &PartBudget, markup: &mut String) {
     match text(part, "type") {
         "text" | "raw_text" | "raw_number" => markup.push_str(&escaped(&scalar(part, "text"))),
         "link" => markup.push_str(&format!("<{}|{}>", text(part, "url"), text(part, "text"))),
@@ -99,9 +105,9 @@ pub fn rich(part: Json<'_>, markup: &mut String) {
         "user" | "usergroup" => markup.push_str(&format!("<@{}>", first(part, &["user_id", "usergroup_id"]))),
         "channel" => markup.push_str(&format!("<#{}>", text(part, "channel_id"))),
         kind => {
-            for element in list(part, "elements") {
+            for element in parts.of(part.get("elements")) {
                 markup.push_str(if kind == "rich_text_list" { "• " } else { "" });
-                rich(element, markup);
+                rich(element, parts, markup);
                 if kind == "rich_text_list" || kind == "rich_text" && !markup.ends_with('\n') {
                     markup.push('\n');
                 }

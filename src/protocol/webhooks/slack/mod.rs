@@ -6,6 +6,7 @@ mod builder;
 mod emoji;
 mod markup;
 mod monitors;
+mod parts;
 
 use jiff::Timestamp;
 
@@ -31,16 +32,19 @@ pub fn read(json: Json<'_>) -> Result<Notice<'static>, String> {
     let mut builder = NoticeBuilder::new(link(all.clone().map(|part| text(part, "title_link"))));
     attachment(&mut builder, json, !has_blocks, true);
     for part in attachments {
+        if builder.parts.is_exceeded() {
+            break;
+        }
         attachment(&mut builder, part, true, has_one_title);
     }
     if has_blocks {
         builder.prepend_unless_repeated(&scalar(json, "text"));
     }
-    if builder.size() == 0 {
+    if builder.size() == 0 && !builder.parts.is_exceeded() {
         return Err("no text in `text`, `blocks` or `attachments`: expected a Slack webhook payload".to_string());
     }
     let more = and_more(list(json, "attachments").count().saturating_sub(limits::SLACK_ATTACHMENTS_MAX));
-    builder.add_text(&more.map(|more| more + " attachments").unwrap_or_default());
+    builder.add_collected(&more.map(|more| more + " attachments").unwrap_or_default());
     let is_alarm = all.into_iter().any(|part| is_red(text(part, "color")));
     let mut notice = builder.notice(text(json, "username"), if is_alarm { 4 } else { Notice::DEFAULT_PRIORITY });
     if let Some(state) = monitors::recognize(json) {
@@ -52,7 +56,7 @@ pub fn read(json: Json<'_>) -> Result<Notice<'static>, String> {
 /// Appends an attachment, in the order in which Slack displays its parts.
 fn attachment(builder: &mut NoticeBuilder, json: Json<'_>, has_text: bool, can_be_title: bool) {
     let before = builder.size();
-    for block in list(json, "blocks") {
+    for block in builder.parts.of(json.get("blocks")) {
         blocks::block(builder, block);
     }
     builder.add_text(&scalar(json, "pretext"));
@@ -64,7 +68,7 @@ fn attachment(builder: &mut NoticeBuilder, json: Json<'_>, has_text: bool, can_b
     } else {
         builder.add_field(&title, &body);
     }
-    for field in list(json, "fields") {
+    for field in builder.parts.of(json.get("fields")) {
         let value = field.get("value");
         let is_nested = value.is_array() || value.is_object();
         let value = if is_nested { serde_json::to_string(&value).unwrap_or_default().into() } else { value.to_text() };
@@ -78,7 +82,7 @@ fn attachment(builder: &mut NoticeBuilder, json: Json<'_>, has_text: bool, can_b
         builder.add_text(text(json, "fallback"));
     }
     builder.add_image("", first(json, &["image_url", "thumb_url"]));
-    for button in list(json, "actions") {
+    for button in builder.parts.of(json.get("actions")) {
         builder.add_button(text(button, "text"), text(button, "url"));
     }
     let seconds = json.get("ts").as_f64().or_else(|| text(json, "ts").parse().ok());

@@ -111,6 +111,12 @@ fn many_parts_are_kept_until_the_message_is_full() {
 }
 
 #[test]
+fn a_message_with_too_many_parts_keeps_its_text_and_says_that_it_is_truncated() {
+    let json = json!({"text": "db1 is down", "blocks": vec![json!({"type": "divider"}); 10_000]});
+    assert_eq!(notice(WebhookSender::Slack, "", &json).text, "db1 is down\n[truncated]");
+}
+
+#[test]
 fn only_a_certain_recovery_has_the_key_of_its_failure() {
     let read = |json| notice(WebhookSender::Slack, "", &json);
     let kuma = |text: &str| read(json!({"text": text}));
