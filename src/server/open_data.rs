@@ -155,6 +155,7 @@ fn directory_error(error: DirError) -> ServerError {
         DirError::Taken { .. } | DirError::NotPermitted { .. } => ServerError::Taken(text),
         DirError::OtherServer { .. } => ServerError::Misconfigured(text),
         DirError::Damaged { .. } => ServerError::Damaged(text),
+        DirError::Io { error, .. } if error.kind() == std::io::ErrorKind::Unsupported => ServerError::Damaged(text),
         DirError::Io { error, .. } if is_full(&error) => ServerError::Full(text),
         DirError::Unreadable { .. } | DirError::Io { .. } => ServerError::Failed(text),
     }

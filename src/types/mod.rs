@@ -182,6 +182,20 @@ impl FeatureLevel {
     pub(crate) const DELIVERY: FeatureLevel = FeatureLevel(8);
     /// Thread followers, replies that stay in their thread, full names, notes to self, and marking a room as unread.
     pub(crate) const THREADS: FeatureLevel = FeatureLevel(8);
+    /// Starting at this level, the log and the checkpoints state their level in a form that halts every older program.
+    pub(crate) const MARKED: FeatureLevel = FeatureLevel(9);
+    /// The highest level that this program supports.
+    pub(crate) const SUPPORTED: FeatureLevel = FeatureLevel(9);
+
+    /// Returns the version of a checkpoint at this level, or `None` if it has the fixed version of the lower levels.
+    pub(crate) fn format_version(self) -> Option<u16> {
+        (self >= FeatureLevel::MARKED).then_some(self.0)
+    }
+
+    /// Returns whether `version` is the [`format_version`](Self::format_version) of a supported level.
+    pub(crate) fn is_format_version(version: u32) -> bool {
+        (FeatureLevel::MARKED.0.into()..=FeatureLevel::SUPPORTED.0.into()).contains(&version)
+    }
 }
 
 impl Lamport {

@@ -25,7 +25,7 @@ const GAP_MAX: Duration = Duration::from_secs(10);
 const MIXED_VERSION_ROUNDS: usize = 40;
 
 /// The feature level of this version, at which every upgrade must end.
-const FINAL_LEVEL: FeatureLevel = FeatureLevel(8);
+const FINAL_LEVEL: FeatureLevel = FeatureLevel(9);
 
 fn has_level_5() -> bool {
     std::env::var("SYNCNET_RELEASE_COMMIT").is_ok_and(|commit| commit.starts_with("30973f4"))

@@ -20,7 +20,7 @@ use super::{SnapshotError, SnapshotRow, StoredOutcome};
 use crate::config::Capacity;
 use crate::limits;
 use crate::model::{ErrorCode, IdempotencyKey, Name, Outcome, Privacy, RoomRole};
-use crate::types::{AccountId, Origin, Position, RoomId, Seq, SessionId};
+use crate::types::{AccountId, FeatureLevel, Origin, Position, RoomId, Seq, SessionId};
 use crate::util::small_list::SmallQueue;
 
 /// Rebuilds a [`State`] from rows. The state's table limits bound its memory use, even for malicious input.
@@ -163,6 +163,8 @@ impl SnapshotBuilder {
             }
             SnapshotRow::Names(names) => self.restore_names(names),
             SnapshotRow::Keys(keys) => self.restore_idempotency_keys(&keys),
+            // The checkpoint of a newer program is recognized earlier, by its version.
+            SnapshotRow::Level(level) if level > FeatureLevel::SUPPORTED => Err(SnapshotError::Bounds("feature level")),
             SnapshotRow::Level(level) if level > self.state.level => {
                 self.state.level = level;
                 Ok(())

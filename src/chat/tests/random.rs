@@ -43,7 +43,9 @@ pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
     let room_name = name(rng.pick(&["lobby", "Lobby", "ops", "dev", "x"]).copied().unwrap_or("ops"));
     match rng.below(64) {
         // Most runs upgrade to feature level 6, 7 or 8 at some point, but some never do.
-        48 if rng.chance(30) => Command::Leader(LeaderCommand::Raise { level: FeatureLevel(rng.between(6, 8) as u16) }),
+        48 if rng.chance(30) => Command::Leader(LeaderCommand::Raise {
+            level: FeatureLevel(rng.between(6, FeatureLevel::SUPPORTED.0.into()) as u16),
+        }),
         48 if rng.chance(15) => super::restore::restored(rng.draw() >> rng.below(64), rng.chance(30)),
         52..=54 if state.has_notifications() => {
             let members = [1, 2, 3].map(|n| rng.chance(50).then(|| (n, rng.chance(60), rng.below(5))));

@@ -172,6 +172,9 @@ fn remedy(problems: &[BackupError]) -> String {
     let has = |is_kind: fn(&str) -> bool| {
         problems.iter().any(|it| matches!(it, BackupError::Corrupt { file, .. } if is_kind(file)))
     };
+    if !has(|_| true) {
+        return "no corruption was found; resolve the error above".to_owned();
+    }
     let mut text = "replace these files with copies, or back up to a new directory".to_owned();
     if has(|file| file.starts_with(FILES_DIR)) {
         text += "; if you delete a corrupt copy in files/, the next run fetches it again, unless it was deleted from the chat";

@@ -10,7 +10,7 @@ use super::{Error, decode as decode_body, decode_bounded, encode as encode_body,
 use crate::chat::command::{AccountCommand, Command, LeaderCommand, OpenCommand, ServerCommand};
 use crate::limits;
 use crate::model::{IdempotencyKey, Notice, Operation, OperationHeader, OperationKind, SequencedOperation};
-use crate::types::{Blob, ClientSeq, Lamport, Origin, RoomId, SessionId};
+use crate::types::{Blob, ClientSeq, FeatureLevel, Lamport, Origin, RoomId, SessionId};
 
 /// The size of the kind, version and length that precede the body.
 pub(super) const ENVELOPE_BYTES: usize = 8;
@@ -54,6 +54,7 @@ command_kinds! {
     NOTICE = 60,
     DELIVERY = 61,
     SEEN_IN_TIMELINE = 62,
+    RAISE_MARKED = 63,
     ACCOUNT = 64,
 }
 
@@ -120,6 +121,8 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
             LeaderCommand::Retention(command) => write_command(RETENTION, command, out),
             LeaderCommand::Notice(notice) => write_command(NOTICE, notice, out),
             LeaderCommand::Trim { index } => write_command(TRIM, index, out),
+            // Releases up to 0.3.0 apply `RAISE` with any level, and would continue under their old rules.
+            LeaderCommand::Raise { level } if *level >= FeatureLevel::MARKED => write_command(RAISE_MARKED, level, out),
             LeaderCommand::Raise { level } => write_command(RAISE, level, out),
             LeaderCommand::Admit { auth } => write_command(ADMIT, auth, out),
         },
@@ -191,7 +194,7 @@ fn write_command(kind: u16, body: impl Serialize, out: &mut Vec<u8>) {
 /// Decodes a command that occupies all of `bytes`.
 ///
 /// # Errors
-/// Returns [`Error::Upgrade`] for a kind or version from a newer release, and [`Error::Malformed`] for any other
+/// Returns [`Error::Upgrade`] for a kind, version or level from a newer release, and [`Error::Malformed`] for any other
 /// invalid input.
 pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
     let (kind, body) = split_envelope(bytes)?;
@@ -233,7 +236,10 @@ pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
         RETENTION => Command::Leader(LeaderCommand::Retention(read_body(body, "retention step")?)),
         NOTICE => Command::Leader(LeaderCommand::Notice(read_body(body, "cluster notice")?)),
         TRIM => Command::Leader(LeaderCommand::Trim { index: read_body(body, "trim")? }),
-        RAISE => Command::Leader(LeaderCommand::Raise { level: read_body(body, "level")? }),
+        RAISE | RAISE_MARKED => match read_body(body, "level")? {
+            level if level <= FeatureLevel::SUPPORTED => Command::Leader(LeaderCommand::Raise { level }),
+            FeatureLevel(version) => return Err(Error::Upgrade { what: "log", version }),
+        },
         SEEN => Command::Server(ServerCommand::Seen { marks: read_body(body, "seen")? }),
         SEEN_IN_TIMELINE => Command::Server(ServerCommand::SeenInTimeline { marks: read_body(body, "seen")? }),
         BACKED_UP => Command::Server(ServerCommand::BackedUp { index: read_body(body, "backed up")? }),

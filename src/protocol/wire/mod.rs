@@ -64,6 +64,13 @@ pub enum Error {
     NotAuthentic,
 }
 
+impl Error {
+    /// Returns whether a newer release wrote the data, which must then not be reported as corrupt.
+    pub(crate) fn is_too_new(&self) -> bool {
+        matches!(self, Error::Upgrade { .. })
+    }
+}
+
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -15,11 +15,11 @@ use crate::config::SettingSet;
 use crate::consensus::message::{ClusterMessage, Heartbeat, SenderIdentity};
 use crate::limits;
 use crate::model::{AuthMode, ChangeError, MemberChange, MemberList};
-use crate::types::{Blob, GroupId, LogIndex, RoomId, Seq, Term};
+use crate::types::{Blob, FeatureLevel, GroupId, LogIndex, RoomId, Seq, Term};
 
 /// The lowest and highest supported peer protocol versions. The lowest is the version of the first release. The highest
-/// is also the highest feature level that this build supports, so it must be raised when a command kind is added.
-pub const VERSIONS: (u16, u16) = (3, 8);
+/// is also the highest feature level that this build supports.
+pub const VERSIONS: (u16, u16) = (FeatureLevel::RELEASED.0, FeatureLevel::SUPPORTED.0);
 /// The first version that encrypts peer links, provided that the cluster has a secret.
 pub const ENCRYPTED_SINCE: u16 = 5;
 /// The first version in which servers send [`PeerMessage::ConfiguredAuth`].

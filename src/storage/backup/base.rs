@@ -87,6 +87,8 @@ pub(super) fn load_snapshot(
     if hash.finalize()[..] != sha256 {
         return Err(BackupError::corrupt(name, "SHA-256 mismatch"));
     }
-    let snapshot = decoded.and_then(|()| decoder.finish(last)).map_err(|error| BackupError::corrupt(name, error))?;
+    let snapshot = decoded
+        .and_then(|()| decoder.finish(last))
+        .map_err(|error| BackupError::undecodable(name, &error, error.is_too_new()))?;
     snapshot.ok_or_else(|| BackupError::corrupt(name, "the file does not match the manifest"))
 }

@@ -119,7 +119,10 @@ pub(super) fn update(
     let (start, head) = (replay.at.index, generation.head);
     for block in pack::blocks(disk, generation, newest.map(|it| (it.last, it.offset))) {
         let (entries, (pack, offset)) = block?;
-        entries.iter().try_for_each(|entry| replay.apply_unindexed(entry)).map_err(BackupError::Unusable)?;
+        entries
+            .iter()
+            .try_for_each(|entry| replay.apply_unindexed(entry))
+            .map_err(|error| BackupError::Unusable(error.text))?;
         let checkpoint = Checkpoint { last: replay.at.index, pack, offset };
         if checkpoint.last == head.index && replay.state.digest() != head.digest {
             return Err(BackupError::Unusable("a replay does not give the state that the server had".to_owned()));

@@ -147,7 +147,9 @@ fn read_manifest_from(disk: &impl Disk, name: &str) -> Result<Option<Manifest>, 
     }
     let mut bytes = vec![0; size as usize];
     read_with_retry(&file, &mut bytes, 0).map_err(BackupError::read(name))?;
-    Manifest::parse(&bytes).map(Some).map_err(|problem| BackupError::corrupt(name, problem))
+    Manifest::parse(&bytes)
+        .map(Some)
+        .map_err(|problem| BackupError::undecodable(name, problem, Manifest::is_too_new(&bytes)))
 }
 
 /// Replaces the manifest. The contents of the files that it lists must be durable.

@@ -178,24 +178,34 @@ impl Manifest {
         format!("{text}{TRAILER}{}\n", hex::encode(Sha256::digest(&text)))
     }
 
-    /// Parses a manifest.
-    ///
-    /// # Errors
-    /// Returns a description of the first problem.
-    pub fn parse(bytes: &[u8]) -> Result<Manifest, String> {
+    /// Returns whether this is an intact manifest of a newer version.
+    pub(super) fn is_too_new(bytes: &[u8]) -> bool {
+        Manifest::verified(bytes).is_ok_and(|(version, _)| !VERSIONS.contains(&version))
+    }
+
+    /// Checks the hash, and returns the version and the text before the hash.
+    fn verified(bytes: &[u8]) -> Result<(&str, &str), String> {
         let text = std::str::from_utf8(bytes).map_err(|_| "the file is not text")?;
         if text.starts_with('\u{feff}') || text.contains("\r\n") {
             return Err("an editor or a transfer in text mode has added a byte order mark or CRLF line ends".to_owned());
         }
         let version = text.lines().next().and_then(|line| line.strip_prefix(MAGIC));
-        match version.filter(|version| version.parse::<u16>().is_ok()) {
-            Some(version) if VERSIONS.contains(&version) => {}
-            Some(version) => return Err(format!("unsupported backup version {version}; upgrade this program")),
-            None => return Err("not the manifest of a SyncNet backup".to_owned()),
-        }
+        let version = version.filter(|it| it.parse::<u16>().is_ok()).ok_or("not the manifest of a SyncNet backup")?;
         let (listed, hash) = text.rsplit_once(TRAILER).ok_or("the file is incomplete")?;
         if hash.strip_suffix('\n') != Some(&hex::encode(Sha256::digest(listed))) {
             return Err("SHA-256 mismatch".to_owned());
+        }
+        Ok((version, listed))
+    }
+
+    /// Parses a manifest.
+    ///
+    /// # Errors
+    /// Returns a description of the first problem.
+    pub fn parse(bytes: &[u8]) -> Result<Manifest, String> {
+        let (version, listed) = Manifest::verified(bytes)?;
+        if !VERSIONS.contains(&version) {
+            return Err(format!("unsupported backup version {version}; upgrade this program"));
         }
         let mut manifest = Manifest::default();
         for (number, line) in (1u64..).zip(listed.lines()).skip(1) {

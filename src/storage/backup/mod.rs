@@ -58,6 +58,15 @@ impl BackupError {
         BackupError::Corrupt { file: file.to_owned(), problem: problem.to_string() }
     }
 
+    /// Describes contents that cannot be decoded. Those of a newer version are not corrupt.
+    fn undecodable(file: &str, problem: impl fmt::Display, is_too_new: bool) -> BackupError {
+        if is_too_new {
+            BackupError::Unusable(format!("{file}: {problem}"))
+        } else {
+            BackupError::corrupt(file, problem)
+        }
+    }
+
     fn io(file: &str) -> impl Fn(io::Error) -> BackupError {
         |error| BackupError::Io { file: file.to_owned(), error }
     }

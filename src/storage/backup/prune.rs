@@ -197,7 +197,7 @@ fn rebase<D: Disk>(backup: &Backup<D>, pruned: &mut Pruned, progress: Progress<'
     let mut replay = Replay::from_base(backup.base()?);
     let messages_before = replay.state.messages();
     for (done, entry) in (1..=pruned.entries).zip(backup.entries()) {
-        replay.apply_unindexed(&entry?).map_err(BackupError::Unusable)?;
+        replay.apply_unindexed(&entry?).map_err(|error| BackupError::Unusable(error.text))?;
         progress(done, pruned.entries);
     }
     (pruned.messages, pruned.until_ms) = (replay.state.messages() - messages_before, replay.state.clock().time_ms);

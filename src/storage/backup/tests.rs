@@ -1,6 +1,7 @@
 //! Tests of backups on simulated disks, with a server that is only a list of entries.
 
 mod files;
+mod newer;
 mod redundancy;
 
 use std::fs;
@@ -9,6 +10,7 @@ use std::os::unix::fs::{MetadataExt, chown};
 use super::manifest::Manifest;
 use super::*;
 use crate::chat::command::{Command, LeaderCommand, OpenCommand, Stamp};
+use crate::consensus::chain::chain;
 use crate::consensus::message::{Entry, EntryKind};
 use crate::model::{BackupHead, BackupRequest, BackupResponse, Operation, OperationHeader, SequencedOperation};
 use crate::protocol::wire::backup::encode_entry;
@@ -78,7 +80,14 @@ impl Server {
 
     fn replay(&self, entries: usize) -> Replay {
         let mut replay = Replay::new();
-        self.log[..entries].iter().for_each(|entry| replay.apply_unindexed(entry).unwrap());
+        for entry in &self.log[..entries] {
+            if let Err(error) = replay.apply_unindexed(entry) {
+                // The server stands for a newer version, which can apply the entry.
+                assert!(error.is_too_new, "{error:?}");
+                replay.chain = chain(replay.chain, entry.term, entry.index, entry.kind, &entry.payload);
+                replay.at.index = entry.index;
+            }
+        }
         replay
     }
 }
@@ -409,7 +418,7 @@ fn a_manifest_that_cannot_be_read_names_the_cause() {
     for (text, cause) in [
         (text.replace('\n', "\r\n"), "CRLF"),
         (format!("\u{feff}{text}"), "byte order mark"),
-        (text.replace("backup 1", "backup 4"), "upgrade this program"),
+        (text.replace("backup 1", "backup 4"), "SHA-256"),
         (text.replace("end", "\nend"), "SHA-256"),
         (String::new(), "not the manifest"),
     ] {

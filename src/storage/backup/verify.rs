@@ -71,6 +71,10 @@ pub(crate) fn verify<D: Disk>(backup: &Backup<D>, progress: &mut dyn FnMut(u64, 
         }
         before = before.saturating_add(entries(generation));
     }
+    // The other files of a newer version may have unknown formats too.
+    if verified.problems.iter().any(|problem| matches!(problem, BackupError::Unusable(_))) {
+        return verified;
+    }
     verified.problems.extend(backup.checkpoints.iter().filter_map(|it| it.load(&backup.disk).err()));
     let files = &backup.manifest.posted_files;
     let (mut done, total) = (0u64, files.values().copied().fold(0, u64::saturating_add));
@@ -141,7 +145,7 @@ fn verify_pack(
     while let Some(entries) = reader.next_block()? {
         if let Some(replay) = &mut replay {
             let applied = entries.iter().try_for_each(|entry| replay.apply_unindexed(entry).map(|()| observe(replay)));
-            applied.map_err(|problem| BackupError::corrupt(&pack.name(), problem))?;
+            applied.map_err(|error| BackupError::undecodable(&pack.name(), error.text, error.is_too_new))?;
         }
         report(entries.last().map_or(pack.last, |entry| entry.index));
     }

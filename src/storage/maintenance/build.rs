@@ -85,7 +85,10 @@ impl Build {
             } else {
                 worker.entries(next, stop, limits::READ_BYTES_MAX)?
             };
-            entries.iter().try_for_each(|entry| replay.apply(entry)).map_err(BuildError::Unavailable)?;
+            entries
+                .iter()
+                .try_for_each(|entry| replay.apply(entry))
+                .map_err(|error| BuildError::Unavailable(error.text))?;
         }
         match self.goal {
             BuildGoal::Index(target) => {
@@ -251,7 +254,7 @@ impl<D: Disk> MaintenanceWorker<D> {
             digest: replay.state.digest(),
             members,
         };
-        let mut writer = self.checkpoints.create(replay.at.index)?;
+        let mut writer = self.checkpoints.create(replay.at.index)?.at_level(replay.state.level());
         checkpoint::write(&head, &replay.state, |bytes| writer.write(bytes))?;
         let summary = CheckpointSummary {
             at: head.at,

@@ -63,7 +63,10 @@ impl<D: Disk> MaintenanceWorker<D> {
         }
         let end = if base.is_some() { proof.at.index } else { last };
         let entries = self.entries(replay.at.index.next(), end, limits::READ_BYTES_MAX)?;
-        entries.iter().try_for_each(|entry| replay.apply(entry)).map_err(BuildError::Unavailable)?;
+        entries
+            .iter()
+            .try_for_each(|entry| replay.apply(entry))
+            .map_err(|error| BuildError::Unavailable(error.text))?;
         Ok(false)
     }
 

@@ -119,7 +119,7 @@ impl<D: Disk> MaintenanceWorker<D> {
         }
         let last = if next < gap.first { gap.first.previous() } else { gap.last };
         for entry in self.entries(next, last, limits::READ_BYTES_MAX)? {
-            replay.apply(&entry).map_err(BuildError::Unavailable)?;
+            replay.apply(&entry).map_err(|error| BuildError::Unavailable(error.text))?;
         }
         events += std::mem::take(&mut replay.pending).len();
         if replay.at.index == gap.last || events >= limits::AUTHOR_FILE_EVENTS {

@@ -4,7 +4,7 @@
 use std::io;
 
 use super::progress::BuildError;
-use super::replay::Replay;
+use super::replay::{Replay, ReplayError};
 use super::worker::MaintenanceWorker;
 use crate::chat::State;
 use crate::config::LogConfig;
@@ -24,7 +24,7 @@ const ROOT: GroupId = GroupId::ROOT;
 #[derive(Debug)]
 pub(crate) enum ImportError {
     /// The entry cannot be applied, for this reason.
-    Invalid(String),
+    Invalid(ReplayError),
     Io(io::Error),
 }
 

@@ -14,6 +14,14 @@ use crate::storage::log::checkpoint::{CheckpointInfo, CheckpointStream, Checkpoi
 use crate::storage::log::disk::{Disk, DiskFile};
 use crate::types::{GroupId, LogIndex, Part, Position, RoomId, Seq};
 
+/// Why an entry cannot be applied.
+#[derive(Debug)]
+pub(crate) struct ReplayError {
+    pub text: String,
+    /// Whether a newer version wrote the entry. It is not corrupt then.
+    pub is_too_new: bool,
+}
+
 /// A replay in progress: the state from a checkpoint, with the later entries up to `at` applied.
 #[derive(Clone, Debug)]
 pub(crate) struct Replay {
@@ -78,17 +86,18 @@ impl Replay {
     }
 
     /// Like [`Replay::apply`], but drops the room events, which only a server's index needs.
-    pub fn apply_unindexed(&mut self, entry: &Entry) -> Result<(), String> {
+    pub fn apply_unindexed(&mut self, entry: &Entry) -> Result<(), ReplayError> {
         let applied = self.apply(entry);
         self.pending.clear();
         applied
     }
 
     /// Applies the next entry, or returns the reason why it cannot be applied.
-    pub fn apply(&mut self, entry: &Entry) -> Result<(), String> {
+    pub fn apply(&mut self, entry: &Entry) -> Result<(), ReplayError> {
         let index = entry.index;
         if index != self.at.index.next() || entry.term < self.at.term {
-            return Err(format!("entry {index} does not follow entry {}", self.at.index));
+            let text = format!("entry {index} does not follow entry {}", self.at.index);
+            return Err(ReplayError { text, is_too_new: false });
         }
         match entry.kind {
             EntryKind::Noop => self.state.skip(index),
@@ -97,7 +106,10 @@ impl Replay {
                 self.members = Some(entry.clone());
             }
             EntryKind::Command => {
-                let unreadable = |error: Error| format!("cannot decode entry {index}: {error}");
+                let unreadable = |error: Error| ReplayError {
+                    text: format!("cannot decode entry {index}: {error}"),
+                    is_too_new: error.is_too_new(),
+                };
                 self.state.begin(index);
                 for (part, opened) in (0..).zip(entry::parse_commands(&entry.payload).map_err(unreadable)?) {
                     let (stamp, command) = opened.map_err(unreadable)?;
@@ -154,11 +166,13 @@ pub(super) fn decode_snapshot<F: DiskFile>(
         offset: 0,
         text: error.to_string(),
     };
+    let unreadable =
+        |error: Error| if error.is_too_new() { FileError::Newer { file: file_name(index) } } else { damaged(&error) };
     let mut decoder = SnapshotDecoder::default();
     for block in stream {
-        decoder.push(&block?).map_err(|error| damaged(&error))?;
+        decoder.push(&block?).map_err(unreadable)?;
     }
-    let snapshot = decoder.finish(index).map_err(|error| damaged(&error))?;
+    let snapshot = decoder.finish(index).map_err(unreadable)?;
     snapshot.ok_or_else(|| damaged(&"the contents do not match the header"))
 }
 

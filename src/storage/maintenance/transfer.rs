@@ -51,7 +51,7 @@ impl<D: Disk> MaintenanceWorker<D> {
             }
             Err(error) => {
                 self.checkpoints.drop_partials()?;
-                let text = format!("received an invalid checkpoint from the leader: {error}; requesting it again");
+                let text = format!("cannot install the checkpoint from the leader: {error}; requesting it again");
                 self.report(MaintenanceReport::Said { level: LogLevel::Warn, text });
                 self.report(MaintenanceReport::Stored { id, next: 0 });
             }
@@ -69,7 +69,7 @@ impl<D: Disk> MaintenanceWorker<D> {
             return Ok(None);
         };
         let io_error = |error| FileError::Io { file: crate::storage::log::checkpoint::file_name(index), error };
-        let mut writer = self.checkpoints.create(index).map_err(io_error)?;
+        let mut writer = self.checkpoints.create(index).map_err(io_error)?.at_level(state.level());
         for block in stream {
             writer.write(&block?).map_err(io_error)?;
         }

@@ -156,7 +156,7 @@ fn count_readable(source: &mut Source, range: &Range, end: &State) -> Result<u64
     let (mut readable, mut replay) =
         (ReadableMessages::after(end.trimmed()), Replay::from_base(source.base(range.covered)?));
     for (_, entry) in (replay.at.index.0..end.trimmed().0).zip(source.entries_after(replay.at.index)) {
-        replay.apply_unindexed(&entry?).map_err(RestoreError::Source)?;
+        replay.apply_unindexed(&entry?).map_err(|error| RestoreError::Source(error.text))?;
     }
     readable.observe(&replay.state);
     Ok(readable.count(end))
@@ -212,7 +212,8 @@ fn copy(
         }
         match import.push(entry) {
             Ok(()) => {}
-            Err(ImportError::Invalid(problem)) => return Err(unusable(problem)),
+            Err(ImportError::Invalid(error)) if error.is_too_new => return Err(RestoreError::Source(error.text)),
+            Err(ImportError::Invalid(error)) => return Err(unusable(error.text)),
             Err(ImportError::Io(error)) => return Err(error.into()),
         }
         if digests.next_if(|(at, _)| *at == index).is_some_and(|(_, digest)| digest != import.state().digest()) {
@@ -265,7 +266,7 @@ fn append_final_commands(import: &mut Import<RealDisk>, plan: &Plan<'_>, restore
         let payload = entry::payload(&stamp, &command::encode(&command));
         let (index, term) = (import.last().index.next(), restored.last.term.next());
         import.push(Entry { index, term, kind: EntryKind::Command, payload }).map_err(|error| match error {
-            ImportError::Invalid(problem) => io::Error::other(problem),
+            ImportError::Invalid(error) => io::Error::other(error.text),
             ImportError::Io(error) => error,
         })?;
         stamp.lamport = stamp.lamport.next();

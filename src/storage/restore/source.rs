@@ -96,7 +96,8 @@ impl Source {
         let replayed = base.and_then(|base| {
             replay = Replay::from_base(base);
             let mut entries = self.entries_after(replay.at.index);
-            entries.try_for_each(|entry| replay.apply_unindexed(&entry?).map_err(RestoreError::Source))
+            entries
+                .try_for_each(|entry| replay.apply_unindexed(&entry?).map_err(|error| RestoreError::Source(error.text)))
         });
         let problem = match replayed {
             Err(RestoreError::Source(problem) | RestoreError::Corrupt { problem, .. }) => Some(problem),

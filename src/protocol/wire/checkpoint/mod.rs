@@ -16,9 +16,9 @@ use super::{Error, decode, encode};
 use crate::chat::{SnapshotBuilder, SnapshotRow, State};
 use crate::consensus::message::{Entry, LogPosition};
 use crate::limits;
-use crate::types::GroupId;
+use crate::types::{FeatureLevel, GroupId};
 
-/// The current format version.
+/// The format version up to feature level 8. From level 9 on, the version is the level of the state.
 pub const VERSION: u16 = 1;
 
 const VERSION_BYTES: usize = 2;
@@ -66,9 +66,13 @@ pub enum Parsed {
     Invalid(Error),
 }
 
-/// Appends the version and the header.
+/// Appends [`VERSION`] and the header.
 pub fn encode_head(head: &TransferHeader, out: &mut Vec<u8>) {
-    out.extend_from_slice(&VERSION.to_le_bytes());
+    encode_versioned_head(VERSION, head, out);
+}
+
+fn encode_versioned_head(version: u16, head: &TransferHeader, out: &mut Vec<u8>) {
+    out.extend_from_slice(&version.to_le_bytes());
     frame::frame(out, |out| encode(head, out));
 }
 
@@ -89,7 +93,7 @@ pub fn encode_end(rows: u64, out: &mut Vec<u8>) {
 /// Returns the first error from `sink`.
 pub fn write<E>(head: &TransferHeader, state: &State, mut sink: impl FnMut(&[u8]) -> Result<(), E>) -> Result<(), E> {
     let mut part = Vec::new();
-    encode_head(head, &mut part);
+    encode_versioned_head(state.level().format_version().unwrap_or(VERSION), head, &mut part);
     sink(&part)?;
     let mut rows = 0;
     for row in state.rows() {
@@ -147,7 +151,7 @@ impl Decoder {
             return Parsed::Incomplete;
         };
         let version = u16::from_le_bytes(*version);
-        if version != VERSION {
+        if version != VERSION && !FeatureLevel::is_format_version(version.into()) {
             let what = "checkpoint";
             return Parsed::Invalid(Error::Upgrade { what, version });
         }

@@ -7,7 +7,7 @@
 //! ```text
 //! header, 128 bytes:
 //!  0 8 bytes "SYNCCKP\n"    24 u64 index of the last entry       48 u64 snapshot length
-//!  8 u32 version: 2         32 u32 chain                         56 u64 log age in ms
+//!  8 u32 version            32 u32 chain                         56 u64 log age in ms
 //! 12 u32 checksum           36 u32 CRC-32C of the snapshot       64 u64 length of the pending events
 //! 16 u64 term of the entry  40 u64 digest of the state           72 u64 number of pending events
 //! 80 u64 last entry covered by an index file; events of later entries are pending
@@ -35,11 +35,11 @@ use super::checked_file::{self, FileError, u32_at, u64_at};
 use super::disk::{Disk, DiskFile, read_with_retry};
 use crate::consensus::message::{CheckpointId, LogPosition};
 use crate::limits::{CHECKPOINT_BLOCK_BYTES, CHECKPOINT_CHUNK_BYTES_MAX, ENTRY_COMMANDS_MAX};
-use crate::types::{DirectoryId, GroupId, LogIndex, Part, Position, RoomId, Seq, Term};
+use crate::types::{DirectoryId, FeatureLevel, GroupId, LogIndex, Part, Position, RoomId, Seq, Term};
 
 /// The checkpoint subdirectory of the data directory.
 pub const DIR_NAME: &str = "checkpoint";
-/// The current file format version.
+/// The file format version up to feature level 8. From level 9 on, the version is the level of the snapshot.
 pub const VERSION: u32 = 2;
 /// The previous format version, which can still be read. It stores no command numbers, so each pending event belongs to
 /// the first command of its entry.
@@ -137,7 +137,7 @@ impl CheckpointHeader {
             return bad(0, "invalid header");
         }
         let version = u32_at(bytes, 8);
-        if !(VERSION_1..=VERSION).contains(&version) {
+        if !(VERSION_1..=VERSION).contains(&version) && !FeatureLevel::is_format_version(version) {
             return Err(FileError::Newer { file: name });
         }
         let header = CheckpointHeader {

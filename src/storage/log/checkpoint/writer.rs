@@ -9,7 +9,7 @@ use crate::storage::log::EventRef;
 use crate::storage::log::checked_file::{self, put_u32};
 use crate::storage::log::disk::{Disk, DiskFile};
 use crate::storage::log::index::packed::write_varint;
-use crate::types::{DirectoryId, LogIndex};
+use crate::types::{DirectoryId, FeatureLevel, LogIndex};
 
 /// The metadata stored in a checkpoint's header.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -39,6 +39,7 @@ pub struct CheckpointWriter<D: Disk> {
     written: u64,
     bytes: u64,
     checksum: u32,
+    version: u32,
     finished: bool,
 }
 
@@ -57,8 +58,16 @@ impl<D: Disk> CheckpointWriter<D> {
             written: HEADER_BYTES as u64,
             bytes: 0,
             checksum: 0,
+            version: VERSION,
             finished: false,
         })
+    }
+
+    /// Records the level of the snapshot in the header. An older server then refuses to start, instead of quarantining
+    /// a snapshot that it cannot decode.
+    pub(crate) fn at_level(mut self, level: FeatureLevel) -> CheckpointWriter<D> {
+        self.version = level.format_version().map_or(VERSION, u32::from);
+        self
     }
 
     /// Appends snapshot bytes.
@@ -134,7 +143,7 @@ impl<D: Disk> CheckpointWriter<D> {
             indexed: summary.indexed,
             begins: summary.begins,
         };
-        let header = CheckpointHeader { info, pending_bytes, pending: pending.len() as u64, version: VERSION };
+        let header = CheckpointHeader { info, pending_bytes, pending: pending.len() as u64, version: self.version };
         self.file.write_at(&header.encode(self.directory), 0)?;
         checked_file::commit_file(&self.disk, &self.file, &self.temporary, &file_name(self.index))?;
         self.finished = true;

@@ -6,6 +6,7 @@ use crate::storage::log::disk::{Disk, DiskFile, read_with_retry};
 use crate::types::{Boot, DirectoryId, Lsn, ServerId};
 
 pub(crate) const IDENTITY: &str = "identity";
+const FIRST_LINE: &str = "syncnet identity 1\n";
 /// The read limit for small files. Identity and quarantine plan files are shorter than this.
 const FILE_BYTES_MAX: u64 = 4096;
 
@@ -24,14 +25,14 @@ pub struct DirectoryIdentity {
 impl DirectoryIdentity {
     pub(super) fn to_text(self) -> String {
         let text = format!(
-            "syncnet identity 1\nserver {}\ndirectory {:016x}\nboot {}\nlog {}\nreplaced {}\n",
+            "{FIRST_LINE}server {}\ndirectory {:016x}\nboot {}\nlog {}\nreplaced {}\n",
             self.server,
             self.directory.0,
             self.boot,
             self.log_end,
             if self.replaced { "yes" } else { "no" }
         );
-        format!("{text}check {:08x}\n", crc32c::crc32c(text.as_bytes()))
+        with_checksum(&text)
     }
 
     /// Returns `None` unless `text` is exactly what `to_text` produces.
@@ -47,6 +48,22 @@ impl DirectoryIdentity {
         };
         (identity.to_text() == text && identity.directory.0 != 0).then_some(identity)
     }
+}
+
+/// Reads the identity file. Fails with `Unsupported` if it is intact, but has the format of a newer version.
+pub(super) fn read_identity_file<D: Disk>(disk: &D) -> io::Result<Vec<u8>> {
+    let bytes = read_file(disk, IDENTITY)?;
+    let text = std::str::from_utf8(&bytes).unwrap_or_default();
+    let is_intact = text.rsplit_once("check ").is_some_and(|(fields, _)| with_checksum(fields) == text);
+    if is_intact && !text.starts_with(FIRST_LINE) {
+        let text = "written by a newer version of this program; upgrade to read it";
+        return Err(io::Error::new(io::ErrorKind::Unsupported, text));
+    }
+    Ok(bytes)
+}
+
+pub(super) fn with_checksum(text: &str) -> String {
+    format!("{text}check {:08x}\n", crc32c::crc32c(text.as_bytes()))
 }
 
 pub(super) fn read_file<D: Disk>(disk: &D, name: &str) -> io::Result<Vec<u8>> {

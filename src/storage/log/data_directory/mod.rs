@@ -22,7 +22,7 @@ use super::disk::{Disk, RealDisk, is_unreadable};
 use super::segment::{self, DIR_NAME};
 use crate::storage::log::CORRUPTION_PREFIX;
 use crate::types::{Boot, DirectoryId, Lsn, ServerId};
-use identity::{read_file, replace_file};
+use identity::{read_file, read_identity_file, replace_file};
 use quarantine::{move_to_quarantine, quarantine_stray_files, resume_quarantine};
 
 const LOCK: &str = "lock";
@@ -256,7 +256,7 @@ pub(crate) fn lock_for_reading(path: &Path) -> Result<Option<File>, DirError> {
 pub fn read_identity<D: Disk>(disk: &D, path: &Path) -> Result<Option<DirectoryIdentity>, DirError> {
     let name = path.join(IDENTITY);
     let damaged = |text: &str| DirError::Damaged { path: name.clone(), text: text.to_owned() };
-    match read_file(disk, IDENTITY) {
+    match read_identity_file(disk) {
         Ok(bytes) => {
             let identity = std::str::from_utf8(&bytes).ok().and_then(DirectoryIdentity::parse);
             identity.map(Some).ok_or_else(|| damaged("invalid identity file"))
@@ -277,7 +277,7 @@ pub(super) fn open_identity<D: Disk>(disk: &D, path: &Path, server: ServerId) ->
     let name = path.join(IDENTITY);
     let damaged = |text: &str| DirError::Damaged { path: name.clone(), text: text.to_owned() };
     resume_quarantine(disk).map_err(with_path(path))?;
-    let mut identity = match read_file(disk, IDENTITY) {
+    let mut identity = match read_identity_file(disk) {
         Ok(bytes) => {
             let text = String::from_utf8(bytes).ok();
             let identity = text.as_deref().and_then(DirectoryIdentity::parse);
@@ -465,5 +465,13 @@ mod tests {
                 disk.power_cut(&mut rng);
             }
         }
+    }
+
+    #[test]
+    fn the_identity_of_a_newer_version_is_not_corrupt() {
+        let directory = tempfile::tempdir().unwrap();
+        std::fs::write(directory.path().join(IDENTITY), identity::with_checksum("syncnet identity 2\n")).unwrap();
+        let error = DataDir::open(directory.path(), ServerId::new("a").unwrap()).unwrap_err();
+        assert!(matches!(error, DirError::Io { .. }) && error.to_string().contains("newer version"), "{error}");
     }
 }

@@ -26,7 +26,8 @@ impl Table {
     fn load<D: Disk>(offline: &OfflineDirectory<D>) -> Result<Table, String> {
         let mut log = StoredLog::open(offline)?;
         let mut replay = Replay::from_base(log.newest_base()?);
-        log.entries_after(replay.at.index).try_for_each(|entry| replay.apply_unindexed(&entry?))?;
+        log.entries_after(replay.at.index)
+            .try_for_each(|entry| replay.apply_unindexed(&entry?).map_err(|error| error.text))?;
         let membership = replay.members.and_then(|entry| decode_membership(&entry.payload));
         let directories = membership.into_iter().flat_map(|it| it.members).map(|member| member.directory);
         let others = directories.filter(|directory| *directory != offline.identity.directory).collect();
