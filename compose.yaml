@@ -6,6 +6,7 @@ x-server: &server
   image: syncnet
   pull_policy: never
   command: [syncnetd]
+  environment: [SYNCNETD_MAX_LEVEL]
   restart: unless-stopped
   depends_on:
     secret: { condition: service_completed_successfully }

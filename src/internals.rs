@@ -14,7 +14,7 @@ use crate::model::proxy::{NewFile, ProxyMessage, ProxyOperation, Submission, Upl
 use crate::model::{AuthMode, Membership, MessagePage, Operation, RoomEvent};
 use crate::node::{JoinEvent, Node, Setup};
 pub use crate::protocol::wire::clocks::ClockMessage;
-use crate::types::{AccountId, Blob, ConnId, LogIndex, Now, RoomId, Seq, Tick};
+use crate::types::{AccountId, Blob, ConnId, FeatureLevel, LogIndex, Now, RoomId, Seq, Tick};
 
 pub use crate::chat::cluster_notice::ClusterNotice;
 pub use crate::chat::destinations::{DeliveryCommand, DestinationChange, Progress};
@@ -61,6 +61,10 @@ pub fn randomize_message_ids(node: &mut Node, random: u64) {
 
 pub fn enable_batching(node: &mut Node) {
     node.enable_batching();
+}
+
+pub fn hold_level(node: &mut Node, level: FeatureLevel) {
+    node.hold_level(level);
 }
 
 pub fn set_disk_full(node: &mut Node, is_full: bool) {

@@ -115,7 +115,7 @@ error_codes! {
     Busy = 18, "busy", "the server is busy; try again in a moment";
     /// The operation needs a feature level that not all servers support yet.
     NotYet = 19, "not_yet",
-        "not all servers support this feature yet; run `syncnetctl status` to see which need an upgrade";
+        "not all servers support this feature yet, or the feature level is held; run `syncnetctl status` to see which";
     /// Authentication is required.
     LoginNeeded = 20, "login_needed",
         "authentication required: you are not logged in, or your key was revoked or has expired; run `syncnet login`";

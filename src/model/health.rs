@@ -47,7 +47,11 @@ pub struct ServerHealth {
 
 impl ServerHealth {
     pub(crate) fn is_joining(&self) -> bool {
-        self.problems.iter().any(|problem| problem.code == "joining")
+        self.has_problem("joining")
+    }
+
+    pub(crate) fn has_problem(&self, code: &str) -> bool {
+        self.problems.iter().any(|problem| problem.code == code)
     }
 
     /// Lists the missing links and the problems of the certificate and the configuration.

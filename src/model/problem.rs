@@ -4,6 +4,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::types::ServerId;
 
+/// The environment variable with which an operator holds the feature level.
+pub(crate) const MAX_LEVEL_VARIABLE: &str = "SYNCNETD_MAX_LEVEL";
+/// The code of the note that a server holds the feature level.
+pub(crate) const LEVEL_HELD: &str = "level_held";
+
 /// The order of variants is part of the native protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

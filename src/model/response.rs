@@ -359,7 +359,7 @@ pub struct StatusRow {
     pub address: String,
     /// The cluster's feature level, as applied by this server.
     pub level: FeatureLevel,
-    /// The highest feature level that the server's version supports.
+    /// The highest feature level that the server's version supports, or the level at which the server is held.
     pub supports: FeatureLevel,
     /// Whether the server is ready to serve clients: it knows a leader that commits, and stores and applies its entries.
     pub serves: bool,

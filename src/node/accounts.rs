@@ -16,7 +16,6 @@ use std::collections::BTreeMap;
 use super::HashResult;
 use super::connections::Caller;
 use super::context::Context;
-use super::feature_levels::ACCOUNTS_LEVEL;
 use super::homes::abort_message;
 use super::view::View;
 use crate::chat::Requester;
@@ -193,7 +192,7 @@ impl AccountService {
             AccountRequest::Destinations(_) if cx.authorize(conn, Permission::ManageOwnAccount).is_ok() => {
                 FeatureLevel::DELIVERY
             }
-            _ => ACCOUNTS_LEVEL,
+            _ => FeatureLevel::ACCOUNTS,
         };
         if cx.state.level() < level {
             // While the cluster forms, the levels of the other servers are unknown, not low.

@@ -65,6 +65,11 @@ impl Node {
         (self.view.is_batching, self.housekeeping.may_defer) = (true, true);
     }
 
+    /// Keeps the cluster from rising above a feature level. Must precede the first input.
+    pub(crate) fn hold_level(&mut self, level: FeatureLevel) {
+        self.view.level_hold = Some(level).filter(|level| *level < FeatureLevel::SUPPORTED);
+    }
+
     /// Records that an earlier process has reported an outage, which has lasted this long, but not its end.
     pub(crate) fn resume_outage(&mut self, lasted: Span) {
         self.delivery.resume_outage(self.view.now.tick, lasted);

@@ -1,15 +1,15 @@
 //! The node's metrics and status.
 
+use super::Node;
 use super::alerts::{displacement_note, has_untracked_alerts};
 use super::members::write_member_metrics;
-use super::{Node, feature_levels};
 use crate::config::ServerConfig;
 use crate::consensus::ReplicaRole;
 use crate::limits;
 use crate::metrics::MetricsPage;
 use crate::model::{Problem, Role, ServerHealth, StatusRow};
 use crate::storage::log::disk::Space;
-use crate::types::{ConnId, LogIndex};
+use crate::types::{ConnId, FeatureLevel, LogIndex};
 
 impl Node {
     /// Writes the node's metrics.
@@ -28,7 +28,7 @@ impl Node {
         metrics.gauge(
             "syncnet_feature_level_supported",
             "Highest feature level that this binary supports.",
-            feature_levels::SUPPORTED_LEVEL.0,
+            FeatureLevel::SUPPORTED.0,
         );
         metrics.gauge("syncnet_log_last_index", "Index of the last log entry.", cluster.last().index);
         metrics.gauge("syncnet_log_commit_index", "Index of the last entry known to be committed.", cluster.commit());
@@ -103,6 +103,7 @@ impl Node {
     fn problems(&self) -> Vec<Problem> {
         let mut problems = self.health.problems(&self.view);
         problems.extend(self.quorum.secret_problems(self.view.me));
+        problems.extend(self.view.hold_problem());
         problems.extend(self.clocks.problems());
         problems.extend(self.view.state.capacity_problem());
         problems.extend(super::retention::problems::overdue_history(&self.view, &self.maintenance.erasure));
@@ -138,7 +139,7 @@ impl Node {
             repairing: self.view.halted.is_some() || self.view.cluster.is_repairing(),
             address: me.map_or_else(String::new, ServerConfig::public_client_address),
             level: self.view.state.level(),
-            supports: feature_levels::SUPPORTED_LEVEL,
+            supports: self.view.accepted_level(),
             serves: self.view.is_serving(),
             configured_auth: self.view.follows_files().then_some(self.view.file.chat.auth),
             has_untracked_alerts: has_untracked_alerts(&self.view),

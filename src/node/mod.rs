@@ -58,7 +58,6 @@ mod driver;
 mod events;
 mod fairness;
 pub mod fanout;
-mod feature_levels;
 mod files;
 mod fresh_query;
 mod group_commit;
@@ -114,7 +113,7 @@ use crate::limits;
 use crate::model::{Ack, AuthMode, ErrorCode, Membership, Operation, Response, SequencedOperation, StopAt};
 use crate::protocol::wire::peer::{OBSOLETE_SINCE, PeerMessage};
 use crate::storage::log::{EventRef, LinkResult, ReadRequest, ReadResponse};
-use crate::types::{ConnId, FeatureLevel, GroupId, LogIndex, Now, ServerId, Tick};
+use crate::types::{ConnId, GroupId, LogIndex, Now, ServerId, Tick};
 use context::context;
 use output::{Output, PendingRead};
 use view::{APPLY_STALL_TIMEOUT, View};
@@ -250,7 +249,9 @@ impl Node {
             Input::Client(conn, request) => self.handle_request(conn, request),
             Input::ClientGone(conn) => self.on_client_disconnected(conn),
             Input::LinkUp { server, directory, boot, version } => {
-                self.view.peers.levels.insert(server, FeatureLevel(version));
+                if self.view.peers.on_link_up(server, version) {
+                    self.output.emit(Effect::Peer(server, PeerMessage::MaxLevel(self.view.level_hold)));
+                }
                 clocks::Clocks::probe(context!(self), server);
                 self.view.cluster.link_up(now, server, directory, boot);
                 self.presence.send_all(context!(self), server);
@@ -270,7 +271,7 @@ impl Node {
                 self.members.on_link_changed(context!(self), server);
                 self.homes.on_link_changed(context!(self), server);
                 self.view.cluster.link_down(now, server);
-                peers::forget_removed(&mut self.view.peers.levels, &self.view.config, &self.view.cluster);
+                self.view.peers.forget_levels_of_removed(&self.view.config, &self.view.cluster);
             }
             Input::Heard(server) => self.view.cluster.link_activity(now, server),
             Input::Peer(from, message) => self.on_peer_message(from, message),
@@ -409,6 +410,7 @@ impl Node {
                 self.homes.on_message(context!(self), from, message);
             }
             PeerMessage::Health(message) => self.quorum.on_message(from, *message),
+            PeerMessage::MaxLevel(hold) => _ = self.view.peers.holds.insert(from, hold),
             PeerMessage::ConfiguredAuth(auth) => self.record_peer_auth(from, auth),
             PeerMessage::Settings(settings) => self.record_peer_settings(from, *settings),
         }
@@ -564,7 +566,7 @@ impl Node {
             ClusterOutput::Renounce(text) => self.output.emit(Effect::Renounce(text)),
             ClusterOutput::ServersChanged => {
                 self.refresh_config();
-                peers::forget_removed(&mut self.view.peers.levels, &self.view.config, &self.view.cluster);
+                self.view.peers.forget_levels_of_removed(&self.view.config, &self.view.cluster);
             }
             ClusterOutput::Removed(text) => self.output.emit(Effect::Removed(text)),
             ClusterOutput::Misconfigured(text) => self.output.emit(Effect::Misconfigured(text)),

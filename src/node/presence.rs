@@ -7,7 +7,6 @@ use std::sync::Arc;
 
 use super::Effect;
 use super::context::Context;
-use super::feature_levels::ACCOUNTS_LEVEL;
 use super::view::View;
 use crate::chat::Room;
 use crate::chat::accounts::Account;
@@ -17,7 +16,7 @@ use crate::limits;
 use crate::model::{Name, NotificationLevel, Privacy, Response, UserInfo};
 use crate::protocol::Codec;
 use crate::protocol::wire::peer::PeerMessage;
-use crate::types::{AccountId, ConnId, RoomId, ServerId, SessionId, Tick};
+use crate::types::{AccountId, ConnId, FeatureLevel, RoomId, ServerId, SessionId, Tick};
 use crate::util::ordered_table::OrderedTable;
 
 /// A set of case-folded usernames.
@@ -229,7 +228,7 @@ fn local_session_name(view: &View, session: SessionId) -> Option<Arc<str>> {
 
 /// Returns whether that server's binary supports presence.
 fn supports_presence(view: &View, server: ServerId) -> bool {
-    view.peers.levels.get(&server).is_some_and(|level| *level >= ACCOUNTS_LEVEL)
+    view.peers.levels.get(&server).is_some_and(|level| *level >= FeatureLevel::ACCOUNTS)
 }
 
 /// Returns the members of a private room who have not joined it with any session.

@@ -6,7 +6,6 @@
 use std::collections::VecDeque;
 
 use super::command_metadata::CommandMetadata;
-use super::feature_levels::ACCOUNTS_LEVEL;
 use super::group_commit::GroupCommit;
 use super::retention::leader::{due_steps, next_step};
 use super::retention::policy::AgePolicy;
@@ -102,7 +101,7 @@ impl Proposer {
             Ok(Command::Account(it)) if it.needs_level_8() && level < FeatureLevel(8) => {
                 return;
             }
-            Ok(Command::Account(_)) if level < ACCOUNTS_LEVEL => return,
+            Ok(Command::Account(_)) if level < FeatureLevel::ACCOUNTS => return,
             Ok(Command::Leader(_)) | Err(_) => return,
             Ok(command) => CommandMetadata::of(&command),
         };
@@ -286,7 +285,7 @@ impl Stamper {
 /// Returns the leader-only commands that are due at this log age.
 fn due_commands(view: &View, age_ms: u64) -> Vec<Command<'static>> {
     let View { config, state, holdings, .. } = view;
-    let (supported, auth, unrecorded) = (view.common_level(), view.auth_to_replicate(), view.unrecorded_settings());
+    let (auth, unrecorded) = (view.auth_to_replicate(), view.unrecorded_settings());
     let settings = settings(config);
     let mut due = state.due(age_ms, DUE_MAX);
     if state.settings() != settings {
@@ -297,15 +296,13 @@ fn due_commands(view: &View, age_ms: u64) -> Vec<Command<'static>> {
     if let Some(index) = trim_due(config.log.retention, holdings, age_ms, state).max(expired) {
         due.push(Command::Leader(LeaderCommand::Trim { index }));
     }
-    if state.level() >= ACCOUNTS_LEVEL && state.auth() != auth {
+    if state.level() >= FeatureLevel::ACCOUNTS && state.auth() != auth {
         due.push(Command::Leader(LeaderCommand::Admit { auth }));
     }
     if state.level() >= FeatureLevel::SETTINGS && !unrecorded.is_empty() {
         due.push(Command::Leader(LeaderCommand::RecordSettings(unrecorded)));
     }
-    if supported > state.level() {
-        due.push(Command::Leader(LeaderCommand::Raise { level: supported }));
-    }
+    due.extend(view.due_level().map(|level| Command::Leader(LeaderCommand::Raise { level })));
     due
 }
 

@@ -1,6 +1,5 @@
 //! Opens, attaches and ends the sessions of clients, and asks them to resend what may have been lost.
 
-use super::feature_levels::ACCOUNTS_LEVEL;
 use super::fresh_query::FreshQuery;
 use super::rooms::ROOMS_PER_PAGE;
 use super::{CredentialKind, Node};
@@ -14,7 +13,7 @@ use crate::limits;
 use crate::model::{AuthMode, ErrorCode, Response};
 use crate::protocol::Codec;
 use crate::protocol::wire::auth;
-use crate::types::{ConnId, Lamport, Origin, SessionId};
+use crate::types::{ConnId, FeatureLevel, Lamport, Origin, SessionId};
 
 impl Node {
     pub(super) fn request_resend_from_all(&mut self) {
@@ -44,7 +43,7 @@ impl Node {
         let connection = self.view.connections.get(conn);
         let is_proxy = connection.is_some_and(|connection| connection.codec.is_none());
         let origin = self.view.origin_of(conn);
-        let knows_accounts = self.view.state.level() >= ACCOUNTS_LEVEL;
+        let knows_accounts = self.view.state.level() >= FeatureLevel::ACCOUNTS;
         match admission::fold_user(name) {
             Ok(name) => {
                 // Proxy sessions without a user's key get a key id that no client can present.
@@ -95,7 +94,7 @@ impl Node {
     pub(super) fn open_session(&mut self, conn: ConnId, mut opening: OpenCommand) {
         // Make an account use its own name even if only this server's local `auth` mode requires it.
         opening.is_guess |= self.view.auth() > self.view.state.auth();
-        if self.view.state.level() < ACCOUNTS_LEVEL {
+        if self.view.state.level() < FeatureLevel::ACCOUNTS {
             (opening.is_guess, opening.origin) = (false, Origin(0));
         }
         let found = self.view.state.session_by_secret(&opening.secret).and_then(|id| self.view.state.session(id));

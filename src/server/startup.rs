@@ -40,13 +40,14 @@ use super::{ServerError, system_error};
 use crate::client::core::proxy_pool::ProxyPool;
 use crate::config::{Config, JoinOptions, ServerConfig};
 use crate::limits;
+use crate::model::MAX_LEVEL_VARIABLE;
 use crate::node::Setup;
 use crate::storage::files::FileStore;
 use crate::storage::log::data_loss::WorstLoss;
 use crate::storage::log::disk::RealDisk;
 use crate::storage::log::threads;
 use crate::storage::maintenance::thread as maintenance_thread;
-use crate::types::{ServerId, Span};
+use crate::types::{FeatureLevel, ServerId, Span};
 
 impl Server {
     /// Starts a server with the configuration loaded from `path`. The server is listening when this returns. With
@@ -59,7 +60,7 @@ impl Server {
         config: Config,
         me: ServerId,
         (path, data): (&Path, &Path),
-        join: Option<&JoinOptions>,
+        (join, max_level): (Option<&JoinOptions>, Option<FeatureLevel>),
         restart: Option<&Restart>,
         logging: Logging,
     ) -> Result<Option<Server>, ServerError> {
@@ -113,6 +114,10 @@ impl Server {
         let mut node = prior.create_node(setup, clock.now())?;
         node.randomize_message_ids(seed);
         node.enable_batching();
+        if let Some(level) = max_level {
+            log::info!("{MAX_LEVEL_VARIABLE} is set: this server does not let the feature level rise above {level}");
+            node.hold_level(level);
+        }
         let (outage, now_ms) = (OutageFile::new(dir.path()), clock.now().wall_ms);
         if let Some(since_ms) = outage.read(now_ms) {
             node.resume_outage(Span::from_ms(now_ms.saturating_sub(since_ms)));

@@ -141,6 +141,8 @@ number!(
 impl FeatureLevel {
     /// The feature level of the first release. A cluster stays at this level until the level is first raised.
     pub const RELEASED: FeatureLevel = FeatureLevel(3);
+    /// Starting at this level, there are accounts.
+    pub(crate) const ACCOUNTS: FeatureLevel = FeatureLevel(5);
     /// Starting at this level, authorization uses ids instead of names, and each user can fill only a share of the
     /// size-limited tables.
     pub const HARDENED: FeatureLevel = FeatureLevel(6);

@@ -8,6 +8,8 @@ use super::{Matches, Opt, Parsed, Table, UsageError};
 use crate::client::settings::server_address;
 use crate::config::JoinOptions;
 use crate::limits;
+use crate::model::MAX_LEVEL_VARIABLE;
+use crate::types::FeatureLevel;
 
 pub(super) const JOIN: Opt =
     Opt::value("join", "HOST[:PORT]", "Join the cluster of the member at this client address (repeatable)");
@@ -39,7 +41,8 @@ pub static TABLE: Table = Table {
         Opt::value("log-file", "FILE", "Write the log to FILE [default: stderr]"),
     ]],
     subcommands: &[],
-    notes: "Environment: SYNCNETD_JOIN (like --join; comma- or space-separated), SYNCNETD_REPLICA (true or false).\n\
+    notes: "Environment: SYNCNETD_JOIN (like --join; comma- or space-separated), SYNCNETD_REPLICA (true or false),\n\
+            SYNCNETD_MAX_LEVEL (hold the feature level during an upgrade; 8 allows a downgrade to 0.3.0).\n\
             Exit codes: 0 clean shutdown or removal, 2 usage or configuration error or rejected join, 3 address or\n\
             directory in use or not accessible, 5 data failed verification, 6 disk failure.",
     misuse: 2,
@@ -94,6 +97,7 @@ pub(crate) struct CommandLine {
     pub args: Args,
     pub join: Option<JoinOptions>,
     pub allows_second_cluster: bool,
+    pub max_level: Option<FeatureLevel>,
 }
 
 pub(crate) fn parse_all(
@@ -135,12 +139,30 @@ pub(crate) fn parse_all(
     if args.init && (args.config.is_some() || args.check_config) {
         return Err(table.usage_error("--init cannot be combined with --config or --check-config"));
     }
+    let max_level = max_level(&unquoted(variable(MAX_LEVEL_VARIABLE))).map_err(|text| table.usage_error(text))?;
     let join = join_options(table, &matches, variable)?;
     // The container image always passes `--init`, but a joiner must never get the configuration of a new cluster.
     let args = Args { init: args.init && join.is_none(), ..args };
     let allows_second_cluster = matches.flag("allow-second-cluster");
     table.reject_extra(matches.positional.into_iter())?;
-    Ok(Parsed::Run(CommandLine { args, join, allows_second_cluster }))
+    Ok(Parsed::Run(CommandLine { args, join, allows_second_cluster, max_level }))
+}
+
+/// Returns the text of an environment variable. `docker run --env-file` keeps quotes and carriage returns.
+fn unquoted(value: Option<OsString>) -> String {
+    value.unwrap_or_default().to_string_lossy().trim().replace(['"', '\''], "")
+}
+
+fn max_level(text: &str) -> Result<Option<FeatureLevel>, String> {
+    // Below this level, a cluster can neither be backed up nor replace a server.
+    let lowest = FeatureLevel::BACKUPS;
+    match text.trim().parse().map(FeatureLevel) {
+        _ if text.is_empty() => Ok(None),
+        Ok(level) if level >= lowest => Ok(Some(level)),
+        _ => Err(format!(
+            "{MAX_LEVEL_VARIABLE} {text:?} must be a feature level of {lowest} or more, such as 8 for 0.3.0"
+        )),
+    }
 }
 
 /// Parses `--join` and `--replica`, or else their environment variables. An empty variable counts as unset.
@@ -149,8 +171,7 @@ pub(super) fn join_options(
     matches: &Matches,
     variable: impl Fn(&str) -> Option<OsString>,
 ) -> Result<Option<JoinOptions>, UsageError> {
-    // `docker run --env-file` keeps quotes and carriage returns.
-    let variable = |name| variable(name).unwrap_or_default().to_string_lossy().trim().replace(['"', '\''], "");
+    let variable = |name| unquoted(variable(name));
     let given = matches.all("join").map(|value| table.text("join", value)).collect::<Result<Vec<_>, _>>()?;
     let (source, list) =
         if given.is_empty() { ("SYNCNETD_JOIN", variable("SYNCNETD_JOIN")) } else { ("--join", given.join(",")) };
@@ -220,7 +241,11 @@ mod tests {
     #[test]
     fn join_options_come_from_flags_or_else_from_the_environment() {
         let join = |line: &str, list: &str, replica: &str| {
-            let variable = |name: &str| Some(if name == "SYNCNETD_JOIN" { list.into() } else { replica.into() });
+            let variable = |name: &str| match name {
+                "SYNCNETD_JOIN" => Some(list.into()),
+                "SYNCNETD_REPLICA" => Some(replica.into()),
+                _ => None,
+            };
             match parse_with_join(line.split_whitespace().map(OsString::from), variable) {
                 Ok(Parsed::Run((_, join))) => Ok(join.map(|join| (join.addresses.join(" "), join.is_replica))),
                 other => Err(format!("{other:?}")),
@@ -244,5 +269,17 @@ mod tests {
         assert!(help.contains("Usage: syncnetd [OPTIONS]"));
         let version = format!("syncnetd {}\n", crate::util::build::version());
         assert_eq!(run("-V"), Ok(Parsed::Print(version)));
+    }
+
+    #[test]
+    fn a_hold_is_read_as_people_write_it_and_never_ignored() {
+        let read = |text: &str| max_level(&unquoted(Some(text.into())));
+        for text in ["8", "8\r", "\"8\"\r", " ' 08' "] {
+            assert_eq!(read(text), Ok(Some(FeatureLevel(8))), "{text:?}");
+        }
+        assert_eq!(read("\"\""), Ok(None));
+        for text in ["0.3.0", "0", "6", "-8", "true", "8 # hold", "65536"] {
+            assert!(read(text).unwrap_err().starts_with(MAX_LEVEL_VARIABLE), "{text:?}");
+        }
     }
 }

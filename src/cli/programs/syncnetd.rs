@@ -7,7 +7,7 @@ use std::process::ExitCode;
 
 use crate::cli::args::{Parsed, syncnetd};
 use crate::cli::setup::{self, SetupError};
-use crate::config::{self, Config, JoinOptions};
+use crate::config::{self, Config};
 use crate::model::RoomOrdering;
 use crate::server::ServerError;
 use crate::server::event_loop::Server;
@@ -106,7 +106,7 @@ fn run(line: &syncnetd::CommandLine) -> Result<(), ServerError> {
         ServerError::Taken(format!("cannot write the log to {}: {error}", file.display()))
     })?;
     let result = first_start::check(&config, me, &data, line.allows_second_cluster)
-        .and_then(|()| serve(config, me, (&path, &data), join, logging.clone()));
+        .and_then(|()| serve(config, me, (&path, &data), line, logging.clone()));
     if let (Err(failure), true) = (&result, args.log_file.is_some()) {
         log::error!("{failure}");
     }
@@ -129,7 +129,7 @@ fn serve(
     mut config: Config,
     me: ServerId,
     (path, data): (&Path, &Path),
-    join: Option<&JoinOptions>,
+    line: &syncnetd::CommandLine,
     logging: Logging,
 ) -> Result<(), ServerError> {
     let version = build::version();
@@ -137,9 +137,9 @@ fn serve(
     log::info!("syncnetd {version} starting as {me}: configuration {}, data {}", path.display(), data.display());
     let watchdog = Watchdog::from_environment()
         .map_err(|error| ServerError::Failed(format!("cannot spawn watchdog thread: {error}")))?;
-    let mut restart = None;
+    let (options, mut restart) = ((line.join.as_ref(), line.max_level), None);
     loop {
-        let start = Server::open(config.clone(), me, (path, data), join, restart.as_ref(), logging.clone())?;
+        let start = Server::open(config.clone(), me, (path, data), options, restart.as_ref(), logging.clone())?;
         let Some(server) = start else { break };
         restart = server.serve(&watchdog)?;
         if restart.is_none() {

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use super::levels;
 pub use super::problems::LAG_MAX;
 use super::problems::{self, ELECTION_REMEDY, ProblemList};
 pub use super::rows::ServerRow;
@@ -23,7 +24,8 @@ pub enum Health {
     NoQuorum,
     /// No server reported its status.
     Unknown,
-    /// There is a quorum, but clients cannot rely on it: a certificate is not valid, or another cluster responds too.
+    /// There is a quorum, but clients cannot rely on it: a certificate is not valid, another cluster responds too, or all
+    /// servers are too old for the log.
     Critical,
 }
 
@@ -129,6 +131,7 @@ impl Assessment {
             }
             Err(cause) => list.problems.push(no_leader(rows, cause)),
         }
+        list.problems.extend(levels::problems(rows));
         list.problems.extend(problems::reported(rows));
         list.add_conditions(&quorum, leader.is_some());
         let mut problems = list.problems;
@@ -144,6 +147,8 @@ impl Assessment {
         let reason =
             if causes.is_empty() { "All servers online with single leader".to_string() } else { causes.join("; ") };
         let tolerated_failures = leader.map_or(0, |_| quorum.tolerated_failures(problems::missing_links(rows)));
+        // A server that is too old still stores the log, but cannot take over.
+        let tolerated_failures = tolerated_failures.min(levels::capable_servers(rows).saturating_sub(1));
         Assessment { verdict: Verdict { health, reason }, problems, quorum, tolerated_failures }
     }
 }
@@ -452,6 +457,17 @@ mod tests {
         assert_eq!(evaluate(&rows).health, Health::Healthy);
         change(&mut rows, 2, |row| (row.level, row.supports) = (FeatureLevel(8), FeatureLevel(8)));
         expect(&rows, Health::Degraded, "server1 has not raised its feature level yet");
+    }
+
+    #[test]
+    fn servers_that_are_too_old_are_named_and_critical_if_no_other_runs() {
+        let mut rows = cluster_in(&[Condition::Working; 3]);
+        (1..=2).for_each(|n| change(&mut rows, n, |row| (row.repairing, row.serves) = (true, false)));
+        change(&mut rows, 3, |row| (row.level, row.supports) = (FeatureLevel(9), FeatureLevel(9)));
+        expect(&rows, Health::Degraded, "server1, server2 are too old for the cluster's feature level");
+        assert_eq!(Assessment::of(&rows, |_| None).tolerated_failures, 0);
+        change(&mut rows, 3, |row| row.supports = FeatureLevel(8));
+        assert_eq!(evaluate(&rows).health, Health::Critical);
     }
 
     #[test]

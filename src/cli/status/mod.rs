@@ -9,6 +9,7 @@ mod failures;
 mod files;
 pub mod health;
 mod homes;
+mod levels;
 pub mod members;
 mod outsiders;
 mod problems;

@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::levels::is_too_old;
 use super::rows::{ServerRow, is_offline, is_unreachable, names, online};
 use super::voters::{is_voter, role_of};
 use crate::model::{Condition, MemberRole, Problem, QuorumStatus, Role, Severity, StatusRow, missing_link_problem};
@@ -141,7 +142,12 @@ impl ProblemList<'_> {
     pub fn add_roles(&mut self) {
         let rows = self.rows;
         let remedy = "wait for the repair, and keep the other servers running; see docs/troubleshooting.md if it lasts";
-        self.add("repairing", self.select(|row| row.repairing), ["is repairing", "are repairing"], remedy);
+        self.add(
+            "repairing",
+            self.select(|row| row.repairing && !is_too_old(rows, row)),
+            ["is repairing", "are repairing"],
+            remedy,
+        );
         let voteless = self.select(|row| row.role == Role::Learner && is_voter(rows, row.id.as_str()));
         self.add("not_admitted", voteless, ["doesn't vote", "don't vote"], remedy);
         let [learners, leaving] = [MemberRole::Learner, MemberRole::Leaving]

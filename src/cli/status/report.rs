@@ -6,6 +6,7 @@ use super::config_issues;
 use super::files::{self, JsonCopies, JsonFiles};
 use super::health::{Assessment, Health, ServerRow, Verdict};
 use super::homes;
+use super::levels;
 use super::problems::{self, missing_links};
 use super::query::Survey;
 use super::rows::{is_unreachable, online};
@@ -15,7 +16,7 @@ use crate::cli::commands::time;
 use crate::model::{
     CertificateValidity, ClusterEvent, HomesJson, MemberRole, Problem, QuorumJson, Role, Severity, StatusRow,
 };
-use crate::types::{FeatureLevel, ServerId};
+use crate::types::ServerId;
 
 /// Number of events shown below the table, chosen to fit a 24-line screen.
 const EVENTS_SHOWN: usize = 6;
@@ -125,30 +126,8 @@ impl ClusterReport {
         voters::restore_advice(rows).filter(|_| is_outage && running < voters::majority(voting().count()))
     }
 
-    /// Describes the progress of a rolling upgrade: why the cluster's feature level is below the highest level that any
-    /// server supports. Returns `None` if no upgrade is in progress.
     fn upgrade(&self) -> Option<String> {
-        let rows = &self.survey.rows;
-        let online = || online(rows);
-        let level = online().map(|row| row.level).max()?;
-        let newest = online().map(|row| row.supports).max()?;
-        let names = |is_blocking: fn(&ServerRow, FeatureLevel) -> bool| {
-            let names: Vec<String> =
-                rows.iter().filter(|row| is_blocking(row, newest)).map(|row| sanitize(&row.name)).collect();
-            names.join(", ")
-        };
-        let older = names(|row, newest| row.answer.as_ref().is_some_and(|response| response.supports < newest));
-        let absent = names(|row, _| row.answer.is_none());
-        let reason = match (older.as_str(), absent.as_str()) {
-            ("", _) if level >= newest => return None,
-            ("", "") => "the leader is about to raise it".to_string(),
-            ("", absent) if online().all(|row| row.last_log == 0) => {
-                format!("a new cluster forms once all servers have started; waiting for {absent}")
-            }
-            ("", absent) => format!("not seen since the upgrade: {absent}"),
-            (older, _) => format!("still to upgrade: {older}"),
-        };
-        Some(format!("Feature level {level} of {newest}; {reason}"))
+        levels::upgrade_progress(&self.survey.rows)
     }
 
     /// Formats one line per server with its state and, if it is online, its role.
@@ -415,6 +394,7 @@ mod tests {
     use super::*;
     use crate::cli::status::query::QueryError;
     use crate::model::ServerAddress;
+    use crate::types::FeatureLevel;
 
     fn report(online: [bool; 3], leader: usize, term: u64) -> ClusterReport {
         let id = |n: usize| ServerId::new(&format!("server{}", n + 1)).unwrap();

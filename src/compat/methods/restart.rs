@@ -44,7 +44,7 @@ impl Server {
         logging: Logging,
     ) -> Result<Option<Server>, ServerError> {
         let restart = quarantine_reason.map(|reason| Restart { reason: reason.to_owned(), loss: parse_loss(reason) });
-        Server::open(config, me, paths, join, restart.as_ref(), logging)
+        Server::open(config, me, paths, (join, None), restart.as_ref(), logging)
     }
 
     pub fn run(self) -> Result<ExitReason, ServerError> {

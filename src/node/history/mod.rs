@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::context::Context;
-use super::feature_levels::ACCOUNTS_LEVEL;
 use super::maintenance::MaintenanceState;
 use super::view::View;
 use crate::chat::accounts::Principal;
@@ -15,7 +14,7 @@ use crate::limits;
 use crate::model::{
     ActivityChange, ClusterEvent, ClusterHistory, ErrorCode, MemberRole, Response, Sample, ServerActivity,
 };
-use crate::types::{AppendId, ConnId, LogIndex, Now, RingPosition, ServerId, Span, Tick};
+use crate::types::{AppendId, ConnId, FeatureLevel, LogIndex, Now, RingPosition, ServerId, Span, Tick};
 
 /// How often peer status is polled while the leader stays the same.
 const POLL_INTERVAL: Span = Span::from_ms(100);
@@ -474,8 +473,8 @@ impl HistoryRecorder {
             return cx.reject(conn, id, code);
         }
         // Older servers do not support choosing the leader.
-        if cx.state.level() < ACCOUNTS_LEVEL {
-            let text = cx.upgrade_needed_message(ACCOUNTS_LEVEL);
+        if cx.state.level() < FeatureLevel::ACCOUNTS {
+            let text = cx.upgrade_needed_message(FeatureLevel::ACCOUNTS);
             return cx.reply(conn, Response::Refused { id, code: ErrorCode::NotYet, text });
         }
         let text = match cx.cluster.leader() {

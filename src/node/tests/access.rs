@@ -111,7 +111,7 @@ fn closed_server_is_open_only_with_a_peer_that_has_no_accounts() {
     let mut config = config_of_two(Retention::Forever);
     config.chat.auth = AuthMode::Closed;
     assert_eq!(TestNode::started(config).node.auth(), AuthMode::Closed, "nothing is applied yet");
-    let pair = Pair::new([AuthMode::Closed; 2], FeatureLevel::RELEASED.0);
+    let pair = Pair::new([AuthMode::Closed; 2], crate::types::FeatureLevel::RELEASED.0);
     assert_eq!(pair.0.each_ref().map(|server| server.node.auth()), [AuthMode::Open; 2]);
 }
 

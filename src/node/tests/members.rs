@@ -2,6 +2,7 @@
 
 mod files;
 mod lagging;
+mod levels;
 
 use super::*;
 use crate::chat::command::{LeaderCommand, PasswordHash};

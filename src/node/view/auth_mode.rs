@@ -4,8 +4,7 @@
 use super::View;
 use crate::config::{ServerConfig, Setting};
 use crate::model::AuthMode;
-use crate::node::feature_levels::ACCOUNTS_LEVEL;
-use crate::types::{LogIndex, ServerId};
+use crate::types::{FeatureLevel, LogIndex, ServerId};
 
 /// What this server knows about the `auth` settings in the cluster.
 #[derive(Clone, Debug, Default)]
@@ -26,9 +25,9 @@ impl View {
     pub fn auth(&self) -> AuthMode {
         // A low feature level is not sufficient evidence, because the disk may be new or the log may not be replayed
         // yet.
-        let predates_accounts = self.state.level() < ACCOUNTS_LEVEL
+        let predates_accounts = self.state.level() < FeatureLevel::ACCOUNTS
             && self.apply_progress.is_caught_up()
-            && self.peers.levels.values().any(|level| *level < ACCOUNTS_LEVEL);
+            && self.peers.levels.values().any(|level| *level < FeatureLevel::ACCOUNTS);
         if predates_accounts {
             AuthMode::Open
         } else {

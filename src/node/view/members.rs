@@ -1,42 +1,10 @@
-//! The members of the cluster: their roles, their lag and the feature levels that they support.
+//! The members of the cluster: their roles and their lag.
 
 use super::View;
 use crate::model::{MemberRole, Membership, MembershipStatus, ServerAddress};
-use crate::node::feature_levels::SUPPORTED_LEVEL;
-use crate::types::{FeatureLevel, LogIndex, ServerId};
+use crate::types::{LogIndex, ServerId};
 
 impl View {
-    /// Returns the level that each server supports. The level is `None` for a peer that has not connected since this
-    /// server started.
-    fn server_levels(&self) -> impl Iterator<Item = (ServerId, Option<FeatureLevel>)> + '_ {
-        let level = |server: ServerId| {
-            if server == self.me { Some(SUPPORTED_LEVEL) } else { self.peers.levels.get(&server).copied() }
-        };
-        self.config.servers.iter().map(move |server| (server.id, level(server.id)))
-    }
-
-    /// Returns the highest level that all servers support.
-    pub fn common_level(&self) -> FeatureLevel {
-        let levels = self.server_levels().map(|(_, level)| level.unwrap_or(FeatureLevel::RELEASED));
-        levels.min().unwrap_or(SUPPORTED_LEVEL)
-    }
-
-    /// Returns the servers that do not support the level `needed`. The list can be empty even though the level is not
-    /// in effect yet, because this server may not have applied the entry that raises it.
-    pub fn servers_below(&self, needed: FeatureLevel) -> Vec<ServerId> {
-        let is_behind = |(_, level): &(ServerId, Option<FeatureLevel>)| level.is_none_or(|level| level < needed);
-        self.server_levels().filter(is_behind).map(|(server, _)| server).collect()
-    }
-
-    /// Returns the error message for a client that requested a feature of this level.
-    pub fn upgrade_needed_message(&self, needed: FeatureLevel) -> String {
-        let behind: Vec<String> = self.servers_below(needed).iter().map(ToString::to_string).collect();
-        match behind[..] {
-            [] => "the cluster is being upgraded; try again in a moment".to_string(),
-            _ => format!("not all servers support this feature yet: upgrade {}", behind.join(", ")),
-        }
-    }
-
     /// Returns how many committed entries a server lacks, or `None` if this server does not hear from it.
     pub fn lag_of(&self, server: ServerId) -> Option<u64> {
         if server == self.me {

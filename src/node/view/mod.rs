@@ -4,6 +4,7 @@ mod auth_mode;
 mod authorization;
 mod availability;
 mod certainty;
+mod feature_levels;
 mod members;
 
 pub(super) use availability::{APPLY_STALL_TIMEOUT, QuorumContact};
@@ -20,7 +21,7 @@ use crate::config::{Config, Setting, SettingSet};
 use crate::consensus::Cluster;
 use crate::model::QuorumStatus;
 use crate::storage::maintenance::RetentionStatus;
-use crate::types::{Lamport, LogIndex, Now, ServerId, Tick};
+use crate::types::{FeatureLevel, Lamport, LogIndex, Now, ServerId, Tick};
 
 /// What this server knows about itself, the cluster and its clients. The node keeps it up to date.
 #[derive(Clone, Debug)]
@@ -58,6 +59,8 @@ pub(super) struct View {
     pub first_lamport: Lamport,
     /// Whether commands wait for a group commit, and checkpoints for the end of a burst.
     pub is_batching: bool,
+    /// The level above which this server keeps the cluster from rising. It is below that of this program.
+    pub level_hold: Option<FeatureLevel>,
 }
 
 impl View {
@@ -84,6 +87,7 @@ impl View {
             halted: None,
             stopping: false,
             is_batching: false,
+            level_hold: None,
             first_lamport: Lamport(0),
         }
     }

@@ -34,6 +34,8 @@ pub(crate) const OBSOLETE_SINCE: u16 = 8;
 pub(crate) const PROVES_TO_OTHER_CLUSTER: u16 = 8;
 /// The first version in which servers send [`PeerMessage::Clock`].
 pub(crate) const COMPARES_CLOCKS: u16 = 8;
+/// The first version in which servers send [`PeerMessage::MaxLevel`].
+pub(crate) const ANNOUNCES_MAX_LEVEL: u16 = 9;
 /// The magic number that starts a handshake.
 pub const MAGIC: u32 = u32::from_le_bytes(*b"SYNP");
 /// Replaces [`MAGIC`] in the handshake of a file link.
@@ -131,6 +133,8 @@ pub enum PeerMessage {
     Clock(ClockMessage),
     /// A user of the sending server is typing. Requires version 8.
     Typing { room: RoomId, thread: Option<Seq>, user: Arc<str> },
+    /// The feature level at which the sender holds the cluster, if any. Sent on every link of version 9 or later.
+    MaxLevel(Option<FeatureLevel>),
 }
 
 /// What a server tells the others about its cluster-wide settings.
@@ -174,6 +178,7 @@ pub fn encode_message(message: &PeerMessage, out: &mut Vec<u8>) {
             | PeerMessage::File(_)
             | PeerMessage::Home(_)
             | PeerMessage::Health(_)
+            | PeerMessage::MaxLevel(_)
             | PeerMessage::Typing { .. }
             | PeerMessage::Presence { .. } => false,
         };

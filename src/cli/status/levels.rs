@@ -1,0 +1,66 @@
+//! Compares the feature levels of the servers: the progress of an upgrade, and servers that are too old for the log.
+
+use super::rows::{ServerRow, is_unreachable, names, online};
+use crate::cli::commands::render::sanitize;
+use crate::model::{LEVEL_HELD, Problem, Severity, StatusRow};
+
+/// Describes why the cluster's feature level is below that of its newest server. Returns `None` if no upgrade is in
+/// progress.
+pub(super) fn upgrade_progress(rows: &[ServerRow]) -> Option<String> {
+    let level = online(rows).map(|row| row.level).max()?;
+    let newest = online(rows).map(|row| row.supports).max()?;
+    let list = |select: &dyn Fn(Option<&StatusRow>) -> bool| {
+        Vec::from_iter(rows.iter().filter(|row| select(row.answer.as_ref())).map(|row| sanitize(&row.name))).join(", ")
+    };
+    if online(rows).any(|row| is_held(row) && row.supports == level) {
+        return Some(match list(&|row| row.is_some_and(|row| row.supports <= level && !is_held(row))).as_str() {
+            "" => format!("Feature level {level} is held"),
+            older => format!("Feature level {level} is held; still to upgrade: {older}"),
+        });
+    }
+    let older = list(&|row| row.is_some_and(|row| row.supports < newest && !is_held(row)));
+    let reason = match (older.as_str(), list(&|row| row.is_none()).as_str()) {
+        ("", _) if level >= newest => return None,
+        ("", "") => "the leader is about to raise it".to_string(),
+        ("", absent) if online(rows).all(|row| row.last_log == 0) => {
+            format!("a new cluster forms once all servers have started; waiting for {absent}")
+        }
+        ("", absent) => format!("not seen since the upgrade: {absent}"),
+        (older, _) => format!("still to upgrade: {older}"),
+    };
+    Some(format!("Feature level {level} of {newest}; {reason}"))
+}
+
+fn is_held(row: &StatusRow) -> bool {
+    row.health.has_problem(LEVEL_HELD)
+}
+
+/// Returns whether a server's program cannot apply the log. It halts before the entry that raises the level, so no server
+/// may report that level.
+pub(super) fn is_too_old(rows: &[ServerRow], row: &StatusRow) -> bool {
+    row.health.has_problem("halted") || (!is_held(row) && online(rows).any(|other| other.level > row.supports))
+}
+
+/// Returns how many of the running servers may be able to apply the log.
+pub(super) fn capable_servers(rows: &[ServerRow]) -> usize {
+    // Releases before 0.3.0 report a halt only as a repair.
+    let may_have_halted = |row: &StatusRow| row.health.quorum.is_none() && row.repairing && !row.serves;
+    online(rows).filter(|row| !is_too_old(rows, row) && !may_have_halted(row)).count()
+        + rows.iter().filter(|row| is_unreachable(rows, row)).count()
+}
+
+pub(super) fn problems(rows: &[ServerRow]) -> Vec<Problem> {
+    let remedy = "install the newest version that the cluster has run, and keep the data; see docs/upgrading.md";
+    let mut problems = Vec::new();
+    if capable_servers(rows) == 0 {
+        let cause = "no server can apply the log, so all writes fail";
+        problems.push(Problem::new("none_serving", Severity::Critical, [], cause, remedy));
+    }
+    let ids = Vec::from_iter(online(rows).filter(|row| is_too_old(rows, row)).map(|row| row.id));
+    if !ids.is_empty() {
+        let verb = if ids.len() > 1 { "are" } else { "is" };
+        let cause = format!("{} {verb} too old for the cluster's feature level", names(&ids, ", "));
+        problems.push(Problem::new("too_old", Severity::Warning, ids, cause, remedy));
+    }
+    problems
+}

@@ -1,0 +1,55 @@
+//! Tests of raising and holding the feature level.
+
+use super::*;
+use crate::model::{AccountRequest, AdminRequest, Severity};
+use crate::types::FeatureLevel;
+
+fn levels(servers: &Servers) -> Vec<u16> {
+    servers.nodes.values().map(|node| node.view.state.level().0).collect()
+}
+
+#[test]
+fn one_server_holds_the_level_and_every_server_names_the_hold() {
+    for held in 1..=3 {
+        let mut servers = Servers::new(3, 6);
+        servers.nodes.get_mut(&id(held)).unwrap().hold_level(FeatureLevel(7));
+        (2..=3).for_each(|n| servers.connect(n));
+        assert_eq!(levels(&servers), [7; 3]);
+        assert_eq!(servers.node(held).status_row(ANN).supports, FeatureLevel(7));
+        for at in 1..=3 {
+            let ask = AccountRequest::Administer(AdminRequest::ResetTime { force: true }).into();
+            servers.send(at, OPERATOR, Request::Account { id: 1, once: 1, ask });
+            let Response::Refused { code: ErrorCode::NotYet, text, .. } = servers.response() else {
+                panic!("accepted")
+            };
+            assert!(
+                text.contains("held at 7") && text.contains(&format!("SYNCNETD_MAX_LEVEL from server{held},")),
+                "{text}"
+            );
+        }
+    }
+}
+
+#[test]
+fn the_level_waits_for_a_member_that_may_have_been_downgraded() {
+    let mut servers = Servers::new(3, 8);
+    servers.link(3, 1, VERSIONS.1);
+    servers.run(500);
+    servers.kill(id(1));
+    servers.link(3, 2, VERSIONS.1);
+    servers.run(3_000);
+    assert_eq!(levels(&servers), [8; 2]);
+    assert!(servers.node(3).view.upgrade_needed_message(FeatureLevel(9)).contains("waits for server1"));
+    servers.change(3, MemberChange::Remove(vec![id(1)])).unwrap();
+    assert_eq!(levels(&servers), [VERSIONS.1; 2]);
+}
+
+#[test]
+fn a_late_hold_only_warns() {
+    let mut servers = Servers::new(3, VERSIONS.1);
+    servers.nodes.get_mut(&id(3)).unwrap().hold_level(FeatureLevel(8));
+    servers.connect(3);
+    let row = servers.node(3).status_row(ANN);
+    assert_eq!((row.level.0, row.supports.0, row.serves), (VERSIONS.1, VERSIONS.1, true));
+    assert!(row.problems().iter().any(|it| it.code == "level_hold_late" && it.severity == Severity::Warning));
+}

@@ -1,0 +1,111 @@
+//! Decides when the cluster's feature level may rise. A program's level equals its highest peer protocol version, so peers
+//! learn it from the link handshake. An operator can *hold* a server at a lower level, to keep the data readable for the
+//! previous release.
+//!
+//! A hold is announced in a message, not by a lower version in the handshake. So every server can tell a hold from an old
+//! program, and a hold that comes too late does not take a link below the level of the cluster.
+
+use super::View;
+use crate::model::{LEVEL_HELD, MAX_LEVEL_VARIABLE, Problem, Severity};
+use crate::types::{FeatureLevel, ServerId};
+
+/// What this server knows about the levels of a member.
+struct MemberLevel {
+    id: ServerId,
+    /// The level of its program. It is the lowest one until the member has connected.
+    program: FeatureLevel,
+    hold: Option<FeatureLevel>,
+    /// Whether both come from an open link. Without one, the member may have been downgraded since.
+    is_current: bool,
+}
+
+impl MemberLevel {
+    fn accepted(&self) -> FeatureLevel {
+        self.program.min(self.hold.unwrap_or(self.program))
+    }
+}
+
+impl View {
+    fn member_levels(&self) -> impl Iterator<Item = MemberLevel> {
+        self.config.servers.iter().map(|server| server.id).map(|id| {
+            if id == self.me {
+                return MemberLevel { id, program: FeatureLevel::SUPPORTED, hold: self.level_hold, is_current: true };
+            }
+            let hold = self.peers.holds.get(&id).copied();
+            MemberLevel {
+                id,
+                program: self.peers.levels.get(&id).copied().unwrap_or(FeatureLevel::RELEASED),
+                hold: hold.flatten(),
+                is_current: hold.is_some() && self.cluster.links().any(|link| link == id),
+            }
+        })
+    }
+
+    fn members_where(&self, select: impl Fn(&MemberLevel) -> bool) -> Vec<ServerId> {
+        self.member_levels().filter(select).map(|member| member.id).collect()
+    }
+
+    /// Returns the highest level that this server accepts. A hold cannot lower the level that is in effect.
+    pub fn accepted_level(&self) -> FeatureLevel {
+        self.level_hold.map_or(FeatureLevel::SUPPORTED, |hold| hold.max(self.state.level()))
+    }
+
+    /// Returns the highest level that all members accept.
+    pub fn common_level(&self) -> FeatureLevel {
+        self.member_levels().map(|member| member.accepted()).min().unwrap_or(self.accepted_level())
+    }
+
+    /// Returns the level to which this server must raise the cluster as its leader.
+    pub fn due_level(&self) -> Option<FeatureLevel> {
+        let may_rise = self.state.level() < self.accepted_level() && self.member_levels().all(|it| it.is_current);
+        may_rise.then(|| self.common_level()).filter(|level| *level > self.state.level())
+    }
+
+    /// Returns the servers that do not accept the level `needed`. The list can be empty even though the level is not
+    /// in effect yet, because this server may not have applied the entry that raises it.
+    pub fn servers_below(&self, needed: FeatureLevel) -> Vec<ServerId> {
+        self.members_where(|member| member.accepted() < needed)
+    }
+
+    /// Returns the error message for a client that requested a feature of this level.
+    pub fn upgrade_needed_message(&self, needed: FeatureLevel) -> String {
+        let held = names(&self.members_where(|member| member.hold.is_some_and(|hold| hold < needed)));
+        let older = names(&self.members_where(|member| member.program < needed));
+        let absent = names(&self.members_where(|member| !member.is_current));
+        if !held.is_empty() {
+            let level = self.state.level();
+            format!("this feature needs a higher feature level, but it is held at {level}: {}", release_hold(&held))
+        } else if !older.is_empty() {
+            format!("not all servers support this feature yet: upgrade {older}")
+        } else if !absent.is_empty() {
+            format!("the cluster is being upgraded, and waits for {absent} to connect")
+        } else {
+            "the cluster is being upgraded; try again in a moment".to_string()
+        }
+    }
+
+    /// Describes this server's hold.
+    pub fn hold_problem(&self) -> Option<Problem> {
+        let (hold, level) = (self.level_hold?, self.state.level());
+        // All servers with the same hold report the same problem, so that it is shown once.
+        let servers = self.members_where(|member| member.hold == Some(hold));
+        let held = names(&servers);
+        Some(if level > hold {
+            let cause =
+                format!("the hold of {held} at feature level {hold} came too late: the cluster has level {level}");
+            let remedy = format!("do not downgrade; remove {MAX_LEVEL_VARIABLE} from {held}, and restart each");
+            Problem::new("level_hold_late", Severity::Warning, servers, cause, remedy)
+        } else {
+            let cause = format!("the feature level is held at {hold}");
+            Problem::new(LEVEL_HELD, Severity::Note, servers, cause, release_hold(&held))
+        })
+    }
+}
+
+fn release_hold(held: &str) -> String {
+    format!("to finalize the upgrade, remove {MAX_LEVEL_VARIABLE} from {held}, and restart each")
+}
+
+fn names(servers: &[ServerId]) -> String {
+    Vec::from_iter(servers.iter().map(ServerId::as_str)).join(", ")
+}
