@@ -55,7 +55,7 @@ detect() {
         sed -n 's|.*"executable":"\([^"]*/'"$target"'-[0-9a-f]*\)".*|\1|p') ||
         { echo "$name: the build failed; see $log" >&2; return 1; }
     for seed in $known_seed $(seq "$search"); do
-        SYNCNET_MIX=$mix SYNCNET_SEED=$seed "$program" "$test" --exact >"$log" 2>&1 && continue
+        SYNCNET_MIX=$mix SYNCNET_SEED=$seed "$program" "$test" --exact --include-ignored >"$log" 2>&1 && continue
         failure=$(grep -m 1 "^$mix seed $seed failed" "$log" | cut -d ';' -f 1)
         grep -Eq "$(sed -n 's/^Expect: //p' "$file")" <<<"$failure" || continue
         printf '%s: %.160s\n' "$name" "$failure"

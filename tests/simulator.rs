@@ -10,11 +10,14 @@ mod sim;
 #[path = "../src/util/test_length.rs"]
 mod test_length;
 
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::path::Path;
 use std::time::Instant;
 
 use sim::clock::{Clock, NOMINAL_RATE};
 use sim::coverage_minimums::minimums;
-use sim::mixes::{FIRST_BATCHING_SEED, Mix};
+use sim::mixes::Mix;
 use sim::run::{Case, Failure, Summary, run_many};
 use sim::sabotage::Sabotage;
 use sim::shrink;
@@ -42,6 +45,7 @@ const FIXED_HEALTH: u64 = 100;
 const FIXED_INTEGRATIONS: u64 = 20;
 const FIXED_DELIVERY: u64 = 40;
 const FIXED_AGING: u64 = 40;
+const FIXED_LIBRARY: u64 = 20;
 const FIXED_ERASURE: u64 = 20;
 /// The number of seeds derived from the commit hash.
 const COMMIT_SEEDS: u64 = 5;
@@ -55,21 +59,21 @@ fn fail_with(failures: &[Failure]) -> ! {
     panic!("{} seeds failed:\n{}", failures.len(), lines.join("\n"));
 }
 
-/// Parses the regression seeds. A line of `seeds.txt` is `MIX SEED`, or just `SEED` for `Mix::Early`.
-fn regression_cases() -> Vec<Case> {
-    let mut cases = Vec::new();
-    for line in include_str!("sim/seeds.txt").lines() {
-        let mut words = line.split('#').next().unwrap_or_default().split_whitespace().rev();
-        if let Some(seed) = words.next() {
-            let mix = words.next().map_or(Some(Mix::Early), Mix::from_name);
-            let (mix, seed) = (mix.expect("a mix"), seed.parse().expect("a seed"));
-            // One seed can detect several bugs.
-            if !cases.iter().any(|case: &Case| (case.mix, case.seed) == (mix, seed)) {
-                cases.push(Case::new(mix, seed));
-            }
+/// Returns the cases for a range of seeds, and for the mix's regression seeds.
+fn with_regression_seeds(mix: Mix, seeds: Range<u64>) -> Vec<Case> {
+    let mut cases: BTreeMap<_, _> = seeds.map(|seed| (seed, Case::new(mix, seed))).collect();
+    for line in include_str!("sim/seeds.txt").lines().filter(|line| !line.starts_with('#')) {
+        let [name, seed, "#", proof @ ("reaches" | "detects"), what] = Vec::from_iter(line.splitn(5, ' '))[..] else {
+            panic!("seeds.txt: a seed must reach a mark or detect a reverted fix: {line}");
+        };
+        let patch = format!("{}/tests/sim/{name}/reverted_fixes/{what}.patch", env!("CARGO_MANIFEST_DIR"));
+        assert!(proof == "reaches" || Path::new(&patch).exists(), "seeds.txt: {patch} does not exist");
+        if Mix::from_name(name).expect("a mix") == mix {
+            let seed = seed.parse().expect("a seed");
+            cases.entry(seed).or_insert(Case::new(mix, seed)).required.extend((proof == "reaches").then_some(what));
         }
     }
-    cases
+    cases.into_values().collect()
 }
 
 /// Derives a few seeds from the commit hash. Returns an empty list outside a Git repository.
@@ -83,14 +87,14 @@ fn commit_seeds() -> Vec<u64> {
     let Some(first) = commit.get(..8).and_then(|head| u64::from_str_radix(head, 16).ok()) else {
         return Vec::new();
     };
-    (0..COMMIT_SEEDS).map(|n| FIRST_BATCHING_SEED + (first << 8) + n).collect()
+    (0..COMMIT_SEEDS).map(|n| (first << 8) + n).collect()
 }
 
-/// Runs `count` seeds of a mix and prints their coverage. Panics if a seed fails or coverage is too low.
-fn assert_seeds_pass(mix: Mix, from: u64, count: u64, threads: usize, failures_max: usize) {
-    let cases: Vec<Case> = (from..from + count).map(|seed| Case::new(mix, seed)).collect();
+/// Runs seeds of a mix and prints their coverage. Panics if a seed fails or coverage is too low.
+fn assert_cases_pass(mix: Mix, cases: &[Case], threads: usize, failures_max: usize) {
+    let count = cases.len() as u64;
     let started = Instant::now();
-    let Summary { coverage: counts, failures, cpu_seconds: core_seconds } = run_many(&cases, threads, failures_max);
+    let Summary { coverage: counts, failures, cpu_seconds: core_seconds } = run_many(cases, threads, failures_max);
     let real = started.elapsed().as_secs_f64();
     let seconds = counts.get("virtual milliseconds") as f64 / 1000.0;
     print!("{}", counts.lines());
@@ -111,12 +115,11 @@ fn assert_seeds_pass(mix: Mix, from: u64, count: u64, threads: usize, failures_m
     assert!(missing.is_empty(), "{count} seeds of the {} mix missed coverage minimums: {missing:#?}", mix.name());
 }
 
-/// Runs a mix's fixed seeds, and half as many with batching. A short run has a tenth of them, which is too few for
-/// coverage minimums.
+/// Runs a mix's fixed seeds and regression seeds. A short run has a tenth of the fixed seeds, which is too few for coverage
+/// minimums.
 fn assert_fixed_seeds_pass(mix: Mix, count: u64, failures_max: usize) {
     let count = if is_full() { count } else { scaled(count / 2) };
-    assert_seeds_pass(mix, 1, count, 1, failures_max);
-    assert_seeds_pass(mix, FIRST_BATCHING_SEED, count.div_ceil(2), 1, failures_max);
+    assert_cases_pass(mix, &with_regression_seeds(mix, 1..1 + count), 1, failures_max);
 }
 
 #[test]
@@ -185,10 +188,16 @@ fn fixed_integration_seeds_pass() {
 }
 
 #[test]
-fn regression_seeds_and_commit_seeds_pass() {
-    let drawn = if is_full() { commit_seeds() } else { Vec::new() };
-    let drawn = drawn.into_iter().flat_map(|seed| [Case::new(Mix::Standard, seed), Case::new(Mix::Swarm, seed)]);
-    let cases: Vec<Case> = regression_cases().into_iter().chain(drawn).collect();
+fn invariants_hold_without_batching() {
+    assert_fixed_seeds_pass(Mix::Library, FIXED_LIBRARY, 1);
+}
+
+#[test]
+#[ignore = "full tier: the seeds differ for each commit"]
+fn full_seeds_of_this_commit_pass() {
+    let cases =
+        commit_seeds().into_iter().flat_map(|seed| [Case::new(Mix::Standard, seed), Case::new(Mix::Swarm, seed)]);
+    let cases = Vec::from_iter(cases);
     let failures = run_many(&cases, 2, 3).failures;
     if !failures.is_empty() {
         fail_with(&failures);
@@ -287,8 +296,8 @@ fn server_reports_live_state_that_diverges_from_the_log() {
 }
 
 /// Returns the case specified by `SYNCNET_MIX`, `SYNCNET_SEED`, `SYNCNET_SABOTAGE` and `SYNCNET_FAULTS`.
-fn case_from_env() -> Option<Case> {
-    let seed = env_number("SYNCNET_SEED")?;
+fn case_from_env() -> Case {
+    let seed = env_number("SYNCNET_SEED").expect("SYNCNET_SEED: a number");
     let mix = std::env::var("SYNCNET_MIX").unwrap_or_else(|_| "swarm".to_string());
     let mut case = Case::new(Mix::from_name(&mix).expect("SYNCNET_MIX: the name of a mix"), seed);
     if let Ok(name) = std::env::var("SYNCNET_SABOTAGE") {
@@ -299,13 +308,14 @@ fn case_from_env() -> Option<Case> {
         let numbers = numbers.map(|number| number.parse().expect("SYNCNET_FAULTS: comma-separated fault numbers"));
         case.only = Some(numbers.collect());
     }
-    Some(case)
+    case
 }
 
 /// Runs the case specified in the environment, with a trace if `SYNCNET_TRACE` is set.
 #[test]
+#[ignore = "a failing seed prints its command"]
 fn replay() {
-    let Some(mut case) = case_from_env() else { return };
+    let mut case = case_from_env();
     case.trace = std::env::var_os("SYNCNET_TRACE").is_some();
     let outcome = case.run();
     print!("{}", outcome.coverage.lines());
@@ -316,32 +326,39 @@ fn replay() {
 
 /// Minimizes the faults of the case specified in the environment. Used by `scripts/simulate.sh --shrink`.
 #[test]
+#[ignore = "run scripts/simulate.sh --shrink"]
 fn shrink() {
-    if std::env::var_os("SYNCNET_SHRINK").is_none() {
-        return;
-    }
-    let Some(case) = case_from_env() else { return };
-    match shrink::shrink(&case) {
+    match shrink::shrink(&case_from_env()) {
         Some(shrunk) => println!("{}", shrunk.lines()),
         None => println!("this seed passes"),
     }
 }
 
-/// Runs `SYNCNET_SEEDS` seeds of `SYNCNET_MIX`, starting at `SYNCNET_FROM`, on `SYNCNET_JOBS` threads. Used by
-/// `scripts/simulate.sh`.
+/// Runs `SYNCNET_SEEDS` seeds of `SYNCNET_MIX`, starting at `SYNCNET_FROM`, on `SYNCNET_JOBS` threads. With `SYNCNET_REACH`,
+/// prints the first that reaches this coverage mark instead.
 #[test]
+#[ignore = "run scripts/simulate.sh"]
 fn many() {
-    let Some(count) = env_number("SYNCNET_SEEDS") else { return };
+    let count = env_number("SYNCNET_SEEDS").expect("SYNCNET_SEEDS: a number");
     let mixes = match std::env::var("SYNCNET_MIX").as_deref() {
         Ok("both") | Err(_) => vec![Mix::Standard, Mix::Swarm],
+        Ok("all") => Mix::ALL.to_vec(),
         Ok(name) => {
-            vec![Mix::from_name(name).expect("SYNCNET_MIX: the name of a mix, or both")]
+            vec![Mix::from_name(name).expect("SYNCNET_MIX: the name of a mix, both or all")]
         }
     };
     let from = env_number("SYNCNET_FROM").unwrap_or(1);
     let threads = env_number("SYNCNET_JOBS").unwrap_or(1) as usize;
     for mix in mixes {
-        assert_seeds_pass(mix, from, count, threads, 10);
+        let cases = Vec::from_iter((from..from + count).map(|seed| Case::new(mix, seed)));
+        match std::env::var("SYNCNET_REACH") {
+            Ok(name) => {
+                let found =
+                    cases.iter().find(|case| case.run().coverage.get(&name) > 0).expect("a seed that reaches it");
+                println!("{} {} # reaches {name}", mix.name(), found.seed);
+            }
+            Err(_) => assert_cases_pass(mix, &cases, threads, 10),
+        }
     }
 }
 

@@ -14,6 +14,8 @@ pub(super) struct Bursts {
     commands: u64,
     /// Whether the next checkpoint has another reason than the number of commands.
     pub is_urgent: bool,
+    /// Replaces [`limits::BURST_COMMANDS_MIN`], which a simulated workload does not reach.
+    pub commands_min: Option<u64>,
 }
 
 impl Bursts {
@@ -23,7 +25,7 @@ impl Bursts {
         }
         self.window.1 += count;
         self.commands += count;
-        if self.window.1 >= limits::BURST_COMMANDS_MIN {
+        if self.window.1 >= self.commands_min.unwrap_or(limits::BURST_COMMANDS_MIN) {
             self.end = self.window.0.after(limits::BURST_WINDOW);
         }
     }

@@ -65,6 +65,12 @@ impl Node {
         (self.view.is_batching, self.housekeeping.may_defer) = (true, true);
     }
 
+    /// Sets how many commands in a window count as a burst. `None` is the default.
+    #[cfg(feature = "internals")]
+    pub fn set_burst_threshold(&mut self, commands: Option<u64>) {
+        self.maintenance.bursts.commands_min = commands;
+    }
+
     /// Keeps the cluster from rising above a feature level. Must precede the first input.
     pub(crate) fn hold_level(&mut self, level: FeatureLevel) {
         self.view.level_hold = Some(level).filter(|level| *level < FeatureLevel::SUPPORTED);

@@ -18,6 +18,7 @@ use crate::storage::log::disk::Space;
 use crate::storage::log::{CORRUPTION_PREFIX, LinkResult, ReadRequest};
 use crate::storage::maintenance::{MaintenanceJob, MaintenanceReport, RetentionStatus};
 use crate::types::{Blob, ConnId, LogIndex, ServerId, Span, Tick};
+use crate::util::marks::mark;
 
 /// How long to wait before retrying a failed read. Other servers may have supplied the missing entries by then.
 const READ_RETRY_INTERVAL: Span = Span::from_ms(100);
@@ -160,6 +161,7 @@ impl Node {
         let is_postponed = self.view.is_batching
             && !matches!(log.retention, Retention::Size(_))
             && self.maintenance.bursts.postpones(self.view.now.tick, log.checkpoint_every);
+        mark("iterations with a postponed checkpoint", is_postponed && !self.maintenance.due.is_empty());
         if !self.maintenance.is_checkpointing
             && !is_postponed
             && let Some(DueCheckpoint { index, digest, .. }) = self.maintenance.due.pop_front()

@@ -3,7 +3,6 @@
 //! for the swarm and the mixes with files, whose seeds vary more).
 
 use super::mixes::Mix;
-use super::plan::SERVERS_REPAIR;
 
 /// Returns the minimum coverage counts for a number of seeds of a mix.
 pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
@@ -20,7 +19,7 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
     let rates = match mix {
         Mix::Standard => STANDARD,
         Mix::Swarm => SWARM,
-        Mix::Early => &[],
+        Mix::Library => &[],
         Mix::Authorization => AUTHORIZATION,
         Mix::Alerts => ALERTS,
         Mix::Membership => MEMBERSHIP,
@@ -38,8 +37,7 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
         ],
         Mix::Erasure => &[("erasures and their dry runs", 6_000)],
     };
-    let repairs = if SERVERS_REPAIR
-        && !has_files
+    let repairs = if !has_files
         && !matches!(mix, Mix::Authorization | Mix::Alerts | Mix::Homes | Mix::Health | Mix::Aging | Mix::Delivery)
     {
         REPAIRS
@@ -85,6 +83,8 @@ const STANDARD: &[(&str, u64)] = &[
     ("interrupted admissions", 240),
     ("batches torn at their first page", 95),
     ("command bursts split", 50),
+    ("iterations with a postponed checkpoint", 100_000),
+    ("starts with a held level", 200),
     ("settings changes", 220),
     ("client connections reset", 250),
     ("client operations", 370_000),

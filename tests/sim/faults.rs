@@ -64,18 +64,16 @@ impl World {
             return;
         }
         let number = self.injected.iter().filter(|injected| injected.number < FIRST_SEQUENCE_NUMBER).count();
-        if self.plan.independent_faults {
-            self.fault_rng = Rng::new(mix(self.plan.seed ^ FAULT_SALT).wrapping_add(number as u64)).child();
-        }
+        self.fault_rng = Rng::new(mix(self.plan.seed ^ FAULT_SALT).wrapping_add(number as u64)).child();
         let interval = self.plan.fault_interval;
-        let interval = interval.draw(self.fault_rng());
+        let interval = interval.draw(&mut self.fault_rng);
         self.schedule_after(interval, SimEvent::Fault);
         let faults = std::mem::take(&mut self.plan.faults);
-        let fault = self.fault_rng().pick(&faults).copied();
+        let fault = self.fault_rng.pick(&faults).copied();
         self.plan.faults = faults;
         let Some(fault) = fault else { return };
         let span = self.plan.fault_span;
-        let span = span.draw(self.fault_rng());
+        let span = span.draw(&mut self.fault_rng);
         let at = self.pick_target();
         self.record_fault(number, fault, at, span);
         if self.only.as_ref().is_some_and(|only| !only.contains(&number)) {
@@ -91,20 +89,15 @@ impl World {
         self.injected.push(InjectedFault { number, when, fault, at, span });
     }
 
-    /// Returns the RNG for faults.
-    pub(super) fn fault_rng(&mut self) -> &mut Rng {
-        if self.plan.independent_faults { &mut self.fault_rng } else { &mut self.rng }
-    }
-
     fn pick_target(&mut self) -> usize {
         // Bias faults toward the leader.
-        if self.fault_rng().chance(40)
+        if self.fault_rng.chance(40)
             && let Some(&leader) = self.leaders().last()
         {
             return leader;
         }
         let machines = self.in_service();
-        *self.fault_rng().pick(&machines).expect("a machine in service")
+        *self.fault_rng.pick(&machines).expect("a machine in service")
     }
 
     pub(super) fn inject(&mut self, number: usize, fault: Fault, at: usize, span: Span) {
@@ -118,7 +111,7 @@ impl World {
             )
         });
         let clients = self.clients.len().max(1) as u64;
-        let client = self.fault_rng().below(clients) as usize;
+        let client = self.fault_rng.below(clients) as usize;
         match fault {
             Fault::Kill => {
                 self.kill(at);
@@ -136,7 +129,7 @@ impl World {
                     } else {
                         self.kill(at)
                     }
-                    let after = Span(self.fault_rng().between(1, span.0.max(1)));
+                    let after = Span(self.fault_rng.between(1, span.0.max(1)));
                     self.schedule_after(after, SimEvent::Heal(Healing::Start(at)));
                 }
             }
@@ -170,7 +163,7 @@ impl World {
             }
             Fault::SlowDisk => {
                 self.coverage.increment("slow disks");
-                self.servers[at].disk_factor = self.fault_rng().between(5, 50);
+                self.servers[at].disk_factor = self.fault_rng.between(5, 50);
                 self.schedule_after(span, SimEvent::Heal(Healing::Disk(at)));
             }
             Fault::HungDisk => {
@@ -202,7 +195,7 @@ impl World {
             }
             Fault::JumpClock => {
                 self.coverage.increment("wall clocks that jumped");
-                let skew_ms = self.fault_rng().between(0, 7_200_000) as i64 - 3_600_000;
+                let skew_ms = self.fault_rng.between(0, 7_200_000) as i64 - 3_600_000;
                 self.set_wall_clock(at, skew_ms);
                 if self.is_log_time_in_future() {
                     self.reset_time(at);
@@ -216,7 +209,7 @@ impl World {
         let (before, after): (Vec<_>, Vec<_>) =
             self.in_service().into_iter().filter(|&other| other != at).partition(|&other| other < at);
         let others = [after, before].concat();
-        if others.is_empty() { at } else { *self.fault_rng().pick(&others).expect("another machine") }
+        if others.is_empty() { at } else { *self.fault_rng.pick(&others).expect("another machine") }
     }
 
     fn partition(&mut self, fault: Fault, at: usize, span: Span) {
@@ -228,7 +221,7 @@ impl World {
         let mut cuts = Vec::new();
         match fault {
             Fault::Split => {
-                let side: Vec<bool> = (0..count).map(|_| self.fault_rng().chance(50)).collect();
+                let side: Vec<bool> = (0..count).map(|_| self.fault_rng.chance(50)).collect();
                 for a in 0..count {
                     cuts.extend((0..count).filter(|&b| side[a] != side[b]).map(|b| (a, b)));
                 }
@@ -240,8 +233,8 @@ impl World {
             }
             Fault::OneWay => {
                 let to: Vec<usize> =
-                    if self.fault_rng().chance(50) { vec![other] } else { (0..count).filter(|&b| b != at).collect() };
-                let outward = self.fault_rng().chance(50);
+                    if self.fault_rng.chance(50) { vec![other] } else { (0..count).filter(|&b| b != at).collect() };
+                let outward = self.fault_rng.chance(50);
                 cuts.extend(to.into_iter().map(|b| if outward { (at, b) } else { (b, at) }));
                 self.coverage.increment("one-way partitions");
             }
@@ -250,11 +243,9 @@ impl World {
                 self.coverage.increment("partial partitions");
             }
         }
-        let (links, datagrams) = *self
-            .fault_rng()
-            .pick(&[(true, true), (true, true), (true, false), (false, true)])
-            .unwrap_or(&(true, true));
-        let resets = links && self.fault_rng().chance(30);
+        let (links, datagrams) =
+            *self.fault_rng.pick(&[(true, true), (true, true), (true, false), (false, true)]).unwrap_or(&(true, true));
+        let resets = links && self.fault_rng.chance(30);
         for &(from, to) in &cuts {
             if resets {
                 self.reset_link(from, to);

@@ -3,7 +3,7 @@
 //! - `Standard` is the typical deployment: three servers, default timeouts, a minute of messages, and a fault every
 //!   five seconds.
 //! - `Swarm` varies everything: one to seven servers, other timeouts, small limits and frequent faults.
-//! - `Early` is the original swarm, kept so that the entries of `seeds.txt` without a mix name still reproduce.
+//! - `Library` is the swarm without the batching of `syncnetd`, as a program that uses the library runs a node.
 //! - `Authorization` checks requests of many principals against a reference model.
 //! - `Alerts` checks open alerts, escalations and inboxes against reference models.
 //! - `Membership` adds, replaces and removes servers under the workload and faults of the standard mix.
@@ -23,15 +23,12 @@ use syncnet::model::{AuthMode, RoomOrdering};
 use syncnet::types::Span;
 use syncnet::util::rng::Rng;
 
-use super::plan::{CORRUPTION_FAULTS, Delay, FAULTS, Fault, MORE_FAULTS, Plan, SERVERS_REPAIR, config};
+use super::plan::{CORRUPTION_FAULTS, Delay, FAULTS, Fault, MORE_FAULTS, Plan, config};
 
 /// The duration of the workload and of fault injection in the standard mix.
 pub const STANDARD_SPAN: Span = Span::from_ms(60_000);
 /// The time between faults in the standard mix, in microseconds.
 const STANDARD_FAULT_EVERY: u64 = 5_000_000;
-/// From this seed on, servers use group commit and defer their housekeeping, as `syncnetd` does. Lower seeds run the node as
-/// the library creates it, and keep the timing that makes the regression seeds find their bugs.
-pub const FIRST_BATCHING_SEED: u64 = 1_000_000_000_000;
 
 /// The minimum number of client operations per seed in the standard mix.
 pub const STANDARD_OPERATIONS_MIN: u64 = 500;
@@ -41,7 +38,7 @@ pub const STANDARD_OPERATIONS_MIN: u64 = 500;
 pub enum Mix {
     Standard,
     Swarm,
-    Early,
+    Library,
     Authorization,
     Alerts,
     Membership,
@@ -59,7 +56,7 @@ impl Mix {
     pub const ALL: [Mix; 14] = [
         Mix::Standard,
         Mix::Swarm,
-        Mix::Early,
+        Mix::Library,
         Mix::Authorization,
         Mix::Alerts,
         Mix::Membership,
@@ -77,7 +74,7 @@ impl Mix {
         match self {
             Mix::Standard => "standard",
             Mix::Swarm => "swarm",
-            Mix::Early => "early",
+            Mix::Library => "library",
             Mix::Authorization => "authorization",
             Mix::Alerts => "alerts",
             Mix::Membership => "membership",
@@ -98,10 +95,10 @@ impl Mix {
 
     /// Generates the plan for a seed.
     pub fn draw(self, seed: u64) -> Plan {
-        match self {
+        let mut plan = match self {
             Mix::Standard => maybe_require_login(standard(seed)),
-            Mix::Swarm => maybe_require_login(extend_swarm(Plan::draw(seed))),
-            Mix::Early => Plan::draw(seed),
+            Mix::Swarm => maybe_require_login(swarm(seed)),
+            Mix::Library => Plan { is_batching: false, ..Mix::Swarm.draw(seed) },
             Mix::Authorization => authorization(seed),
             Mix::Alerts => alerts(seed),
             Mix::Membership => maybe_require_login(membership(seed)),
@@ -113,7 +110,14 @@ impl Mix {
             Mix::Aging => aging(seed),
             Mix::Delivery => delivery(seed),
             Mix::Integrations => Plan { has_bots: true, has_files: seed.is_multiple_of(3), ..authorization(seed) },
+        };
+        let mut rng = Rng::new(seed ^ 0xB025_7ED0);
+        plan.burst_threshold = rng.chance(40).then(|| rng.between(1, 4));
+        // A hold ends with the membership of its server.
+        if rng.chance(25) && !plan.changes_members() {
+            plan.held_incarnations = *rng.pick(&[2, 4, u64::MAX]).expect("three");
         }
+        plan
     }
 }
 
@@ -265,9 +269,9 @@ fn files(seed: u64) -> Plan {
 fn homes(seed: u64) -> Plan {
     let mut rng = Rng::new(seed ^ 0x40E5_91A9);
     let mut plan = match seed % 8 {
-        0 => files(seed / 8 + seed / FIRST_BATCHING_SEED * FIRST_BATCHING_SEED),
+        0 => files(seed / 8),
         1 | 2 => membership(seed),
-        3 | 4 => extend_swarm(Plan::draw(seed)),
+        3 | 4 => swarm(seed),
         _ => Plan { fault_interval: Delay::new(200_000, 4_000_000), ..standard(seed) },
     };
     let config = Arc::make_mut(&mut plan.config);
@@ -314,11 +318,10 @@ fn maybe_require_login(mut plan: Plan) -> Plan {
     plan
 }
 
-/// Extends a `Mix::Early` plan with features that were added later. Separate RNGs keep the original draws unchanged.
-fn extend_swarm(mut plan: Plan) -> Plan {
+/// Generates a plan for the swarm.
+fn swarm(seed: u64) -> Plan {
+    let mut plan = Plan::draw(seed);
     let mut rng = Rng::new(plan.seed ^ 0x71DE_5EED);
-    plan.independent_faults = true;
-    let seed = plan.seed;
     small_storage(&mut plan, seed);
     if plan.servers() == 5 && rng.chance(40) {
         let mut rings: Vec<u16> = (0..7).collect();
@@ -342,11 +345,9 @@ fn extend_swarm(mut plan: Plan) -> Plan {
         plan.workload.keyed = 50;
         plan.fault_interval = Delay::new(1_000_000, 10_000_000);
     }
-    if SERVERS_REPAIR {
-        for fault in CORRUPTION_FAULTS {
-            let weight = *rng.pick(&[0, 1, 3]).expect("three");
-            plan.faults.extend(std::iter::repeat_n(fault, weight));
-        }
+    for fault in CORRUPTION_FAULTS {
+        let weight = *rng.pick(&[0, 1, 3]).expect("three");
+        plan.faults.extend(std::iter::repeat_n(fault, weight));
     }
     plan
 }
@@ -438,10 +439,7 @@ fn standard(seed: u64) -> Plan {
     if rng.chance(40) {
         use_short_expiry(&mut plan, &mut rng);
     }
-    if SERVERS_REPAIR {
-        plan.faults.extend(CORRUPTION_FAULTS);
-    }
-    plan.independent_faults = true;
+    plan.faults.extend(CORRUPTION_FAULTS);
     plan.standard = true;
     plan.fault_interval = Delay::new(STANDARD_FAULT_EVERY, STANDARD_FAULT_EVERY);
     plan.fault_span = Delay::new(50_000, *rng.pick(&[1_000_000, 3_000_000, 6_000_000]).expect("three"));

@@ -23,48 +23,45 @@
 //! ```text
 //! scripts/simulate.sh --mix standard --seeds 10000          # run on all cores and print a summary
 //! scripts/simulate.sh --shrink 7 --mix standard             # minimize the faults of a failing seed
-//! SYNCNET_MIX=standard SYNCNET_SEED=7 SYNCNET_TRACE=1 cargo test --release --test simulator replay -- --exact --nocapture
+//! SYNCNET_MIX=standard SYNCNET_SEED=7 SYNCNET_TRACE=1 cargo test --test simulator replay -- --exact --ignored --nocapture
 //! ```
 //!
-//! With `SYNCNET_FAULTS=3,7`, a replay injects only those two faults. Each fault, and each feature added to a mix, uses
-//! its own RNG (`Rng::new(seed ^ CONSTANT)`), so that existing seeds change as little as possible. Seeds that failed in
-//! the past are kept in `seeds.txt`.
+//! With `SYNCNET_FAULTS=3,7`, a replay injects only those two faults. Each fault has its own RNG, so that omitting
+//! one does not change the others. `seeds.txt` has the regression seeds.
 //!
 //! # Mutation testing
 //!
-//! Each bug below was introduced separately, and seeds 1 to 80 of the standard mix were run (all of them pass on
-//! correct code). The table shows the lowest failing seed that the run reported before it stopped. `durability` detects
+//! Each bug below was introduced separately, and detected within 80 seeds of the standard mix. `durability` detects
 //! the storage bugs directly on the disk, before they have any effect; the first storage bug also requires `triggers`.
 //!
 //! `quorums` and `sequences` run their checks after every step. They detect the bugs in membership, log holes
-//! (unreadable entries), commit counting, sequence numbers and reads, in situations that `fault_sequences` creates. For
-//! these bugs, the table shows the lowest failing seed.
+//! (unreadable entries), commit counting, sequence numbers and reads, in situations that `fault_sequences` creates.
 //!
 //! | bug | location | detected by |
 //! |---|---|---|
-//! | a vote is granted before it is durable | `consensus::election::votes`, `send_pending_vote` | seed 1: a server forgot its vote |
-//! | the previous entry's term is not compared | `consensus::replication::follower`, `accept_entries` | seed 35: the chain checksum differs |
-//! | neither that term nor the chain checksum is compared | same | seed 35: an entry is committed with two terms |
-//! | received entries are reported as durable | `consensus::replication::follower`, `flush_response` | seed 1: an entry that was durable is lost |
-//! | corruption in synced data is treated as a torn write | `storage::log::recovery::walk`, `was_synced` | seed 20: a server lacks an entry |
-//! | one segment too many is removed | `storage::log::segment_removal` | seed 3: a reported gap includes retained events |
-//! | a session forgets outcomes that aren't acknowledged | `chat::sessions` | seed 5: a client waits forever |
-//! | pending events of a checkpoint are dropped | `storage::maintenance::open` | seed 1: a panic, events out of order |
-//! | an entry of an older term is committed by counting | `consensus::replication::leader`, `advance_commit` | seed 1: a leader counts an entry of an earlier term |
-//! | recovery does not truncate the log at an overwriting entry | `storage::log::writer::group_tail`, `push_position` | seed 17: the recovered log is inconsistent |
-//! | data after the last seal is not rewritten | `storage::log::recovery`, `make_durable` | seed 23: recovered data is not synced |
-//! | the truncated tail is not zeroed | same | seed 4: a segment has data after its end |
-//! | the error of a sync is ignored | `storage::log::writer`, `sync_file` | seed 1: the server keeps running after a failed sync |
+//! | a vote is granted before it is durable | `consensus::election::votes`, `send_pending_vote` | a server forgot its vote |
+//! | the previous entry's term is not compared | `consensus::replication::follower`, `accept_entries` | the chain checksum differs |
+//! | neither that term nor the chain checksum is compared | same | an entry is committed with two terms |
+//! | received entries are reported as durable | `consensus::replication::follower`, `flush_response` | an entry that was durable is lost |
+//! | corruption in synced data is treated as a torn write | `storage::log::recovery::walk`, `was_synced` | a server lacks an entry |
+//! | one segment too many is removed | `storage::log::segment_removal` | a reported gap includes retained events |
+//! | a session forgets outcomes that aren't acknowledged | `chat::sessions` | a client waits forever |
+//! | pending events of a checkpoint are dropped | `storage::maintenance::open` | a panic, events out of order |
+//! | an entry of an older term is committed by counting | `consensus::replication::leader`, `advance_commit` | a leader counts an entry of an earlier term |
+//! | recovery does not truncate the log at an overwriting entry | `storage::log::writer::group_tail`, `push_position` | the recovered log is inconsistent |
+//! | data after the last seal is not rewritten | `storage::log::recovery`, `make_durable` | recovered data is not synced |
+//! | the truncated tail is not zeroed | same | a segment has data after its end |
+//! | the error of a sync is ignored | `storage::log::writer`, `sync_file` | the server keeps running after a failed sync |
 //! | a checkpoint's digest isn't compared | `storage::maintenance::build` | the `OtherStates` sabotage: no server reports the mismatch |
-//! | a trim doesn't wait until a majority agrees | `storage::maintenance::worker` | seed 9: entries are removed before a majority announces their digest |
-//! | a hole counts as durable | `consensus::replication::repair`, `durable` | seed 4: a server acknowledges an unreadable entry |
-//! | a server with holes becomes a candidate | `consensus::election::nomination`, `may_campaign` | seed 4: a candidate has an unreadable entry |
-//! | a vote from a non-member data directory counts | `consensus::election::votes`, `on_vote_response` | seed 5: a leader without a majority's votes |
-//! | the replaced directory counts while an admission is pending | `consensus::membership::roster`, `counts_toward_quorum` | seed 5: a leader without a majority's votes |
-//! | an admission counts before it is committed | `consensus::membership::roster`, `active` and `counts_toward_quorum` | seed 2: a commit that a majority doesn't hold |
-//! | sequence numbers are not checked | `chat::state::commands` | seed 1: an out-of-sequence command produces an event |
-//! | a read is served without a quorum round | `consensus::replication::read_index`, `flush_read_requests` | seed 1: a read misses an acknowledged message |
-//! | events of trimmed entries are served after a restart | `storage::maintenance::open` | seed 5: a trimmed event is read at startup |
+//! | a trim doesn't wait until a majority agrees | `storage::maintenance::worker` | entries are removed before a majority announces their digest |
+//! | a hole counts as durable | `consensus::replication::repair`, `durable` | a server acknowledges an unreadable entry |
+//! | a server with holes becomes a candidate | `consensus::election::nomination`, `may_campaign` | a candidate has an unreadable entry |
+//! | a vote from a non-member data directory counts | `consensus::election::votes`, `on_vote_response` | a leader without a majority's votes |
+//! | the replaced directory counts while an admission is pending | `consensus::membership::roster`, `counts_toward_quorum` | a leader without a majority's votes |
+//! | an admission counts before it is committed | `consensus::membership::roster`, `active` and `counts_toward_quorum` | a commit that a majority doesn't hold |
+//! | sequence numbers are not checked | `chat::state::commands` | an out-of-sequence command produces an event |
+//! | a read is served without a quorum round | `consensus::replication::read_index`, `flush_read_requests` | a read misses an acknowledged message |
+//! | events of trimmed entries are served after a restart | `storage::maintenance::open` | a trimmed event is read at startup |
 
 // Two test binaries share this module, and each uses only part of it.
 #![allow(dead_code)]

@@ -24,7 +24,7 @@ impl World {
         match fault {
             Fault::SkewedClock => {
                 self.coverage.increment("drifting clocks");
-                let rate = self.fault_rng().between(NOMINAL_RATE / 2, NOMINAL_RATE * 2);
+                let rate = self.fault_rng.between(NOMINAL_RATE / 2, NOMINAL_RATE * 2);
                 let now = self.now;
                 self.servers[at].clock.set_rate(rate, now);
                 self.wake_server(at);
@@ -33,13 +33,13 @@ impl World {
             Fault::OldDatagrams => self.replay_old_datagrams(),
             Fault::Jitter => {
                 self.coverage.increment("jitter periods");
-                self.net.jitter = self.fault_rng().between(2, 100);
+                self.net.jitter = self.fault_rng.between(2, 100);
                 self.schedule_after(span, SimEvent::Heal(Healing::Jitter));
             }
             Fault::OtherConfig => {
                 self.coverage.increment("restarts with another configuration");
                 let Some(file) = self.servers[at].file.clone() else { return };
-                let config = other_config(&file, self.fault_rng());
+                let config = other_config(&file, &mut self.fault_rng);
                 self.other_configs = true;
                 self.kill(at);
                 self.servers[at].config = Some(Arc::new(config));
@@ -48,7 +48,7 @@ impl World {
             }
             Fault::NoSpace => {
                 self.coverage.increment("full disks");
-                let left = self.fault_rng().below(64 * 1024);
+                let left = self.fault_rng.below(64 * 1024);
                 let disk = &self.servers[at].disk.disk;
                 disk.set_space(Some(disk.used() + left));
                 self.schedule_after(span, SimEvent::Heal(Healing::Space(at)));
@@ -60,7 +60,7 @@ impl World {
                 self.schedule_after(span, SimEvent::Heal(Healing::Start(at)));
             }
             Fault::HangClient if !self.clients.is_empty() => {
-                let disconnected = self.fault_rng().chance(50);
+                let disconnected = self.fault_rng.chance(50);
                 self.hang_client(client, disconnected);
                 // Long enough for an idle user's name or session to expire.
                 self.schedule_after(span.times(3), SimEvent::Heal(Healing::HungClient(client)));
@@ -88,7 +88,7 @@ impl World {
     /// Keeps a sample of sent datagrams for replay.
     pub(super) fn sample_datagram(&mut self, from: usize, bytes: &[u8]) {
         self.net.sent += 1;
-        if !self.plan.independent_faults || !self.net.sent.is_multiple_of(16) {
+        if !self.net.sent.is_multiple_of(16) {
             return;
         }
         let slot = (self.net.sent / 16) as usize % OLD_DATAGRAMS_MAX;
@@ -100,11 +100,11 @@ impl World {
 
     fn replay_old_datagrams(&mut self) {
         let count = self.servers.len();
-        for _ in 0..self.fault_rng().between(1, 50) {
+        for _ in 0..self.fault_rng.between(1, 50) {
             let old = self.net.old.len() as u64;
-            let which = self.fault_rng().below(old) as usize;
-            let to = self.fault_rng().below(count as u64) as usize;
-            let after = Span(self.fault_rng().below(1_000_000));
+            let which = self.fault_rng.below(old) as usize;
+            let to = self.fault_rng.below(count as u64) as usize;
+            let after = Span(self.fault_rng.below(1_000_000));
             if let Some((from, bytes)) = self.net.old.get(which).cloned()
                 && from != to
             {
@@ -168,15 +168,15 @@ impl World {
             let names = disk.list(dir).unwrap_or_default();
             files.extend(names.into_iter().map(|name| format!("{dir}/{name}")));
         }
-        let Some(name) = self.fault_rng().pick(&files).cloned() else {
+        let Some(name) = self.fault_rng.pick(&files).cloned() else {
             return;
         };
         // Target only the used part of the file. Records start with a nonzero byte, and a flip in the unused tail has
         // no effect.
         let contents = disk.contents(&name).unwrap_or_default();
         let used = contents.iter().rposition(|&byte| byte != 0).map_or(0, |last| last + 1);
-        let offset = self.fault_rng().below(used as u64);
-        let bit = self.fault_rng().below(8) as u32;
+        let offset = self.fault_rng.below(used as u64);
+        let bit = self.fault_rng.below(8) as u32;
         // A file that is still being written is read from the page cache, not from the disk.
         let is_written = match name.rsplit_once('.') {
             Some((stem, "seg" | "idx")) => !files.contains(&format!("{stem}.idx")),
@@ -216,7 +216,7 @@ impl World {
         if !self.others_hold_everything(at) {
             return;
         }
-        let directory = DirectoryId(self.fault_rng().draw() | 1);
+        let directory = DirectoryId(self.fault_rng.draw() | 1);
         self.lose_disk_for(at, directory, span);
     }
 

@@ -181,10 +181,8 @@ impl World {
     /// Handles a process start. The server dials the peers with a higher ring position. The other peers dial it once
     /// they discover it.
     pub fn net_started(&mut self, at: usize) {
-        if self.plan.independent_faults {
-            // A new process has an empty replay window.
-            self.net.seen.retain(|seen| seen.0 != at);
-        }
+        // A new process has an empty replay window.
+        self.net.seen.retain(|seen| seen.0 != at);
         for other in 0..self.servers.len() {
             if other != at {
                 self.net.dialing.remove(&(at, other));

@@ -9,11 +9,14 @@ use syncnet::config::{
 };
 use syncnet::limits;
 use syncnet::model::AuthMode;
-use syncnet::types::{RingPosition, ServerId, Span, Tick};
+use syncnet::types::{FeatureLevel, RingPosition, ServerId, Span, Tick};
 use syncnet::util::rng::Rng;
 
 /// The peer port of a server that has never moved.
 pub const PEER_PORT: u16 = 8030;
+
+/// The feature level of the previous release.
+pub const HELD_LEVEL: FeatureLevel = FeatureLevel(8);
 
 /// A range of microseconds from which delays are drawn.
 #[derive(Clone, Copy, Debug)]
@@ -92,7 +95,7 @@ pub enum Fault {
     MissedChanges,
 }
 
-/// Faults that `Mix::Early` does not include.
+/// The faults that `more_faults` injects.
 pub const MORE_FAULTS: [Fault; 7] = [
     Fault::SkewedClock,
     Fault::OldDatagrams,
@@ -105,8 +108,6 @@ pub const MORE_FAULTS: [Fault; 7] = [
 
 /// Faults that a server survives only by repairing itself from its peers.
 pub const CORRUPTION_FAULTS: [Fault; 2] = [Fault::FlippedBit, Fault::LostDisk];
-/// Whether servers repair themselves. If false, disks are never corrupted or lost.
-pub const SERVERS_REPAIR: bool = true;
 
 pub const FAULTS: [Fault; 19] = [
     Fault::Kill,
@@ -174,6 +175,12 @@ pub struct Plan {
     pub moves_rooms: bool,
     /// A retention age that enters the files after the fault period, which is then repeated.
     pub late_retention: Option<Span>,
+    /// Whether the servers use group commit, and defer housekeeping and checkpoints, as `syncnetd` does.
+    pub is_batching: bool,
+    /// How many commands in a window postpone a checkpoint, if that is reduced.
+    pub burst_threshold: Option<u64>,
+    /// The first server holds [`HELD_LEVEL`] up to this incarnation. Each start and each exit counts as one.
+    pub held_incarnations: u64,
     /// The latency between servers.
     pub link: Delay,
     pub datagram: Delay,
@@ -195,8 +202,6 @@ pub struct Plan {
     pub workload: WorkloadPlan,
     /// The enabled faults. A fault that is listed several times is picked more often.
     pub faults: Vec<Fault>,
-    /// Whether each fault has its own RNG, so that omitting one does not change the others.
-    pub independent_faults: bool,
     /// Whether the names and sessions of idle users can expire during the run.
     pub short_expiry: bool,
     /// Whether this is the standard mix.
@@ -294,6 +299,9 @@ impl Plan {
             table_entries: None,
             moves_rooms: false,
             late_retention: None,
+            is_batching: true,
+            burst_threshold: None,
+            held_incarnations: 0,
             link: Delay::new(200, 300),
             datagram: Delay::new(200, 300),
             loss: 0,
@@ -321,7 +329,6 @@ impl Plan {
                 window: 64 * 1024,
             },
             faults: Vec::new(),
-            independent_faults: false,
             short_expiry: false,
             standard: false,
             fault_interval: Delay::new(1_000_000, 1_000_000),
@@ -330,7 +337,7 @@ impl Plan {
         }
     }
 
-    /// Generates the `Mix::Early` plan for a seed.
+    /// Draws the cluster, the network, the workload and the basic faults of the swarm.
     pub fn draw(seed: u64) -> Plan {
         let mut rng = Rng::new(seed);
         let servers = match rng.below(10) {
@@ -363,21 +370,11 @@ impl Plan {
             timing.failure_timeout = timing.failure_timeout.times(slower);
             timing.election_timeout = timing.election_timeout.times(slower);
         }
-        // Use a separate RNG so that the seed's other draws do not change.
-        let segments = [32 * 1024, 128 * 1024, limits::SEGMENT_BYTES_MIN];
-        config.log.segment_size = *Rng::new(seed ^ 0xD15C).pick(&segments).expect("three");
         let quick = rng.between(50, 500);
         let slow_disk = *rng.pick(&[300, 2_000, 10_000]).expect("three");
         let mut plan = Plan {
             seed,
             config: Arc::new(config),
-            spares: 0,
-            replaces_founders: false,
-            has_files: false,
-            has_bots: false,
-            table_entries: None,
-            moves_rooms: false,
-            late_retention: None,
             link: Delay { low: quick, high: quick * rng.between(1, 20), slow: rng.below(4) },
             datagram: Delay { low: quick, high: quick * rng.between(1, 40), slow: rng.below(4) },
             loss: if rng.chance(50) { rng.between(0, 30) } else { 0 },
@@ -405,12 +402,12 @@ impl Plan {
                 window: *rng.pick(&[600, 8_192, 65_536]).expect("three"),
             },
             faults: Vec::new(),
-            independent_faults: false,
             short_expiry: false,
             standard: false,
             fault_interval: Delay::new(50_000, *rng.pick(&[300_000, 1_500_000, 4_000_000]).expect("three")),
             fault_span: Delay::new(20_000, *rng.pick(&[600_000, 2_500_000, 6_000_000]).expect("three")),
             fault_period: Span::from_ms(rng.between(4_000, 14_000)),
+            ..Plan::fault_free(servers)
         };
         for fault in FAULTS {
             // The weight is often zero, because runs without a given fault are as valuable as runs in which it is

@@ -55,6 +55,8 @@ pub struct Case {
     /// If set, only the faults with these numbers are injected.
     pub only: Option<BTreeSet<usize>>,
     pub trace: bool,
+    /// The coverage marks and counters that the run must reach.
+    pub required: Vec<&'static str>,
 }
 
 /// The result of a run.
@@ -66,7 +68,7 @@ pub struct Outcome {
 
 impl Case {
     pub fn new(mix: Mix, seed: u64) -> Case {
-        Case { mix, seed, sabotage: None, only: None, trace: false }
+        Case { mix, seed, sabotage: None, only: None, trace: false, required: Vec::new() }
     }
 
     pub fn sabotaged(self, sabotage: Sabotage) -> Case {
@@ -86,15 +88,22 @@ impl Case {
             Mix::Delivery => super::delivery::run,
             Mix::Aging => super::aging::run,
             Mix::Health => super::health::run,
-            Mix::Standard | Mix::Swarm | Mix::Early | Mix::Membership | Mix::Files | Mix::Homes | Mix::Erasure => {
+            Mix::Standard | Mix::Swarm | Mix::Library | Mix::Membership | Mix::Files | Mix::Homes | Mix::Erasure => {
                 simulate
             }
         };
         let ended = catch_unwind(AssertUnwindSafe(|| run(&mut world)));
         let virtual_ms = world.now.since(started).as_ms();
         world.coverage.add("virtual milliseconds", virtual_ms);
+        syncnet::internals::take_marks().into_iter().for_each(|(name, hits)| world.coverage.add(name, hits));
         let text = match ended {
-            Ok(()) => world.failure.take(),
+            Ok(()) => world.failure.take().or_else(|| {
+                let missed = self.required.iter().find(|name| world.coverage.get(name) == 0)?;
+                let mix = self.mix.name();
+                Some(format!(
+                    "to reach its case; find another seed with: scripts/simulate.sh --mix {mix} --reach {missed:?}"
+                ))
+            }),
             Err(panic) => {
                 let text = panic.downcast_ref::<String>().cloned();
                 let text = text.or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string));
@@ -112,7 +121,7 @@ impl Case {
         let only = self.only.as_ref().map(|only| format!(" SYNCNET_FAULTS={}", numbers(only)));
         let sabotage = self.sabotage.map(|sabotage| format!(" SYNCNET_SABOTAGE={sabotage:?}"));
         format!(
-            "SYNCNET_MIX={} SYNCNET_SEED={}{}{} SYNCNET_TRACE=1 cargo test --release --test simulator replay -- --exact --nocapture",
+            "SYNCNET_MIX={} SYNCNET_SEED={}{}{} SYNCNET_TRACE=1 cargo test --test simulator replay -- --exact --ignored --nocapture",
             self.mix.name(),
             self.seed,
             sabotage.unwrap_or_default(),
@@ -147,10 +156,8 @@ fn simulate(world: &mut World) {
     if world.plan.moves_rooms {
         world.schedule_after(Span::from_ms(500), SimEvent::Home(HomeEvent::Action));
     }
-    if world.plan.independent_faults {
-        let callers = Rng::new(world.plan.seed ^ 0xCA11).below(4);
-        world.start_http_clients(callers as usize);
-    }
+    let callers = Rng::new(world.plan.seed ^ 0xCA11).below(4);
+    world.start_http_clients(callers as usize);
     world.faults_active = true;
     if world.sabotage == Some(Sabotage::LyingDisks) {
         // Start skipping syncs only after a second, because a log without its first record is too easy to detect.

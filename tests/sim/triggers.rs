@@ -43,7 +43,7 @@ pub enum Trigger {
 impl World {
     /// Schedules this seed's triggered faults, if any.
     pub fn schedule_triggers(&mut self) {
-        if !self.plan.independent_faults || self.sabotage.is_some() {
+        if self.sabotage.is_some() {
             return;
         }
         let mut rng = Rng::new(mix(self.plan.seed ^ 0x4EC1_9E55));
@@ -141,7 +141,7 @@ impl World {
     /// After a failed sync, the kernel may or may not drop the dirty pages.
     pub fn maybe_drop_dirty_pages(&mut self, at: usize) {
         let mut rng = Rng::new(mix(self.plan.seed ^ self.now.0 ^ 0xF0E6));
-        if self.plan.independent_faults && rng.chance(50) {
+        if rng.chance(50) {
             self.servers[at].disk.disk.forget_unwritten(&mut rng);
             self.servers[at].durability.lossy = true;
         }

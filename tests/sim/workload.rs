@@ -67,9 +67,7 @@ impl World {
         client.messages += 1;
         let padding = client.rng.below(self.plan.workload.text_max) as usize;
         let text = format!("{at}/{}/{} {}", client.incarnation, client.messages, "x".repeat(padding));
-        // Skip the draw if the plan uses no idempotency keys, so that older seeds keep their random sequence.
-        let keyed = self.plan.workload.keyed;
-        if keyed > 0 && client.rng.chance(keyed) {
+        if client.rng.chance(self.plan.workload.keyed) {
             return self.post_with_key(at, room, text);
         }
         self.post_in(at, room, text, None);
@@ -112,7 +110,6 @@ impl World {
         self.coverage.increment("messages submitted");
         let client = &mut self.clients[at];
         let seen = client.core.lamport();
-        // Decide without a random draw, so that older seeds keep their random sequence.
         let is_notice =
             !client.scripted && dedup.is_none() && rejection.is_none() && client.messages % 8 == 1 && text.len() < 100;
         let keyed = dedup.is_some();

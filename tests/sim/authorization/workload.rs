@@ -67,7 +67,7 @@ impl Workload<'_> {
         if !likely.is_empty() && self.rng.chance(85) { self.pick(likely) } else { self.pick(all) }
     }
 
-    /// Draws only in the integrations mix, so that the seeds of the other mixes do not depend on it.
+    /// Returns false outside the integrations mix.
     fn bots_chance(&mut self, percent: u64) -> bool {
         self.checker.requests.includes_bots && self.rng.chance(percent)
     }
@@ -333,8 +333,8 @@ impl Workload<'_> {
                 let (seq, is_on) = (Seq(self.rng.between(1, 3)), self.rng.chance(70));
                 let follow = PersonalChange::Follow { room, thread: seq, is_on };
                 let read = PersonalChange::ReadReplies { room, replies: vec![seq] };
-                let marker = if is_on { PersonalChange::MarkUnread { room, seq } } else { read };
-                let all = [follow, marker, PersonalChange::FullName("A B".into())];
+                let all =
+                    [follow, read, PersonalChange::MarkUnread { room, seq }, PersonalChange::FullName("A B".into())];
                 Operation::Personal { change: self.pick(&all).into() }
             }
             ..3 => {

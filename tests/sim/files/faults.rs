@@ -35,7 +35,7 @@ impl Damage {
 
 impl World {
     pub fn inject_file_fault(&mut self, fault: Fault, at: usize, span: Span) {
-        let mut rng = self.fault_rng().child();
+        let mut rng = self.fault_rng.child();
         match fault {
             Fault::DamagedCopies => self.damage_copies(at, &mut rng),
             Fault::CrashInFileJob => {

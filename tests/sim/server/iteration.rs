@@ -8,7 +8,7 @@ use syncnet::types::{ConnId, Span, Tick};
 
 use super::read_entries;
 use super::schedule::ITERATIONS_MAX;
-use crate::sim::plan::server_id;
+use crate::sim::plan::{HELD_LEVEL, server_id};
 use crate::sim::world::{SimEvent, World};
 
 impl World {
@@ -20,8 +20,7 @@ impl World {
 
     fn schedule_iteration(&mut self, at: usize, when: Tick) {
         let server = &mut self.servers[at];
-        // `Mix::Early` schedules duplicate iterations. Keep that behavior there, because its seeds depend on it.
-        if server.process.is_some() && server.schedule.request(when, self.plan.independent_faults) {
+        if server.process.is_some() && server.schedule.request(when) {
             let incarnation = server.incarnation;
             self.schedule_at(when, SimEvent::Iteration { server: at, incarnation });
         }
@@ -149,6 +148,9 @@ impl World {
         let counted = self.quorums.observe(at, process.node.cluster(), &mut self.coverage);
         let authorized = self.check_authorization();
         self.check(authorized.and(result).and(counted).and(self.check_timestamps()));
+        if self.servers[0].incarnation <= self.plan.held_incarnations && self.oracle.model().level() > HELD_LEVEL {
+            self.fail("the feature level rose while it was held".to_string());
+        }
         let has_membership_changed = self.oracle.members.current_index() != membership_index;
         self.check_committed_files(has_membership_changed);
         if has_membership_changed {

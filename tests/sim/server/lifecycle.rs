@@ -13,8 +13,7 @@ use syncnet::types::{AppendId, Boot, DirectoryId, Lsn, Span};
 
 use super::{Process, SCRUB_PERIOD, open_log};
 use crate::sim::files::worker::FileWorker;
-use crate::sim::mixes::FIRST_BATCHING_SEED;
-use crate::sim::plan::server_id;
+use crate::sim::plan::{HELD_LEVEL, server_id};
 use crate::sim::storage_workers::DiskStep;
 use crate::sim::world::{SimEvent, World};
 
@@ -93,12 +92,14 @@ impl World {
             Ok(node) => node,
             Err(text) => return self.fail(format!("{} cannot start: {text}", server_id(at))),
         };
-        // The seeds of the other mixes depend on the sizes of their entries.
-        if self.receivers.is_some() {
-            syncnet::internals::randomize_message_ids(&mut node, self.plan.seed + at as u64);
-        }
-        if self.plan.seed >= FIRST_BATCHING_SEED {
+        syncnet::internals::randomize_message_ids(&mut node, self.plan.seed + at as u64);
+        if self.plan.is_batching {
             syncnet::internals::enable_batching(&mut node);
+        }
+        node.set_burst_threshold(self.plan.burst_threshold);
+        if at == 0 && server.incarnation <= self.plan.held_incarnations {
+            self.coverage.increment("starts with a held level");
+            syncnet::internals::hold_level(&mut node, HELD_LEVEL);
         }
         let mut own = [at as u8; 16];
         own[8..].copy_from_slice(&server.incarnation.to_le_bytes());

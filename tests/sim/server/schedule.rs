@@ -19,17 +19,15 @@ impl IterationSchedule {
     }
 
     /// Requests an iteration no later than `when`. Returns true if the caller must schedule an event for it.
-    pub fn request(&mut self, when: Tick, reuse_events: bool) -> bool {
+    pub fn request(&mut self, when: Tick) -> bool {
         if self.next.is_some_and(|next| next <= when) {
             return false;
         }
         self.next = Some(when);
-        if reuse_events {
-            if self.events.contains(&when) {
-                return false;
-            }
-            self.events.push(when);
+        if self.events.contains(&when) {
+            return false;
         }
+        self.events.push(when);
         true
     }
 
