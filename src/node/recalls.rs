@@ -123,9 +123,11 @@ impl Recalls {
                 read.applied = cx.state.applied();
             }
             self.in_flight += 1;
+            let tracked =
+                if let Sought::Number(seq) = sought { cx.state.tracked_versions(room, seq) } else { Vec::new() };
             let query = match sought {
                 Sought::Thread(message) => LinkQuery::Thread { room, message },
-                sought => LinkQuery::Target { room, sought, authors_until: self.authors.start() },
+                sought => LinkQuery::Target { room, sought, authors_until: self.authors.start(), tracked },
             };
             cx.output.read_links(PendingRead::Recall(conn), query);
         }
@@ -168,6 +170,7 @@ impl Recalls {
             LinkResult::Target(Some(found)) if !is_amendment || is_recalled(view, sought.0, &found.message) => {
                 self.target(view, sought.0, operation, found).map(Some)
             }
+            LinkResult::ExpiredTarget(quotes) => Some(view.state.expired_target(operation, quotes)),
             LinkResult::Target(_) => Some(None),
             _ => None,
         };

@@ -9,6 +9,7 @@ use super::super::recall::{Recall, Sought, Target};
 use super::super::shares::Owner;
 use super::super::versions::{Slot, Version};
 use super::{EventLocations, State};
+use crate::limits;
 use crate::model::{Amendment, ErrorCode, Operation, SequencedOperation};
 use crate::types::{AccountId, FeatureLevel, Lamport, RoomId, Seq, SessionId};
 
@@ -86,6 +87,29 @@ impl State {
                 }
                 Amendment::Deleted => lacks_author() || self.versions.get(message).is_some() || is_unknown(),
             }
+    }
+
+    /// Returns a message and the other versions that its deletion would find in the table.
+    pub(crate) fn tracked_versions(&self, room: RoomId, seq: Seq) -> Vec<Seq> {
+        self.versions.linked(room, seq).into_iter().filter(|seq| !self.is_deleted(room, *seq)).collect()
+    }
+
+    /// Returns the target for the deletion of an expired message. It adds `quotes` to what the tables know.
+    pub(crate) fn expired_target(&self, operation: &SequencedOperation<'_>, quotes: &[Seq]) -> Option<Target> {
+        let Operation::Amend { room, seq, amendment: Amendment::Deleted } = operation.act else { return None };
+        let account = self.authorship(operation.head.session).account?;
+        let family = self.versions.get((room, seq)).map_or(Slot::default(), |version| version.key);
+        Some(Target {
+            seq,
+            id: family,
+            family,
+            author: Authorship::default(),
+            time_ms: self.editable.posted_ms(account, (room, seq)).unwrap_or(0),
+            // No version is newer than this, so the slot adds none of another author.
+            latest: (Seq(u64::MAX), self.applied),
+            related: quotes.iter().copied().take(limits::DELETED_TOGETHER_MAX).collect(),
+            is_partial: false,
+        })
     }
 
     /// Returns whether a session needs proof of its authorship in order to edit or delete a message.

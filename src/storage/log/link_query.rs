@@ -17,7 +17,8 @@ pub enum LinkQuery {
     /// The event at a position or, if its text is outdated, the latest edit.
     Text { room: RoomId, position: Position },
     /// The message that an operation is about. Its author is looked up only in the entries up to `authors_until`.
-    Target { room: RoomId, sought: Sought, authors_until: LogIndex },
+    /// `tracked` has its versions in the state's table, which can outlast them in the log.
+    Target { room: RoomId, sought: Sought, authors_until: LogIndex, tracked: Vec<Seq> },
     /// The thread that a message starts or belongs to.
     Thread { room: RoomId, message: Seq },
 }
@@ -50,6 +51,8 @@ pub enum LinkResult {
     Edits(Vec<((RoomId, Seq), Position)>),
     Text(Option<FoundEvent>),
     Target(Option<Box<FoundTarget>>),
+    /// The target has expired, but these messages still quote it or a tracked version.
+    ExpiredTarget(Vec<Seq>),
     Thread(FoundThread),
 }
 

@@ -271,10 +271,8 @@ impl Model {
                     true => self.replica.is_redacted(command, &it.event),
                     false => self.replica.is_deleted(event.room, it.event.seq),
                 });
-                let oldest = room.retained(now).find(|it| it.what.is_message()).map(|it| it.seq);
                 for (_, message) in room.messages.iter_mut().filter(|(seq, _)| deleted.contains(seq)) {
-                    let quotes_expired = message.quotes.is_some_and(|quoted| Some(quoted) < oldest);
-                    message.is_unlisted = deleted.len() > self.capacity || quotes_expired;
+                    message.is_unlisted = deleted.len() > self.capacity;
                 }
                 counts.increment(if deleted.len() > 1 {
                     "messages deleted with several versions"

@@ -19,7 +19,7 @@ pub struct Message {
     /// For a reply, the first message of its thread, and whether it stays out of the timeline.
     pub thread: Option<(Seq, bool)>,
     pub deleted_at: Option<LogIndex>,
-    /// Whether it was deleted together with more messages than a table holds, or as the quote of an expired message.
+    /// Whether it was deleted together with more messages than a table holds.
     pub is_unlisted: bool,
     /// The position of the deletion.
     deleted_event: Option<Position>,

@@ -21,7 +21,10 @@ impl Fixture {
 
     fn versions_and_author(&mut self, seq: Seq) -> (Vec<Seq>, Option<KeyId>) {
         let (room, sought, authors_until) = (RoomId::LOBBY, Sought::Number(seq), self.live.applied());
-        let request = ReadRequest::Links { token: 0, query: LinkQuery::Target { room, sought, authors_until }.into() };
+        let request = ReadRequest::Links {
+            token: 0,
+            query: LinkQuery::Target { room, sought, authors_until, tracked: Vec::new() }.into(),
+        };
         let ReadResponse::Links { result, .. } = self.reader.read(&request).unwrap() else { panic!("unreadable") };
         let LinkResult::Target(Some(found)) = *result else { panic!("{result:?}") };
         (found.versions, found.author.map(|author| author.id))

@@ -42,8 +42,8 @@ fn try_answer<D: Disk>(reader: &mut LogReader<D>, query: &LinkQuery) -> Result<L
         LinkQuery::Thread { room, message } => {
             thread::find(&mut RoomReader::new(reader, *room)?, *message).map(LinkResult::Thread)
         }
-        LinkQuery::Target { room, sought, authors_until } => Ok(LinkResult::Target(
-            target::find(&mut RoomReader::new(reader, *room)?, sought, *authors_until)?.map(Box::new),
-        )),
+        LinkQuery::Target { room, sought, authors_until, tracked } => {
+            target::find(&mut RoomReader::new(reader, *room)?, sought, *authors_until, tracked)
+        }
     }
 }

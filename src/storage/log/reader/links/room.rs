@@ -55,6 +55,10 @@ impl<'a, D: Disk> RoomReader<'a, D> {
         Ok(Loaded { found, event, extra_bytes })
     }
 
+    pub fn has_expired(&self, seq: Seq) -> bool {
+        seq < self.numbers.start
+    }
+
     pub fn message(&mut self, seq: Seq) -> Result<Option<Loaded>, Interruption> {
         if !self.numbers.contains(&seq) {
             return Ok(None);

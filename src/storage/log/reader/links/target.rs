@@ -7,22 +7,31 @@ use super::room::{Loaded, RoomReader};
 use super::rows::Interruption;
 use crate::limits;
 use crate::protocol::wire::links::{Authorship, Link, LinkKind, Reference, Sought};
-use crate::storage::log::FoundTarget;
 use crate::storage::log::disk::Disk;
 use crate::storage::log::index::authors::AuthorFile;
 use crate::storage::log::reader::{LogReader, ReadError};
+use crate::storage::log::{FoundTarget, LinkResult};
 use crate::types::{Lamport, LogIndex, Seq, SessionId};
+use crate::util::marks::mark;
 
 pub(super) fn find<D: Disk>(
     room: &mut RoomReader<'_, D>,
     sought: &Sought,
     authors_until: LogIndex,
-) -> Result<Option<FoundTarget>, Interruption> {
+    tracked: &[Seq],
+) -> Result<LinkResult, Interruption> {
     let message = match sought {
         Sought::Number(seq) | Sought::Thread(seq) => room.message(*seq)?,
         Sought::Key { user, key } => replaced_by(room, user, key)?,
     };
-    let Some(message) = message else { return Ok(None) };
+    // A deletion also hides the quotes of an expired version, so it must cover their edits and reminders.
+    let expired = Vec::from_iter(tracked.iter().copied().filter(|seq| room.has_expired(*seq)).map(Reference::number));
+    let of_expired = if expired.is_empty() { Vec::new() } else { room.links(expired, LogIndex(0), usize::MAX)? };
+    mark("reads that find a quote of an expired version", of_expired.iter().any(|link| link.kind == LinkKind::Quote));
+    let Some(message) = message else {
+        let (quotes, _) = quotes(room, of_expired)?;
+        return Ok(if quotes.is_empty() { LinkResult::Target(None) } else { LinkResult::ExpiredTarget(quotes) });
+    };
     let Family { slot, root, mut versions, links } = family(room, &message)?;
     // A version that an earlier deletion has missed belongs to the deleted message, not to the one after it.
     let deletions = || links.iter().filter(|link| link.kind == LinkKind::Delete).map(|link| link.position);
@@ -35,7 +44,7 @@ pub(super) fn find<D: Disk>(
     let oldest =
         oldest.map(|first| room.event(first.position)).transpose()?.map(|it| (it.event.lamport, it.event.time_ms));
     let is_own = |link: &Link| versions.binary_search_by_key(&link.target(), |version| version.seq).is_ok();
-    let (mut quotes, named) = quotes(room, links.into_iter().filter(is_own).collect())?;
+    let (mut quotes, named) = quotes(room, of_expired.into_iter().chain(links.into_iter().filter(is_own)).collect())?;
     let is_partial = versions.len() + quotes.len() > limits::evicting(limits::LINKED_VERSIONS_MAX);
     if is_partial {
         let count = limits::evicting(limits::DELETED_LATEST_MAX);
@@ -45,7 +54,7 @@ pub(super) fn find<D: Disk>(
         quotes.extract_if(..unlisted, |seq| !named.contains(seq)).for_each(drop);
     }
     let is_filed = message.found.entry.index <= authors_until && message.event.session != SessionId(0);
-    Ok(Some(FoundTarget {
+    Ok(LinkResult::Target(Some(Box::new(FoundTarget {
         author: if is_filed { author(room.log, &message)? } else { None },
         message: message.found,
         family: slot,
@@ -54,7 +63,7 @@ pub(super) fn find<D: Disk>(
         versions: versions.iter().map(|version| version.seq).collect(),
         quotes,
         is_partial,
-    }))
+    }))))
 }
 
 /// Returns the message that a new one with this user name and replacement key would replace.
