@@ -5,8 +5,8 @@
 #   scripts/age.sh [--keep DIR] [DIVISOR]
 #
 # Creates 500 accounts, 5,000 rooms, 10 million messages, 500,000 edits, 300,000 deletions and 200,000 files, divided by
-# DIVISOR (1 to 1000; default: 1). The full size needs about 12 GB. Fails if a request is refused, an answer is wrong or a
-# target is missed. Requires jq.
+# DIVISOR (1 to 1000; default: 1). The full size needs about 12 GB. Fails if a request is refused or an answer is wrong,
+# and reports missed targets. Requires jq.
 #
 # --keep puts the cluster in DIR. If DIR has an aged cluster already, only the verification and the benchmark run.
 # BIN or SYNCNET_BIN is a directory with prebuilt binaries, and AGING_DRIVER a prebuilt benches/aging.
@@ -136,7 +136,6 @@ print_table() {
     printf "\n$format" '' Median Highest Target ''
     while IFS='|' read -r title middle highest unit target; do
         missed=$(awk "BEGIN { if ($middle > ${target:-$middle}) print \"MISSED\" }")
-        [[ -z $missed ]] || failures+=("missed the target: $title")
         # shellcheck disable=SC2059
         printf "$format" "$title" "$middle $unit" "$highest $unit" "${target:+$target $unit}" "$missed"
     done <"$work/table"

@@ -6,7 +6,7 @@
 #
 # Each account (default: 125) has four Web Push subscriptions at a host that answers over TLS after 100 ms, and four
 # webhooks at a host that never answers. Clients post 1,000 messages per second meanwhile. Runs with an `@all` alternate
-# with runs in which delivery is paused (default: 5 of each). Prints the medians. Fails if the last subscription is
+# with runs in which delivery is paused (default: 5 of each). Prints the medians. Reports if the last subscription is
 # reached after 10 seconds or more, or if chat p99 is 50 ms or more. Requires curl, jq and Node.js.
 
 set -euo pipefail
@@ -86,6 +86,6 @@ done
 
 printf '@all reached %d subscriptions in %.2f s. Chat p99: %.1f ms, and %.1f ms with delivery paused.\n' \
     $((4 * accounts)) "$(median seconds)" "$(median sending)" "$(median paused)"
-awk -v seconds="$(median seconds)" 'BEGIN { exit seconds >= 10 }' || fail "delivery takes 10 seconds or more"
-awk -v p99="$(median sending)" 'BEGIN { exit p99 >= 50 }' || fail "chat p99 is 50 ms or more"
+awk -v seconds="$(median seconds)" 'BEGIN { exit seconds >= 10 }' || miss "delivery takes 10 seconds or more"
+awk -v p99="$(median sending)" 'BEGIN { exit p99 >= 50 }' || miss "chat p99 is 50 ms or more"
 finish

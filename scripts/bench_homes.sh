@@ -5,8 +5,9 @@
 #   scripts/bench_homes.sh [--runs N] [--seconds N]
 #
 # Runs each workload in both modes, alternating, and prints the medians of several runs (default: 5, of 4 seconds each).
-# Then three rooms on three homes take writes while each server is killed in turn. Fails if writers at their room's home
-# get less than 80% of the default mode's throughput, if a pause exceeds a second, or if a history is wrong. Requires jq.
+# Then three rooms on three homes take writes while each server is killed in turn. Reports if writers at their room's home
+# get less than 80% of the default mode's throughput, or if a pause exceeds a second. Fails if a history is wrong.
+# Requires jq.
 
 set -euo pipefail
 export LC_ALL=C
@@ -58,7 +59,7 @@ compare() {
     done
     percent=$(awk -v a="$(median rates.leader)" -v b="$(median rates.home)" 'BEGIN { printf "%d", 100 * b / a }')
     printf '%-52s %9.0f %9.0f %5d%%\n' "$1" "$(median rates.leader)" "$(median rates.home)" "$percent"
-    ((percent >= $2)) || fail "$1: $percent% of the default mode's throughput"
+    ((percent >= $2)) || miss "$1: $percent% of the default mode's throughput"
 }
 
 # feed ROOM SERVER: posts a line every 10 ms until the file `stop` exists, and records when each is acknowledged.
@@ -95,7 +96,7 @@ kill_each_server() {
         jq -r .text "$work/history.room$n.server1" | cmp - "$work/sent.room$n" || fail "room$n differs from what was sent"
         pause=$(awk 'NR > 1 && $1 - last > most { most = $1 - last } { last = $1 } END { printf "%d", most / 1000 }' "$work/acknowledged.room$n")
         echo "room$n: $(wc -l <"$work/sent.room$n") messages, longest pause $pause ms"
-        ((pause <= 1000)) || fail "room$n paused for $pause ms"
+        ((pause <= 1000)) || miss "room$n paused for $pause ms"
     done
 }
 

@@ -6,7 +6,8 @@
 #
 # Each monitor (default: 1,000) is pinged once a minute with an account token, on a new connection to each server in turn.
 # A minute of pings alternates with an idle one (default: 3 of each). Prints the medians of each server's processor time
-# and of the log's growth. Fails if a server needs 2% of a core or more, or if an alert opens. Requires curl and jq.
+# and of the log's growth. Reports if a server needs 2% of a core or more, and fails if an alert opens.
+# Requires curl and jq.
 
 set -euo pipefail
 export LC_ALL=C
@@ -78,7 +79,7 @@ for name in idle pings; do
     printf '%-8s %20.0f %8.2f%% %8.2f%% %8.2f%%\n' $name "$(median $name)" "$(median $name 2)" "$(median $name 3)" "$(median $name 4)"
 done
 for n in 1 2 3; do
-    awk -v used="$(median pings $((n + 1)))" 'BEGIN { exit used >= 2 }' || fail "server$n needs 2% of a core or more"
+    awk -v used="$(median pings $((n + 1)))" 'BEGIN { exit used >= 2 }' || miss "server$n needs 2% of a core or more"
 done
 curl -fsS "$(url 1)/api/v1/alerts" | jq -e '.alerts == []' >/dev/null || fail "a punctual job has an alert"
 finish

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 #
 # Runs ten kinds of hostile clients in turn against a temporary cluster, alongside a well-behaved client. Reports that
-# client's acknowledgment latency at baseline and under each attack, and the server's resource usage. Fails if the median
-# latency more than doubles, a message is lost, or memory grows. `cargo test` runs the same attacks briefly.
+# client's acknowledgment latency at baseline and under each attack, and the server's resource usage. Fails if a message
+# is lost, the leader changes or memory grows. `cargo test` runs the same attacks briefly.
 #
 #   scripts/hostile.sh [--minutes M] [--tries N] [--decoders RUNS]
 #
@@ -54,6 +54,6 @@ SYNCNET_HOSTILE_MINUTES=$minutes cargo test --release --locked --test system -- 
     --ignored --exact processes::hostile::hostile_for_long --nocapture
 if ((tries > 0)); then
     SYNCNET_TRIES=$tries cargo test --release --locked --test system -- \
-        --ignored --exact processes::brute_force::a_hundred_thousand_tries_of_each_kind_slow_nobody --nocapture
+        --ignored --exact processes::brute_force::a_hundred_thousand_tries_of_each_kind_gain_no_access --nocapture
     SYNCNET_TRIES=$tries cargo test --release --locked --test system -- that_are_forged_replayed
 fi

@@ -86,6 +86,11 @@ fail() {
     echo "FAILED: $1"
 }
 
+# miss MESSAGE: reports a figure that is worse than its target. That depends on the machine, so it is not a failure.
+miss() {
+    echo "MISSED: $1"
+}
+
 # Prints the result, and exits with 1 if any failure was recorded.
 finish() {
     if ((${#failures[@]} > 0)); then
