@@ -30,7 +30,11 @@ server_addresses() {
 # shellcheck disable=SC2120  # most scripts use the default profile
 build() {
     local profile=${1:-release}
-    [[ -n ${SYNCNET_BIN:-} ]] && return
+    if [[ -n ${SYNCNET_BIN:-} ]]; then
+        [[ -x $bin/syncnetd ]] && return
+        echo "SYNCNET_BIN is set, but $bin/syncnetd does not exist: unset it to build SyncNet." >&2
+        return 1
+    fi
     if ! command -v cargo >/dev/null; then
         echo "cargo not found: install Rust (https://rustup.rs), or set SYNCNET_BIN to the directory with the binaries." >&2
         return 1

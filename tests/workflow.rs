@@ -58,13 +58,15 @@ fn the_workflow_of_the_readme_works_as_printed() {
         return;
     }
     let lines = commands("README.md", "Run a cluster and kill its leader");
-    let [start, path, chat, pipe, open, kill, watch, alerts, resolve, tail, stop] = &lines[..] else {
+    let [path, start, chat, pipe, open, kill, watch, alerts, resolve, tail, stop] = &lines[..] else {
         panic!("update the test to match the README: {lines:#?}")
     };
     let mut shell = Shell::open();
+    // The quick start has built the demo, and nothing may build again.
+    shell.run("cargo build --profile demo && echo 'exit 1' >tools/cargo", 0, &[]);
+    shell.run(path, 0, &[]);
     // Under multicast, all servers receive heartbeats on the group's port.
     shell.run(start, 0, &["HEALTHY", "8002/8020"]);
-    shell.run(path, 0, &[]);
     let user = |terminal: &mut Terminal| {
         terminal.expect_text("you are in lobby");
         terminal.enter("hello");
