@@ -27,7 +27,7 @@ while [ $# -gt 0 ]; do
     shift 2
 done
 echo "$cuts power cuts, starting at seed $seed"
-if SYNCNET_CUTS=$cuts SYNCNET_SEED=$seed cargo test --release --quiet --locked --test faults power_cuts::many -- --exact --nocapture; then
+if SYNCNET_CUTS=$cuts SYNCNET_SEED=$seed cargo test --release --quiet --locked --test faults power_cuts::many -- --exact --ignored --nocapture; then
     echo "passed: no acknowledged message was lost"
 else
     echo "failed: data was lost, coverage was too low, or FUSE is unavailable; see the output above" >&2

@@ -42,7 +42,7 @@ esac
 rm -rf target/torture
 echo "$minutes minutes, $servers servers, seed $seed"
 if SYNCNET_MINUTES=$minutes SYNCNET_SEED=$seed SYNCNET_SERVERS=$servers SYNCNET_ONLY=$only SYNCNET_LOGS=$PWD/target/torture \
-    cargo test --release --locked --quiet --test faults torture::long -- --exact --nocapture; then
+    cargo test --release --locked --quiet --test faults torture::long -- --exact --ignored --nocapture; then
     echo "passed: no invariant was violated in $minutes minutes"
 else
     echo "failed: see the output above. To repeat these faults: scripts/torture.sh --minutes $minutes --servers $servers --seed $seed" >&2

@@ -213,10 +213,9 @@ fn skipped_syncs_are_caught() {
 
 /// The entry point for `scripts/explore.sh`.
 #[test]
+#[ignore = "run scripts/explore.sh"]
 fn deeper() {
-    let Some(depth) = env_number("SYNCNET_EXPLORE_DEPTH") else {
-        return;
-    };
+    let depth = env_number("SYNCNET_EXPLORE_DEPTH").expect("SYNCNET_EXPLORE_DEPTH: a number");
     let elections: &[Election] = match env_text("SYNCNET_EXPLORE_ELECTION").as_deref() {
         None => &[Election::Highest, Election::Lcr],
         Some("highest") => &[Election::Highest],

@@ -80,6 +80,7 @@ fn the_manual_lists_exactly_the_differences_that_the_cases_show() {
 }
 
 #[test]
+#[ignore = "CI: needs other programs"]
 fn the_ntfy_command_publishes_with_files_and_buttons_and_polls_the_result() {
     let Some(program) = servers::find_ntfy() else { return };
     let syncnet = SyncNet::start(Access::Open);

@@ -49,6 +49,7 @@ fn env_number(name: &str) -> Option<u64> {
 }
 
 #[test]
+#[ignore = "CI: needs FUSE"]
 fn power_cuts_lose_no_acknowledged_message() {
     let mut coverage = Coverage::default();
     if !is_full() {
@@ -72,8 +73,9 @@ fn power_cuts_lose_no_acknowledged_message() {
 
 /// Runs `SYNCNET_CUTS` power cuts. Used by `scripts/power_cuts.sh`.
 #[test]
+#[ignore = "run scripts/power_cuts.sh"]
 fn many() {
-    let Some(cuts) = env_number("SYNCNET_CUTS") else { return };
+    let cuts = env_number("SYNCNET_CUTS").expect("SYNCNET_CUTS: a number");
     let seed = env_number("SYNCNET_SEED").unwrap_or(1);
     let mut coverage = Coverage::default();
     let mut round = 0;

@@ -15,6 +15,7 @@ use crate::support::run::{run, spawn};
 use crate::support::{package_dir, wait_until};
 
 #[test]
+#[ignore = "CI: needs other programs"]
 fn the_standard_library_verifies_a_webhook_and_rejects_a_changed_one() {
     let import = format!(
         "import sys, json; sys.path.append({:?}); import standardwebhooks",
@@ -41,6 +42,7 @@ fn the_standard_library_verifies_a_webhook_and_rejects_a_changed_one() {
 }
 
 #[test]
+#[ignore = "CI: needs other programs"]
 fn ntfy_relays_a_wake_up_call_and_shows_a_webhook() {
     let Some(program) = find_ntfy() else { return };
     let (directory, address) = (tempfile::tempdir().unwrap(), format!("127.0.0.1:{}", tcp_port()));

@@ -41,6 +41,7 @@ fn await_alerts(cluster: &Cluster, titles: &[&str]) {
 }
 
 #[test]
+#[ignore = "CI: needs other programs"]
 fn stopping_prometheus_opens_an_alert_and_starting_it_resolves_it_across_a_failover() {
     let unpacked = package_dir().join("target/foreign/usr/bin/prometheus");
     let program = if unpacked.exists() { unpacked.to_string_lossy().into_owned() } else { "prometheus".to_string() };
@@ -95,6 +96,7 @@ fn stopping_prometheus_opens_an_alert_and_starting_it_resolves_it_across_a_failo
 }
 
 #[test]
+#[ignore = "CI: needs other programs"]
 fn silenced_and_inhibited_alerts_leave_no_alert_open() {
     let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
     let configuration = format!(

@@ -73,6 +73,7 @@ fn posts_polls_and_streams(url: &str) {
 }
 
 #[test]
+#[ignore = "CI: needs other programs"]
 fn a_default_nginx_posts_polls_and_streams_with_and_without_tls() {
     for scheme in ["http", "https"] {
         let Some(nginx) = proxy_command("nginx") else { return };
@@ -98,6 +99,7 @@ fn a_default_nginx_posts_polls_and_streams_with_and_without_tls() {
 }
 
 #[test]
+#[ignore = "CI: needs other programs"]
 fn clients_of_a_default_nginx_need_a_token_if_loopback_is_not_trusted() {
     let Some(nginx) = proxy_command("nginx") else { return };
     let http = "[http]\ntoken_file = \"http.tokens\"\ntrust_loopback = false";
@@ -115,6 +117,7 @@ fn clients_of_a_default_nginx_need_a_token_if_loopback_is_not_trusted() {
 }
 
 #[test]
+#[ignore = "CI: needs other programs"]
 fn haproxy_takes_a_server_without_a_quorum_out_of_service() {
     let Some(mut haproxy) = proxy_command("haproxy") else { return };
     let mut cluster = Cluster::start(Options::default());
@@ -300,6 +303,7 @@ fn the_example_serves_the_cluster(name: &str) -> Option<(Cluster, Example)> {
 }
 
 #[test]
+#[ignore = "CI: needs other programs"]
 fn the_nginx_example_serves_the_cluster_at_the_root_and_below_a_path() {
     if let Some((cluster, _nginx)) = the_example_serves_the_cluster("nginx") {
         let log = || fs::read_to_string(cluster.path("access.log")).unwrap();
@@ -310,6 +314,7 @@ fn the_nginx_example_serves_the_cluster_at_the_root_and_below_a_path() {
 }
 
 #[test]
+#[ignore = "CI: needs other programs"]
 fn the_haproxy_example_serves_the_cluster_even_without_a_quorum() {
     let Some((mut cluster, haproxy)) = the_example_serves_the_cluster("haproxy") else { return };
     cluster.kill("server2");
@@ -320,6 +325,7 @@ fn the_haproxy_example_serves_the_cluster_even_without_a_quorum() {
 }
 
 #[test]
+#[ignore = "CI: needs other programs"]
 fn a_subscriber_behind_the_nginx_example_gets_a_message_within_30_seconds_of_a_partition() {
     if proxy_command("nginx").is_none() {
         return;

@@ -28,6 +28,7 @@ const SLOW_TIMING: Options = Options {
 };
 
 #[test]
+#[ignore = "CI: needs FUSE"]
 fn the_simulated_disk_loses_only_unsynced_data() {
     let directory = TempDir::with_prefix("syncnet-disk-").expect("a temporary directory");
     let machine = Arc::new(Machine::new(1));
@@ -118,6 +119,7 @@ fn a_failed_write_is_fatal() {
 }
 
 #[test]
+#[ignore = "CI: needs FUSE"]
 fn a_leader_whose_disk_hangs_is_replaced_and_comes_back() {
     let Some(mut rig) = Rig::new(FAST_TIMING) else { return };
     rig.cluster.launch_all();
@@ -134,6 +136,7 @@ fn a_leader_whose_disk_hangs_is_replaced_and_comes_back() {
 }
 
 #[test]
+#[ignore = "CI: needs FUSE"]
 fn a_follower_whose_disk_hangs_does_not_affect_the_cluster() {
     let Some(mut rig) = Rig::new(SLOW_TIMING) else { return };
     rig.cluster.launch_all();

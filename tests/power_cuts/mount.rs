@@ -1,7 +1,6 @@
 //! Exposes the disks through FUSE. Every file operation reaches the [`Machine`] without kernel caching.
 
 use std::ffi::OsStr;
-use std::io::{self, Write};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -38,10 +37,7 @@ pub fn mount(machine: &Arc<Machine>, drive: usize, path: &Path) -> Option<Backgr
         Err(error) => {
             let reason = skip_reason();
             assert!(reason.is_some(), "mount failed although FUSE is available: {error}");
-            // Bypass the test harness, which only shows the output of failed tests.
-            let line = format!("SKIPPED: power cut tests: {}: {error}\n", reason.unwrap_or_default());
-            let _ = io::stderr().write_all(line.as_bytes());
-            assert!(std::env::var("CI").is_err(), "tests must not be skipped in CI");
+            crate::support::skip_outside_ci(&format!("{}: {error}", reason.unwrap_or_default()));
             None
         }
     }

@@ -59,6 +59,7 @@ fn start_mapped(outside: &Namespace, settings: &'static str) -> Cluster {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn a_client_that_knows_one_public_address_fails_over() {
     let Some(outside) = Namespace::create() else { return };
     let mut cluster = start_mapped(&outside, "");
@@ -77,6 +78,7 @@ fn a_client_that_knows_one_public_address_fails_over() {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn redirects_and_leadership_transfers_use_the_public_addresses() {
     let Some(outside) = Namespace::create() else { return };
     let cluster = start_mapped(&outside, "routing = \"redirect\"\nleader = \"sticky\"");

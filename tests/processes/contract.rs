@@ -383,7 +383,7 @@ fn in_namespaces(hosts: &Path, script: &str, program: &str) -> Option<Command> {
     if command("true").output().is_ok_and(|tried| tried.status.success()) {
         return Some(command(script));
     }
-    eprintln!("skipped: cannot create namespaces");
+    crate::support::skip("cannot create namespaces");
     None
 }
 
@@ -430,7 +430,7 @@ fn the_demo_runs_a_cluster_until_it_is_stopped() {
 fn a_server_without_a_configuration_suggests_the_demo() {
     let dir = tempfile::tempdir().expect("a directory");
     if Path::new(syncnet::config::SYSTEM_CONFIG).exists() {
-        return;
+        return crate::support::skip("this machine has a configuration");
     }
     let mut command = Command::new(env!("CARGO_BIN_EXE_syncnetd"));
     command.current_dir(&dir);

@@ -16,8 +16,13 @@ use crate::support::recorder::Recorder;
 use crate::support::run::run;
 
 const STEPS: usize = 40;
-/// These have found listed addresses under another TLS setting, and credentials that had lost their entry.
-const REGRESSION_SEEDS: [u64; 5] = [10, 27, 47, 100, 133];
+
+/// Returns the seeds that detect the patches in `reverted_fixes`.
+fn regression_seeds() -> impl Iterator<Item = u64> {
+    let patches = std::fs::read_dir(crate::support::package_dir().join("tests/processes/reverted_fixes")).unwrap();
+    let texts = patches.map(|patch| std::fs::read_to_string(patch.unwrap().path()).unwrap());
+    texts.map(|text| text.lines().find_map(|line| line.strip_prefix("Seed: ")?.parse().ok()).expect("a seed"))
+}
 const KEY_FILES: [&str; 2] = ["one.key", "two.key"];
 
 type Key = [u8; 32];
@@ -216,7 +221,8 @@ fn no_credential_reaches_a_foreign_cluster() {
     let replayed = std::env::var("SYNCNET_SEED").ok().map(|seed| seed.parse::<u64>().expect("a seed"));
     let count = if std::env::var_os("SYNCNET_FULL").is_some() { 40 } else { 4 };
     let mut successes = BTreeMap::<&str, u64>::new();
-    for seed in replayed.map_or_else(|| (1..=count).chain(REGRESSION_SEEDS).collect(), |seed| BTreeSet::from([seed])) {
+    for seed in replayed.map_or_else(|| (1..=count).chain(regression_seeds()).collect(), |seed| BTreeSet::from([seed]))
+    {
         let sites = &std::thread::scope(|scope| {
             [0, 1, 2].map(|n| scope.spawn(move || Site::start(n))).map(|it| it.join().unwrap())
         });

@@ -137,6 +137,7 @@ fn only_an_account_itself_attaches_its_inbox_and_only_while_the_endpoint_is_open
 }
 
 #[test]
+#[ignore = "CI: needs other programs"]
 fn a_destination_whose_token_has_expired_is_reported() {
     let Some(library) = libfaketime() else { return };
     let receiver = Receiver::start();
@@ -215,6 +216,7 @@ fn an_alert_arrives_within_five_seconds_if_the_leader_is_killed_after_the_acknow
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn an_alert_arrives_within_thirty_seconds_if_only_the_uplink_of_the_leader_is_cut() {
     let Some(networks) = (0..4).map(|_| Namespace::create()).collect::<Option<Vec<_>>>() else { return };
     let (outside, machines) = networks.split_first().unwrap();
@@ -247,6 +249,7 @@ fn an_alert_arrives_within_thirty_seconds_if_only_the_uplink_of_the_leader_is_cu
 }
 
 #[test]
+#[ignore = "CI: an outage is reported after a minute"]
 fn servers_send_heartbeats_and_report_a_lost_quorum_and_its_return() {
     let receiver = Receiver::start();
     let settings = "[delivery]\noutage_endpoint = 'pager'\noutage_recipient = 'ops'\nheartbeat_endpoint = 'pager'\n";

@@ -18,12 +18,12 @@ fn mount_script(size_mib: u64) -> String {
 }
 
 /// Checks whether this process may mount file systems, and prints a skip message if not.
-pub fn can_mount(test: &str) -> bool {
+pub fn can_mount() -> bool {
     let dir = tempfile::tempdir().expect("a temporary directory");
     let tried = Command::new("unshare").args(["-m", "sh", "-c", &mount_script(1)]).arg(dir.path()).arg("true").output();
     let permitted = tried.is_ok_and(|tried| tried.status.success());
     if !permitted {
-        eprintln!("SKIPPED: {test} needs permission to mount a file system");
+        crate::support::skip("needs permission to mount a file system");
     }
     permitted
 }
@@ -83,8 +83,9 @@ fn fill(cluster: &Cluster) -> (Vec<String>, Running) {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn a_server_waits_for_disk_space_and_loses_nothing() {
-    if !can_mount("a_server_waits_for_disk_space_and_loses_nothing") {
+    if !can_mount() {
         return;
     }
     let mut cluster = start();
@@ -103,8 +104,9 @@ fn a_server_waits_for_disk_space_and_loses_nothing() {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn a_server_that_waits_for_space_can_be_stopped() {
-    if !can_mount("a_server_that_waits_for_space_can_be_stopped") {
+    if !can_mount() {
         return;
     }
     let mut cluster = start();

@@ -245,6 +245,7 @@ fn run_example(machine: &mut Machine, example: &str) {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn a_backup_restores_the_cluster_on_new_machines() {
     let Some(mut site) = Site::install() else { return };
     let contents = site.contents(HOSTS[0]);
@@ -256,6 +257,7 @@ fn a_backup_restores_the_cluster_on_new_machines() {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn a_survivor_restores_the_cluster_after_two_disks_are_lost() {
     let Some(mut site) = Site::install() else { return };
     let contents = site.contents(HOSTS[2]);

@@ -61,8 +61,9 @@ fn corrupt_and_deleted_copies_are_repaired_and_never_served() {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn a_small_disk_rejects_an_upload_while_chat_goes_on() {
-    if !disk_full::can_mount("a_small_disk_rejects_an_upload_while_chat_goes_on") {
+    if !disk_full::can_mount() {
         return;
     }
     let cluster = disk_full::start();

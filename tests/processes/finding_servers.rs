@@ -28,7 +28,7 @@ fn private_etc() -> Option<tempfile::TempDir> {
     let etc = tempfile::tempdir().unwrap();
     let works = with_etc(etc.path(), &Command::new("true")).output().is_ok_and(|tried| tried.status.success());
     if !works {
-        eprintln!("SKIPPED: cannot create namespaces");
+        crate::support::skip("cannot create namespaces");
     }
     works.then_some(etc)
 }
@@ -49,6 +49,7 @@ pub fn advertise_unreachable(cluster: &Cluster) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn a_user_on_a_server_needs_only_the_readable_part_of_its_configuration() {
     let Some(etc) = private_etc() else { return };
     let cluster = configure_secure(false);
@@ -111,6 +112,7 @@ fn a_redirect_reaches_the_leader_at_the_address_that_the_user_gave() {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn a_name_with_several_addresses_is_a_list_of_servers() {
     let Some(etc) = private_etc() else { return };
     let hosts = [1, 2, 3].map(|n| Host { address: format!("127.0.7.{n}"), namespace: None });

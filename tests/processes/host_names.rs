@@ -75,6 +75,7 @@ fn await_log(cluster: &Cluster, id: &str, text: &str) {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn a_silent_name_server_does_not_delay_a_server_with_a_listen_address() {
     let Some(namespace) = Namespace::create() else { return };
     let _silent = NameServer::start(&namespace);
@@ -86,6 +87,7 @@ fn a_silent_name_server_does_not_delay_a_server_with_a_listen_address() {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn peers_are_found_when_their_names_appear_move_or_swap() {
     let Some(namespace) = Namespace::create() else { return };
     let dns = NameServer::start(&namespace);

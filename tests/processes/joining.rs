@@ -110,6 +110,7 @@ fn a_joiner_is_as_strict_as_the_cluster_before_it_has_any_data() {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn a_server_joins_without_a_certificate_where_plaintext_is_rejected_and_rejects_it_too() {
     let Some((inside, outside)) = network() else { return };
     let mut cluster = configure(&inside, &[SERVER], &inside, "[chat]\nauth = \"closed\"");

@@ -54,6 +54,7 @@ fn get(cluster: &Cluster, namespace: &Namespace, (from, to): (&str, &str), path:
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn a_server_on_one_address_also_serves_its_machine_on_loopback() {
     let Some((inside, _outside)) = network() else { return };
     let mut cluster = configure(&inside, &[SERVER], &inside, "");
@@ -70,6 +71,7 @@ fn a_server_on_one_address_also_serves_its_machine_on_loopback() {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn a_closed_cluster_shows_its_health_on_loopback_without_tls_or_a_token() {
     let Some((inside, _outside)) = network() else { return };
     let settings =
@@ -84,6 +86,7 @@ fn a_closed_cluster_shows_its_health_on_loopback_without_tls_or_a_token() {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn loopback_is_not_bound_if_it_is_disabled_or_the_host_is_a_loopback_address() {
     let Some((inside, _outside)) = network() else { return };
     for (host, settings) in [(SERVER, "listen_loopback = false"), ("127.0.0.2", "")] {
@@ -95,6 +98,7 @@ fn loopback_is_not_bound_if_it_is_disabled_or_the_host_is_a_loopback_address() {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn a_loopback_port_in_use_is_only_a_warning() {
     let Some((inside, _outside)) = network() else { return };
     let mut cluster = configure(&inside, &[SERVER], &inside, "");
@@ -108,6 +112,7 @@ fn a_loopback_port_in_use_is_only_a_warning() {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn servers_with_the_same_port_leave_loopback_alone_only_if_they_share_a_machine() {
     let Some((inside, _outside)) = network() else { return };
     inside.ip("address add 10.77.0.5/24 dev eth0");
@@ -123,6 +128,7 @@ fn servers_with_the_same_port_leave_loopback_alone_only_if_they_share_a_machine(
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn local_addresses_may_use_plaintext() {
     let Some((inside, outside)) = network() else { return };
     for (settings, is_local) in [
@@ -143,6 +149,7 @@ fn local_addresses_may_use_plaintext() {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn local_addresses_are_local_http_clients_under_the_usual_conditions() {
     let Some((inside, outside)) = network() else { return };
     let mut cluster = configure(&inside, &[SERVER], &outside, "local_addresses = [\"gateway\", \"10.77.0.4/31\"]");
@@ -170,6 +177,7 @@ fn local_addresses_are_local_http_clients_under_the_usual_conditions() {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn a_local_address_is_a_trusted_proxy_by_default_or_if_it_is_listed() {
     let Some((inside, outside)) = network() else { return };
     for (settings, status) in [
@@ -186,6 +194,7 @@ fn a_local_address_is_a_trusted_proxy_by_default_or_if_it_is_listed() {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn a_closed_cluster_without_a_certificate_serves_its_operator_and_tells_remote_clients_why() {
     let Some((inside, outside)) = network() else { return };
     let mut cluster = configure(&inside, &[SERVER], &inside, "[chat]\nauth = \"closed\"");

@@ -39,6 +39,7 @@ fn the_operator_proves_the_secret_instead_of_sending_a_key() {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn an_implicit_configuration_of_another_user_is_refused_without_a_fallback() {
     let (cluster, laptop) = (launch_with_ann(configure_secure(true)), Laptop::new());
     laptop.log_in(&cluster);
@@ -60,7 +61,7 @@ fn an_implicit_configuration_of_another_user_is_refused_without_a_fallback() {
     fs::set_permissions(&file, fs::Permissions::from_mode(0o664)).unwrap();
     laptop.run("syncnetctl user list").code(0);
     if chown(&file, Some(4711), None).is_err() {
-        return eprintln!("skipped: only root can give a file to another user");
+        return crate::support::skip("only root can give a file to another user");
     }
     assert_refused("another user (uid 4711)");
     laptop.run_with("SUDO_UID", "4711", "syncnetctl user list").code(0);

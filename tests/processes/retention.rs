@@ -8,7 +8,6 @@ use super::accounts::operator;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::run;
 use crate::support::wait_until;
-use crate::test_length::is_full;
 
 const IDS: [&str; 3] = ["server1", "server2", "server3"];
 
@@ -21,10 +20,8 @@ fn has_text(path: &Path, text: &str) -> bool {
 }
 
 #[test]
+#[ignore = "full tier: the shortest retention is a minute"]
 fn an_idle_cluster_erases_expired_text_from_every_file_despite_a_restart() {
-    if !is_full() {
-        return eprintln!("waiting for the shortest retention takes over a minute: set SYNCNET_FULL=1");
-    }
     let log = "[log]\nsegment_size = \"1MiB\"\nretention = \"1m\"";
     let mut cluster = Cluster::start(Options { cluster: log, ..Options::default() });
     let copies = |cluster: &Cluster, text| IDS.map(|id| has_text(&cluster.path(id), text));
@@ -56,10 +53,8 @@ fn an_idle_cluster_erases_expired_text_from_every_file_despite_a_restart() {
 }
 
 #[test]
+#[ignore = "full tier: the shortest retention is a minute"]
 fn expired_text_is_erased_from_a_segment_with_newer_messages_and_again_after_a_restore() {
-    if !is_full() {
-        return eprintln!("waiting for the shortest retention takes over a minute: set SYNCNET_FULL=1");
-    }
     let mut cluster = Cluster::start(Options { single_server: true, secret: true, ..Options::default() });
     let ctl = |cluster: &Cluster, line: &str| {
         run(cluster.bare_command("syncnetctl", &Vec::from_iter(line.split(' '))), "").code(0);

@@ -63,6 +63,7 @@ fn a_server_that_waits_to_join_says_so_and_tells_clients_to_retry() {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn a_server_that_waits_to_join_does_not_demand_tls_for_good() {
     let Some((inside, outside)) = network() else { return };
     let mut cluster = configure(&inside, &[SERVER], &inside, "");

@@ -121,12 +121,8 @@ fn check_warns_about_a_nearly_reached_limit_until_it_is_raised() {
 #[test]
 fn a_reload_applies_what_it_can_and_status_names_the_rest() {
     let cluster = Cluster::start(OPEN);
-    edit(
-        &cluster,
-        "cluster.toml",
-        "\"64KiB\"",
-        "\"1KiB\"\n[log]\nsegment_size = \"1MiB\"\n[http]\nnames = [\"a.example\"]",
-    );
+    edit(&cluster, "cluster.toml", "\"64KiB\"", "\"1KiB\"\n[http]\nnames = [\"a.example\"]");
+    edit(&cluster, "cluster.toml", "1MiB", "2MiB");
     cluster.signal("server1", Signal::HUP);
     let differs = "chat.message_size_max differs between servers (server1: 1KiB, server2: 64KiB, server3: 64KiB)";
     let pending = "log.segment_size has changed in the file, but is not in force until a restart";
@@ -145,7 +141,7 @@ fn a_reload_applies_what_it_can_and_status_names_the_rest() {
     assert!(accepts(&cluster, "server1", 1));
 
     edit(&cluster, "cluster.toml", "auht = 1", "");
-    edit(&cluster, "cluster.toml", "segment_size = \"1MiB\"", "");
+    edit(&cluster, "cluster.toml", "2MiB", "1MiB");
     IDS.iter().for_each(|id| cluster.signal(id, Signal::HUP));
     wait_until("guests are rejected", || IDS.iter().all(|id| !accepts(&cluster, id, 1)));
     await_status(&cluster, 0, "HEALTHY");
@@ -178,7 +174,7 @@ fn a_new_rate_limit_applies_without_a_restart() {
 
 #[test]
 fn a_newcomer_that_becomes_the_leader_neither_opens_the_cluster_nor_changes_its_settings() {
-    let settings = "leader = \"sticky\"\n[chat]\nauth = \"closed\"\nmessage_size_max = \"1KiB\"";
+    let settings = "leader = \"sticky\"\n[chat]\nauth = \"closed\"\nmessage_size_max = \"1KiB\"\n[log]";
     let mut cluster = Cluster::configured(Options { cluster: settings, single_server: true, ..OPEN });
     cluster.launch_all();
     cluster.await_leader("server1");

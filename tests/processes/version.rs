@@ -63,7 +63,7 @@ fn shell(directory: &Path, line: &str) -> String {
 #[test]
 fn the_commit_follows_the_source_without_recompiling_the_library() {
     if Command::new("git").arg("--version").output().is_err() {
-        eprintln!("skipped: git is not installed");
+        crate::support::skip("git is not installed");
         return;
     }
     let directory = tempfile::tempdir().expect("a directory");

@@ -85,8 +85,7 @@ fn succeeds(command: &mut Command) -> bool {
 pub fn has_curl() -> bool {
     let is_installed = succeeds(Command::new("curl").arg("--version"));
     if !is_installed {
-        assert!(std::env::var("CI").as_deref() != Ok("true"), "curl is required in CI");
-        eprintln!("skipped: curl is not installed");
+        crate::support::skip_outside_ci("curl is not installed");
     }
     is_installed
 }

@@ -180,6 +180,10 @@ impl Cluster {
         // These lines may start new TOML tables, so they must come after the other `[cluster]` keys.
         toml += options.cluster;
         toml.push('\n');
+        if !options.cluster.contains("[log]") {
+            // A starting server fills two segments with zeros.
+            toml += "[log]\nsegment_size = \"1MiB\"\n";
+        }
         if options.slow_timing {
             toml += "[timing]\nheartbeat_interval = \"200ms\"\nfailure_timeout = \"20s\"\nelection_timeout = \"5s\"\n\
                      connect_timeout = \"600s\"\n";

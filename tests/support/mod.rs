@@ -20,6 +20,7 @@ pub mod screen;
 pub mod terminal;
 pub mod watch;
 
+use std::io::Write;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
@@ -42,3 +43,19 @@ pub fn wait_until(description: &str, mut condition: impl FnMut() -> bool) {
 /// What `syncnetctl cert` says whenever it replaces a certificate.
 pub const RENEWAL_WARNING: &str = "syncnetctl: warning: an ntfy app that has accepted the previous certificate at a prompt stops \
     notifying once the servers use the new one; have its user install browser-ca.crt on the phone first\n";
+
+/// Prints a line that the test harness shows even if the test passes.
+pub fn print_uncaptured(text: &str) {
+    let _ = std::io::stderr().write_all(format!("{text}\n").as_bytes());
+}
+
+/// Reports that the current test, or a part of it, does not run on this machine.
+pub fn skip(reason: &str) {
+    print_uncaptured(&format!("SKIPPED {}: {reason}", std::thread::current().name().unwrap_or("a test")));
+}
+
+/// Like [`skip`], for something that CI must provide.
+pub fn skip_outside_ci(reason: &str) {
+    assert!(std::env::var("CI").as_deref() != Ok("true"), "{reason}");
+    skip(reason);
+}

@@ -25,8 +25,7 @@ impl Namespace {
     pub fn create() -> Option<Namespace> {
         let tried = Command::new("unshare").args(["--net", "--mount", "ip", "link", "set", "lo", "up"]).output();
         if !tried.is_ok_and(|tried| tried.status.success()) {
-            let thread = std::thread::current();
-            eprintln!("SKIPPED: {} needs `ip` and permission to create namespaces", thread.name().unwrap_or("a test"));
+            super::skip("needs `ip` and permission to create namespaces");
             return None;
         }
         let mut command = Command::new("unshare");

@@ -38,7 +38,7 @@ impl Disks {
         });
         let can_freeze = frozen.is_ok();
         if let Err(error) = frozen {
-            print_uncaptured(&format!("using tmpfs, so slow disks cannot be simulated: {error}"));
+            crate::support::print_uncaptured(&format!("using tmpfs, so slow disks cannot be simulated: {error}"));
             for id in servers {
                 let mount_point = dir.join(id);
                 let _ = try_run("umount", &["--lazy", &mount_point.to_string_lossy()]);
@@ -85,9 +85,4 @@ impl Disks {
     pub fn thaw(&self, id: &str) {
         must_run("fsfreeze", &["--unfreeze", &self.dir.join(id).to_string_lossy()], "");
     }
-}
-
-/// Prints a line, bypassing the test harness's output capture.
-pub fn print_uncaptured(text: &str) {
-    let _ = writeln!(std::io::stderr(), "{text}");
 }

@@ -2,9 +2,7 @@
 //! exposed to unauthenticated clients.
 
 use std::process::Command;
-use std::thread;
 
-use super::disk::print_uncaptured;
 use super::rig::{Rig, skip_reason};
 use crate::support::cluster::{Cluster, Host, Options};
 use crate::support::run::{RunOutput, run, spawn};
@@ -25,8 +23,7 @@ fn command_on(cluster: &Cluster, host: &Host, home: &str, program: &str, args: &
 /// Creates the virtual hosts, or prints a skip message and returns `None`.
 fn rig(servers: usize) -> Option<Rig> {
     if let Some(reason) = skip_reason() {
-        let name = thread::current().name().unwrap_or("a test").to_string();
-        print_uncaptured(&format!("SKIPPED {name}: network namespaces are unavailable: {reason}"));
+        crate::support::skip(&format!("network namespaces are unavailable: {reason}"));
         return None;
     }
     let rig = Rig::new(servers);
@@ -35,6 +32,7 @@ fn rig(servers: usize) -> Option<Rig> {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn a_rate_limited_writer_is_delayed_and_loses_nothing() {
     let Some(rig) = rig(1) else { return };
     let options = Options {
@@ -54,6 +52,7 @@ fn a_rate_limited_writer_is_delayed_and_loses_nothing() {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn a_banned_network_cannot_connect() {
     let Some(rig) = rig(1) else { return };
     let mut cluster = Cluster::configured_on(
@@ -97,6 +96,7 @@ fn a_banned_network_cannot_connect() {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn a_secured_cluster_reveals_nothing_to_unauthenticated_clients() {
     let Some(rig) = rig(3) else { return };
     let options = Options { cluster: SECURED, secret: true, ..Options::default() };

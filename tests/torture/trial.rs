@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 use syncnet::util::rng::Rng;
 
-use super::disk::{Disks, print_uncaptured};
+use super::disk::Disks;
 use super::faults::Fault;
 use super::rig::{Rig, skip_reason};
 use super::table::FaultRecord;
@@ -83,8 +83,7 @@ impl Trial {
     /// Starts a healthy cluster under load. Prints a skip message and returns `None` without the necessary privileges.
     pub fn start(servers: usize, mode: Mode) -> Option<Trial> {
         if let Some(reason) = skip_reason() {
-            let name = thread::current().name().unwrap_or("a test").to_string();
-            print_uncaptured(&format!("SKIPPED {name}: network namespaces are unavailable: {reason}"));
+            crate::support::skip(&format!("network namespaces are unavailable: {reason}"));
             return None;
         }
         let rig = Rig::new(servers);
@@ -183,7 +182,7 @@ impl Trial {
     /// Injects a fault and waits until the cluster has recovered.
     pub fn inject(&mut self, kind: Fault, rng: &mut Rng) -> Option<FaultRecord> {
         if kind.needs_freezing() && !self.disks.can_freeze {
-            print_uncaptured(&format!("SKIPPED {}: the disks cannot be frozen", kind.name()));
+            crate::support::skip(&format!("{}: the disks cannot be frozen", kind.name()));
             return None;
         }
         self.await_healthy();

@@ -38,6 +38,7 @@ fn public_rooms<const N: usize>(log: &mut TestLog, session: SessionId) -> [RoomI
 }
 
 #[test]
+#[ignore = "CI: stores a million markers"]
 fn markers_are_stored_beyond_the_capacity_of_the_table() {
     let (mut log, [ann, ..]) = aging();
     let rooms: [RoomId; 2200] = public_rooms(&mut log, ann);

@@ -28,8 +28,9 @@ fn member(cluster: &Cluster, args: &[&str]) -> RunOutput {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn full_disks_do_not_count_toward_the_quorum() {
-    if !can_mount("full_disks_do_not_count_toward_the_quorum") {
+    if !can_mount() {
         return;
     }
     let options = Options { cluster: SMALL_SEGMENTS, secret: true, slow_timing: true, ..Options::default() };
@@ -73,6 +74,7 @@ fn full_disks_do_not_count_toward_the_quorum() {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn the_frozen_disk_of_an_idle_server_is_reported() {
     let options = Options { cluster: SMALL_SEGMENTS, single_server: true, ..Options::default() };
     let mut cluster = Cluster::configured(options);
@@ -82,9 +84,7 @@ fn the_frozen_disk_of_an_idle_server_is_reported() {
     let created =
         Command::new("unshare").args(["-m", "sh", "-c", &create, &dir, "rmdir", "server1/lost+found"]).output();
     if !created.is_ok_and(|output| output.status.success()) {
-        return eprintln!(
-            "SKIPPED: the_frozen_disk_of_an_idle_server_is_reported needs permission to mount a loop device"
-        );
+        return crate::support::skip("needs permission to mount a loop device");
     }
     cluster.launch_under("server1", &["unshare", "-m", "sh", "-c", mount, &dir]);
     cluster.await_leader("server1");

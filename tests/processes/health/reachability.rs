@@ -52,10 +52,11 @@ fn a_running_server_is_unreachable_and_a_hung_one_is_offline() {
 }
 
 #[test]
+#[ignore = "CI: needs root"]
 fn a_name_with_several_addresses_is_a_list_of_servers() {
     let unshared = Command::new("unshare").args(["--map-root-user", "--mount", "true"]).status();
     if !unshared.is_ok_and(|status| status.success()) {
-        return eprintln!("SKIPPED: replacing /etc/hosts needs a mount namespace");
+        return crate::support::skip("replacing /etc/hosts needs a mount namespace");
     }
     let hosts = [1, 2, 3].map(|n| Host { address: format!("127.0.0.{n}"), namespace: None });
     let options = Options { unicast: true, ..Options::default() };
