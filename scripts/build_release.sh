@@ -12,7 +12,7 @@ cd "$(dirname "$script")/.."
 # shellcheck source=cache.sh
 source scripts/cache.sh
 
-releases=(655b252 30973f4 8a66258)
+releases=(655b252 30973f4 8a66258 e88bea6)
 
 case $#:${1:-} in
 1:--list) exec printf '%s\n' "${releases[@]}" ;;

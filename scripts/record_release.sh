@@ -49,7 +49,7 @@ copy_requests() {
     for earlier in $(git rev-list "$commit" | cut -c1-7); do
         if [[ -f tests/release/$earlier/activity.txt ]]; then
             mkdir "tests/release/$release"
-            cp "tests/release/$earlier"/*.txt "tests/release/$release"
+            find "tests/release/$earlier" -type f ! -name '*.tar.gz' -exec cp {} "tests/release/$release" \;
             return
         fi
     done
@@ -61,7 +61,7 @@ record_data() {
     [[ -d tests/release/$release ]] || copy_requests
     cargo test --locked --test system release::recorder:: -- --ignored
     # This fails if a response varies between runs.
-    cargo test --locked --test system release::upgrade::the_release_itself
+    cargo test --locked --test system release::upgrade::the_release_itself -- --ignored
 }
 
 [[ $part == data ]] || record_api

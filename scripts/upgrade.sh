@@ -3,6 +3,7 @@
 # Tests a rolling upgrade from each release to the current source tree, while that release's clients post and read. Fails
 # if a message is lost, duplicated or reordered, or if a writer stalls for longer than a server restart takes. Also runs
 # those clients against a cluster that orders rooms by their homes, and upgrades a data directory with reverted edits.
+# With SYNCNET_FULL=1, also downgrades to the latest release, with and without a held feature level.
 #
 #   scripts/upgrade.sh [--from COMMIT] [--build-only]
 #
@@ -14,6 +15,7 @@ script=$(readlink -f "${BASH_SOURCE[0]}")
 cd "$(dirname "$script")/.."
 
 from=$(scripts/build_release.sh --list)
+latest=$(tail -n 1 <<<"$from")
 build_only=false
 while (($# > 0)); do
     case $1 in
@@ -42,7 +44,9 @@ for commit in $from; do
         continue
     }
     echo "$release"
+    tests=(release::upgrade:: release::reverted_edits::)
+    [[ ${SYNCNET_FULL:-} != 1 || ${release##*/} != "$latest"* ]] || tests+=(release::downgrade::)
     $build_only || SYNCNET_RELEASE=$release SYNCNET_RELEASE_COMMIT=${release##*/} \
-        cargo test --locked --test system -- --nocapture release::upgrade:: release::reverted_edits::
+        cargo test --locked --test system -- --ignored --nocapture "${tests[@]}"
 done
 exit "$status"

@@ -15,6 +15,9 @@ mod paths_655b252;
 #[allow(unused_imports)]
 #[rustfmt::skip]
 mod paths_8a66258;
+#[allow(unused_imports)]
+#[rustfmt::skip]
+mod paths_e88bea6;
 // These modules copy the released signatures verbatim, so Clippy lints are disabled. They are compiled but never called.
 #[allow(dead_code, irrefutable_let_patterns, unused_must_use, clippy::all)]
 #[rustfmt::skip]
@@ -22,6 +25,9 @@ mod signatures_30973f4;
 #[allow(unused, irrefutable_let_patterns, mismatched_lifetime_syntaxes, clippy::all)]
 #[rustfmt::skip]
 mod signatures_8a66258;
+#[allow(unused, irrefutable_let_patterns, mismatched_lifetime_syntaxes, clippy::all)]
+#[rustfmt::skip]
+mod signatures_e88bea6;
 
 use std::collections::BTreeSet;
 
@@ -51,6 +57,13 @@ fn every_path_of_release_8a66258_resolves() {
     let list = include_str!("compat/paths-8a66258.txt");
     assert_eq!(list.lines().count(), 2460);
     assert_eq!(not_imported(list, include_str!("compat/paths_8a66258.rs")), Vec::<&str>::new());
+}
+
+#[test]
+fn every_path_of_release_e88bea6_resolves() {
+    let list = include_str!("compat/paths-e88bea6.txt");
+    assert_eq!(list.lines().count(), 2476);
+    assert_eq!(not_imported(list, include_str!("compat/paths_e88bea6.rs")), Vec::<&str>::new());
 }
 
 #[test]

@@ -5,6 +5,7 @@
 mod accounts;
 mod client;
 mod conversation;
+mod downgrade;
 mod history;
 mod level5;
 mod recorder;
@@ -31,6 +32,11 @@ use crate::support::terminal::Terminal;
 
 fn recorded(name: &str) -> PathBuf {
     package_dir().join("tests/release").join(name)
+}
+
+/// Returns the directory with the programs of the release that `scripts/upgrade.sh` is testing.
+fn released_programs() -> PathBuf {
+    std::env::var_os("SYNCNET_RELEASE").expect("SYNCNET_RELEASE: run scripts/upgrade.sh").into()
 }
 
 /// Returns the cluster's feature level as one server sees it, and the highest level that the server supports.

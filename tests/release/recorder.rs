@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 use super::recording::{
-    LEADER, MEMBERS, Recording, four_servers, reserve_addresses, single_server, start, syncnet_at_home, syncnetctl,
+    LEADER, MEMBERS, Recording, four_servers, reserve_addresses, start, syncnet_at_home, syncnetctl,
 };
 use super::replay::checkpoints;
 use super::{conversation, transcript};
@@ -21,7 +21,7 @@ const SETTINGS: &str = "[cluster]\nname = \"test\"\nsecret_file = \"cluster.secr
 #[ignore = "writes tests/release"]
 fn record() {
     let (recording, programs) = Recording::selected().expect("a release from scripts/record_release.sh");
-    let mut single = single_server(&programs);
+    let mut single = recording.single_server(&programs);
     start(&mut single);
     transcript::record(&recording.file("activity.txt"), &single);
 
@@ -45,7 +45,8 @@ fn record_archives(recording: &Recording, programs: &Path) {
     let sections: Vec<String> = cluster.servers.iter().enumerate().map(|(ring, server)| server.section(ring)).collect();
     let configure = |cluster: &Cluster, rings: &[usize]| {
         let servers: String = rings.iter().map(|&ring| sections[ring].as_str()).collect();
-        fs::write(cluster.path("cluster.toml"), format!("{SETTINGS}{servers}")).expect("a writable directory");
+        fs::write(cluster.path("cluster.toml"), format!("{SETTINGS}{servers}{}", recording.settings()))
+            .expect("a writable directory");
     };
     let mut joiner = cluster.servers.pop().expect("a server");
     configure(&cluster, &[0, 1, 2]);

@@ -46,12 +46,11 @@ pub fn four_servers(programs: &Path) -> Cluster {
     {
         (*client_port, *http_port, *peer_port, *heartbeat_port) = (port, port + 1, port + 2, port + 3);
     }
-    (cluster.programs, cluster.user) = (programs.to_path_buf(), "guest");
-    cluster
+    prepare(cluster, programs)
 }
 
-pub fn single_server(programs: &Path) -> Cluster {
-    let mut cluster = Cluster::configured(Options { single_server: true, secret: true, ..Options::default() });
+fn prepare(mut cluster: Cluster, programs: &Path) -> Cluster {
+    syncnetctl(&cluster, "secret hook.secret");
     (cluster.programs, cluster.user) = (programs.to_path_buf(), "guest");
     cluster
 }
@@ -105,6 +104,19 @@ impl Recording {
         fs::read_to_string(self.file(name)).expect("a readable file")
     }
 
+    /// Returns the configuration that earlier releases would reject.
+    pub fn settings(&self) -> String {
+        fs::read_to_string(self.file("settings.toml")).unwrap_or_default()
+    }
+
+    pub fn single_server(&self, programs: &Path) -> Cluster {
+        let cluster = Cluster::configured(Options { single_server: true, secret: true, ..Options::default() });
+        let file = cluster.path("cluster.toml");
+        fs::write(&file, fs::read_to_string(&file).expect("a readable file") + &self.settings())
+            .expect("a writable file");
+        prepare(cluster, programs)
+    }
+
     fn extract(&self, archive: &str, cluster: &Cluster) {
         let mut tar = Command::new("tar");
         tar.arg("-xzf").arg(self.file(archive)).current_dir(cluster.path(""));
@@ -121,16 +133,23 @@ impl Recording {
 
     /// Starts a single server from the recorded backup.
     pub fn restore(&self, programs: &Path) -> Cluster {
-        let mut cluster = single_server(programs);
+        let mut cluster = self.single_server(programs);
         self.extract("backup.tar.gz", &cluster);
         syncnetctl(&cluster, "backup verify backup");
         super::restore_server1(&cluster, "backup");
-        start(&mut cluster);
+        cluster.launch_all();
+        // A restore pauses delivery, and a cluster with destinations is degraded until it resumes.
+        if self.settings().contains("[[endpoint]]") {
+            cluster.await_serving("server1");
+            syncnetctl(&cluster, "config set --config cluster.toml delivery.paused false");
+        }
+        cluster.await_leader("server1");
+        cluster.await_applied();
         cluster
     }
 
     pub fn check_activity(&self, servers: &Path, clients: &Path) {
-        let mut cluster = single_server(servers);
+        let mut cluster = self.single_server(servers);
         start(&mut cluster);
         cluster.programs = clients.to_path_buf();
         transcript::play(&self.file("activity.txt"), &cluster);
@@ -180,7 +199,10 @@ fn check_logins(cluster: &Cluster) {
     assert_eq!(resolve(vec![address.to_string()]).settings.tls.to_string(), pin);
     // This also keeps the next command away from the default address.
     assert!(resolve(Vec::new()).settings.servers.contains(&cluster.address("server1")));
-    assert_eq!(syncnet_at_home(cluster, "token list --json").texts("label"), ["laptop", "ci"]);
+    // The order is that of the keys, which each recording has chosen at random.
+    let mut labels = syncnet_at_home(cluster, "token list --json").texts("label");
+    labels.sort();
+    assert_eq!(labels, ["ci", "laptop"]);
 }
 
 #[test]

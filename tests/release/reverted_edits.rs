@@ -137,13 +137,16 @@ fn restart(cluster: &mut Cluster) {
 }
 
 #[test]
+#[ignore = "run scripts/upgrade.sh"]
 fn the_upgrade_repairs_reverted_edits_and_pins() {
     let is_affected = std::env::var("SYNCNET_RELEASE_COMMIT").is_ok_and(|commit| commit.starts_with("8a66258"));
-    let Some(release) = std::env::var_os("SYNCNET_RELEASE").filter(|_| is_affected) else { return };
+    if !is_affected {
+        return crate::support::skip("this release does not revert edits");
+    }
     // With a recent checkpoint, the new version cannot learn the texts by replaying the log.
     let log = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 100";
     let mut cluster = Cluster::configured(Options { cluster: log, single_server: true, ..Options::default() });
-    cluster.programs = release.into();
+    cluster.programs = super::released_programs();
     cluster.launch_all();
     cluster.await_leader(SERVER);
     let (room, direct) = write_history(&cluster);

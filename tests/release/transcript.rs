@@ -7,6 +7,7 @@
 //! | `upload NAME FILE TEXT` | writes the contents of a reserved file on that WebSocket |
 //! | `http METHOD TARGET ¦ HEADER ¦ … ¦ BODY` | sends an HTTP request |
 //! | `run PROGRAM ARGUMENT…` | runs a program |
+//! | `sleep N ms` | waits |
 //! | `< NAME JSON` | the next message on that WebSocket, or the result of the last `http` or `run` |
 //!
 //! `KEY(a1)` stands for a key of 32 `0xa1` bytes in hex, and `TOKEN(a1)` for the same key as a token. `"$room1"`,
@@ -30,7 +31,7 @@ use crate::support::run::run;
 /// Fields whose values vary between runs, so only their types are compared.
 const VARIABLE: &str = "address applied clients commit cursor error expires first_time lag lamport last last_log \
                         last_time level messages now_ms ordered_by room_id since_ms supports term time uptime \
-                        uptime_ms used";
+                        uptime_ms used deadline last_ping";
 /// While recording, the responses are considered complete after this long without a message.
 const SILENCE: Duration = Duration::from_millis(250);
 
@@ -68,6 +69,7 @@ impl Player<'_> {
                 let ran = run(self.cluster.command(name, &argument.split(' ').collect::<Vec<_>>()), "");
                 return Some(json!({"status": ran.status.code(), "output": lines(&ran.stdout)}));
             }
+            "sleep" => std::thread::sleep(Duration::from_millis(name.parse().expect("milliseconds"))),
             _ => panic!("unknown verb in {line}"),
         }
         None

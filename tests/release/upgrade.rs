@@ -7,15 +7,15 @@ use std::time::{Duration, Instant};
 use syncnet::types::FeatureLevel;
 
 use super::accounts::{Team, check_login};
-use super::levels;
 use super::recording::{self, Recording};
 use super::web::http;
+use super::{levels, released_programs};
 use crate::support::checker::check;
 use crate::support::cluster::{Cluster, Options, current_build};
 use crate::support::load::{Load, ROOM};
 use crate::support::run::run;
-use crate::support::wait_until;
 use crate::support::watch::StatusMonitor;
+use crate::support::{skip, wait_until};
 
 /// The longest that a writer may wait for an acknowledgment. A server restart delays a writer by up to 1.5 s, which is
 /// how long its client needs to detect an unresponsive server. The rest is a margin for busy machines.
@@ -26,6 +26,8 @@ const MIXED_VERSION_ROUNDS: usize = 40;
 
 /// The feature level of this version, at which every upgrade must end.
 const FINAL_LEVEL: FeatureLevel = FeatureLevel(9);
+
+const NOT_RECORDED: &str = "this release has no such recording";
 
 fn has_level_5() -> bool {
     std::env::var("SYNCNET_RELEASE_COMMIT").is_ok_and(|commit| commit.starts_with("30973f4"))
@@ -87,17 +89,19 @@ fn upgrade(release: &Path, order: [&str; 3]) {
 
 /// In the first run, the upgraded server follows an old leader. In the second run, it leads old followers.
 #[test]
+#[ignore = "run scripts/upgrade.sh"]
 fn a_rolling_upgrade_loses_nothing() {
-    let Some(release) = std::env::var_os("SYNCNET_RELEASE") else { return };
-    upgrade(Path::new(&release), ["server1", "server2", "server3"]);
-    upgrade(Path::new(&release), ["server3", "server2", "server1"]);
+    let release = released_programs();
+    upgrade(&release, ["server1", "server2", "server3"]);
+    upgrade(&release, ["server3", "server2", "server1"]);
 }
 
 #[test]
+#[ignore = "run scripts/upgrade.sh"]
 fn released_clients_work_with_room_homes() {
-    let Some(release) = std::env::var_os("SYNCNET_RELEASE") else { return };
+    let release = released_programs();
     let mut cluster = Cluster::start(Options { cluster: "ordering = \"home\"", secret: true, ..Options::default() });
-    cluster.programs = release.into();
+    cluster.programs = release;
     let mut load = Load::start(&cluster, 2, 2);
     cluster.programs = current_build();
     load.await_progress(&load.mark(), "the room is created");
@@ -125,27 +129,31 @@ fn released_clients_work_with_room_homes() {
 }
 
 #[test]
+#[ignore = "run scripts/upgrade.sh"]
 fn the_release_itself_gives_the_recorded_responses() {
-    if let Some(release) = std::env::var_os("SYNCNET_RELEASE").filter(|_| has_level_5()) {
-        super::level5::verify_recordings(Path::new(&release));
-    }
-    if let Some((recording, release)) = Recording::selected() {
+    if has_level_5() {
+        super::level5::verify_recordings(&released_programs());
+    } else if let Some((recording, release)) = Recording::selected() {
         recording.check_activity(&release, &release);
         recording.check_data(&release);
         recording.check_backup(&release);
+    } else {
+        skip(NOT_RECORDED);
     }
 }
 
 #[test]
+#[ignore = "run scripts/upgrade.sh"]
 fn released_programs_give_the_recorded_output_with_current_servers() {
-    let Some((recording, release)) = Recording::selected() else { return };
+    let Some((recording, release)) = Recording::selected() else { return skip(NOT_RECORDED) };
     recording.check_activity(&current_build(), &release);
 }
 
 /// The recorded cluster has room homes and a changed membership, and copies files between the two versions.
 #[test]
+#[ignore = "run scripts/upgrade.sh"]
 fn a_rolling_upgrade_keeps_the_recorded_data() {
-    let Some((recording, release)) = Recording::selected() else { return };
+    let Some((recording, release)) = Recording::selected() else { return skip(NOT_RECORDED) };
     let _addresses = recording::reserve_addresses();
     let mut cluster = recording.unpack(&release);
     recording::start(&mut cluster);

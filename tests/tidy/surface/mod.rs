@@ -12,8 +12,6 @@ use crate::package;
 
 /// The module that defines the documented API. Its items may grow, and new ones may be exported at the crate root.
 const DOCUMENTED: &str = "syncnet::client::api::";
-const ENTRY_POINTS: [&str; 3] =
-    ["syncnet::cli::syncnet_main", "syncnet::cli::syncnetctl_main", "syncnet::cli::syncnetd_main"];
 
 /// Returns the recorded paths and members of all releases.
 fn released() -> BTreeSet<String> {
@@ -42,9 +40,7 @@ fn additions(items: &PublicItems, released: &BTreeSet<String>) -> BTreeSet<Strin
                 added.insert(spellings[0].clone());
             }
         }
-        added.extend(
-            item.paths.clone().into_iter().filter(|path| !released.contains(path) && !ENTRY_POINTS.contains(&&**path)),
-        );
+        added.extend(item.paths.clone().into_iter().filter(|path| !released.contains(path)));
     }
     added
 }
