@@ -25,6 +25,7 @@ use crate::model::{
 };
 use crate::protocol::wire::peer::PeerMessage;
 use crate::types::{ConnId, FeatureLevel, LogIndex, ServerId, Term};
+use crate::util::marks::mark;
 
 /// The author in the audit log of a change that the leader made by itself. It is not a valid user name.
 const AUTOMATIC_AUTHOR: &str = "the leader";
@@ -100,6 +101,7 @@ impl MemberRequests {
         self.last_token += 1;
         let token = self.last_token;
         self.forwarded.insert(conn, ForwardedChange { id, token, leader });
+        mark("membership changes requested at the leader", leader == cx.me);
         if leader == cx.me {
             self.own.push(OwnChange { token, base, change, author });
         } else {

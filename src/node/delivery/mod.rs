@@ -25,6 +25,7 @@ use crate::limits;
 use crate::metrics::MetricsPage;
 use crate::model::{Condition, DeliveryError, DeliveryJob, DeliveryReport, DestinationId, Problem};
 use crate::types::{FeatureLevel, LogIndex, ServerId, Span, Tick};
+use crate::util::marks::mark;
 use address::{address_of, describe, service_of};
 use lane::Sources;
 use operator::OperatorNotices;
@@ -215,7 +216,11 @@ fn is_working(view: &View, server: ServerId) -> bool {
 
 fn is_sender(view: &View, destination: &Destination) -> bool {
     match view.state.sender_of(destination) {
-        Some(server) if is_working(view, server) => server == view.me,
+        Some(server) if is_working(view, server) => {
+            let is_behind = view.cluster.role() == ReplicaRole::Leader && view.now.wall_ms < view.state.clock().time_ms;
+            mark("sender leases seen by a leader whose clock is behind", is_behind && server != view.me);
+            server == view.me
+        }
         _ => view.cluster.role() == ReplicaRole::Leader,
     }
 }
