@@ -77,3 +77,18 @@ impl Appender {
         Some(Append { id: self.appended, records, commits, sync, items })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn commit_indexes_do_not_pile_up_behind_a_hung_disk() {
+        let (mut appender, at) = (Appender::default(), |n| Tick::from_ms(n * COMMIT_WRITE_DELAY.as_ms()));
+        let appends: Vec<_> = (1..=10).filter_map(|n| appender.next(at(n), LogIndex(n), Vec::new(), 0)).collect();
+        assert_eq!(appends.len(), 1);
+        appender.on_persisted(at(11), appends[0].id);
+        let append = appender.next(at(11), LogIndex(10), Vec::new(), 0).unwrap();
+        assert_eq!(append.commits, [(GroupId::ROOT, LogIndex(10))]);
+    }
+}

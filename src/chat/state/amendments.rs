@@ -240,7 +240,7 @@ impl State {
         }
     }
 
-    pub(super) fn has_reminders(&self, room: RoomId) -> bool {
+    pub(crate) fn has_reminders(&self, room: RoomId) -> bool {
         self.reminders.creators.range(messages_of(room)).next().is_some()
     }
 

@@ -337,3 +337,15 @@ fn the_id_of_an_expired_message_still_resolves_its_alert() {
         }
     }
 }
+
+#[test]
+fn a_delayed_notification_does_not_reopen_an_alert_that_a_large_resolution_only_counted() {
+    for (mut log, [ann, ..]) in [with_notifications(), at_level_8()] {
+        let unnamed = limits::REPORT_MEMBERS_MAX as u64 + 1;
+        let named: Vec<_> = (1..unnamed).map(|n| (n, RESOLVED, 30)).collect();
+        log.report(ann, group(&[(1, FIRING, 10)], 0));
+        log.report(ann, AlertGroup { resolved: unnamed as u32, ..group(&named, 0) });
+        assert_eq!(log.report(ann, group(&[(1, FIRING, 10), (unnamed, FIRING, 20)], 0)), None);
+        assert_eq!(log.open_alerts(), []);
+    }
+}

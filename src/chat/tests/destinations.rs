@@ -103,3 +103,26 @@ fn an_alert_that_the_full_table_cannot_list_is_still_due() {
     assert!(log.open_alerts().len() < 8);
     assert_eq!(log.due_count(), 8);
 }
+
+#[test]
+fn the_lease_of_a_sender_ends_by_the_log_age() {
+    let ((mut log, [ann, ..]), sender) = (at_level_8(), ServerId::new("a").unwrap());
+    log.attach(1, pager(1)).unwrap();
+    log.record(DeliveryCommand::HandOver(sender, vec![DestinationId(1)]));
+    for expected in [Some(sender), None] {
+        log.age_ms += limits::SENDER_LEASE.as_ms() * 2 / 3;
+        log.touch(ann);
+        assert_eq!(log.state.sender_of(log.state.destinations().get(DestinationId(1)).unwrap()), expected);
+    }
+}
+
+#[test]
+fn an_item_counts_as_dropped_as_soon_as_a_trim_hides_it() {
+    let (mut log, [_, bob, _]) = at_level_8();
+    log.attach(1, pager(1)).unwrap();
+    log.perform(bob, notice("disk", 5));
+    let (item, index) = (log.state.latest_item(), log.state.applied());
+    log.apply(&Command::Leader(LeaderCommand::Trim { index }));
+    let destination = log.state.destinations().get(DestinationId(1)).unwrap();
+    assert_eq!((log.due_count(), log.state.last_dropped_item(destination, &destination.progress)), (0, Some(item)));
+}

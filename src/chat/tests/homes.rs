@@ -172,3 +172,12 @@ fn an_outsider_can_neither_pause_a_private_room_nor_notice_its_home() {
     assert_eq!([view(fixture.ann), view(eve)], [(Route::Home(server("a")), true), (Route::Leader, false)]);
     assert_eq!(fixture.log.post_text(eve, room, "hi"), rejected(ErrorCode::NoSuchRoom));
 }
+
+#[test]
+fn a_bot_posts_to_a_private_room_through_its_home() {
+    let Fixture { mut log, room, .. } =
+        Fixture::new(Operation::Gather { name: Some(name("plans")), people: Vec::new() });
+    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::AGING }));
+    let bot = log.add_bot(("ann", 1), 11, "plans").unwrap();
+    assert_eq!(log.state.route(bot, Target::Room(room)), Route::Home(server("a")));
+}

@@ -14,7 +14,7 @@ impl TestLog {
     }
 
     /// Adds the token `n` for the bot `ci`, with the login key of `user`.
-    fn add_bot(&mut self, (user, login): (&str, u8), n: u8, room: &str) -> Result<SessionId, ErrorCode> {
+    pub(super) fn add_bot(&mut self, (user, login): (&str, u8), n: u8, room: &str) -> Result<SessionId, ErrorCode> {
         let token = NewKey { reach: TokenScope { scope: Scope::Write, rooms: vec![room.into()] }, ..new_key(n) };
         let change = Change::AddBot { account: self.account(user).id, key: token, name: bot_name(&name("ci")) };
         self.change(Actor::Key(key(login)), user, change).0.map(|()| self.open(user, n))

@@ -158,3 +158,17 @@ fn a_limited_token_cannot_erase_an_old_file_by_replacing_its_message() {
     log.perform(ann, replace);
     assert_eq!(log.file_ids(), []);
 }
+
+#[test]
+fn a_partial_deletion_is_admitted_again_if_a_version_was_edited_during_its_read() {
+    shrink_tables(Some(4));
+    let (mut log, [ann, ..]) = at_level_8();
+    let [first, .., mut latest] = ["k", "a", "b", "c", "d", "k"].map(|key| log.post_and_recall(ann, key));
+    latest.target.as_mut().unwrap().is_partial = true;
+    let (edit, delete) = (amendment(1, Amendment::Text("new".into())), amendment(6, Amendment::Deleted));
+    assert_eq!(log.admitted(ann, edit, Some(Recall { read_at: latest.read_at, ..first })), Some(Outcome::Done));
+    assert_eq!(log.admitted(ann, delete.clone(), Some(latest.clone())), None);
+    latest.read_at = Some((Seq(6), log.state.clock().lamport));
+    assert_eq!(log.admitted(ann, delete, Some(latest)), Some(Outcome::Done));
+    shrink_tables(None);
+}

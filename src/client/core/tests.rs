@@ -467,6 +467,19 @@ fn expired_session_reports_sent_commands_as_unknown_and_never_resends_them() {
 }
 
 #[test]
+fn late_rejection_of_an_expired_session_does_not_reject_the_next_one() {
+    let mut client = ClientFixture::open(&["a:1", "b:1"]);
+    client.step(Input::Lost("reset".into()));
+    client.post(1);
+    assert_eq!(client.connected(true), ["attach"]);
+    let rejection = Response::OpenRefused { code: ErrorCode::NoSuchSession, text: String::new() };
+    assert_eq!(client.receive(rejection.clone()), ["open"]);
+    client.receive(rejection);
+    assert!(!client.events.iter().any(|event| matches!(event, Event::OpenRefused { .. })));
+    assert!((0..5).any(|_| client.wake().contains(&"open".to_string())));
+}
+
+#[test]
 fn reports_a_taken_name_and_accepts_another() {
     let mut client = ClientFixture::new(&["a:1"]);
     client.call(Call::Open);

@@ -3,6 +3,7 @@
 use super::*;
 use crate::chat::command::PasswordHash;
 use crate::model::{AccountChange, AccountRequest, AdminRequest, KeySecret, KeySpec, SecretString};
+use crate::protocol::wire::auth::{invitation_id, operator_key};
 use crate::protocol::wire::peer::ANNOUNCES_AUTH;
 
 const SUBSCRIBER: ConnId = ConnId(2);
@@ -41,7 +42,7 @@ impl Pair {
                 for effect in std::mem::take(&mut self.0[at].effects) {
                     match effect {
                         Effect::Peer(_, message) => self.0[other].step(Input::Peer(from, message)),
-                        Effect::Reply(..) => self.0[at].effects.push(effect),
+                        Effect::Reply(..) | Effect::Hash(..) => self.0[at].effects.push(effect),
                         _ => {}
                     }
                 }
@@ -173,7 +174,7 @@ fn a_proxy_session_with_an_expired_token_does_not_become_a_guest() {
 #[test]
 fn operators_are_disconnected_when_a_secret_is_removed() {
     let [old, new] = [1, 2].map(|byte| crate::config::Secret(vec![byte; 32]));
-    let key = KeySecret(crate::protocol::wire::auth::operator_key("test", Some(&old)));
+    let key = KeySecret(operator_key("test", Some(&old)));
     let mut server = TestNode::new(Retention::Forever);
     server.step(Input::Secrets(vec![old.clone()]));
     server.hello(ANN);
@@ -188,7 +189,7 @@ fn operators_are_disconnected_when_a_secret_is_removed() {
 fn subscription_ends_when_the_new_identity_may_not_read() {
     let mut server = with_token(0);
     Arc::make_mut(&mut server.node.view.file).chat.auth = AuthMode::Closed;
-    let operator = KeySecret(crate::protocol::wire::auth::operator_key("test", None));
+    let operator = KeySecret(operator_key("test", None));
     for request in [Request::Identify { key: operator }, SUBSCRIBE, Request::Identify { key: TOKEN }] {
         server.step(Input::Client(ANN, request));
     }
@@ -220,7 +221,7 @@ fn a_restarted_server_serves_no_reads_until_it_has_replayed_its_log() {
 
 #[test]
 fn a_server_without_a_quorum_does_not_claim_that_an_account_or_key_is_missing() {
-    let operator = KeySecret(crate::protocol::wire::auth::operator_key("test", None));
+    let operator = KeySecret(operator_key("test", None));
     let delete =
         AccountRequest::Administer(AdminRequest::Change { name: "bob".into(), change: AccountChange::Deleted });
     let revoke = AccountRequest::RemoveKey { name: "bob".into(), which: "ci".into() };
@@ -299,10 +300,7 @@ fn rejected_credentials_are_all_counted_but_logged_at_a_limited_rate() {
 fn no_ban_matches_a_cluster_token() {
     let mut server = TestNode::new(Retention::Forever);
     server.hello(ANN);
-    server.step(Input::Client(
-        ANN,
-        Request::Identify { key: KeySecret(crate::protocol::wire::auth::operator_key("test", None)) },
-    ));
+    server.step(Input::Client(ANN, Request::Identify { key: KeySecret(operator_key("test", None)) }));
     let ban = crate::model::AdminRequest::Ban { network: "ff00::/8".parse().unwrap(), expires_ms: 0 };
     change_account(&mut server, AccountRequest::Administer(ban));
     assert_eq!(server.node.state().bans().all().count(), 1);
@@ -322,4 +320,33 @@ fn a_wrong_password_is_logged_with_its_source_after_the_client_has_left() {
     server.step(Input::ClientGone(SUBSCRIBER));
     server.step(Input::Hashed(job, HashResult::default()));
     assert!(format!("{:?}", server.effects).contains("kind=password source=192.0.2.7"));
+}
+
+#[test]
+fn a_stricter_local_auth_rejects_an_invitation_that_is_revoked_while_the_password_is_hashed() {
+    let mut pair = Pair::new([AuthMode::Open; 2], ANNOUNCES_AUTH - 1);
+    pair.configure(0, AuthMode::Closed);
+    let (operator, code) = (ConnId(3), SecretString("WELCOME".into()));
+    [ANN, operator].into_iter().for_each(|conn| pair.0[0].hello(conn));
+    pair.0[0].step(Input::Client(operator, Request::Identify { key: KeySecret(operator_key("test", None)) }));
+    let administer = |pair: &mut Pair, request| {
+        let ask = AccountRequest::Administer(request).into();
+        let response = pair.request(operator, Request::Account { id: 1, once: 0, ask });
+        assert!(matches!(response, Response::Account { .. }), "{response:?}");
+    };
+    administer(&mut pair, AdminRequest::Invite { code: code.clone(), uses: 1, expires_ms: 1_000_000 });
+    let key = KeySpec { secret: LOGIN, label: "login".into(), ..KeySpec::default() };
+    let (password, invitation) = (SecretString("correct horse".into()), code.clone());
+    change_account(&mut pair.0[0], AccountRequest::Register { name: "ann".into(), password, key, invitation });
+    pair.run(500);
+    let Some(Effect::Hash(job, _)) = pair.0[0].effects.drain(..).find(|it| matches!(it, Effect::Hash(..))) else {
+        panic!("no hash job")
+    };
+
+    administer(&mut pair, AdminRequest::Uninvite { which: invitation_id(&code.0).short() });
+    pair.0[0].step(Input::Hashed(job, HashResult { is_right: true, made: Some(PasswordHash("hash".into())) }));
+    pair.run(500);
+    let response = replies(&mut pair.0[0], ANN).pop();
+    assert!(matches!(response, Some(Response::Refused { code: ErrorCode::BadInvitation, .. })), "{response:?}");
+    assert_eq!(pair.0[0].node.state().auth(), AuthMode::Open);
 }

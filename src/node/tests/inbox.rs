@@ -2,6 +2,8 @@
 
 mod files;
 mod mentions;
+mod recalls;
+mod trims;
 
 use super::*;
 use crate::chat::command::PasswordHash;
@@ -10,7 +12,7 @@ use crate::model::{
     RoomRole, SecretString, Watched,
 };
 use crate::protocol::wire::links;
-use crate::storage::log::{EventRef, FoundEvent, FoundTarget, LinkQuery, LinkResult};
+use crate::storage::log::{EventRef, FoundEvent, FoundTarget, FoundThread, LinkQuery, LinkResult};
 
 const BOB: ConnId = ConnId(2);
 const CY: ConnId = ConnId(3);
@@ -95,8 +97,13 @@ impl Team {
                 });
                 LinkResult::Text(latest.map(|(_, found)| found))
             }
-            LinkQuery::Target { room, sought: links::Sought::Number(seq), .. } => {
-                let (event, message) = events(room).find(|(event, _)| event.seq == seq).unwrap();
+            LinkQuery::Target { room, ref sought, .. } => {
+                let found = events(room).rfind(|(event, _)| match sought {
+                    links::Sought::Key { user, key } => *event.user == **user && event.key() == key.as_str(),
+                    _ => *sought == links::Sought::Number(event.seq),
+                });
+                let Some((event, message)) = found else { return LinkResult::Target(None) };
+                let seq = event.seq;
                 let (family, latest) = (links::Slot::of(&event.user, event.key()), (seq, message.entry.index));
                 let (versions, quotes) = (vec![seq], Vec::new());
                 LinkResult::Target(Some(
@@ -113,6 +120,7 @@ impl Team {
                     .into(),
                 ))
             }
+            LinkQuery::Thread { message, .. } => LinkResult::Thread(FoundThread { root: message, writers: Vec::new() }),
             LinkQuery::Edits { .. } => LinkResult::Edits(Vec::new()),
             _ => panic!("{query:?}"),
         }
@@ -123,11 +131,16 @@ impl Team {
         self.responses(conn)
     }
 
-    fn submit(&mut self, conn: ConnId, act: Operation<'static>) -> Vec<Response> {
+    /// Returns the next operation of a connection's session.
+    fn sequenced(&self, conn: ConnId, act: Operation<'static>) -> SequencedOperation<'static> {
         let session = self.sessions[&conn];
         let seq = self.server.node.state().session(session).unwrap().last.next();
         let head = OperationHeader { session, seq, unacknowledged: seq, lamport: Lamport(0) };
-        self.request(conn, Request::Act(SequencedOperation { head, user: NAMES[conn.0 as usize - 1].into(), act }))
+        SequencedOperation { head, user: NAMES[conn.0 as usize - 1].into(), act }
+    }
+
+    fn submit(&mut self, conn: ConnId, act: Operation<'static>) -> Vec<Response> {
+        self.request(conn, Request::Act(self.sequenced(conn, act)))
     }
 
     fn post(&mut self, conn: ConnId, room: RoomId, text: &str) -> Vec<Response> {

@@ -3,6 +3,7 @@
 use super::*;
 use crate::chat::ServerFileCommand;
 use crate::chat::command::ServerCommand;
+use crate::consensus::message::EntryKind;
 use crate::model::{EventKind, FileContent, Search};
 use crate::storage::files::{FileJob, FileReport};
 use crate::types::FileId;
@@ -152,4 +153,20 @@ fn posted_files_raise_a_warning_at_80_percent_of_the_quota() {
     team.reconfigure(|file| file.files.total_quota = 101);
     team.submit(ANN, Operation::ReserveFile { room: ROOM, size: None, dedup: None });
     assert!(!warns(&team));
+}
+
+#[test]
+fn a_new_cluster_records_its_file_limits_before_it_switches_to_homes() {
+    let mut config = Config { ordering: crate::model::RoomOrdering::Home, ..config(Retention::Forever) };
+    config.files.size_max = 1024;
+    let mut server = TestNode::started(config);
+    server.run(5_000);
+    let first_entry_with = |is_sought: fn(&Command<'_>) -> bool| {
+        let mut entries =
+            (1..=server.node.state().applied().0).filter_map(|n| server.node.cluster().entry(LogIndex(n)));
+        let has_command = |payload| entry::parse_commands(payload).unwrap().any(|it| is_sought(&it.unwrap().1));
+        entries.find(|it| it.kind == EntryKind::Command && has_command(&it.payload)).unwrap().index
+    };
+    let limits = first_entry_with(|it| matches!(it, Command::Leader(LeaderCommand::Files(_))));
+    assert!(limits < first_entry_with(|it| matches!(it, Command::Leader(LeaderCommand::Homes(_)))));
 }

@@ -1,4 +1,4 @@
-//! Tests of requests at a server that has not applied the caller's login yet.
+//! Tests of requests at a server that lags behind the leader, or has to wait for it.
 
 use super::*;
 use crate::model::{AccountRequest, AccountResponse, AdminRequest, KeySpec, SecretString, StartAt};
@@ -128,4 +128,63 @@ fn a_lagging_server_lists_a_key_that_was_just_added_elsewhere() {
         matches!(&response, Response::Account { told: AccountResponse::Keys(keys), .. } if keys.len() == 2),
         "{response:?}"
     );
+}
+
+fn open() -> Request {
+    Request::Open { name: "ann".into(), key: [1; 32], secret: [1; 16], lamport: Lamport(0), is_guess: false }
+}
+
+/// Sends a request while server1 is partitioned, and returns the response if there is one.
+fn during_partition(servers: &mut Servers, at: u16, request: Request) -> Option<Response> {
+    servers.send(at, ANN, request);
+    servers.run_with_loss(3_000, |from, to| from == id(1) || to == id(1));
+    servers.responses.pop()
+}
+
+#[test]
+fn an_attach_that_cannot_be_decided_is_answered_when_the_quorum_is_back() {
+    let servers = &mut Servers::new(3, VERSIONS.1);
+    let Some(Response::Opened { session, .. }) = during_partition(servers, 3, open()) else { panic!("no session") };
+    assert_eq!(during_partition(servers, 1, Request::Attach { session, secret: [1; 16] }), None);
+    assert!(matches!(servers.response(), Response::Opened { .. }));
+}
+
+#[test]
+fn a_server_that_cannot_know_an_account_does_not_reject_its_password() {
+    let servers = &mut Servers::new(3, VERSIONS.1);
+    let (password, invitation) = (SecretString("ann-password".into()), SecretString::default());
+    let login = account(AccountRequest::Login { name: "ann".into(), password: password.clone(), key: key(2) });
+    let register = account(AccountRequest::Register { name: "ann".into(), password, key: key(1), invitation });
+    during_partition(servers, 3, register);
+    let response = during_partition(servers, 1, login.clone());
+    assert!(matches!(response, Some(Response::Refused { code: ErrorCode::Busy, .. })), "{response:?}");
+    servers.run(3_000);
+    servers.send(1, ANN, login);
+    assert!(matches!(servers.response(), Response::Account { .. }));
+}
+
+#[test]
+fn a_waiting_subscription_is_not_answered_once_it_is_replaced_or_canceled() {
+    let (mut servers, room) = (Servers::new(3, VERSIONS.1), RoomId::LOBBY);
+    let subscribe = |id, until| Request::Subscribe { id, room, from: StartAt::Last(1), until };
+    for (next, is_answered) in
+        [(LOOKUP(), true), (subscribe(2, StopAt::Forever), false), (Request::Unsubscribe { room }, false)]
+    {
+        servers.send(1, ANN, subscribe(1, StopAt::Now));
+        servers.send(1, ANN, next);
+        servers.run(100);
+        assert_eq!(servers.responses.iter().any(|it| matches!(it, Response::Subscribed { id: 1, .. })), is_answered);
+    }
+}
+
+#[test]
+fn a_server_that_lacks_the_leaders_address_forwards_instead_of_redirecting() {
+    let mut servers = Servers::new(3, VERSIONS.1);
+    let mut open_after = |change: fn(&mut Config)| {
+        change(Arc::make_mut(&mut servers.nodes.get_mut(&id(1)).unwrap().view.config));
+        servers.send(1, ANN, open());
+        servers.response()
+    };
+    assert!(matches!(open_after(|config| config.routing = Routing::Redirect), Response::Redirect { .. }));
+    assert!(matches!(open_after(|config| config.servers.retain(|it| it.id != id(3))), Response::Opened { .. }));
 }

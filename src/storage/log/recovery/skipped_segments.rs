@@ -322,4 +322,14 @@ mod tests {
         let expected = [(3, 2), (7, 3), (12, 4)];
         assert_eq!(joined, expected.map(|(at, term)| (LogIndex(at), Term(term))));
     }
+
+    #[test]
+    fn corrupt_segment_without_an_index_file_is_not_skipped() {
+        let mut fixture = TestLog::new();
+        fixture.post(&["before", &"x".repeat(100), "after"]);
+        let (segment, position) = (fixture.log.segment(), fixture.log.index().read().find(ROOT, LogIndex(2)).unwrap());
+        assert!(scan_segment(&fixture.disk, DIRECTORY, segment).unwrap().is_some());
+        assert!(fixture.disk.flip_bit(&segment.file(), position.0 + 70, 1));
+        assert!(scan_segment(&fixture.disk, DIRECTORY, segment).unwrap().is_none());
+    }
 }

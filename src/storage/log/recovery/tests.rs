@@ -593,3 +593,13 @@ fn log_shorter_than_its_recorded_end_is_corrupt() {
     assert!(error.to_string().starts_with("damaged: log/00000000000000000000.seg"), "{error}");
     assert!(bases(&disk).is_empty());
 }
+
+#[test]
+fn one_append_can_commit_more_membership_entries_than_a_segment_holds() {
+    let (mut fixture, count) = (TestLog::new(), 3 * SEGMENT / 500);
+    let members =
+        (1..=count).map(|n| fixture.model.entry(LogIndex(n), Term(1), EntryKind::Members, &[b'm'; 500])).collect();
+    fixture.append(members, count);
+    fixture.log.close().unwrap();
+    assert_eq!(fixture.reopen().found.members.last().unwrap().index, LogIndex(count));
+}

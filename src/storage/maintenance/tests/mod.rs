@@ -397,6 +397,17 @@ fn indexing_full_segments_preserves_history() {
 }
 
 #[test]
+fn full_segment_is_indexed_only_by_a_checkpoint_beyond_its_last_entry() {
+    let mut fixture = Fixture::new(LOCAL);
+    fixture.fill_segments(1);
+    let (_, _, last) = fixture.log.index().read().next_unindexed(ROOT).unwrap();
+    for (index, index_files) in [(last, 0), (last.next(), 1)] {
+        fixture.job(MaintenanceJob::Make { index, digest: fixture.digests[&index] });
+        assert_eq!(fixture.log_files(".idx").len(), index_files);
+    }
+}
+
+#[test]
 fn trim_removes_only_data_before_the_base() {
     let mut fixture = Fixture::with_checkpoints(5);
     let checkpoints = fixture.checkpoint_indexes();

@@ -47,6 +47,7 @@ fn chunked_transfer_reproduces_the_state() {
     to.append(vec![Record::Base { group: ROOT, at: id.at, chain: id.chain, members }]);
     to.job(MaintenanceJob::Begun { index: id.at.index, taken: true });
     assert_eq!(to.checkpoint_indexes(), [oldest]);
+    assert!(!to.log_files(".seg").contains(&Lsn(0)), "the old log is removed at once");
     (to.live, to.chain) = (from.stored(&id), id.chain);
     let ends: Vec<_> = to.live.room_ends().collect();
     to.reader.seed(ends, &[]);
