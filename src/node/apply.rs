@@ -97,7 +97,7 @@ impl Node {
 
     fn apply_entry(&mut self, entry: &Entry, iteration: &mut Iteration) {
         let (index, before, auth) = (entry.index, iteration.applied, self.view.state.auth());
-        let trimmed = self.view.state.trimmed();
+        let (trimmed, level) = (self.view.state.trimmed(), self.view.state.level());
         match entry.kind {
             EntryKind::Noop | EntryKind::Members => {
                 self.view.state.skip(index);
@@ -117,6 +117,9 @@ impl Node {
                     return;
                 }
             }
+        }
+        if self.view.state.level() > level {
+            self.output.log_event(LogLevel::Info, format!("the feature level is now {}", self.view.state.level()));
         }
         // Segments are deleted only after a comparison, which must not depend on the traffic.
         let step = entry::retention_command(entry);

@@ -155,12 +155,12 @@ fn unquoted(value: Option<OsString>) -> String {
 
 fn max_level(text: &str) -> Result<Option<FeatureLevel>, String> {
     // Below this level, a cluster can neither be backed up nor replace a server.
-    let lowest = FeatureLevel::BACKUPS;
+    let (lowest, highest) = (FeatureLevel::BACKUPS, FeatureLevel::SUPPORTED);
     match text.trim().parse().map(FeatureLevel) {
         _ if text.is_empty() => Ok(None),
-        Ok(level) if level >= lowest => Ok(Some(level)),
+        Ok(level) if (lowest..=highest).contains(&level) => Ok(Some(level)),
         _ => Err(format!(
-            "{MAX_LEVEL_VARIABLE} {text:?} must be a feature level of {lowest} or more, such as 8 for 0.3.0"
+            "{MAX_LEVEL_VARIABLE} {text:?} must be a feature level from {lowest} to {highest}, such as 8 for 0.3.0"
         )),
     }
 }
@@ -278,7 +278,7 @@ mod tests {
             assert_eq!(read(text), Ok(Some(FeatureLevel(8))), "{text:?}");
         }
         assert_eq!(read("\"\""), Ok(None));
-        for text in ["0.3.0", "0", "6", "-8", "true", "8 # hold", "65536"] {
+        for text in ["0.3.0", "0", "6", "88", "-8", "true", "8 # hold", "65536"] {
             assert!(read(text).unwrap_err().starts_with(MAX_LEVEL_VARIABLE), "{text:?}");
         }
     }

@@ -13,10 +13,11 @@ pub(super) fn upgrade_progress(rows: &[ServerRow]) -> Option<String> {
         Vec::from_iter(rows.iter().filter(|row| select(row.answer.as_ref())).map(|row| sanitize(&row.name))).join(", ")
     };
     if online(rows).any(|row| is_held(row) && row.supports == level) {
-        return Some(match list(&|row| row.is_some_and(|row| row.supports <= level && !is_held(row))).as_str() {
-            "" => format!("Feature level {level} is held"),
-            older => format!("Feature level {level} is held; still to upgrade: {older}"),
-        });
+        let older = list(&|row| row.is_some_and(|row| row.supports <= level && !is_held(row)));
+        let unheld = list(&|row| row.is_some_and(|row| row.supports > level));
+        let details = [("still to upgrade", older), ("without the hold", unheld)].into_iter();
+        let details = details.filter(|(_, names)| !names.is_empty()).map(|(what, names)| format!("; {what}: {names}"));
+        return Some(format!("Feature level {level} is held{}", String::from_iter(details)));
     }
     let older = list(&|row| row.is_some_and(|row| row.supports < newest && !is_held(row)));
     let reason = match (older.as_str(), list(&|row| row.is_none()).as_str()) {
@@ -25,7 +26,7 @@ pub(super) fn upgrade_progress(rows: &[ServerRow]) -> Option<String> {
         ("", absent) if online(rows).all(|row| row.last_log == 0) => {
             format!("a new cluster forms once all servers have started; waiting for {absent}")
         }
-        ("", absent) => format!("not seen since the upgrade: {absent}"),
+        ("", absent) => format!("waiting for offline servers, which may hold it: {absent}"),
         (older, _) => format!("still to upgrade: {older}"),
     };
     Some(format!("Feature level {level} of {newest}; {reason}"))

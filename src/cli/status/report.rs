@@ -541,7 +541,10 @@ DEGRADED - server1 is offline
         let behind = |reason: &str| Some(format!("Feature level 3 of 4; {reason}"));
         let half = with([(3, 4), (3, 3), (3, 3)], [true; 3]);
         assert_eq!(half.upgrade(), behind("still to upgrade: server2, server3"));
-        assert_eq!(with([(3, 4); 3], [true, false, true]).upgrade(), behind("not seen since the upgrade: server2"));
+        assert_eq!(
+            with([(3, 4); 3], [true, false, true]).upgrade(),
+            behind("waiting for offline servers, which may hold it: server2")
+        );
         let mut new = with([(3, 4); 3], [true, false, false]);
         new.survey.rows[0].answer.as_mut().unwrap().last_log = 0;
         assert!(new.upgrade().unwrap().ends_with("all servers have started; waiting for server2, server3"));

@@ -9,6 +9,9 @@ use super::View;
 use crate::model::{LEVEL_HELD, MAX_LEVEL_VARIABLE, Problem, Severity};
 use crate::types::{FeatureLevel, ServerId};
 
+/// The level of the oldest release that a server can go back to.
+const LOWEST_DOWNGRADE: FeatureLevel = FeatureLevel(8);
+
 /// What this server knows about the levels of a member.
 struct MemberLevel {
     id: ServerId,
@@ -57,8 +60,15 @@ impl View {
 
     /// Returns the level to which this server must raise the cluster as its leader.
     pub fn due_level(&self) -> Option<FeatureLevel> {
-        let may_rise = self.state.level() < self.accepted_level() && self.member_levels().all(|it| it.is_current);
-        may_rise.then(|| self.common_level()).filter(|level| *level > self.state.level())
+        if self.state.level() >= self.accepted_level() {
+            return None;
+        }
+        let certain = |member: MemberLevel| match member.is_current {
+            true => member.accepted(),
+            false if self.peers.holds.contains_key(&member.id) => member.accepted().min(LOWEST_DOWNGRADE),
+            false => FeatureLevel::RELEASED,
+        };
+        self.member_levels().map(certain).min().filter(|level| *level > self.state.level())
     }
 
     /// Returns the servers that do not accept the level `needed`. The list can be empty even though the level is not
@@ -93,7 +103,10 @@ impl View {
         Some(if level > hold {
             let cause =
                 format!("the hold of {held} at feature level {hold} came too late: the cluster has level {level}");
-            let remedy = format!("do not downgrade; remove {MAX_LEVEL_VARIABLE} from {held}, and restart each");
+            let remedy = match level < FeatureLevel::SUPPORTED {
+                true => format!("to keep this level, set {MAX_LEVEL_VARIABLE}={level} on {held}, and restart each"),
+                false => format!("do not downgrade; remove {MAX_LEVEL_VARIABLE} from {held}, and restart each"),
+            };
             Problem::new("level_hold_late", Severity::Warning, servers, cause, remedy)
         } else {
             let cause = format!("the feature level is held at {hold}");

@@ -45,6 +45,15 @@ fn the_level_waits_for_a_member_that_may_have_been_downgraded() {
 }
 
 #[test]
+fn a_hold_that_is_too_low_keeps_the_level_and_names_the_right_value() {
+    let mut servers = Servers::new(3, 8);
+    servers.nodes.get_mut(&id(3)).unwrap().hold_level(FeatureLevel(7));
+    (2..=3).for_each(|n| servers.connect(n));
+    assert_eq!(levels(&servers), [8; 3]);
+    assert!(servers.node(3).view.hold_problem().unwrap().remedy.contains("set SYNCNETD_MAX_LEVEL=8 on server3"));
+}
+
+#[test]
 fn a_late_hold_only_warns() {
     let mut servers = Servers::new(3, VERSIONS.1);
     servers.nodes.get_mut(&id(3)).unwrap().hold_level(FeatureLevel(8));
