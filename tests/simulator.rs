@@ -1,6 +1,6 @@
 //! Runs the simulator over many seeds. See `sim` for how it works.
 //!
-//! `cargo test` runs the first few seeds of each mix and the regression seeds in `sim/seeds.txt`. A long run has all fixed
+//! `cargo test` runs the first few seeds of each mix, and CI adds those in `sim/seeds.txt`. A long run has all fixed
 //! seeds, and a few derived from the commit hash, so that every commit tries something new. `scripts/simulate.sh` runs
 //! any number of seeds.
 
@@ -56,7 +56,8 @@ fn fail_with(failures: &[Failure]) -> ! {
 /// Returns the cases for a range of seeds, and for the mix's regression seeds.
 fn with_regression_seeds(mix: Mix, seeds: Range<u64>) -> Vec<Case> {
     let mut cases: BTreeMap<_, _> = seeds.map(|seed| (seed, Case::new(mix, seed))).collect();
-    for line in include_str!("sim/seeds.txt").lines().filter(|line| !line.starts_with('#')) {
+    let listed = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/sim/seeds.txt")).unwrap().leak();
+    for line in listed.lines().filter(|line| !line.starts_with('#')) {
         let [name, seed, "#", proof @ ("reaches" | "detects"), what] = Vec::from_iter(line.splitn(5, ' '))[..] else {
             panic!("seeds.txt: a seed must reach a mark or detect a reverted fix: {line}");
         };
@@ -111,16 +112,19 @@ fn assert_cases_pass(mix: Mix, cases: &[Case], threads: usize, failures_max: usi
 
 fn assert_fixed_seeds_pass(mix: Mix) {
     let [own, _] = fixed_seeds(mix);
-    assert_cases_pass(mix, &with_regression_seeds(mix, own), 1, 3);
+    let mut cases = with_regression_seeds(mix, own.clone());
+    cases.retain(|case| own.contains(&case.seed));
+    assert_cases_pass(mix, &cases, 1, 3);
 }
 
 #[test]
-#[ignore = "CI: more seeds of every mix"]
+#[ignore = "CI: more seeds of every mix, and the regression seeds"]
 fn further_fixed_seeds_pass() {
     for mix in Mix::ALL {
-        let ([_, further], done) = (fixed_seeds(mix), with_regression_seeds(mix, 0..0));
-        let seeds = further.filter(|seed| done.iter().all(|case| case.seed != *seed));
-        assert_cases_pass(mix, &Vec::from_iter(seeds.map(|seed| Case::new(mix, seed))), 2, 3);
+        let [own, further] = fixed_seeds(mix);
+        let mut cases = with_regression_seeds(mix, further);
+        cases.retain(|case| !own.contains(&case.seed));
+        assert_cases_pass(mix, &cases, 2, 3);
     }
 }
 

@@ -78,9 +78,8 @@ fn files(directories: &[&str]) -> Vec<File> {
         of_tests.extend(source::test_modules(&file.text).into_iter().map(|name| format!("{directory}/{name}")));
     }
     for file in &mut files {
-        let inside =
-            |module: &String| file.path == format!("{module}.rs") || file.path.starts_with(&format!("{module}/"));
-        if of_tests.iter().any(inside) {
+        let mut modules = Path::new(file.path.trim_end_matches(".rs")).ancestors().filter_map(Path::to_str);
+        if modules.any(|module| of_tests.contains(module)) {
             file.code = String::new();
             file.tests = true;
         }

@@ -216,13 +216,10 @@ impl User<'_> {
     }
 }
 
-#[test]
-fn no_credential_reaches_a_foreign_cluster() {
-    let replayed = std::env::var("SYNCNET_SEED").ok().map(|seed| seed.parse::<u64>().expect("a seed"));
-    let count = if std::env::var_os("SYNCNET_FULL").is_some() { 40 } else { 4 };
-    let mut successes = BTreeMap::<&str, u64>::new();
-    for seed in replayed.map_or_else(|| (1..=count).chain(regression_seeds()).collect(), |seed| BTreeSet::from([seed]))
-    {
+/// Runs the seeds, and returns how often each action has succeeded.
+fn run_seeds(seeds: BTreeSet<u64>) -> BTreeMap<&'static str, u64> {
+    let mut successes = BTreeMap::new();
+    for seed in seeds {
         let sites = &std::thread::scope(|scope| {
             [0, 1, 2].map(|n| scope.spawn(move || Site::start(n))).map(|it| it.join().unwrap())
         });
@@ -236,9 +233,18 @@ fn no_credential_reaches_a_foreign_cluster() {
         }
         assert!(sites.iter().any(|site| site.recorder.has_received(site.password.as_bytes())), "nothing was recorded");
     }
-    println!("{successes:?}");
-    assert!(
-        replayed.is_some() || (successes.len() == 8 && successes.values().all(|n| *n >= count / 2)),
-        "{successes:?}"
-    );
+    successes
+}
+
+#[test]
+fn no_credential_reaches_a_foreign_cluster() {
+    run_seeds([std::env::var("SYNCNET_SEED").map_or(1, |seed| seed.parse().expect("a seed"))].into());
+}
+
+#[test]
+#[ignore = "CI: more seeds"]
+fn further_seeds_pass_and_use_every_action() {
+    let (last, minimum) = if std::env::var_os("SYNCNET_FULL").is_some() { (40, 20) } else { (9, 2) };
+    let successes = run_seeds((2..=last).chain(regression_seeds().filter(|seed| *seed != 1)).collect());
+    assert!(successes.len() == 8 && successes.values().all(|n| *n >= minimum), "{successes:?}");
 }

@@ -173,11 +173,13 @@ fn resize_release(archive: &str, single_server: bool, old_room: &str) {
 }
 
 #[test]
+#[ignore = "CI: takes several seconds of processor time"]
 fn a_cluster_of_the_first_release_is_resized_and_replaced() {
     resize_release("three.tar.gz", false, "ops");
 }
 
 #[test]
+#[ignore = "CI: takes several seconds of processor time"]
 fn a_server_of_the_second_release_is_resized_and_replaced() {
     resize_release("30973f4/data.tar.gz", true, "lobby");
 }

@@ -91,6 +91,7 @@ fn reminders_are_shared() {
 }
 
 #[test]
+#[ignore = "CI: takes several seconds of processor time"]
 fn deletions_are_shared_and_freed_by_retention() {
     let (mut log, [ann, bob, _]) = hardened();
     assert_eq!(exhaust(|_| log.post_and_amend(bob, Amendment::Deleted)), (196_608, ErrorCode::DeletionsFull));
@@ -103,6 +104,7 @@ fn deletions_are_shared_and_freed_by_retention() {
 }
 
 #[test]
+#[ignore = "CI: takes several seconds of processor time"]
 fn idempotency_keys_are_shared() {
     let (mut log, [ann, ..]) = hardened();
     let (bulk, guest) = (log.open("bulk", 8), log.open("guest", 9));

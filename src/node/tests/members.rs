@@ -292,6 +292,7 @@ fn every_server_reports_that_a_replaced_leader_left_before_its_removal() {
 }
 
 #[test]
+#[ignore = "CI: takes several seconds of processor time"]
 fn a_change_is_audited_once_whenever_the_leader_dies() {
     let mut outcomes = std::collections::BTreeSet::new();
     for steps in 0..40 {

@@ -169,6 +169,7 @@ fn an_admission_waits_for_copies_and_ends_the_old_directory_as_a_holder() {
 }
 
 #[test]
+#[ignore = "CI: takes several seconds of processor time"]
 fn no_upload_becomes_durable_behind_a_change_of_the_voters() {
     let mut outcomes = std::collections::BTreeSet::new();
     for steps in 0..24 {

@@ -325,6 +325,7 @@ impl Rooms {
 }
 
 #[test]
+#[ignore = "CI: takes several seconds of processor time"]
 fn history_is_identical_from_memory_and_index_files() {
     for seed in 0..scaled(2) {
         let mut rooms = Rooms::new(seed, 700);
@@ -349,6 +350,7 @@ fn history_is_identical_from_memory_and_index_files() {
 }
 
 #[test]
+#[ignore = "CI: takes several seconds of processor time"]
 fn reads_of_trimmed_history_start_at_the_first_retained_event() {
     let mut rooms = Rooms::new(7, 700);
     let full = rooms.full.clone();
