@@ -5,11 +5,14 @@
 # the patch's `Expect:` pattern. The patches in tests/processes/reverted_fixes do the same for the test of credential
 # routing, and name their own `Seed:`.
 #
+# One build has all patches. Each guards its change with `crate::reverted("NAME")`, which is true for one patch at a time.
+# Patches have no context lines, so that they can be next to each other: `git diff -U0` of a changed line makes one.
+#
 #   scripts/revert_fixes.sh [--check | --search SEEDS] [NAME ...]
 #
 #   --check         Only verify that each patch applies and has a seed. Builds nothing.
 #   --search SEEDS  If a patch has no seed, or its seed misses the bug, try seeds 1 to SEEDS and record the first that
-#                   detects it in tests/sim/seeds.txt. Run `cargo test` afterwards: the seed must pass without the patch.
+#                   detects it in tests/sim/seeds.txt. Run scripts/check afterwards: the seed must pass without the patch.
 
 set -euo pipefail
 script=$(readlink -f "${BASH_SOURCE[0]}")
@@ -32,7 +35,8 @@ case ${1:-} in
     ;;
 -h | --help) exec sed -n '3,/^$/s/^# \{0,1\}//p' "$script" ;;
 esac
-(($# > 0)) || set -- "$sim"/*/reverted_fixes/*.patch "$tests"/processes/reverted_fixes/*.patch
+patches=("$sim"/*/reverted_fixes/*.patch "$tests"/processes/reverted_fixes/*.patch)
+(($# > 0)) || set -- "${patches[@]}"
 
 # Sets name, file, mix, known_seed, target and test for a patch that is given by its name or path.
 find_patch() {
@@ -48,20 +52,22 @@ find_patch() {
     fi
 }
 
-# Builds the test from the patched source, and stops at the first seed that fails as the patch expects.
+# Turns on one patch, and stops at the first seed that fails as the patch expects.
 detect() {
     local program seed failure log=$work/$name.log
     program=$(cargo test --locked --no-run --test "$target" --message-format json-render-diagnostics 2>"$log" |
         sed -n 's|.*"executable":"\([^"]*/'"$target"'-[0-9a-f]*\)".*|\1|p') ||
-        { echo "$name: the build failed; see $log" >&2; return 1; }
+        { echo "the build failed; see $log" >&2; exit 1; }
+    printf %s "$name" >"$SYNCNET_REVERTED_FILE"
     for seed in $known_seed $(seq "$search"); do
         SYNCNET_MIX=$mix SYNCNET_SEED=$seed "$program" "$test" --exact --include-ignored >"$log" 2>&1 && continue
         failure=$(grep -m 1 "^$mix seed $seed failed" "$log" | cut -d ';' -f 1)
         grep -Eq "$(sed -n 's/^Expect: //p' "$file")" <<<"$failure" || continue
         printf '%s: %.160s\n' "$name" "$failure"
+        [[ $seed != "$known_seed" ]] || return 0
         if [[ $mix == processes ]]; then
             sed -i "s/^Seed: .*/Seed: $seed/" "$file"
-        elif [[ $seed != "$known_seed" ]]; then
+        else
             sed -i "/ # detects $name\$/d" "$sim/seeds.txt"
             echo "$mix $seed # detects $name" >>"$sim/seeds.txt"
         fi
@@ -71,13 +77,21 @@ detect() {
     return 1
 }
 
+# The copy keeps the times of the files, so that Cargo builds again only if the source or a patch has changed.
+rm -rf "$work/source"
+mkdir -p "$work/source"
+cp -Rp Cargo.toml Cargo.lock README.md benches bin build.rs conf docs examples man src tests "$work/source"
+cd "$work/source"
+newest=$(find src "${patches[@]}" -type f -printf '%T@\n' | sort -n | tail -n 1)
+
 status=0
+for file in "${patches[@]}"; do
+    patch --silent --force --no-backup-if-mismatch -p1 --input="$file" >&2 ||
+        { echo "a patch does not apply; update $file" >&2; status=1; }
+done
 for given; do
     find_patch "$given"
-    if ! patch --dry-run --silent --force --fuzz=0 -p1 --input="$file" >&2; then
-        echo "$name: the patch does not apply; update $file" >&2
-        status=1
-    elif [[ -z $known_seed ]] && ((search == 0)); then
+    if [[ -z $known_seed ]] && ((search == 0)); then
         echo "$name: no seed is recorded; run scripts/revert_fixes.sh --search 200 $name" >&2
         status=1
     fi
@@ -86,18 +100,20 @@ if $check_only || ((status != 0)); then
     exit "$status"
 fi
 
-# A separate build directory keeps the buggy binaries apart from the regular build. Optimization only pays in a search.
-export CARGO_TARGET_DIR=$work/target CARGO_INCREMENTAL=1 CARGO_PROFILE_TEST_DEBUG=0 CARGO_PROFILE_TEST_DEBUG_ASSERTIONS=false
-export CARGO_PROFILE_TEST_OPT_LEVEL=$((search > 0))
-rm -rf "$work/source"
-mkdir -p "$work/source"
-cp -R Cargo.toml Cargo.lock README.md benches bin build.rs conf docs examples man src tests "$work/source"
-cd "$work/source"
+# A file names the patch, because the tests start the programs with an empty environment.
+export SYNCNET_REVERTED_FILE=$work/selected
+cat >>src/lib.rs <<'END'
+fn reverted(name: &str) -> bool {
+    static SELECTED: std::sync::OnceLock<String> = std::sync::OnceLock::new();
+    SELECTED.get_or_init(|| std::fs::read_to_string(env!("SYNCNET_REVERTED_FILE")).unwrap()) == name
+}
+END
+find src -newermt "@$newest" -exec touch -d "@$newest" {} +
 
+# A separate build directory keeps the buggy binaries apart from the regular build.
+export CARGO_TARGET_DIR=$work/target
 for given; do
     find_patch "$given"
-    patch --silent --force --fuzz=0 -p1 <"$file"
     detect || status=1
-    patch --silent --force --fuzz=0 --reverse -p1 <"$file"
 done
 exit "$status"
