@@ -40,7 +40,7 @@ fn fixed_seeds(mix: Mix) -> [Range<u64>; 2] {
         Mix::Integrations | Mix::Erasure | Mix::Library => 20,
         Mix::FileAccess => 12,
     };
-    let (own, all) = if is_full() { (count, count * 3 / 2) } else { (count.div_ceil(20), (count * 3).div_ceil(20)) };
+    let (own, all) = if is_full() { (count, count * 3 / 2) } else { (count.div_ceil(40), (count * 3).div_ceil(20)) };
     [1..own + 1, own + 1..all + 1]
 }
 
