@@ -86,7 +86,8 @@ export default async function first_load() {
       };
     });
     console.table({ "8a66258": before, "this version": now });
-    if (now["first room, ms"] > before["first room, ms"] / 2) console.log("MISSED: the first room takes over half the time");
+    if (now["first room, ms"] > before["first room, ms"] / 2)
+      console.log("MISSED: the first room takes over half the time");
     assert.ok(now["assets, KiB"] < 250 && now["idle, bytes/s"] < 1000, "too much is transferred");
   } finally {
     await Promise.all(clusters.map(({ end }) => end()));
