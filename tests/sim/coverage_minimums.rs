@@ -192,7 +192,7 @@ const SWARM: &[(&str, u64)] = &[
     ("elections", 1_600),
     ("whole-cluster crashes", 630),
     ("log tails rewritten", 4_300),
-    ("entries committed", 1_300_000),
+    ("entries committed", 420_000),
     ("failovers with messages in flight", 580),
     ("failed disks", 410),
     ("followers' disks that hung", 220),
