@@ -10,12 +10,14 @@ use super::events::{command_of, visible_event};
 use super::output::PendingRead;
 use super::view::View;
 use crate::chat::authors::{AuthorLog, Authorship};
+use crate::chat::command::{Command, LeaderCommand};
 use crate::chat::recall::{Recall, RecalledThread, Sought, Target};
 use crate::chat::versions::{Slot, with_author_suffix};
 use crate::limits;
 use crate::model::{Amendment, ErrorCode, Operation, OperationHeader, SequencedOperation};
 use crate::storage::log::{FoundEvent, FoundTarget, LinkQuery, LinkResult};
 use crate::types::{Blob, ConnId, Lamport, LogIndex, RoomId, Seq, SessionId, Tick};
+use crate::util::marks::mark;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Recalls {
@@ -50,6 +52,8 @@ pub(super) struct TargetRead {
     applied: LogIndex,
     /// The thread of a reply that also replaces a message, and so needs a second read.
     thread: Option<ThreadOf>,
+    /// For a reminder, the message that its client named, if that only quotes the sought one.
+    quote: Option<Seq>,
     result: LinkResult,
     failures: u32,
 }
@@ -57,7 +61,7 @@ pub(super) struct TargetRead {
 impl TargetRead {
     fn new(sought: (RoomId, Sought), thread: Option<ThreadOf>, failures: u32) -> TargetRead {
         let (started_at, applied, result) = (Default::default(), LogIndex(0), LinkResult::Incomplete);
-        TargetRead { sought, qualified: None, started_at, applied, thread, result, failures }
+        TargetRead { sought, qualified: None, started_at, applied, thread, quote: None, result, failures }
     }
 
     fn retry(self) -> NotAdmitted {
@@ -144,7 +148,8 @@ impl Recalls {
     }
 
     /// Returns what the command of an operation must carry. `is_rewritten` says whether admission has changed its
-    /// replacement key, which this may also do. It also sets the thread of a reply.
+    /// replacement key, which this may also do. It also sets the thread of a reply, and moves a reminder from a quote
+    /// to its original.
     pub fn resolve(
         &self,
         view: &View,
@@ -155,7 +160,8 @@ impl Recalls {
         let (session, thread) = (operation.head.session, thread(view, operation, &mut read)?);
         let sender = || view.state.authorship(session).id;
         let recall = |read_at, target| Recall { sender: sender(), read_at, target, thread: thread.clone().unzip().1 };
-        let Some(sought) = view.state.recall_needed(operation) else {
+        let quote = read.as_deref().and_then(|read| move_reminder(view, &mut operation.act, read));
+        let Some(sought) = view.state.recall_needed(operation).or_else(|| reminded(view, operation)) else {
             let depends_on_sender = view.state.recalls() && (is_rewritten || view.state.has_unsafe_key(operation));
             return Ok((depends_on_sender || thread.is_some()).then(|| recall(None, None)));
         };
@@ -177,6 +183,16 @@ impl Recalls {
         let Some(target) = target else {
             return Err(TargetRead { failures, ..*read }.retry());
         };
+        if let Operation::Amend { room, seq, amendment: Amendment::Reminder { .. } } = operation.act {
+            if target.is_none() && quote.is_none() {
+                // The message has expired, so nothing says whose deletion would have to end the reminder.
+                return Err(ErrorCode::NoSuchMessage.into());
+            }
+            if let Some(original) = quoted(&read.result) {
+                let read = TargetRead::new((room, Sought::Number(original)), None, read.failures);
+                return Err(NotAdmitted::Waits(TargetRead { quote: quote.or(Some(seq)), ..read }.into()));
+            }
+        }
         let mut recall = recall(Some(read.started_at), target);
         if let Some(notice) = operation.act.notice_mut().filter(|_| !is_rewritten) {
             match (&recall.target, read.qualified.take()) {
@@ -252,6 +268,39 @@ fn is_recalled(view: &View, room: RoomId, found: &FoundEvent) -> bool {
         Some(view.state.is_deleted_version(&command.event(&stamp, (room, found.position, found.seq))?))
     };
     visible_event(view, room, found).is_some() || is_deleted_version() == Some(true)
+}
+
+/// Returns the message on which an operation sets a reminder. Only the log knows whether it is a quote.
+fn reminded(view: &View, operation: &SequencedOperation<'_>) -> Option<(RoomId, Sought)> {
+    let Operation::Amend { room, seq, amendment: Amendment::Reminder { .. } } = operation.act else { return None };
+    let state = &view.state;
+    (state.recalls() && state.may_recall(operation) && state.amendable_room((room, seq)).is_ok())
+        .then_some((room, Sought::Number(seq)))
+}
+
+/// Returns the message that a found escalation or repeat of a reminder quotes.
+fn quoted(result: &LinkResult) -> Option<Seq> {
+    let LinkResult::Target(Some(found)) = result else { return None };
+    match command_of(&found.message)?.1 {
+        Command::Leader(LeaderCommand::Remind { seq, .. } | LeaderCommand::Escalate { seq, .. }) => Some(seq),
+        _ => None,
+    }
+}
+
+/// Moves a reminder from a quote to the original that `read` is for, and returns the quote. A reminder can outlast the
+/// quote, which is the only record of the original: a deletion or an edit of that would then miss it.
+fn move_reminder(view: &View, operation: &mut Operation<'_>, read: &TargetRead) -> Option<Seq> {
+    let Operation::Amend { room, seq, amendment: Amendment::Reminder { text, .. } } = operation else { return None };
+    let (read_room, Sought::Number(original)) = read.sought else { return None };
+    if (read_room, read.quote) != (*room, Some(*seq)) {
+        return None;
+    }
+    mark("reminders moved from a quote to its original", true);
+    // The quote may repeat a text that was edited since.
+    if let Some(current) = view.state.reminder_text((*room, original)) {
+        *text = current.to_string().into();
+    }
+    Some(std::mem::replace(seq, original))
 }
 
 /// Sets the thread of a reply. Returns its facts if they come from the log, and takes `read` if that was for them.

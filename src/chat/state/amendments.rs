@@ -84,7 +84,7 @@ impl State {
     }
 
     /// Returns the room of a message that exists and was not deleted.
-    pub(super) fn amendable_room(&self, (room, seq): (RoomId, Seq)) -> Result<&Room, ErrorCode> {
+    pub(crate) fn amendable_room(&self, (room, seq): (RoomId, Seq)) -> Result<&Room, ErrorCode> {
         let room = self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
         let exists = (Seq(1)..=room.seq).contains(&seq) && !self.is_deleted(room.id, seq);
         exists.then_some(room).ok_or(ErrorCode::NoSuchMessage)
@@ -242,6 +242,11 @@ impl State {
 
     pub(crate) fn has_reminders(&self, room: RoomId) -> bool {
         self.reminders.creators.range(messages_of(room)).next().is_some()
+    }
+
+    /// Returns the text that the reminder on a message repeats.
+    pub(crate) fn reminder_text(&self, message: (RoomId, Seq)) -> Option<&str> {
+        self.reminders.all().find(|(_, room, seq, _)| (*room, *seq) == message).map(|(.., reminder)| &*reminder.text)
     }
 
     /// Returns whether the creator of a reminder is still allowed to post in the room.

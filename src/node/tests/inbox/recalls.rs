@@ -114,3 +114,52 @@ fn deleting_an_expired_version_cancels_the_reminder_of_its_quote() {
     assert_eq!(outcome(&team.responses(BOB)), Outcome::Done);
     assert!(!team.server.node.state().has_reminders(ROOM));
 }
+
+fn remind(seq: u64, text: &'static str) -> Operation<'static> {
+    amend(seq, Amendment::Reminder { text: text.into(), every_ms: 60_000 })
+}
+
+#[test]
+fn a_reminder_on_an_escalation_ends_with_the_deletion_of_its_alert() {
+    let mut team = Team::new();
+    let room = team.gather(Some("ops"));
+    let amend = |seq, amendment| Operation::Amend { room, seq, amendment };
+    team.submit(ANN, Operation::SetEscalation { room, after_ms: 1_000, users: vec![Name::from("bob")] });
+    team.alert(ANN, room, "secret");
+    let alert = team.server.node.state().room(room).unwrap().seq;
+    team.server.run(5_000);
+    team.responses(BOB);
+    assert_eq!(team.server.node.state().room(room).unwrap().seq, alert.next(), "the alert has escalated");
+
+    let reminder = Amendment::Reminder { text: "secret".into(), every_ms: 60_000 };
+    assert_eq!(outcome(&team.submit(BOB, amend(alert.next(), reminder.clone()))), Outcome::Done);
+    assert_eq!(team.last_logged(), amend(alert, reminder));
+    // This log reader lists no quotes, like one in which the escalation has expired.
+    assert_eq!(outcome(&team.submit(ANN, amend(alert, Amendment::Deleted))), Outcome::Done);
+    assert!(!team.server.node.state().has_reminders(room));
+}
+
+#[test]
+fn a_reminder_on_a_repeat_keeps_the_current_text_of_its_original() {
+    let mut team = Team::new();
+    team.post_keys(BOB, &[""]);
+    team.submit(BOB, remind(1, "old"));
+    team.server.run(70_000);
+    team.responses(BOB);
+    team.submit(BOB, amend(1, Amendment::Text("new".into())));
+    assert_eq!(outcome(&team.submit(BOB, remind(2, "old"))), Outcome::Done);
+    assert_eq!(team.last_logged(), remind(1, "new"));
+
+    // The original expires first, and its repeats still stand for it.
+    team.events.retain(|event| event.seq != Seq(1));
+    assert_eq!(outcome(&team.submit(BOB, remind(2, "old"))), Outcome::Done);
+    assert_eq!(team.last_logged(), remind(1, "new"));
+}
+
+#[test]
+fn an_expired_message_gets_no_reminder() {
+    let mut team = Team::new();
+    team.post_keys(BOB, &[""]);
+    team.events.clear();
+    assert_eq!(outcome(&team.submit(BOB, remind(1, "x"))), Outcome::Refused(ErrorCode::NoSuchMessage));
+}
