@@ -1,6 +1,9 @@
 //! Tests that corruption is detected and reported, and that corrupt files are quarantined or rebuilt.
 
+use std::time::{Duration, Instant};
+
 use super::*;
+use crate::storage::log::disk::DiskFile;
 use crate::types::Span;
 
 #[test]
@@ -369,6 +372,45 @@ fn transient_read_errors_are_not_corruption() {
         assert_eq!((&opened.live, opened.checkpoint_indexes()), (&live, checkpoints.clone()), "{first}");
         assert_eq!((opened.notes, opened.recovered.holes), (Vec::new(), Vec::new()), "{first}");
     }
+}
+
+#[test]
+fn recovery_removes_the_index_file_of_a_segment_that_is_active_again() {
+    let mut full = Fixture::with_checkpoints(1);
+    let (disk, active) = (full.disk.copy(), full.log.segment());
+    full.fill_segments(1);
+    full.checkpoint();
+    // A power cut has lost the end of the segment, but not its index file.
+    let file = crate::storage::log::index::file::file_name(active.base);
+    disk.create(&file).unwrap().write_at(&full.disk.contents(&file).unwrap(), 0).unwrap();
+
+    let mut fixture = Fixture::open(&disk, LOCAL);
+    assert_eq!(disk.contents(&file), None);
+    fixture.post("in place of a lost entry");
+    fixture.fill_segments(1);
+    let (entries, live) = (fixture.all_entries(), fixture.live.clone());
+    let mut fixture = fixture.reopen();
+    assert_eq!((fixture.all_entries(), fixture.live), (entries, live));
+}
+
+#[test]
+fn a_reader_that_misses_an_index_file_wakes_the_resting_worker() {
+    let mut fixture = Fixture::with_checkpoints(3);
+    run_scrub(&mut fixture);
+    let file = crate::storage::log::index::file::file_name(fixture.log_files(".idx")[0]);
+    let Fixture { disk, mut reader, worker, .. } = fixture;
+    let thread = crate::storage::maintenance::thread::spawn(worker, std::sync::Arc::new(|| {})).unwrap();
+    std::thread::sleep(Duration::from_millis(200));
+
+    disk.remove(&file).unwrap();
+    let from = ReadFrom::Position(Position(1));
+    reader.read(&ReadRequest::Items { token: 0, room: RoomId::LOBBY, from, bytes_max: 5000 }).unwrap();
+    let deadline = Instant::now() + Duration::from_micros(crate::limits::SCRUB_DELAY_MAX.0 / 2);
+    while disk.contents(&file).is_none() {
+        assert!(Instant::now() < deadline, "the worker is still resting");
+        std::thread::sleep(Duration::from_millis(10));
+    }
+    thread.stop();
 }
 
 #[test]
