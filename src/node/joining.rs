@@ -91,7 +91,7 @@ impl JoinMonitor {
         let is_current = |server, until| until > view.now.tick && view.cluster.link_directory(server).is_none();
         let servers = self.outsiders.iter().filter(|&(&server, &until)| is_current(server, until));
         let servers: Vec<_> = servers.map(|(&server, _)| server).collect();
-        let cause = format!("a second cluster with the same name and secret runs on {}", list(&servers));
+        let cause = format!("a second cluster with the same name and secret runs on {}", ServerId::list(&servers));
         let remedy = "stop the servers of the cluster that you do not want, and start them with --join and an empty data \
                       directory";
         (!servers.is_empty()).then(|| Problem::new("other_cluster", Severity::Critical, servers, cause, remedy))
@@ -144,13 +144,9 @@ fn lost_majority(view: &View) -> Option<Problem> {
     let (_, membership) = view.cluster.membership().filter(|_| view.is_quorum_lost() && !view.lacks_data())?;
     let is_lost = |voter: &&Member| view.cluster.has_lost_directory(voter.id);
     let lost: Vec<_> = membership.voters().filter(is_lost).map(|voter| voter.id).collect();
-    let cause = format!("the data of {} is lost, so the quorum cannot return", list(&lost));
+    let cause = format!("the data of {} is lost, so the quorum cannot return", ServerId::list(&lost));
     let remedy = "put the data directories back, or stop all servers and run `syncnetctl restore --from DATA_DIR` on the \
                   one with the most recent log; see docs/recovery.md";
     (2 * lost.len() >= membership.voters().count())
         .then(|| Problem::new("majority_lost", Severity::Critical, lost, cause, remedy))
-}
-
-fn list(servers: &[ServerId]) -> String {
-    servers.iter().map(ServerId::as_str).collect::<Vec<_>>().join(", ")
 }

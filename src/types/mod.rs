@@ -6,6 +6,7 @@ pub mod tick;
 use core::net::IpAddr;
 use serde::de::{self, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::borrow::Borrow;
 use std::fmt;
 use std::sync::Arc;
 
@@ -329,6 +330,11 @@ impl ServerId {
     pub fn as_str(&self) -> &str {
         let end = self.bytes.iter().position(|&b| b == 0).unwrap_or(self.bytes.len());
         std::str::from_utf8(&self.bytes[..end]).unwrap_or("?")
+    }
+
+    /// Joins ids with commas, for a message.
+    pub(crate) fn list(ids: impl IntoIterator<Item = impl Borrow<ServerId>>) -> String {
+        Vec::from_iter(ids.into_iter().map(|id| id.borrow().to_string())).join(", ")
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::rows::{ServerRow, names, online};
+use super::rows::{ServerRow, online};
 use crate::model::{ConfigIssue, ConfigIssueKind, Problem, StatusRow};
 use crate::types::ServerId;
 
@@ -37,5 +37,5 @@ fn by_text(rows: &[ServerRow], kind: ConfigIssueKind) -> Vec<(Vec<ServerId>, Str
     for (row, issue) in reported(rows, kind) {
         servers.entry(&issue.text).or_default().push(row.id);
     }
-    servers.iter().map(|(text, ids)| (ids.clone(), format!("{}: {text}", names(ids, ", ")))).collect()
+    servers.iter().map(|(text, ids)| (ids.clone(), format!("{}: {text}", ServerId::list(ids)))).collect()
 }

@@ -8,7 +8,7 @@ use super::levels;
 pub use super::problems::LAG_MAX;
 use super::problems::{self, ELECTION_REMEDY, ProblemList};
 pub use super::rows::ServerRow;
-use super::rows::{is_offline, is_unreachable, names, online};
+use super::rows::{is_offline, is_unreachable, online};
 use super::voters::{self, is_voter};
 use crate::model::{Problem, QuorumStatus, Severity};
 use crate::types::ServerId;
@@ -158,7 +158,7 @@ fn no_leader(rows: &[ServerRow], cause: String) -> Problem {
     let (cause, remedy) = match voters::lost_majority(rows) {
         Some(lost) => (format!("{cause}; {lost}"), "restore the cluster; see docs/recovery.md".to_string()),
         None if offline.is_empty() => (cause, ELECTION_REMEDY.to_string()),
-        None => (cause, format!("start or restart {}, or check the network", names(&offline, ", "))),
+        None => (cause, format!("start or restart {}, or check the network", ServerId::list(&offline))),
     };
     Problem::new("no_leader", Severity::Critical, offline, cause, remedy)
 }

@@ -1,8 +1,9 @@
 //! Compares the feature levels of the servers: the progress of an upgrade, and servers that are too old for the log.
 
-use super::rows::{ServerRow, is_unreachable, names, online};
+use super::rows::{ServerRow, is_unreachable, online};
 use crate::cli::commands::render::sanitize;
 use crate::model::{LEVEL_HELD, Problem, Severity, StatusRow};
+use crate::types::ServerId;
 
 /// Describes why the cluster's feature level is below that of its newest server. Returns `None` if no upgrade is in
 /// progress.
@@ -60,7 +61,7 @@ pub(super) fn problems(rows: &[ServerRow]) -> Vec<Problem> {
     let ids = Vec::from_iter(online(rows).filter(|row| is_too_old(rows, row)).map(|row| row.id));
     if !ids.is_empty() {
         let verb = if ids.len() > 1 { "are" } else { "is" };
-        let cause = format!("{} {verb} too old for the cluster's feature level", names(&ids, ", "));
+        let cause = format!("{} {verb} too old for the cluster's feature level", ServerId::list(&ids));
         problems.push(Problem::new("too_old", Severity::Warning, ids, cause, remedy));
     }
     problems

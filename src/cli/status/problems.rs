@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::levels::is_too_old;
-use super::rows::{ServerRow, is_offline, is_unreachable, names, online};
+use super::rows::{ServerRow, is_offline, is_unreachable, online};
 use super::voters::{is_voter, role_of};
 use crate::model::{Condition, MemberRole, Problem, QuorumStatus, Role, Severity, StatusRow, missing_link_problem};
 use crate::types::ServerId;
@@ -54,7 +54,7 @@ fn certificate_problems(rows: &[ServerRow]) -> impl Iterator<Item = Problem> {
         }
     }
     servers.into_iter().map(|((text, severity), ids)| {
-        let cause = format!("the certificate of {} {text}", names(&ids, ", "));
+        let cause = format!("the certificate of {} {text}", ServerId::list(&ids));
         Problem::certificate(severity, ids, cause)
     })
 }
@@ -73,7 +73,7 @@ impl ProblemList<'_> {
     /// Adds one warning for all of `ids`, unless there are none. `predicate` has the singular and the plural.
     fn add(&mut self, code: &str, ids: Vec<ServerId>, predicate: [&str; 2], remedy: &str) {
         if !ids.is_empty() {
-            let cause = format!("{} {}", names(&ids, ", "), predicate[usize::from(ids.len() > 1)]);
+            let cause = format!("{} {}", ServerId::list(&ids), predicate[usize::from(ids.len() > 1)]);
             self.problems.push(Problem::new(code, Severity::Warning, ids, cause, remedy));
         }
     }
@@ -86,7 +86,7 @@ impl ProblemList<'_> {
     pub fn add_absent(&mut self, rejection: impl Fn(&ServerRow) -> Option<String>) {
         let rows = self.rows;
         let offline: Vec<_> = rows.iter().filter(|row| is_offline(rows, &row.name)).filter_map(ServerRow::id).collect();
-        let remedy = format!("start or restart {}, or check the network", names(&offline, ", "));
+        let remedy = format!("start or restart {}, or check the network", ServerId::list(&offline));
         self.add("offline", offline, ["is offline", "are offline"], &remedy);
         let mut unreachable: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for row in rows.iter().filter(|row| is_unreachable(rows, row)) {
@@ -114,7 +114,10 @@ impl ProblemList<'_> {
         let (code, remedy) = ("leader_disputed", ELECTION_REMEDY);
         let leading = self.select(|row| row.role == Role::Leader);
         if leading.len() > 1 {
-            let cause = format!("{} both say that they lead", names(&leading, " and "));
+            let cause = format!(
+                "{} both say that they lead",
+                Vec::from_iter(leading.iter().map(ServerId::as_str)).join(" and ")
+            );
             self.problems.push(Problem::new(code, Severity::Warning, leading, cause, remedy));
         }
         self.add(code, self.select(|row| row.leader.is_none()), ["knows no leader", "know no leader"], remedy);

@@ -92,7 +92,3 @@ impl Survey {
         self.rows.iter().any(|row| row.name == leader.as_str() && is_unreachable(&self.rows, row)).then_some(leader)
     }
 }
-
-pub(super) fn names(ids: &[ServerId], separator: &str) -> String {
-    ids.iter().map(ServerId::as_str).collect::<Vec<_>>().join(separator)
-}

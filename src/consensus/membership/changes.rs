@@ -14,7 +14,7 @@
 
 use crate::consensus::members::{cluster_members, encode_membership, fixed_membership};
 use crate::consensus::membership::peer::PeerState;
-use crate::consensus::membership::plan::{self, list};
+use crate::consensus::membership::plan;
 use crate::consensus::message::{EntryKind, LogPosition};
 use crate::consensus::replication::progress::SendMode;
 use crate::consensus::role::{Leader, RoleState};
@@ -143,8 +143,8 @@ impl Cluster {
         if voters.len() - down.len() < needed {
             return Err(ChangeError::Rejected(format!(
                 "the cluster would lose its quorum: it would need {needed} of {}, but the leader has no contact with {}",
-                list(&voters),
-                list(&down)
+                ServerId::list(&voters),
+                ServerId::list(&down)
             )));
         }
         Ok(())

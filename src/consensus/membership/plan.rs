@@ -139,9 +139,5 @@ fn find(membership: &mut Membership, id: ServerId) -> Result<&mut Member, String
 }
 
 fn describe(verb: &str, ids: &[ServerId]) -> impl Iterator<Item = String> {
-    (!ids.is_empty()).then(|| format!("{verb} {}", list(ids))).into_iter()
-}
-
-pub(super) fn list(ids: &[ServerId]) -> String {
-    ids.iter().map(ServerId::as_str).collect::<Vec<_>>().join(", ")
+    (!ids.is_empty()).then(|| format!("{verb} {}", ServerId::list(ids))).into_iter()
 }

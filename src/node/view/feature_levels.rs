@@ -26,6 +26,11 @@ impl MemberLevel {
     fn accepted(&self) -> FeatureLevel {
         self.program.min(self.hold.unwrap_or(self.program))
     }
+
+    /// Returns the level that the member accepts even if it was downgraded while it had no link.
+    fn assured(&self) -> FeatureLevel {
+        if self.is_current { self.accepted() } else { self.accepted().min(LOWEST_DOWNGRADE) }
+    }
 }
 
 impl View {
@@ -63,25 +68,24 @@ impl View {
         if self.state.level() >= self.accepted_level() {
             return None;
         }
-        let certain = |member: MemberLevel| match member.is_current {
-            true => member.accepted(),
-            false if self.peers.holds.contains_key(&member.id) => member.accepted().min(LOWEST_DOWNGRADE),
+        let certain = |member: MemberLevel| match member.is_current || self.peers.holds.contains_key(&member.id) {
+            true => member.assured(),
             false => FeatureLevel::RELEASED,
         };
         self.member_levels().map(certain).min().filter(|level| *level > self.state.level())
     }
 
-    /// Returns the servers that do not accept the level `needed`. The list can be empty even though the level is not
+    /// Returns the servers that keep the cluster below `needed`. The list can be empty even though the level is not
     /// in effect yet, because this server may not have applied the entry that raises it.
     pub fn servers_below(&self, needed: FeatureLevel) -> Vec<ServerId> {
-        self.members_where(|member| member.accepted() < needed)
+        self.members_where(|member| member.assured() < needed)
     }
 
     /// Returns the error message for a client that requested a feature of this level.
     pub fn upgrade_needed_message(&self, needed: FeatureLevel) -> String {
-        let held = names(&self.members_where(|member| member.hold.is_some_and(|hold| hold < needed)));
-        let older = names(&self.members_where(|member| member.program < needed));
-        let absent = names(&self.members_where(|member| !member.is_current));
+        let held = ServerId::list(self.members_where(|member| member.hold.is_some_and(|hold| hold < needed)));
+        let older = ServerId::list(self.members_where(|member| member.program < needed));
+        let absent = ServerId::list(self.members_where(|member| !member.is_current));
         if !held.is_empty() {
             let level = self.state.level();
             format!("this feature needs a higher feature level, but it is held at {level}: {}", release_hold(&held))
@@ -99,7 +103,7 @@ impl View {
         let (hold, level) = (self.level_hold?, self.state.level());
         // All servers with the same hold report the same problem, so that it is shown once.
         let servers = self.members_where(|member| member.hold == Some(hold));
-        let held = names(&servers);
+        let held = ServerId::list(&servers);
         Some(if level > hold {
             let cause =
                 format!("the hold of {held} at feature level {hold} came too late: the cluster has level {level}");
@@ -117,8 +121,4 @@ impl View {
 
 fn release_hold(held: &str) -> String {
     format!("to finalize the upgrade, remove {MAX_LEVEL_VARIABLE} from {held}, and restart each")
-}
-
-fn names(servers: &[ServerId]) -> String {
-    Vec::from_iter(servers.iter().map(ServerId::as_str)).join(", ")
 }

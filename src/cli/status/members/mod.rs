@@ -99,7 +99,7 @@ impl RequestedChange {
 }
 
 fn not_a_member(id: ServerId, list: &MemberList) -> MemberError {
-    let members = output::names(list.states.iter().map(|state| state.id));
+    let members = ServerId::list(list.states.iter().map(|state| state.id));
     MemberError::Rejected(format!("{id} is not a member; the members are {members}"))
 }
 
@@ -175,7 +175,7 @@ impl ClusterAccess<'_> {
         let lag = |id| list.state(id).and_then(|state| state.lag);
         Ok(match result {
             Ok(list) if change.is_complete(&list) => Attempt::Complete(list),
-            Ok(_) => Attempt::InProgress(format!("dropping {}", output::names(change.ids().1.iter().copied()))),
+            Ok(_) => Attempt::InProgress(format!("dropping {}", ServerId::list(change.ids().1.iter().copied()))),
             Err(error @ ChangeError::CatchingUp(id)) => match lag(id) {
                 Some(lag) => Attempt::InProgress(format!("{id} is catching up: {}", output::entries_behind(lag))),
                 None => Attempt::Blocked(MemberError::Rejected(error.to_string())),
@@ -242,7 +242,7 @@ impl ClusterAccess<'_> {
         online.sort_by_key(|(row, _)| (row.serves, row.term, row.role == Role::Leader, row.commit));
         self.endpoints = online.into_iter().rev().map(|(_, endpoint)| endpoint).collect();
         self.endpoints.pop_front().ok_or_else(|| {
-            let old = output::names(survey.online().map(|(row, _)| row.id));
+            let old = ServerId::list(survey.online().map(|(row, _)| row.id));
             MemberError::Rejected(format!("the servers do not support membership commands: upgrade {old}"))
         })
     }

@@ -47,10 +47,6 @@ impl ListHealth {
     }
 }
 
-pub(super) fn names(ids: impl Iterator<Item = ServerId>) -> String {
-    ids.map(|id| id.to_string()).collect::<Vec<_>>().join(", ")
-}
-
 pub(super) fn entries_behind(lag: u64) -> String {
     format!("{} behind", count(lag, "entry", "entries"))
 }

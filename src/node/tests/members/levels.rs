@@ -39,6 +39,7 @@ fn the_level_waits_for_a_member_that_may_have_been_downgraded() {
     servers.link(3, 2, VERSIONS.1);
     servers.run(3_000);
     assert_eq!(levels(&servers), [8; 2]);
+    assert_eq!(servers.node(3).view.servers_below(FeatureLevel(9)), [id(1)]);
     assert!(servers.node(3).view.upgrade_needed_message(FeatureLevel(9)).contains("waits for server1"));
     servers.change(3, MemberChange::Remove(vec![id(1)])).unwrap();
     assert_eq!(levels(&servers), [VERSIONS.1; 2]);
