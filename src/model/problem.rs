@@ -8,6 +8,8 @@ use crate::types::ServerId;
 pub(crate) const MAX_LEVEL_VARIABLE: &str = "SYNCNETD_MAX_LEVEL";
 /// The code of the note that a server holds the feature level.
 pub(crate) const LEVEL_HELD: &str = "level_held";
+/// The code of the warning that a server's hold is below the cluster's level.
+pub(crate) const LEVEL_HOLD_LATE: &str = "level_hold_late";
 
 /// The order of variants is part of the native protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

@@ -471,6 +471,19 @@ mod tests {
     }
 
     #[test]
+    fn a_server_with_a_late_hold_needs_no_upgrade() {
+        let mut rows = cluster(2);
+        (1..=2)
+            .for_each(|n| change(&mut rows, n, |row| (row.level, row.supports) = (FeatureLevel(8), FeatureLevel(9))));
+        let late = Problem::new(crate::model::LEVEL_HOLD_LATE, Severity::Warning, [id(1)], "late", "remove it");
+        change(&mut rows, 1, |row| (row.supports, row.health.problems) = (FeatureLevel(8), vec![late.clone()]));
+        assert_eq!(levels::upgrade_progress(&rows).unwrap(), "Feature level 8 is held; without the hold: server2");
+        (1..=2)
+            .for_each(|n| change(&mut rows, n, |row| (row.level, row.supports) = (FeatureLevel(9), FeatureLevel(9))));
+        assert_eq!(levels::upgrade_progress(&rows), None);
+    }
+
+    #[test]
     fn names_and_exit_codes_are_stable() {
         let all = [Health::Healthy, Health::Degraded, Health::NoQuorum, Health::Unknown];
         assert_eq!(all.map(Health::name), ["healthy", "degraded", "no-quorum", "unknown"]);

@@ -2,7 +2,7 @@
 
 use super::rows::{ServerRow, is_unreachable, online};
 use crate::cli::commands::render::sanitize;
-use crate::model::{LEVEL_HELD, Problem, Severity, StatusRow};
+use crate::model::{LEVEL_HELD, LEVEL_HOLD_LATE, Problem, Severity, StatusRow};
 use crate::types::ServerId;
 
 /// Describes why the cluster's feature level is below that of its newest server. Returns `None` if no upgrade is in
@@ -13,14 +13,16 @@ pub(super) fn upgrade_progress(rows: &[ServerRow]) -> Option<String> {
     let list = |select: &dyn Fn(Option<&StatusRow>) -> bool| {
         Vec::from_iter(rows.iter().filter(|row| select(row.answer.as_ref())).map(|row| sanitize(&row.name))).join(", ")
     };
-    if online(rows).any(|row| is_held(row) && row.supports == level) {
-        let older = list(&|row| row.is_some_and(|row| row.supports <= level && !is_held(row)));
+    // A late hold keeps the current level only if there is a higher one.
+    let is_holding = |row: &StatusRow| row.health.has_problem(LEVEL_HELD) || (has_hold(row) && level < newest);
+    if online(rows).any(|row| is_holding(row) && row.supports == level) {
+        let older = list(&|row| row.is_some_and(|row| row.supports <= level && !has_hold(row)));
         let unheld = list(&|row| row.is_some_and(|row| row.supports > level));
         let details = [("still to upgrade", older), ("without the hold", unheld)].into_iter();
         let details = details.filter(|(_, names)| !names.is_empty()).map(|(what, names)| format!("; {what}: {names}"));
         return Some(format!("Feature level {level} is held{}", String::from_iter(details)));
     }
-    let older = list(&|row| row.is_some_and(|row| row.supports < newest && !is_held(row)));
+    let older = list(&|row| row.is_some_and(|row| row.supports < newest && !has_hold(row)));
     let reason = match (older.as_str(), list(&|row| row.is_none()).as_str()) {
         ("", _) if level >= newest => return None,
         ("", "") => "the leader is about to raise it".to_string(),
@@ -33,14 +35,14 @@ pub(super) fn upgrade_progress(rows: &[ServerRow]) -> Option<String> {
     Some(format!("Feature level {level} of {newest}; {reason}"))
 }
 
-fn is_held(row: &StatusRow) -> bool {
-    row.health.has_problem(LEVEL_HELD)
+fn has_hold(row: &StatusRow) -> bool {
+    row.health.has_problem(LEVEL_HELD) || row.health.has_problem(LEVEL_HOLD_LATE)
 }
 
 /// Returns whether a server's program cannot apply the log. It halts before the entry that raises the level, so no server
 /// may report that level.
 pub(super) fn is_too_old(rows: &[ServerRow], row: &StatusRow) -> bool {
-    row.health.has_problem("halted") || (!is_held(row) && online(rows).any(|other| other.level > row.supports))
+    row.health.has_problem("halted") || (!has_hold(row) && online(rows).any(|other| other.level > row.supports))
 }
 
 /// Returns how many of the running servers may be able to apply the log.

@@ -6,7 +6,7 @@
 //! program, and a hold that comes too late does not take a link below the level of the cluster.
 
 use super::View;
-use crate::model::{LEVEL_HELD, MAX_LEVEL_VARIABLE, Problem, Severity};
+use crate::model::{LEVEL_HELD, LEVEL_HOLD_LATE, MAX_LEVEL_VARIABLE, Problem, Severity};
 use crate::types::{FeatureLevel, ServerId};
 
 /// The level of the oldest release that a server can go back to.
@@ -111,7 +111,7 @@ impl View {
                 true => format!("to keep this level, set {MAX_LEVEL_VARIABLE}={level} on {held}, and restart each"),
                 false => format!("do not downgrade; remove {MAX_LEVEL_VARIABLE} from {held}, and restart each"),
             };
-            Problem::new("level_hold_late", Severity::Warning, servers, cause, remedy)
+            Problem::new(LEVEL_HOLD_LATE, Severity::Warning, servers, cause, remedy)
         } else {
             let cause = format!("the feature level is held at {hold}");
             Problem::new(LEVEL_HELD, Severity::Note, servers, cause, release_hold(&held))
