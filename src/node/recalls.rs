@@ -296,9 +296,9 @@ fn move_reminder(view: &View, operation: &mut Operation<'_>, read: &TargetRead) 
         return None;
     }
     mark("reminders moved from a quote to its original", true);
-    // The quote may repeat a text that was edited since.
-    if let Some(current) = view.state.reminder_text((*room, original)) {
-        *text = current.to_string().into();
+    // The client has sent the text of the quote, which adds its own words and misses later edits.
+    if let Some(current) = view.state.reminder_text(*room, original) {
+        *text = current.into();
     }
     Some(std::mem::replace(seq, original))
 }

@@ -244,9 +244,15 @@ impl State {
         self.reminders.creators.range(messages_of(room)).next().is_some()
     }
 
-    /// Returns the text that the reminder on a message repeats.
-    pub(crate) fn reminder_text(&self, message: (RoomId, Seq)) -> Option<&str> {
-        self.reminders.all().find(|(_, room, seq, _)| (*room, *seq) == message).map(|(.., reminder)| &*reminder.text)
+    /// Returns the current text for a reminder on a message, if its reminder or its alert has it.
+    pub(crate) fn reminder_text(&self, room: RoomId, seq: Seq) -> Option<String> {
+        if let Some((.., reminder)) = self.reminders.all().find(|it| (it.1, it.2) == (room, seq)) {
+            return Some(reminder.text.clone());
+        }
+        let (_, alert) = self.alert_of(room, seq)?;
+        let mut text = Vec::from_iter([&*alert.title, &alert.text].into_iter().filter(|it| !it.is_empty())).join(": ");
+        text.truncate(text.floor_char_boundary(limits::REMINDER_BYTES_MAX));
+        Some(text).filter(|text| !text.is_empty())
     }
 
     /// Returns whether the creator of a reminder is still allowed to post in the room.

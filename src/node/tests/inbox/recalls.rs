@@ -131,9 +131,9 @@ fn a_reminder_on_an_escalation_ends_with_the_deletion_of_its_alert() {
     team.responses(BOB);
     assert_eq!(team.server.node.state().room(room).unwrap().seq, alert.next(), "the alert has escalated");
 
-    let reminder = Amendment::Reminder { text: "secret".into(), every_ms: 60_000 };
-    assert_eq!(outcome(&team.submit(BOB, amend(alert.next(), reminder.clone()))), Outcome::Done);
-    assert_eq!(team.last_logged(), amend(alert, reminder));
+    let reminder = |text: &'static str| Amendment::Reminder { text: text.into(), every_ms: 60_000 };
+    assert_eq!(outcome(&team.submit(BOB, amend(alert.next(), reminder("@bob no one has")))), Outcome::Done);
+    assert_eq!(team.last_logged(), amend(alert, reminder("secret")));
     // This log reader lists no quotes, like one in which the escalation has expired.
     assert_eq!(outcome(&team.submit(ANN, amend(alert, Amendment::Deleted))), Outcome::Done);
     assert!(!team.server.node.state().has_reminders(room));
