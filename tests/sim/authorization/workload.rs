@@ -175,7 +175,7 @@ impl Workload<'_> {
                 self.client.query(id, request, &mut self.checker.requests);
             }
         }
-        if self.rng.chance(25) {
+        if self.rng.chance(45) {
             let operation = self.notification_operation();
             self.client.operate(operation, None, &mut self.checker.requests);
         }
@@ -281,7 +281,7 @@ impl Workload<'_> {
                 AdminRequest::Change { name, change: AccountChange::Rank(AccountRole::Administrator) }
             }
             0 => AdminRequest::Change { name, change: AccountChange::Deleted },
-            1..9 => AdminRequest::Change { name, change: AccountChange::Suspended(self.rng.chance(15)) },
+            1..9 => AdminRequest::Change { name, change: AccountChange::Suspended(self.rng.chance(24)) },
             9..12 => AdminRequest::Change { name, change: AccountChange::Rank(rank) },
             12 if self.rng.chance(50) => {
                 AdminRequest::Change { name, change: AccountChange::PasswordAndRevoke(password) }
