@@ -3,7 +3,9 @@
 # Follows "Install on three machines" in docs/installation.md literally, on Debian hosts that boot systemd, and then
 # uses and maintains the cluster. The hosts are containers on a private network that has no route to the outside.
 #
-#   sudo scripts/test_install.sh PACKAGE.deb
+#   sudo scripts/test_install.sh PACKAGE.deb [NEWER.deb]
+#
+# With NEWER.deb, follows docs/upgrading.md instead of maintaining the cluster: upgrades, goes back, and finalizes.
 #
 # Requires debootstrap and systemd-container. The first run downloads a Debian system to target/install-test, from this
 # machine's apt mirror or from MIRROR. Unoptimized programs can hash passwords too slowly for the default timeouts.
@@ -46,7 +48,7 @@ run_isolated() {
     trap 'find "$cgroup" -depth -type d -delete' EXIT
     (
         echo "$BASHPID" >"$cgroup/cgroup.procs"
-        SYNCNET_ISOLATED=1 exec unshare --cgroup --mount --net --pid --fork --kill-child --mount-proc "$BASH" "$0" "$1"
+        SYNCNET_ISOLATED=1 exec unshare --cgroup --mount --net --pid --fork --kill-child --mount-proc "$BASH" "$0" "$@"
     )
 }
 
@@ -102,7 +104,7 @@ on() {
     nsenter --target "${init_pid[$1]}" --all env -i /sbin/runuser --login admin --command "${*:2}"
 }
 
-# type_on HOST COMMAND: like `on`, but in a terminal, where each password prompt is answered.
+# type_on HOST COMMAND: like `on`, but in a terminal, where each password prompt and confirmation is answered.
 type_on() {
     local text='' char from to
     echo "$1\$ $2"
@@ -114,6 +116,7 @@ type_on() {
         printf %s "$char"
         text=${text#*$'\n'}$char
         [[ $char != ' ' || ${text,,} != *password*': ' ]] || echo "$password" >&"$to"
+        [[ $text != *'[Y/n] ' ]] || echo y >&"$to"
     done
     exec {from}<&- {to}>&-
     wait "$pid" || fail "the command failed on $1: $2"
@@ -134,6 +137,11 @@ expect() {
     output=$(on "$1" "$2") || fail "the command failed on $1: $2"$'\n'"$output"
     # shellcheck disable=SC2053  # $3 is a pattern
     [[ $output == $3 ]] || fail "unexpected output of $2 on $1:"$'\n'"$output"
+}
+
+# copy_package PACKAGE.deb HOST
+copy_package() {
+    install -m 644 "$1" "/run/hosts/$2/root/home/admin/syncnet_$(dpkg-deb --field "$1" Version).deb"
 }
 
 await_health() {
@@ -263,6 +271,55 @@ check_removal() {
     echo "ok: removing the package keeps the data"
 }
 
+# follow_section HEADING: runs each block of commands in a section of docs/upgrading.md on one server after another, and
+# posts a message after each server.
+follow_section() {
+    local blocks block host
+    mapfile -t blocks < <(awk -v heading="## $1" '
+        /^#/ { inside = $0 == heading }
+        inside && sub(/^ *\$ /, "") { sub(/ +#.*/, ""); block = block (block ? " && " : "") $0 }
+        /^ *```$/ && block { print block; block = "" }
+    ' "$root/docs/upgrading.md")
+    ((${#blocks[@]} > 0)) || fail "docs/upgrading.md has no commands in the section $1"
+    for block in "${blocks[@]}"; do
+        for host in "${servers[@]}"; do
+            type_on "$host" "$block"
+            posted+=("message$((${#posted[@]} + 1))")
+            on "${servers[0]}" syncnet send ops "${posted[-1]}"
+        done
+    done
+    expect "${servers[0]}" "syncnet tail --no-follow --after 0 ops | grep -o 'message[0-9]*' | xargs" "${posted[*]}"
+}
+
+# expect_versions PACKAGE.deb: checks that every server runs the version of this package.
+expect_versions() {
+    local host version
+    version=$(dpkg-deb --field "$1" Version)
+    for host in "${servers[@]}"; do
+        # shellcheck disable=SC2016  # the host expands this
+        expect "$host" 'sudo /proc/$(systemctl show --value -p MainPID syncnetd)/exe --version' "syncnetd ${version%-*}*"
+    done
+}
+
+# check_upgrade PACKAGE.deb NEWER.deb
+check_upgrade() {
+    local host posted=()
+    for host in "${servers[@]}"; do
+        copy_package "$2" "$host"
+    done
+    follow_section 'Upgrade a cluster'
+    expect_versions "$2"
+    expect "${servers[0]}" 'sudo syncnetctl status' '*Feature level * is held'
+    follow_section 'Go back'
+    expect_versions "$1"
+    follow_section 'Upgrade a cluster'
+    follow_section 'Finalize the upgrade'
+    for host in "${servers[@]}"; do
+        eventually on "$host" "sudo journalctl --unit syncnetd | grep 'the feature level is now'"
+    done
+    echo "ok: an upgrade, going back, and a final upgrade lose nothing"
+}
+
 print_logs() {
     local host
     for host in "${!init_pid[@]}"; do
@@ -271,8 +328,8 @@ print_logs() {
     done
 }
 
-if [[ $# -ne 1 || ! -f $1 ]]; then
-    echo "usage: sudo scripts/test_install.sh PACKAGE.deb"
+if [[ $# -gt 2 || ! -f ${1:-} || ! -f ${2:-$1} ]]; then
+    echo "usage: sudo scripts/test_install.sh PACKAGE.deb [NEWER.deb]"
     [[ ${1:-} == --help || ${1:-} == -h ]] && exit 0
     exit 2
 fi
@@ -280,7 +337,7 @@ if [[ -z ${SYNCNET_ISOLATED:-} ]]; then
     ((EUID == 0)) || fail "run this script as root"
     hash debootstrap systemd-nspawn ssh-keygen || fail "install debootstrap, systemd-container and openssh-client"
     [[ -d $image ]] || create_image
-    run_isolated "$1"
+    run_isolated "$@"
     exit
 fi
 
@@ -291,12 +348,16 @@ for host in "${servers[@]}" "$laptop"; do
     create_host "$host"
     boot "$host"
 done
-install -m 644 "$1" "/run/hosts/${servers[0]}/root/home/admin/syncnet_test.deb"
+copy_package "$1" "${servers[0]}"
 follow_the_guide
-check_installation
-check_failover
-check_watchdog
-check_newcomer
-check_maintenance
-check_removal
+if (($# == 2)); then
+    check_upgrade "$@"
+else
+    check_installation
+    check_failover
+    check_watchdog
+    check_newcomer
+    check_maintenance
+    check_removal
+fi
 echo "All checks passed."
