@@ -198,6 +198,13 @@ pub enum Change {
     },
     /// Changes or tests a destination of the caller's account. Requires feature level 8.
     Destination(DestinationChange),
+    /// Like `Password`, but without the old password, so the caller must still be an administrator when it is applied.
+    /// Requires feature level 9.
+    ResetPassword {
+        account: AccountId,
+        generation: u32,
+        hash: Option<PasswordHash>,
+    },
 }
 
 /// A key to be added to an account.
@@ -222,14 +229,17 @@ impl std::fmt::Debug for PasswordHash {
 }
 
 impl AccountCommand<'_> {
-    /// Returns whether servers of feature level 7 cannot decode the command.
-    pub(crate) fn needs_level_8(&self) -> bool {
+    /// Returns the feature level below which a leader must not accept the command from another server.
+    pub(crate) fn level(&self) -> FeatureLevel {
         match self.change {
-            Change::ResetTime { .. } | Change::RevokeKeys { .. } | Change::AddBot { .. } | Change::Destination(_) => {
-                true
-            }
-            Change::Configure(setting) => setting.level() > FeatureLevel::SETTINGS,
-            _ => self.by == Actor::Invited,
+            Change::ResetPassword { .. } => FeatureLevel::CHECKED_RESETS,
+            Change::ResetTime { .. } => FeatureLevel::TIME_RESET,
+            Change::RevokeKeys { .. } => FeatureLevel::AUDITED_KEYS,
+            Change::AddBot { .. } => FeatureLevel::BOTS,
+            Change::Destination(_) => FeatureLevel::DELIVERY,
+            Change::Configure(setting) if setting.level() > FeatureLevel::SETTINGS => setting.level(),
+            _ if self.by == Actor::Invited => FeatureLevel::ISSUERS,
+            _ => FeatureLevel::ACCOUNTS,
         }
     }
 
@@ -238,9 +248,10 @@ impl AccountCommand<'_> {
     #[must_use]
     pub fn is_audited(&self) -> bool {
         let is_own = match self.change {
-            Change::AddKey { .. } | Change::RemoveKeys { .. } | Change::Password { .. } => {
-                self.by != Actor::Operator && self.author == self.name
-            }
+            Change::AddKey { .. }
+            | Change::RemoveKeys { .. }
+            | Change::Password { .. }
+            | Change::ResetPassword { .. } => self.by != Actor::Operator && self.author == self.name,
             _ => false,
         };
         !self.by.is_anonymous() && !is_own
@@ -275,7 +286,9 @@ impl AccountCommand<'_> {
                 let ids: Vec<String> = keys.iter().map(KeyId::short).collect();
                 format!("revoked {} ({})", pluralize(keys.len(), "key"), ids.join(", "))
             }
-            Change::Password { .. } if !self.is_audited() => "changed their password".to_string(),
+            Change::Password { .. } | Change::ResetPassword { .. } if !self.is_audited() => {
+                "changed their password".to_string()
+            }
             Change::Register { rank, .. } => format!("made the account {name} ({})", rank.name()),
             Change::AddKey { key, .. } => format!("gave {name} the key \"{}\"", key.label),
             Change::RemoveKeys { keys, .. } => format!("took {} from {name}", pluralize(keys.len(), "key")),
@@ -283,8 +296,12 @@ impl AccountCommand<'_> {
                 let ids: Vec<String> = keys.iter().map(KeyId::short).collect();
                 format!("took {} from {name} ({})", pluralize(keys.len(), "key"), ids.join(", "))
             }
-            Change::Password { hash: Some(_), .. } => format!("gave {name} another password"),
-            Change::Password { hash: None, .. } => format!("took the password from {name}"),
+            Change::Password { hash: Some(_), .. } | Change::ResetPassword { hash: Some(_), .. } => {
+                format!("gave {name} another password")
+            }
+            Change::Password { hash: None, .. } | Change::ResetPassword { hash: None, .. } => {
+                format!("took the password from {name}")
+            }
             Change::PasswordAndRevoke { .. } => format!("reset the password of {name} and revoked their keys"),
             Change::Rank { rank, .. } => format!("made {name} {}", rank.name()),
             Change::Suspend { is_suspended: true, .. } => format!("suspended {name}"),

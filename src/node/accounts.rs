@@ -320,6 +320,7 @@ impl AccountService {
             (AfterHash::Propose(mut command), _) => {
                 if let Change::Register { password: hash, .. }
                 | Change::Password { hash, .. }
+                | Change::ResetPassword { hash, .. }
                 | Change::PasswordAndRevoke { hash, .. } = &mut command.change
                 {
                     *hash = hash_result.made;

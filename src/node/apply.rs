@@ -261,7 +261,7 @@ impl Node {
                         Change::Room(room, _) => drop(self.view.apply_progress.access_changes.rooms.insert(room)),
                         _ => self.view.apply_progress.access_changes.accounts = true,
                     }
-                    if let Change::Password { account, .. } = command.change
+                    if let Change::Password { account, .. } | Change::ResetPassword { account, .. } = command.change
                         && let Some(room) = self.view.state.notices_of(account)
                         && room.0 == self.view.state.id_at(index)
                     {

@@ -98,10 +98,7 @@ impl Proposer {
             Ok(Command::Server(ServerCommand::Files(_))) if level < FeatureLevel::FILES => return,
             Ok(Command::Server(ServerCommand::Delivery(_))) if level < FeatureLevel::DELIVERY => return,
             Ok(Command::Server(ServerCommand::Homes(_))) if level < FeatureLevel::HOMES => return,
-            Ok(Command::Account(it)) if it.needs_level_8() && level < FeatureLevel(8) => {
-                return;
-            }
-            Ok(Command::Account(_)) if level < FeatureLevel::ACCOUNTS => return,
+            Ok(Command::Account(command)) if command.level() > level => return,
             Ok(Command::Leader(_)) | Err(_) => return,
             Ok(command) => CommandMetadata::of(&command),
         };

@@ -187,6 +187,8 @@ impl FeatureLevel {
     pub(crate) const THREADS: FeatureLevel = FeatureLevel(8);
     /// Starting at this level, the log and the checkpoints state their level in a form that halts every older program.
     pub(crate) const MARKED: FeatureLevel = FeatureLevel(9);
+    /// Starting at this level, the log distinguishes a password reset from a change that knew the old password.
+    pub(crate) const CHECKED_RESETS: FeatureLevel = FeatureLevel(9);
     /// The highest level that this program supports.
     pub(crate) const SUPPORTED: FeatureLevel = FeatureLevel(9);
 

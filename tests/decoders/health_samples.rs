@@ -20,5 +20,6 @@ fn account_commands() -> Vec<Vec<u8>> {
         let request = AccountCommand { ticket: 7, by: Actor::Operator, author: "a".into(), name: "b".into(), change };
         command::encode(&Command::Account(request.into())).to_vec()
     };
-    vec![encode(Change::ResetTime { to_ms: 9 }), encode(revoke)]
+    let reset = Change::ResetPassword { account: AccountId(9), generation: 2, hash: None };
+    vec![encode(Change::ResetTime { to_ms: 9 }), encode(revoke), encode(reset)]
 }

@@ -15,7 +15,10 @@ use crate::types::{AccountId, FeatureLevel, RoomId};
 impl State {
     /// Returns the account whose password the command resets, unless that is the caller's own.
     pub(super) fn account_reset_by(&self, command: &AccountCommand<'_>) -> Option<AccountId> {
-        let (Change::Password { account, .. } | Change::PasswordAndRevoke { account, .. }) = command.change else {
+        let (Change::Password { account, .. }
+        | Change::ResetPassword { account, .. }
+        | Change::PasswordAndRevoke { account, .. }) = command.change
+        else {
             return None;
         };
         let is_own = self.principal_of_actor(command.by).account_id() == Some(account);

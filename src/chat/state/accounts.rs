@@ -91,6 +91,11 @@ impl State {
             Change::Password { account, generation, .. } if own(*account).is_ok() && needs_password_check(*account) => {
                 check_generation(*account, *generation)
             }
+            Change::ResetPassword { account, generation, .. }
+                if admin_check.is_ok() && needs_password_check(*account) =>
+            {
+                check_generation(*account, *generation)
+            }
             // Any key may remove itself, whatever its scope.
             _ if command.removes_own_key() => Ok(()),
             Change::LogOut { .. } => Err(ErrorCode::LoginNeeded),
@@ -99,6 +104,7 @@ impl State {
             | Change::RemoveKeys { account, .. }
             | Change::Password { account, .. } => own(*account),
             Change::Rank { .. }
+            | Change::ResetPassword { .. }
             | Change::PasswordAndRevoke { .. }
             | Change::RevokeKeys { .. }
             | Change::Suspend { .. }
@@ -144,7 +150,9 @@ impl State {
                 Actor::Key(own) => self.remove_keys(*account, &[own], FormerKey::LoggedOut, events),
                 _ => Err(ErrorCode::LoginNeeded),
             },
-            Change::Password { account, hash, .. } => self.set_password(*account, hash),
+            Change::Password { account, hash, .. } | Change::ResetPassword { account, hash, .. } => {
+                self.set_password(*account, hash)
+            }
             Change::PasswordAndRevoke { account, hash } => {
                 self.set_password(*account, hash)?;
                 self.revoke_all(*account, events).map(|()| true)

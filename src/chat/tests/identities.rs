@@ -497,6 +497,19 @@ fn a_delayed_password_change_of_an_administrator_does_not_undo_a_reset() {
 }
 
 #[test]
+fn a_delayed_reset_of_the_own_password_does_not_undo_another_reset() {
+    let (mut log, _) = hardened();
+    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::CHECKED_RESETS }));
+    let account = log.account("ann").id;
+    log.change(Actor::Operator, "ann", Change::Rank { account, rank: AccountRole::Administrator }).0.unwrap();
+    let reset =
+        |generation, hash: &str| Change::ResetPassword { account, generation, hash: Some(PasswordHash(hash.into())) };
+    log.change(Actor::Operator, "ann", reset(0, "reset")).0.unwrap();
+    assert_eq!(log.change(Actor::Key(key(1)), "ann", reset(0, "delayed")).0, Err(ErrorCode::WrongPassword));
+    assert_eq!(log.change(Actor::Key(key(1)), "ann", reset(1, "new")).0, Ok(()));
+}
+
+#[test]
 fn revoking_all_keys_ends_the_reminders_of_the_account() {
     let (mut log, [ann, ..]) = hardened();
     log.post_text(ann, LOBBY, "old");

@@ -235,6 +235,7 @@ fn random_change(rng: &mut Rng, state: &State, name: Name) -> AccountCommand<'st
         6 if rng.chance(30) => Change::LogOut { account },
         6 => Change::RemoveKeys { account, keys: vec![id, key(1)] },
         7 if rng.chance(30) => Change::PasswordAndRevoke { account, hash },
+        7 if rng.chance(40) => Change::ResetPassword { account, generation, hash },
         7 => Change::Password { account, generation, hash },
         8 => Change::Rank { account, rank },
         9 => Change::Suspend { account, is_suspended: rng.chance(50) },
@@ -330,7 +331,7 @@ fn random_histories_are_deterministic_gapless_and_exactly_once() {
                 assert_eq!(*position, at.0, "seed {seed} entry {n}: gap in positions");
                 let is_audit_room = state.room(*room).is_some_and(|room| *room.name.folded == *AUDIT_ROOM);
                 // A password reset sends its user a direct message, and may make sessions leave their rooms.
-                let is_reset = matches!(&command, Command::Account(it) if matches!(it.change, Change::Password { .. } | Change::PasswordAndRevoke { .. }));
+                let is_reset = matches!(&command, Command::Account(it) if matches!(it.change, Change::Password { .. } | Change::ResetPassword { .. } | Change::PasswordAndRevoke { .. }));
                 let is_message = is_audit_room
                     || (is_reset && *seq != Seq(0))
                     || matches!(

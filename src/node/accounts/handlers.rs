@@ -240,6 +240,9 @@ impl AccountService {
             AccountChange::Rank(rank) => (Change::Rank { account, rank }, None),
             AccountChange::Suspended(is_suspended) => (Change::Suspend { account, is_suspended }, None),
             AccountChange::Deleted => (Change::Delete { account }, None),
+            AccountChange::Password(new) if cx.state.level() >= FeatureLevel::CHECKED_RESETS => {
+                (Change::ResetPassword { account, generation, hash }, Some(new))
+            }
             AccountChange::Password(new) => (Change::Password { account, generation, hash }, Some(new)),
             // The feature level is checked when the request arrives, but only for administrators. Check again in case
             // the caller became an administrator while the request was waiting.

@@ -169,6 +169,29 @@ fn a_token_cannot_set_its_accounts_password_without_the_old_one() {
 }
 
 #[test]
+fn a_reset_of_the_own_password_fails_if_a_demotion_overtakes_it() {
+    let mut server = server_with_ann();
+    let change = |change| AdminRequest::Change { name: "ann".into(), change };
+    server.administer(change(AccountChange::Rank(AccountRole::Administrator))).unwrap();
+    let reset = AccountRequest::Administer(change(AccountChange::Password(SecretString("new-password".into()))));
+    server.effects.clear();
+    server.step(Input::Client(ANN, Request::Account { id: 1, once: 0, ask: reset.into() }));
+    server.run(0);
+    let job = server.effects.iter().find_map(|it| if let Effect::Hash(job, _) = it { Some(*job) } else { None });
+
+    let demotion = AccountRequest::Administer(change(AccountChange::Rank(AccountRole::Member)));
+    server.account_request(OPERATOR, demotion).unwrap();
+    let made = Some(PasswordHash("new-password".into()));
+    server.step(Input::Hashed(job.unwrap(), HashResult { is_right: true, made }));
+    server.run(0);
+    let is_refusal =
+        |it: &Effect| matches!(it, Effect::Reply(ANN, Response::Refused { code: ErrorCode::NotPermitted, .. }));
+    assert!(server.effects.iter().any(is_refusal), "{:?}", server.effects);
+    let password = &server.node.state().accounts().named("ann").unwrap().password;
+    assert_eq!(*password, Some(PasswordHash("ann-password".into())));
+}
+
+#[test]
 fn confusable_and_reserved_names_are_rejected() {
     let mut server = server_with_ann();
     server.hello(EVE);

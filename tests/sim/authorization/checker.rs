@@ -12,7 +12,7 @@ use syncnet::config::Setting;
 use syncnet::consensus::message::{Entry, EntryKind};
 use syncnet::model::{AuthMode, Operation, Outcome, Report, RoomEvent, RoomRole, SequencedOperation};
 use syncnet::protocol::wire::entry;
-use syncnet::types::{ClientSeq, Lamport, LogIndex, RoomId, SessionId};
+use syncnet::types::{ClientSeq, FeatureLevel, Lamport, LogIndex, RoomId, SessionId};
 
 use super::backups::Backups;
 use super::files::{self, FileHints};
@@ -95,6 +95,8 @@ impl Checker {
             }
             counts.increment(kind.map_err(|text| format!("{text}; entry {}: {command:?}", entry.index))?);
             self.files.listed = self.replica.file_holders().map(|(file, _)| file).collect();
+            self.model.level_9_at =
+                (self.replica.level() >= FeatureLevel(9)).then(|| self.model.level_9_at.unwrap_or(entry.index));
             names::pin_tokens(&mut self.model);
             (0..self.model.end_invitations()).for_each(|_| counts.increment("invitations ended with their issuer"));
             if self.history.last().is_some_and(|(_, last)| *last != self.model) {
@@ -199,7 +201,9 @@ impl Checker {
     ) -> Result<(), String> {
         let own = if let command::Actor::Key(id) = command.by { before.keys.get(&key_number(id)?) } else { None };
         let reset = match command.change {
-            Change::Password { account, .. } | Change::PasswordAndRevoke { account, .. } => Some(account),
+            Change::Password { account, .. }
+            | Change::ResetPassword { account, .. }
+            | Change::PasswordAndRevoke { account, .. } => Some(account),
             _ => None,
         };
         let reset = reset.filter(|account| own.is_none_or(|key| key.account != *account));

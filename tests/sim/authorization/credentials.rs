@@ -76,7 +76,10 @@ fn is_request_for(model: &Model, request: &AccountRequest, change: &Change) -> b
                 (AccountChange::Suspended(new), Change::Suspend { account, is_suspended }) => {
                     new == is_suspended && is_named(name, account)
                 }
-                (AccountChange::Password(new), Change::Password { account, hash, .. })
+                (
+                    AccountChange::Password(new),
+                    Change::Password { account, hash, .. } | Change::ResetPassword { account, hash, .. },
+                )
                 | (AccountChange::PasswordAndRevoke(new), Change::PasswordAndRevoke { account, hash }) => {
                     is_hash(new, hash) && is_named(name, account)
                 }
@@ -151,6 +154,14 @@ fn authorize(
             require(Permission::Administer).or_else(|_| require(Permission::ManageAccount(*account)))?;
             let current = &model.accounts[account].password;
             ensure!(current.is_empty() || *current == old.0, "password change with a wrong old password");
+        }
+        // A known issue of the released levels: their log does not distinguish a reset of the caller's own password from
+        // a change, so it survives a demotion that overtakes it.
+        (AccountRequest::Administer(_), Change::Password { account, .. })
+            if model.level_9_at.is_none_or(|at| sent_at < at)
+                && model.demoted_at.get(account).is_some_and(|at| sent_at < *at) =>
+        {
+            require(Permission::Administer).or_else(|_| require(Permission::ManageAccount(*account)))?;
         }
         (AccountRequest::Administer(AdminRequest::Add { name, password, rank }), _) => {
             require(Permission::Administer)?;
@@ -227,7 +238,7 @@ fn execute(
         (
             AccountRequest::Password { new, .. }
             | AccountRequest::Administer(AdminRequest::Change { change: AccountChange::Password(new), .. }),
-            Change::Password { account, .. },
+            Change::Password { account, .. } | Change::ResetPassword { account, .. },
         ) => {
             model.accounts.entry(*account).and_modify(|account| account.password = new.0.clone());
             "passwords changed"
@@ -241,6 +252,9 @@ fn execute(
             "passwords changed"
         }
         (_, Change::Rank { account, rank }) => {
+            if model.accounts.get(account).is_some_and(|it| it.rank > *rank) {
+                model.demoted_at.insert(*account, index);
+            }
             model.accounts.entry(*account).and_modify(|account| account.rank = *rank);
             "account roles changed"
         }

@@ -151,6 +151,9 @@ pub struct Model {
     pub edit_window_ms: u64,
     pub accounts: BTreeMap<AccountId, Account>,
     pub last_account_deletion: LogIndex,
+    /// When each former administrator last lost the role.
+    pub demoted_at: BTreeMap<AccountId, LogIndex>,
+    pub level_9_at: Option<LogIndex>,
     pub keys: BTreeMap<KeyNumber, Key>,
     /// Keys that must never belong to an account again, oldest first.
     pub revoked: Vec<KeyNumber>,

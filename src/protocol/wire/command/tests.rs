@@ -231,7 +231,7 @@ fn golden_bytes_of_settings() {
 }
 
 #[test]
-fn golden_bytes_of_level_8_changes() {
+fn golden_bytes_of_changes_from_level_8() {
     let revoke = Change::RevokeKeys { account: AccountId(9), keys: Vec::new() };
     let key = crate::chat::command::NewKey {
         id: KeyId([1; 16]),
@@ -246,6 +246,7 @@ fn golden_bytes_of_level_8_changes() {
         (revoke, "100900"),
         (bot, "110901010101010101010101010101010101016102000001420162"),
         (setting, "0d1101"),
+        (Change::ResetPassword { account: AccountId(9), generation: 2, hash: None }, "13090200"),
     ] {
         let command = account_command(change);
         assert!(hex::encode(&*encode(&command)).ends_with(end));
