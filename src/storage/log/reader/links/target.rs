@@ -24,12 +24,9 @@ pub(super) fn find<D: Disk>(
         Sought::Number(seq) | Sought::Thread(seq) => room.message(*seq)?,
         Sought::Key { user, key } => replaced_by(room, user, key)?,
     };
-    // A deletion also hides the quotes of an expired version, so it must cover their edits and reminders.
-    let expired = Vec::from_iter(tracked.iter().copied().filter(|seq| room.has_expired(*seq)).map(Reference::number));
-    let of_expired = if expired.is_empty() { Vec::new() } else { room.links(expired, LogIndex(0), usize::MAX)? };
-    mark("reads that find a quote of an expired version", of_expired.iter().any(|link| link.kind == LinkKind::Quote));
     let Some(message) = message else {
-        let (quotes, _) = quotes(room, of_expired)?;
+        let links = links_of_unconnected(room, tracked.iter().copied())?;
+        let (quotes, _) = quotes(room, links)?;
         return Ok(if quotes.is_empty() { LinkResult::Target(None) } else { LinkResult::ExpiredTarget(quotes) });
     };
     let Family { slot, root, mut versions, links } = family(room, &message)?;
@@ -43,8 +40,10 @@ pub(super) fn find<D: Disk>(
     let oldest = versions.first().filter(|_| versions.iter().any(|version| version.to.as_id().is_some()));
     let oldest =
         oldest.map(|first| room.event(first.position)).transpose()?.map(|it| (it.event.lamport, it.event.time_ms));
-    let is_own = |link: &Link| versions.binary_search_by_key(&link.target(), |version| version.seq).is_ok();
-    let (mut quotes, named) = quotes(room, of_expired.into_iter().chain(links.into_iter().filter(is_own)).collect())?;
+    let is_version = |seq: Seq| versions.binary_search_by_key(&seq, |version| version.seq).is_ok();
+    let mut covered = links_of_unconnected(room, tracked.iter().copied().filter(|seq| !is_version(*seq)))?;
+    covered.extend(links.into_iter().filter(|link| is_version(link.target())));
+    let (mut quotes, named) = quotes(room, covered)?;
     let is_partial = versions.len() + quotes.len() > limits::evicting(limits::LINKED_VERSIONS_MAX);
     if is_partial {
         let count = limits::evicting(limits::DELETED_LATEST_MAX);
@@ -64,6 +63,20 @@ pub(super) fn find<D: Disk>(
         quotes,
         is_partial,
     }))))
+}
+
+/// Returns the links to versions that only the state's table still connects to the target, because they or a version in
+/// between have expired. A deletion hides their quotes too, so it must list them.
+fn links_of_unconnected<D: Disk>(
+    room: &mut RoomReader<'_, D>,
+    versions: impl Iterator<Item = Seq>,
+) -> Result<Vec<Link>, Interruption> {
+    let references = Vec::from_iter(versions.map(Reference::number));
+    let links = if references.is_empty() { Vec::new() } else { room.links(references, LogIndex(0), usize::MAX)? };
+    let mut quoted = links.iter().filter(|link| link.kind == LinkKind::Quote).map(Link::target);
+    mark("reads that find a quote of an expired version", quoted.clone().any(|seq| room.has_expired(seq)));
+    mark("reads that find a quote behind an expired version", quoted.any(|seq| !room.has_expired(seq)));
+    Ok(links)
 }
 
 /// Returns the message that a new one with this user name and replacement key would replace.
