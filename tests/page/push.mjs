@@ -86,13 +86,14 @@ export default async function push() {
       return page.click("#offer button").then(() => true);
     });
     await until("the cluster has the subscription", () => log().includes('turned on Web Push for "Firefox on Linux"'));
+    // Firefox cannot open a tab while a notification is its topmost window. This one stays blank until the push has arrived.
+    const probe = await browser.newPage();
     await page.close();
 
     running[2].kill("SIGKILL");
     await until("an alert is posted", async () => (await post("db", "97% used", { Title: "Disk", Priority: "5" })).ok);
     await firefox_sends("ack");
     // This document has no scripts, so only the service worker can have shown the notification.
-    const probe = await browser.newPage();
     await probe.goto(`http://127.0.0.1:${http[0]}/livez`);
     /** @type {() => Promise<string[][]>} */
     const shown = () =>
