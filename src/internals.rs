@@ -14,10 +14,13 @@ use crate::model::proxy::{NewFile, ProxyMessage, ProxyOperation, Submission, Upl
 use crate::model::{AuthMode, Membership, MessagePage, Operation, RoomEvent};
 use crate::node::{JoinEvent, Node, Setup};
 pub use crate::protocol::wire::clocks::ClockMessage;
+use crate::protocol::wire::links::Slot;
+use crate::storage::log::{FoundEvent, FoundTarget};
 use crate::types::{AccountId, Blob, ConnId, FeatureLevel, LogIndex, Now, RoomId, Seq, Tick};
 
 pub use crate::chat::cluster_notice::ClusterNotice;
 pub use crate::chat::destinations::{DeliveryCommand, DestinationChange, Progress};
+pub use crate::chat::recall::Sought;
 pub use crate::chat::retention::RetentionCommand;
 pub use crate::model::alert_settings::{AlertChange, AlertSettings};
 pub use crate::model::destination::{DestinationId, DestinationList, DestinationRequest, PushSubscription, Target};
@@ -125,6 +128,20 @@ pub fn notified_accounts(state: &State, event: &RoomEvent<'_>) -> Vec<AccountId>
     let has_reply = |account: &AccountId| state.read_markers().is_read_in_thread(*account, event.room, event.seq);
     let all = state.accounts().after("").map(|account| account.id);
     all.filter(|account| addressed.contains(account) || has_reply(account)).collect()
+}
+
+/// Returns what the log reader finds for a message that has no other versions or quotes.
+pub fn single_target(message: FoundEvent) -> Box<FoundTarget> {
+    Box::new(FoundTarget {
+        author: None,
+        family: Slot::default(),
+        latest: (message.seq, message.entry.index),
+        oldest: None,
+        versions: vec![message.seq],
+        quotes: Vec::new(),
+        is_partial: false,
+        message,
+    })
 }
 
 pub fn history_info(page: &MessagePage) -> Option<&HistoryInfo> {

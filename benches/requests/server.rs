@@ -8,7 +8,7 @@ use std::time::Duration;
 use syncnet::chat::State;
 use syncnet::chat::command::PasswordHash;
 use syncnet::consensus::message::{Entry, Record, Recovered};
-use syncnet::internals::{LinkQuery, LinkResult};
+use syncnet::internals::{LinkQuery, LinkResult, Sought, single_target};
 use syncnet::model::{Operation, OperationHeader, Outcome, Request, Response, SequencedOperation};
 use syncnet::node::{Effect, HashResult, Input, Node, Setup};
 use syncnet::protocol::Codec;
@@ -221,6 +221,10 @@ impl Server {
             ReadRequest::Links { token, query } => {
                 let result = match *query {
                     LinkQuery::Edits { .. } => LinkResult::Edits(Vec::new()),
+                    LinkQuery::Target { room, sought: Sought::Number(seq), .. } => {
+                        let message = self.events[&room].iter().rfind(|event| event.seq == seq);
+                        LinkResult::Target(message.map(load).map(single_target))
+                    }
                     LinkQuery::Target { .. } => LinkResult::Target(None),
                     LinkQuery::Text { room, position } => {
                         LinkResult::Text(self.events[&room].get(position.0 as usize - 1).map(load))
