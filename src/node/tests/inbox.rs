@@ -103,22 +103,9 @@ impl Team {
                     _ => *sought == links::Sought::Number(event.seq),
                 });
                 let Some((event, message)) = found else { return LinkResult::Target(None) };
-                let seq = event.seq;
-                let (family, latest) = (links::Slot::of(&event.user, event.key()), (seq, message.entry.index));
-                let (versions, quotes) = (vec![seq], Vec::new());
-                LinkResult::Target(Some(
-                    FoundTarget {
-                        message,
-                        author: None,
-                        family,
-                        latest,
-                        oldest: None,
-                        versions,
-                        quotes,
-                        is_partial: true,
-                    }
-                    .into(),
-                ))
+                let family = links::Slot::of(&event.user, event.key());
+                let single = crate::internals::single_target(message);
+                LinkResult::Target(Some(FoundTarget { family, is_partial: true, ..*single }.into()))
             }
             LinkQuery::Thread { message, .. } => LinkResult::Thread(FoundThread { root: message, writers: Vec::new() }),
             LinkQuery::Edits { .. } => LinkResult::Edits(Vec::new()),
