@@ -16,7 +16,7 @@ use crate::client::core::calls::{Call, Event, Input, Options, Output, Query, Tic
 use crate::client::core::files::FileCall;
 use crate::client::core::subscriptions::ResumePoint;
 use crate::limits;
-use crate::model::{Operation, StartAt, StopAt};
+use crate::model::{HALTED, Operation, StartAt, StopAt};
 use crate::tls::trust::TlsConnector;
 use crate::types::{RoomId, Tick};
 
@@ -25,6 +25,9 @@ released_paths!(client::link);
 const WAKE: Token = Token(0);
 /// How long the client thread waits for space in a full event channel before it handles calls and timers again.
 const EVENTS_WAIT: Duration = Duration::from_millis(100);
+/// The ticket of the status query that follows [`Event::NoQuorum`]. A server that has halted, for example because it is
+/// too old for the log, only says that it has no quorum. Its status has the cause.
+const DIAGNOSIS: Ticket = Ticket(u64::MAX - 1);
 
 /// The application's handle to a cluster client. Dropping it closes the connection but not the session.
 pub struct Client {
@@ -379,6 +382,16 @@ impl ClientThread {
                     let _ = self.socket.flush();
                     self.socket.close();
                 }
+                Output::Event(Event::NoQuorum) => {
+                    self.pending.push_back(Event::NoQuorum);
+                    self.core.step(now, Input::Call(Call::Ask { ticket: DIAGNOSIS, question: Query::Status }));
+                }
+                Output::Event(Event::Status { ticket: DIAGNOSIS, row, .. }) => {
+                    let halt = row.health.problems.iter().find(|problem| problem.code == HALTED);
+                    let text = halt.map(|halt| format!("{} has stopped serving clients: {}", row.id, halt.remedy));
+                    self.pending.extend(text.map(Event::Remark));
+                }
+                Output::Event(Event::AskRefused { ticket: DIAGNOSIS, .. }) => {}
                 Output::Event(event) => self.pending.push_back(event),
             }
         }

@@ -12,7 +12,7 @@ use super::view::View;
 use crate::limits;
 use crate::metrics::MetricsPage;
 use crate::model::{
-    CertificateStatus, CertificateValidity, Problem, ServerHealth, Severity, StatusRow, missing_link_problem,
+    CertificateStatus, CertificateValidity, HALTED, Problem, ServerHealth, Severity, StatusRow, missing_link_problem,
 };
 use crate::types::{ServerId, Tick};
 
@@ -87,7 +87,7 @@ impl HealthMonitor {
             problems.push(Problem::new("certificate_rejected", Severity::Warning, [me], cause, remedy));
         }
         if let Some(reason) = &view.halted {
-            problems.push(Problem::new("halted", Severity::Warning, [me], format!("{me} applies no entries"), reason));
+            problems.push(Problem::new(HALTED, Severity::Warning, [me], format!("{me} applies no entries"), reason));
         }
         for peer in view.cluster.peers_with_another_state() {
             let (one, other) = (me.min(peer), me.max(peer));

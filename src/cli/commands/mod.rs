@@ -167,8 +167,10 @@ impl ConnectionStatus {
     /// # Errors
     /// Returns the exit code and reason if retrying is pointless because every server failed TLS verification.
     pub fn watch(&mut self, event: &Event) -> Result<(), (u8, String)> {
-        if let Event::HistoryChanged(_) = event {
-            print_error(HISTORY_CHANGED);
+        match event {
+            Event::HistoryChanged(_) => print_error(HISTORY_CHANGED),
+            Event::Remark(text) => print_error(&render::sanitize(text)),
+            _ => {}
         }
         if let Some(text) = self.check(event)? {
             print_error(&text);

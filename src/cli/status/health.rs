@@ -129,6 +129,7 @@ impl Assessment {
                 list.add_roles();
                 list.add_cluster_wide();
             }
+            Err(_) if levels::are_all_too_old(rows) => {}
             Err(cause) => list.problems.push(no_leader(rows, cause)),
         }
         list.problems.extend(levels::problems(rows));
@@ -137,6 +138,7 @@ impl Assessment {
         let mut problems = list.problems;
         problems.sort_by_key(|problem| std::cmp::Reverse(problem.severity));
         let health = match problems.first().map(|problem| problem.severity) {
+            _ if levels::are_all_too_old(rows) => Health::Critical,
             _ if leader.is_none() || !quorum.can_commit() => Health::NoQuorum,
             Some(Severity::Critical) => Health::Critical,
             Some(Severity::Warning) => Health::Degraded,
@@ -468,6 +470,10 @@ mod tests {
         assert_eq!(Assessment::of(&rows, |_| None).tolerated_failures, 0);
         change(&mut rows, 3, |row| row.supports = FeatureLevel(8));
         assert_eq!(evaluate(&rows).health, Health::Critical);
+        (1..=3).for_each(|n| change(&mut rows, n, |row| row.leader = None));
+        let reason = "no server can apply the log, so all writes fail; server1, server2, server3 are too old for the \
+                      cluster's feature level";
+        expect(&rows, Health::Critical, reason);
     }
 
     #[test]
