@@ -136,6 +136,12 @@ impl MemberRequests {
                 return Err(ChangeError::NotLeader);
             }
             check_member_change(change)?;
+            let removed = match change {
+                MemberChange::Remove(ids) => &ids[..],
+                MemberChange::Replace { old, .. } => std::slice::from_ref(old),
+                _ => &[],
+            };
+            cx.check_hold_remains(removed).map_err(ChangeError::Rejected)?;
             // A joining server has not seen any membership. A delayed join cannot undo a removal, because the removed
             // data directory is retired.
             let base = if matches!(change, MemberChange::Join { .. }) { index } else { base };

@@ -32,8 +32,10 @@ fn start_release(log: &'static str, settings: &str) -> Cluster {
 fn restart(cluster: &mut Cluster, id: &str, programs: &Path, hold: Option<FeatureLevel>) {
     assert_eq!(cluster.stop(id).0.code(), Some(0), "{id}");
     cluster.programs = programs.to_path_buf();
-    cluster
-        .launch_under(id, &["env", &format!("SYNCNETD_MAX_LEVEL={}", hold.map_or(String::new(), |it| it.to_string()))]);
+    match hold {
+        Some(level) => cluster.launch_under(id, &["env", &format!("SYNCNETD_MAX_LEVEL={level}")]),
+        None => cluster.launch(id),
+    }
 }
 
 fn restart_all(
@@ -212,6 +214,12 @@ fn after_the_hold_is_removed_the_release_halts_and_harms_nothing() {
     }
     restart(&mut cluster, "server3", &release, None);
     await_check(&mut cluster, 2, "server1, server2, server3 are too old");
+    let sent = cluster.syncnet(&["send", "--timeout", "10", ROOM, "rejected"], "").code(4);
+    assert!(
+        sent.stderr.contains("has stopped serving clients") && sent.stderr.contains("upgrade it"),
+        "{}",
+        sent.stderr
+    );
     IDS.iter().for_each(|id| restart(&mut cluster, id, &current_build(), None));
     cluster.await_leader("server3");
     await_highest_level(&cluster);

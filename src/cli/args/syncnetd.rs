@@ -139,7 +139,7 @@ pub(crate) fn parse_all(
     if args.init && (args.config.is_some() || args.check_config) {
         return Err(table.usage_error("--init cannot be combined with --config or --check-config"));
     }
-    let max_level = max_level(&unquoted(variable(MAX_LEVEL_VARIABLE))).map_err(|text| table.usage_error(text))?;
+    let max_level = variable(MAX_LEVEL_VARIABLE).map(max_level).transpose().map_err(|text| table.usage_error(text))?;
     let join = join_options(table, &matches, variable)?;
     // The container image always passes `--init`, but a joiner must never get the configuration of a new cluster.
     let args = Args { init: args.init && join.is_none(), ..args };
@@ -153,12 +153,16 @@ fn unquoted(value: Option<OsString>) -> String {
     value.unwrap_or_default().to_string_lossy().trim().replace(['"', '\''], "")
 }
 
-fn max_level(text: &str) -> Result<Option<FeatureLevel>, String> {
+fn max_level(value: OsString) -> Result<FeatureLevel, String> {
+    let text = unquoted(Some(value));
     // Below this level, a cluster can neither be backed up nor replace a server.
     let (lowest, highest) = (FeatureLevel::BACKUPS, FeatureLevel::SUPPORTED);
     match text.trim().parse().map(FeatureLevel) {
-        _ if text.is_empty() => Ok(None),
-        Ok(level) if (lowest..=highest).contains(&level) => Ok(Some(level)),
+        Ok(level) if (lowest..=highest).contains(&level) => Ok(level),
+        // A template may have left it empty by mistake, and finalizing cannot be undone.
+        _ if text.is_empty() => Err(format!(
+            "{MAX_LEVEL_VARIABLE} is empty: set it to the feature level to hold, or remove it to finalize the upgrade"
+        )),
         _ => Err(format!(
             "{MAX_LEVEL_VARIABLE} {text:?} must be a feature level from {lowest} to {highest}, such as 8 for 0.3.0"
         )),
@@ -273,12 +277,11 @@ mod tests {
 
     #[test]
     fn a_hold_is_read_as_people_write_it_and_never_ignored() {
-        let read = |text: &str| max_level(&unquoted(Some(text.into())));
+        let read = |text: &str| max_level(text.into());
         for text in ["8", "8\r", "\"8\"\r", " ' 08' "] {
-            assert_eq!(read(text), Ok(Some(FeatureLevel(8))), "{text:?}");
+            assert_eq!(read(text), Ok(FeatureLevel(8)), "{text:?}");
         }
-        assert_eq!(read("\"\""), Ok(None));
-        for text in ["0.3.0", "0", "6", "88", "-8", "true", "8 # hold", "65536"] {
+        for text in ["", "\"\"", "0.3.0", "0", "6", "88", "-8", "true", "8 # hold", "65536"] {
             assert!(read(text).unwrap_err().starts_with(MAX_LEVEL_VARIABLE), "{text:?}");
         }
     }

@@ -6,7 +6,7 @@
 //! program, and a hold that comes too late does not take a link below the level of the cluster.
 
 use super::View;
-use crate::model::{LEVEL_HELD, LEVEL_HOLD_LATE, MAX_LEVEL_VARIABLE, Problem, Severity};
+use crate::model::{LEVEL_HELD, LEVEL_HOLD_LATE, MAX_LEVEL_VARIABLE, MemberRole, Problem, Severity};
 use crate::types::{FeatureLevel, ServerId};
 
 /// The level of the oldest release that a server can go back to.
@@ -96,6 +96,22 @@ impl View {
         } else {
             "the cluster is being upgraded; try again in a moment".to_string()
         }
+    }
+
+    /// Checks that the removal of these members does not finalize a held upgrade, which cannot be undone.
+    pub fn check_hold_remains(&self, removed: &[ServerId]) -> Result<(), String> {
+        let level = self.state.level();
+        let is_leaving = |id| self.roles().any(|member| member == (id, MemberRole::Leaving));
+        let members = self.member_levels().filter(|member| member.accepted() <= level && !is_leaving(member.id));
+        let (gone, staying): (Vec<_>, Vec<_>) = members.partition(|member| removed.contains(&member.id));
+        let holders = ServerId::list(gone.iter().filter(|member| member.hold.is_some()).map(|member| member.id));
+        if holders.is_empty() || !staying.is_empty() || level >= FeatureLevel::SUPPORTED {
+            return Ok(());
+        }
+        Err(format!(
+            "removing {holders} would finalize the upgrade, because no other member holds the feature level: first set \
+             {MAX_LEVEL_VARIABLE}={level} on a server that stays, and restart it"
+        ))
     }
 
     /// Describes this server's hold.

@@ -46,6 +46,24 @@ fn the_level_waits_for_a_member_that_may_have_been_downgraded() {
 }
 
 #[test]
+fn the_last_member_that_holds_the_level_cannot_be_removed() {
+    let mut servers = Servers::new(4, 8);
+    (1..=2).for_each(|n| servers.nodes.get_mut(&id(n)).unwrap().hold_level(FeatureLevel(8)));
+    (2..=4).for_each(|n| servers.connect(n));
+    let assert_rejected = |servers: &mut Servers, removed: &[u16]| {
+        let result = servers.change(4, MemberChange::Remove(removed.iter().map(|n| id(*n)).collect()));
+        assert!(matches!(&result, Err(ChangeError::Rejected(text)) if text.contains("would finalize")), "{result:?}");
+    };
+    assert_rejected(&mut servers, &[1, 2]);
+    servers.change(4, MemberChange::Remove(vec![id(1)])).unwrap();
+    assert_rejected(&mut servers, &[2]);
+    servers.kill(id(2));
+    servers.run(3_000);
+    assert_rejected(&mut servers, &[2]);
+    assert_eq!(servers.node(4).view.state.level(), FeatureLevel(8));
+}
+
+#[test]
 fn a_hold_that_is_too_low_keeps_the_level_and_names_the_right_value() {
     let mut servers = Servers::new(3, 8);
     servers.nodes.get_mut(&id(3)).unwrap().hold_level(FeatureLevel(7));
