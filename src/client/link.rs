@@ -16,7 +16,7 @@ use crate::client::core::calls::{Call, Event, Input, Options, Output, Query, Tic
 use crate::client::core::files::FileCall;
 use crate::client::core::subscriptions::ResumePoint;
 use crate::limits;
-use crate::model::{HALTED, Operation, StartAt, StopAt};
+use crate::model::{Operation, StartAt, StatusRow, StopAt};
 use crate::tls::trust::TlsConnector;
 use crate::types::{RoomId, Tick};
 
@@ -233,6 +233,12 @@ fn tick(start: Instant, at: Instant) -> Tick {
     Tick(u64::try_from(micros).unwrap_or(u64::MAX))
 }
 
+fn describe_halt(row: &StatusRow) -> Option<String> {
+    let reason = row.health.halt_reason()?;
+    let reason = if row.health.is_too_old() { "its version is too old for the cluster's data" } else { reason };
+    Some(format!("{} serves no clients: {reason}; `syncnetctl check` lists all such servers", row.id))
+}
+
 /// The state of the client thread.
 struct ClientThread {
     core: ClientCore,
@@ -387,9 +393,7 @@ impl ClientThread {
                     self.core.step(now, Input::Call(Call::Ask { ticket: DIAGNOSIS, question: Query::Status }));
                 }
                 Output::Event(Event::Status { ticket: DIAGNOSIS, row, .. }) => {
-                    let halt = row.health.problems.iter().find(|problem| problem.code == HALTED);
-                    let text = halt.map(|halt| format!("{} has stopped serving clients: {}", row.id, halt.remedy));
-                    self.pending.extend(text.map(Event::Remark));
+                    self.pending.extend(describe_halt(&row).map(Event::Remark));
                 }
                 Output::Event(Event::AskRefused { ticket: DIAGNOSIS, .. }) => {}
                 Output::Event(event) => self.pending.push_back(event),

@@ -3,7 +3,10 @@
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{ConfigIssue, ConfigIssueKind, FileHealth, HomeStatus, MembershipStatus, Problem, QuorumStatus, Severity};
+use super::{
+    ConfigIssue, ConfigIssueKind, FileHealth, HALTED, HomeStatus, MembershipStatus, Problem, QuorumStatus, Severity,
+    UNDECODABLE_ENTRY,
+};
 use crate::limits;
 use crate::types::{ClusterId, ServerId};
 
@@ -52,6 +55,16 @@ impl ServerHealth {
 
     pub(crate) fn has_problem(&self, code: &str) -> bool {
         self.problems.iter().any(|problem| problem.code == code)
+    }
+
+    /// Returns why the server applies no more entries.
+    pub(crate) fn halt_reason(&self) -> Option<&str> {
+        self.problems.iter().find(|problem| problem.code == HALTED).map(|problem| problem.remedy.as_str())
+    }
+
+    /// Returns whether the server has halted at an entry that a newer version wrote.
+    pub(crate) fn is_too_old(&self) -> bool {
+        self.halt_reason().is_some_and(|reason| reason.starts_with(UNDECODABLE_ENTRY))
     }
 
     /// Lists the missing links and the problems of the certificate and the configuration.

@@ -102,7 +102,9 @@ pub(crate) use operation::{OperationKind, RoomUse, Weight};
 pub(crate) use own_files::{FileCursor, OwnFile, OwnFiles};
 pub(crate) use personal::PersonalChange;
 pub(crate) use presentation::ThreadPlace;
-pub(crate) use problem::{HALTED, LEVEL_HELD, LEVEL_HOLD_LATE, MAX_LEVEL_VARIABLE, Problem, Severity};
+pub(crate) use problem::{
+    HALTED, LEVEL_HELD, LEVEL_HOLD_LATE, MAX_LEVEL_VARIABLE, Problem, Severity, UNDECODABLE_ENTRY,
+};
 pub(crate) use quorum::{Condition, MemberHealth, QuorumJson, QuorumStatus};
 pub(crate) use reply::with_reply_tag;
 pub use report::{AlertGroup, GroupMember, Report};

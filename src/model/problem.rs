@@ -8,6 +8,8 @@ use crate::types::ServerId;
 pub(crate) const MAX_LEVEL_VARIABLE: &str = "SYNCNETD_MAX_LEVEL";
 /// The code of a server that applies no more entries. The problem's remedy has the reason.
 pub(crate) const HALTED: &str = "halted";
+/// How that reason starts if the server is too old for the log. Release 0.3.0 reports this in no other way.
+pub(crate) const UNDECODABLE_ENTRY: &str = "cannot decode entry";
 /// The code of the note that a server holds the feature level.
 pub(crate) const LEVEL_HELD: &str = "level_held";
 /// The code of the warning that a server's hold is below the cluster's level.

@@ -22,6 +22,7 @@ use crate::consensus::message::{Entry, EntryKind};
 use crate::limits;
 use crate::model::{
     Ack, Amendment, Name, Operation, Outcome, PersonalChange, Response, RoomEvent, RoomRole, SequencedOperation,
+    UNDECODABLE_ENTRY,
 };
 use crate::protocol::Codec;
 use crate::protocol::wire::{Error, entry};
@@ -108,7 +109,7 @@ impl Node {
                 if let Err(error) = self.apply_commands(index, &entry.payload, iteration) {
                     // Skipping the entry would make the replicas diverge.
                     let text = format!(
-                        "cannot decode entry {index} ({error}): this server will not apply further entries; \
+                        "{UNDECODABLE_ENTRY} {index} ({error}): this server will not apply further entries; \
                              upgrade it"
                     );
                     self.output.log_event(LogLevel::Error, text.clone());

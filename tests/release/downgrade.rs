@@ -215,11 +215,7 @@ fn after_the_hold_is_removed_the_release_halts_and_harms_nothing() {
     restart(&mut cluster, "server3", &release, None);
     await_check(&mut cluster, 2, "server1, server2, server3 are too old");
     let sent = cluster.syncnet(&["send", "--timeout", "10", ROOM, "rejected"], "").code(4);
-    assert!(
-        sent.stderr.contains("has stopped serving clients") && sent.stderr.contains("upgrade it"),
-        "{}",
-        sent.stderr
-    );
+    assert!(sent.stderr.lines().last().is_some_and(|line| line.contains("too old")), "{}", sent.stderr);
     IDS.iter().for_each(|id| restart(&mut cluster, id, &current_build(), None));
     cluster.await_leader("server3");
     await_highest_level(&cluster);

@@ -159,6 +159,8 @@ pub struct ConnectionStatus {
     /// Whether the current server, or the last one while disconnected, reported that it has no quorum.
     pub no_quorum: bool,
     servers: Reachability,
+    /// Why there is no quorum, if a server has said so.
+    cause: Option<String>,
 }
 
 impl ConnectionStatus {
@@ -204,7 +206,8 @@ impl ConnectionStatus {
                 }
             }
             Event::NoQuorum => self.no_quorum = true,
-            Event::QuorumBack => self.no_quorum = false,
+            Event::Remark(text) if self.no_quorum => self.cause = Some(render::sanitize(text)),
+            Event::QuorumBack => (self.no_quorum, self.cause) = (false, None),
             _ => {}
         }
         None
@@ -217,7 +220,7 @@ impl ConnectionStatus {
             let failure = self.servers.main_failure().unwrap_or("no server known");
             (EXIT_UNREACHABLE, format!("no server is reachable (last attempt: {})", render::sanitize(failure)))
         } else {
-            (EXIT_NO_QUORUM, "no reachable server has a quorum".to_string())
+            (EXIT_NO_QUORUM, self.cause.clone().unwrap_or_else(|| "no reachable server has a quorum".to_string()))
         }
     }
 }

@@ -549,7 +549,8 @@ impl LineSender {
         match status {
             DeliveryStatus::Unreached => print_error(&format!("{reason}; {lines} not sent")),
             DeliveryStatus::NoQuorum => {
-                print_error(&format!("timed out waiting for a quorum; {lines} not acknowledged"))
+                let cause = self.connection.cause.as_deref().unwrap_or("timed out waiting for a quorum");
+                print_error(&format!("{cause}; {lines} not acknowledged"))
             }
             DeliveryStatus::Unknown => {
                 print_error(&format!("timed out waiting for acknowledgment; {lines} may or may not have been posted"))

@@ -19,7 +19,9 @@ fn cluster_report(rows: &[ServerRow]) -> Option<&FileHealth> {
 
 /// Lists the problems that make the cluster degraded.
 pub(super) fn problems(rows: &[ServerRow]) -> Vec<Problem> {
-    let servers = reports(rows).flat_map(|(row, files)| files.server_problems(row.id));
+    // A server that has halted never catches up, and so never checks its files.
+    let running = reports(rows).filter(|(row, files)| !files.is_checking || row.health.halt_reason().is_none());
+    let servers = running.flat_map(|(row, files)| files.server_problems(row.id));
     cluster_report(rows).into_iter().flat_map(FileHealth::cluster_problems).chain(servers).collect()
 }
 

@@ -477,6 +477,21 @@ mod tests {
     }
 
     #[test]
+    fn a_halted_server_is_too_old_only_if_it_cannot_decode_the_log() {
+        let mut rows = cluster_in(&[Condition::Working; 3]);
+        for (reason, expected) in [
+            ("cannot decode entry 29", "server1 is too old for the cluster's feature level; halted"),
+            ("the state rebuilt from the log differs", "halted"),
+        ] {
+            let halt = Problem::new("halted", Severity::Warning, [id(1)], "halted", reason);
+            change(&mut rows, 1, |row| {
+                (row.repairing, row.serves, row.health.problems) = (true, false, vec![halt.clone()])
+            });
+            expect(&rows, Health::Degraded, expected);
+        }
+    }
+
+    #[test]
     fn a_server_with_a_late_hold_needs_no_upgrade() {
         let mut rows = cluster(2);
         (1..=2)

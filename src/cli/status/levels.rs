@@ -2,7 +2,7 @@
 
 use super::rows::{ServerRow, is_unreachable, online};
 use crate::cli::commands::render::sanitize;
-use crate::model::{HALTED, LEVEL_HELD, LEVEL_HOLD_LATE, Problem, Severity, StatusRow};
+use crate::model::{LEVEL_HELD, LEVEL_HOLD_LATE, Problem, Severity, StatusRow};
 use crate::types::ServerId;
 
 /// Describes why the cluster's feature level is below that of its newest server. Returns `None` if no upgrade is in
@@ -42,7 +42,7 @@ fn has_hold(row: &StatusRow) -> bool {
 /// Returns whether a server's program cannot apply the log. It halts before the entry that raises the level, so no server
 /// may report that level.
 pub(super) fn is_too_old(rows: &[ServerRow], row: &StatusRow) -> bool {
-    row.health.has_problem(HALTED) || (!has_hold(row) && online(rows).any(|other| other.level > row.supports))
+    row.health.is_too_old() || (!has_hold(row) && online(rows).any(|other| other.level > row.supports))
 }
 
 /// Returns whether all servers run, but are too old for the log. They then take turns as leader, or have none.
@@ -53,7 +53,9 @@ pub(super) fn are_all_too_old(rows: &[ServerRow]) -> bool {
 /// Returns how many of the running servers may be able to apply the log.
 pub(super) fn capable_servers(rows: &[ServerRow]) -> usize {
     // Releases before 0.3.0 report a halt only as a repair.
-    let may_have_halted = |row: &StatusRow| row.health.quorum.is_none() && row.repairing && !row.serves;
+    let may_have_halted = |row: &StatusRow| {
+        row.health.halt_reason().is_some() || (row.health.quorum.is_none() && row.repairing && !row.serves)
+    };
     online(rows).filter(|row| !is_too_old(rows, row) && !may_have_halted(row)).count()
         + rows.iter().filter(|row| is_unreachable(rows, row)).count()
 }

@@ -147,7 +147,7 @@ impl ProblemList<'_> {
         let remedy = "wait for the repair, and keep the other servers running; see docs/troubleshooting.md if it lasts";
         self.add(
             "repairing",
-            self.select(|row| row.repairing && !is_too_old(rows, row)),
+            self.select(|row| row.repairing && !is_too_old(rows, row) && row.health.halt_reason().is_none()),
             ["is repairing", "are repairing"],
             remedy,
         );

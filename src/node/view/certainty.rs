@@ -10,6 +10,8 @@ use crate::types::ConnId;
 const JOINING: &str = "this server is waiting to join its cluster: use another server, or retry later";
 const EMPTY: &str = "this server has not received the cluster's data yet: use another server, or retry later";
 const REPLAYING: &str = "this server is replaying its log: use another server, or retry later";
+const HALTED: &str = "this server cannot apply its log, and may be too old: use another server, or run `syncnetctl check` \
+                      on this one";
 const UNKNOWN_KEY: &str = "this server has no quorum and cannot verify your key: use another server, or retry later";
 const POST_ONLY: &str = "permission denied: a token of scope post can only post, and only to its rooms";
 
@@ -19,7 +21,8 @@ impl View {
         if self.lacks_data() {
             return Some(if self.cluster.join_stage() == JoinStage::Requesting { JOINING } else { EMPTY });
         }
-        (self.is_catching_up() || self.is_auth_provisional()).then_some(REPLAYING)
+        let reason = if self.halted.is_some() { HALTED } else { REPLAYING };
+        (self.is_catching_up() || self.is_auth_provisional()).then_some(reason)
     }
 
     /// Returns whether the connection has a key that this server knows neither as valid nor as an invalid token.

@@ -102,15 +102,16 @@ impl View {
     pub fn check_hold_remains(&self, removed: &[ServerId]) -> Result<(), String> {
         let level = self.state.level();
         let is_leaving = |id| self.roles().any(|member| member == (id, MemberRole::Leaving));
-        let members = self.member_levels().filter(|member| member.accepted() <= level && !is_leaving(member.id));
-        let (gone, staying): (Vec<_>, Vec<_>) = members.partition(|member| removed.contains(&member.id));
-        let holders = ServerId::list(gone.iter().filter(|member| member.hold.is_some()).map(|member| member.id));
-        if holders.is_empty() || !staying.is_empty() || level >= FeatureLevel::SUPPORTED {
+        // An older or offline member also keeps the level for now, but may come back without a hold.
+        let holders =
+            self.members_where(|member| member.hold.is_some_and(|hold| hold <= level) && !is_leaving(member.id));
+        if holders.is_empty() || holders.iter().any(|id| !removed.contains(id)) || level >= FeatureLevel::SUPPORTED {
             return Ok(());
         }
+        let holders = ServerId::list(&holders);
         Err(format!(
-            "removing {holders} would finalize the upgrade, because no other member holds the feature level: first set \
-             {MAX_LEVEL_VARIABLE}={level} on a server that stays, and restart it"
+            "removing {holders} would finalize the upgrade, because no other member is known to hold the feature level: \
+             first set {MAX_LEVEL_VARIABLE}={level} on a server that stays, and restart it"
         ))
     }
 

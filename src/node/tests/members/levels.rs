@@ -64,6 +64,16 @@ fn the_last_member_that_holds_the_level_cannot_be_removed() {
 }
 
 #[test]
+fn an_older_member_does_not_count_as_a_hold() {
+    let mut servers = Servers::new(3, 8);
+    servers.nodes.get_mut(&id(1)).unwrap().hold_level(FeatureLevel(8));
+    servers.link(3, 1, VERSIONS.1);
+    servers.run(500);
+    let result = servers.change(3, MemberChange::Remove(vec![id(1)]));
+    assert!(matches!(&result, Err(ChangeError::Rejected(text)) if text.contains("would finalize")), "{result:?}");
+}
+
+#[test]
 fn a_hold_that_is_too_low_keeps_the_level_and_names_the_right_value() {
     let mut servers = Servers::new(3, 8);
     servers.nodes.get_mut(&id(3)).unwrap().hold_level(FeatureLevel(7));
