@@ -45,7 +45,7 @@ pub(super) fn is_too_old(rows: &[ServerRow], row: &StatusRow) -> bool {
     row.health.is_too_old() || (!has_hold(row) && online(rows).any(|other| other.level > row.supports))
 }
 
-/// Returns whether all servers run, but are too old for the log. They then take turns as leader, or have none.
+/// Returns whether all servers run, but are too old for the log. A leader would not help them.
 pub(super) fn are_all_too_old(rows: &[ServerRow]) -> bool {
     rows.iter().all(|row| row.answer.as_ref().is_some_and(|row| is_too_old(rows, row)))
 }
