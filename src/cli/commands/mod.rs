@@ -169,10 +169,8 @@ impl ConnectionStatus {
     /// # Errors
     /// Returns the exit code and reason if retrying is pointless because every server failed TLS verification.
     pub fn watch(&mut self, event: &Event) -> Result<(), (u8, String)> {
-        match event {
-            Event::HistoryChanged(_) => print_error(HISTORY_CHANGED),
-            Event::Remark(text) => print_error(&render::sanitize(text)),
-            _ => {}
+        if let Event::HistoryChanged(_) = event {
+            print_error(HISTORY_CHANGED);
         }
         if let Some(text) = self.check(event)? {
             print_error(&text);
@@ -186,8 +184,8 @@ impl ConnectionStatus {
         if self.servers.is_untrusted() { Err(self.failure()) } else { Ok(warning) }
     }
 
-    /// Updates the status from an event. Returns a warning once per outage, after all servers have failed, so that the
-    /// program does not appear to hang.
+    /// Updates the status from an event. Returns a server's remark, or a warning once per outage, after all servers have
+    /// failed, so that the program does not appear to hang.
     fn update(&mut self, event: &Event) -> Option<String> {
         match event {
             Event::Connected { address, quorum, .. } => {
@@ -206,7 +204,13 @@ impl ConnectionStatus {
                 }
             }
             Event::NoQuorum => self.no_quorum = true,
-            Event::Remark(text) if self.no_quorum => self.cause = Some(render::sanitize(text)),
+            Event::Remark(text) => {
+                let text = render::sanitize(text);
+                if self.no_quorum {
+                    self.cause = Some(text.clone());
+                }
+                return Some(text);
+            }
             Event::QuorumBack => (self.no_quorum, self.cause) = (false, None),
             _ => {}
         }

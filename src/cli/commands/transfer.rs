@@ -87,7 +87,6 @@ impl<U: TransferUi> TransferConnection<U> {
                 Some(super::unmatched_warning(mentions))
             }
             Event::Notifications(NotificationEvent::Unreached { users, .. }) => Some(super::unreached_warning(users)),
-            Event::Remark(text) => Some(sanitize(text)),
             _ => outage,
         };
         if let Some(text) = warning {

@@ -41,8 +41,13 @@ fn has_hold(row: &StatusRow) -> bool {
 
 /// Returns whether a server's program cannot apply the log. It halts before the entry that raises the level, so no server
 /// may report that level.
-pub(super) fn is_too_old(rows: &[ServerRow], row: &StatusRow) -> bool {
+fn is_too_old(rows: &[ServerRow], row: &StatusRow) -> bool {
     row.health.is_too_old() || (!has_hold(row) && online(rows).any(|other| other.level > row.supports))
+}
+
+/// Returns whether a server is too old, or reports that it has halted for another reason.
+pub(super) fn cannot_apply(rows: &[ServerRow], row: &StatusRow) -> bool {
+    is_too_old(rows, row) || row.health.halt_reason().is_some()
 }
 
 /// Returns whether all servers run, but are too old for the log. A leader would not help them.
@@ -53,10 +58,8 @@ pub(super) fn are_all_too_old(rows: &[ServerRow]) -> bool {
 /// Returns how many of the running servers may be able to apply the log.
 pub(super) fn capable_servers(rows: &[ServerRow]) -> usize {
     // Releases before 0.3.0 report a halt only as a repair.
-    let may_have_halted = |row: &StatusRow| {
-        row.health.halt_reason().is_some() || (row.health.quorum.is_none() && row.repairing && !row.serves)
-    };
-    online(rows).filter(|row| !is_too_old(rows, row) && !may_have_halted(row)).count()
+    let may_have_halted = |row: &StatusRow| row.health.quorum.is_none() && row.repairing && !row.serves;
+    online(rows).filter(|row| !cannot_apply(rows, row) && !may_have_halted(row)).count()
         + rows.iter().filter(|row| is_unreachable(rows, row)).count()
 }
 

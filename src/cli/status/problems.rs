@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::levels::is_too_old;
+use super::levels::cannot_apply;
 use super::rows::{ServerRow, is_offline, is_unreachable, online};
 use super::voters::{is_voter, role_of};
 use crate::model::{Condition, MemberRole, Problem, QuorumStatus, Role, Severity, StatusRow, missing_link_problem};
@@ -147,7 +147,7 @@ impl ProblemList<'_> {
         let remedy = "wait for the repair, and keep the other servers running; see docs/troubleshooting.md if it lasts";
         self.add(
             "repairing",
-            self.select(|row| row.repairing && !is_too_old(rows, row) && row.health.halt_reason().is_none()),
+            self.select(|row| row.repairing && !cannot_apply(rows, row)),
             ["is repairing", "are repairing"],
             remedy,
         );
