@@ -27,6 +27,13 @@ pub(crate) fn parse_duration(text: &str) -> Option<Span> {
     (!text.is_empty()).then_some(Span::from_ms(f64::min(sum, 1e15) as u64))
 }
 
+/// Returns a warning if [`parse_duration`] accepts the text, but reads its unit `M` as minutes. In systemd, `M` is a month.
+pub(crate) fn duration_warning(text: &str) -> Option<String> {
+    let has_unit = text.split(|c: char| !c.is_alphabetic()).any(|unit| unit == "M");
+    (has_unit && parse_duration(text).is_some())
+        .then(|| format!("the unit M in {text:?} means minutes, not months; write m for minutes, or 30d for a month"))
+}
+
 /// Formats a duration in the largest unit that divides it, and in days from two days on. The result is part of the replicated
 /// history, so it must not change.
 pub(crate) fn format_period(ms: u64) -> String {

@@ -76,7 +76,7 @@ pub(crate) use destination::{
     Attempt, DEFAULT_DESTINATION_PRIORITY, DestinationId, DestinationInfo, DestinationKind, DestinationList,
     DestinationRequest, EndpointInfo, NewDestination, PushSubscription, Target, no_destination_warning,
 };
-pub(crate) use duration::{format_period, parse_duration};
+pub(crate) use duration::{duration_warning, format_period, parse_duration};
 pub use error_code::ErrorCode;
 pub(crate) use error_code::INVALID_TOKEN;
 pub use event::{EventKind, RoomEvent};
