@@ -48,7 +48,7 @@ fn retention(raw: &Spanned<String>) -> Result<Option<Span>, Invalid> {
         _ => {
             let min = format_duration(limits::FILE_RETENTION_MIN);
             let problem = format!("must be \"forever\" or an age of at least {min} with a unit, such as \"30d\"");
-            Err((raw.span(), format!("retention = {text:?} {problem}")))
+            Err((raw.span(), format!("retention = {text:?} {problem}{}", quantity::unit_hint(text))))
         }
     }
 }

@@ -1,9 +1,10 @@
-//! Parsing and formatting of durations and sizes, written as an integer and a unit.
+//! Durations and sizes as configuration values: their errors, their limits and their canonical form.
 
 use serde::de::{self, Deserialize, Deserializer, Visitor};
 use std::fmt;
 
 use crate::types::Span;
+use crate::util::quantity::{duration_ms, has_unit_m, size_bytes};
 
 /// A duration such as `"100ms"`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -13,24 +14,16 @@ pub struct Duration(pub Span);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Size(pub u64);
 
-const DURATION_UNITS: [(&str, u64); 6] =
-    [("ms", 1), ("s", 1_000), ("m", 60_000), ("min", 60_000), ("h", 3_600_000), ("d", 86_400_000)];
-const SIZE_UNITS: [(&str, u64); 8] = [
-    ("B", 1),
-    ("KiB", 1 << 10),
-    ("MiB", 1 << 20),
-    ("GiB", 1 << 30),
-    ("TiB", 1 << 40),
-    ("kB", 1_000),
-    ("MB", 1_000_000),
-    ("GB", 1_000_000_000),
-];
+/// The units of the canonical form, which every release can read. The audit log contains it, so they must not change.
+const DURATION_UNITS: [(&str, u64); 5] = [("ms", 1), ("s", 1_000), ("m", 60_000), ("h", 3_600_000), ("d", 86_400_000)];
+const SIZE_UNITS: [(&str, u64); 5] = [("B", 1), ("KiB", 1 << 10), ("MiB", 1 << 20), ("GiB", 1 << 30), ("TiB", 1 << 40)];
 const DURATION_FORMAT: &str = "a quoted duration with a unit, such as \"100ms\", \"3s\", \"10m\", \"24h\" or \"90d\"";
 const SIZE_FORMAT: &str = "a quoted size with a unit, such as \"64KiB\", \"16MiB\" or \"20GiB\"";
 
 /// Parses a duration.
 pub fn duration(text: &str) -> Result<Span, String> {
-    let ms = quantity(text, &DURATION_UNITS).ok_or_else(|| format!("{text:?} is not {DURATION_FORMAT}"))?;
+    let ms =
+        duration_ms(text, f64::round).ok_or_else(|| format!("{text:?} is not {DURATION_FORMAT}{}", unit_hint(text)))?;
     // A `Span` counts microseconds.
     match ms.checked_mul(1000) {
         Some(us) => Ok(Span(us)),
@@ -40,7 +33,12 @@ pub fn duration(text: &str) -> Result<Span, String> {
 
 /// Parses a size.
 pub fn size(text: &str) -> Result<u64, String> {
-    quantity(text, &SIZE_UNITS).ok_or_else(|| format!("{text:?} is not {SIZE_FORMAT}"))
+    size_bytes(text).ok_or_else(|| format!("{text:?} is not {SIZE_FORMAT}{}", unit_hint(text)))
+}
+
+/// Returns an addition to the error about an invalid value, or an empty string.
+pub(super) fn unit_hint(text: &str) -> &'static str {
+    if has_unit_m(text) { "; M is ambiguous: write m for minutes, 30d for a month, or MiB" } else { "" }
 }
 
 /// Formats a duration in the largest unit that represents it exactly. The inverse of [`duration`].
@@ -49,7 +47,6 @@ pub fn format_duration(span: Span) -> String {
     let (unit, factor) = DURATION_UNITS
         .into_iter()
         .rev()
-        .filter(|(unit, _)| *unit != "min")
         .find(|(_, factor)| ms >= *factor && ms.is_multiple_of(*factor))
         .unwrap_or(("ms", 1));
     format!("{}{unit}", ms / factor)
@@ -59,19 +56,10 @@ pub fn format_duration(span: Span) -> String {
 pub fn format_size(bytes: u64) -> String {
     let (unit, factor) = SIZE_UNITS
         .into_iter()
-        .take(5)
         .rev()
         .find(|(_, factor)| bytes >= *factor && bytes.is_multiple_of(*factor))
         .unwrap_or(("B", 1));
     format!("{}{unit}", bytes / factor)
-}
-
-fn quantity(text: &str, units: &[(&str, u64)]) -> Option<u64> {
-    let end = text.find(|c: char| !c.is_ascii_digit())?;
-    let (number, unit) = text.split_at(end);
-    let unit = unit.trim_start();
-    let (_, factor) = units.iter().find(|(name, _)| *name == unit)?;
-    number.parse::<u64>().ok()?.checked_mul(*factor)
 }
 
 struct QuantityVisitor<T> {
@@ -115,11 +103,11 @@ mod tests {
         assert_eq!(duration("90d"), Ok(Span::from_ms(90 * 86_400_000)));
         assert_eq!(size("64KiB"), Ok(65_536));
         assert_eq!(size("20GiB"), Ok(20 << 30));
-        for bad in ["", "100", "ms", "-1s", "1.5s", "1 week", "99999999999999999999s", "18446744073709551615d"] {
+        for bad in ["", "100", "ms", "-1s", "6M", "1 month", "99999999999999999999s", "18446744073709551615d"] {
             assert!(duration(bad).is_err(), "{bad:?}");
         }
         assert!(duration("18446744073709551615ms").is_err());
-        for bad in ["64", "64kib", "1PiB", "KiB", "99999999999999TiB"] {
+        for bad in ["64", "64M", "64kib", "1PiB", "KiB", "99999999999999TiB"] {
             assert!(size(bad).is_err(), "{bad:?}");
         }
     }

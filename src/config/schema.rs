@@ -409,7 +409,8 @@ impl Validator<'_> {
             _ => self.error(
                 at,
                 format!(
-                    "retention = {text:?} must be \"forever\" or a number with a unit, such as \"90d\" or \"20GiB\""
+                    "retention = {text:?} must be \"forever\" or a number with a unit, such as \"90d\" or \"20GiB\"{}",
+                    quantity::unit_hint(text)
                 ),
             ),
         }

@@ -1,36 +1,17 @@
-//! Durations as people type them. The web UI follows the same rules, and both pass the cases in `tests/cases/times.json`.
+//! Durations as people type them, and as the history shows them.
 
 use super::inbox::format_delay;
 use crate::types::Span;
+use crate::util::quantity::{has_unit_m, lenient_duration_ms};
 
-/// Parses a duration such as `10m`, `1h 30m` or `2 days`.
+/// Like [`Span::parse`], but reads the unit `M` as minutes. The caller shows the [`duration_warning`].
 pub(crate) fn parse_duration(text: &str) -> Option<Span> {
-    let text = text.trim().to_lowercase();
-    let text =
-        ["a ", "an "].iter().find_map(|one| text.strip_prefix(one)).map_or(text.clone(), |unit| format!("1{unit}"));
-    let (mut rest, mut sum) = (text.as_str(), 0.0);
-    while !rest.is_empty() {
-        let (number, tail) = rest.split_at(rest.find(char::is_alphabetic)?);
-        let (unit, tail) = tail.split_at(tail.find(|c: char| !c.is_alphabetic()).unwrap_or(tail.len()));
-        let ms = match unit {
-            "ms" => 1.0,
-            "s" | "sec" | "secs" | "second" | "seconds" => 1e3,
-            "m" | "min" | "mins" | "minute" | "minutes" => 60e3,
-            "h" | "hr" | "hrs" | "hour" | "hours" => 3600e3,
-            "d" | "day" | "days" => 86_400e3,
-            "w" | "week" | "weeks" => 604_800e3,
-            _ => return None,
-        };
-        sum += number.trim().parse::<f64>().ok().filter(|number| *number >= 0.0)? * ms;
-        rest = tail.trim_start();
-    }
-    (!text.is_empty()).then_some(Span::from_ms(f64::min(sum, 1e15) as u64))
+    lenient_duration_ms(text, f64::trunc).map(Span::clamped_from_ms)
 }
 
 /// Returns a warning if [`parse_duration`] accepts the text, but reads its unit `M` as minutes. In systemd, `M` is a month.
 pub(crate) fn duration_warning(text: &str) -> Option<String> {
-    let has_unit = text.split(|c: char| !c.is_alphabetic()).any(|unit| unit == "M");
-    (has_unit && parse_duration(text).is_some())
+    (has_unit_m(text) && parse_duration(text).is_some())
         .then(|| format!("the unit M in {text:?} means minutes, not months; write m for minutes, or 30d for a month"))
 }
 

@@ -1,5 +1,12 @@
 //! Time types for the sans-IO code, which receives the time as an input and never reads a clock.
 
+use crate::util::quantity::duration_ms;
+
+/// The longest duration that a text can give, about 31,000 years. Adding it to a time cannot overflow.
+const PARSED_MS_MAX: u64 = 1_000_000_000_000_000;
+/// The longest timeout or interval: ten years.
+const TIMEOUT_MS_MAX: u64 = 315_360_000_000;
+
 /// A monotonic timestamp, in microseconds since the start of the process or simulation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Tick(pub u64);
@@ -43,25 +50,25 @@ impl Span {
         Span(self.0.saturating_mul(n))
     }
 
-    /// Parses a duration such as `10m` or `1h30m`.
+    pub(crate) fn clamped_from_ms(ms: u64) -> Span {
+        Span::from_ms(ms.min(PARSED_MS_MAX))
+    }
+
+    /// Parses a duration such as `10m`, `1h30m`, `1.5h` or `2 days`. A bare number and the unit `M` are invalid.
     #[must_use]
     pub fn parse(text: &str) -> Option<Span> {
-        let (mut rest, mut sum) = (text, 0.0);
-        while !rest.is_empty() {
-            let (number, unit) = rest.split_at(rest.find(|c: char| !c.is_ascii_digit() && c != '.')?);
-            let end = unit.find(|c: char| c.is_ascii_digit()).unwrap_or(unit.len());
-            let ms = match &unit[..end] {
-                "ms" => 1.0,
-                "s" => 1000.0,
-                "m" => 60_000.0,
-                "h" => 3_600_000.0,
-                "d" => 86_400_000.0,
-                _ => return None,
-            };
-            sum += number.parse::<f64>().ok()? * ms;
-            rest = &unit[end..];
-        }
-        (!text.is_empty()).then_some(Span::from_ms(sum.min(1e15) as u64))
+        duration_ms(text, f64::trunc).map(Span::clamped_from_ms)
+    }
+
+    /// Parses the value of `--timeout` or `--interval`: a number of seconds or a duration, of at most ten years.
+    #[cfg_attr(not(test), expect(dead_code, reason = "for `Table::seconds`"))]
+    pub(crate) fn parse_timeout(text: &str) -> Option<Span> {
+        // Round up so that a tiny duration does not become 0, which has a special meaning.
+        let ms = match text.parse::<f64>() {
+            Ok(seconds) => (seconds >= 0.0).then(|| (seconds * 1000.0).ceil() as u64),
+            Err(_) => duration_ms(text, f64::ceil),
+        };
+        ms.filter(|ms| *ms <= TIMEOUT_MS_MAX).map(Span::from_ms)
     }
 }
 

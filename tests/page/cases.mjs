@@ -7,7 +7,7 @@ import { find_links } from "../../src/web/base/links.js";
 import { parse_time } from "../../src/web/base/parse_time.js";
 import { day_of, exactly, moment, short_moment } from "../../src/web/base/time.js";
 import * as settings from "../../src/web/commands/alert_settings.js";
-import { ALIASES, COMMANDS, parse_direct_message, parse_input } from "../../src/web/commands/parse.js";
+import { ALIASES, COMMANDS, parse_direct_message, parse_input, unit_warning } from "../../src/web/commands/parse.js";
 import { EmojiNames } from "../../src/web/messages/emoji_names.js";
 import { find_terms } from "../../src/web/search/highlight.js";
 import { parse_query } from "../../src/web/search/query.js";
@@ -106,9 +106,13 @@ assert.deepEqual(find_terms("Größe  der Straße", ["strasse", "grösse der", "
   [11, 17],
 ]);
 
-const { commands, aliases, direct_messages, alert_settings } = load("commands");
+const { commands, aliases, unit_warnings, direct_messages, alert_settings } = load("commands");
 assert.deepEqual(Object.keys(COMMANDS).sort(), commands.sort());
 assert.deepEqual(ALIASES, aliases);
+for (const [line, is_warned] of Object.entries(unit_warnings)) {
+  const input = parse_input(line);
+  assert.equal("command" in input && unit_warning(input.command, input.rest) !== undefined, is_warned, line);
+}
 for (const [rest, expected] of direct_messages) assert.deepEqual(parse_direct_message(rest), expected, rest);
 /** @type {Record<string, (text: string) => object | null>} */
 const parsers = {

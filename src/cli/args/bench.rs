@@ -3,6 +3,7 @@
 use super::{CONFIG, Matches, Opt, TLS, Table, UsageError};
 use crate::limits;
 use crate::types::Span;
+use crate::util::quantity::size_bytes;
 
 /// Options shared by all `syncnetctl` commands that contact servers.
 pub(super) const COMMON: &[Opt] = &[
@@ -342,7 +343,13 @@ fn rate(table: &Table, matches: &Matches) -> Result<Option<f64>, UsageError> {
 }
 
 fn size(table: &Table, matches: &Matches, min: u64) -> Result<u64, UsageError> {
-    number(table, matches, "size", 128, min, limits::MESSAGE_BYTES_CEILING as u64)
+    let Some(value) = matches.last("size") else { return Ok(128) };
+    let max = limits::MESSAGE_BYTES_CEILING as u64;
+    match value.to_str().and_then(|text| text.parse().ok().or_else(|| size_bytes(text))) {
+        Some(bytes) if (min..=max).contains(&bytes) => Ok(bytes),
+        Some(bytes) => Err(table.usage_error(format!("--size {bytes} must be between {min} and {max}"))),
+        None => Err(table.usage_error(format!("--size {value:?} is not a size, such as 128 or 4KiB"))),
+    }
 }
 
 #[cfg(test)]

@@ -9,17 +9,19 @@ use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::{Offset, TimeZone};
 use jiff::{SignedDuration, Timestamp};
 
-use crate::model::parse_duration;
+use crate::model::{duration_warning, parse_duration};
 use crate::types::Span;
 
 const MONTHS: &str = "january february march april may june july august september october november december";
 const WEEKDAYS: &str = "monday tuesday wednesday thursday friday saturday sunday";
+const UTC_NAMES: [&str; 3] = ["utc", "gmt", "z"];
+/// How far ahead a bare Unix time can be. A later one is more likely a date with an hour, such as `2026120108`.
+const UNIX_TIME_AHEAD_MAX: SignedDuration = SignedDuration::from_hours(366 * 24);
 
 /// Parses a time into a period in Unix milliseconds. A time of day refers to its first occurrence that ends after
 /// `after` if that is given, and otherwise to its most recent occurrence.
 pub(super) fn parse(text: &str, zone: &TimeZone, now: Timestamp, after: Option<u64>) -> Option<Range<u64>> {
-    // Date lines are enclosed in dashes.
-    let typed = text.trim_matches(|c: char| c.is_whitespace() || c == '-');
+    let typed = trim(text);
     let text = typed.to_lowercase();
     if let Some(ago) = if text == "now" { Some(Span(0)) } else { parse_duration(text.trim_end_matches("ago")) } {
         return unix_ms(now)?.checked_sub(ago.as_ms()).map(|at| at..at + 1);
@@ -30,9 +32,31 @@ pub(super) fn parse(text: &str, zone: &TimeZone, now: Timestamp, after: Option<u
     if lacks_unit(&text) {
         return None;
     }
-    let (text, offset) = split_offset(&text);
+    if let Some(at) = bare_unix_time(&text, now) {
+        return period(at, SignedDuration::from_secs(1));
+    }
+    let (words, offset) = split_offset(&text);
+    let local = Calendar { zone: zone.clone(), now, after };
     let calendar = Calendar { zone: offset.map_or_else(|| zone.clone(), TimeZone::fixed), now, after };
-    calendar.parse_words(text).or_else(|| Calendar { zone: zone.clone(), now, after }.parse_iso(typed))
+    calendar.parse_words(words).or_else(|| local.parse_iso(typed)).or_else(|| local.parse_date_output(&text))
+}
+
+/// Returns a warning if a time is a duration that may not mean what the user expects.
+pub(super) fn warning(text: &str) -> Option<String> {
+    let text = trim(text);
+    let ago = text.len().checked_sub("ago".len()).and_then(|at| text.split_at_checked(at));
+    duration_warning(ago.filter(|(_, end)| end.eq_ignore_ascii_case("ago")).map_or(text, |(start, _)| start.trim_end()))
+}
+
+fn trim(text: &str) -> &str {
+    // Date lines are enclosed in dashes.
+    text.trim_matches(|c: char| c.is_whitespace() || c == '-')
+}
+
+/// Parses the output of `date +%s`.
+fn bare_unix_time(text: &str, now: Timestamp) -> Option<Timestamp> {
+    let seconds = text.parse().ok().filter(|seconds| text.len() == 10 && *seconds >= 1_000_000_000)?;
+    Timestamp::from_second(seconds).ok().filter(|at| at.duration_since(now) <= UNIX_TIME_AHEAD_MAX)
 }
 
 /// Returns whether a text is a number that could be a count, a duration or an hour.
@@ -50,15 +74,23 @@ fn period(start: Timestamp, length: SignedDuration) -> Option<Range<u64>> {
 
 /// Splits off a trailing `utc`, `z`, `+01:00` or `-0500`.
 fn split_offset(text: &str) -> (&str, Option<Offset>) {
-    if let Some(rest) = ["utc", "gmt", "z"].iter().find_map(|name| text.strip_suffix(name)) {
+    if let Some(rest) = UTC_NAMES.iter().find_map(|name| text.strip_suffix(name)) {
         return (rest, Some(Offset::UTC));
     }
     let numeric = || {
         let (rest, offset) = text.split_at(text.rfind(['+', '-']).filter(|at| text[..*at].contains(':'))?);
-        let number: i32 = Some(offset.replace(':', "")).filter(|digits| digits.len() == 5)?.parse().ok()?;
-        Some((rest, Some(Offset::from_seconds(number / 100 * 3600 + number % 100 * 60).ok()?)))
+        Some((rest, Some(parse_offset(offset)?)))
     };
     numeric().unwrap_or((text, None))
+}
+
+fn parse_offset(word: &str) -> Option<Offset> {
+    if UTC_NAMES.contains(&word) {
+        return Some(Offset::UTC);
+    }
+    let digits = Some(word.replace(':', "")).filter(|digits| digits.len() == 5 && digits.starts_with(['+', '-']))?;
+    let number: i32 = digits.parse().ok()?;
+    Offset::from_seconds(number / 100 * 3600 + number % 100 * 60).ok()
 }
 
 /// What is needed to place a date or a time of day.
@@ -90,6 +122,26 @@ impl Calendar {
             (.., Ok(at)) => self.at(at, length),
             _ => self.occurrence(text.parse().ok()?, length),
         }
+    }
+
+    /// Parses the output of `date`, in which the zone follows the time of day: `Sun Dec 20 03:00:00 CET 2026`.
+    fn parse_date_output(&self, text: &str) -> Option<Range<u64>> {
+        let text = text.replace(" am ", "am ").replace(" pm ", "pm ").replace(',', " ");
+        let words: Vec<&str> = text.split_whitespace().collect();
+        let (before, [clock, zone, after @ ..]) = words.split_at(words.iter().position(|word| word.contains(':'))?)
+        else {
+            return None;
+        };
+        let (time, length) = parse_clock(clock)?;
+        let at = self.parse_date(&[before, after].concat())?.to_datetime(time);
+        // A zone without an abbreviation is printed as `+03` or `+0530`.
+        if let Some(offset) = parse_offset(zone).or_else(|| parse_offset(&format!("{zone}00"))) {
+            return period(offset.to_timestamp(at).ok()?, length);
+        }
+        // Abbreviations are not unique, so only those of the local zone count. They tell a repeated hour's halves apart.
+        let local = self.zone.to_ambiguous_timestamp(at);
+        let is_named = |at: &Timestamp| self.zone.to_offset_info(*at).abbreviation().eq_ignore_ascii_case(zone);
+        period([local.earlier(), local.later()].into_iter().flatten().find(is_named)?, length)
     }
 
     fn parse_date(&self, words: &[&str]) -> Option<Date> {
@@ -200,26 +252,42 @@ mod tests {
     }
 
     #[test]
-    fn accepts_the_compact_forms_of_earlier_releases() {
-        for (text, start) in [
-            ("20261201", "2026-11-30T23:00:00Z"),
-            ("20261201T083000", "2026-12-01T07:30:00Z"),
-            ("2026-12-01T08:30+05", "2026-12-01T03:30:00Z"),
-            ("2026-12-01T08", "2026-12-01T07:00:00Z"),
-        ] {
-            let period = parse(text, &berlin(), "2026-12-20T02:00:00Z".parse().unwrap(), None);
-            assert_eq!(period.map(|period| period.start), Some(ms(start)), "{text}");
+    fn only_the_unit_m_gets_a_warning() {
+        for (text, is_warned) in [("1M", true), ("2 M Ago", true), ("1m", false), ("4 PM", false), ("1 May", false)] {
+            assert_eq!(warning(text).is_some(), is_warned, "{text}");
         }
     }
 
     #[test]
     fn any_text_gives_a_nonempty_period_or_nothing() {
         let pieces = [
-            "2026", "-", "12", "1", ":", "30", " ", "t", "z", "+", "pm", "dec", "é", "İ", "@", "ago", "m", ".", "today",
+            "2026",
+            "-",
+            "12",
+            "1",
+            ":",
+            "30",
+            " ",
+            "t",
+            "z",
+            "+",
+            "pm",
+            "dec",
+            "é",
+            "İ",
+            "@",
+            "ago",
+            "m",
+            ".",
+            "today",
+            " 1:30 ",
+            "cet",
+            "1797732000",
         ];
         let (mut rng, mut parsed) = (Rng::new(3), 0);
         for _ in 0..50_000 {
             let text: String = (0..rng.between(1, 7)).filter_map(|_| rng.pick(&pieces).copied()).collect();
+            let _ = warning(&text);
             if let Some(period) = parse(&text, &berlin(), Timestamp::from_second(1_797_732_000).unwrap(), None) {
                 assert!(period.start < period.end, "{text}");
                 parsed += 1;

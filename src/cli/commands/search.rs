@@ -6,7 +6,7 @@ use jiff::Timestamp;
 
 use super::render::Style;
 use super::requester::Requester;
-use super::time::{LocalClock, format_utc};
+use super::time::{LocalClock, format_utc, time_warning};
 use super::{Output, json, print_error};
 use crate::cli::commands;
 use crate::client::core::calls::{Event, Options, Query};
@@ -44,6 +44,13 @@ pub fn parse_query(terms: &[String], clock: &LocalClock, now: Timestamp) -> Resu
         return Err("no search terms given".to_string());
     }
     Ok(search)
+}
+
+/// Returns a warning about the first filter whose time may not mean what the user expects.
+pub(crate) fn query_warning(terms: &[String]) -> Option<String> {
+    let is_time = |key: &str| key.eq_ignore_ascii_case("after") || key.eq_ignore_ascii_case("before");
+    let mut filters = terms.iter().filter_map(|word| word.split_once(':')).filter(|(key, _)| is_time(key));
+    filters.find_map(|(_, value)| time_warning(value.trim_matches(QUOTES)))
 }
 
 /// Splits a line into terms. A quoted phrase is one term.

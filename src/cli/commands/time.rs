@@ -93,6 +93,11 @@ impl LocalClock {
     }
 }
 
+/// Returns a warning if a time that [`LocalClock::parse_period`] accepts may not mean what the user expects.
+pub(crate) fn time_warning(text: &str) -> Option<String> {
+    period::warning(text)
+}
+
 fn timestamp(ms: u64) -> Timestamp {
     Timestamp::from_millisecond(i64::try_from(ms).unwrap_or(i64::MAX)).unwrap_or(Timestamp::MAX)
 }

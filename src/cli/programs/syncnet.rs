@@ -15,7 +15,7 @@ use crate::cli::commands::search;
 use crate::cli::commands::send;
 use crate::cli::commands::send_file;
 use crate::cli::commands::tail;
-use crate::cli::commands::time::LocalClock;
+use crate::cli::commands::time::{LocalClock, time_warning};
 use crate::cli::commands::{self, Output, accounts, print_error};
 use crate::client::core::calls::Options;
 use crate::client::settings::{Environment, ExplicitSettings};
@@ -229,6 +229,8 @@ fn run_search(context: Context, words: &[String], count: u64) -> u8 {
 /// Resolves the start and end of `tail` in the local time zone.
 fn time_range(from: TailStart, until: Option<&str>) -> Result<(tail::StartPosition, Option<u64>), String> {
     let (clock, now) = (LocalClock::local(), jiff::Timestamp::now());
+    let since = if let TailStart::Since(text) = &from { Some(text.as_str()) } else { None };
+    since.into_iter().chain(until).filter_map(time_warning).for_each(|warning| print_error(&warning));
     let begin = match from {
         TailStart::After(seq) => tail::StartPosition::After(seq),
         TailStart::Last(count) => tail::StartPosition::Last(count),

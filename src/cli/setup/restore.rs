@@ -8,7 +8,7 @@ use serde_json::json;
 use super::{CONFIG_FILE, Report, SetupError};
 use crate::cli::args::restore::RestoreOptions;
 use crate::cli::commands::meter::Meter;
-use crate::cli::commands::time::{LocalClock, format_utc, now_ms, rfc3339};
+use crate::cli::commands::time::{LocalClock, format_utc, now_ms, rfc3339, time_warning};
 use crate::config::{self, Config, ParsedConfig, SYSTEM_CONFIG};
 use crate::model::format_bytes;
 use crate::storage::restore::{self, Plan, RemovedFile, RestoreError, Restored};
@@ -42,6 +42,7 @@ pub(super) fn run(options: &RestoreOptions) -> Result<Report, SetupError> {
     let restored = restored.map_err(|error| SetupError::Failed(describe(&plan, &error)))?;
 
     let mut warnings = warnings(&plan, &restored, &config);
+    warnings.extend(options.until.as_deref().and_then(time_warning));
     if secret_file.is_none() {
         warnings.push("no server can join until the configuration has a secret_file; see `syncnetctl secret`".into());
     }

@@ -91,6 +91,10 @@ fn typed_keys_and_values_work_or_are_explained() {
         ("chat.messages_per_second", "-1", "expected an integer"),
         ("log.retention", "1MiB", "must be at least"),
         ("retention", "90", "with a unit"),
+        ("retention", "6M", "M is ambiguous"),
+        ("files.retention", "6M", "M is ambiguous"),
+        ("files.size_max", "6M", "M is ambiguous"),
+        ("edit_window", "6M", "M is ambiguous"),
         ("files.retention", "90", "with a unit"),
         ("read_without_quorum", "90", "with a unit"),
         ("session_expiry", "90", "is not a duration with a unit"),
@@ -105,11 +109,26 @@ fn typed_keys_and_values_work_or_are_explained() {
 }
 
 #[test]
+fn the_log_gets_the_spelling_that_every_release_reads() {
+    for (key, typed, stored) in [
+        ("log.retention", "2w", "14d"),
+        ("log.retention", "2.3 days", "3312m"),
+        ("log.retention", "1.5G", "1536MiB"),
+        ("chat.edit_window", "1h30m", "90m"),
+        ("files.size_max", "500KB", "500000B"),
+    ] {
+        assert_eq!(shipped().parse_setting(key, typed).unwrap().to_string(), stored);
+    }
+}
+
+#[test]
 fn any_accepted_value_survives_formatting() {
     let (mut rng, config, mut accepted) = (Rng::new(50), shipped(), 0);
     let keys: Vec<_> = config.settings().map(Setting::key).collect();
-    let numbers = ["", "0", "1", "300", "1_000", "65536", "18446744073709551615", "\"", "#", "é"];
-    let units = ["", "ms", " s", "m", "d", "B", "KiB", "MB", "forever", "open", "lcr", "sticky", "'", "\n", "\\"];
+    let numbers = ["", "0", "1", "300", "1_000", "65536", "1.5", "1h", "18446744073709551615", "\"", "#", "é"];
+    let units = [
+        "", "ms", " s", "m", "d", "B", "KiB", "MB", "G", "w", "M", "forever", "open", "lcr", "sticky", "'", "\n", "\\",
+    ];
     for _ in 0..3_000 {
         let key = *rng.pick(&keys).unwrap();
         let value = format!("{}{}", rng.pick(&numbers).unwrap(), rng.pick(&units).unwrap());

@@ -393,6 +393,9 @@ fn parse_since(since: &str, is_poll: bool) -> Result<StartAt, HttpError> {
     let number = || since.parse::<u64>().unwrap_or(u64::MAX);
     let is_ntfy_id =
         since.len() == 12 && since.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
+    // Other units are too likely in a random ID.
+    let has_short_units =
+        since.split(|c: char| c.is_ascii_digit()).all(|unit| ["", "ms", "s", "m", "h", "d"].contains(&unit));
     // Both precede the room event with the same time.
     if let Some(id) = part_of(since).or_else(|| parse_item_id(since)) {
         return Ok(StartAt::After(Lamport(id.0.saturating_sub(1))));
@@ -407,7 +410,7 @@ fn parse_since(since: &str, is_poll: bool) -> Result<StartAt, HttpError> {
         _ if is_number && since.len() >= 12 => StartAt::After(Lamport(number())),
         _ if is_number => StartAt::Time(number().saturating_mul(1000)),
         // The client last talked to an ntfy server at this address, so it has none of this cluster's messages.
-        _ if is_ntfy_id && Span::parse(since).is_none() => ALL,
+        _ if is_ntfy_id && !(has_short_units && Span::parse(since).is_some()) => ALL,
         _ => StartAt::Ago(Span::parse(since).map(Span::as_ms).ok_or_else(|| {
             let text = format!(
                 "invalid `since` \"{since}\": use all, latest, none, a message ID, a Unix timestamp, or a duration \

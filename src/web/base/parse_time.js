@@ -13,8 +13,12 @@ const UNITS = [
 ];
 const MONTHS = "january february march april may june july august september october november december".split(" ");
 const WEEKDAYS = "sunday monday tuesday wednesday thursday friday saturday".split(" ");
-const ZONE = /(?:\s*utc|(?<=\d)z|(?<=:\d\d(?:\.\d+)?)\s*([+-])(\d\d):?(\d\d))$/;
+const ZONE = /(?:\s*(?:utc|gmt)|(?<=[\d\s])z|(?<=:\d\d(?:\.\d+)?)\s*([+-])(\d\d):?(\d\d))$/;
 const CLOCK = /(?:^|\s|(?<=\d)t)(\d{1,2})(?=:|\s*[ap]m$)(?::(\d\d)(?::(\d\d)(\.\d+)?)?)?\s*([ap]m)?$/;
+const ISO = /^(\d{4})-?(\d\d)-?(\d\d)(?:[t ](\d\d)(?::?(\d\d)(?::?(\d\d(?:\.\d+)?))?)?(z|[+-]\d\d)?:?(\d\d)?)?$/;
+const DATE_OUTPUT = /^([^:]+)\s(\d\d?:[\d:]+(?:\s*[ap]m)?)\s+([a-z]+|[+-]\d\d(?:\d\d)?)(\s+\d{4})?$/;
+/** A browser knows a zone's abbreviation only in the locales of its region. */
+const LOCALES = [undefined, "en-US", "en-GB", "en-AU", "en-NZ", "en-IN", "en-ZA", "en-SG", "ja"];
 
 /** @typedef {{start: number, length: number}} Period */
 /** @typedef {[number, number, number]} Day The year, the month from 0, and the day of the month. */
@@ -25,12 +29,24 @@ const CLOCK = /(?:^|\s|(?<=\d)t)(\d{1,2})(?=:|\s*[ap]m$)(?::(\d\d)(?::(\d\d)(\.\
  */
 export function parse_duration(text) {
   let total = 0;
-  const rest = text.toLowerCase().replace(/(\d+(?:\.\d+)?)\s*([a-z]+)/g, (part, count, unit) => {
+  const terms = text.toLowerCase().replace(/^\s*an?\s/, "1 ");
+  const rest = terms.replace(/\+?(\d+(?:\.\d*)?|\.\d+)\s*([a-z]+)/g, (part, count, unit) => {
     const ms = UNITS.find(([pattern]) => pattern.test(unit))?.[1];
     total += Number(count) * (ms ?? 0);
     return ms ? "" : part;
   });
   return text.trim() && !rest.trim() ? Math.round(total) : null;
+}
+
+/**
+ * Returns a warning if the text is a duration with the unit `M`, which is a month in systemd.
+ * @param {string} text It may end with `ago`.
+ * @returns {string | undefined}
+ */
+export function duration_warning(text) {
+  const duration = text.trim().replace(/\s*ago$/i, "");
+  if (!duration.split(/[^a-z]/i).includes("M") || parse_duration(duration) === null) return undefined;
+  return `The unit M in “${duration}” means minutes, not months. Write m for minutes, or 30d for a month.`;
 }
 
 /**
@@ -43,12 +59,72 @@ export function parse_duration(text) {
 export function parse_time(typed, now = Date.now()) {
   const text = typed.toLowerCase().replace(/^\s*(---)?\s*|\s*(---)?\s*$/g, "");
   if (/^@\d{1,12}$/.test(text)) return { start: Number(text.slice(1)) * SECOND, length: SECOND };
-  const ago = text === "now" ? 0 : parse_duration(text.replace(/\s+ago$/, "").replace(/^an?\s/, "1 "));
+  // A number that lies further ahead is more likely a date with an hour, such as 2026120108.
+  const unix_ms = /^[1-9]\d{9}$/.test(text) ? Number(text) * SECOND : Infinity;
+  if (unix_ms <= now + 366 * DAY) return { start: unix_ms, length: SECOND };
+  const ago = text === "now" ? 0 : parse_duration(text.replace(/ago$/, ""));
   if (ago !== null) return ago <= now ? { start: now - ago, length: 1 } : null;
+  return parse_words(text, now) ?? parse_iso(text, now) ?? parse_date_output(text, now);
+}
 
+/**
+ * Parses the other forms of ISO 8601, such as `20261201T083000`.
+ * @param {string} text
+ * @param {number} now
+ * @returns {Period | null}
+ */
+function parse_iso(text, now) {
+  const [, year, month, day, hour, minute = "00", second = "00", zone = "", zone_minutes] = ISO.exec(text) ?? [];
+  if (!year || (zone_minutes && zone.length < 3)) return null;
+  if (!hour) return parse_words(`${year}-${month}-${day}`, now);
+  const offset = zone.length < 3 ? zone : zone + (zone_minutes ?? "00");
+  const period = parse_words(`${year}-${month}-${day} ${hour}:${minute}:${second}${offset}`, now);
+  return period && { start: period.start, length: 1 };
+}
+
+/**
+ * Parses the output of `date`, in which the zone follows the time of day: `Sun Dec 20 03:00:00 CET 2026`.
+ * @param {string} text
+ * @param {number} now
+ * @returns {Period | null}
+ */
+function parse_date_output(text, now) {
+  const [, date, clock, zone, year = ""] = DATE_OUTPUT.exec(text) ?? [];
+  const utc = date ? parse_words(`${date}${year} ${clock} utc`, now) : null;
+  if (!utc || ["utc", "gmt", "z"].includes(zone)) return utc;
+  if (/^[+-]/.test(zone)) {
+    const offset = Number(zone.slice(1, 3)) * HOUR + Number(zone.slice(3)) * MINUTE;
+    return { ...utc, start: utc.start + (zone.startsWith("-") ? offset : -offset) };
+  }
+  // Abbreviations are not unique, so only those of the local zone count. They tell a repeated hour's halves apart.
+  const starts = [-DAY, DAY].map((shift) => utc.start + new Date(utc.start + shift).getTimezoneOffset() * MINUTE);
+  const start = starts.find(
+    (at) => at === utc.start + new Date(at).getTimezoneOffset() * MINUTE && zone_names(at).includes(zone),
+  );
+  return start === undefined ? null : { ...utc, start };
+}
+
+/**
+ * @param {number} at
+ * @returns {(string | undefined)[]} The abbreviations of the local zone at that time, in lower case.
+ */
+function zone_names(at) {
+  return LOCALES.map((locale) => {
+    const parts = new Intl.DateTimeFormat(locale, { timeZoneName: "short" }).formatToParts(at);
+    return parts.find(({ type }) => type === "timeZoneName")?.value.toLowerCase();
+  });
+}
+
+/**
+ * Parses a date, a time of day, or both, with an optional offset.
+ * @param {string} text
+ * @param {number} now
+ * @returns {Period | null}
+ */
+function parse_words(text, now) {
   const zone = ZONE.exec(text);
   const offset = zone && (zone[1] === "-" ? -1 : 1) * (Number(zone[2] ?? 0) * HOUR + Number(zone[3] ?? 0) * MINUTE);
-  const local = text.slice(0, zone?.index);
+  const local = text.slice(0, zone?.index).trimEnd();
   const clock = CLOCK.exec(local);
   const time = clock && time_of_day(clock);
   const date = local.slice(0, clock?.index).replace(/,|\sat$/g, " ");

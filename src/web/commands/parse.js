@@ -1,6 +1,8 @@
 // Tells commands from messages. This module has no DOM dependencies. The commands are those of the terminal client, as
 // listed in tests/cases/commands.json.
 
+import { duration_warning } from "../base/parse_time.js";
+
 /** The arguments and the description of each command. Optional arguments are in brackets. */
 export const COMMANDS = /** @type {const} */ ({
   create: ["ROOM", "Create a public room and open it"],
@@ -91,6 +93,25 @@ export function command_named(word) {
 export function split_word(text) {
   const [head = "", word = ""] = /^(\S*)[^\S\n]*\n*/.exec(text) ?? [];
   return [word, text.slice(head.length).trimEnd()];
+}
+
+/**
+ * Returns a warning if a duration in a command may not mean what the user expects.
+ * @param {CommandName} name
+ * @param {string} rest
+ * @returns {string | undefined}
+ */
+export function unit_warning(name, rest) {
+  const words = rest.split(/[\s,]+/);
+  /** @type {Partial<Record<CommandName, string[]>>} */
+  const durations = {
+    since: [rest],
+    search: words.map((word) => /^(?:after|before):(.*)/i.exec(word)?.[1] ?? ""),
+    remind: words.slice(0, 1),
+    escalate: words,
+    monitor: words.slice(1),
+  };
+  return durations[name]?.map(duration_warning).find(Boolean);
 }
 
 /** @type {(name: string) => string} */

@@ -25,7 +25,7 @@ import {
   parse_monitor,
   parse_on_call,
 } from "./alert_settings.js";
-import { COMMANDS, CommandError, command_named, parse_direct_message, split_word, usage, user_name } from "./parse.js";
+import { COMMANDS, CommandError, command_named, parse_direct_message, split_word, unit_warning, usage, user_name } from "./parse.js";
 import { describe_alert, find_alert, find_message, find_messages, find_others, last_own_message } from "./targets.js";
 
 const [MINUTE, DAY] = [60_000, 86_400_000];
@@ -332,6 +332,8 @@ const HANDLERS = {
 /** @param {Call} call */
 export function run_command(call) {
   HANDLERS[call.name](call);
+  const warning = unit_warning(call.name, call.rest);
+  if (warning) call.views.print(warning);
 }
 
 /** Lists all commands in a dialog. */

@@ -1,8 +1,12 @@
 //! Parses a line of chat input: a message or a slash command.
 
 use super::{alert_input, paths};
+use crate::cli::commands::search;
+use crate::cli::commands::time::time_warning;
 use crate::limits;
-use crate::model::{AlertChange, Amendment, DestinationRequest, NotificationLevel, RoomRole, parse_duration};
+use crate::model::{
+    AlertChange, Amendment, DestinationRequest, NotificationLevel, RoomRole, duration_warning, parse_duration,
+};
 use crate::types::{Seq, Span};
 use crate::util::plain_text::is_blank;
 
@@ -415,6 +419,20 @@ pub(super) fn mistyped_command(line: &str) -> Option<String> {
     (is_command || (name == "msg" && !prefix.is_empty())).then_some(name)
 }
 
+/// Returns a warning if a duration in a command may not mean what the user expects.
+pub(super) fn unit_warning(line: &str) -> Option<String> {
+    let (word, rest) = line.strip_prefix('/')?.split_once(char::is_whitespace)?;
+    let mut words = rest.split(|c: char| c.is_whitespace() || c == ',').filter(|word| !word.is_empty());
+    match canonical(word).as_str() {
+        "since" => time_warning(rest),
+        "search" => search::query_warning(&search::split(rest)),
+        "remind" => words.next().and_then(duration_warning),
+        "escalate" => words.find_map(duration_warning),
+        "monitor" => words.skip(1).find_map(duration_warning),
+        _ => None,
+    }
+}
+
 /// Returns a command's name in lower case, and resolves the aliases that the help does not list.
 fn canonical(word: &str) -> String {
     let word = word.to_ascii_lowercase();
@@ -552,6 +570,13 @@ mod tests {
                 "{name}"
             );
             assert!(matches!(parse(&format!("/help /{name}")), ChatInput::HelpOn(_)), "{name}");
+        }
+    }
+
+    #[test]
+    fn warns_where_the_unit_m_means_minutes() {
+        for (line, is_warned) in shared_cases()["unit_warnings"].as_object().unwrap() {
+            assert_eq!(unit_warning(line).is_some(), is_warned.as_bool().unwrap(), "{line}");
         }
     }
 

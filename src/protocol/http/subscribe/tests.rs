@@ -36,11 +36,15 @@ fn parses_all_ntfy_since_values() {
         ("1795179600", StartAt::Time(1_795_179_600_000)),
         ("1h30m", StartAt::Ago(5_400_000)),
         ("0.5s", StartAt::Ago(500)),
+        ("90min", StartAt::Ago(5_400_000)),
+        ("2w", StartAt::Ago(1_209_600_000)),
+        ("7 days", StartAt::Ago(604_800_000)),
+        ("1w2D3h4S567d", ALL),
     ] {
         assert_eq!(parse_since(since, false), Ok(wanted), "{since}");
     }
     assert_eq!(parse_since("", true), Ok(StartAt::AfterSeq(Seq(0))));
-    for bad in ["soon", "10", "5x", "m"] {
+    for bad in ["soon", "10", "5x", "m", "1M"] {
         assert_eq!(parse_since(bad, false).is_err(), bad != "10", "{bad}");
     }
 }
