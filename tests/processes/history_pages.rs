@@ -2,12 +2,13 @@
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
+use std::process::Stdio;
 use std::time::Duration;
 
 use serde_json::{Value, json};
 
 use super::threads::{field, log_in, single_server, syncnet};
-use crate::support::cluster::Cluster;
+use crate::support::cluster::{Cluster, Options};
 
 fn get(cluster: &Cluster, query: &str) -> Value {
     serde_json::from_str(&cluster.get("server1", &format!("/api/v1/messages?room=lobby&{query}"))).unwrap()
@@ -34,6 +35,16 @@ fn changes_show_however_much_later_they_were_made() {
         assert_eq!(counts, [1, 0, usize::from(keeps_replaced)], "{option}");
     }
     assert_eq!(tail(&["--after=0", "--count=1", "--json"]).texts("text"), ["password hunter2"]);
+    let export = tail(&["--export", "--json"]);
+    assert_eq!(export.texts("text"), [&["see the vault"][..], &["line"; 1200], &["omar"]].concat());
+    assert_eq!(field(&json!(export.json()[..1]), "edited_by"), json!(["ann"]));
+    for format in ["--no-follow", "--markdown"] {
+        let text = tail(&["--export", format]).stdout;
+        let counts = ["see the vault (edited)", "hunter", "mara", "oops", "line"].map(|it| text.matches(it).count());
+        assert_eq!(counts, [1, 0, 0, 0, 1200], "{format}");
+    }
+    syncnet(&cluster, &["tail", "--export", "--last=3", "lobby"]).code(2);
+    syncnet(&cluster, &["tail", "--export", "nowhere"]).code(1);
     let around = tail(&["--around=2", "--json"]);
     assert_eq!(around.texts("text"), [&["see the vault"][..], &["line"; 9], &["omar"]].concat());
     assert!(around.stderr.contains("message 2 was replaced"));
@@ -60,6 +71,32 @@ fn changes_show_however_much_later_they_were_made() {
             cluster.http_request("server1", &format!("GET /api/v1/messages?room=lobby&{query} HTTP/1.0\r\n"));
         assert!(response.starts_with("HTTP/1.1 400"), "{query}: {response}");
     }
+}
+
+#[test]
+fn an_export_outlives_its_server_and_loses_no_message_that_is_replaced_meanwhile() {
+    let mut cluster = Cluster::start(Options::default());
+    let lines = format!("{}\n", "x".repeat(500)).repeat(600);
+    let send = |cluster: &Cluster, args: &[&str], input: &str| {
+        cluster.syncnet(&[&["-u", "ci", "send"], args].concat(), input).code(0);
+    };
+    send(&cluster, &["ops"], &lines);
+    send(&cluster, &["--replace", "duty", "ops"], "mara\n");
+    send(&cluster, &["ops"], &lines);
+    let mut command = cluster.command("syncnet", &["tail", "--export", "--json", "-s", &cluster.address("server3"), "ops"]);
+    let mut export = command.stdout(Stdio::piped()).spawn().unwrap();
+    let mut output = BufReader::new(export.stdout.take().unwrap()).lines().map(Result::unwrap);
+    // The first page does not fit in the pipe, so the export waits here.
+    let first = output.next();
+    send(&cluster, &["ops"], &lines);
+    send(&cluster, &["--replace", "duty", "ops"], "omar\n");
+    cluster.kill("server3");
+    let seq = |line: String| serde_json::from_str::<Value>(&line).unwrap()["seq"].as_u64().unwrap();
+    assert_eq!(Vec::from_iter(first.into_iter().chain(output).map(seq)), Vec::from_iter((1..=600).chain(602..=1802)));
+    assert!(export.wait().unwrap().success());
+
+    cluster.kill("server2");
+    assert_eq!(cluster.syncnet(&["tail", "--export", "ops"], "").code(4).stdout, "");
 }
 
 #[test]

@@ -105,6 +105,7 @@ pub static TAIL: Table = Table {
             Opt::value("around", "SEQ", "Print message number SEQ and ten messages on each side, and exit"),
             Opt::value("thread", "SEQ", "Print message number SEQ and its replies, and exit"),
             Opt::flag("pinned", "Print the pinned messages, and exit"),
+            Opt::flag("export", "Print all messages with their current text, without deleted and replaced ones"),
             Opt::value("download", "DIR", "Save attached files in DIR, without overwriting any"),
             Opt::flag("inbox", "Print your mentions, direct messages and alerts from all rooms, instead of a room"),
         ],
@@ -149,6 +150,8 @@ pub enum Listing {
     Rooms,
     /// Selected messages of the named room.
     Messages(String, Selection),
+    /// All messages of the named room, in their current state.
+    Export { room: String, markdown: bool },
 }
 
 /// The options of `send` and `tail` about files.
@@ -308,17 +311,21 @@ fn parse_listing(table: &Table, matches: &Matches, command: &Command) -> Result<
         }
         return Ok(matches.flag("rooms").then_some(Listing::Rooms));
     };
-    let (name, selection) = match (message_number(table, matches, "thread")?, message_number(table, matches, "around")?)
-    {
-        (Some(parent), _) => ("thread", Selection::Thread(parent)),
-        (None, Some(seq)) => ("around", Selection::History(HistoryRange::around(seq, limits::CLIENT_CONTEXT_MESSAGES))),
-        _ if matches.flag("pinned") => ("pinned", Selection::Pinned),
+    let messages = |selection| Listing::Messages(room.clone(), selection);
+    let around = |seq| Selection::History(HistoryRange::around(seq, limits::CLIENT_CONTEXT_MESSAGES));
+    let (name, listing) = match (message_number(table, matches, "thread")?, message_number(table, matches, "around")?) {
+        (Some(parent), _) => ("thread", messages(Selection::Thread(parent))),
+        (None, Some(seq)) => ("around", messages(around(seq))),
+        _ if matches.flag("pinned") => ("pinned", messages(Selection::Pinned)),
+        _ if matches.flag("export") => {
+            ("export", Listing::Export { room: room.clone(), markdown: matches.flag("markdown") })
+        }
         _ => return Ok(None),
     };
-    let is_other = |opt: &&Opt| ![name, "no-follow"].contains(&opt.long) && !CLIENT_OPTIONS.contains(opt);
-    match matches.options.iter().map(|(opt, _)| *opt).find(is_other) {
+    let is_own = |long| [name, "no-follow"].contains(&long) || (name, long) == ("export", "markdown");
+    match matches.options.iter().map(|(opt, _)| *opt).find(|opt| !is_own(opt.long) && !CLIENT_OPTIONS.contains(opt)) {
         Some(other) => Err(table.usage_error(format!("--{name} cannot be used with --{}", other.long))),
-        None => Ok(Some(Listing::Messages(room.clone(), selection))),
+        None => Ok(Some(listing)),
     }
 }
 

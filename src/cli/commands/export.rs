@@ -25,14 +25,25 @@ impl Export {
             StartPosition::Last(count) => last.0.saturating_sub(count.into()),
             StartPosition::Since(_) => 0,
         };
-        let mut notes = vec![format!("Times are in {}.", clock.zone_name())];
+        let mut notes = Vec::new();
         notes.extend((omitted > 0).then(|| format!("Messages 1 to {omitted} are not included.")));
         if let StartPosition::Since(since) = tail.begin {
             notes.push(format!("Messages before {} are not included.", clock.format_full(since)));
         }
         notes.extend(tail.until.map(|until| format!("Messages after {} are not included.", clock.format_full(until))));
         notes.extend(tail.count.map(|count| format!("The number of messages is limited to {count}.")));
-        let heading = vec![render::markdown_heading(&tail.room), format!("\n{}", render::markdown(&notes.join(" ")))];
+        Export::with_notes(&tail.room, clock, &notes)
+    }
+
+    /// Starts the timeline of `tail --export`.
+    pub fn of_current_state(room: &str) -> Export {
+        let note = "Messages have their current text. Deleted and replaced ones are not included.";
+        Export::with_notes(room, LocalClock::for_reports(), &[note.to_string()])
+    }
+
+    fn with_notes(room: &str, clock: LocalClock, notes: &[String]) -> Export {
+        let notes = [&[format!("Times are in {}.", clock.zone_name())], notes].concat().join(" ");
+        let heading = vec![render::markdown_heading(room), format!("\n{}", render::markdown(&notes))];
         Export { clock, heading, offset: String::new(), day: String::new() }
     }
 
@@ -51,6 +62,14 @@ impl Export {
         }
         lines.push(render::markdown_event(&time, event, target));
         lines
+    }
+
+    pub fn gap(&mut self, from: Seq, to: Seq) -> Vec<String> {
+        self.omission(&format!("Messages {from} to {to} are no longer retained."))
+    }
+
+    pub fn ended_early(&mut self) -> Vec<String> {
+        self.omission("The export ended early. Later messages may exist.")
     }
 
     /// Returns a paragraph that says what is missing at this point.

@@ -106,9 +106,7 @@ fn read(options: Options, trust: TlsConnector, tail: TailOptions, downloads: Opt
     let end = reader.event_loop(&events);
     let closing = match end {
         TailExit::Code(commands::EXIT_OK) => reader.print_export(Export::take_heading),
-        TailExit::Code(_) => {
-            reader.print_export(|export| export.omission("The export ended early. Later messages may exist."))
-        }
+        TailExit::Code(_) => reader.print_export(Export::ended_early),
         TailExit::Stop(_) => Ok(()),
     };
     let flushed = closing.and_then(|()| reader.out.flush());
@@ -288,9 +286,7 @@ impl TailReader {
                 } else {
                     print_error(&format!("messages {from} to {to} are no longer retained"));
                 }
-                self.print_export(|export| {
-                    export.omission(&format!("Messages {from} to {to} are no longer retained."))
-                })?;
+                self.print_export(|export| export.gap(from, to))?;
             }
             Event::End { fresh, .. } => {
                 self.show(Backlog::finish)?;

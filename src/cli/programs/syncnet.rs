@@ -192,7 +192,7 @@ fn run_chat(context: Context, room: Option<String>, environment: Environment) ->
 /// Replaces a room name such as `#ops` with the name of the room that it means. The interactive chat does that itself.
 fn resolve_room(context: &Context, command: &mut Command, listing: &mut Option<Listing>) -> Result<(), (u8, String)> {
     let (name, default_timeout) = match (listing, command) {
-        (Some(Listing::Messages(room, _)), _) => (room, Some(SEND_TIMEOUT)),
+        (Some(Listing::Messages(room, _) | Listing::Export { room, .. }), _) => (room, Some(SEND_TIMEOUT)),
         (_, Command::Send { room, to, .. }) if to.is_empty() => (room, Some(SEND_TIMEOUT)),
         (_, Command::Tail { room, follow, .. }) => (room, (!*follow).then_some(SEND_TIMEOUT)),
         (_, Command::Chat { room: Some(room) }) if !terminal::is_interactive() => (room, None),

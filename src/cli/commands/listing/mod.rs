@@ -1,5 +1,7 @@
-//! Commands that print a list and exit: `syncnet --rooms`, and `tail` with `--around`, `--thread` or `--pinned`. The
-//! chat prints the same lines.
+//! Commands that print a list and exit: `syncnet --rooms`, and `tail` with `--around`, `--thread`, `--pinned` or
+//! `--export`. The chat prints the same lines.
+
+mod whole_room;
 
 use std::time::Duration;
 
@@ -12,7 +14,7 @@ use super::{EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, Output, json, print_error, t
 use crate::cli::args::syncnet::Listing;
 use crate::client::core::calls::{Event, Options, Query};
 use crate::model::{
-    HistoryAnchor, MessagePage, MessageQuery, Privacy, RoomInfo, Selection, direct_participants, is_direct_name,
+    HistoryAnchor, MessagePage, MessageQuery, Privacy, RoomEvent, RoomInfo, Selection, direct_participants, is_direct_name,
 };
 use crate::tls::trust::TlsConnector;
 use crate::types::Seq;
@@ -33,10 +35,16 @@ pub enum Format {
 #[must_use]
 pub fn run(options: Options, trust: TlsConnector, listing: &Listing, format: Format, timeout: Option<Duration>) -> u8 {
     let mut out = Output::default();
-    let result = Requester::start(options, trust, timeout).and_then(|mut requester| match listing {
-        Listing::Rooms => list_rooms(&mut requester, format),
-        Listing::Messages(room, selection) => list_messages(&mut requester, room, selection, format),
-    });
+    let result = match (Requester::start(options, trust, timeout), listing) {
+        (Err(failure), _) => Err(failure),
+        (Ok(mut requester), Listing::Rooms) => list_rooms(&mut requester, format),
+        (Ok(mut requester), Listing::Messages(room, selection)) => {
+            list_messages(&mut requester, room, selection, format)
+        }
+        (Ok(requester), Listing::Export { room, markdown }) => {
+            return whole_room::run(requester, room, whole_room::Layout::new(room, format, *markdown), timeout);
+        }
+    };
     let printed = result.map(|(lines, fresh)| {
         lines.iter().try_for_each(|line| out.line(line)).and_then(|()| out.flush()).map(|()| fresh)
     });
@@ -115,12 +123,8 @@ fn list_rooms(requester: &mut Requester, format: Format) -> Result<(Vec<String>,
     Ok((lines, !matches!(lookup, Ok(Event::Room { fresh: false, .. }))))
 }
 
-fn list_messages(
-    requester: &mut Requester,
-    name: &str,
-    selection: &Selection,
-    format: Format,
-) -> Result<(Vec<String>, bool), Failure> {
+/// Looks up a room or a direct conversation, and tells whether the result is current. Fails if it is known not to exist.
+fn find_room(requester: &mut Requester, name: &str) -> Result<(Option<RoomInfo>, bool), Failure> {
     let mut lookup = requester.query(Query::Lookup { name: name.to_string(), fresh: true })?;
     if let Event::Room { room: room @ None, .. } = &mut lookup
         && is_direct_name(name)
@@ -128,11 +132,19 @@ fn list_messages(
     {
         *room = find_direct(rooms, name);
     }
-    let room = match lookup {
-        Event::Room { room: Some(info), .. } => info.room,
-        Event::Room { fresh: false, .. } => return Ok((Vec::new(), false)),
-        _ => return Err((EXIT_REJECTED, format!("room {} does not exist", render::sanitize(name)))),
-    };
+    match lookup {
+        Event::Room { room, fresh, .. } if room.is_some() || !fresh => Ok((room, fresh)),
+        _ => Err((EXIT_REJECTED, format!("room {} does not exist", render::sanitize(name)))),
+    }
+}
+
+fn list_messages(
+    requester: &mut Requester,
+    name: &str,
+    selection: &Selection,
+    format: Format,
+) -> Result<(Vec<String>, bool), Failure> {
+    let (Some(RoomInfo { room, .. }), _) = find_room(requester, name)? else { return Ok((Vec::new(), false)) };
     let mut all = MessagePage { fresh: true, ..MessagePage::default() };
     let mut event = requester.query(Query::Messages(MessageQuery::new(room, selection.clone())))?;
     if let (Selection::History(range), Event::Messages { page, .. }) = (selection, &mut event) {
@@ -189,12 +201,19 @@ pub(super) fn message_lines(page: &MessagePage, mut clock: Option<LocalClock>, s
         if let (Some(editor), Some(text)) = (editor, message.what.text().map(str::to_string)) {
             timeline::edit(&mut message, editor, &text);
         }
-        let (day, time) =
-            clock.as_mut().map_or_else(|| (None, format_utc(message.time_ms)), |clock| clock.format(message.time_ms));
-        lines.extend(day.map(|day| style.dim(&day)));
-        lines.push(numbered(message.seq, &style.event_line(time, &message)));
+        lines.extend(message_line(&message, clock.as_mut(), style));
     }
     lines
+}
+
+/// Formats a message with its number, preceded by a date line if the clock's day changes.
+fn message_line(message: &RoomEvent<'_>, clock: Option<&mut LocalClock>, style: Style) -> Vec<String> {
+    let Some(clock) = clock else {
+        return vec![numbered(message.seq, &style.event_line(format_utc(message.time_ms), message))];
+    };
+    let (day, time) = clock.format(message.time_ms);
+    let line = numbered(message.seq, &style.event_line(time, message));
+    day.map(|day| style.dim(&day)).into_iter().chain([line]).collect()
 }
 
 /// Formats a room with its users, messages and topic.
