@@ -522,6 +522,7 @@ fn watch_redraws_until_ctrl_c() {
     command.env("TERM", "xterm");
     let mut watch = Terminal::start(&command);
     watch.expect_text("HEALTHY");
+    watch.expect_text("server3  online  leader");
     watch.wait_until("the screen is redrawn", |watch| watch.raw().contains("\x1b[H\x1b[J"));
     let plain = Terminal::start(command.env("TERM", "dumb"));
     plain.expect_text("health HEALTHY");

@@ -52,3 +52,18 @@ fn configure(cluster: &Cluster, old: &str, new: &str) {
 fn await_log(cluster: &Cluster, id: &str, text: &str) {
     wait_until(&format!("{id} logs {text}"), || cluster.log(id).contains(text));
 }
+
+#[test]
+fn watch_prints_each_refresh_as_json() {
+    use std::io::BufRead;
+    let cluster = Cluster::start(Options::default());
+    let mut command = cluster.command("syncnetctl", &["watch", "--json", "-i", "0.1"]);
+    let mut watch = command.stdout(std::process::Stdio::piped()).spawn().unwrap();
+    let lines = std::io::BufReader::new(watch.stdout.take().unwrap()).lines().take(100);
+    let is_complete = |server: &serde_json::Value| server["lag"] == 0 && server["disk_free_bytes"].as_u64() > Some(0);
+    let mut refreshes = lines.map(|line| serde_json::from_str::<serde_json::Value>(&line.unwrap()).unwrap());
+    let found = refreshes.find(|it| (0..3).all(|n| is_complete(&it["servers"][n])));
+    drop(refreshes);
+    assert_eq!(watch.wait().unwrap().code(), Some(0));
+    assert!(found.is_some_and(|it| it["time"].is_string() && it["events"].is_array()));
+}

@@ -129,7 +129,7 @@ pub static WATCH: Table = Table {
     name: "syncnetctl watch",
     summary: "Show cluster status and refresh it periodically until Ctrl-C",
     usage: &["[OPTIONS]"],
-    options: &[&[Opt::value("interval", "SECS", "Refresh interval in seconds [default: 5]").or('i'), CONFIG], COMMON],
+    options: &[&[Opt::value("interval", "SECS", "Refresh interval in seconds [default: 5]").or('i'), Opt::flag("json", "Print one JSON object per refresh"), CONFIG], COMMON],
     subcommands: &[],
     notes: "On a terminal, the table is redrawn in place. Otherwise, each change is printed as a line.",
     misuse: 2,
@@ -238,6 +238,8 @@ pub struct Invocation {
     pub args: Args,
     /// Cluster configuration from `--config`.
     pub config: Option<PathBuf>,
+    /// Whether `--json` was given, which [`Command::Watch`] has no field for.
+    pub(crate) json: bool,
 }
 
 /// A `syncnetctl` subcommand.
@@ -485,7 +487,7 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
         command,
     };
     table.reject_extra(rest)?;
-    Ok(Parsed::Run(Invocation { args, config: matches.last("config").map(PathBuf::from) }))
+    Ok(Parsed::Run(Invocation { args, config: matches.last("config").map(PathBuf::from), json: matches.flag("json") }))
 }
 
 #[cfg(test)]
@@ -542,7 +544,7 @@ mod tests {
             ("lead a/b", 2),
             ("lead server1 server2", 2),
             ("watch -i 0", 2),
-            ("watch --json", 2),
+            ("watch --simple", 2),
             ("", 2),
             ("stauts", 2),
             ("log", 2),

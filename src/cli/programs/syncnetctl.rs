@@ -19,7 +19,7 @@ use crate::cli::commands::{
 use crate::cli::setup;
 use crate::cli::status::query::{QueryError, StatusClient, Survey, cluster_events, survey, transfer_leadership};
 use crate::cli::status::report::{ClusterReport, format_events};
-use crate::cli::status::watch::{EventFilter, wrap};
+use crate::cli::status::watch::{Watch, WatchFormat};
 use crate::cli::status::{demo, members, ready};
 use crate::cli::{backup, benchmark};
 use crate::client::settings::{Environment, ExplicitSettings};
@@ -42,7 +42,7 @@ pub fn main(commit: Option<&str>) -> ExitCode {
         build::set_commit(commit);
     }
     set_program_name("syncnetctl");
-    let Invocation { args, config, .. } = match parse_invocation(std::env::args_os().skip(1)) {
+    let Invocation { args, config, json } = match parse_invocation(std::env::args_os().skip(1)) {
         Ok(Parsed::Run(invocation)) => invocation,
         Ok(Parsed::Print(text)) => return exit_code(print(&text), 0),
         Err(UsageError { text, code }) => return fail(&text, code),
@@ -112,7 +112,7 @@ pub fn main(commit: Option<&str>) -> ExitCode {
     if secrets.is_none() {
         remembering::keep_up_to_date(&operator.target);
     }
-    let code = run_remote(args, &operator, client, &warnings);
+    let code = run_remote(args, &operator, client, &warnings, json);
     if let Some(rejection) = secrets.as_ref().and_then(|it| it.rejection.get()).filter(|_| !is_check) {
         eprintln_quietly(&format!("syncnetctl: cannot authenticate as the operator at {rejection}"));
     }
@@ -120,11 +120,11 @@ pub fn main(commit: Option<&str>) -> ExitCode {
 }
 
 /// Runs a command that talks to a cluster.
-fn run_remote(args: Args, operator: &Operator, client: (Vec<String>, StatusClient), warnings: &[String]) -> ExitCode {
+fn run_remote(args: Args, operator: &Operator, client: (Vec<String>, StatusClient), warnings: &[String], json: bool) -> ExitCode {
     let trust = client.1.trust.clone();
     match args.command {
         Command::Status { form: output_format } => status(&args, &client, output_format, warnings),
-        Command::Watch { interval } => watch(&args, client, interval),
+        Command::Watch { interval } => watch(&args, client, interval, json),
         Command::Lead { server } => lead(&args, &client, server),
         Command::Member(ref command) => member(&args, &client, command),
         Command::Admin { admin, json, .. } => {
@@ -340,37 +340,23 @@ fn report_failures(survey: &Survey) {
     survey.notes().iter().for_each(|note| eprintln_quietly(&sanitize(&format!("syncnetctl: {note}"))));
 }
 
-fn watch(args: &Args, (servers, client): (Vec<String>, StatusClient), interval: Span) -> ExitCode {
+fn watch(args: &Args, (servers, client): (Vec<String>, StatusClient), interval: Span, json: bool) -> ExitCode {
     if let Err(e) = exit_on_signal() {
         return fail(&format!("syncnetctl: cannot install signal handler: {e}"), 3);
     }
     let terminal = std::io::stdout().is_terminal() && std::env::var_os("TERM").is_none_or(|term| term != "dumb");
-    let mut previous: Option<ClusterReport> = None;
-    let mut filter = EventFilter::new(now_ms());
+    let mut watch = Watch::new(servers, client, args.timeout);
     loop {
         let started = Instant::now();
-        let mut addresses = servers.clone();
-        // Also query discovered servers, in case the configured ones go down.
-        addresses.extend(previous.iter().flat_map(ClusterReport::addresses));
-        let report = ClusterReport::next(survey(&addresses, args.timeout, &client), previous.as_ref());
-        let text = if terminal {
-            // Move the cursor home and clear below it, which redraws without flicker.
-            let clear = if previous.is_none() { "\x1b[2J\x1b[H" } else { "\x1b[H\x1b[J" };
-            let events = cluster_events(&report.survey, 0, args.timeout, &client);
-            let size = rustix::termios::tcgetwinsize(std::io::stdout()).ok().filter(|size| size.ws_col > 0);
-            let columns = size.map_or(usize::MAX, |size| size.ws_col.into());
-            clear.to_string() + &wrap(&(report.table(now_ms()) + &format_events(&events)), columns)
-        } else {
-            let time = rfc3339(now_ms());
-            let lines = report.changes(previous.as_ref()).into_iter();
-            let events = cluster_events(&report.survey, filter.since_ms(), args.timeout, &client);
-            let events = events
-                .iter()
-                .filter(|event| filter.admit(event))
-                .map(|event| format!("{} event {} {}\n", rfc3339(event.at_ms), event.server, sanitize(&event.text)));
-            events.chain(lines.map(|line| format!("{time} {line}\n"))).collect()
+        let format = match (json, terminal) {
+            (true, _) => WatchFormat::Json,
+            (false, true) => {
+                let size = rustix::termios::tcgetwinsize(std::io::stdout()).ok().filter(|size| size.ws_col > 0);
+                WatchFormat::Table { columns: size.map_or(usize::MAX, |size| size.ws_col.into()) }
+            }
+            (false, false) => WatchFormat::Changes,
         };
-        if let Err(code) = print(&text) {
+        if let Err(code) = print(&watch.refresh(format)) {
             // A closed pipe is a normal way to stop.
             return exit_code(Err(code), 0);
         }
@@ -379,7 +365,6 @@ fn watch(args: &Args, (servers, client): (Vec<String>, StatusClient), interval: 
         if stdout_is_closed() {
             return ExitCode::SUCCESS;
         }
-        previous = Some(report);
         std::thread::sleep(Duration::from_micros(interval.0).saturating_sub(started.elapsed()));
     }
 }

@@ -25,6 +25,7 @@ pub(super) fn upgrade_progress(rows: &[ServerRow]) -> Option<String> {
     let older = list(&|row| row.is_some_and(|row| row.supports < newest && !has_hold(row)));
     let reason = match (older.as_str(), list(&|row| row.is_none()).as_str()) {
         ("", _) if level >= newest => return None,
+        ("", _) if !is_level_known(rows) && online(rows).any(|row| row.last_log > 0) => return None,
         ("", "") => "the leader is about to raise it".to_string(),
         ("", absent) if online(rows).all(|row| row.last_log == 0) => {
             format!("a new cluster forms once all servers have started; waiting for {absent}")
@@ -33,6 +34,11 @@ pub(super) fn upgrade_progress(rows: &[ServerRow]) -> Option<String> {
         (older, _) => format!("still to upgrade: {older}"),
     };
     Some(format!("Feature level {level} of {newest}; {reason}"))
+}
+
+/// Returns whether a server reports the cluster's level. After a restart, it reports earlier ones while it applies its log.
+pub(super) fn is_level_known(rows: &[ServerRow]) -> bool {
+    online(rows).any(|row| row.serves)
 }
 
 fn has_hold(row: &StatusRow) -> bool {

@@ -6,8 +6,9 @@ use std::time::{Duration, Instant};
 use super::discovery::discover;
 pub use super::exchange::{Endpoint, QueryError, StatusClient, StatusResponse};
 use super::exchange::{REQUEST_ID, query_status_at, round_trip};
+use super::rows::FreeSpace;
 pub use super::rows::Survey;
-use crate::model::{ClusterEvent, Request, Response, Role};
+use crate::model::{ClusterEvent, ClusterHistory, Request, Response, Role};
 use crate::types::{FeatureLevel, ServerId, Span, Usage};
 
 /// The lowest feature level at which servers record a history of cluster events.
@@ -44,12 +45,35 @@ pub(crate) fn query_usage_at(at: &Endpoint, timeout: Span, client: &StatusClient
 pub fn cluster_events(survey: &Survey, since_ms: u64, timeout: Span, client: &StatusClient) -> Vec<ClusterEvent> {
     let online = survey.online().filter(|(row, _)| row.supports >= HISTORY_LEVEL);
     let Some((_, oldest)) = online.max_by_key(|(row, _)| (row.serves, row.uptime_ms)) else { return Vec::new() };
-    let events =
-        round_trip(&oldest, timeout, client, &Request::Past { id: REQUEST_ID, since_ms }, |response| match response {
-            Response::Past { id: REQUEST_ID, past } => Some(past.events),
-            _ => None,
+    query_history(&oldest, since_ms, timeout, client).map(|past| past.events).unwrap_or_default()
+}
+
+/// Asks the online servers in parallel for their free disk space. Leaves out those that do not tell.
+pub(super) fn free_space(survey: &Survey, timeout: Span, client: &StatusClient) -> FreeSpace {
+    std::thread::scope(|scope| {
+        let queries = survey.online().filter(|(row, _)| row.supports >= HISTORY_LEVEL).filter_map(|(row, at)| {
+            let query = move || {
+                let (free, all) = query_history(&at, u64::MAX, timeout, client).ok()?.disk;
+                (all > 0).then_some((row.id, free))
+            };
+            std::thread::Builder::new().spawn_scoped(scope, query).ok()
         });
-    events.unwrap_or_default()
+        // Start all threads before waiting for the first.
+        let queries = Vec::from_iter(queries);
+        queries.into_iter().filter_map(|query| query.join().ok()?).collect()
+    })
+}
+
+fn query_history(
+    at: &Endpoint,
+    since_ms: u64,
+    timeout: Span,
+    client: &StatusClient,
+) -> Result<ClusterHistory, QueryError> {
+    round_trip(at, timeout, client, &Request::Past { id: REQUEST_ID, since_ms }, |response| match response {
+        Response::Past { id: REQUEST_ID, past } => Some(past),
+        _ => None,
+    })
 }
 
 /// Asks the leader in `survey` to transfer leadership to `to` and waits for the transfer to complete.

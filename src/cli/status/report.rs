@@ -9,12 +9,12 @@ use super::homes;
 use super::levels;
 use super::problems::{self, missing_links};
 use super::query::Survey;
-use super::rows::{is_unreachable, online};
+use super::rows::{FreeSpace, is_unreachable, lag, online};
 use super::voters;
 use crate::cli::commands::render::{columns, sanitize};
 use crate::cli::commands::time;
 use crate::model::{
-    CertificateValidity, ClusterEvent, HomesJson, MemberRole, Problem, QuorumJson, Role, Severity, StatusRow,
+    CertificateValidity, ClusterEvent, HomesJson, MemberRole, Problem, QuorumJson, Role, Severity, StatusRow, format_bytes,
 };
 use crate::types::ServerId;
 
@@ -22,6 +22,7 @@ use crate::types::ServerId;
 const EVENTS_SHOWN: usize = 6;
 
 const COLUMNS: [&str; 7] = ["Server", "Status", "Leader", "Uptime", "Clients", "Messages", "Ports"];
+const WATCH_COLUMNS: [&str; 8] = ["Server", "Status", "Role", "Lag", "Disk free", "Uptime", "Clients", "Messages"];
 
 /// A survey with its health verdict.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,11 +65,21 @@ impl ClusterReport {
     /// Formats the human-readable table. `now_ms` is the current Unix time in milliseconds.
     #[must_use]
     pub fn table(&self, now_ms: u64) -> String {
-        let rows = &self.survey.rows;
         let mut cells = vec![COLUMNS.map(str::to_string)];
-        cells.extend(rows.iter().map(|row| table_row(row, self.survey.state_of(row))));
-        let (lines, width) = columns(&cells);
+        cells.extend(self.survey.rows.iter().map(|row| table_row(row, self.survey.state_of(row))));
+        self.table_of(&cells, now_ms)
+    }
 
+    /// Like [`ClusterReport::table`], with the columns of `watch`. Scripts parse those of `status`, so they stay.
+    pub(super) fn watch_table(&self, free: &FreeSpace, now_ms: u64) -> String {
+        let mut cells = vec![WATCH_COLUMNS.map(str::to_string)];
+        cells.extend(self.survey.rows.iter().map(|row| watch_row(&self.survey, row, free)));
+        self.table_of(&cells, now_ms)
+    }
+
+    fn table_of<const N: usize>(&self, cells: &[[String; N]], now_ms: u64) -> String {
+        let rows = &self.survey.rows;
+        let (lines, width) = columns(cells);
         let cluster = self.survey.cluster.as_deref().map_or(String::new(), |name| format!(": {}", sanitize(name)));
         let mut text = format!("SyncNet cluster status{cluster}\n{}\n\n", time::format_utc(now_ms));
         for (n, line) in lines.iter().enumerate() {
@@ -169,9 +180,26 @@ impl ClusterReport {
     /// Formats one JSON object without a trailing newline.
     #[must_use]
     pub fn json(&self) -> String {
+        // Serializing strings and numbers cannot fail.
+        serde_json::to_string(&self.json_report()).unwrap_or_default()
+    }
+
+    /// Like [`ClusterReport::json`], with the fields of `watch`.
+    pub(super) fn watch_json(&self, free: &FreeSpace, events: &[ClusterEvent], now_ms: u64) -> String {
+        let (mut report, rows) = (self.json_report(), &self.survey.rows);
+        for (json, row) in report.servers.iter_mut().zip(rows) {
+            let lag = row.answer.as_ref().map(|status| lag(rows, status));
+            json.watched = Some(JsonWatchedRow { lag, disk_free_bytes: row.id().and_then(|id| free.get(&id).copied()) });
+        }
+        let events = events.iter().map(|it| JsonEvent { time: time::rfc3339(it.at_ms), server: it.server, text: &it.text });
+        let refresh = JsonRefresh { time: time::rfc3339(now_ms), report, events: events.collect() };
+        serde_json::to_string(&refresh).unwrap_or_default()
+    }
+
+    fn json_report(&self) -> JsonReport<'_> {
         let Assessment { problems, quorum, tolerated_failures, .. } = self.survey.assessment();
         let reported = problems::reported(&self.survey.rows).into_iter();
-        let report = JsonReport {
+        JsonReport {
             cluster: self.survey.cluster.as_deref(),
             health: self.verdict.health.name(),
             servers: self.survey.rows.iter().map(|row| JsonRow::new(&self.survey, row)).collect(),
@@ -182,15 +210,18 @@ impl ClusterReport {
             homes: homes::latest(&self.survey.rows).map(HomesJson::of),
             quorum: (quorum.voters() > 0).then(|| QuorumJson::new(&quorum, tolerated_failures)),
             problems,
-        };
-        // Serializing strings and numbers cannot fail.
-        serde_json::to_string(&report).unwrap_or_default()
+        }
     }
 
     /// Returns one line per change since `previous`, giving its kind and the new value. Without `previous`, returns the
     /// full state.
     #[must_use]
     pub fn changes(&self, previous: Option<&ClusterReport>) -> Vec<String> {
+        self.changes_after(previous, &mut previous.and_then(ClusterReport::upgrade))
+    }
+
+    /// Like [`ClusterReport::changes`]. `announced` is the upgrade that was last reported, and outlasts an outage.
+    pub(super) fn changes_after(&self, previous: Option<&ClusterReport>, announced: &mut Option<String>) -> Vec<String> {
         let mut lines = Vec::new();
         for row in &self.survey.rows {
             let old = previous.and_then(|report| report.survey.rows.iter().find(|old| old.name == row.name));
@@ -221,8 +252,9 @@ impl ClusterReport {
             lines.push(sanitize(&format!("health {}", self.verdict)));
         }
         let upgrade = self.upgrade();
-        if previous.and_then(ClusterReport::upgrade) != upgrade {
+        if *announced != upgrade && (upgrade.is_some() || levels::is_level_known(&self.survey.rows)) {
             lines.push(format!("upgrade {}", upgrade.as_deref().unwrap_or("finished")));
+            *announced = upgrade;
         }
         lines
     }
@@ -295,6 +327,39 @@ fn table_row(row: &ServerRow, state: &str) -> [String; 7] {
     }
 }
 
+fn watch_row(survey: &Survey, row: &ServerRow, free: &FreeSpace) -> [String; 8] {
+    let [name, state, _, uptime, clients, messages, _] = table_row(row, survey.state_of(row));
+    let status = row.answer.as_ref();
+    let [role, lag, free] = [
+        status.map(|status| status.role_name().to_string()),
+        status.map(|status| lag(&survey.rows, status).to_string()),
+        status.and_then(|status| free.get(&status.id)).map(|bytes| format_bytes(*bytes)),
+    ]
+    .map(|cell| cell.unwrap_or_else(|| "-".to_string()));
+    [name, state, role, lag, free, uptime, clients, messages]
+}
+
+#[derive(Serialize)]
+struct JsonRefresh<'a> {
+    time: String,
+    #[serde(flatten)]
+    report: JsonReport<'a>,
+    events: Vec<JsonEvent<'a>>,
+}
+
+#[derive(Serialize)]
+struct JsonEvent<'a> {
+    time: String,
+    server: ServerId,
+    text: &'a str,
+}
+
+#[derive(Serialize)]
+struct JsonWatchedRow {
+    lag: Option<u64>,
+    disk_free_bytes: Option<u64>,
+}
+
 #[derive(Serialize)]
 struct JsonReport<'a> {
     cluster: Option<&'a str>,
@@ -345,6 +410,8 @@ struct JsonRow<'a> {
     certificate: Option<JsonCertificate<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     files: Option<JsonCopies<'a>>,
+    #[serde(flatten)]
+    watched: Option<JsonWatchedRow>,
 }
 
 #[derive(Serialize)]
@@ -385,6 +452,7 @@ impl<'a> JsonRow<'a> {
                 uncovered_hosts: &certificate.uncovered,
             }),
             files: response.and_then(|row| row.health.files.as_ref()).map(JsonCopies::new),
+            watched: None,
         }
     }
 }
@@ -456,6 +524,24 @@ DEGRADED - server1 is offline
         assert!(healthy.ends_with(
             "\nSummary: 3/3 servers online, 1 leader(s)\nHEALTHY - All servers online with single leader\n"
         ));
+    }
+
+    #[test]
+    fn watch_shows_role_lag_and_free_space() {
+        let mut report = report([false, true, true], 2, 2);
+        report.survey.rows[1].answer.as_mut().unwrap().applied = 12;
+        let free = FreeSpace::from([(ServerId::new("server3").unwrap(), 3 << 29)]);
+        let expected = "\
+Server   Status   Role      Lag  Disk free  Uptime  Clients  Messages
+---------------------------------------------------------------------
+server1  offline  -         -    -          -       -        -
+server2  online   follower  5    -          41s     1        15
+server3  online   leader    0    1.5 GiB    41s     2        15
+";
+        assert!(report.watch_table(&free, 0).contains(expected), "{}", report.watch_table(&free, 0));
+        let json: serde_json::Value = serde_json::from_str(&report.watch_json(&free, &[], 0)).unwrap();
+        let fields = [0, 1, 2].map(|n| ["lag", "disk_free_bytes"].map(|key| json["servers"][n][key].as_u64()));
+        assert_eq!(fields, [[None, None], [Some(5), None], [Some(0), Some(3 << 29)]]);
     }
 
     #[test]
@@ -555,5 +641,15 @@ DEGRADED - server1 is offline
         assert!(half.table(0).ends_with("still to upgrade: server2, server3\n"));
         assert_eq!(done.changes(Some(&half)), ["upgrade finished"]);
         assert_eq!(half.changes(Some(&done)), [format!("upgrade {}", half.upgrade().unwrap_or_default())]);
+
+        // A restart neither begins an upgrade nor ends one.
+        let mut replaying = with([(3, 4); 3], [true, false, false]);
+        replaying.survey.rows[0].answer.as_mut().unwrap().serves = false;
+        let mut announced = half.upgrade();
+        for report in [&with([(3, 4); 3], [false; 3]), &replaying] {
+            assert_eq!(report.upgrade(), None);
+            assert!(report.changes_after(Some(report), &mut announced).is_empty());
+        }
+        assert_eq!(done.changes_after(Some(&done), &mut announced), ["upgrade finished"]);
     }
 }

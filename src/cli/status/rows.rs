@@ -1,8 +1,13 @@
 //! What a survey has learned about each server.
 
+use std::collections::BTreeMap;
+
 use super::exchange::{Endpoint, QueryError};
 use crate::model::{ServerAddress, StatusRow};
 use crate::types::ServerId;
+
+/// The free bytes on the data disk of each server that has reported them.
+pub(super) type FreeSpace = BTreeMap<ServerId, u64>;
 
 /// The known state of one server.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,6 +60,11 @@ impl ServerRow {
 
 pub(super) fn online(rows: &[ServerRow]) -> impl Iterator<Item = &StatusRow> {
     rows.iter().filter_map(|row| row.answer.as_ref())
+}
+
+/// Returns the number of committed log entries that a server has yet to apply.
+pub(super) fn lag(rows: &[ServerRow], row: &StatusRow) -> u64 {
+    online(rows).map(|other| other.commit).max().unwrap_or(0).saturating_sub(row.applied)
 }
 
 pub(super) fn is_offline(rows: &[ServerRow], id: &str) -> bool {

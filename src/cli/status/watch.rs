@@ -1,14 +1,80 @@
-//! Prepares the output of `syncnetctl watch`.
+//! Queries the cluster and prepares the output for `syncnetctl watch`.
 
 use std::collections::BTreeMap;
 
-use crate::cli::commands::render::wrap_line;
+use super::query::{StatusClient, cluster_events, free_space, survey};
+use super::report::{ClusterReport, format_events};
+use crate::cli::commands::render::{sanitize, wrap_line};
+use crate::cli::commands::time::{now_ms, rfc3339};
 use crate::limits;
 use crate::model::ClusterEvent;
-use crate::types::ServerId;
+use crate::types::{ServerId, Span};
+
+/// What a refresh prints.
+#[derive(Clone, Copy)]
+pub(crate) enum WatchFormat {
+    /// The table, redrawn on a terminal of this width.
+    Table { columns: usize },
+    /// One line per change.
+    Changes,
+    /// One JSON object.
+    Json,
+}
+
+/// Queries a cluster periodically, and remembers what it has reported.
+pub(crate) struct Watch {
+    servers: Vec<String>,
+    client: StatusClient,
+    timeout: Span,
+    previous: Option<ClusterReport>,
+    upgrade: Option<String>,
+    filter: EventFilter,
+}
+
+impl Watch {
+    pub fn new(servers: Vec<String>, client: StatusClient, timeout: Span) -> Watch {
+        Watch { servers, client, timeout, previous: None, upgrade: None, filter: EventFilter::new(now_ms()) }
+    }
+
+    /// Queries the servers, and returns the text to print.
+    pub fn refresh(&mut self, format: WatchFormat) -> String {
+        let mut addresses = self.servers.clone();
+        // Also query discovered servers, in case the configured ones go down.
+        addresses.extend(self.previous.iter().flat_map(ClusterReport::addresses));
+        let report = ClusterReport::next(survey(&addresses, self.timeout, &self.client), self.previous.as_ref());
+        let now_ms = now_ms();
+        let text = match format {
+            WatchFormat::Table { columns } => {
+                // Move the cursor home and clear below it, which redraws without flicker.
+                let clear = if self.previous.is_none() { "\x1b[2J\x1b[H" } else { "\x1b[H\x1b[J" };
+                let table = report.watch_table(&free_space(&report.survey, self.timeout, &self.client), now_ms);
+                let events = cluster_events(&report.survey, 0, self.timeout, &self.client);
+                clear.to_string() + &wrap(&(table + &format_events(&events)), columns)
+            }
+            WatchFormat::Changes => {
+                let events = self.new_events(&report).into_iter();
+                let events = events.map(|it| format!("{} event {} {}\n", rfc3339(it.at_ms), it.server, sanitize(&it.text)));
+                let lines = report.changes_after(self.previous.as_ref(), &mut self.upgrade).into_iter();
+                events.chain(lines.map(|line| format!("{} {line}\n", rfc3339(now_ms)))).collect()
+            }
+            WatchFormat::Json => {
+                let free = free_space(&report.survey, self.timeout, &self.client);
+                report.watch_json(&free, &self.new_events(&report), now_ms) + "\n"
+            }
+        };
+        self.previous = Some(report);
+        text
+    }
+
+    fn new_events(&mut self, report: &ClusterReport) -> Vec<ClusterEvent> {
+        let mut events = cluster_events(&report.survey, self.filter.since_ms(), self.timeout, &self.client);
+        events.retain(|event| self.filter.admit(event));
+        events
+    }
+}
 
 /// Passes each event once. Every server records an event at its own time, and the server that is asked can change.
-pub(crate) struct EventFilter {
+struct EventFilter {
     since_ms: u64,
     /// The last event about each server.
     latest: BTreeMap<ServerId, ClusterEvent>,
@@ -36,7 +102,7 @@ impl EventFilter {
 }
 
 /// Breaks lines that are wider than `columns` at spaces, and indents their continuations.
-pub(crate) fn wrap(text: &str, columns: usize) -> String {
+fn wrap(text: &str, columns: usize) -> String {
     text.lines().map(|line| wrap_line(line, columns, "    ") + "\n").collect()
 }
 
