@@ -306,6 +306,7 @@ fn slash_commands_work() {
     ann.enter("/help");
     ann.expect_text("//TEXT ");
     ann.expect_text("/whereami   ");
+    ann.expect_text("Alerts (example: /take disk)");
     ann.enter("/jion ops");
     ann.expect_text("unknown command /jion; /help lists the commands");
     ann.enter("//etc is full");

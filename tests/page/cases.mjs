@@ -7,7 +7,14 @@ import { find_links } from "../../src/web/base/links.js";
 import { parse_time } from "../../src/web/base/parse_time.js";
 import { day_of, exactly, moment, short_moment } from "../../src/web/base/time.js";
 import * as settings from "../../src/web/commands/alert_settings.js";
-import { ALIASES, COMMANDS, parse_direct_message, parse_input, unit_warning } from "../../src/web/commands/parse.js";
+import {
+  ALIASES,
+  COMMANDS,
+  GROUPS,
+  parse_direct_message,
+  parse_input,
+  unit_warning,
+} from "../../src/web/commands/parse.js";
 import { EmojiNames } from "../../src/web/messages/emoji_names.js";
 import { find_terms } from "../../src/web/search/highlight.js";
 import { parse_query } from "../../src/web/search/query.js";
@@ -106,9 +113,10 @@ assert.deepEqual(find_terms("Größe  der Straße", ["strasse", "grösse der", "
   [11, 17],
 ]);
 
-const { commands, aliases, unit_warnings, direct_messages, alert_settings } = load("commands");
+const { commands, groups, aliases, unit_warnings, direct_messages, alert_settings } = load("commands");
 assert.deepEqual(Object.keys(COMMANDS).sort(), commands.sort());
 assert.deepEqual(ALIASES, aliases);
+assert.deepEqual(GROUPS, groups);
 for (const [line, is_warned] of Object.entries(unit_warnings)) {
   const input = parse_input(line);
   assert.equal("command" in input && unit_warning(input.command, input.rest) !== undefined, is_warned, line);

@@ -66,6 +66,22 @@ export const COMMANDS = /** @type {const} */ ({
 
 /** @typedef {keyof typeof COMMANDS} CommandName */
 
+/**
+ * The first command of each group in `COMMANDS`, the group's title, and an example.
+ * @type {[CommandName, string, string][]}
+ */
+export const GROUPS = [
+  ["create", "Rooms", "/join ops"],
+  ["history", "History", "/search disk in:ops after:2h"],
+  ["msg", "Messages", "/reply-to deploy it is done"],
+  ["upload", "Files", "/download"],
+  ["alerts", "Alerts", "/take disk"],
+  ["inbox", "Notifications", "/escalate 5m ann, 15m bob"],
+  ["monitors", "Job monitors", "/monitor backup 24h 1h"],
+  ["topic", "Room settings", "/set bob moderator"],
+  ["name", "Other", "/help remind"],
+];
+
 /** @type {Record<string, CommandName>} */
 export const ALIASES = { tell: "msg", dm: "msg", nick: "name", exit: "quit" };
 

@@ -25,7 +25,17 @@ import {
   parse_monitor,
   parse_on_call,
 } from "./alert_settings.js";
-import { COMMANDS, CommandError, command_named, parse_direct_message, split_word, unit_warning, usage, user_name } from "./parse.js";
+import {
+  COMMANDS,
+  CommandError,
+  GROUPS,
+  command_named,
+  parse_direct_message,
+  split_word,
+  unit_warning,
+  usage,
+  user_name,
+} from "./parse.js";
 import { describe_alert, find_alert, find_message, find_messages, find_others, last_own_message } from "./targets.js";
 
 const [MINUTE, DAY] = [60_000, 86_400_000];
@@ -343,6 +353,13 @@ function show_commands() {
     ...names.map((name) => [usage(name), COMMANDS[name][1]]),
     ["//TEXT", "Send a message that starts with a slash"],
   ];
-  const rows = lines.flatMap(([syntax, effect]) => [make("dt", {}, make("code", {}, syntax)), make("dd", {}, effect)]);
-  dialog("Commands", make("dl", { class: "commands" }, ...rows));
+  const sections = GROUPS.map(([first, title, example], n) => {
+    const end = n + 1 < GROUPS.length ? names.indexOf(GROUPS[n + 1][0]) : lines.length;
+    const rows = lines
+      .slice(names.indexOf(first), end)
+      .flatMap(([syntax, effect]) => [make("dt", {}, make("code", {}, syntax)), make("dd", {}, effect)]);
+    const heading = [make("h3", {}, title), make("p", {}, "Example: ", make("code", {}, example))];
+    return make("section", { class: "command-group" }, ...heading, make("dl", { class: "commands" }, ...rows));
+  });
+  dialog("Commands", make("div", {}, ...sections));
 }

@@ -220,7 +220,7 @@ impl ChatInput {
 /// Default number of messages for `/history`.
 pub(super) const HISTORY_DEFAULT: u32 = 20;
 
-/// The output of `/help`.
+/// One line per command, in the order of `/help`.
 pub const HELP: &str = "\
 /create ROOM          Create a room and join it
 /join ROOM            Join a room, or switch to one you have joined
@@ -243,6 +243,8 @@ pub const HELP: &str = "\
 /pin [WORDS]          Pin the last message, or the one matching WORDS
 /unpin [WORDS]        Unpin a message
 /pins                 List the room's pinned messages
+/react EMOJI [WORDS]  Add or remove a reaction
+/remind TIME [WORDS]  Repeat a message every TIME until it is taken
 /upload PATH [TEXT]   Post a file; quote a PATH that has spaces
 /download [N] [DIR]   Save file number N, or the last one shown
 /cancel               Cancel your uploads and downloads
@@ -264,8 +266,6 @@ pub const HELP: &str = "\
 /destination ACTION   add ENDPOINT [RECIPIENT] [priority N]; test N; remove N
 /monitors             List the job monitors of all rooms
 /monitor NAME ACTION  Expect a job every TIME [GRACE]; or pause, resume, remove
-/react EMOJI [WORDS]  Add or remove a reaction
-/remind TIME [WORDS]  Repeat a message every TIME until it is taken
 /topic [TEXT]         Show or set the room's topic
 /invite NAME          Add a user to the room
 /set NAME ROLE        Set a role: owner, moderator, member, muted or banned

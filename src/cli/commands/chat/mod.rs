@@ -2,6 +2,7 @@
 
 mod alert_input;
 mod completion;
+mod help;
 pub mod input;
 mod keyboard;
 pub mod model;

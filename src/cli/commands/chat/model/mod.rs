@@ -294,7 +294,7 @@ impl ChatModel {
             }
             ChatInput::Ping => self.query(PendingRequest::Ping, Query::Ping),
             ChatInput::Status => self.query(PendingRequest::Status, Query::Status),
-            ChatInput::Help => self.print_lines(input::HELP),
+            ChatInput::Help => self.print_lines(&super::help::grouped()),
             ChatInput::HelpOn(line) => self.print_lines(line),
             ChatInput::Quit => self.quit(),
             ChatInput::Wrong(text) => {
