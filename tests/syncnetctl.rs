@@ -92,7 +92,7 @@ fn usage_errors_raise_no_alarm_and_point_to_the_help() {
 fn send_with_an_id_needs_a_persistent_key() {
     let mut send = Command::new(env!("CARGO_BIN_EXE_syncnet"));
     send.args(["send", "--id", "x", "--timeout", "0.1", "-u", "ann", "-s", &unused_address(), "ops", "hi"]);
-    expect(&send.env_clear().output().unwrap(), 2, "", "SYNCNET_KEY_FILE");
+    expect(&send.env_clear().env("HOME", "/dev/null").output().unwrap(), 2, "", "SYNCNET_KEY_FILE");
 }
 
 #[test]

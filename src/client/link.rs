@@ -36,6 +36,7 @@ pub struct Client {
     waker: Arc<Waker>,
     start: Instant,
     last_ticket: AtomicU64,
+    expirations: Sender<Ticket>,
 }
 
 /// The client thread has exited and accepts no more calls.
@@ -62,6 +63,7 @@ impl Client {
         let (operations, operations_in) = bounded(limits::CLIENT_CALLS_MAX);
         let (calls, calls_in) = bounded(limits::CLIENT_CALLS_MAX);
         let (events, events_in) = bounded(limits::CLIENT_EVENTS_MAX);
+        let (expirations, expirations_in) = bounded(1);
         let start = Instant::now();
         let seed = getrandom::u64().unwrap_or_else(|_| u64::from(std::process::id()));
         let thread = ClientThread {
@@ -71,12 +73,13 @@ impl Client {
             start,
             operations: operations_in,
             calls: calls_in,
+            expirations: expirations_in,
             events,
             pending: VecDeque::new(),
             backpressured: false,
         };
         std::thread::Builder::new().name("syncnet-client".to_string()).spawn(move || thread.run())?;
-        let client = Client { operations, calls, waker, start, last_ticket: AtomicU64::new(0) };
+        let client = Client { operations, calls, waker, start, last_ticket: AtomicU64::new(0), expirations };
         Ok((client, events_in))
     }
 
@@ -123,6 +126,12 @@ impl Client {
             Err(TrySendError::Full(_)) => Ok(false),
             Err(TrySendError::Disconnected(_)) => Err(ClientStopped),
         }
+    }
+
+    /// Makes the oldest operation time out now, unless it has finished. This is for deadlines that move.
+    pub(crate) fn expire(&self, ticket: Ticket) {
+        let _ = self.expirations.send(ticket);
+        self.wake();
     }
 
     /// Returns whether the outbox has room for another operation.
@@ -247,6 +256,7 @@ struct ClientThread {
     start: Instant,
     operations: Receiver<Call>,
     calls: Receiver<Call>,
+    expirations: Receiver<Ticket>,
     events: Sender<Event>,
     /// Events that did not fit into the channel.
     pending: VecDeque<Event>,
@@ -269,8 +279,13 @@ impl ClientThread {
                 .any(|event| event.token() == CONNECTION && (event.is_readable() || event.is_read_closed()));
             self.socket.set_ready(readable, writable);
             self.poll_connection();
+            // Its submission precedes it.
+            let expired = self.expirations.try_recv();
             if self.take_calls().is_err() {
                 return;
+            }
+            if let Ok(ticket) = expired {
+                self.core.set_deadline(ticket, self.now());
             }
             if self.core.deadline().is_some_and(|deadline| deadline <= self.now()) {
                 self.step(Input::Timer);

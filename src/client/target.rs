@@ -339,6 +339,13 @@ impl Target {
         Ok(self.existing_key()?.map_or_else(|| key::load(self.settings.key_file.as_deref()), |key| (key, None)))
     }
 
+    /// Like [`Target::key`], but prefers the key of a service to a temporary one, unless the user chose the key file.
+    pub(crate) fn lasting_key(&self) -> Result<(Key, Option<String>), SettingsError> {
+        let (key, warning) = self.key()?;
+        let of_service = (warning.is_some() && !self.configured.key_file).then(key::of_service).flatten();
+        Ok(of_service.map_or((key, warning), |key| (key, None)))
+    }
+
     /// Returns the options for a client of this cluster that authenticates with `key`.
     #[must_use]
     pub fn options(&self, key: Key, program: &str) -> Options {

@@ -61,8 +61,18 @@ pub const CLIENT_RESEND_AFTER: Span = Span::from_ms(2_500);
 pub const CLIENT_CLOSE_TIMEOUT: Span = Span::from_ms(2_000);
 /// Maximum lines that are read from standard input but not yet sent.
 pub const CLIENT_LINES_AHEAD_MAX: usize = 256;
-/// The input that `send --multiline` reads. It exceeds the largest message, because colors and carriage returns are removed.
+/// How much `send` keeps of the start, and of the end, of a text. It exceeds the largest message, because colors and carriage returns are removed.
 pub(crate) const CLIENT_MULTILINE_BYTES_MAX: usize = 4 * super::MESSAGE_BYTES_CEILING;
+/// How much input `send` reads beyond what it can post, so that the producer can finish. This takes a second if the input is
+/// endless.
+pub(crate) const CLIENT_DISCARDED_BYTES_MAX: u64 = 1 << 30;
+/// The memory for lines that `send` has read and not yet submitted: about 90,000 lines of a typical log.
+pub(crate) const CLIENT_BUFFER_BYTES_MAX: usize = 16 << 20;
+/// The memory that such a line needs besides its text.
+pub(crate) const CLIENT_BUFFERED_LINE_OVERHEAD: usize = 80;
+/// How long `send --run` tries to report its job after a request to exit. This outlasts a failover, and ends before Docker
+/// kills the process.
+pub(crate) const CLIENT_JOB_SIGNAL_TIMEOUT: Span = Span::from_ms(5_000);
 /// The messages per request when the terminal reads much history. A server returns no more than this.
 pub(crate) const CLIENT_HISTORY_PAGE: u32 = 500;
 /// The pages that one `/history` reads and holds, about 5 MiB. `/history more` continues after them.

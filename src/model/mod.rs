@@ -93,6 +93,7 @@ pub use inbox::{Escalation, InboxItem, InboxPage, InboxReason, NotificationLevel
 pub(crate) use inbox::{INBOX_TOPIC_PREFIX, format_delay};
 pub use member_list::{MemberList, MemberState, MembershipStatus};
 pub use membership::{ChangeError, ChangeRecord, Member, MemberAddress, MemberChange, MemberRole, Membership};
+pub(crate) use monitor::end_of_output;
 pub(crate) use monitor::{MonitorChange, MonitorInfo, MonitorState, Ping, PingSignal};
 pub use name::Name;
 pub use notice::Notice;

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::Name;
 use crate::limits;
 use crate::types::RoomId;
+use crate::util::charset;
 use crate::util::plain_text::repair;
 
 /// A job's report to its monitor. The order of the fields is part of the log format.
@@ -57,18 +58,23 @@ impl PingSignal {
 
     /// Adds the end of a job's output to a failure. Other signals keep no output.
     pub(crate) fn set_output(&mut self, bytes: &[u8]) {
-        let PingSignal::Failure { output, .. } = self else { return };
-        // Twice the limit leaves enough after color sequences and a partial character are gone.
-        let read = &bytes[bytes.len().saturating_sub(2 * limits::MONITOR_OUTPUT_BYTES_MAX)..];
-        let text = String::from_utf8_lossy(read);
-        let text = repair(&text);
-        *output = if text.len() <= limits::MONITOR_OUTPUT_BYTES_MAX && read.len() == bytes.len() {
-            text.to_string()
-        } else {
-            let start = text.len().saturating_sub(limits::MONITOR_OUTPUT_BYTES_MAX - '…'.len_utf8());
-            format!("…{}", &text[text.ceil_char_boundary(start)..])
-        };
+        if let PingSignal::Failure { output, .. } = self {
+            *output = end_of_output(bytes);
+        }
     }
+}
+
+/// Returns as much of the end of a job's output as its alert shows, as valid text.
+pub(crate) fn end_of_output(bytes: &[u8]) -> String {
+    // Twice the limit leaves enough after color sequences and a partial character are gone.
+    let read = &bytes[bytes.len().saturating_sub(2 * limits::MONITOR_OUTPUT_BYTES_MAX)..];
+    let text = charset::decode(read);
+    let text = repair(&text);
+    if text.len() <= limits::MONITOR_OUTPUT_BYTES_MAX && read.len() == bytes.len() {
+        return text.to_string();
+    }
+    let start = text.len().saturating_sub(limits::MONITOR_OUTPUT_BYTES_MAX - '…'.len_utf8());
+    format!("…{}", &text[text.ceil_char_boundary(start)..])
 }
 
 /// A user's change to a monitor. The order of variants is part of the log format.

@@ -61,7 +61,6 @@ impl Span {
     }
 
     /// Parses the value of `--timeout` or `--interval`: a number of seconds or a duration, of at most ten years.
-    #[cfg_attr(not(test), expect(dead_code, reason = "for `Table::seconds`"))]
     pub(crate) fn parse_timeout(text: &str) -> Option<Span> {
         // Round up so that a tiny duration does not become 0, which has a special meaning.
         let ms = match text.parse::<f64>() {

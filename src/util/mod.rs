@@ -2,6 +2,8 @@
 
 pub(crate) mod address;
 pub mod build;
+pub(crate) mod charset;
+pub(crate) mod ends;
 pub(crate) mod file_name;
 pub(crate) mod json_line;
 pub mod machine;

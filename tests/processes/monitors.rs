@@ -18,18 +18,18 @@ pub fn request(cluster: &Cluster, line: &str, body: &str) -> (u16, String) {
     (response[9..12].parse().unwrap(), response.split_once("\r\n\r\n").unwrap().1.to_string())
 }
 
-fn list(cluster: &Cluster, name: &str, query: &str) -> Vec<Value> {
+pub fn list(cluster: &Cluster, name: &str, query: &str) -> Vec<Value> {
     let response: Value = serde_json::from_str(&cluster.get("server1", &format!("/api/v1/{name}{query}"))).unwrap();
     response[name].as_array().unwrap().clone()
 }
 
-fn await_alert(cluster: &Cluster) -> Value {
+pub fn await_alert(cluster: &Cluster) -> Value {
     wait_until("an alert opens", || !list(cluster, "alerts", "").is_empty());
     let [alert] = &list(cluster, "alerts", "")[..] else { panic!("expected one alert") };
     alert.clone()
 }
 
-fn await_no_alert(cluster: &Cluster) {
+pub fn await_no_alert(cluster: &Cluster) {
     wait_until("the alert is resolved", || list(cluster, "alerts", "").is_empty());
 }
 

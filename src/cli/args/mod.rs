@@ -2,9 +2,12 @@
 //! disagree. The typed arguments of each program are in its own submodule.
 
 pub mod accounts;
+pub(crate) mod alerts;
 pub mod backup;
 pub mod bench;
 mod completions;
+mod help;
+mod job;
 pub mod member;
 pub(crate) mod message;
 mod ping;
@@ -80,7 +83,7 @@ const CLIENT_OPTIONS: &[Opt] = &[
 
 /// Options that count only before the text can begin. A message that a script passes on must never upload a file, or
 /// lose words to an option that its release did not have.
-const LEADING_OPTIONS: [&str; 13] = [
+const LEADING_OPTIONS: &[&str] = &[
     "file",
     "filename",
     "reply-to",
@@ -94,6 +97,8 @@ const LEADING_OPTIONS: [&str; 13] = [
     "grace",
     "exit-code",
     "start",
+    "run",
+    "tee",
 ];
 
 /// The options with which other programs select a server.
@@ -132,6 +137,9 @@ pub static PROGRAMS: [&[&Table]; 3] = [
         &syncnetctl::CHECK,
         &syncnetctl::READY,
         &syncnetctl::WATCH,
+        &alerts::ALERT,
+        &alerts::MONITOR,
+        &alerts::ON_CALL,
         &syncnetctl::LEAD,
         &syncnetctl::RESET_TIME,
         &member::MEMBER,
@@ -227,6 +235,8 @@ struct Matches {
     positional: Vec<OsString>,
     /// The positional arguments that start with a dash, except those after `--`.
     dashed_text: Vec<OsString>,
+    /// How many positional arguments precede `--`, if it is given.
+    separator: Option<usize>,
 }
 
 impl Matches {
@@ -255,32 +265,18 @@ impl Table {
     /// Renders the `--help` text.
     #[must_use]
     pub fn help(&self) -> String {
-        let mut text = format!("{}: {}\n", self.name, self.summary);
-        for (n, usage) in self.usage.iter().enumerate() {
-            let lead = if n == 0 { "\nUsage: " } else { "       " };
-            text += &format!("{lead}{} {usage}\n", self.name);
+        help::render(self)
+    }
+
+    /// Turns `help COMMAND` into `COMMAND --help`. Without a command, `syncnet help` names a room.
+    fn without_help_command(&self, mut args: Vec<OsString>) -> Vec<OsString> {
+        let is_command = |word: &OsString| self.subcommands.iter().any(|(name, _)| word == name);
+        if args.first().is_some_and(|word| word == "help") && args.get(1).map_or(self.name == "syncnetctl", is_command)
+        {
+            args.remove(0);
+            args.push("--help".into());
         }
-        let left = |opt: &Opt| {
-            let short = opt.short.map_or("    ".to_string(), |c| format!("-{c}, "));
-            let value = opt.value.map_or(String::new(), |value| format!(" {value}"));
-            format!("{short}--{}{value}", opt.long)
-        };
-        if !self.subcommands.is_empty() {
-            text += "\nCommands:\n";
-            let width = self.subcommands.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
-            for (name, what) in self.subcommands {
-                text += &format!("  {name:width$}  {what}\n");
-            }
-        }
-        text += "\nOptions:\n";
-        let width = self.all_options().map(|opt| left(opt).len()).max().unwrap_or(0);
-        for opt in self.all_options() {
-            text += &format!("  {:width$}  {}\n", left(opt), opt.help);
-        }
-        if !self.notes.is_empty() {
-            text += &format!("\n{}\n", self.notes);
-        }
-        text
+        args
     }
 
     fn usage_error(&self, message: impl fmt::Display) -> UsageError {
@@ -310,7 +306,7 @@ impl Table {
 
     /// Returns true if the command's trailing arguments are free text.
     fn takes_text(&self) -> bool {
-        self.usage.iter().all(|usage| usage.ends_with("[TEXT...]"))
+        self.usage.iter().any(|usage| usage.ends_with("[TEXT...]"))
     }
 
     /// Returns true if `arg` starts with a dash but should be treated as message text. Once the text has begun, only
@@ -345,15 +341,17 @@ impl Table {
     ) -> Result<(&'static Table, Parsed<Matches>), UsageError> {
         let mut table = self;
         let mut matches = Matches::default();
-        let (mut parser, mut options_ended) = (Parser::from_args(args), false);
+        let mut parser = Parser::from_args(self.without_help_command(args.into_iter().collect()));
         loop {
-            options_ended |= parser.try_raw_args().is_some_and(|args| args.peek() == Some(OsStr::new("--")));
+            if parser.try_raw_args().is_some_and(|args| args.peek() == Some(OsStr::new("--"))) {
+                matches.separator.get_or_insert(matches.positional.len());
+            }
             if table.takes_text()
                 && !matches.positional.is_empty()
                 && let Some(mut args) = parser.try_raw_args()
                 && let Some(text) = args.next_if(|arg| table.is_text(arg))
             {
-                matches.dashed_text.extend((!options_ended).then(|| text.clone()));
+                matches.dashed_text.extend(matches.separator.is_none().then(|| text.clone()));
                 matches.positional.push(text);
                 continue;
             }
@@ -427,18 +425,14 @@ impl Table {
         }
     }
 
-    /// Parses a duration in seconds, which may be fractional.
+    /// Parses a duration, or a number of seconds.
     fn seconds(&self, matches: &Matches, long: &str) -> Result<Option<Span>, UsageError> {
         let Some(value) = matches.last(long) else {
             return Ok(None);
         };
-        match value.to_str().and_then(|text| text.parse::<f64>().ok()) {
-            Some(seconds) if (0.0..=SECONDS_MAX).contains(&seconds) => {
-                // Round up so that a tiny duration does not become 0, which has a special meaning.
-                Ok(Some(Span::from_ms((seconds * 1000.0).ceil() as u64)))
-            }
-            _ => Err(self.usage_error(format!("--{long} {value:?} is not a number of seconds, such as 5 or 0.5"))),
-        }
+        let invalid =
+            || self.usage_error(format!("--{long} {value:?} is not a duration, such as 30s, or 0.5 for seconds"));
+        value.to_str().and_then(Span::parse_timeout).map(Some).ok_or_else(invalid)
     }
 
     /// Parses `--tls`.
@@ -463,9 +457,6 @@ impl Table {
         }
     }
 }
-
-/// The longest duration accepted (ten years). Larger values are most likely typos and could overflow time arithmetic.
-const SECONDS_MAX: f64 = 315_360_000.0;
 
 #[cfg(test)]
 mod tests {

@@ -42,34 +42,34 @@ pub static CHAT: Table = Table {
 /// `syncnet send`.
 pub static SEND: Table = Table {
     name: "syncnet send",
-    summary: "Send TEXT, or each line of stdin; exit with 0 only if every message is acknowledged",
+    summary: "Send TEXT or each line of stdin, or report a job; options precede ROOM and --to",
     usage: &[
         "[OPTIONS] ROOM [TEXT...]",
         "[OPTIONS] --to NAME [TEXT...]",
         "[OPTIONS] --file FILE ROOM [TEXT...]",
         "[OPTIONS] --monitor NAME ROOM [TEXT...]",
+        "[OPTIONS] --run [--monitor NAME] ROOM -- COMMAND...",
     ],
     options: &[
         &[
-            Opt::value("title", "TEXT", "Title of each message; must precede ROOM or --to, like the next four"),
-            Opt::value("priority", "LEVEL", "1 to 5, or min, low, default, high, urgent; 4 and 5 open an alert"),
+            Opt::value("title", "TEXT", "Title of each message").or('t'),
+            Opt::value("priority", "LEVEL", "1 to 5, or min, low, default, high, urgent; 4 and 5 open an alert")
+                .or('p'),
             Opt::value("tag", "TAG", "Add a tag (repeatable); resolved closes the alert with the same --replace KEY"),
             Opt::value("link", "URL", "Link to more information"),
-            Opt::flag("multiline", "Post all of stdin as one message"),
-            Opt::value("id", "KEY", "Idempotency key: a rerun with the same KEY never posts a line twice"),
             Opt::value("replace", "KEY", "Replace your last message with the same KEY, for alerts and status updates"),
-            Opt::value("reply-to", "SEQ", "Reply to message number SEQ; must precede ROOM or --to"),
+            Opt::value("reply-to", "SEQ", "Reply to message number SEQ"),
+            Opt::flag("multiline", "Post all of stdin as one message"),
+            Opt::flag("tee", "Copy all of stdin to stdout, even if it cannot be sent"),
+            Opt::value("file", "FILE", "Post one message with FILE attached, or stdin for -"),
+            Opt::value("filename", "NAME", "Name of the attached file [default: its own name, or stdin]"),
             Opt::flag("no-create", "Fail if the room does not exist instead of creating it"),
             Opt::value("to", "NAME", "Send a direct message to NAME, or to several users: ann,bob"),
-            Opt::value(
-                "file",
-                "FILE",
-                "Post one message with FILE attached, or stdin for -; must precede ROOM or --to",
-            ),
-            Opt::value("filename", "NAME", "Name of the attached file [default: its own name, or stdin]"),
-            Opt::value("monitor", "NAME", "Report that the job NAME has run; must precede ROOM, like the next four"),
+            Opt::value("id", "KEY", "Idempotency key: a rerun with the same KEY never posts a line twice"),
+            Opt::flag("run", "Run COMMAND, report its result, and exit with its exit code"),
+            Opt::value("monitor", "NAME", "Report to the job monitor NAME instead of posting a message"),
             Opt::value("every", "TIME", "Period of the job, such as 24h; creates the monitor"),
-            Opt::value("grace", "TIME", "How late a run may be [default: a tenth of the period, 1m to 1h]"),
+            Opt::value("grace", "TIME", "How late or long a run may be [default: a tenth of the period, 1m to 1h]"),
             Opt::value("exit-code", "N", "Exit code of the job; any but 0 opens an alert that shows TEXT"),
             Opt::flag("start", "Report that the job has started, so it must end within the grace time"),
         ],
@@ -261,7 +261,7 @@ pub(crate) fn parse_line(
         "search" if table == &CHAT => Some(&SEARCH),
         _ => accounts::account_table(table, word),
     })?;
-    let matches = match line {
+    let mut matches = match line {
         Parsed::Print(text) => return Ok(Parsed::Print(text)),
         Parsed::Run(matches) => matches,
     };
@@ -274,6 +274,9 @@ pub(crate) fn parse_line(
         tls: table.tls(&matches)?,
         config: matches.last("config").map(PathBuf::from),
     };
+    let reply_to = message_number(table, &matches, "reply-to")?;
+    let message =
+        if table == &SEND { MessageOptions::parse(table, &mut matches, reply_to)? } else { MessageOptions::default() };
     let command = if let Some(account) = accounts::parse_account(table, &matches)? {
         Command::Own(account)
     } else if table == &SEND {
@@ -289,11 +292,7 @@ pub(crate) fn parse_line(
         table.reject_extra(rest.map(OsString::from))?;
         Command::Chat { room }
     };
-    let (reply_to, listing) = (message_number(table, &matches, "reply-to")?, parse_listing(table, &matches, &command)?);
-    let message = match &command {
-        Command::Send { text, .. } => MessageOptions::parse(table, &matches, text.as_deref(), reply_to)?,
-        _ => MessageOptions::default(),
-    };
+    let listing = parse_listing(table, &matches, &command)?;
     Ok(Parsed::Run((Args { common, command, files: parse_files(table, &matches)?, reply_to, listing }, message)))
 }
 

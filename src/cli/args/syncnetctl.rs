@@ -4,6 +4,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use super::accounts::{self, AdminCommand};
+use super::alerts::{self, AlertCommand};
 use super::backup::{self, BackupCommand};
 use super::bench::{self, Bench, COMMON};
 use super::completions::{self, COMPLETIONS};
@@ -19,52 +20,34 @@ use crate::types::{LogIndex, ServerId, Span};
 pub static MAIN: Table = Table {
     name: "syncnetctl",
     summary: "Monitor and administer a SyncNet cluster",
-    usage: &[
-        "status [OPTIONS]",
-        "check [OPTIONS]",
-        "ready [OPTIONS]",
-        "watch [OPTIONS]",
-        "lead [OPTIONS] SERVER",
-        "member list|remove|replace|promote|set-address [OPTIONS]",
-        "room list|move|delete [OPTIONS] [ROOM [SERVER]]",
-        "demo",
-        "user|invite|token|ban|audit [OPTIONS]",
-        "config get|set [OPTIONS] [KEY [VALUE]]",
-        "reset-time [--force] [OPTIONS]",
-        "log verify|dump [OPTIONS] DIR",
-        "backup create|verify|prune [OPTIONS] DIR",
-        "restore --from BACKUP|DATA_DIR [OPTIONS]",
-        "init --out DIR [OPTIONS] HOST...",
-        "install [OPTIONS] DIR",
-        "secret FILE",
-        "cert [OPTIONS]",
-        "bench publish|fanout|failover|idle [OPTIONS]",
-        "completions bash|zsh|fish [PROGRAM]",
-    ],
+    usage: &["status [OPTIONS]", "COMMAND [OPTIONS] [ARGUMENT...]", "help [COMMAND]"],
     options: &[COMMON],
     subcommands: &[
         ("status", "Show cluster status"),
         ("check", "Run a health check for monitoring systems: one line with status, cause and metrics"),
         ("ready", "Check whether the server on this machine can serve clients"),
         ("watch", "Show cluster status and refresh it periodically"),
-        ("lead", "Transfer leadership to another server"),
-        ("member", "List and change the servers of the cluster"),
-        ("room", "List, move or delete rooms"),
-        ("demo", "Run a temporary local cluster"),
+        ("alert", "List, take, release or close open alerts"),
+        ("monitor", "List or change job monitors"),
+        ("oncall", "Show or change who is on call"),
         ("user", "Manage user accounts"),
         ("invite", "Manage invitations for new accounts"),
         ("token", "Manage an account's login keys and tokens"),
         ("ban", "Block connections from IP addresses or networks"),
         ("audit", "Show the audit log"),
+        ("room", "List, move or delete rooms"),
+        ("lead", "Transfer leadership to another server"),
+        ("member", "List and change the servers of the cluster"),
         ("config", "Show or change cluster-wide settings"),
         ("reset-time", "Set the cluster's time back from the future"),
-        ("log", "Inspect a server's data directory"),
         ("backup", "Create, verify or prune a backup"),
         ("restore", "Create a new cluster from a backup or a surviving data directory"),
+        ("log", "Inspect a server's data directory"),
         ("init", "Create the configuration, secret and certificates of a closed TLS cluster"),
         ("install", "Install a server's files on this machine and start it"),
         ("secret", "Create a cluster secret"),
         ("cert", "Create or renew TLS certificates"),
+        ("demo", "Run a temporary local cluster"),
         ("bench", "Benchmark the cluster"),
         ("completions", "Print a shell completion script"),
     ],
@@ -129,7 +112,14 @@ pub static WATCH: Table = Table {
     name: "syncnetctl watch",
     summary: "Show cluster status and refresh it periodically until Ctrl-C",
     usage: &["[OPTIONS]"],
-    options: &[&[Opt::value("interval", "SECS", "Refresh interval in seconds [default: 5]").or('i'), Opt::flag("json", "Print one JSON object per refresh"), CONFIG], COMMON],
+    options: &[
+        &[
+            Opt::value("interval", "SECS", "Refresh interval in seconds [default: 5]").or('i'),
+            Opt::flag("json", "Print one JSON object per refresh"),
+            CONFIG,
+        ],
+        COMMON,
+    ],
     subcommands: &[],
     notes: "On a terminal, the table is redrawn in place. Otherwise, each change is printed as a line.",
     misuse: 2,
@@ -320,6 +310,8 @@ pub enum Command {
         /// Whether the operator has confirmed the clocks.
         force: bool,
     },
+    /// List or change alerts, monitors or the users on call.
+    Alerts(AlertCommand),
 }
 
 /// Output format of the cluster status.
@@ -337,7 +329,7 @@ pub enum StatusFormat {
 
 const TIMEOUT_DEFAULT: Span = Span::from_ms(3_000);
 /// `user add` is the first command after an installation, when the servers may still be forming the cluster. A scheduled
-/// backup should outlast a restart.
+/// backup, or a script that changes alerts, should outlast a restart.
 const LONG_TIMEOUT_DEFAULT: Span = Span::from_ms(30_000);
 const INTERVAL_DEFAULT: Span = Span::from_ms(5_000);
 
@@ -384,7 +376,9 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
         "failover" if table == &bench::BENCH => Some(&bench::FAILOVER),
         "idle" if table == &bench::BENCH => Some(&bench::IDLE),
         "completions" if table == &MAIN => Some(&COMPLETIONS),
-        _ if table == &MAIN => setup::table(word).or_else(|| accounts::admin_table(table, word)),
+        _ if table == &MAIN => {
+            setup::table(word).or(alerts::table(word)).or_else(|| accounts::admin_table(table, word))
+        }
         _ => accounts::admin_table(table, word),
     })?;
     let mut matches = match line {
@@ -398,6 +392,7 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
     let setup = setup::parse(table, &mut matches)?;
     let backup = backup::parse(table, &mut matches)?;
     let member = member::parse(table, &mut matches)?;
+    let alerts = alerts::parse(table, &mut matches)?;
     let mut rest = std::mem::take(&mut matches.positional).into_iter();
     let positive = |long, default| match table.seconds(&matches, long)? {
         Some(Span(0)) => Err(table.usage_error(format!("--{long} must be greater than 0"))),
@@ -415,6 +410,8 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
         Command::Setup(setup)
     } else if let Some(backup) = backup {
         Command::Backup(backup)
+    } else if let Some(alerts) = alerts {
+        Command::Alerts(alerts)
     } else if let Some(member) = member {
         Command::Member(member)
     } else if table == &STATUS {
@@ -477,7 +474,7 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
         servers: table.servers(&matches)?,
         timeout: positive(
             "timeout",
-            if table == &accounts::USER_ADD || table == &backup::CREATE {
+            if table == &accounts::USER_ADD || table == &backup::CREATE || matches!(command, Command::Alerts(_)) {
                 LONG_TIMEOUT_DEFAULT
             } else {
                 TIMEOUT_DEFAULT

@@ -1,6 +1,8 @@
 //! The client commands and their shared parts: exit codes, signal handling, connection status and output.
 
 pub mod accounts;
+mod alert_rows;
+pub(crate) mod alerts;
 pub mod backlog;
 pub mod chat;
 mod downloads;
@@ -130,6 +132,12 @@ pub(crate) fn set_program_name(name: &'static str) {
 /// Prints a line to stderr, ignoring write errors.
 pub fn print_error(text: &str) {
     let _ = writeln!(io::stderr(), "{}: {text}", PROGRAM_NAME.get().unwrap_or(&"syncnet"));
+}
+
+/// Prints the message of a failure, and returns its exit code.
+pub(crate) fn report((code, text): (u8, String)) -> u8 {
+    print_error(&text);
+    code
 }
 
 /// Delivers SIGINT and SIGTERM through a channel. If a repeated signal forces an exit, `cleanup` runs first.

@@ -1,19 +1,23 @@
-//! A blocking request/response client for commands that need no session.
+//! A blocking request/response client. It opens a session only for [`Requester::submit`].
 
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::Receiver;
 
 use super::render::sanitize;
-use super::{ConnectionStatus, EXIT_REJECTED, EXIT_UNKNOWN, rejection_code};
-use crate::client::core::calls::{Event, Options, Query, Ticket};
+use super::{ConnectionStatus, EXIT_REJECTED, EXIT_UNKNOWN, open_failure, rejection_code, timeout_code};
+use crate::client::core::calls::{DeliveryStatus, Event, Options, Query, Ticket};
+use crate::client::core::notifications::NotificationEvent;
 use crate::client::link::Client;
-use crate::model::{ClusterInfo, ErrorCode, INVALID_TOKEN, StartAt, StopAt};
+use crate::model::{ClusterInfo, ErrorCode, INVALID_TOKEN, Operation, Outcome, StartAt, StopAt};
 use crate::tls::trust::TlsConnector;
 use crate::types::{FeatureLevel, Position, RoomId, Seq};
 
 /// An exit code and an error message.
 pub type Failure = (u8, String);
+
+const MAY_BE_APPLIED: &str =
+    "no response in time, but the change may have been made; check, or retry with a longer --timeout";
 
 /// Sends queries one at a time and waits for each response.
 pub struct Requester {
@@ -88,6 +92,31 @@ impl Requester {
         self.wait(is_change)
     }
 
+    /// Submits an operation and returns its outcome.
+    pub(super) fn submit(&mut self, operation: Operation<'static>) -> Result<Outcome, Failure> {
+        self.client.submit(operation, self.deadline).map_err(|error| cannot_start(&error))?;
+        loop {
+            let event = self.events.recv().map_err(|error| cannot_start(&error))?;
+            self.status.watch(&event)?;
+            return match event {
+                Event::Done { outcome, .. } => Ok(outcome),
+                Event::OpenRefused { code, text } => Err(open_failure(code, &text)),
+                Event::Unknown { .. } | Event::TimedOut { fate: DeliveryStatus::Unknown, .. } => {
+                    Err((EXIT_UNKNOWN, MAY_BE_APPLIED.to_string()))
+                }
+                Event::TimedOut { fate, .. } => Err((timeout_code(fate), self.status.failure().1)),
+                _ => continue,
+            };
+        }
+    }
+
+    /// Closes the session, if that can be done at once. Otherwise it expires.
+    pub(super) fn close(&self) {
+        if self.status.connected && !self.status.no_quorum {
+            self.client.close_and_wait(&self.events);
+        }
+    }
+
     /// Returns the next response to the last query, which must have announced another page.
     pub(super) fn next_page(&mut self) -> Result<Event, Failure> {
         self.wait(false)?.map_err(|(code, text)| (rejection_code(code), text))
@@ -136,9 +165,11 @@ impl Requester {
         loop {
             may_be_applied |= is_change && self.status.connected && !self.status.no_quorum;
             let Some(event) = self.next_event() else {
-                let text =
-                    "no response in time, but the change may have been made; check, or retry with a longer --timeout";
-                return Err(if may_be_applied { (EXIT_UNKNOWN, text.to_string()) } else { self.status.failure() });
+                return Err(if may_be_applied {
+                    (EXIT_UNKNOWN, MAY_BE_APPLIED.to_string())
+                } else {
+                    self.status.failure()
+                });
             };
             self.status.watch(&event)?;
             match event {
@@ -150,8 +181,9 @@ impl Requester {
                 | Event::Room { ticket, .. }
                 | Event::Rooms { ticket, .. }
                 | Event::Messages { ticket, .. }
-                    if ticket == expected =>
-                {
+                | Event::Notifications(
+                    NotificationEvent::Alerts { ticket, .. } | NotificationEvent::AlertSettings { ticket, .. },
+                ) if ticket == expected => {
                     return Ok(Ok(event));
                 }
                 Event::AskRefused { ticket, code, text } if ticket == expected => {

@@ -7,7 +7,7 @@ use super::render::sanitize;
 use super::requester::Failure;
 use super::send::{POSTED_ELSEWHERE, SendOptions};
 use super::transfer::{ProgressLine, TransferConnection, rejection_of};
-use super::{EXIT_INTERRUPTED, EXIT_OK, EXIT_REJECTED, HISTORY_CHANGED, Output, json, print_error};
+use super::{EXIT_INTERRUPTED, EXIT_OK, EXIT_REJECTED, HISTORY_CHANGED, Output, json, print_error, report};
 use crate::cli::args::message::MessageOptions;
 use crate::client::core::calls::{Event, Options, Query};
 use crate::client::core::files::{TransferError, Upload};
@@ -17,7 +17,8 @@ use crate::limits;
 use crate::model::{ErrorCode, Outcome};
 use crate::tls::trust::TlsConnector;
 use crate::types::{RoomId, Seq};
-use crate::util::plain_text::{PlainText, SEQUENCES_REMOVED};
+use crate::util::ends::Ends;
+use crate::util::plain_text::SEQUENCES_REMOVED;
 
 /// The name of a file from stdin.
 const STDIN_NAME: &str = "stdin";
@@ -35,31 +36,38 @@ pub fn run(
     path: &Path,
     name: Option<&str>,
 ) -> u8 {
-    run_with(options, trust, send, &MessageOptions::replying_to(parent), path, name)
+    run_with(options, trust, send, &MessageOptions::replying_to(parent), path, name).0
 }
 
-pub(crate) fn run_with(
+/// Returns the exit code, and the cause if it was the file that could not be read or was rejected.
+pub(super) fn run_with(
     options: Options,
     trust: TlsConnector,
     send: &SendOptions,
     message: &MessageOptions,
     path: &Path,
     name: Option<&str>,
-) -> u8 {
+) -> (u8, Option<String>) {
     let is_stdin = path == Path::new("-");
     let own_name = path.file_name().filter(|_| !is_stdin).map_or(STDIN_NAME.into(), |name| name.to_string_lossy());
     let name = name.unwrap_or(&own_name);
     let source = if is_stdin { FileSource::stdin() } else { FileSource::open(path) };
-    let started = source.map_err(|error| (EXIT_REJECTED, sanitize(&error.to_string()))).and_then(|source| {
-        let progress = ProgressLine { file: None, catches_signals: true };
-        Ok((source, Connection::start(options, trust, progress)?))
-    });
-    let (mut source, mut connection) = match started {
-        Ok(started) => started,
-        Err(failure) => return report(failure),
+    let mut source = match source.map_err(|error| sanitize(&error.to_string())) {
+        Ok(source) => source,
+        Err(cause) => return (report((EXIT_REJECTED, cause.clone())), Some(cause)),
+    };
+    let mut connection = match Connection::start(options, trust, ProgressLine { file: None, catches_signals: true }) {
+        Ok(connection) => connection,
+        Err(failure) => return (report(failure), None),
     };
     connection.ui.start(name);
-    let result = upload(&mut connection, &mut source, (send, message), name);
+    let mut has_room = false;
+    let result = upload(&mut connection, &mut source, (send, message), name, &mut has_room);
+    let cause = match &result {
+        Err(FileFailure::Local(error)) => Some(sanitize(&error.to_string())),
+        Err(FileFailure::Transfer(TransferError::Rejected { text, .. })) if has_room => Some(sanitize(text)),
+        _ => None,
+    };
     connection.ui.file = None;
     let code = match result {
         Ok((room, Uploaded { outcome: Outcome::Posted { room: stored_in, seq, lamport, .. }, attachment }))
@@ -78,7 +86,7 @@ pub(crate) fn run_with(
     if matches!(code, EXIT_OK | EXIT_REJECTED | EXIT_INTERRUPTED) {
         connection.close();
     }
-    code
+    (code, cause)
 }
 
 fn upload(
@@ -86,13 +94,15 @@ fn upload(
     source: &mut FileSource,
     (send, message): (&SendOptions, &MessageOptions),
     name: &str,
+    has_room: &mut bool,
 ) -> Result<(RoomId, Uploaded), FileFailure<Failure>> {
-    let notice = PlainText::read(send.text.clone().unwrap_or_default().into_bytes()).and_then(|plain| {
-        if plain.had_sequences {
-            print_error(SEQUENCES_REMOVED);
-        }
-        message.notice(plain.text, send.replace.as_deref())
-    });
+    let notice =
+        Ends::of(send.text.as_deref().unwrap_or_default().as_bytes()).into_text(message.is_alert()).and_then(|plain| {
+            if plain.had_sequences {
+                print_error(SEQUENCES_REMOVED);
+            }
+            message.notice(plain.text, send.replace.as_deref(), limits::MESSAGE_BYTES_CEILING)
+        });
     let notice = notice.map_err(|error| {
         FileFailure::Transfer(TransferError::Rejected { code: error.code(), text: error.to_string() })
     })?;
@@ -100,6 +110,7 @@ fn upload(
     let _ = connection.client.open();
     loop {
         let room = resolve_room(connection, send)?;
+        *has_room = true;
         let upload = Upload { notice: notice.clone(), dedup, ..Upload::new(room, name.to_string(), 0) };
         match files::upload(connection, source, upload, send.timeout) {
             // Nothing was posted. The file goes to the room that now has this name.
@@ -146,11 +157,6 @@ fn resolve_room(connection: &mut Connection, send: &SendOptions) -> Result<RoomI
         }
         std::thread::sleep(Duration::from_micros(limits::CLIENT_BUSY_RETRY_DELAY.0));
     }
-}
-
-fn report((code, text): Failure) -> u8 {
-    print_error(&text);
-    code
 }
 
 fn reject(send: &SendOptions, error: &str, (code, text): Failure) -> u8 {

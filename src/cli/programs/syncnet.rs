@@ -13,7 +13,6 @@ use crate::cli::commands::listing::{self, Format};
 use crate::cli::commands::render::Style;
 use crate::cli::commands::search;
 use crate::cli::commands::send;
-use crate::cli::commands::send_file;
 use crate::cli::commands::tail;
 use crate::cli::commands::time::{LocalClock, time_warning};
 use crate::cli::commands::{self, Output, accounts, print_error};
@@ -52,23 +51,27 @@ pub fn main(commit: Option<&str>) -> ExitCode {
 
 fn run(mut args: Args, message: MessageOptions) -> u8 {
     let environment = Environment::from_process();
-    if let Command::Own(command) = args.command {
-        return run_account(command, &args.common, &environment);
-    }
-    let target = Target::resolve(&args.common, &environment).map_err(|error| error.0);
-    let is_foreign = target.as_ref().is_ok_and(|target| target.check_credential().is_err());
-    let (options, trust, has_token) = match target.and_then(|target| options(&args, &target)) {
-        Ok(found) => found,
-        Err(error) => {
-            print_error(&error);
-            return if is_foreign { commands::EXIT_AUTH } else { commands::EXIT_USAGE };
+    match args.command.clone() {
+        Command::Own(command) => return run_account(command, &args.common, &environment),
+        Command::Send { room, to, text, id, replace, create } => {
+            let (json, timeout) = (args.common.json, commands::timeout(args.common.timeout, Some(SEND_TIMEOUT)));
+            let key_user = key_user(id.is_some(), replace.is_some() && message.is_resolution());
+            let send = send::SendOptions { room, to, text, id, replace, create, json, timeout };
+            let (files, has_default_timeout) = (args.files.clone(), args.common.timeout.is_none());
+            let command = send::SendCommand { send, message, files, has_default_timeout };
+            return command.run(move || find_cluster(&args, &environment, key_user));
         }
+        _ => {}
+    }
+    let (options, trust) = match find_cluster(&args, &environment, None) {
+        Ok(found) => found,
+        Err(failure) => return commands::report(failure),
     };
     let common = args.common;
     let terminal = std::io::stdout().is_terminal();
     let supports_ansi = terminal && std::env::var_os("TERM").is_none_or(|term| term != "dumb");
     let style = Style::new(supports_ansi, std::env::var_os("NO_COLOR").as_deref());
-    if has_token {
+    if commands::remembering::uses_token() {
         let timeout = commands::timeout(common.timeout, Some(SEND_TIMEOUT));
         if let Err((code, text)) = accounts::check_token(&options, &trust, timeout) {
             print_error(&text);
@@ -85,23 +88,8 @@ fn run(mut args: Args, message: MessageOptions) -> u8 {
     }
     match args.command {
         // Handled above.
-        Command::Own(_) => commands::EXIT_OK,
+        Command::Own(_) | Command::Send { .. } => commands::EXIT_OK,
         Command::Chat { room } => run_chat(context, room, environment),
-        Command::Send { room, to, text, id, replace, create } => {
-            let (json, timeout) = (context.common.json, context.timeout(Some(SEND_TIMEOUT)));
-            let send = send::SendOptions { room, to, text, id, replace, create, json, timeout };
-            match &args.files.file {
-                Some(path) => send_file::run_with(
-                    context.options,
-                    context.trust,
-                    &send,
-                    &message,
-                    path,
-                    args.files.name.as_deref(),
-                ),
-                None => send::run_with(context.options, context.trust, send, message),
-            }
-        }
         Command::Search { words, count } => run_search(context, &words, count),
         Command::Tail { room, from, count, follow, wait, stale, events, until, markdown } => {
             let (begin, until) = match time_range(from, until.as_deref()) {
@@ -193,7 +181,6 @@ fn run_chat(context: Context, room: Option<String>, environment: Environment) ->
 fn resolve_room(context: &Context, command: &mut Command, listing: &mut Option<Listing>) -> Result<(), (u8, String)> {
     let (name, default_timeout) = match (listing, command) {
         (Some(Listing::Messages(room, _) | Listing::Export { room, .. }), _) => (room, Some(SEND_TIMEOUT)),
-        (_, Command::Send { room, to, .. }) if to.is_empty() => (room, Some(SEND_TIMEOUT)),
         (_, Command::Tail { room, follow, .. }) => (room, (!*follow).then_some(SEND_TIMEOUT)),
         (_, Command::Chat { room: Some(room) }) if !terminal::is_interactive() => (room, None),
         _ => return Ok(()),
@@ -244,21 +231,39 @@ fn time_range(from: TailStart, until: Option<&str>) -> Result<(tail::StartPositi
     Ok((begin, until))
 }
 
-/// Resolves the servers, user name, TLS trust and client key. Also returns whether the key is a token.
-fn options(args: &Args, target: &Target) -> Result<(Options, TlsConnector, bool), String> {
+/// Names what would not work with a temporary key, because the next run counts as another client.
+fn key_user(has_id: bool, is_resolution: bool) -> Option<&'static str> {
+    has_id.then_some("--id").or(is_resolution.then_some("resolving an alert"))
+}
+
+/// Resolves the servers, user name, TLS trust and client key. `key_user` is the result of [`key_user`].
+fn find_cluster(
+    args: &Args,
+    environment: &Environment,
+    key_user: Option<&str>,
+) -> Result<(Options, TlsConnector), (u8, String)> {
+    let target = Target::resolve(&args.common, environment).map_err(|error| (commands::EXIT_USAGE, error.0))?;
+    let code = if target.check_credential().is_err() { commands::EXIT_AUTH } else { commands::EXIT_USAGE };
+    options(args, &target, key_user).map_err(|text| (code, text))
+}
+
+fn options(args: &Args, target: &Target, key_user: Option<&str>) -> Result<(Options, TlsConnector), String> {
     target.warnings.iter().for_each(|warning| print_error(warning));
     let trust = target.trust().map_err(|error| error.0)?;
     commands::remembering::keep_up_to_date(target);
     // A read-only client claims no name and needs no key.
     let is_read_only = matches!(args.command, Command::Tail { .. }) || args.listing.is_some();
-    let key =
-        if is_read_only { target.existing_key().map(|key| (key.unwrap_or_default(), None)) } else { target.key() };
+    let key = if is_read_only {
+        target.existing_key().map(|key| (key.unwrap_or_default(), None))
+    } else {
+        target.lasting_key()
+    };
     let (key, warning) = key.map_err(|error| error.0)?;
     if let Some(warning) = warning {
-        if matches!(args.command, Command::Send { id: Some(_), .. }) {
-            // Without a stored key, the next run would count as a different client and its messages would not be
-            // deduplicated.
-            return Err(format!("{warning}; --id requires a persistent key: set SYNCNET_KEY_FILE to a writable path"));
+        if let Some(user) = key_user {
+            return Err(format!(
+                "{warning}; {user} requires a persistent key: set SYNCNET_TOKEN, or SYNCNET_KEY_FILE to a writable path"
+            ));
         }
         print_error(&warning);
     }
@@ -268,5 +273,5 @@ fn options(args: &Args, target: &Target) -> Result<(Options, TlsConnector, bool)
     // Private rooms are visible only to clients that authenticate as a member.
     let shows_key =
         is_read_only || matches!(args.command, Command::Search { .. } | Command::Send { create: false, .. });
-    Ok((Options { shows_key, ..target.options(key, "syncnet") }, trust, target.settings.token.is_some()))
+    Ok((Options { shows_key, ..target.options(key, "syncnet") }, trust))
 }

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use crate::chat::authorization::AUDIT_ROOM;
 use crate::cli::args::accounts::AdminCommand;
+use crate::cli::args::alerts::AlertCommand;
 use crate::cli::args::bench::Bench;
 use crate::cli::args::member::MemberCommand;
 use crate::cli::args::syncnetctl::{Args, Command, Invocation, StatusFormat, parse_invocation};
@@ -14,7 +15,7 @@ use crate::cli::args::{Parsed, UsageError};
 use crate::cli::commands::render::{Style, sanitize};
 use crate::cli::commands::time::{LocalClock, now_ms, rfc3339};
 use crate::cli::commands::{
-    EXIT_AUTH, accounts, remembering, reset_time, rooms, set_program_name, settings, stdout_is_closed, tail,
+    EXIT_AUTH, accounts, alerts, remembering, reset_time, rooms, set_program_name, settings, stdout_is_closed, tail,
 };
 use crate::cli::setup;
 use crate::cli::status::query::{QueryError, StatusClient, Survey, cluster_events, survey, transfer_leadership};
@@ -59,6 +60,7 @@ pub fn main(commit: Option<&str>) -> ExitCode {
         }
         Command::Setup(command) => return finish_setup(setup::run(command)),
         Command::Backup(command) => return ExitCode::from(backup::run(command, &args, config.as_deref())),
+        Command::Alerts(command) => return run_as_user(&given, command.clone(), args.timeout),
         Command::Demo => return run_demo(),
         Command::Ready { server_id } => {
             return match ready::check(config.as_deref(), server_id.as_deref(), args.timeout) {
@@ -120,7 +122,13 @@ pub fn main(commit: Option<&str>) -> ExitCode {
 }
 
 /// Runs a command that talks to a cluster.
-fn run_remote(args: Args, operator: &Operator, client: (Vec<String>, StatusClient), warnings: &[String], json: bool) -> ExitCode {
+fn run_remote(
+    args: Args,
+    operator: &Operator,
+    client: (Vec<String>, StatusClient),
+    warnings: &[String],
+    json: bool,
+) -> ExitCode {
     let trust = client.1.trust.clone();
     match args.command {
         Command::Status { form: output_format } => status(&args, &client, output_format, warnings),
@@ -153,8 +161,25 @@ fn run_remote(args: Args, operator: &Operator, client: (Vec<String>, StatusClien
         | Command::Cert { .. }
         | Command::Setup(_)
         | Command::Backup(_)
+        | Command::Alerts(_)
         | Command::Demo
         | Command::Ready { .. } => ExitCode::SUCCESS,
+    }
+}
+
+/// Runs a command with the login or token that `syncnet` would use. The operator is no user, and cannot post.
+fn run_as_user(given: &ExplicitSettings, command: AlertCommand, timeout: Span) -> ExitCode {
+    let target = Target::resolve(given, &Environment::from_process());
+    let is_foreign = target.as_ref().is_ok_and(|target| target.check_credential().is_err());
+    let found = target.and_then(|target| {
+        let (trust, (key, warning)) = (target.trust()?, target.lasting_key()?);
+        target.warnings.iter().chain(&warning).for_each(|text| eprintln_quietly(&format!("syncnetctl: {text}")));
+        remembering::keep_up_to_date(&target);
+        Ok((target.options(key, "syncnetctl"), trust))
+    });
+    match found {
+        Ok((options, trust)) => ExitCode::from(alerts::run(options, trust, command, Duration::from_micros(timeout.0))),
+        Err(error) => fail(&format!("syncnetctl: {error}"), if is_foreign { EXIT_AUTH } else { 2 }),
     }
 }
 

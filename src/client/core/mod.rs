@@ -195,6 +195,11 @@ impl ClientCore {
         self.outputs.pop_front()
     }
 
+    /// Sets the deadline of a submitted operation.
+    pub(crate) fn set_deadline(&mut self, ticket: calls::Ticket, deadline: Tick) {
+        self.outbox.set_deadline(ticket, deadline);
+    }
+
     /// Returns when [`Input::Timer`] must be delivered.
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {

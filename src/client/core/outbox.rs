@@ -207,6 +207,14 @@ impl Outbox {
         submissions.filter(|submission| submission.ticket == ticket).for_each(|submission| submission.ticket = new);
     }
 
+    /// Sets the deadline of the command with this ticket.
+    pub(super) fn set_deadline(&mut self, ticket: Ticket, deadline: Tick) {
+        let mut submissions = self.sent.iter_mut().map(|sent| &mut sent.submission).chain(&mut self.waiting);
+        if let Some(submission) = submissions.find(|submission| submission.ticket == ticket) {
+            (submission.deadline, self.earliest) = (Some(deadline), earlier(self.earliest, Some(deadline)));
+        }
+    }
+
     /// Returns a lower bound for the next deadline.
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {

@@ -48,7 +48,7 @@ pub fn send_request(
     }
 }
 
-fn unexpected() -> Failure {
+pub(super) fn unexpected() -> Failure {
     (EXIT_REJECTED, "unexpected response from the server".to_string())
 }
 

@@ -14,7 +14,8 @@ use super::{EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, Output, json, print_error, t
 use crate::cli::args::syncnet::Listing;
 use crate::client::core::calls::{Event, Options, Query};
 use crate::model::{
-    HistoryAnchor, MessagePage, MessageQuery, Privacy, RoomEvent, RoomInfo, Selection, direct_participants, is_direct_name,
+    HistoryAnchor, MessagePage, MessageQuery, Privacy, RoomEvent, RoomInfo, Selection, direct_participants,
+    is_direct_name,
 };
 use crate::tls::trust::TlsConnector;
 use crate::types::Seq;
@@ -100,27 +101,34 @@ fn list_rooms(requester: &mut Requester, format: Format) -> Result<(Vec<String>,
         messages: u64,
         unread: u64,
     }
+    let (rooms, fresh) = readable_rooms(requester)?;
+    let line = |info: &RoomInfo| match format {
+        Format::Json => json::to_json(&RoomJson {
+            room: &info.name,
+            topic: &info.topic,
+            private: info.privacy != Privacy::Everybody,
+            archived: info.is_archived,
+            messages: info.seq.0,
+            unread: info.unread.0,
+        }),
+        Format::Piped | Format::Terminal(_) => room_line(info),
+    };
+    Ok((rooms.iter().map(line).collect(), fresh))
+}
+
+/// Returns the rooms, and whether the list is known to be current.
+pub(super) fn readable_rooms(requester: &mut Requester) -> Result<(Vec<RoomInfo>, bool), Failure> {
     // Only a lookup waits for the server to catch up, and tells whether it could.
     let lookup = requester.try_query(Query::Lookup { name: "lobby".to_string(), fresh: true })?;
-    let (mut lines, mut event) = (Vec::new(), requester.query(Query::Rooms)?);
+    let (mut all, mut event) = (Vec::new(), requester.query(Query::Rooms)?);
     while let Event::Rooms { rooms, more, .. } = event {
-        lines.extend(rooms.iter().map(|info| match format {
-            Format::Json => json::to_json(&RoomJson {
-                room: &info.name,
-                topic: &info.topic,
-                private: info.privacy != Privacy::Everybody,
-                archived: info.is_archived,
-                messages: info.seq.0,
-                unread: info.unread.0,
-            }),
-            Format::Piped | Format::Terminal(_) => room_line(info),
-        }));
+        all.extend(rooms);
         if !more {
             break;
         }
         event = requester.next_page()?;
     }
-    Ok((lines, !matches!(lookup, Ok(Event::Room { fresh: false, .. }))))
+    Ok((all, !matches!(lookup, Ok(Event::Room { fresh: false, .. }))))
 }
 
 /// Looks up a room or a direct conversation, and tells whether the result is current. Fails if it is known not to exist.

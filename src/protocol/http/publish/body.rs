@@ -1,12 +1,13 @@
 //! Reads the body of a request to `/ROOM`, which is either the message text or an uploaded file.
 
 use super::draft::{self, Draft};
-use super::{charset, parameters};
+use super::parameters;
 use crate::limits;
 use crate::model::Notice;
 use crate::model::proxy::NewFile;
 use crate::protocol::http::error::HttpError;
 use crate::protocol::http::request::HttpRequest;
+use crate::util::charset;
 use crate::util::plain_text::{self, InvalidText};
 
 /// Returns the message, and the file if the body is one. As in ntfy, it is if it has a name, is binary or is too long for

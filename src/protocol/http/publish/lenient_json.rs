@@ -1,9 +1,9 @@
 //! Reads JSON as leniently as ntfy's clients expect.
 
-use super::charset;
 use crate::limits;
 use crate::protocol::json::{Document, Json};
 use crate::protocol::webhooks::repair_json;
+use crate::util::charset;
 
 /// Parses JSON. Tolerates other encodings, unpaired surrogates and raw line breaks, unless the text is too long to scan
 /// again.

@@ -7,7 +7,6 @@
 
 mod actions;
 mod body;
-mod charset;
 mod draft;
 mod json;
 mod lenient_json;

@@ -1,10 +1,11 @@
 //! Reads ntfy's parameters from headers and the query string.
 
+use super::actions;
 use super::draft::Draft;
-use super::{actions, charset};
 use crate::protocol::http::error::HttpError;
 use crate::protocol::http::presented;
 use crate::protocol::http::request::HttpRequest;
+use crate::util::charset;
 use crate::util::plain_text;
 
 /// The names that ntfy clients use for each parameter, header names first.

@@ -3,6 +3,7 @@
 
 use super::alert_action::{AlertAction, ClosingAlerts, Selector};
 use super::{ChatModel, PendingRequest};
+use crate::cli::commands::alert_rows::{alert_state, alert_subject};
 use crate::cli::commands::render;
 use crate::client::core::calls::Query;
 use crate::client::core::notifications::NotificationQuery;
@@ -33,7 +34,7 @@ impl ChatModel {
             let summary = alert.text.lines().next().unwrap_or_default().into();
             let (title, priority) = (alert.title.as_str().into(), alert.priority);
             let content = self.style.notice(&Notice { title, text: summary, priority, ..Notice::default() });
-            let (room, state) = (render::sanitize(&alert.room), describe_state(alert));
+            let (room, state) = (render::sanitize(&alert.room), alert_state(alert));
             self.print(format!("{number:>3}. {time} [{room}] ({state}) {content}"));
         }
         match (fresh, alerts.is_empty()) {
@@ -149,8 +150,7 @@ impl ChatModel {
     }
 
     fn amend_alert(&mut self, amendment: Amendment<'static>, alert: &OpenAlert) {
-        let subject = render::excerpt(if alert.title.is_empty() { &alert.text } else { &alert.title });
-        let subject = format!("\"{subject}\" in {}", render::sanitize(&alert.room));
+        let subject = format!("\"{}\" in {}", alert_subject(alert), render::sanitize(&alert.room));
         let other = alert.assignee.as_deref().filter(|user| *user != self.name && alert.state == AlertState::Taken);
         let confirmation = match (&amendment, other.map(render::sanitize)) {
             (Amendment::Released, _) if alert.assignee.is_none() => {
@@ -176,15 +176,5 @@ impl ChatModel {
         };
         let (room, seq) = (message.item.room, message.reminded.unwrap_or(message.item.seq));
         self.submit(PendingRequest::Change, Operation::Amend { room, seq, amendment: action.amendment });
-    }
-}
-
-fn describe_state(alert: &OpenAlert) -> String {
-    let user = render::sanitize(alert.assignee.as_deref().unwrap_or_default());
-    match alert.state {
-        AlertState::Firing if alert.escalated => "firing, escalated".to_string(),
-        AlertState::Firing => "firing".to_string(),
-        AlertState::Taken => format!("taken by {user}"),
-        AlertState::Done => format!("done by {user}, but still firing"),
     }
 }

@@ -1,4 +1,4 @@
-//! Decodes the character encodings that senders use in headers and bodies. Senders often declare no encoding or the
+//! Decodes the character encodings that senders use in headers, bodies and pipes. Senders often declare no encoding or the
 //! wrong one, so valid UTF-8 is always read as UTF-8.
 
 use std::borrow::Cow;

@@ -1,0 +1,134 @@
+//! Command-line parsing for `syncnetctl alert`, `monitor` and `oncall`.
+
+use super::{Matches, Opt, TLS, Table, UsageError};
+use crate::model::{AlertChange, Amendment, MonitorChange, Name};
+
+/// Unlike the other subcommands, these act as a user, so they take no cluster configuration.
+const CONNECTION: &[Opt] = &[
+    Opt::flag("json", "Print one JSON object per line"),
+    Opt::value("server", "HOST[:PORT]", "Server to try first (repeatable)").or('s'),
+    Opt::value("timeout", "SECS", "Timeout in seconds [default: 30]"),
+    TLS,
+];
+
+pub(super) static ALERT: Table = Table {
+    name: "syncnetctl alert",
+    summary: "List, take, release or close open alerts",
+    usage: &["list [OPTIONS] [ROOM]", "take|release|done [OPTIONS] ROOM NUMBER|KEY"],
+    options: &[CONNECTION],
+    subcommands: &[
+        ("list", "List the open alerts of one room, or of all that you can read"),
+        ("take", "Take an alert, which stops its escalation"),
+        ("release", "Make an alert untaken again"),
+        ("done", "Mark an alert as done"),
+    ],
+    notes: "The command uses your login or token, as syncnet does, and has its exit codes.",
+    misuse: 2,
+};
+
+pub(super) static MONITOR: Table = Table {
+    name: "syncnetctl monitor",
+    summary: "List or change job monitors",
+    usage: &["list [OPTIONS] [ROOM]", "set|pause|resume|remove [OPTIONS] ROOM NAME"],
+    options: &[
+        &[
+            Opt::value("every", "DURATION", "For set: the period of the job, such as 24h"),
+            Opt::value("grace", "DURATION", "For set: how late or long a run may be"),
+        ],
+        CONNECTION,
+    ],
+    subcommands: &[
+        ("list", "List the monitors of one room, or of all that you can read"),
+        ("set", "Create a monitor, or change its schedule"),
+        ("pause", "Expect no ping until the next one arrives"),
+        ("resume", "Expect a ping again"),
+        ("remove", "Remove a monitor"),
+    ],
+    ..ALERT
+};
+
+pub(super) static ON_CALL: Table = Table {
+    name: "syncnetctl oncall",
+    summary: "Show or change who is on call",
+    usage: &["list [OPTIONS] [ROOM]", "set [OPTIONS] ROOM NAME...", "clear [OPTIONS] ROOM"],
+    subcommands: &[
+        ("list", "Show who is on call in one room, or in all that you can read"),
+        ("set", "Replace the users on call"),
+        ("clear", "Take everyone off call"),
+    ],
+    ..ALERT
+};
+
+/// The arguments of `syncnetctl alert`, `monitor` or `oncall`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct AlertCommand {
+    /// Only a list may lack its room.
+    pub(crate) room: Option<String>,
+    pub(crate) action: AlertAction,
+    pub(crate) json: bool,
+    /// Warnings about the command line.
+    pub(crate) hints: Vec<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum AlertAction {
+    ListAlerts,
+    ListMonitors,
+    ListOnCall,
+    /// Amends the alert with this message number or key.
+    Amend(String, Amendment<'static>),
+    Configure(AlertChange),
+}
+
+pub(super) fn table(word: &str) -> Option<&'static Table> {
+    [&ALERT, &MONITOR, &ON_CALL].into_iter().find(|table| table.name.strip_prefix("syncnetctl ") == Some(word))
+}
+
+/// Parses one of the commands and removes its positional arguments from `matches`. Returns `None` for other commands.
+pub(super) fn parse(table: &Table, matches: &mut Matches) -> Result<Option<AlertCommand>, UsageError> {
+    if ![&ALERT, &MONITOR, &ON_CALL].contains(&table) {
+        return Ok(None);
+    }
+    let mut words = table.positionals(matches)?.into_iter();
+    matches.positional.clear();
+    let verbs = Vec::from_iter(table.subcommands.iter().map(|(verb, _)| *verb));
+    let verb = words.next().filter(|verb| verbs.contains(&verb.as_str()));
+    let verb = verb.ok_or_else(|| table.usage_error(format!("expected one of {}", verbs.join(", "))))?;
+    if let Some(name) = super::ping::SCHEDULE_OPTIONS.iter().find(|name| verb != "set" && matches.flag(name)) {
+        return Err(table.usage_error(format!("--{name} applies only to set")));
+    }
+    let (room, mut hints) = (words.next(), Vec::new());
+    if room.is_none() && verb != "list" {
+        return Err(table.usage_error("ROOM is missing"));
+    }
+    let mut next = |name: &str| words.next().ok_or_else(|| table.usage_error(format!("{name} is missing")));
+    let monitor = |name: String, change| AlertAction::Configure(AlertChange::Monitor(name.as_str().into(), change));
+    let action = match verb.as_str() {
+        "list" if table == &ALERT => AlertAction::ListAlerts,
+        "list" if table == &MONITOR => AlertAction::ListMonitors,
+        "list" => AlertAction::ListOnCall,
+        "take" => AlertAction::Amend(next("NUMBER or KEY")?, Amendment::Taken),
+        "release" => AlertAction::Amend(next("NUMBER or KEY")?, Amendment::Released),
+        "done" => AlertAction::Amend(next("NUMBER or KEY")?, Amendment::Settled),
+        "pause" => monitor(next("NAME")?, MonitorChange::Pause),
+        "resume" => monitor(next("NAME")?, MonitorChange::Resume),
+        "remove" => monitor(next("NAME")?, MonitorChange::Remove),
+        "set" if table == &MONITOR => {
+            AlertAction::Configure(super::ping::parse_change(table, matches, &next("NAME")?, &mut hints)?)
+        }
+        "set" => {
+            let list = Vec::from_iter(words.by_ref()).join(",");
+            let names = list.split(|c: char| c == ',' || c.is_whitespace()).filter(|name| !name.is_empty());
+            let users: Vec<Name> = names.map(|name| name.strip_prefix('@').unwrap_or(name).into()).collect();
+            // An empty variable in a rotation script must not take everyone off call.
+            if users.is_empty() {
+                return Err(table.usage_error("NAME is missing; clear takes everyone off call"));
+            }
+            AlertAction::Configure(AlertChange::OnCall(users))
+        }
+        _ => AlertAction::Configure(AlertChange::OnCall(Vec::new())),
+    };
+    table.reject_extra(words.map(Into::into))?;
+    Ok(Some(AlertCommand { room, action, json: matches.flag("json"), hints }))
+}

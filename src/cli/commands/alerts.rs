@@ -1,0 +1,216 @@
+//! Runs `syncnetctl alert`, `monitor` and `oncall`.
+
+use std::time::Duration;
+
+use serde::Serialize;
+use serde_json::json;
+
+use super::alert_rows::{MONITOR_HEADING, alert_state, alert_subject, monitor_row};
+use super::json::to_json;
+use super::listing::{self, OUT_OF_DATE};
+use super::render::{columns, sanitize};
+use super::requester::{Failure, Requester};
+use super::time::LocalClock;
+use super::{EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, EXIT_USAGE, Output, accounts, print_error, remembering, report};
+use crate::chat::admission::check_alert_change;
+use crate::cli::args::alerts::{AlertAction, AlertCommand};
+use crate::client::core::calls::{Event, Options, Query};
+use crate::client::core::notifications::{NotificationEvent, NotificationQuery};
+use crate::model::{
+    AlertChange, AlertSettings, Amendment, ErrorCode, OpenAlert, Operation, Outcome, RoomInfo, no_destination_warning,
+};
+use crate::tls::trust::TlsConnector;
+use crate::types::RoomId;
+
+/// Runs the command, and returns its exit code. The timeout applies to each request.
+pub(crate) fn run(options: Options, trust: TlsConnector, command: AlertCommand, timeout: Duration) -> u8 {
+    command.hints.iter().for_each(|hint| print_error(hint));
+    let result = AlertClient::start(options, trust, &command, timeout).and_then(|mut client| {
+        let lines = client.run(command.action);
+        client.requester.close();
+        Ok((lines?, client.is_fresh))
+    });
+    let (lines, is_fresh) = match result {
+        Ok(result) => result,
+        Err(failure) => return report(failure),
+    };
+    let mut out = Output::default();
+    let printed = lines.iter().try_for_each(|line| out.line(line)).and_then(|()| out.flush());
+    let code = printed.map_or_else(|stop| stop.code(), |()| EXIT_OK);
+    if is_fresh { code } else { report((EXIT_NO_QUORUM, OUT_OF_DATE.to_string())) }
+}
+
+struct AlertClient {
+    requester: Requester,
+    timeout: Duration,
+    room: Option<RoomInfo>,
+    json: bool,
+    /// False once a response came from a server without a quorum.
+    is_fresh: bool,
+}
+
+impl AlertClient {
+    fn start(
+        options: Options,
+        trust: TlsConnector,
+        command: &AlertCommand,
+        timeout: Duration,
+    ) -> Result<Self, Failure> {
+        if let AlertAction::Configure(change) = &command.action {
+            check_alert_change(&mut change.clone()).map_err(|code| (EXIT_USAGE, code.to_string()))?;
+        }
+        if remembering::uses_token() {
+            accounts::check_token(&options, &trust, Some(timeout))?;
+        }
+        let name = command.room.clone().map(|name| listing::resolve_room(&options, &trust, name, Some(timeout)));
+        let (name, mut requester) = (name.transpose()?, Requester::start(options, trust, Some(timeout))?);
+        let room = name.map(|name| match requester.query(Query::Lookup { name: name.clone(), fresh: true })? {
+            Event::Room { room: Some(info), .. } => Ok(info),
+            Event::Room { fresh: false, .. } => Err((EXIT_NO_QUORUM, "no reachable server has a quorum".to_string())),
+            _ => Err((EXIT_REJECTED, format!("room {} does not exist", sanitize(&name)))),
+        });
+        Ok(AlertClient { room: room.transpose()?, requester, timeout, json: command.json, is_fresh: true })
+    }
+
+    /// Returns the lines to print.
+    fn run(&mut self, action: AlertAction) -> Result<Vec<String>, Failure> {
+        match (action, self.room.clone()) {
+            (AlertAction::ListAlerts, _) => {
+                let (alerts, clock) = (self.alerts()?, LocalClock::for_reports());
+                Ok(self.format(&alerts, ["ROOM", "NUMBER", "KEY", "OPENED", "STATE", "ALERT"], |alert| {
+                    let (number, opened) = (alert.first_seq.to_string(), clock.format_full(alert.first_time));
+                    let (room, key) = (sanitize(&alert.room), sanitize(&alert.key));
+                    [room, number, key, opened, alert_state(alert), alert_subject(alert)]
+                }))
+            }
+            (AlertAction::ListMonitors, room) => {
+                let (monitors, clock) =
+                    (self.settings(room.map(|info| info.room))?.monitors, LocalClock::for_reports());
+                Ok(self.format(&monitors, MONITOR_HEADING, |monitor| monitor_row(monitor, &clock)))
+            }
+            (AlertAction::ListOnCall, room) => self.list_on_call(room),
+            (AlertAction::Amend(name, amendment), Some(room)) => self.amend(&room, &name, amendment),
+            (AlertAction::Configure(change), Some(room)) => self.configure(&room, change),
+            (_, None) => Err((EXIT_USAGE, "ROOM is missing".to_string())),
+        }
+    }
+
+    fn format<T: Serialize, const N: usize>(
+        &self,
+        items: &[T],
+        heading: [&str; N],
+        row: impl Fn(&T) -> [String; N],
+    ) -> Vec<String> {
+        if self.json || items.is_empty() {
+            return items.iter().map(to_json).collect();
+        }
+        columns(&Vec::from_iter([heading.map(str::to_string)].into_iter().chain(items.iter().map(row)))).0
+    }
+
+    fn query(&mut self, query: NotificationQuery) -> Result<Event, Failure> {
+        self.requester.reset_timeout(self.timeout);
+        self.requester.query(Query::Notifications(query))
+    }
+
+    /// Returns the open alerts of the command's room, or of all rooms, oldest first.
+    fn alerts(&mut self) -> Result<Vec<OpenAlert>, Failure> {
+        let Event::Notifications(NotificationEvent::Alerts { mut alerts, fresh, .. }) =
+            self.query(NotificationQuery::Alerts { watch: false })?
+        else {
+            return Err(accounts::unexpected());
+        };
+        self.is_fresh &= fresh;
+        alerts.retain(|alert| self.room.as_ref().is_none_or(|info| info.room == alert.room_id));
+        alerts.sort_by_key(|alert| alert.first_time);
+        Ok(alerts)
+    }
+
+    fn settings(&mut self, room: Option<RoomId>) -> Result<AlertSettings, Failure> {
+        let Event::Notifications(NotificationEvent::AlertSettings { settings, .. }) =
+            self.query(NotificationQuery::AlertSettings { room, after: None })?
+        else {
+            return Err(accounts::unexpected());
+        };
+        self.is_fresh &= settings.fresh;
+        Ok(*settings)
+    }
+
+    /// Without a room, this leaves out the rooms in which no one is on call.
+    fn list_on_call(&mut self, room: Option<RoomInfo>) -> Result<Vec<String>, Failure> {
+        #[derive(Serialize)]
+        struct OnCall {
+            room: String,
+            on_call: Vec<String>,
+            no_destination: Vec<String>,
+        }
+        let mut rooms = Vec::from_iter(room);
+        if self.room.is_none() {
+            (rooms, self.is_fresh) = listing::readable_rooms(&mut self.requester)?;
+        }
+        let mut rows = Vec::new();
+        for info in rooms {
+            let AlertSettings { on_call, mut no_destination, .. } = self.settings(Some(info.room))?;
+            no_destination.retain(|user| on_call.contains(user));
+            if self.room.is_some() || !on_call.is_empty() {
+                rows.push(OnCall { room: info.name, on_call, no_destination });
+            }
+        }
+        let list = |users: &[String]| if users.is_empty() { "-".to_string() } else { sanitize(&users.join(", ")) };
+        Ok(self.format(&rows, ["ROOM", "ON CALL", "WITHOUT DESTINATION"], |row| {
+            [sanitize(&row.room), list(&row.on_call), list(&row.no_destination)]
+        }))
+    }
+
+    /// `name` is the number of the alert's first or latest message, or else its key.
+    fn amend(&mut self, room: &RoomInfo, name: &str, amendment: Amendment<'static>) -> Result<Vec<String>, Failure> {
+        let alerts = self.alerts()?;
+        let by_number =
+            |alert: &&OpenAlert| name.parse().is_ok_and(|seq| [alert.first_seq.0, alert.seq.0].contains(&seq));
+        let found =
+            Vec::from_iter(alerts.iter().filter(|alert| by_number(alert) || (alert.key == name && !name.is_empty())));
+        let (name, advice) = (sanitize(name), "`syncnetctl alert list` shows their numbers");
+        let alert = match found[..] {
+            _ if !self.is_fresh => return Err((EXIT_NO_QUORUM, "no reachable server has a quorum".to_string())),
+            [] => return Err((EXIT_REJECTED, format!("no open alert has the number or key {name:?}; {advice}"))),
+            [alert] => alert,
+            _ => *found.iter().find(|alert| by_number(alert)).ok_or_else(|| {
+                (EXIT_REJECTED, format!("{} open alerts have the key {name:?}; {advice}", found.len()))
+            })?,
+        };
+        let (state, verb) = match amendment {
+            Amendment::Taken => ("taken", "took"),
+            Amendment::Released => ("firing", "released"),
+            _ => ("done", "closed"),
+        };
+        self.submit(Operation::Amend { room: room.room, seq: alert.seq, amendment }, |code| code.to_string())?;
+        Ok(vec![match self.json {
+            true => to_json(&json!({"room": room.name, "first_seq": alert.first_seq, "state": state})),
+            false => format!("{verb} \"{}\" in {}", alert_subject(alert), sanitize(&room.name)),
+        }])
+    }
+
+    fn configure(&mut self, room: &RoomInfo, change: AlertChange) -> Result<Vec<String>, Failure> {
+        // An older server rejects this query, but would close the connection at the operation.
+        self.settings(Some(room.room))?;
+        let operation = Operation::ConfigureAlerts { room: room.room, change: change.clone().into() };
+        self.submit(operation, |code| change.rejection(code))?;
+        if matches!(change, AlertChange::OnCall(_)) {
+            let users = self.settings(Some(room.room)).map(|settings| settings.no_destination).unwrap_or_default();
+            no_destination_warning(&users).iter().for_each(|text| print_error(&format!("warning: {}", sanitize(text))));
+        }
+        // The change is stored, whatever the other responses were.
+        self.is_fresh = true;
+        Ok(vec![match self.json {
+            true => to_json(&json!({"room": room.name, "change": change.text()})),
+            false => sanitize(&format!("{} in {}", change.text(), room.name)),
+        }])
+    }
+
+    fn submit(&mut self, operation: Operation<'static>, explain: impl Fn(ErrorCode) -> String) -> Result<(), Failure> {
+        self.requester.reset_timeout(self.timeout);
+        match self.requester.submit(operation)? {
+            Outcome::Refused(code) => Err((super::rejection_code(code), sanitize(&explain(code)))),
+            _ => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,204 @@
+//! Runs the command of `send --run` as if SyncNet were not there. It gets this process's input and signals, and its output
+//! and exit status become those of this process.
+
+use std::ffi::{OsString, c_int};
+use std::fs::File;
+use std::io::{self, PipeWriter};
+use std::os::fd::{AsFd, BorrowedFd};
+use std::os::unix::process::ExitStatusExt;
+use std::process::{Child, Command};
+use std::sync::{Arc, Mutex};
+use std::thread::JoinHandle;
+use std::time::{Duration, Instant};
+
+use crossbeam_channel::{Receiver, bounded, never, select};
+use rustix::io::{Errno, retry_on_intr};
+use rustix::process::{Pid, Resource, Rlimit, Signal, WaitId, WaitIdOptions, kill_process, setrlimit, waitid};
+use signal_hook::consts::{SIGALRM, SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
+use signal_hook::iterator::SignalsInfo;
+use signal_hook::iterator::exfiltrator::WithRawSiginfo;
+
+use super::input::Input;
+use super::job_report::{JobReport, JobResult};
+use super::relay::Relay;
+use crate::cli::args::message::MessageOptions;
+use crate::cli::commands::requester::Failure;
+use crate::cli::commands::{EXIT_REJECTED, print_error, render};
+use crate::limits;
+use crate::util::ends::Ends;
+
+const FORWARDED: [c_int; 7] = [SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGALRM];
+
+/// The exit codes of a shell for a command that it cannot run.
+const EXIT_NOT_EXECUTABLE: u8 = 126;
+const EXIT_NOT_FOUND: u8 = 127;
+
+/// A signal that this process has received.
+struct Caught {
+    signal: c_int,
+    /// Whether a key of the terminal sent it, in which case the job has received it too.
+    is_typed: bool,
+}
+
+impl Caught {
+    fn asks_to_exit(&self) -> bool {
+        matches!(self.signal, SIGINT | SIGQUIT | SIGTERM)
+    }
+}
+
+/// Runs the command, reports it with `deliver`, and returns its exit code. If a signal has ended the command, the same
+/// signal ends this process. `timeout` counts from the end of the command.
+pub(super) fn run(
+    command: &[OsString],
+    report: JobReport,
+    timeout: Option<Duration>,
+    deliver: impl Fn(&Input, MessageOptions) -> Result<u8, Failure> + Send + 'static,
+) -> u8 {
+    let (signals, started) = (catch_signals().unwrap_or_else(|_| never()), Instant::now());
+    let job = Job::start(command);
+    let reporter = report.start(deliver);
+    let mut is_hurried = false;
+    let (result, signal) = match job.and_then(|job| job.wait(&signals, &mut is_hurried)) {
+        Ok(ended) => ended,
+        Err(error) => {
+            let name = command.first().map(|name| render::sanitize(&name.to_string_lossy())).unwrap_or_default();
+            let text = format!("cannot run {name}: {error}");
+            print_error(&text);
+            let exit_code = if error.kind() == io::ErrorKind::NotFound { EXIT_NOT_FOUND } else { EXIT_NOT_EXECUTABLE };
+            (JobResult { exit_code, output: text.into_bytes(), duration: Duration::ZERO }, None)
+        }
+    };
+    let exit_code = result.exit_code;
+    let reported = reporter.finish(JobResult { duration: started.elapsed(), ..result });
+    if let Err(outcome) = await_report(&reported, &signals, timeout, is_hurried) {
+        print_error(&format!("the job exited with {exit_code}, and that {outcome}"));
+    }
+    if let Some(signal) = signal {
+        // The job has written its own core dump.
+        let _ = setrlimit(Resource::Core, Rlimit { current: Some(0), maximum: Some(0) });
+        let _ = signal_hook::low_level::emulate_default_handler(signal);
+    }
+    exit_code
+}
+
+/// Waits until the result is stored. A request to exit shortens the wait, but does not end it: a supervisor often sends its
+/// signal twice, and the report of a killed job matters most.
+fn await_report(
+    reported: &Receiver<bool>,
+    signals: &Receiver<Caught>,
+    timeout: Option<Duration>,
+    mut is_hurried: bool,
+) -> Result<(), &'static str> {
+    let mut deadline = timeout.map(|timeout| Instant::now() + timeout);
+    loop {
+        if is_hurried {
+            let soon = Instant::now() + Duration::from_micros(limits::CLIENT_JOB_SIGNAL_TIMEOUT.0);
+            deadline = Some(deadline.map_or(soon, |deadline| deadline.min(soon)));
+        }
+        select! {
+            recv(reported) -> is_stored => return if is_stored == Ok(true) { Ok(()) } else { Err("was not reported") },
+            recv(signals) -> caught => is_hurried = caught.is_ok_and(|caught| caught.asks_to_exit()),
+            recv(deadline.map_or_else(never, crossbeam_channel::at)) -> _ => {
+                return Err("was not reported: the cluster did not acknowledge it in time");
+            }
+        }
+    }
+}
+
+/// Catches the forwarded signals, except those that are ignored, as under `nohup`: the job must inherit that.
+fn catch_signals() -> io::Result<Receiver<Caught>> {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let mask = status.lines().find_map(|line| u64::from_str_radix(line.strip_prefix("SigIgn:")?.trim(), 16).ok());
+    let wanted = FORWARDED.into_iter().filter(|signal| mask.unwrap_or(0) & (1 << (signal - 1)) == 0);
+    // If SIGCHLD stayed ignored, the job's exit status would be discarded.
+    let mut signals = SignalsInfo::<WithRawSiginfo>::new(wanted.chain([SIGCHLD]))?;
+    let (sender, receiver) = bounded(FORWARDED.len());
+    std::thread::Builder::new().name("syncnet-signals".to_string()).spawn(move || {
+        for info in signals.forever().filter(|info| info.si_signo != SIGCHLD) {
+            // A positive code means that the kernel is the sender.
+            let is_typed = info.si_code > 0 && matches!(info.si_signo, SIGINT | SIGQUIT);
+            let _ = sender.send(Caught { signal: info.si_signo, is_typed });
+        }
+    })?;
+    Ok(receiver)
+}
+
+struct Job {
+    child: Child,
+    relays: Vec<JoinHandle<io::Result<()>>>,
+    output: Arc<Mutex<Ends>>,
+    /// Closing this tells the relays that the job has exited.
+    running: PipeWriter,
+}
+
+impl Job {
+    fn start(words: &[OsString]) -> io::Result<Job> {
+        let (program, arguments) = words.split_first().ok_or(io::ErrorKind::NotFound)?;
+        let (output, (exited, running)) = (Arc::<Mutex<Ends>>::default(), io::pipe()?);
+        let mut relays = Vec::new();
+        let mut relay_to = |to: BorrowedFd| {
+            let ((from, writer), exited) = (io::pipe()?, exited.try_clone()?);
+            let relay = Relay { from, to: File::from(to.try_clone_to_owned()?), output: Arc::clone(&output) };
+            relays
+                .push(std::thread::Builder::new().name("syncnet-relay".to_string()).spawn(move || relay.run(&exited))?);
+            Ok::<_, io::Error>(writer)
+        };
+        let stdout = relay_to(io::stdout().as_fd())?;
+        // Two pipes would lose the order of the lines.
+        let stderr = if has_one_output() { stdout.try_clone()? } else { relay_to(io::stderr().as_fd())? };
+        let spawn = |command: &mut Command| command.stdout(stdout.try_clone()?).stderr(stderr.try_clone()?).spawn();
+        let child = match spawn(Command::new(program).args(arguments)) {
+            // A shell runs a script that lacks its `#!` line.
+            Err(error) if Errno::from_io_error(&error) == Some(Errno::NOEXEC) => {
+                spawn(Command::new("/bin/sh").args(["-c", r#"exec "$0" "$@""#]).args(words))
+            }
+            spawned => spawned,
+        }?;
+        Ok(Job { child, relays, output, running })
+    }
+
+    /// Forwards signals until the job exits. Returns its result, and the signal that has ended it.
+    fn wait(mut self, signals: &Receiver<Caught>, is_hurried: &mut bool) -> io::Result<(JobResult, Option<c_int>)> {
+        let (pid, (sender, exited)) = (Pid::from_child(&self.child), bounded::<()>(0));
+        // The job is not reaped here, so its id cannot pass to another process while signals are forwarded.
+        let _ = std::thread::Builder::new().name("syncnet-job".to_string()).spawn(move || {
+            let _ = retry_on_intr(|| waitid(WaitId::Pid(pid), WaitIdOptions::EXITED | WaitIdOptions::NOWAIT));
+            drop(sender);
+        });
+        while let Some(caught) = select! { recv(signals) -> caught => caught.ok(), recv(exited) -> _ => None } {
+            *is_hurried |= caught.asks_to_exit();
+            if let Some(signal) = Signal::from_named_raw(caught.signal).filter(|_| !caught.is_typed) {
+                let _ = kill_process(pid, signal);
+            }
+        }
+        let status = self.child.wait()?;
+        drop(self.running);
+        let errors = self.relays.into_iter().filter_map(|relay| relay.join().ok()?.err());
+        let lost = errors.filter(|error| error.kind() != io::ErrorKind::BrokenPipe).last();
+        let mut output =
+            self.output.lock().map(|mut output| std::mem::take(&mut *output)).unwrap_or_default().into_end();
+        let mut add_line = |line: &str| {
+            output.truncate(output.trim_ascii_end().len());
+            output.extend(format!("\n{line}").bytes());
+        };
+        let mut exit_code = status.code().or(status.signal().map(|signal| 128 + signal)).unwrap_or_default() as u8;
+        if let Some(signal) = status.signal() {
+            let name = signal_hook::low_level::signal_name(signal).map_or(format!("signal {signal}"), str::to_string);
+            add_line(&format!("Killed by {name}."));
+        }
+        // The job would have noticed this itself, so it must not count as a success.
+        if let Some(error) = lost {
+            let text = format!("cannot write the job's output: {error}");
+            print_error(&text);
+            add_line(&text);
+            exit_code = exit_code.max(EXIT_REJECTED);
+        }
+        Ok((JobResult { exit_code, output, duration: Duration::ZERO }, status.signal()))
+    }
+}
+
+/// Returns whether stdout and stderr are the same file.
+fn has_one_output() -> bool {
+    let identity = |fd: BorrowedFd| rustix::fs::fstat(fd).map(|stat| (stat.st_dev, stat.st_ino));
+    identity(io::stdout().as_fd()) == identity(io::stderr().as_fd())
+}

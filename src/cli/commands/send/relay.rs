@@ -1,0 +1,114 @@
+//! Passes a job's output on unchanged: stdin for `--tee`, and the command's output for `--run`.
+
+use std::fs::File;
+use std::io::{self, PipeReader, Read, Write};
+use std::os::fd::{AsFd, BorrowedFd};
+use std::process::Command;
+use std::sync::{Arc, Mutex};
+use std::thread::JoinHandle;
+
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::io::{Errno, ioctl_fionread, retry_on_intr};
+
+use crate::cli::commands::{EXIT_OK, EXIT_REJECTED, OutputError, print_error};
+use crate::util::ends::Ends;
+
+const BUFFER_BYTES: usize = 64 * 1024;
+
+/// Writes without a buffer, also to a descriptor that another program has made non-blocking.
+fn write_all(to: BorrowedFd, mut bytes: &[u8]) -> io::Result<()> {
+    while !bytes.is_empty() {
+        match rustix::io::write(to, bytes) {
+            Ok(count) => bytes = &bytes[count..],
+            Err(Errno::AGAIN) => _ = poll(&mut [PollFd::new(&to, PollFlags::OUT)], None),
+            Err(Errno::INTR) => {}
+            Err(error) => return Err(error.into()),
+        }
+    }
+    Ok(())
+}
+
+/// Copies stdin to stdout. The rest of the process reads a second copy, through a pipe that has replaced stdin.
+pub(super) struct Tee {
+    copy: PipeReader,
+    thread: JoinHandle<u8>,
+}
+
+impl Tee {
+    pub fn start() -> io::Result<Tee> {
+        let stdin = File::from(io::stdin().as_fd().try_clone_to_owned()?);
+        let (copy, writer) = io::pipe()?;
+        rustix::stdio::dup2_stdin(&copy)?;
+        let thread = std::thread::Builder::new().name("syncnet-tee".to_string()).spawn(move || tee(stdin, writer))?;
+        Ok(Tee { copy, thread })
+    }
+
+    /// Copies the rest of the input, and returns the exit code of the copying.
+    pub fn finish(mut self) -> u8 {
+        let _ = io::copy(&mut self.copy, &mut io::sink());
+        self.thread.join().unwrap_or(EXIT_REJECTED)
+    }
+}
+
+fn tee(mut stdin: File, mut copy: impl Write) -> u8 {
+    let (mut buffer, mut failure) = (vec![0; BUFFER_BYTES], None);
+    loop {
+        let bytes = match stdin.read(&mut buffer) {
+            Ok(0) => return failure.unwrap_or(EXIT_OK),
+            Ok(count) => &buffer[..count],
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
+            Err(error) => {
+                print_error(&format!("cannot read stdin: {error}"));
+                return EXIT_REJECTED;
+            }
+        };
+        // Without a stdout, the lines are still sent.
+        failure = failure.or_else(|| Some(OutputError::from(write_all(io::stdout().as_fd(), bytes).err()?).code()));
+        let _ = copy.write_all(bytes);
+    }
+}
+
+/// Copies one output of a job to where it would have gone, and records it.
+pub(super) struct Relay {
+    pub from: PipeReader,
+    pub to: File,
+    pub output: Arc<Mutex<Ends>>,
+}
+
+impl Relay {
+    /// Copies until the output ends, or until `exited` is closed and the job's own output is through. After a failed
+    /// write, the pipe is closed, so that the job's next write fails too.
+    pub fn run(mut self, exited: &PipeReader) -> io::Result<()> {
+        let mut buffer = vec![0; BUFFER_BYTES];
+        loop {
+            let mut fds = [PollFd::new(exited, PollFlags::IN), PollFd::new(&self.from, PollFlags::IN)];
+            retry_on_intr(|| poll(&mut fds, None))?;
+            if !fds[0].revents().is_empty() {
+                break;
+            }
+            if self.copy(&mut buffer)? == 0 {
+                return Ok(());
+            }
+        }
+        buffer.resize(ioctl_fionread(&self.from)? as usize, 0);
+        self.copy(&mut buffer)?;
+        let mut fds = [PollFd::new(&self.from, PollFlags::IN)];
+        retry_on_intr(|| poll(&mut fds, Some(&Timespec::default())))?;
+        // A process that the job has left running must neither be waited for nor lose its output.
+        if fds[0].revents() != PollFlags::HUP
+            && let Err(error) =
+                Command::new("cat").stdin(self.from).stdout(self.to).stderr(std::process::Stdio::null()).spawn()
+        {
+            print_error(&format!("cannot pass on the output of the job's background processes: {error}"));
+        }
+        Ok(())
+    }
+
+    fn copy(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let count = retry_on_intr(|| rustix::io::read(&self.from, &mut *buffer))?;
+        if let Ok(mut output) = self.output.lock() {
+            output.push(&buffer[..count]);
+        }
+        write_all(self.to.as_fd(), &buffer[..count]).map(|()| count)
+    }
+}
