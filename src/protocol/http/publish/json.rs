@@ -25,6 +25,9 @@ pub fn read(body: &[u8], draft: &mut Draft) -> Result<String, HttpError> {
     if room.is_empty() {
         return Err(bad(&format!("`topic` is missing: set it to the room name, as in {EXAMPLE}")));
     }
+    if !is_name(field(message, "topic")) {
+        return Err(bad(&format!("`topic` must be a string with the name of one room, as in {EXAMPLE}")));
+    }
     for feature in &UNSUPPORTED {
         feature.field.map_or(Ok(()), |name| feature.check(&text(field(message, name))))?;
     }
@@ -60,6 +63,15 @@ pub fn read(body: &[u8], draft: &mut Draft) -> Result<String, HttpError> {
         draft.actions = given;
     }
     Ok(room)
+}
+
+/// Returns whether a value is a string or a number, possibly as the only element of an array.
+fn is_name(value: Json<'_>) -> bool {
+    if value.is_array() {
+        let mut elements = value.elements();
+        return elements.next().is_some_and(is_name) && elements.next().is_none();
+    }
+    value.as_str().is_some() || text(value).parse::<f64>().is_ok()
 }
 
 /// Formats a value as it would be written in a header: an array is a comma-separated list.

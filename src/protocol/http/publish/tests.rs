@@ -109,6 +109,16 @@ fn rejects_unsupported_and_invalid_parameters() {
 }
 
 #[test]
+fn only_a_string_or_a_number_names_a_room() {
+    let room =
+        |topic: &str| read_json(&request(&[], &[], &format!(r#"{{"topic":{topic}}}"#))).map(|posted| posted.room);
+    for topic in ["{}", r#"{"name":"ops"}"#, "[{}]", r#"["a","b"]"#, "true"] {
+        assert_eq!(room(topic).unwrap_err().code, "bad_json", "{topic}");
+    }
+    assert_eq!([r#""{}""#, "42", r#"["ops"]"#].map(|topic| room(topic).unwrap()), ["{}", "42", "ops"]);
+}
+
+#[test]
 fn json_wins_over_headers_and_headers_over_the_query() {
     let headers = [("Title", "header"), ("Tags", "header"), ("Priority", "u=4, i")];
     let query = [("title", "query"), ("tags", "query"), ("priority", "5")];
