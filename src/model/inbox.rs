@@ -85,6 +85,11 @@ impl InboxItem {
         };
         if title.is_empty() { source } else { format!("{title} ({source})") }
     }
+
+    /// Returns the title of a notification that also stands for `more` other items.
+    pub(crate) fn summary_title(&self, more: usize) -> String {
+        if more == 0 { self.full_title() } else { format!("{} and {more} more", self.full_title()) }
+    }
 }
 
 /// Consecutive items of an inbox, oldest first.

@@ -76,8 +76,7 @@ impl Notification {
     pub(crate) fn title(&self) -> String {
         let cluster = &self.cluster;
         match &self.subject {
-            Subject::Items { item, count: 1, .. } => item.full_title(),
-            Subject::Items { item, count, .. } => format!("{} and {} more", item.full_title(), count - 1),
+            Subject::Items { item, count, .. } => item.summary_title(count.saturating_sub(1)),
             Subject::Test => format!("Test from {cluster}"),
             Subject::QuorumLost(server) => format!("{server} of {cluster} has no quorum"),
             Subject::QuorumRestored(server, _) => format!("{server} of {cluster} has a quorum again"),

@@ -11,7 +11,7 @@ use std::collections::VecDeque;
 
 use super::error::HttpError;
 use super::rewrite::StreamEncoding;
-use super::stream::{StreamFormat, TEST_ITEM};
+use super::stream::{PollId, StreamFormat, TEST_ITEM};
 use crate::model::{INBOX_TOPIC_PREFIX, InboxItem, InboxPage, Request, Response, StartAt, StopAt, Watched};
 use crate::types::{Lamport, RoomId};
 
@@ -39,7 +39,7 @@ pub(super) struct InboxStream {
     pub start: StartAt,
     is_poll: bool,
     /// The id of the only item that the poll asks for.
-    only: Option<Lamport>,
+    only: Option<PollId>,
     /// The time up to which the inbox has been read.
     cursor: Lamport,
     /// Items that have been read but not written. At most one page.
@@ -88,8 +88,8 @@ impl InboxStream {
     }
 
     /// Makes a poll return at most the item with this id, without the events that clear notifications.
-    pub fn limited_to(self, only: Option<Lamport>, now_ms: u64) -> InboxStream {
-        match only {
+    pub fn limited_to(self, only: Option<PollId>, now_ms: u64) -> InboxStream {
+        match only.map(|only| only.item) {
             None => self,
             Some(TEST_ITEM) => {
                 let (user, text) = ("SyncNet".into(), "Your notifications arrive here.".into());
@@ -139,8 +139,8 @@ impl InboxStream {
     }
 
     fn record_page(&mut self, page: &InboxPage) {
-        self.items.extend(page.items.iter().filter(|item| self.only.is_none_or(|id| id == item.id)).cloned());
-        let has_more = page.more && self.only.is_none_or(|id| page.cursor < id);
+        self.items.extend(page.items.iter().filter(|item| self.only.is_none_or(|only| only.item == item.id)).cloned());
+        let has_more = page.more && self.only.is_none_or(|only| page.cursor < only.item);
         (self.cursor, self.has_more, self.is_reading) = (page.cursor, has_more, false);
         if self.is_poll || self.has_items() {
             self.is_catching_up = true;
@@ -212,7 +212,8 @@ impl InboxStream {
             }
             let format = self.encoding.format;
             let clears = format.clear_events(&self.topic, &item).filter(|_| self.only.is_none());
-            for event in clears.chain([format.inbox_item(&self.topic, &item)]) {
+            let more = self.only.map_or(0, |only| only.more);
+            for event in clears.chain([format.inbox_item(&self.topic, &item, more)]) {
                 self.encoding.write(event.as_bytes(), out);
             }
         }

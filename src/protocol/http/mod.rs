@@ -56,7 +56,7 @@ pub(crate) use publish::AUTHOR;
 pub(crate) use rejected::RejectedRequest;
 pub(crate) use source::{Gate, RequestSource};
 pub use stream::StreamFormat;
-pub(crate) use stream::{TEST_ITEM, item_id};
+pub(crate) use stream::{PollId, TEST_ITEM};
 pub use tokens::Tokens;
 
 use core::net::IpAddr;

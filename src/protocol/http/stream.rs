@@ -182,9 +182,9 @@ impl StreamFormat {
         }
     }
 
-    /// Returns an inbox item as a message, without its chunk or frame header.
-    pub(super) fn inbox_item(self, topic: &str, item: &InboxItem) -> String {
-        let (id, title) = (item_id(item.id), item.full_title());
+    /// Returns an inbox item as a message, without its chunk or frame header. It also stands for `more` other items.
+    pub(super) fn inbox_item(self, topic: &str, item: &InboxItem, more: usize) -> String {
+        let (id, title) = (item_id(item.id), item.summary_title(more));
         let message = if item.text.is_empty() { &item.title } else { &item.text };
         // The item's own text and link name the file, which is redundant beside `attachment`.
         let file = item.file.as_deref();
@@ -316,12 +316,34 @@ fn chunk(parts: &[impl AsRef<[u8]>], out: &mut Vec<u8>) {
 /// The final chunk, which ends the body.
 pub const END: &[u8] = b"0\r\n\r\n";
 
-pub(crate) fn item_id(time: Lamport) -> String {
+pub(super) fn item_id(time: Lamport) -> String {
     time.message_id() + ID_SUFFIX
 }
 
 pub(super) fn parse_item_id(id: &str) -> Option<Lamport> {
     Lamport::from_message_id(id.strip_suffix(ID_SUFFIX)?)
+}
+
+/// What ntfy's relay tells the app to fetch. For a summary, the item's id is followed by `-` and the number of other items.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct PollId {
+    pub item: Lamport,
+    pub more: usize,
+}
+
+impl PollId {
+    pub(super) fn parse(text: &str) -> Option<PollId> {
+        let summary = text.rsplit_once('-').and_then(|(id, more)| Some((id, more.parse().ok()?)));
+        let (id, more) = summary.unwrap_or((text, 0));
+        Some(PollId { item: parse_item_id(id)?, more })
+    }
+}
+
+impl std::fmt::Display for PollId {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&item_id(self.item))?;
+        if self.more > 0 { write!(f, "-{}", self.more) } else { Ok(()) }
+    }
 }
 
 #[cfg(test)]
@@ -381,7 +403,7 @@ mod tests {
             let notice = Notice { title: text.into(), text: text.into(), ..Notice::default() };
             let item = InboxItem { title: text.into(), text: text.into(), ..InboxItem::default() };
             let expected = if form == StreamFormat::Raw { "a b c d" } else { r"a\u2028b\u2029c\u0085d" };
-            for sent in [written(form, EventKind::Notice(notice.into())), form.inbox_item("t", &item)] {
+            for sent in [written(form, EventKind::Notice(notice.into())), form.inbox_item("t", &item, 0)] {
                 assert!(sent.matches(expected).count() == 2 && !sent.contains(breaks), "{sent:?}");
             }
         }

@@ -87,7 +87,7 @@ impl HttpSubscriber {
         let is_poll = matches!(&*get(POLL).to_lowercase(), "1" | "yes" | "true");
         // This is how ntfy's iOS app fetches the item that the relay has announced.
         let is_inbox_poll = is_poll && inbox::is_topic(rooms) && !rooms.contains(',');
-        let only = parse_item_id(&get(ID)).filter(|_| is_inbox_poll);
+        let only = super::PollId::parse(&get(ID)).filter(|_| is_inbox_poll);
         for (names, what) in [
             (if only.is_some() { &[] } else { ID }, "id"),
             (publish::MESSAGE, "message"),

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::client::Post;
 use crate::config::{BodyFormat, Endpoint, Placeholder};
 use crate::model::{Notification, Subject};
-use crate::protocol::http::{TEST_ITEM, item_id};
+use crate::protocol::http::{PollId, TEST_ITEM};
 use crate::util::json_line;
 use crate::util::percent::percent_encode;
 use crate::util::plain_text::repair_line;
@@ -123,13 +123,14 @@ pub(super) fn signed(endpoint: &Endpoint, recipient: &str, notification: &Notifi
     post
 }
 
-/// Builds the request that makes ntfy's iOS app fetch an item from the cluster. It has only the item's id and a hash.
+/// Builds the request that makes ntfy's iOS app fetch an item from the cluster. It has only a poll id and a hash.
 pub(super) fn relayed(endpoint: &Endpoint, topic_url: &str, notification: &Notification) -> Post {
     let mut post = addressed(endpoint, &|placeholder| value(placeholder, endpoint, "", notification));
     let topic = hex::encode(digest::digest(&digest::SHA256, topic_url.as_bytes()));
     post.url = format!("{}/{topic}", post.url.trim_end_matches('/'));
-    let id = item_id(notification.item().map_or(TEST_ITEM, |item| item.id));
-    post.headers.push(("x-poll-id".into(), id));
+    let item = notification.item().map_or(TEST_ITEM, |item| item.id);
+    let id = PollId { item, more: notification.count().saturating_sub(1) };
+    post.headers.push(("x-poll-id".into(), id.to_string()));
     post
 }
 

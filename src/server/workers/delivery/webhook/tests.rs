@@ -82,3 +82,12 @@ fn the_relay_gets_only_a_hash_and_an_id() {
     assert_eq!(post.url, "https://relay.test/ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
     assert_eq!((post.headers, post.body), (vec![("x-poll-id".into(), "000000000009-i".into())], Vec::new()));
 }
+
+#[test]
+fn the_id_of_a_relayed_summary_counts_the_other_items() {
+    let mut summary = about("Disk", "full");
+    let Subject::Items { count, .. } = &mut summary.subject else { unreachable!() };
+    *count = 8;
+    let post = relayed(&endpoint("kind = 'ntfy_relay'\nurl = 'https://relay.test/'"), "abc", &summary);
+    assert_eq!(header(&post, "x-poll-id"), "000000000009-i-7");
+}
