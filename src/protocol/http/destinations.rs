@@ -4,8 +4,9 @@ use super::admission::Credential;
 use super::call::Call;
 use super::error::{HttpError, check_settings_size};
 use super::pending::PendingResponse;
+use super::routes::DestinationAction;
 use super::{HttpStage, Outgoing};
-use crate::model::{AccountRequest, DestinationId, DestinationRequest, ErrorCode, NewDestination, Request};
+use crate::model::{AccountRequest, DestinationRequest, ErrorCode, NewDestination, Request};
 use crate::protocol::ClientMessage;
 
 const USAGE: &str = "GET /api/v1/destinations lists destinations, and POST adds one; DELETE /api/v1/destinations/ID \
@@ -16,14 +17,12 @@ pub(super) fn serve(call: &Call<'_>, path: &[String], outgoing: &mut Outgoing) -
     if call.credential != Credential::Key {
         return Err(HttpError::from_code(ErrorCode::LoginNeeded, "destinations need the token of an account"));
     }
-    let unknown = || HttpError::new(404, "no_such_path", USAGE);
-    let id = |text: &str| text.parse().map(DestinationId).map_err(|_| unknown());
-    let request = match (&*call.request.method, path) {
-        ("GET" | "HEAD", []) => DestinationRequest::List,
-        ("POST", []) => read(&call.request.body)?,
-        ("DELETE", [which]) => DestinationRequest::Remove(id(which)?),
-        ("POST", [which, action]) if action == "test" => DestinationRequest::Test(id(which)?),
-        _ => return Err(unknown()),
+    let request = match DestinationAction::of(&call.request.method, path) {
+        Some(DestinationAction::List) => DestinationRequest::List,
+        Some(DestinationAction::Add) => read(&call.request.body)?,
+        Some(DestinationAction::Remove(id)) => DestinationRequest::Remove(id),
+        Some(DestinationAction::Test(id)) => DestinationRequest::Test(id),
+        None => return Err(HttpError::new(404, "no_such_path", USAGE)),
     };
     let request = Request::Account { id: 0, once: 0, ask: AccountRequest::Destinations(request).into() };
     Ok(call.wait_for(ClientMessage::Ask(request), PendingResponse::Destinations, outgoing))

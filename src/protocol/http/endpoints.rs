@@ -10,7 +10,6 @@ use super::error::HttpError;
 use super::files::{self, FileDownload, FileUpload};
 use super::messages::MessageList;
 use super::pending::PendingResponse;
-use super::reply::METHODS;
 use super::routes::{OPENAPI, Route};
 use super::upload::Upload;
 use super::{
@@ -32,7 +31,7 @@ pub(super) fn serve(
     match route {
         Route::Text(text) => responder.text(200, text, out),
         Route::OpenApi => responder.json(200, &describe_api(call), out),
-        Route::Options | Route::ChatCheck => responder.text(200, METHODS, out),
+        Route::Options | Route::ChatCheck => responder.text(200, &responder.allow(), out),
         Route::Account => responder.json(200, &describe_account(call), out),
         Route::WebUi => {
             let is_nested = request.has_trailing_slash && !request.path.is_empty();

@@ -7,7 +7,7 @@ use super::error::HttpError;
 use super::parser::ParseResult;
 use super::reply::Responder;
 use super::request::HttpRequest;
-use super::routes::{Route, route};
+use super::routes::{Route, allowed_methods, route};
 use super::source::{self, Gate, RequestSource};
 use super::{HttpProtocol, HttpStage, NO_ENDPOINT, Outgoing, StreamFormat, proxy};
 use crate::limits;
@@ -74,6 +74,7 @@ impl HttpProtocol {
             Ok(ParseResult::Complete(request, used)) => {
                 self.was_extended = false;
                 let mut responder = Responder::for_request(&request, self.now_ms);
+                responder.allowed = allowed_methods(&request).unwrap_or_default();
                 self.is_body_unread = request.unread_body.is_some();
                 responder.keep_alive &= !self.is_body_unread;
                 let handled = self.handle_request(request, &mut responder, gate, out);

@@ -20,6 +20,8 @@ pub(super) enum PendingResponse {
     Ready,
     /// A fixed text, if the server is ready. Health checks are often aimed at paths that were not meant for them.
     TextIfReady(&'static str),
+    /// The methods of the path, if the server is ready.
+    MethodsIfReady,
     Health,
     /// A health check in ntfy's format.
     Healthy,
@@ -83,6 +85,7 @@ impl PendingResponse {
         match self {
             PendingResponse::Ready => responder.text(status, &if_ready("ready"), out),
             PendingResponse::TextIfReady(text) => responder.text(status, &if_ready(text), out),
+            PendingResponse::MethodsIfReady => responder.text(status, &if_ready(&responder.allow()), out),
             PendingResponse::Health => responder.json(status, &monitoring::health(row), out),
             PendingResponse::Healthy => responder.json(status, &format!(r#"{{"healthy":{}}}"#, problem.is_none()), out),
             PendingResponse::Metrics

@@ -10,8 +10,10 @@ use super::request::HttpRequest;
 use super::stream::StreamFormat;
 use super::subscribe::POLL;
 
+/// The methods that a page of another origin may use.
+const CROSS_ORIGIN_METHODS: &str = "GET, HEAD, POST, PUT, OPTIONS";
 /// All supported methods.
-pub const METHODS: &str = "GET, HEAD, POST, PUT, OPTIONS";
+pub(super) const METHODS: [&str; 6] = ["GET", "HEAD", "POST", "PUT", "DELETE", "OPTIONS"];
 
 const NO_STORE: (&str, &str) = ("Cache-Control", "no-store");
 
@@ -27,6 +29,8 @@ pub struct Responder {
     /// Whether the client is a browser that accepts HTML.
     wants_html: bool,
     is_options: bool,
+    /// Which of [`METHODS`] the path has. Set only if the response lists them.
+    pub(super) allowed: [bool; METHODS.len()],
     /// Whether a page has sent the request. A Basic challenge would make the browser ask for a password on that page.
     is_from_page: bool,
     /// Whether the client is an `EventSource` that is reconnecting.
@@ -57,6 +61,7 @@ impl Responder {
             is_http_10: !request.is_modern,
             wants_html: accepts.contains("text/html"),
             is_options: request.method == "OPTIONS",
+            allowed: Default::default(),
             is_from_page: is_from_page(request),
             is_sse_reconnect: accepts == "text/event-stream"
                 && request.method == "GET"
@@ -67,6 +72,13 @@ impl Responder {
             linked_file: linked_file(request),
             now_ms,
         }
+    }
+
+    /// Returns the value of the header `Allow`.
+    pub(super) fn allow(self) -> String {
+        let methods =
+            METHODS.into_iter().zip(self.allowed).filter_map(|(method, is_allowed)| is_allowed.then_some(method));
+        Vec::from_iter(methods).join(", ")
     }
 
     pub fn text(self, status: u16, text: &str, out: &mut Vec<u8>) {
@@ -177,7 +189,7 @@ impl Responder {
             // Browsers do not apply these wildcards to requests with cached credentials.
             write_header("Access-Control-Allow-Origin", "*", out);
             if self.is_options {
-                write_header("Access-Control-Allow-Methods", METHODS, out);
+                write_header("Access-Control-Allow-Methods", CROSS_ORIGIN_METHODS, out);
                 write_header("Access-Control-Allow-Headers", "*, Authorization", out);
             }
         }
@@ -189,7 +201,7 @@ impl Responder {
         header("Content-Length", &body.len().to_string());
         header("Content-Security-Policy", policy);
         if self.is_options || status == 405 {
-            header("Allow", METHODS);
+            header("Allow", &self.allow());
         }
         if let Some(size) = self.file_size {
             header("Content-Range", &format!("bytes */{size}"));

@@ -6,7 +6,7 @@ use super::reply::METHODS;
 use super::request::HttpRequest;
 use super::stream::StreamFormat;
 use super::{OK, PendingResponse};
-use crate::model::{AuthMode, ErrorCode, MonitorChange};
+use crate::model::{AuthMode, DestinationId, ErrorCode, MonitorChange};
 use crate::protocol::webhooks::WebhookSender;
 use crate::types::FileId;
 
@@ -131,7 +131,9 @@ impl Route<'_> {
     pub fn is_public(&self, is_local: bool, auth: AuthMode) -> bool {
         match self {
             Route::Text(_) | Route::OpenApi | Route::Options => true,
-            Route::Status(PendingResponse::Ready | PendingResponse::TextIfReady(_)) => true,
+            Route::Status(
+                PendingResponse::Ready | PendingResponse::TextIfReady(_) | PendingResponse::MethodsIfReady,
+            ) => true,
             // WebSocket clients authenticate inside the protocol, like native clients.
             Route::WebUi | Route::File(_) | Route::Generated(_) | Route::Chat | Route::ChatCheck => true,
             // Monitoring needs no token, unless the cluster hides its state from unauthenticated clients.
@@ -158,7 +160,7 @@ pub fn route(request: &HttpRequest) -> Result<Route<'_>, HttpError> {
         "GET" | "HEAD" | "OPTIONS" if path == ["readyz"] => Ok(Route::Status(PendingResponse::Ready)),
         "GET" | "HEAD" | "OPTIONS" if path == ["healthz"] => Ok(Route::Status(PendingResponse::Health)),
         "GET" | "HEAD" | "OPTIONS" if path == ["v1", "health"] => Ok(Route::Status(PendingResponse::Healthy)),
-        "OPTIONS" if path.len() <= 1 && path != ["livez"] => Ok(Route::Status(PendingResponse::TextIfReady(METHODS))),
+        "OPTIONS" if path.len() <= 1 && path != ["livez"] => Ok(Route::Status(PendingResponse::MethodsIfReady)),
         "OPTIONS" if path == ["api", "v1", "chat"] && request.header("Origin").is_some() => Ok(Route::ChatCheck),
         "OPTIONS" => Ok(Route::Options),
         _ if path.starts_with(&["api", "v1", "destinations"]) => Ok(Route::Destinations(&request.path[3..])),
@@ -227,7 +229,43 @@ pub fn route(request: &HttpRequest) -> Result<Route<'_>, HttpError> {
             _ => return Err(not_found()),
         }),
         "DELETE" => Err(delete_unsupported()),
-        _ => Err(HttpError::new(405, "bad_method", &format!("method not allowed: use {METHODS}"))),
+        _ => Err(HttpError::new(405, "bad_method", "method not allowed: the header Allow lists those of this path")),
+    }
+}
+
+/// Returns which of [`METHODS`] have a route at the request's path, if the response needs the header `Allow`.
+pub(super) fn allowed_methods(request: &HttpRequest) -> Option<[bool; METHODS.len()]> {
+    if request.method != "OPTIONS" && METHODS.contains(&&*request.method) {
+        return None;
+    }
+    Some(METHODS.map(|method| {
+        let probe = HttpRequest { method: method.to_string(), path: request.path.clone(), ..HttpRequest::default() };
+        match route(&probe) {
+            Ok(Route::Destinations(path)) => DestinationAction::of(method, path).is_some(),
+            routed => routed.is_ok(),
+        }
+    }))
+}
+
+/// What a request below `/api/v1/destinations` does.
+pub(super) enum DestinationAction {
+    List,
+    Add,
+    Remove(DestinationId),
+    Test(DestinationId),
+}
+
+impl DestinationAction {
+    /// `path` is what follows `/api/v1/destinations`.
+    pub fn of(method: &str, path: &[String]) -> Option<DestinationAction> {
+        let id = |text: &str| text.parse().ok().map(DestinationId);
+        match (method, path) {
+            ("GET" | "HEAD", []) => Some(DestinationAction::List),
+            ("POST", []) => Some(DestinationAction::Add),
+            ("DELETE", [which]) => id(which).map(DestinationAction::Remove),
+            ("POST", [which, action]) if action == "test" => id(which).map(DestinationAction::Test),
+            _ => None,
+        }
     }
 }
 

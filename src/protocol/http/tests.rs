@@ -288,6 +288,50 @@ fn the_openapi_document_matches_the_routes() {
     assert_eq!(found.len(), 32, "{found:?}");
 }
 
+/// Returns each documented path with its operations.
+fn documented_paths() -> serde_json::Map<String, serde_json::Value> {
+    serde_json::from_str::<serde_json::Value>(OPENAPI).unwrap()["paths"].as_object().unwrap().clone()
+}
+
+/// Fills in the parameters of a documented path: `value` for the one called `name`, and valid values for the others.
+fn example_path(path: &str, (name, value): (&str, &str)) -> String {
+    let segment = |part: &str| match part.strip_prefix('{').and_then(|it| it.strip_suffix('}')) {
+        Some(parameter) if parameter == name => value.to_string(),
+        Some("sender") => "slack".to_string(),
+        Some(_) => "7".to_string(),
+        None => part.to_string(),
+    };
+    Vec::from_iter(path.split('/').map(segment)).join("/")
+}
+
+#[test]
+fn the_allow_header_lists_the_methods_of_the_path() {
+    let allow = |method: &str, path: &str| {
+        let mut connection = TestConnection::new();
+        connection.send(&format!("{method} {path} HTTP/1.1\r\nHost: localhost\r\n\r\n"));
+        connection.respond(&status(true));
+        let output = connection.take_output();
+        output.lines().find_map(|line| line.strip_prefix("Allow: ")).unwrap_or_else(|| panic!("{output}")).to_string()
+    };
+    for (path, operations) in documented_paths() {
+        let allowed = allow("OPTIONS", &example_path(&path, ("", "")));
+        for method in operations.as_object().unwrap().keys() {
+            assert!(allowed.contains(&method.to_uppercase()), "{path} allows {allowed}");
+        }
+    }
+    for (path, expected) in [
+        ("/ops", "GET, HEAD, POST, PUT, OPTIONS"),
+        ("/metrics", "GET, HEAD, OPTIONS"),
+        ("/api/v1/alerts", "GET, HEAD, OPTIONS"),
+        ("/hooks/slack/ops", "POST, PUT, OPTIONS"),
+        ("/api/v1/monitors/ops/backup", "DELETE, OPTIONS"),
+        ("/api/v1/oncall/ops", "GET, HEAD, POST, PUT, DELETE, OPTIONS"),
+    ] {
+        assert_eq!([allow("OPTIONS", path), allow("PATCH", path)], [expected; 2], "{path}");
+    }
+    assert_eq!(allow("OPTIONS", "/api/v1/destinations/7"), "DELETE, OPTIONS");
+}
+
 #[test]
 fn remote_clients_need_a_token_except_for_monitoring() {
     let status = |from: [u8; 4], request: String| {
