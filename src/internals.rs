@@ -24,11 +24,12 @@ pub use crate::chat::recall::Sought;
 pub use crate::chat::retention::RetentionCommand;
 pub use crate::model::alert_settings::{AlertChange, AlertSettings};
 pub use crate::model::destination::{DestinationId, DestinationList, DestinationRequest, PushSubscription, Target};
-pub use crate::model::monitor::{MonitorChange, MonitorState, Ping, PingSignal};
+pub use crate::model::monitor::{MonitorChange, MonitorState, Ping, PingSignal, RunId};
 pub use crate::model::notification::{
     Address, DeliveryError, DeliveryJob, DeliveryReport, Notification, Subject, VapidKey,
 };
 pub use crate::model::personal::PersonalChange;
+pub use crate::model::schedule::{CronSchedule, NextRun};
 pub use crate::model::selection::{HistoryAnchor, HistoryInfo, HistoryRange};
 pub use crate::storage::log::link_query::{LinkQuery, LinkResult};
 pub use crate::util::marks::take_marks;
@@ -77,6 +78,11 @@ pub fn set_disk_full(node: &mut Node, is_full: bool) {
 /// Submits an HTTP client's ping. The message names the room and the credential.
 pub fn submit_http_ping(pool: &mut ProxyPool, now: Tick, requester: ConnId, message: ProxyMessage, ping: Ping) {
     pool.post_as(now, requester, Submission::of_operation(message, ProxyOperation::Ping(ping)), None);
+}
+
+/// Returns the first run of a cron schedule after a Unix time in milliseconds.
+pub fn next_cron_run(expression: &str, zone: &str, after_ms: u64) -> Option<u64> {
+    crate::util::cron::Calendar::new(expression, zone).ok()?.next_after(after_ms)
 }
 
 /// Reserves a file of one byte for an HTTP client.

@@ -1,7 +1,8 @@
 //! Interoperability tests with unmodified third-party programs: curl, wget, Python's websockets, Apprise, ntfy's CLI,
-//! Alertmanager, Prometheus, nginx and haproxy. `scripts/check` installs them. Outside CI, a test whose program is missing
-//! is skipped with a message.
+//! Alertmanager, Prometheus, nginx, haproxy and croniter. `scripts/check` installs them. Outside CI, a test whose program is
+//! missing is skipped with a message.
 
+mod cron;
 mod delivery;
 mod prometheus;
 mod proxies;

@@ -112,6 +112,7 @@ const PURE: &[&str] = &[
     "src/storage/log/segment/payload.rs",
     "src/storage/log/segment/record.rs",
     "src/types/",
+    "src/util/cron.rs",
     "src/util/ordered_table.rs",
     "src/util/rng.rs",
     "src/util/small_list.rs",

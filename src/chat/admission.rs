@@ -9,8 +9,8 @@ use unicode_normalization::char::is_combining_mark;
 
 use crate::limits;
 use crate::model::{
-    AlertChange, Amendment, ErrorCode, MonitorChange, Name, Notice, Operation, PersonalChange, Ping, PingSignal,
-    Report, RoomChange,
+    AlertChange, Amendment, ErrorCode, MonitorChange, Name, Notice, Operation, PersonalChange, Ping, PingDetails,
+    PingSignal, Report, RoomChange,
 };
 use crate::util::file_name::safe_file_name;
 
@@ -160,10 +160,16 @@ pub(crate) fn check_alert_change(change: &mut AlertChange) -> Result<(), ErrorCo
             let MonitorChange::Schedule { every_ms, grace_ms } = *change else { return Ok(()) };
             check_schedule(Some(every_ms), grace_ms)
         }
+        AlertChange::MonitorCron { name, schedule, grace_ms, .. } => {
+            (*name, *schedule) = (fold_monitor(&name.shown)?, schedule.checked().map_err(|error| error.code)?);
+            check_schedule(None, *grace_ms)
+        }
+        // Only a server may compute the next run.
+        AlertChange::ResumeMonitor(..) => Err(ErrorCode::Malformed),
     }
 }
 
-/// Validates a ping, and case-folds the name of its monitor. Returns whether that changed it.
+/// Validates a ping, case-folds the name of its monitor and normalizes its schedule. Returns whether that may have changed it.
 pub(crate) fn check_ping(ping: &mut Ping) -> Result<bool, ErrorCode> {
     check_schedule(ping.every_ms, ping.grace_ms)?;
     if let PingSignal::Failure { output, .. } = &ping.signal
@@ -171,8 +177,16 @@ pub(crate) fn check_ping(ping: &mut Ping) -> Result<bool, ErrorCode> {
     {
         check_text(output, limits::MONITOR_OUTPUT_BYTES_MAX)?;
     }
+    let PingDetails { schedule, next, .. } = &mut ping.details;
+    if next.is_some() {
+        return Err(ErrorCode::Malformed);
+    }
+    if let Some(schedule) = schedule {
+        let checked = schedule.checked().map_err(|error| error.code)?;
+        *schedule = if ping.every_ms.is_none() { checked } else { return Err(ErrorCode::BadSchedule) };
+    }
     let folded = fold_monitor(&ping.monitor.shown)?;
-    Ok(std::mem::replace(&mut ping.monitor, folded) != ping.monitor)
+    Ok(std::mem::replace(&mut ping.monitor, folded) != ping.monitor || schedule.is_some())
 }
 
 /// Validates the parts of a monitor's schedule that are given.

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::command::Stamp;
 use super::shares::{Counts, Owner, has_share};
 use crate::limits;
-use crate::model::{MonitorState, PingSignal};
+use crate::model::{CronSchedule, MonitorState, NextRun, Ping, PingSignal, RunId};
 use crate::types::{Lamport, RoomId};
 
 /// A monitor's room and case-folded name.
@@ -35,9 +35,9 @@ pub(crate) struct Monitor {
     pub every_ms: u64,
     pub grace_ms: u64,
     pub state: MonitorState,
-    /// The last success, or the creation or resumption. The period starts then.
+    /// The last success, the creation or resumption, or the last change to or from a cron schedule. The period starts then.
     pub(super) armed: Stamp,
-    /// The log age of the first start since `armed`.
+    /// The log age of the first start since `armed` that is not among the runs with an id.
     pub(super) started_at: Option<u64>,
     /// Unix time in milliseconds.
     pub last_ping_ms: Option<u64>,
@@ -48,6 +48,28 @@ pub(crate) struct Monitor {
     pub(super) has_outage: bool,
     /// A removed monitor stays, paused, until `pending` is empty.
     is_removed: bool,
+    /// A checkpoint has these in a record of their own.
+    #[serde(skip)]
+    pub(super) details: MonitorDetails,
+}
+
+/// The parts of a monitor that need feature level 9. The order of the fields is part of the checkpoint format.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct MonitorDetails {
+    /// If set, it replaces the period.
+    cron: Option<Box<Cron>>,
+    /// The unfinished runs that have an id, oldest first, each with the log age of its start.
+    runs: Vec<(RunId, u64)>,
+}
+
+/// A cron schedule and the run that is expected next. The order of the fields is part of the checkpoint format.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Cron {
+    pub schedule: CronSchedule,
+    /// Unix time in milliseconds, for display.
+    pub next_run_ms: u64,
+    /// The time from `Monitor::armed` until that run.
+    wait_ms: u64,
 }
 
 impl Monitor {
@@ -64,12 +86,19 @@ impl Monitor {
             pending: Vec::new(),
             has_outage: false,
             is_removed: false,
+            details: MonitorDetails::default(),
         }
+    }
+
+    pub fn cron(&self) -> Option<&Cron> {
+        self.details.cron.as_deref()
     }
 
     /// Returns the log age at which the job is late.
     pub fn deadline(&self) -> Option<u64> {
-        let expected = self.armed.age_ms.saturating_add(self.every_ms).min(self.started_at.unwrap_or(u64::MAX));
+        let next_run = self.armed.age_ms.saturating_add(self.cron().map_or(self.every_ms, |cron| cron.wait_ms));
+        let starts = self.details.runs.first().map(|(_, started_at)| *started_at).into_iter().chain(self.started_at);
+        let expected = starts.fold(next_run, u64::min);
         let is_armed = !matches!(self.state, MonitorState::Down | MonitorState::Paused);
         is_armed.then(|| expected.saturating_add(self.grace_ms))
     }
@@ -79,24 +108,44 @@ impl Monitor {
         if self.pending.is_empty() { self.deadline() } else { Some(0) }
     }
 
-    /// Changes the parts of the schedule that are given. A default grace time follows the period.
-    pub(super) fn schedule(&mut self, every_ms: Option<u64>, grace_ms: Option<u64>) {
+    /// Changes the parts that are given. A period that replaces a cron schedule counts from now.
+    pub(super) fn set_period(&mut self, every_ms: Option<u64>, grace_ms: Option<u64>, now: Stamp) {
+        if every_ms.is_some() && self.details.cron.take().is_some() {
+            self.armed = now;
+        }
+        self.set_times(every_ms, grace_ms);
+    }
+
+    /// Sets the cron schedule. Repeating the current one does not excuse the run that is expected.
+    pub(super) fn set_cron(&mut self, (schedule, next): (&CronSchedule, NextRun), grace_ms: Option<u64>, now: Stamp) {
+        if self.cron().is_none_or(|cron| cron.schedule != *schedule) {
+            let cron = Cron { schedule: schedule.clone(), next_run_ms: next.time_ms, wait_ms: next.wait_ms };
+            (self.details.cron, self.armed) = (Some(cron.into()), now);
+        }
+        self.set_times(Some(schedule.period_ms), grace_ms);
+    }
+
+    /// A default grace time follows the period.
+    fn set_times(&mut self, every_ms: Option<u64>, grace_ms: Option<u64>) {
         let custom_ms = Some(self.grace_ms).filter(|ms| *ms != default_grace(self.every_ms));
         self.every_ms = every_ms.unwrap_or(self.every_ms);
         self.grace_ms = grace_ms.or(custom_ms).unwrap_or(default_grace(self.every_ms));
     }
 
     /// Applies a ping. `has_open_alert` is false if a user has closed the alert of an outage that continues.
-    pub(super) fn ping(&mut self, signal: &PingSignal, has_open_alert: bool, now: Stamp) {
-        self.resume(has_open_alert, now);
+    pub(super) fn ping(&mut self, ping: &Ping, has_open_alert: bool, now: Stamp) {
+        self.resume(has_open_alert, ping.details.next, now);
         self.last_ping_ms = Some(now.time_ms);
         let is_down = self.state == MonitorState::Down;
-        match signal {
+        let is_tracked = self.track_run(ping, now);
+        match &ping.signal {
             PingSignal::Success => {
                 self.end_outage(Transition::Recovered, now);
-                (self.state, self.armed, self.started_at) = (MonitorState::Up, now, None);
+                let state = if self.details.runs.is_empty() { MonitorState::Up } else { MonitorState::Started };
+                self.arm(state, ping.details.next, now);
             }
             PingSignal::Start if is_down => {}
+            PingSignal::Start if is_tracked => self.state = MonitorState::Started,
             PingSignal::Start => {
                 (self.state, self.started_at) = (MonitorState::Started, self.started_at.or(Some(now.age_ms)))
             }
@@ -113,22 +162,51 @@ impl Monitor {
         }
     }
 
+    /// Updates the unfinished runs. Returns whether the ping's run is among them afterwards.
+    fn track_run(&mut self, ping: &Ping, now: Stamp) -> bool {
+        let runs = &mut self.details.runs;
+        // The current outage covers the overdue runs. A killed one never ends, and must not prevent the recovery.
+        if self.state == MonitorState::Down {
+            runs.retain(|(_, started_at)| started_at.saturating_add(self.grace_ms) > now.age_ms);
+        }
+        match (&ping.signal, ping.details.run) {
+            (PingSignal::Start, Some(id)) if runs.iter().any(|(run, _)| *run == id) => return true,
+            (PingSignal::Start, Some(id)) if runs.len() < limits::MONITOR_RUNS_MAX => {
+                runs.push((id, now.age_ms));
+                return true;
+            }
+            (PingSignal::Start, _) => {}
+            (_, Some(id)) => runs.retain(|(run, _)| *run != id),
+            (_, None) => runs.clear(),
+        }
+        false
+    }
+
+    /// Starts a new period. `next` is set if the monitor has a cron schedule.
+    fn arm(&mut self, state: MonitorState, next: Option<NextRun>, now: Stamp) {
+        (self.state, self.armed, self.started_at) = (state, now, None);
+        if let Some((cron, next)) = self.details.cron.as_mut().zip(next) {
+            (cron.next_run_ms, cron.wait_ms) = (next.time_ms, next.wait_ms);
+        }
+    }
+
     pub(super) fn pause(&mut self, now: Stamp) {
         self.end_outage(Transition::Paused, now);
         self.state = MonitorState::Paused;
     }
 
     /// Starts a new period, unless the monitor has a deadline or an alert.
-    pub(super) fn resume(&mut self, has_open_alert: bool, now: Stamp) {
+    pub(super) fn resume(&mut self, has_open_alert: bool, next: Option<NextRun>, now: Stamp) {
         let is_dismissed = self.state == MonitorState::Down && !has_open_alert && self.pending.is_empty();
         if is_dismissed || self.state == MonitorState::Paused {
-            (self.state, self.armed, self.started_at) = (MonitorState::New, now, None);
+            self.details.runs.clear();
+            self.arm(MonitorState::New, next, now);
         }
     }
 
     pub(super) fn remove(&mut self, now: Stamp) {
         self.end_outage(Transition::Removed, now);
-        (self.state, self.is_removed) = (MonitorState::Paused, true);
+        (self.state, self.is_removed, self.details) = (MonitorState::Paused, true, MonitorDetails::default());
     }
 
     pub(super) fn begin_outage(&mut self) {
@@ -148,6 +226,8 @@ impl Monitor {
             && self.pending.len() <= 2 * limits::MONITOR_PENDING_OUTAGES_MAX + 1
             && self.pending.iter().all(|(_, transition)| fits(transition))
             && !(self.is_removed && self.pending.is_empty())
+            && self.details.runs.len() <= limits::MONITOR_RUNS_MAX
+            && self.cron().is_none_or(|cron| cron.schedule.fits())
     }
 }
 

@@ -25,6 +25,7 @@ mod inbox;
 mod invitations;
 mod members;
 mod monitors;
+mod next_runs;
 mod notifications;
 mod operations;
 mod permissions;

@@ -17,6 +17,7 @@ mod random;
 mod recall;
 mod restore;
 mod rooms;
+mod schedules;
 mod settings;
 mod shares;
 mod snapshot;

@@ -69,7 +69,7 @@ pub(crate) const ESCALATION_REPEATS_MAX: usize = 20;
 /// Alerts up to this priority are informational: they keep their priority in the inbox, and do not escalate.
 pub(crate) const QUIET_PRIORITY_MAX: u8 = 2;
 
-/// Maximum job monitors, at about 300 bytes each. Each also has a place in the table of alerts, beyond `ALERTS_MAX`.
+/// Maximum job monitors, at 300 to 800 bytes each. Each also has a place in the table of alerts, beyond `ALERTS_MAX`.
 pub(crate) const MONITORS_MAX: usize = 4096;
 /// Maximum length of the list of open alerts.
 pub(crate) const LISTED_ALERTS_MAX: usize = ALERTS_MAX + MONITORS_MAX;
@@ -79,6 +79,15 @@ pub(crate) const MONITOR_NAME_BYTES_MAX: usize = 56;
 pub(crate) const MONITOR_PERIOD_RANGE: (Span, Span) = (Span::from_ms(10_000), Span::from_ms(366 * 24 * 3_600_000));
 /// The default grace time is a tenth of the period, within this range, and at most the period.
 pub(crate) const MONITOR_GRACE_DEFAULT_RANGE: (Span, Span) = (Span::from_ms(60_000), Span::from_ms(3_600_000));
+/// Maximum length of a monitor's cron expression.
+pub(crate) const MONITOR_SCHEDULE_BYTES_MAX: usize = 128;
+/// Maximum length of a time zone's name. The longest has 32 bytes.
+pub(crate) const TIME_ZONE_BYTES_MAX: usize = 48;
+/// A success this long before a scheduled run counts for that run, because the job's clock may be ahead. It is below a minute,
+/// which is the shortest time between two runs.
+pub(crate) const MONITOR_EARLY_PING: Span = Span::from_ms(30_000);
+/// Maximum unfinished runs of one monitor that are told apart by their ids, at 16 bytes each. The oldest are kept.
+pub(crate) const MONITOR_RUNS_MAX: usize = 16;
 /// How much of the end of a failed job's output its alert shows.
 pub(crate) const MONITOR_OUTPUT_BYTES_MAX: usize = 2048;
 /// Maximum outages of one monitor that wait for the leader to post them. A further one is merged with the last.
@@ -90,7 +99,7 @@ pub(crate) const MONITOR_OUTAGE_NOTED: Span = Span::from_ms(30_000);
 pub(crate) const PING_DEFERRAL: Span = Span::from_ms(100);
 /// This many pings are proposed without waiting for more.
 pub(crate) const DEFERRED_PINGS_MAX: usize = 16;
-/// Maximum monitors per response, at up to 200 bytes each.
+/// Maximum monitors per response, at up to 400 bytes each.
 pub(crate) const MONITORS_PER_PAGE: usize = 256;
 
 /// Maximum accounts that one message mentions by name or with `@here`. Their ids must fit into the log entry beside the

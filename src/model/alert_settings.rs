@@ -9,7 +9,8 @@ use super::error_code::ErrorCode;
 use super::inbox::{Escalation, format_delay};
 use super::monitor::{MonitorChange, MonitorInfo};
 use super::name::Name;
-use crate::types::RoomId;
+use super::schedule::{CronSchedule, NextRun};
+use crate::types::{FeatureLevel, RoomId};
 
 /// Stands for the users on call in a mention or an escalation step, unless an account has this name.
 pub(crate) const ON_CALL_NAME: &str = "oncall";
@@ -27,9 +28,42 @@ pub enum AlertChange {
     /// Sets whom `@oncall` means.
     OnCall(Vec<Name>),
     Monitor(Name, MonitorChange),
+    /// Creates a monitor with a cron schedule, or gives one that schedule. Admission sets `next`. Requires feature level 9.
+    MonitorCron {
+        name: Name,
+        schedule: CronSchedule,
+        grace_ms: Option<u64>,
+        next: Option<NextRun>,
+    },
+    /// What admission substitutes for `MonitorChange::Resume` if the monitor has a cron schedule. Requires feature level 9.
+    ResumeMonitor(Name, NextRun),
 }
 
 impl AlertChange {
+    /// Returns the change that gives a monitor a cron schedule.
+    #[must_use]
+    pub fn cron(monitor: &str, schedule: CronSchedule, grace_ms: Option<u64>) -> AlertChange {
+        AlertChange::MonitorCron { name: monitor.into(), schedule, grace_ms, next: None }
+    }
+
+    /// Returns the feature level that the cluster needs for this change. A server of a lower level cannot decode it.
+    pub(crate) fn level(&self) -> FeatureLevel {
+        match self {
+            AlertChange::Escalation { .. } | AlertChange::OnCall(_) | AlertChange::Monitor(..) => {
+                FeatureLevel::ALERTING
+            }
+            AlertChange::MonitorCron { .. } | AlertChange::ResumeMonitor(..) => FeatureLevel::SCHEDULES,
+        }
+    }
+
+    pub(crate) fn next_run(&self) -> Option<NextRun> {
+        match self {
+            AlertChange::Escalation { .. } | AlertChange::OnCall(_) | AlertChange::Monitor(..) => None,
+            AlertChange::MonitorCron { next, .. } => *next,
+            AlertChange::ResumeMonitor(_, next) => Some(*next),
+        }
+    }
+
     /// Returns the message that the change posts. It is part of the replicated history, so it must not change.
     pub(crate) fn text(&self) -> String {
         let list = |users: &[Name]| users.iter().map(|user| &*user.shown).collect::<Vec<_>>().join(", ");
@@ -49,6 +83,10 @@ impl AlertChange {
                 MonitorChange::Resume => format!("resumed the monitor {name}"),
                 MonitorChange::Remove => format!("removed the monitor {name}"),
             },
+            AlertChange::MonitorCron { name, schedule, .. } => {
+                format!("set the monitor {} to expect a ping on the schedule {schedule}", name.shown)
+            }
+            AlertChange::ResumeMonitor(name, _) => AlertChange::Monitor(name.clone(), MonitorChange::Resume).text(),
         }
     }
 
@@ -63,7 +101,9 @@ impl AlertChange {
                 users.filter(|user| !user.eq_ignore_ascii_case(ON_CALL_NAME)).collect()
             }
             AlertChange::OnCall(users) => users.iter().map(|user| &*user.shown).collect(),
-            AlertChange::Monitor(..) => BTreeSet::new(),
+            AlertChange::Monitor(..) | AlertChange::MonitorCron { .. } | AlertChange::ResumeMonitor(..) => {
+                BTreeSet::new()
+            }
         };
         code.message_for_users(&Vec::from_iter(users))
     }
@@ -73,7 +113,8 @@ impl AlertChange {
         match self {
             AlertChange::Escalation { steps, .. } => steps.iter().map(|(_, users)| bytes(users)).sum(),
             AlertChange::OnCall(users) => bytes(users),
-            AlertChange::Monitor(name, _) => name.shown.len(),
+            AlertChange::Monitor(name, _) | AlertChange::ResumeMonitor(name, _) => name.shown.len(),
+            AlertChange::MonitorCron { name, schedule, .. } => name.shown.len() + schedule.text_bytes(),
         }
     }
 }

@@ -266,6 +266,12 @@ error_codes! {
     /// The caller or the cluster has the maximum number of destinations.
     DestinationsFull = 73, "destinations_full",
         "the limit is 8 destinations per account and 4096 in all; remove one that you no longer use";
+    /// The cron expression of a monitor is invalid, or never runs.
+    BadSchedule = 74, "bad_schedule",
+        "invalid schedule: give the five fields of a crontab line, as in `0 3 * * 1-5`, or a name such as @daily; it must \
+         run at least every 4 years, and cannot be combined with a period";
+    /// The time zone of a schedule is not in the server's database.
+    UnknownTimeZone = 75, "unknown_time_zone", "unknown time zone; give a name such as Europe/Berlin or UTC";
 }
 
 impl From<ErrorCode> for u32 {

@@ -1,10 +1,13 @@
 //! Job monitors: the pings that a job sends, and how clients see a monitor.
 
 use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
 
-use super::Name;
+use super::duration::format_period;
+use super::name::Name;
+use super::schedule::{CronSchedule, NextRun};
 use crate::limits;
-use crate::types::RoomId;
+use crate::types::{FeatureLevel, RoomId};
 use crate::util::plain_text::repair;
 
 /// A job's report to its monitor. The order of the fields is part of the log format.
@@ -17,6 +20,32 @@ pub struct Ping {
     pub every_ms: Option<u64>,
     /// How late a run may be, and how long it may take after it has started.
     pub grace_ms: Option<u64>,
+    /// A ping that has any is encoded as a command kind of its own.
+    #[serde(skip)]
+    pub details: PingDetails,
+}
+
+/// The parts of a ping that need feature level 9. The order of the fields is part of the log format.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PingDetails {
+    /// Replaces the monitor's period or schedule, and creates the monitor if it does not exist.
+    pub schedule: Option<CronSchedule>,
+    pub run: Option<RunId>,
+    /// Set by admission if the monitor has a schedule.
+    pub next: Option<NextRun>,
+}
+
+/// Pairs the start of a job's run with its end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct RunId(pub u64);
+
+impl RunId {
+    /// Hashes an id of any form, such as a UUID.
+    pub(crate) fn of(text: &str) -> RunId {
+        let hash = Sha256::digest(text.to_ascii_lowercase());
+        RunId(u64::from_le_bytes(std::array::from_fn(|n| hash[n])))
+    }
 }
 
 /// What a ping says about its job. The order of variants is part of the log format.
@@ -37,7 +66,22 @@ impl Ping {
     /// Creates a ping that leaves the monitor's schedule as it is.
     #[must_use]
     pub fn new(monitor: &str, signal: PingSignal) -> Ping {
-        Ping { monitor: monitor.into(), signal, every_ms: None, grace_ms: None }
+        Ping { monitor: monitor.into(), signal, every_ms: None, grace_ms: None, details: PingDetails::default() }
+    }
+
+    /// Returns the feature level that the cluster needs for this ping. A server of a lower level cannot decode it.
+    pub(crate) fn level(&self) -> FeatureLevel {
+        if self.details == PingDetails::default() { FeatureLevel::ALERTING } else { FeatureLevel::SCHEDULES }
+    }
+
+    /// Returns the period that the ping gives its monitor. Only a ping that has one can create the monitor.
+    pub(crate) fn period_ms(&self) -> Option<u64> {
+        self.details.schedule.as_ref().map(|schedule| schedule.period_ms).or(self.every_ms)
+    }
+
+    pub(crate) fn text_bytes(&self) -> usize {
+        let output = if let PingSignal::Failure { output, .. } = &self.signal { output.len() } else { 0 };
+        output + self.details.schedule.as_ref().map_or(0, CronSchedule::text_bytes)
     }
 
     pub(crate) fn is_failure(&self) -> bool {
@@ -125,12 +169,34 @@ pub struct MonitorInfo {
     pub room_id: RoomId,
     pub name: String,
     pub state: MonitorState,
+    /// With a cron schedule, the shortest time between two runs.
     pub every_ms: u64,
     pub grace_ms: u64,
     /// When the last ping arrived, as Unix time in milliseconds.
     pub last_ping: Option<u64>,
     /// When an alert opens unless a ping arrives, as Unix time in milliseconds. `None` while down or paused.
     pub deadline: Option<u64>,
+    /// The native protocol sends this after the list, where older clients ignore it.
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    pub cron: Option<CronInfo>,
+}
+
+/// The cron schedule in the list of monitors. The field names are those of the JSON APIs, and the order of the fields is part
+/// of the native protocol.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CronInfo {
+    pub schedule: String,
+    pub tz: String,
+    /// The run that the monitor waits for, as Unix time in milliseconds. `None` while down or paused.
+    pub next_run: Option<u64>,
+}
+
+impl MonitorInfo {
+    /// Returns the period, as in `24h`, or the schedule, as in `0 3 * * 1-5 Europe/Berlin`.
+    pub(crate) fn describe_schedule(&self) -> String {
+        self.cron.as_ref().map_or_else(|| format_period(self.every_ms), |cron| format!("{} {}", cron.schedule, cron.tz))
+    }
 }
 
 #[cfg(test)]

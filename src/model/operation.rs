@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::presentation::Presentation;
 use super::{
     AlertChange, Amendment, Attachment, EventKind, FileMessage, Name, Notice, NotificationLevel, PersonalChange, Ping,
-    PingSignal, Report, RoomChange, RoomRole, format_delay,
+    Report, RoomChange, RoomRole, format_delay,
 };
 use crate::types::{ClientSeq, FeatureLevel, FileId, Lamport, RoomId, Seq, SessionId};
 
@@ -274,10 +274,9 @@ operations! {
     Presented { post, presentation } = 26, level: FeatureLevel::AGING,
         weight: SizedChange, needs_name: true, room: post.room_use(),
         text_bytes: post.text_bytes() + presentation.size_bound();
-    Ping { room, ping } = 29, level: FeatureLevel::ALERTING,
-        weight: Message, needs_name: true, room: RoomUse::Reference(*room),
-        text_bytes: if let PingSignal::Failure { output, .. } = &ping.signal { output.len() } else { 0 };
-    ConfigureAlerts { room, change } = 30, level: FeatureLevel::ALERTING,
+    Ping { room, ping } = 29, level: ping.level(),
+        weight: Message, needs_name: true, room: RoomUse::Reference(*room), text_bytes: ping.text_bytes();
+    ConfigureAlerts { room, change } = 30, level: change.level(),
         weight: SizedChange, needs_name: true, room: RoomUse::History(*room), text_bytes: change.text_bytes();
     Personal { change } = 31, level: FeatureLevel::THREADS,
         weight: SizedChange, needs_name: true, room: change.room().map_or(RoomUse::None, RoomUse::Reference),

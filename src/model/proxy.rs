@@ -79,7 +79,7 @@ impl Submission {
 
     /// Returns false for a ping that would fail in a new room, because it cannot create its monitor.
     pub(crate) fn may_create_room(&self) -> bool {
-        self.ping().is_none_or(|ping| ping.every_ms.is_some())
+        self.ping().is_none_or(|ping| ping.period_ms().is_some())
     }
 
     /// Returns the size of everything but the message.

@@ -5,7 +5,7 @@ use super::context::Context;
 use super::delivery::users_without_destination;
 use super::view::View;
 use crate::limits;
-use crate::model::{AlertSettings, ErrorCode, MonitorCursor, MonitorInfo, Response};
+use crate::model::{AlertSettings, CronInfo, ErrorCode, MonitorCursor, MonitorInfo, Response};
 use crate::types::{ConnId, RoomId};
 
 pub(super) fn send_alert_settings(
@@ -67,6 +67,11 @@ fn monitors_after(
             grace_ms: monitor.grace_ms,
             last_ping: monitor.last_ping_ms,
             deadline: monitor.deadline().map(|at| clock.time_ms.saturating_add(at.saturating_sub(clock.age_ms))),
+            cron: monitor.cron().map(|cron| CronInfo {
+                schedule: cron.schedule.expression.clone(),
+                tz: cron.schedule.zone.clone(),
+                next_run: monitor.deadline().and(Some(cron.next_run_ms)),
+            }),
         });
     }
     (page, listed.next().and(last).map(|(room, name)| (*room, name.to_string())))

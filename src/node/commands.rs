@@ -146,6 +146,12 @@ impl Node {
         {
             changed |= !std::mem::take(&mut group.subjects).is_empty();
         }
+        // During an upgrade, a run id is ignored, as it is by older servers.
+        if let Operation::Ping { ping, .. } = operation
+            && self.view.state.level() < FeatureLevel::SCHEDULES
+        {
+            changed |= ping.details.run.take().is_some();
+        }
         if operation.level() > self.view.state.level() {
             let text = self.view.upgrade_needed_message(operation.level());
             self.reply(conn, Response::Refused { id: head.seq.0, code: ErrorCode::NotYet, text });
@@ -175,6 +181,7 @@ impl Node {
         {
             self.read_markers.discard(account, *room);
         }
+        changed |= self.view.state.add_next_run(operation, self.view.now.wall_ms);
         changed |= name_target(&self.view, head.session, operation.bare_mut());
         if let Operation::Rename { .. } = operation {
             let rooms = self.view.state.session(head.session).map_or(0, |session| session.rooms().len());

@@ -189,6 +189,8 @@ impl FeatureLevel {
     pub(crate) const MARKED: FeatureLevel = FeatureLevel(9);
     /// Starting at this level, the log distinguishes a password reset from a change that knew the old password.
     pub(crate) const CHECKED_RESETS: FeatureLevel = FeatureLevel(9);
+    /// Starting at this level, job monitors have cron schedules and tell runs apart.
+    pub(crate) const SCHEDULES: FeatureLevel = FeatureLevel(9);
     /// The highest level that this program supports.
     pub(crate) const SUPPORTED: FeatureLevel = FeatureLevel(9);
 

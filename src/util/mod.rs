@@ -2,6 +2,7 @@
 
 pub(crate) mod address;
 pub mod build;
+pub(crate) mod cron;
 pub(crate) mod file_name;
 pub(crate) mod json_line;
 pub mod machine;

@@ -38,7 +38,20 @@ export default async function monitors() {
     await mara.shows("dialog", /api\/v1\/ping\/ops\/backup/);
     await press("Create");
     await mara.shows("dialog .fault", /backup already exists in ops/);
+    await page.fill("#monitor-name", "report");
+    await page.fill("#monitor-every", "0 3 * * 8");
+    await press("Create");
+    await mara.shows("dialog .fault", /invalid schedule/);
+    await page.fill("#monitor-every", "0 3 * * 1-5");
+    await page.fill("#monitor-zone", "Asia/Tokyo");
+    await press("Create");
+    await mara.shows("#monitors", /0 3 \* \* 1-5 in Asia\/Tokyo, grace 1h · no ping yet · next run/);
+    await mara.pictured("monitor-schedule");
     await page.keyboard.press("Escape");
+    await mara.says("/monitor report */5 * * * * 30M");
+    const zone = await page.evaluate(() => Intl.DateTimeFormat().resolvedOptions().timeZone);
+    await mara.shows("#log", new RegExp(`on the schedule \\*/5 \\* \\* \\* \\* in ${zone}`));
+    await mara.shows("#log", /The unit M means minutes/);
 
     assert.equal((await post("api/v1/ping/ops/backup/2", "no space left")).status, 200);
     await mara.shows("title", /\[1 firing\]/);

@@ -77,6 +77,78 @@ fn pings_open_and_resolve_alerts_and_post_nothing_else() {
 }
 
 #[test]
+fn a_monitor_follows_a_cron_schedule() {
+    let cluster = server();
+    let ping = |rest: &str| {
+        assert_eq!(request(&cluster, &format!("GET /api/v1/ping/ops/backup{rest}"), ""), (200, "OK".into()), "{rest}");
+        list(&cluster, "monitors", "").remove(0)
+    };
+    let new_year = |monitor: &Value| {
+        let next_run = monitor["cron"]["next_run"].as_u64().unwrap();
+        assert!(monitor["deadline"].as_u64().unwrap().abs_diff(next_run + 3_600_000) < 5_000, "{monitor}");
+        let time = jiff::Timestamp::from_millisecond(next_run.cast_signed()).unwrap().to_string();
+        assert!(time.ends_with("-12-31T18:30:00Z") && Some(next_run) > monitor["last_ping"].as_u64(), "{monitor}");
+    };
+    let monitor = ping("?schedule=0+0+1+jan+*&tz=asia/kolkata");
+    assert_eq!([&monitor["cron"]["schedule"], &monitor["cron"]["tz"]], ["0 0 1 jan *", "Asia/Kolkata"]);
+    assert_eq!(monitor["every_ms"], 365 * 24 * 3_600_000_u64);
+    new_year(&monitor);
+    cluster.syncnet(&["send", "--monitor", "backup", "ops"], "").code(0);
+    new_year(&ping(""));
+    request(&cluster, "POST /api/v1/monitors/ops/backup/pause", "");
+    assert_eq!(list(&cluster, "monitors", "")[0]["cron"]["next_run"], Value::Null);
+    request(&cluster, "POST /api/v1/monitors/ops/backup/resume", "");
+    new_year(&list(&cluster, "monitors", "")[0]);
+    assert_eq!(ping("?schedule=@daily")["cron"]["tz"], "UTC");
+    assert_eq!(ping("?every=1h").get("cron"), None);
+
+    ping("/start?rid=A");
+    ping("/start?rid=b");
+    assert_eq!(ping("?rid=b")["state"], "started");
+    assert_eq!(ping("?rid=a")["state"], "up");
+}
+
+#[test]
+fn a_doubtful_parameter_costs_no_ping_and_gets_a_warning() {
+    let cluster = server();
+    for (query, warning) in [
+        ("every=1M", "means minutes, not months"),
+        ("grace=1M", "means minutes, not months"),
+        ("garce=1h", "the unknown parameter \"garce\" is ignored"),
+        ("tz=UTC", "tz is ignored"),
+        ("every=1m&schedule=@daily", "schedule is ignored"),
+    ] {
+        let (status, body) = request(&cluster, &format!("GET /api/v1/ping/ops/a?{query}"), "");
+        assert!(status == 200 && body.starts_with("OK\nwarning: ") && body.contains(warning), "{query}: {body}");
+        assert_eq!((body.lines().count(), &list(&cluster, "monitors", "")[0]["every_ms"]), (2, &json!(60_000)));
+    }
+}
+
+#[test]
+fn a_held_cluster_rejects_a_schedule_and_ignores_a_run_id() {
+    let mut cluster = Cluster::configured(Options { single_server: true, ..Options::default() });
+    cluster.launch_under("server1", &["env", "SYNCNETD_MAX_LEVEL=8"]);
+    cluster.await_serving("server1");
+    let ping = |rest: &str| request(&cluster, &format!("GET /api/v1/ping/ops/a{rest}"), "");
+    wait_until("the cluster has monitors", || ping("/start?every=1h&rid=1") == (200, "OK".into()));
+    assert_eq!((ping("?rid=2").0, &list(&cluster, "monitors", "")[0]["state"]), (200, &json!("up")));
+    let (status, body) = ping("?schedule=@daily");
+    assert!(status == 503 && body.contains("not_yet") && body.contains("held at 8"), "{status} {body}");
+}
+
+#[test]
+fn the_poll_for_a_relayed_summary_counts_the_other_items() {
+    let cluster = server();
+    let Account { topic, token } = new_account(&cluster, "ann");
+    request(&cluster, "POST /lobby", "@ann look");
+    let item = poll(&cluster, "server1", &topic, &token, "all").remove(0);
+    let id = item["id"].as_str().unwrap();
+    let (_, body) = request(&cluster, &format!("GET /{topic}/json?poll=1&id={id}-7&token={token}"), "");
+    let summary: Value = serde_json::from_str(&body).unwrap();
+    assert_eq!([&summary["id"], &summary["title"]], [id, "web in lobby and 7 more"]);
+}
+
+#[test]
 fn a_bad_ping_is_rejected_with_the_reason() {
     let cluster = server();
     let long = "x".repeat(57);
@@ -92,6 +164,10 @@ fn a_bad_ping_is_rejected_with_the_reason() {
         (&format!("ops/{long}?every=1h"), 400, "invalid monitor name"),
         ("ops/a/256?every=1h", 400, "an exit code from 0 to 255"),
         ("ops/%2E%2E?every=1h", 400, "invalid monitor name"),
+        ("ops/a?schedule=", 400, "five fields"),
+        ("ops/a?schedule=0+25+*+*+*", 400, "bad_schedule"),
+        ("ops/a?schedule=0+0+30+2+*", 400, "it runs never"),
+        ("ops/a?schedule=@daily&tz=Berlin", 400, "unknown_time_zone"),
         ("lobby/a", 404, "give a period"),
         ("ops/a", 404, "no such room"),
         ("ops", 404, "a room and a monitor"),

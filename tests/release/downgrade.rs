@@ -89,7 +89,7 @@ impl OnCall {
         send(&[], &format!("@oncall look at {room}"));
         self.pager.expect(&format!("look at {room}"), 200);
         let open_alerts = || request("GET /api/v1/alerts?room=ROOM", "")["alerts"].as_array().map(Vec::len);
-        cluster.get("server2", &format!("/api/v1/ping/{room}/job-{room}/fail?every=1h"));
+        cluster.get("server2", &format!("/api/v1/ping/{room}/job-{room}/fail?every=1h&rid=1"));
         self.pager.expect(&format!("job-{room}"), 200);
         assert_eq!(open_alerts(), Some(1));
         cluster.get("server3", &format!("/api/v1/ping/{room}/job-{room}"));

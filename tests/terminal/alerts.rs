@@ -156,6 +156,11 @@ fn the_chat_sets_steps_users_on_call_and_monitors_and_reopens_an_alert() {
         ("/escalate", "in ops escalate to ann after 1s, then to oncall after 2s, and again every 1h"),
         ("/monitor backup 7d 2h", "you set the monitor backup to expect a ping every 7d"),
         ("/monitors", "backup"),
+        ("/monitor report 1M", "means minutes, not months"),
+        ("/monitor report 0 3 30 2 *", "it runs never"),
+        ("/monitor report @daily Berlin", "unknown time zone"),
+        ("/monitor report 0 3 * * 1-5 europe/berlin 2h", "on the schedule `0 3 * * 1-5` in"),
+        ("/monitors", "0 3 * * 1-5 Europe/Berlin"),
     ] {
         ann.enter(line);
         ann.expect_text(response);

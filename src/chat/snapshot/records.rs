@@ -12,7 +12,7 @@ use super::super::files::{FileRecord, FileStage, Receiver};
 use super::super::grants::{Grant, waiting_name};
 use super::super::homes::{Lease, Outcomes, Transaction};
 use super::super::inbox::{Audience, Reference};
-use super::super::monitors::{Monitor, MonitorId};
+use super::super::monitors::{Monitor, MonitorDetails, MonitorId};
 use super::super::notification_settings::EscalationPolicy;
 use super::super::recent::RecentMessage;
 use super::super::reminders::Creator;
@@ -96,6 +96,7 @@ enum Record {
     Destination(DestinationId, Box<Destination>),
     Thread(ThreadRecord),
     FullName(AccountId, Arc<str>),
+    DetailedMonitor(MonitorId, Box<(Monitor, MonitorDetails)>),
 }
 
 impl Records {
@@ -181,8 +182,13 @@ impl Records {
             let details = details.map(|details| Record::AlertDetails(id, details.into()));
             [Record::Alert(id, alert.into())].into_iter().chain(source).chain(details).collect()
         });
-        let monitors =
-            state.monitors.all().map(|(id, monitor)| vec![Record::Monitor(id.clone(), monitor.clone().into())]);
+        let monitors = state.monitors.all().map(|(id, monitor)| {
+            let mut monitor = monitor.clone();
+            vec![match std::mem::take(&mut monitor.details) {
+                details if details == MonitorDetails::default() => Record::Monitor(id.clone(), monitor.into()),
+                details => Record::DetailedMonitor(id.clone(), (monitor, details).into()),
+            }]
+        });
         let destinations = state.destinations.all().map(|(id, it)| vec![Record::Destination(id, it.clone().into())]);
         let threads = ThreadRecord::large(state).map(|it| vec![Record::Thread(it)]);
         let rows = chunks(records.chain(later).take_while(|_| state.is_hardened()), limits::SNAPSHOT_RECORDS_MAX);
@@ -360,6 +366,11 @@ impl Record {
             Record::Monitor(id, monitor) => {
                 let fits = state.monitors.len() < limits::MONITORS_MAX && id.1.len() <= limits::MONITOR_NAME_BYTES_MAX;
                 (fits && exists((id.0, Seq(0))) && monitor.is_valid()).then(|| state.monitors.insert(id, *monitor))
+            }
+            Record::DetailedMonitor(id, parts) => {
+                let (mut monitor, details) = Some(*parts).filter(|_| state.level >= FeatureLevel::SCHEDULES)?;
+                monitor.details = details;
+                Record::Monitor(id, monitor.into()).restore(state)
             }
             Record::Delivery(shared) => (state.level >= FeatureLevel::DELIVERY
                 && shared.key.as_ref().is_none_or(|key| key.is_valid()))

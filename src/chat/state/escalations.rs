@@ -6,7 +6,7 @@ use super::super::notification_settings::{EscalationPolicy, ON_CALL};
 use super::super::shares::Owner;
 use super::{EventLocations, State};
 use crate::limits;
-use crate::model::{AlertChange, ErrorCode, Name, ON_CALL_NAME, Outcome, format_delay};
+use crate::model::{AlertChange, ErrorCode, MonitorChange, Name, ON_CALL_NAME, Outcome, format_delay};
 use crate::types::{AccountId, RoomId, SessionId};
 
 /// The next escalation of an alert.
@@ -38,7 +38,13 @@ impl State {
                 }
                 self.notification_settings.set_on_call(room, accounts);
             }
-            AlertChange::Monitor(name, change) => self.change_monitor(owner, (room, name), *change)?,
+            AlertChange::Monitor(name, change) => self.change_monitor(owner, (room, name), *change, None)?,
+            AlertChange::ResumeMonitor(name, next) => {
+                self.change_monitor(owner, (room, name), MonitorChange::Resume, Some(*next))?
+            }
+            AlertChange::MonitorCron { name, schedule, grace_ms, next } => {
+                self.schedule_monitor(owner, (room, name), (schedule, *next), *grace_ms)?
+            }
         }
         let location = self.rooms.get_mut(room).ok_or(ErrorCode::NoSuchRoom)?.next_event(true);
         events.push(location);

@@ -3,13 +3,13 @@
 use super::super::authors::Authorship;
 use super::super::cluster_notice::{ClusterNotice, NoticeCause};
 use super::super::command::Stamp;
-use super::super::monitors::{Monitor, MonitorId, Monitors, Transition};
+use super::super::monitors::{Cron, Monitor, MonitorId, Monitors, Transition};
 use super::super::shares::Owner;
 use super::super::versions::Slot;
 use super::{EventLocations, State};
 use crate::limits;
-use crate::model::{ErrorCode, MonitorChange, MonitorState, Name, Outcome, Ping, format_period};
-use crate::types::{Lamport, RoomId};
+use crate::model::{CronSchedule, ErrorCode, MonitorChange, MonitorState, Name, NextRun, Outcome, Ping, format_period};
+use crate::types::{FeatureLevel, Lamport, RoomId};
 
 /// The author of the monitors' alerts. No user or bot can have this name, so no one can replace their messages.
 const MONITOR_USER: &str = "job monitor";
@@ -48,11 +48,17 @@ impl State {
     }
 
     pub(super) fn ping(&mut self, owner: Owner, room: RoomId, ping: &Ping) -> Result<Outcome, ErrorCode> {
-        let id = self.find_monitor(owner, (room, &ping.monitor), ping.every_ms)?;
+        if ping.level() > self.level.max(FeatureLevel::ALERTING) {
+            return Err(ErrorCode::NotYet);
+        }
+        let id = self.find_monitor(owner, (room, &ping.monitor), ping.period_ms())?;
         let (has_open_alert, now) = (self.has_open_alert(&id), self.clock);
         self.monitors.update(&id, |monitor| {
-            monitor.schedule(ping.every_ms, ping.grace_ms);
-            monitor.ping(&ping.signal, has_open_alert, now);
+            match ping.details.schedule.as_ref().zip(ping.details.next) {
+                Some(cron) => monitor.set_cron(cron, ping.grace_ms, now),
+                None => monitor.set_period(ping.every_ms, ping.grace_ms, now),
+            }
+            monitor.ping(ping, has_open_alert, now);
         });
         Ok(Outcome::Done)
     }
@@ -62,16 +68,30 @@ impl State {
         owner: Owner,
         monitor: (RoomId, &Name),
         change: MonitorChange,
+        next: Option<NextRun>,
     ) -> Result<(), ErrorCode> {
         let every_ms = if let MonitorChange::Schedule { every_ms, .. } = change { Some(every_ms) } else { None };
         let (id, now) = (self.find_monitor(owner, monitor, every_ms)?, self.clock);
         let has_open_alert = self.has_open_alert(&id);
         self.monitors.update(&id, |monitor| match change {
-            MonitorChange::Schedule { grace_ms, .. } => monitor.schedule(every_ms, grace_ms),
+            MonitorChange::Schedule { grace_ms, .. } => monitor.set_period(every_ms, grace_ms, now),
             MonitorChange::Pause => monitor.pause(now),
-            MonitorChange::Resume => monitor.resume(has_open_alert, now),
+            MonitorChange::Resume => monitor.resume(has_open_alert, next, now),
             MonitorChange::Remove => monitor.remove(now),
         });
+        Ok(())
+    }
+
+    pub(super) fn schedule_monitor(
+        &mut self,
+        owner: Owner,
+        monitor: (RoomId, &Name),
+        (schedule, next): (&CronSchedule, Option<NextRun>),
+        grace_ms: Option<u64>,
+    ) -> Result<(), ErrorCode> {
+        let next = next.filter(|_| self.level >= FeatureLevel::SCHEDULES).ok_or(ErrorCode::NotYet)?;
+        let (id, now) = (self.find_monitor(owner, monitor, Some(schedule.period_ms))?, self.clock);
+        self.monitors.update(&id, |monitor| monitor.set_cron((schedule, next), grace_ms, now));
         Ok(())
     }
 
@@ -99,11 +119,15 @@ impl State {
 
     fn describe_lateness(&self, monitor: &Monitor) -> (&'static str, String) {
         let (every, grace, armed) = (format_period(monitor.every_ms), format_period(monitor.grace_ms), monitor.armed);
-        let (what, mut text) = match monitor.state {
-            MonitorState::Started => {
+        let (what, mut text) = match (monitor.state, monitor.cron()) {
+            (MonitorState::Started, _) => {
                 ("has not finished", format!("The job has started, but did not end in time (grace time: {grace})."))
             }
-            MonitorState::New => {
+            (_, Some(Cron { schedule, next_run_ms, .. })) => {
+                let time = schedule.format_time(*next_run_ms).map(|time| format!(" of {time}")).unwrap_or_default();
+                ("has not reported", format!("The run{time} is overdue (schedule: {schedule}, grace time: {grace})."))
+            }
+            (MonitorState::New, _) => {
                 ("has not reported", format!("No ping has arrived (period: {every}, grace time: {grace})."))
             }
             _ => ("has not reported", format!("The next ping is overdue (period: {every}, grace time: {grace}).")),

@@ -100,7 +100,9 @@ impl State {
                 }
             }
         });
-        if operation.and(admitted).is_ok_and(|(operation, ..)| self.needs_readmission(operation, recall)) {
+        if operation.and(admitted).is_ok_and(|(operation, ..)| {
+            self.needs_readmission(operation, recall) || self.lacks_next_run(&operation.act)
+        }) {
             return OperationStatus::Gap { expected };
         }
         let thread = recall.and_then(|recall| recall.thread.as_ref());

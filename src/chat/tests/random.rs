@@ -4,8 +4,9 @@ use super::*;
 use crate::chat::authorization::AUDIT_ROOM;
 use crate::chat::command::{LeaderCommand, OpenCommand, ServerCommand};
 use crate::model::{
-    AccountRole, AlertChange, Amendment, AuthMode, ErrorCode, IdempotencyKey, MonitorChange, Notice, NotificationLevel,
-    Operation, OperationHeader, Outcome, Ping, PingSignal, RoomChange, RoomRole, Scope, SequencedOperation, TokenScope,
+    AccountRole, AlertChange, Amendment, AuthMode, CronSchedule, ErrorCode, IdempotencyKey, MonitorChange, Notice,
+    NotificationLevel, Operation, OperationHeader, Outcome, Ping, PingSignal, RoomChange, RoomRole, RunId, Scope,
+    SequencedOperation, TokenScope,
 };
 use crate::types::{AccountId, FeatureLevel, Network, Origin};
 use crate::util::rng::Rng;
@@ -141,7 +142,13 @@ fn random_operation(
         60 | 61 if state.has_alerting() => {
             let signals = [PingSignal::Success, PingSignal::Start, PingSignal::of_exit(Some(1))];
             let signal = rng.pick(&signals).cloned().expect("list is not empty");
-            let ping = Ping { monitor: room_name, signal, every_ms: rng.chance(70).then_some(10_000), grace_ms: None };
+            let mut ping =
+                Ping { monitor: room_name, every_ms: rng.chance(70).then_some(10_000), ..Ping::new("", signal) };
+            if state.level() >= FeatureLevel::SCHEDULES && rng.chance(50) {
+                let schedule = CronSchedule { period_ms: 10_000, ..CronSchedule::new("", "") };
+                (ping.details.run, ping.details.next) = (Some(RunId(rng.below(3))), Some(schedule.next_run(0)));
+                ping.details.schedule = ping.every_ms.take().and(Some(schedule));
+            }
             Operation::Ping { room, ping: ping.into() }
         }
         62 | 63 if state.has_alerting() => {

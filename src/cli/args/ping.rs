@@ -28,5 +28,5 @@ pub(super) fn parse(table: &Table, matches: &Matches) -> Result<Option<Ping>, Us
         (None, true) => PingSignal::Start,
         (None, false) => PingSignal::Success,
     };
-    Ok(Some(Ping { monitor: name.as_str().into(), signal, every_ms, grace_ms }))
+    Ok(Some(Ping { every_ms, grace_ms, ..Ping::new(&name, signal) }))
 }

@@ -44,6 +44,11 @@ impl LocalClock {
         (is_new.then(|| format!("--- {} ---", at.date())), time)
     }
 
+    /// Returns the IANA name of the zone, or `UTC` if it has none.
+    pub(crate) fn schedule_zone(&self) -> &str {
+        self.zone.iana_name().unwrap_or("UTC")
+    }
+
     /// Returns the zone's name, such as `Europe/Berlin`.
     pub(super) fn zone_name(&self) -> &str {
         self.zone.iana_name().unwrap_or("the zone that each heading gives")

@@ -69,9 +69,13 @@ pub(super) fn serve(
         Route::Alerts => return Ok(AlertList::start(request, responder, outgoing)),
         Route::Ping(room, name, suffix) => {
             inbox::check_not_topic(room)?;
-            let ping = ProxyOperation::Ping(ping::read(request, name, suffix)?);
-            let submitted = Submission::of_operation(call.empty_message(room)?, ping);
-            return Ok(call.wait_for(ClientMessage::Submit(submitted.into()), PendingResponse::Ping, outgoing));
+            let (ping, body) = ping::read(request, name, suffix)?;
+            let submitted = Submission::of_operation(call.empty_message(room)?, ProxyOperation::Ping(ping));
+            return Ok(call.wait_for(
+                ClientMessage::Submit(submitted.into()),
+                PendingResponse::Ping(body.into()),
+                outgoing,
+            ));
         }
         Route::Monitors => return alert_settings::list_monitors(call, outgoing),
         Route::ChangeMonitor(room, name, change) => {

@@ -31,8 +31,8 @@ pub(super) enum PendingResponse {
     Message(Box<Submission>, Box<str>),
     /// The fixed body that webhook senders expect.
     Webhook,
-    /// The fixed body that Healthchecks clients expect.
-    Ping,
+    /// The body that Healthchecks clients expect, followed by any warnings.
+    Ping(Box<str>),
     OwnFiles,
     Destinations,
     AlertChange(Box<AlertChange>),
@@ -93,7 +93,7 @@ impl PendingResponse {
             | PendingResponse::Message(..)
             | PendingResponse::OwnFiles
             | PendingResponse::Destinations
-            | PendingResponse::Ping
+            | PendingResponse::Ping(_)
             | PendingResponse::Webhook => return false,
         }
         true
@@ -105,7 +105,7 @@ impl PendingResponse {
             // `Done` means that the notice was outdated, and that a newer one is stored.
             (Outcome::Posted { .. } | Outcome::Done, PendingResponse::Webhook) => responder.bytes(PLAIN, OK, out),
             (Outcome::Done, PendingResponse::AlertChange(_)) => responder.bytes(PLAIN, OK, out),
-            (Outcome::Done, PendingResponse::Ping) => responder.bytes(PLAIN, "OK", out),
+            (Outcome::Done, PendingResponse::Ping(body)) => responder.bytes(PLAIN, body, out),
             (_, PendingResponse::Message(message, author)) => {
                 return write_message(responder, (message, author), outcome, None, out);
             }

@@ -8,8 +8,9 @@ use std::sync::Arc;
 use super::fields::{FieldReader, FieldWriter};
 use super::{RECORDS_VERSION, accounts};
 use crate::model::{
-    Ack, Amendment, Attachment, ClusterInfo, ErrorCode, EventKind, FileMessage, Hit, Hits, InboxPage, MessagePage,
-    Notice, Outcome, OwnMessages, Response, Role, RoomEvent, RoomInfo, ServerAddress, ServerHealth, StatusRow,
+    Ack, AlertSettings, Amendment, Attachment, ClusterInfo, ErrorCode, EventKind, FileMessage, Hit, Hits, InboxPage,
+    MessagePage, Notice, Outcome, OwnMessages, Response, Role, RoomEvent, RoomInfo, ServerAddress, ServerHealth,
+    StatusRow,
 };
 use crate::protocol::wire::{Error, frame};
 use crate::types::{FeatureLevel, FileId, Lamport, Position, RoomId, Seq, ServerId, Usage};
@@ -175,7 +176,12 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
                 if page.history.is_some() { out.field(&page.history) } else { out }
             }
             Response::AlertChunks { id, page } => out.field((ALERT_CHUNKS, id, page)),
-            Response::AlertSettings { id, settings } => out.field((ALERT_SETTINGS, id, settings)),
+            Response::AlertSettings { id, settings } => {
+                let mut settings = settings.clone();
+                let schedules = Vec::from_iter(settings.monitors.iter_mut().map(|monitor| monitor.cron.take()));
+                out.field((ALERT_SETTINGS, id, settings));
+                if schedules.iter().any(Option::is_some) { out.field(schedules) } else { out }
+            }
             Response::Unmatched { room, mentions } => out.field((UNMATCHED, room, mentions)),
             Response::Typing { room, thread, user } => out.field((TYPING, room, thread, user)),
             Response::OwnFiles { id, page } => out.field((OWN_FILES, id, page)),
@@ -374,7 +380,10 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
             Response::AlertChunks { id: fields.field()?, page: fields.field()? }
         }
         ALERT_SETTINGS if version >= RECORDS_VERSION => {
-            Response::AlertSettings { id: fields.field()?, settings: fields.field()? }
+            let (id, mut settings): (_, Box<AlertSettings>) = (fields.field()?, fields.field()?);
+            let schedules: Vec<_> = fields.field()?;
+            settings.monitors.iter_mut().zip(schedules).for_each(|(monitor, cron)| monitor.cron = cron);
+            Response::AlertSettings { id, settings }
         }
         UNMATCHED if version >= RECORDS_VERSION => {
             Response::Unmatched { room: fields.field()?, mentions: fields.field()? }

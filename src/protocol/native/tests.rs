@@ -658,3 +658,14 @@ fn history_has_its_own_request_tag_and_a_trailing_response_field() {
         assert_eq!(decode_response(2, &bytes).unwrap(), ResponseFrame::Answer(response));
     }
 }
+
+#[test]
+fn cron_schedules_follow_the_list_of_monitors_that_older_clients_read() {
+    use crate::model::{AlertSettings, CronInfo, MonitorInfo};
+    let list = |cron| {
+        let monitors = vec![MonitorInfo::default(), MonitorInfo { cron, ..MonitorInfo::default() }];
+        Response::AlertSettings { id: 1, settings: AlertSettings { monitors, ..AlertSettings::default() }.into() }
+    };
+    let scheduled = list(Some(CronInfo { schedule: "s".into(), tz: "z".into(), next_run: Some(9) }));
+    assert_eq!(body(2, &scheduled), [body(2, &list(None)), vec![2, 0, 1, 1, b's', 1, b'z', 1, 9]].concat());
+}

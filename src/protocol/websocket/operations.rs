@@ -4,8 +4,8 @@ use serde::Deserialize;
 
 use super::files::AttachmentJson;
 use crate::model::{
-    AlertChange, Amendment, Escalation, MonitorChange, Name, Notice, NotificationLevel, Operation, PersonalChange,
-    RoomChange, RoomRole,
+    AlertChange, Amendment, CronSchedule, Escalation, MonitorChange, Name, Notice, NotificationLevel, Operation,
+    PersonalChange, RoomChange, RoomRole,
 };
 use crate::types::{FileId, RoomId, Seq};
 
@@ -119,7 +119,7 @@ pub(super) enum WebSocketOperation {
     Monitor {
         room: RoomId,
         name: String,
-        change: MonitorChange,
+        change: MonitorChangeJson,
     },
     ReserveFile {
         room: RoomId,
@@ -152,6 +152,31 @@ pub(super) enum WebSocketOperation {
         name: String,
     },
     Close,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum MonitorChangeJson {
+    Schedule { every_ms: u64, grace_ms: Option<u64> },
+    Cron { schedule: String, tz: Option<String>, grace_ms: Option<u64> },
+    Pause,
+    Resume,
+    Remove,
+}
+
+impl MonitorChangeJson {
+    fn into_change(self, monitor: &str) -> AlertChange {
+        let change = match self {
+            MonitorChangeJson::Cron { schedule, tz, grace_ms } => {
+                return AlertChange::cron(monitor, CronSchedule::new(&schedule, &tz.unwrap_or_default()), grace_ms);
+            }
+            MonitorChangeJson::Schedule { every_ms, grace_ms } => MonitorChange::Schedule { every_ms, grace_ms },
+            MonitorChangeJson::Pause => MonitorChange::Pause,
+            MonitorChangeJson::Resume => MonitorChange::Resume,
+            MonitorChangeJson::Remove => MonitorChange::Remove,
+        };
+        AlertChange::Monitor(monitor.into(), change)
+    }
 }
 
 impl WebSocketOperation {
@@ -210,7 +235,7 @@ impl WebSocketOperation {
             }
             WebSocketOperation::OnCall { room, users } => configure(room, AlertChange::OnCall(names(users))),
             WebSocketOperation::Monitor { room, name: monitor, change } => {
-                configure(room, AlertChange::Monitor(name(monitor), change))
+                configure(room, change.into_change(&monitor))
             }
             WebSocketOperation::ReserveFile { room, size } => Operation::ReserveFile { room, size, dedup: None },
             WebSocketOperation::PostFile { room, text, attachment, reply_to, thread_only } => {

@@ -9,7 +9,9 @@ use serde::{Deserialize, Serialize};
 use super::{Error, decode as decode_body, decode_bounded, encode as encode_body, varint};
 use crate::chat::command::{AccountCommand, Command, LeaderCommand, OpenCommand, ServerCommand};
 use crate::limits;
-use crate::model::{IdempotencyKey, Notice, Operation, OperationHeader, OperationKind, SequencedOperation};
+use crate::model::{
+    IdempotencyKey, Notice, Operation, OperationHeader, OperationKind, Ping, PingDetails, SequencedOperation,
+};
 use crate::types::{Blob, ClientSeq, FeatureLevel, Lamport, Origin, RoomId, SessionId};
 
 /// The size of the kind, version and length that precede the body.
@@ -17,7 +19,7 @@ pub(super) const ENVELOPE_BYTES: usize = 8;
 /// The current body version of every command kind.
 const VERSION: u16 = 1;
 
-/// Defines the kind numbers of the commands that are not operations, and checks that no operation has one of them.
+/// Defines the kind numbers that are not in the table of operations, and checks that no operation has one of them.
 macro_rules! command_kinds {
     ($($name:ident = $number:literal,)*) => {$(
         const $name: u16 = $number;
@@ -56,6 +58,7 @@ command_kinds! {
     SEEN_IN_TIMELINE = 62,
     RAISE_MARKED = 63,
     ACCOUNT = 64,
+    DETAILED_PING = 65,
 }
 
 /// Encodes a command.
@@ -161,6 +164,9 @@ fn encode_parts(head: &OperationHeader, user: &str, operation: &Operation<'_>, o
         Operation::SetNotificationLevel { room, level } => write_command(kind, (head, user, room, level), out),
         Operation::SetEscalation { room, after_ms, users } => {
             write_command(kind, (head, user, room, after_ms, users), out)
+        }
+        Operation::Ping { room, ping } if ping.details != PingDetails::default() => {
+            write_command(DETAILED_PING, (head, user, room, ping, &ping.details), out)
         }
         Operation::Ping { room, ping } => write_command(kind, (head, user, room, ping), out),
         Operation::ConfigureAlerts { room, change } => write_command(kind, (head, user, room, change), out),
@@ -318,7 +324,9 @@ fn read_operation<'a, T: Deserialize<'a>>(body: &'a [u8], what: &'static str) ->
 
 /// Decodes the operation in a command body. Returns `None` if `kind` is not a session operation.
 fn parse_operation(kind: u16, body: &[u8]) -> Result<Option<SequencedOperation<'_>>, Error> {
-    let Some(kind) = OperationKind::from_number(kind) else { return Ok(None) };
+    let Some(kind) = OperationKind::from_number(kind) else {
+        return (kind == DETAILED_PING).then(|| parse_detailed_ping(body)).transpose();
+    };
     let (head, user, operation): (_, &str, _) = match kind {
         OperationKind::Post => {
             if let Some(post) = decode_post_fast(body) {
@@ -410,6 +418,16 @@ fn parse_operation(kind: u16, body: &[u8]) -> Result<Option<SequencedOperation<'
         }
     };
     Ok(Some(SequencedOperation { head, user: user.into(), act: operation }))
+}
+
+fn parse_detailed_ping(body: &[u8]) -> Result<SequencedOperation<'_>, Error> {
+    let (head, user, room, ping, details): (_, &str, _, _, _) = read_operation(body, "ping")?;
+    // It would count as an operation of feature level 8, and enter the log as a kind that halts the servers of that level.
+    if details == PingDetails::default() {
+        return Err(Error::Malformed { what: "ping", why: "its details are empty".to_string() });
+    }
+    let ping = Ping { details, ..ping }.into();
+    Ok(SequencedOperation { head, user: user.into(), act: Operation::Ping { room, ping } })
 }
 
 fn parse_presented(body: &[u8]) -> Result<SequencedOperation<'_>, Error> {

@@ -4,13 +4,14 @@ import { copyable, entry } from "../admin/parts.js";
 import { dialog, form, input, labeled, select } from "../base/dialog.js";
 import { button, confirming, make } from "../base/dom.js";
 import { SHARED_BASE } from "../base/site.js";
-import { moment } from "../base/time.js";
-import { SCHEDULE_HELP, format_period, parse_schedule } from "../commands/alert_settings.js";
+import { local_zone, moment } from "../base/time.js";
+import { SCHEDULE_HELP, format_period, minutes_warning, parse_schedule } from "../commands/alert_settings.js";
 
 /** @typedef {import("../talk/chat.js").Chat} Chat */
 /**
  * @typedef {{room: string, room_id: number, name: string, state: "new" | "up" | "started" | "down" | "paused",
- *   every_ms: number, grace_ms: number, last_ping: number | null, deadline: number | null}} Monitor
+ *   every_ms: number, grace_ms: number, last_ping: number | null, deadline: number | null,
+ *   cron?: {schedule: string, tz: string, next_run: number | null}}} Monitor
  */
 /** @typedef {(room: number, name: string, change: import("../commands/alert_settings.js").MonitorChange) => Promise<string>} Change */
 
@@ -86,11 +87,13 @@ export function show_monitors(chat) {
  * @param {Monitor} monitor
  * @returns {string[]}
  */
-function facts_of({ room, every_ms, grace_ms, last_ping, deadline }) {
+function facts_of({ room, every_ms, grace_ms, last_ping, deadline, cron }) {
+  const when = cron ? `${cron.schedule} in ${cron.tz}` : `every ${format_period(every_ms)}`;
   return [
     room,
-    `every ${format_period(every_ms)}, grace ${format_period(grace_ms)}`,
+    `${when}, grace ${format_period(grace_ms)}`,
     last_ping ? `last ping ${moment(last_ping)}` : "no ping yet",
+    cron?.next_run ? `next run ${moment(cron.next_run)}` : "",
     deadline ? `alert ${moment(deadline)}` : "",
   ];
 }
@@ -109,22 +112,25 @@ function creation_form(chat, change, exists) {
     rooms.findIndex((room) => room.name === chat.subscriptions.last_opened),
   );
   const name = input({ id: "monitor-name", required: true, placeholder: "backup" });
-  const every = input({ id: "monitor-every", required: true, placeholder: "24h" });
+  const every = input({ id: "monitor-every", required: true, placeholder: "24h, or 0 3 * * 1-5" });
+  const zone = input({ id: "monitor-zone", value: local_zone(), placeholder: "UTC" });
   const grace = input({ id: "monitor-grace", placeholder: "Optional" });
   const address = make("p", { class: "small", role: "status" });
   let confirmed = "";
   /** @type {() => Promise<string>} */
   const create = async () => {
     const [room, job] = [rooms[Number(choice.value)], name.value.trim()];
-    const schedule = parse_schedule(every.value, grace.value.trim());
+    const schedule = parse_schedule(every.value, grace.value.trim(), zone.value.trim() || null);
     if (schedule && exists(room.id, job) && confirmed !== `${room.id}/${job}`) {
       confirmed = `${room.id}/${job}`;
       return `${job} already exists in ${room.name}. Select Create again to change its schedule.`;
     }
     const error = schedule ? await change(room.id, job, schedule) : SCHEDULE_HELP;
     const url = `${SHARED_BASE}api/v1/ping/${encodeURIComponent(room.name)}/${encodeURIComponent(job)}`;
+    const warning = minutes_warning(`${every.value} ${grace.value}`);
     if (!error)
       address.replaceChildren(
+        warning && `${warning} `,
         "After each run, request this URL with a token: ",
         ...copyable(url).flatMap((part) => [part, " "]),
       );
@@ -133,7 +139,8 @@ function creation_form(chat, change, exists) {
   const controls = [
     labeled("Room", choice),
     labeled("Name", name),
-    labeled("Every", every),
+    labeled("Period or cron schedule", every),
+    labeled("Time zone of the schedule", zone),
     labeled("Grace time", grace),
   ];
   return [make("h3", {}, "New monitor"), form(controls, "Create", create), address];

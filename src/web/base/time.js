@@ -48,3 +48,6 @@ export function span(ms) {
   if (ms < 2 * DAY) return `${Math.round(ms / 3_600_000)} h`;
   return `${Math.round(ms / DAY)} days`;
 }
+
+/** @returns {string} The IANA name of the user's time zone. */
+export const local_zone = () => Intl.DateTimeFormat().resolvedOptions().timeZone ?? "UTC";

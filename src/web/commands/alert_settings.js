@@ -15,10 +15,15 @@ const UNITS = [
 
 export const ESCALATION_HELP =
   "Give up to five steps, each with a longer time (1s to 24h), as in: 5m ann, 15m bob, repeat 15m.";
-export const SCHEDULE_HELP = "Give a period from 10s to 366d, such as 24h, and a grace time of at most 366d.";
+export const SCHEDULE_HELP =
+  "Give a period from 10s to 366d, such as 24h, or a cron schedule, such as 0 3 * * 1-5 or @daily, and a grace time " +
+  "of at most 366d.";
 
 /** @typedef {{steps: {after_ms: number, users: string[]}[], repeat_ms: number | null}} Escalation */
-/** @typedef {"pause" | "resume" | "remove" | {schedule: {every_ms: number, grace_ms: number | null}}} MonitorChange */
+/**
+ * @typedef {"pause" | "resume" | "remove" | {schedule: {every_ms: number, grace_ms: number | null}}
+ *   | {cron: {schedule: string, tz: string | null, grace_ms: number | null}}} MonitorChange
+ */
 
 /** @type {(text: string) => string[]} */
 const words_of = (text) => text.split(/[\s,]+/).filter(Boolean);
@@ -63,22 +68,50 @@ export function parse_on_call(text) {
 }
 
 /**
- * @param {string} every
- * @param {string} grace Empty for the default.
- * @returns {MonitorChange | null}
+ * Splits a text into a cron expression and the words after it. The server validates the fields.
+ * @param {string} text
+ * @returns {string[] | null}
  */
-export function parse_schedule(every, grace) {
-  const [every_ms, grace_ms] = [parse_duration(every) ?? 0, grace ? (parse_duration(grace) ?? Infinity) : null];
-  const is_valid = every_ms >= 10 * SECOND && Math.max(every_ms, grace_ms ?? 0) <= 366 * DAY;
-  return is_valid ? { schedule: { every_ms, grace_ms } } : null;
+function split_cron(text) {
+  const words = text.split(/[\s"'`]+/).filter(Boolean);
+  const fields = words[0]?.startsWith("@") ? 1 : 5;
+  return words.length < fields ? null : [words.slice(0, fields).join(" "), ...words.slice(fields)];
 }
 
 /**
+ * @param {string} when A period or a cron expression.
+ * @param {string} grace Empty for the default.
+ * @param {string | null} tz The time zone of a cron expression.
+ * @returns {MonitorChange | null}
+ */
+export function parse_schedule(when, grace, tz = null) {
+  const [every_ms, grace_ms] = [parse_duration(when), grace ? (parse_duration(grace) ?? Infinity) : null];
+  if (Math.max(every_ms ?? 0, grace_ms ?? 0) > 366 * DAY) return null;
+  if (every_ms !== null) return every_ms >= 10 * SECOND ? { schedule: { every_ms, grace_ms } } : null;
+  const [schedule, ...extra] = split_cron(when) ?? [];
+  return schedule && !extra.length ? { cron: { schedule, tz, grace_ms } } : null;
+}
+
+/**
+ * @param {string} text Durations, and possibly other words.
+ * @returns {string} A warning if the unit M is used, or else an empty string.
+ */
+export const minutes_warning = (text) =>
+  /\d\s*M(?![a-z])/.test(text) ? "The unit M means minutes, not months. Write m for minutes, or 30d for a month." : "";
+
+/**
  * @param {string} text
+ * @param {string | null} default_zone
  * @returns {{name: string, change: MonitorChange} | null}
  */
-export function parse_monitor(text) {
+export function parse_monitor(text, default_zone = null) {
   const [name, typed] = split_word(text);
+  const [schedule, ...options] = split_cron(typed) ?? [];
+  if (schedule) {
+    const found = /^(?:(?!grace\b)(\p{L}\S*) )?(?:(?:grace )?(\S+) )?$/iu.exec(options.map((it) => `${it} `).join(""));
+    const change = found && parse_schedule(schedule, found[2] ?? "", found[1] ?? default_zone);
+    return change && { name, change };
+  }
   const rest = typed.toLowerCase();
   if (rest === "pause" || rest === "resume" || rest === "remove") return { name, change: rest };
   const [every = "", grace = "", ...extra] = rest.split(/\s+/).filter((word) => word !== "every" && word !== "grace");

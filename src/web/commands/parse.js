@@ -46,7 +46,10 @@ export const COMMANDS = /** @type {const} */ ({
   destinations: ["", "List where your inbox is sent, with the last results"],
   destination: ["add ENDPOINT [RECIPIENT] [priority N]|test N|remove N", "Change or test a destination"],
   monitors: ["", "List the job monitors of all rooms"],
-  monitor: ["NAME EVERY [GRACE]|pause|resume|remove", "Create or change a job monitor, as in /monitor backup 24h"],
+  monitor: [
+    "NAME EVERY [GRACE]|CRON [ZONE] [GRACE]|pause|resume|remove",
+    "Create or change a job monitor, as in /monitor backup 24h or /monitor backup 0 3 * * 1-5",
+  ],
   topic: ["[TEXT]", "Show or set the room’s topic"],
   invite: ["NAME", "Add a user to the room"],
   set: ["NAME owner|moderator|member|muted|banned", "Set a user’s role"],

@@ -8,7 +8,7 @@ import { browse_rooms } from "../around/room_dialogs.js";
 import { dialog } from "../base/dialog.js";
 import { at, make } from "../base/dom.js";
 import { parse_duration, parse_time } from "../base/parse_time.js";
-import { span } from "../base/time.js";
+import { local_zone, span } from "../base/time.js";
 import { show_own_files } from "../files/own_files.js";
 import { invalid_time } from "../search/query.js";
 import { thread_of } from "../talk/operations.js";
@@ -20,6 +20,7 @@ import {
   describe_on_call,
   escalation_operation,
   no_destination_warning,
+  minutes_warning,
   parse_destination,
   parse_escalation,
   parse_monitor,
@@ -301,8 +302,10 @@ const ALERT_COMMANDS = {
     call.chat.change(request).then((error) => (error ? call.views.print(error) : call.views.show_notifications()));
   },
   monitors: ({ chat }) => show_monitors(chat),
-  monitor: ({ chat, room, rest }) => {
-    const monitor = parse_monitor(rest) ?? fail(`Usage: ${usage("monitor")}. ${SCHEDULE_HELP}`);
+  monitor: ({ chat, room, rest, views }) => {
+    const monitor = parse_monitor(rest, local_zone()) ?? fail(`Usage: ${usage("monitor")}. ${SCHEDULE_HELP}`);
+    const warning = minutes_warning(split_word(rest)[1]);
+    if (warning) views.print(warning);
     chat.operations.submit({ monitor: { room: room.id, ...monitor } });
   },
 };

@@ -181,6 +181,7 @@ export class Chat {
    */
   supports(request) {
     const kind = request.type ?? Object.keys(request)[0];
+    if (request.monitor?.change.cron) return this.#server_level >= 9;
     return LEVEL_8.has(kind) ? this.#server_level >= 8 : !this.continuity.is_server_outdated || RELEASED.has(kind);
   }
 

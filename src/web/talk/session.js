@@ -158,8 +158,19 @@ export class Session {
     else if (message.type === "open_refused") this.#on_refused(message);
     else if (message.type === "acks") for (const ack of message.acks) this.#on_ack(ack);
     else if (message.type === "resend") this.#resend(message.from);
-    else return false;
+    else return message.type === "refused" && message.code === "not_yet" && this.#on_upgrade_needed(message);
     return true;
+  }
+
+  /**
+   * Keeps the text that names the held level or the servers to upgrade, which the acknowledgment lacks.
+   * @param {{id: number, text: string}} rejection
+   * @returns {boolean} Whether it is about a cron schedule. Otherwise the id may be that of a query.
+   */
+  #on_upgrade_needed({ id, text }) {
+    const sent = this.waiting.find(({ n, act }) => n === id && act.monitor?.change.cron);
+    if (sent) sent.why = text;
+    return Boolean(sent);
   }
 
   /** @param {number} from */
@@ -187,7 +198,8 @@ export class Session {
     const sent = this.waiting.find(({ n }) => n === ack.n);
     if (!sent) return;
     const unsupported = { code: "not_yet", text: "This is unavailable until all servers are upgraded." };
-    const outcome = ack.code && sent.is_unsupported ? unsupported : ack;
+    const explained = ack.code === "not_yet" && sent.why ? { ...ack, text: sent.why } : ack;
+    const outcome = ack.code && sent.is_unsupported ? unsupported : explained;
     const dependent = this.waiting.find(({ n, act }) => n === ack.n + 1 && act.post?.room === null);
     // No room has the id 0, so the message then fails too.
     if (dependent) [dependent.act.post.room, dependent.why] = [outcome.room ?? 0, outcome.code && outcome.text];

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use syncnet::chat::command::{Command, LeaderCommand, Stamp};
 use syncnet::chat::{OperationStatus, Reply, State};
 use syncnet::consensus::message::{Entry, EntryKind};
-use syncnet::internals::{AlertChange, ClusterNotice, open_alert};
+use syncnet::internals::{AlertChange, ClusterNotice, MonitorChange, PingSignal, open_alert};
 use syncnet::model::{AlertState, Amendment, ErrorCode, Notice, OpenAlert, Operation, Outcome, RoomEvent};
 use syncnet::protocol::wire::entry;
 use syncnet::types::{ClientSeq, LogIndex, RoomId, Seq, SessionId};
@@ -157,10 +157,12 @@ impl Checker {
                 ensure!(event.is_none(), "a ping posted {event:?}");
                 let job = job_named(&ping.monitor.shown);
                 let has_alert = self.has_alert(job);
-                self.monitors[job].ping(job, &ping.signal, has_alert, self.replica.clock().age_ms);
+                self.monitors[job].ping(job, ping, has_alert, self.replica.clock().age_ms)?;
                 counts.increment("pings applied");
+                let is_overlapping = ping.signal == PingSignal::Success && self.monitors[job].has_unfinished_run();
+                counts.add("successes beside an unfinished run", u64::from(is_overlapping));
             }
-            (_, Some(Operation::ConfigureAlerts { change, .. }), _, Some(event)) => self.configure(change, event),
+            (_, Some(Operation::ConfigureAlerts { change, .. }), _, Some(event)) => self.configure(change, event)?,
             (Command::Leader(LeaderCommand::Notice(notice)), _, _, Some(event)) if notice.key.is_empty() => {
                 let number = notice.text.split_once(LINK_PREFIX).and_then(|(_, number)| number.parse().ok());
                 let number: usize = number.ok_or("a warning has lost its link")?;
@@ -314,19 +316,27 @@ impl Checker {
         self.model.alerts.iter().any(|it| it.site == FIRST_JOB_SITE + job && it.state.is_some())
     }
 
-    fn configure(&mut self, change: &AlertChange, event: &RoomEvent<'_>) {
+    fn configure(&mut self, change: &AlertChange, event: &RoomEvent<'_>) -> Result<(), String> {
+        let now = self.replica.clock().age_ms;
         match change {
             AlertChange::OnCall(users) => {
                 let users = (0..USERS.len()).filter(|user| users.iter().any(|name| *name.shown == *USERS[*user]));
                 self.inboxes.set_on_call(users.collect(), event, self.index);
             }
-            AlertChange::Monitor(name, change) => {
+            AlertChange::Monitor(name, MonitorChange::Resume) | AlertChange::ResumeMonitor(name, _) => {
                 let job = job_named(&name.shown);
+                let next = if let AlertChange::ResumeMonitor(_, next) = change { Some(*next) } else { None };
                 let has_alert = self.has_alert(job);
-                self.monitors[job].change(job, *change, has_alert, self.replica.clock().age_ms);
+                self.monitors[job].resume(job, next, has_alert, now)?;
+            }
+            AlertChange::Monitor(name, change) => self.monitors[job_named(&name.shown)].stop(*change, now),
+            AlertChange::MonitorCron { name, schedule, next, .. } => {
+                let job = job_named(&name.shown);
+                self.monitors[job].set_schedule(job, Some(schedule), *next, now)?;
             }
             _ => {}
         }
+        Ok(())
     }
 
     fn cluster_notice(&mut self, notice: &ClusterNotice, event: &RoomEvent<'_>) -> Result<&'static str, String> {

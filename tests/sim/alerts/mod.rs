@@ -30,7 +30,7 @@ use super::world::{SimEvent, World};
 use alertmanager::Site;
 use checker::{Checker, FIRST_JOB_SITE, Senders};
 use escalation::Policy;
-use jobs::{JOBS, Jobs, PUNCTUAL};
+use jobs::{Jobs, PUNCTUAL, SCHEDULED};
 use users::Users;
 use watchers::{Subject, Watcher};
 use webhooks::Webhooks;
@@ -91,7 +91,7 @@ impl Workload {
 
     fn run(&mut self, world: &mut World) -> Result<(), String> {
         self.add_inbox_readers(world);
-        (world.faults_active, self.jobs.running) = (true, JOBS.len());
+        (world.faults_active, self.jobs.running) = (true, jobs::count(world));
         world.schedule_after(Span::from_ms(2_000), SimEvent::Fault);
         let end = world.now.after(HISTORY);
         while world.now < end {
@@ -109,6 +109,9 @@ impl Workload {
         // A repeat brings back the alerts that a user has marked as done although they fire.
         self.sites.iter_mut().for_each(Site::repeat);
         self.settle(world, Span::from_ms(jobs::EVERY_MS + Policy::of(world.plan.seed).duration_ms()))?;
+        if jobs::count(world) > SCHEDULED {
+            self.await_scheduled_job(world)?;
+        }
         self.checker.check_timers(None)?;
         self.check_final_lists(world)?;
 
@@ -123,6 +126,16 @@ impl Workload {
         self.check_timer_across_failover(world)?;
         world.coverage.increment("worlds");
         Ok(())
+    }
+
+    /// Runs until the job with a cron schedule has been reported. Its next run can be minutes away.
+    fn await_scheduled_job(&mut self, world: &mut World) -> Result<(), String> {
+        let limit = world.now.after(SETTLE_TIMEOUT).after(SETTLE_TIMEOUT);
+        while self.checker.monitors[SCHEDULED].deadline.is_some() {
+            ensure!(world.now < limit, "the scheduled job is not reported");
+            self.step(world, false)?;
+        }
+        self.settle(world, Span::from_ms(Policy::of(world.plan.seed).duration_ms()))
     }
 
     /// Stops the punctual job in an otherwise idle cluster, and kills the leader before the job is late.

@@ -113,7 +113,7 @@ impl Users {
     pub fn act(&mut self, world: &mut World, alerts: &[OpenAlert], targets: &Targets, rng: &mut Rng) {
         let user = rng.below(USERS.len() as u64) as usize;
         let operation = match rng.pick(alerts).filter(|_| rng.chance(60)) {
-            _ if rng.chance(10) => self.change_settings(rng),
+            _ if rng.chance(10) => self.change_settings(jobs::count(world), rng),
             _ if let Some((room, seq)) = targets.last_done.filter(|_| rng.chance(8)) => {
                 Operation::Amend { room, seq, amendment: Amendment::Reopened }
             }
@@ -146,9 +146,12 @@ impl Users {
         *next = Some(operation);
     }
 
-    fn change_settings(&self, rng: &mut Rng) -> Operation<'static> {
-        let job = rng.between(1, JOBS.len() as u64 - 1) as usize;
+    fn change_settings(&self, job_count: usize, rng: &mut Rng) -> Operation<'static> {
+        let job = rng.between(1, job_count as u64 - 1) as usize;
         let (room, change) = match rng.pick(&[MonitorChange::Pause, MonitorChange::Resume, MonitorChange::Remove]) {
+            _ if job == jobs::SCHEDULED && rng.chance(50) => {
+                (jobs::room(job), AlertChange::cron(JOBS[job], jobs::draw_schedule(rng), Some(jobs::grace_ms(job))))
+            }
             Some(change) if rng.chance(50) => (jobs::room(job), AlertChange::Monitor(JOBS[job].into(), *change)),
             _ => (0, AlertChange::OnCall(USERS.into_iter().filter(|_| rng.chance(40)).map(Into::into).collect())),
         };

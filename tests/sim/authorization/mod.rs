@@ -93,6 +93,7 @@ pub fn run(world: &mut World) {
     world.authorization =
         Some(Authorization { rng: rng.child(), checker: Checker::new(), file_auths, connections, reads });
     world.authorization().checker.requests.includes_settings = world.plan.seed.is_multiple_of(4);
+    world.authorization().checker.requests.includes_schedules = world.plan.seed.is_multiple_of(5);
     (0..world.servers.len()).for_each(|at| world.start(at));
     world.run_for(Span::from_ms(3_000));
     world.faults_active = true;

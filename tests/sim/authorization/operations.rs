@@ -144,6 +144,7 @@ fn configure_alerts(
             model.on_call.insert(room, named);
             Ok("users put on call")
         }
+        AlertChange::MonitorCron { .. } => Ok("cron schedules set"),
         _ => Ok("monitors changed"),
     }
 }

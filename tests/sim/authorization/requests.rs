@@ -43,6 +43,8 @@ pub struct SentText {
 pub struct Requests {
     /// Whether clients also read and change the cluster-wide settings, and use `syncnetctl room`.
     pub includes_settings: bool,
+    /// Whether monitors get cron schedules.
+    pub includes_schedules: bool,
     pub includes_files: bool,
     pub includes_bots: bool,
     pub accounts: Vec<(Sender, AccountRequest)>,

@@ -1,7 +1,9 @@
 //! Generates random requests. All values come from very small pools, so that collisions are frequent. The model is used
 //! only to bias the choice toward requests that can succeed; any client may send any request.
 
-use syncnet::internals::{AlertChange, HistoryAnchor, HistoryRange, MonitorChange, PersonalChange, Ping, PingSignal};
+use syncnet::internals::{
+    AlertChange, CronSchedule, HistoryAnchor, HistoryRange, MonitorChange, PersonalChange, Ping, PingSignal, RunId,
+};
 use syncnet::model::{
     AccountChange, AccountRequest, AccountRole, AdminRequest, AlertGroup, Amendment, EventMark, GroupMember,
     IdempotencyKey, KeySecret, KeySpec, MessageQuery, Notice, NotificationLevel, Operation, Report, Request,
@@ -70,6 +72,11 @@ impl Workload<'_> {
     /// Returns false outside the integrations mix.
     fn bots_chance(&mut self, percent: u64) -> bool {
         self.checker.requests.includes_bots && self.rng.chance(percent)
+    }
+
+    /// Returns false for the seeds without cron schedules.
+    fn schedules_chance(&mut self, percent: u64) -> bool {
+        self.checker.requests.includes_schedules && self.rng.chance(percent)
     }
 
     fn context(&self) -> Context {
@@ -377,6 +384,8 @@ impl Workload<'_> {
                 AlertChange::Escalation { steps, repeat_ms: None }
             }
             1 => AlertChange::OnCall(vec![self.pick(USERS).into()]),
+            2 if self.schedules_chance(50) => AlertChange::cron("job", CronSchedule::new("* * * * *", ""), Some(0)),
+            2 if self.schedules_chance(50) => AlertChange::Monitor("job".into(), MonitorChange::Resume),
             2 => {
                 let schedule = MonitorChange::Schedule { every_ms: 10_000, grace_ms: Some(0) };
                 AlertChange::Monitor("job".into(), self.pick(&[schedule, MonitorChange::Pause, MonitorChange::Remove]))
@@ -392,7 +401,12 @@ impl Workload<'_> {
             _ => {
                 let failure = PingSignal::Failure { exit_code: None, output: String::new() };
                 let mut ping = Ping::new("job", self.pick(&[PingSignal::Success, failure]));
-                ping.every_ms = Some(10_000);
+                if self.schedules_chance(60) {
+                    (ping.details.schedule, ping.details.run) =
+                        (Some(CronSchedule::new("@hourly", "")), Some(RunId(1)));
+                } else {
+                    ping.every_ms = Some(10_000);
+                }
                 return Operation::Ping { room, ping: ping.into() };
             }
         };

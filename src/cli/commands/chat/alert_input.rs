@@ -3,13 +3,13 @@
 
 use crate::chat::admission::check_alert_change;
 use crate::model::{
-    AlertChange, DEFAULT_DESTINATION_PRIORITY, DestinationId, DestinationRequest, MonitorChange, Name, Target,
-    parse_duration,
+    AlertChange, CronSchedule, DEFAULT_DESTINATION_PRIORITY, DestinationId, DestinationRequest, MonitorChange, Name,
+    Target, duration_warning, parse_duration,
 };
 
 const ESCALATE_USAGE: &str = "usage: /escalate TIME NAME..., with up to five steps and a repeat, as in 5m ann, 15m bob, repeat 15m; or /escalate off";
-const MONITOR_USAGE: &str =
-    "usage: /monitor NAME EVERY [GRACE], as in /monitor backup 24h 1h; or NAME pause|resume|remove";
+const MONITOR_USAGE: &str = "usage: /monitor NAME EVERY [GRACE], as in /monitor backup 24h 1h; or NAME CRON [ZONE] [GRACE], as in \
+     /monitor backup 0 3 * * 1-5; or NAME pause|resume|remove";
 
 fn words(arguments: &str) -> impl Iterator<Item = &str> {
     arguments.split(|c: char| c.is_whitespace() || c == ',').filter(|word| !word.is_empty())
@@ -65,6 +65,12 @@ pub(super) fn on_call(arguments: &str) -> Result<AlertChange, String> {
 
 pub(super) fn monitor(arguments: &str) -> Result<AlertChange, String> {
     let (name, rest) = arguments.split_once(char::is_whitespace).ok_or(MONITOR_USAGE)?;
+    let words =
+        Vec::from_iter(rest.split(|c: char| c.is_whitespace() || "\"'`".contains(c)).filter(|it| !it.is_empty()));
+    let fields = if words.first().is_some_and(|word| word.starts_with('@')) { 1 } else { 5 };
+    if let Some((expression, options)) = words.split_at_checked(fields) {
+        return cron(name, &expression.join(" "), options);
+    }
     let rest = rest.to_ascii_lowercase();
     let duration = |word| duration_ms(word).ok_or(MONITOR_USAGE);
     let change = match rest.split_whitespace().filter(|word| !["every", "grace"].contains(word)).collect::<Vec<_>>()[..]
@@ -79,6 +85,31 @@ pub(super) fn monitor(arguments: &str) -> Result<AlertChange, String> {
         _ => return Err(MONITOR_USAGE.to_string()),
     };
     checked(AlertChange::Monitor(name.into(), change))
+}
+
+/// `options` are the zone and the grace time. Without a zone, that of the result is empty.
+fn cron(name: &str, expression: &str, options: &[&str]) -> Result<AlertChange, String> {
+    let is_keyword = |word: &str| word.eq_ignore_ascii_case("grace");
+    let (zone, options) = match options {
+        [zone, rest @ ..] if zone.starts_with(char::is_alphabetic) && !is_keyword(zone) => (*zone, rest),
+        _ => ("", options),
+    };
+    let grace_ms = match options {
+        [] => None,
+        [keyword, grace] if is_keyword(keyword) => Some(duration_ms(grace).ok_or(MONITOR_USAGE)?),
+        [grace] => Some(duration_ms(grace).ok_or(MONITOR_USAGE)?),
+        _ => return Err(MONITOR_USAGE.to_string()),
+    };
+    let schedule = CronSchedule::new(expression, zone);
+    schedule.checked().map_err(|error| error.text)?;
+    checked(AlertChange::cron(name, schedule, grace_ms))
+}
+
+/// Returns a warning if the line is a `/monitor` command with a duration that may not mean what the user intends.
+pub(super) fn monitor_warning(line: &str) -> Option<String> {
+    let mut words = line.split_whitespace();
+    words.next().filter(|command| command.eq_ignore_ascii_case("/monitor"))?;
+    words.skip(1).find_map(duration_warning)
 }
 
 /// Parses the arguments of `/destination`.
@@ -145,7 +176,12 @@ mod tests {
                 }
                 Ok(AlertChange::OnCall(users)) => json!({"users": names(&users)}),
                 Ok(AlertChange::Monitor(name, change)) => json!({"name": &*name.shown, "change": change}),
-                Err(_) => Value::Null,
+                Ok(AlertChange::MonitorCron { name, schedule, grace_ms, .. }) => {
+                    let tz = Some(schedule.zone).filter(|zone| !zone.is_empty());
+                    let cron = json!({"schedule": schedule.expression, "tz": tz, "grace_ms": grace_ms});
+                    json!({"name": &*name.shown, "change": {"cron": cron}})
+                }
+                Ok(AlertChange::ResumeMonitor(..)) | Err(_) => Value::Null,
             };
             assert_eq!(parsed, case[1], "{case}");
         }

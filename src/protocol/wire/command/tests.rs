@@ -333,7 +333,7 @@ fn golden_bytes_of_alerting() {
     use crate::model::{AlertChange, MonitorChange, Ping, PingSignal};
     let room = RoomId(1);
     let ping = |signal| {
-        let ping = Ping { monitor: name("J"), signal, every_ms: Some(9), grace_ms: None }.into();
+        let ping = Ping { monitor: name("J"), signal, every_ms: Some(9), ..Ping::default() }.into();
         operation_command(Operation::Ping { room, ping })
     };
     let configure = |change: AlertChange| operation_command(Operation::ConfigureAlerts { room, change: change.into() });
@@ -372,6 +372,34 @@ fn golden_bytes_of_alerting() {
     let command = report(Report::Alerts(AlertGroup { group: 1, subjects: vec![9], ..AlertGroup::default() }));
     assert!(hex::encode(&*encode(&command)).ends_with(&"02 01 00 000000 00 00 00 0109".replace(' ', "")));
     assert_eq!(decode(&encode(&command)), Ok(command));
+}
+
+#[test]
+fn golden_bytes_of_schedules() {
+    use crate::model::{AlertChange, CronSchedule, Ping, PingDetails, RunId};
+    let (room, schedule) = (RoomId(1), CronSchedule { period_ms: 9, ..CronSchedule::new("s", "z") });
+    let next = schedule.next_run(1);
+    let ping = |details| Operation::Ping { room, ping: Ping { monitor: name("J"), details, ..Ping::default() }.into() };
+    let configure = |change: AlertChange| Operation::ConfigureAlerts { room, change: change.into() };
+    let all = PingDetails { schedule: Some(schedule.clone()), run: Some(RunId(7)), next: Some(next) };
+    let cron = AlertChange::MonitorCron { name: name("J"), schedule, grace_ms: Some(2), next: Some(next) };
+    let encoded = |kind: u8, body: &str| {
+        let body =
+            format!("fb2c010705fc70110100 03416e6e 01 {body}").replace("NEXT", "fcf977a560 0a 09").replace(' ', "");
+        hex::decode(format!("{kind:02x}000100{:02x}000000{body}", body.len() / 2)).unwrap()
+    };
+    for (operation, kind, body) in [
+        (ping(all), 65, "014a016a 00 00 00 01 0173 017a 09 0107 01 NEXT"),
+        (configure(cron), 30, "03 014a016a 0173 017a 09 0102 01 NEXT"),
+        (configure(AlertChange::ResumeMonitor(name("J"), next)), 30, "04 014a016a NEXT"),
+    ] {
+        assert_eq!(operation.level(), FeatureLevel(9));
+        let command = operation_command(operation);
+        assert_eq!(hex::encode(&*encode(&command)), hex::encode(encoded(kind, body)));
+        assert_eq!(decode(&encode(&command)), Ok(command));
+    }
+    let without_details = encoded(65, "014a016a 00 00 00 00 00 00");
+    assert!(matches!(decode(&without_details), Err(Error::Malformed { .. })), "it would be admitted at level 8");
 }
 
 #[test]

@@ -303,7 +303,14 @@ fn command(command: &Command) -> Fields {
                         PingSignal::Start => "start",
                         PingSignal::Failure { .. } => "failure",
                     };
-                    by("ping").number("room", room.0).text("name", &*ping.monitor.shown).text("signal", signal)
+                    let details = &ping.details;
+                    let mut fields =
+                        by("ping").number("room", room.0).text("name", &*ping.monitor.shown).text("signal", signal);
+                    if let Some(schedule) = &details.schedule {
+                        fields = fields.text("schedule", &*schedule.expression).text("tz", &*schedule.zone);
+                    }
+                    let fields = details.run.iter().fold(fields, |it, run| it.text("run", &*format!("{:016x}", run.0)));
+                    details.next.iter().fold(fields, |fields, next| fields.number("next_run", next.time_ms))
                 }
                 Operation::ConfigureAlerts { room, change } => {
                     by("alert-settings").number("room", room.0).text("text", &*change.text())

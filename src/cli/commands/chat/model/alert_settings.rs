@@ -6,8 +6,8 @@ use crate::cli::commands::render::{self, columns, sanitize};
 use crate::client::core::calls::{Query, Ticket};
 use crate::client::core::notifications::NotificationQuery;
 use crate::model::{
-    AlertChange, AlertSettings, Amendment, Escalation, MonitorInfo, Operation, RoomChange, describe_steps,
-    format_delay, format_period, no_destination_warning,
+    AlertChange, AlertSettings, Amendment, ErrorCode, Escalation, MonitorInfo, Operation, RoomChange, StatusRow,
+    describe_steps, format_delay, format_period, no_destination_warning,
 };
 use crate::types::RoomId;
 
@@ -54,9 +54,22 @@ impl ChatModel {
         self.submit(request, operation);
     }
 
+    /// Continues with a cron schedule once the server's status is known. The zone defaults to the user's.
+    pub(super) fn set_schedule(&mut self, room: RoomId, mut change: AlertChange, server: &StatusRow) {
+        if server.supports < change.level() {
+            return self.note(&format!("{} cannot store a cron schedule: {}", server.id, ErrorCode::NotYet));
+        }
+        if let AlertChange::MonitorCron { schedule, .. } = &mut change
+            && schedule.zone.is_empty()
+        {
+            schedule.zone = self.clock.schedule_zone().to_string();
+        }
+        self.query_alert_settings(Some(room), NotificationCommand::Configure(change));
+    }
+
     pub(super) fn on_configured(&mut self, room: RoomId, confirmation: &str, change: &AlertChange) {
         self.note(confirmation);
-        if !matches!(change, AlertChange::Monitor(..)) {
+        if matches!(change, AlertChange::Escalation { .. } | AlertChange::OnCall(_)) {
             self.query_alert_settings(Some(room), NotificationCommand::CheckDestinations);
         }
     }
@@ -81,7 +94,7 @@ impl ChatModel {
         }
         let row = |monitor: &MonitorInfo| {
             let time = |ms: Option<u64>| ms.map_or_else(|| "-".to_string(), |ms| self.clock.format_full(ms));
-            let [every, grace] = [monitor.every_ms, monitor.grace_ms].map(format_period);
+            let (every, grace) = (sanitize(&monitor.describe_schedule()), format_period(monitor.grace_ms));
             let (room, name) = (sanitize(&monitor.room), sanitize(&monitor.name));
             [room, name, monitor.state.name().to_string(), every, grace, time(monitor.last_ping)]
         };

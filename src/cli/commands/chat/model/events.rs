@@ -93,6 +93,7 @@ impl ChatModel {
                 Some(PendingRequest::ShownReplies(room, replies)) => {
                     self.submit_read_replies(room, &replies, row.level)
                 }
+                Some(PendingRequest::Schedule(room, change)) => self.set_schedule(room, change, &row),
                 Some(_) => self.show_status(&row, &cluster),
                 None => {}
             },

@@ -215,6 +215,9 @@ impl ChatModel {
             self.unconfirmed_line = Some(plain.text);
             return;
         }
+        if let Some(warning) = super::alert_input::monitor_warning(&plain.text) {
+            self.note(&format!("warning: {warning}"));
+        }
         let input = input::parse(&plain.text);
         self.unannounced_switch = input.destination().or(self.unannounced_switch.take());
         if input.needs_room() && self.is_switching() {

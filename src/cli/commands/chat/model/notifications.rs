@@ -60,6 +60,9 @@ impl ChatModel {
                 | NotificationCommand::SetEscalation(..)),
                 Some(room),
             ) => self.query_settings(room, command),
+            (NotificationCommand::Configure(change @ AlertChange::MonitorCron { .. }), Some(room)) => {
+                self.query(PendingRequest::Schedule(room, change), Query::Status)
+            }
             (command, Some(room)) => self.query_alert_settings(Some(room), command),
             (_, None) => self.report_no_room(None),
         }

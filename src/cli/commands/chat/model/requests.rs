@@ -81,6 +81,8 @@ pub(super) enum PendingRequest {
     Settings(RoomId, NotificationCommand),
     /// A command that shows or changes the alert settings of a room, or lists the monitors of all rooms.
     AlertSettings(Option<RoomId>, NotificationCommand),
+    /// Finds out whether the server can decode this change to a cron schedule.
+    Schedule(RoomId, AlertChange),
     Destinations(DestinationRequest),
     Messages(MessageRequest),
     History(HistoryRequest),
@@ -103,6 +105,7 @@ impl PendingRequest {
                 | Self::Topic
                 | Self::Confirm(_)
                 | Self::Configure(..)
+                | Self::Schedule(..)
                 | Self::AlertAction(_)
                 | Self::Create(_)
                 | Self::CreatePrivate(_)
