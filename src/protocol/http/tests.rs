@@ -305,6 +305,33 @@ fn example_path(path: &str, (name, value): (&str, &str)) -> String {
 }
 
 #[test]
+fn the_openapi_document_lists_the_statuses_of_invalid_parameters() {
+    let many_rooms = String::from_iter((0..=crate::limits::HTTP_ROOMS_MAX).map(|n| format!("r{n},"))) + "r";
+    let mut rejections = 0;
+    for (path, operations) in documented_paths() {
+        for (method, operation) in operations.as_object().unwrap() {
+            let is_documented = |status: &str| operation["responses"][status].is_object();
+            // Only the node rejects an invalid name.
+            assert!(!path.contains("{monitor}") || is_documented("400"), "{method} {path} lacks 400");
+            for parameter in operation["parameters"].as_array().into_iter().flatten() {
+                let (name, place) = (parameter["name"].as_str().unwrap_or_default(), parameter["in"].as_str());
+                for value in ["%3F", "v1", "metrics", &many_rooms] {
+                    let query = if place == Some("query") { format!("?{name}={value}") } else { String::new() };
+                    let line = format!("{} {}{query}", method.to_uppercase(), example_path(&path, (name, value)));
+                    let mut connection = TestConnection::new();
+                    connection.send(&format!("{line} HTTP/1.1\r\nHost: localhost\r\n\r\n"));
+                    if let Some(status) = connection.take_output().split(' ').nth(1).filter(|it| it.starts_with('4')) {
+                        assert!(is_documented(status), "{line} gets {status}, which {method} {path} lacks");
+                        rejections += 1;
+                    }
+                }
+            }
+        }
+    }
+    assert!(rejections > 100, "{rejections}");
+}
+
+#[test]
 fn the_allow_header_lists_the_methods_of_the_path() {
     let allow = |method: &str, path: &str| {
         let mut connection = TestConnection::new();
