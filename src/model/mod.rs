@@ -56,6 +56,7 @@ mod report;
 mod request;
 mod response;
 mod room;
+pub(crate) mod schedule;
 mod search;
 mod secret_string;
 pub(crate) mod selection;
@@ -93,8 +94,9 @@ pub use inbox::{Escalation, InboxItem, InboxPage, InboxReason, NotificationLevel
 pub(crate) use inbox::{INBOX_TOPIC_PREFIX, format_delay};
 pub use member_list::{MemberList, MemberState, MembershipStatus};
 pub use membership::{ChangeError, ChangeRecord, Member, MemberAddress, MemberChange, MemberRole, Membership};
-pub(crate) use monitor::end_of_output;
-pub(crate) use monitor::{MonitorChange, MonitorInfo, MonitorState, Ping, PingSignal};
+pub(crate) use monitor::{
+    CronInfo, MonitorChange, MonitorInfo, MonitorState, Ping, PingDetails, PingSignal, RunId, end_of_output,
+};
 pub use name::Name;
 pub use notice::Notice;
 pub(crate) use notification::{Address, DeliveryError, DeliveryJob, DeliveryReport, Notification, Subject, VapidKey};
@@ -114,6 +116,7 @@ pub(crate) use response::{ACCESS_CHANGED, OwnMessages};
 pub use response::{Ack, Outcome, Response, Role, RoomInfo, ServerAddress, StatusRow, Watched};
 pub use room::{Amendment, Privacy, RoomChange, RoomRole};
 pub(crate) use room::{DIRECT_SEPARATOR, direct_participants, is_direct_name, participants_of};
+pub(crate) use schedule::{CronSchedule, NextRun};
 pub use search::{Hit, Hits, Search};
 pub use secret_string::SecretString;
 pub(crate) use selection::{HistoryAnchor, HistoryInfo, HistoryRange};

@@ -33,6 +33,8 @@ pub(super) static MONITOR: Table = Table {
     options: &[
         &[
             Opt::value("every", "DURATION", "For set: the period of the job, such as 24h"),
+            Opt::value("schedule", "CRON", "For set: its cron schedule instead, such as '30 2 * * 1-5' or @daily"),
+            Opt::value("tz", "ZONE", "For set: the time zone of the schedule [default: yours]"),
             Opt::value("grace", "DURATION", "For set: how late or long a run may be"),
         ],
         CONNECTION,

@@ -42,7 +42,7 @@ const EXAMPLES: &[(&str, &str)] = &[
     ("syncnetctl", "help backup create"),
     ("syncnetctl alert", "list ops"),
     ("syncnetctl alert", "done ops 12"),
-    ("syncnetctl monitor", "set --every 24h --grace 1h ops backup"),
+    ("syncnetctl monitor", "set --schedule '30 2 * * 1-5' --grace 1h ops backup"),
     ("syncnetctl monitor", "pause ops backup"),
     ("syncnetctl oncall", "set ops ann bob"),
 ];

@@ -94,6 +94,8 @@ const LEADING_OPTIONS: &[&str] = &[
     "multiline",
     "monitor",
     "every",
+    "schedule",
+    "tz",
     "grace",
     "exit-code",
     "start",

@@ -1,17 +1,16 @@
-//! The options of `syncnet send --monitor`.
+//! The options of `syncnet send --monitor`, and those that it shares with `syncnetctl monitor set`.
 
 use super::{Matches, Table, UsageError};
-use crate::model::{AlertChange, MonitorChange, Ping, PingSignal, duration_warning, parse_duration};
+use crate::model::{AlertChange, CronSchedule, MonitorChange, Ping, PingSignal, duration_warning, parse_duration};
 
-pub(super) const SCHEDULE_OPTIONS: [&str; 2] = ["every", "grace"];
-const PING_OPTIONS: [&str; 4] = ["every", "grace", "exit-code", "start"];
+pub(super) const SCHEDULE_OPTIONS: [&str; 4] = ["every", "schedule", "tz", "grace"];
 const MESSAGE_OPTIONS: [&str; 9] = ["title", "priority", "tag", "link", "id", "replace", "reply-to", "to", "file"];
 
 /// Returns the ping to send, without the job's output. Returns `None` without `--monitor`.
 pub(super) fn parse(table: &Table, matches: &Matches, hints: &mut Vec<String>) -> Result<Option<Ping>, UsageError> {
     let value = |name| matches.last(name).map(|value| table.text(name, value)).transpose();
     let Some(name) = value("monitor")? else {
-        let stray = PING_OPTIONS.into_iter().find(|name| matches.flag(name));
+        let stray = SCHEDULE_OPTIONS.into_iter().chain(["exit-code", "start"]).find(|name| matches.flag(name));
         return stray.map_or(Ok(None), |name| Err(table.usage_error(format!("--{name} requires --monitor"))));
     };
     if let Some(other) = MESSAGE_OPTIONS.into_iter().find(|name| matches.flag(name)) {
@@ -25,7 +24,9 @@ pub(super) fn parse(table: &Table, matches: &Matches, hints: &mut Vec<String>) -
         (None, true) => PingSignal::Start,
         (None, false) => PingSignal::Success,
     };
-    Ok(Some(Ping { monitor: name.as_str().into(), signal, every_ms, grace_ms }))
+    let mut ping = Ping { every_ms, grace_ms, ..Ping::new(&name, signal) };
+    ping.details.schedule = schedule(table, matches)?;
+    Ok(Some(ping))
 }
 
 /// Returns the change of `syncnetctl monitor set`.
@@ -35,9 +36,25 @@ pub(super) fn parse_change(
     name: &str,
     hints: &mut Vec<String>,
 ) -> Result<AlertChange, UsageError> {
-    let every_ms = duration(table, matches, "every", hints)?.ok_or_else(|| table.usage_error("--every is missing"))?;
-    let grace_ms = duration(table, matches, "grace", hints)?;
-    Ok(AlertChange::Monitor(name.into(), MonitorChange::Schedule { every_ms, grace_ms }))
+    let (every_ms, grace_ms) = (duration(table, matches, "every", hints)?, duration(table, matches, "grace", hints)?);
+    match (schedule(table, matches)?, every_ms) {
+        (Some(schedule), _) => Ok(AlertChange::cron(name, schedule, grace_ms)),
+        (None, Some(every_ms)) => Ok(AlertChange::Monitor(name.into(), MonitorChange::Schedule { every_ms, grace_ms })),
+        (None, None) => Err(table.usage_error("--every or --schedule is missing")),
+    }
+}
+
+/// Returns the schedule, which is not validated yet. Without `--tz`, its zone is empty.
+fn schedule(table: &Table, matches: &Matches) -> Result<Option<CronSchedule>, UsageError> {
+    let value = |name| matches.last(name).map(|value| table.text(name, value)).transpose();
+    match (value("schedule")?, value("tz")?) {
+        (Some(_), _) if matches.flag("every") => {
+            Err(table.usage_error("--every and --schedule are mutually exclusive"))
+        }
+        (Some(expression), zone) => Ok(Some(CronSchedule::new(&expression, &zone.unwrap_or_default()))),
+        (None, Some(_)) => Err(table.usage_error("--tz requires --schedule")),
+        (None, None) => Ok(None),
+    }
 }
 
 fn duration(table: &Table, matches: &Matches, name: &str, hints: &mut Vec<String>) -> Result<Option<u64>, UsageError> {

@@ -69,6 +69,8 @@ pub static SEND: Table = Table {
             Opt::flag("run", "Run COMMAND, report its result, and exit with its exit code"),
             Opt::value("monitor", "NAME", "Report to the job monitor NAME instead of posting a message"),
             Opt::value("every", "TIME", "Period of the job, such as 24h; creates the monitor"),
+            Opt::value("schedule", "CRON", "Cron schedule of the job instead, such as '30 2 * * 1-5' or @daily"),
+            Opt::value("tz", "ZONE", "Time zone of the schedule, such as Europe/Berlin [default: yours]"),
             Opt::value("grace", "TIME", "How late or long a run may be [default: a tenth of the period, 1m to 1h]"),
             Opt::value("exit-code", "N", "Exit code of the job; any but 0 opens an alert that shows TEXT"),
             Opt::flag("start", "Report that the job has started, so it must end within the grace time"),

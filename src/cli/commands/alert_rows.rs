@@ -8,7 +8,7 @@ pub(super) const MONITOR_HEADING: [&str; 6] = ["ROOM", "MONITOR", "STATE", "EVER
 
 pub(super) fn monitor_row(monitor: &MonitorInfo, clock: &LocalClock) -> [String; 6] {
     let last_ping = monitor.last_ping.map_or_else(|| "-".to_string(), |ms| clock.format_full(ms));
-    let [every, grace] = [monitor.every_ms, monitor.grace_ms].map(format_period);
+    let (every, grace) = (sanitize(&monitor.describe_schedule()), format_period(monitor.grace_ms));
     [sanitize(&monitor.room), sanitize(&monitor.name), monitor.state.name().to_string(), every, grace, last_ping]
 }
 

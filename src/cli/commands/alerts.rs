@@ -23,9 +23,9 @@ use crate::tls::trust::TlsConnector;
 use crate::types::RoomId;
 
 /// Runs the command, and returns its exit code. The timeout applies to each request.
-pub(crate) fn run(options: Options, trust: TlsConnector, command: AlertCommand, timeout: Duration) -> u8 {
+pub(crate) fn run(options: Options, trust: TlsConnector, mut command: AlertCommand, timeout: Duration) -> u8 {
     command.hints.iter().for_each(|hint| print_error(hint));
-    let result = AlertClient::start(options, trust, &command, timeout).and_then(|mut client| {
+    let result = AlertClient::start(options, trust, &mut command, timeout).and_then(|mut client| {
         let lines = client.run(command.action);
         client.requester.close();
         Ok((lines?, client.is_fresh))
@@ -53,10 +53,13 @@ impl AlertClient {
     fn start(
         options: Options,
         trust: TlsConnector,
-        command: &AlertCommand,
+        command: &mut AlertCommand,
         timeout: Duration,
     ) -> Result<Self, Failure> {
-        if let AlertAction::Configure(change) = &command.action {
+        if let AlertAction::Configure(change) = &mut command.action {
+            if let AlertChange::MonitorCron { schedule, .. } = change {
+                LocalClock::local().complete_schedule(schedule).map_err(|text| (EXIT_USAGE, text))?;
+            }
             check_alert_change(&mut change.clone()).map_err(|code| (EXIT_USAGE, code.to_string()))?;
         }
         if remembering::uses_token() {
@@ -190,8 +193,8 @@ impl AlertClient {
     }
 
     fn configure(&mut self, room: &RoomInfo, change: AlertChange) -> Result<Vec<String>, Failure> {
-        // An older server rejects this query, but would close the connection at the operation.
-        self.settings(Some(room.room))?;
+        let command = if matches!(change, AlertChange::MonitorCron { .. }) { "--schedule" } else { "syncnetctl" };
+        self.requester.require_level(change.level(), command)?;
         let operation = Operation::ConfigureAlerts { room: room.room, change: change.clone().into() };
         self.submit(operation, |code| change.rejection(code))?;
         if matches!(change, AlertChange::OnCall(_)) {

@@ -59,13 +59,20 @@ impl Requester {
         self.try_query(query)?.map_err(|(code, text)| (rejection_code(code), text))
     }
 
-    /// Fails if the server is too old for `command`. It would close the connection instead of rejecting the request.
-    pub(crate) fn require_level(&mut self, level: FeatureLevel, command: &str) -> Result<(), Failure> {
+    /// Fails if the server is too old for `command`. It would close the connection instead of rejecting the request. Otherwise
+    /// returns the cluster's level, if the server tells it.
+    pub(crate) fn require_level(
+        &mut self,
+        level: FeatureLevel,
+        command: &str,
+    ) -> Result<Option<FeatureLevel>, Failure> {
         match self.try_query(Query::Status)? {
             Ok(Event::Status { row, .. }) if row.supports < level => {
-                Err((EXIT_REJECTED, format!("{} does not support `{command}`: upgrade it", row.id)))
+                let remedy = "upgrade it, or finalize its upgrade if that is held";
+                Err((EXIT_REJECTED, format!("{} does not support `{command}`: {remedy}", row.id)))
             }
-            _ => Ok(()),
+            Ok(Event::Status { row, .. }) => Ok(Some(row.level)),
+            _ => Ok(None),
         }
     }
 

@@ -8,6 +8,7 @@ use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
 use super::period;
+use crate::model::CronSchedule;
 
 /// Formats a series of timestamps in one time zone, adding a date line whenever the day changes. The initial day is
 /// today, so timestamps from today need no date line.
@@ -42,6 +43,23 @@ impl LocalClock {
         let is_new = std::mem::replace(&mut self.day, at.date()) != at.date();
         let time = format!("{:02}:{:02}:{:02}", at.hour(), at.minute(), at.second());
         (is_new.then(|| format!("--- {} ---", at.date())), time)
+    }
+
+    /// Returns the IANA name of the zone, or `UTC` if it has none.
+    pub(crate) fn schedule_zone(&self) -> &str {
+        self.zone.iana_name().unwrap_or("UTC")
+    }
+
+    /// Validates a schedule. If it has no zone, it gets this one, in which cron runs the machine's jobs.
+    pub(super) fn complete_schedule(&self, schedule: &mut CronSchedule) -> Result<(), String> {
+        if schedule.zone.is_empty() {
+            if self.zone.iana_name().is_none() && !self.zone.to_offset(Timestamp::now()).is_zero() {
+                return Err("the local time zone has no name; give it with --tz, as in --tz Europe/Berlin".to_string());
+            }
+            schedule.zone = self.schedule_zone().to_string();
+        }
+        *schedule = schedule.checked().map_err(|error| error.text)?;
+        Ok(())
     }
 
     /// Returns the zone's name, such as `Europe/Berlin`.

@@ -10,7 +10,6 @@ use super::error::HttpError;
 use super::files::{self, FileDownload, FileUpload};
 use super::messages::MessageList;
 use super::pending::PendingResponse;
-use super::reply::METHODS;
 use super::routes::{OPENAPI, Route};
 use super::upload::Upload;
 use super::{
@@ -32,7 +31,7 @@ pub(super) fn serve(
     match route {
         Route::Text(text) => responder.text(200, text, out),
         Route::OpenApi => responder.json(200, &describe_api(call), out),
-        Route::Options | Route::ChatCheck => responder.text(200, METHODS, out),
+        Route::Options | Route::ChatCheck => responder.text(200, &responder.allow(), out),
         Route::Account => responder.json(200, &describe_account(call), out),
         Route::WebUi => {
             let is_nested = request.has_trailing_slash && !request.path.is_empty();
@@ -70,9 +69,13 @@ pub(super) fn serve(
         Route::Alerts => return Ok(AlertList::start(request, responder, outgoing)),
         Route::Ping(room, name, suffix) => {
             inbox::check_not_topic(room)?;
-            let ping = ProxyOperation::Ping(ping::read(request, name, suffix)?);
-            let submitted = Submission::of_operation(call.empty_message(room)?, ping);
-            return Ok(call.wait_for(ClientMessage::Submit(submitted.into()), PendingResponse::Ping, outgoing));
+            let (ping, body) = ping::read(request, name, suffix)?;
+            let submitted = Submission::of_operation(call.empty_message(room)?, ProxyOperation::Ping(ping));
+            return Ok(call.wait_for(
+                ClientMessage::Submit(submitted.into()),
+                PendingResponse::Ping(body.into()),
+                outgoing,
+            ));
         }
         Route::Monitors => return alert_settings::list_monitors(call, outgoing),
         Route::ChangeMonitor(room, name, change) => {

@@ -20,6 +20,8 @@ pub(super) enum PendingResponse {
     Ready,
     /// A fixed text, if the server is ready. Health checks are often aimed at paths that were not meant for them.
     TextIfReady(&'static str),
+    /// The methods of the path, if the server is ready.
+    MethodsIfReady,
     Health,
     /// A health check in ntfy's format.
     Healthy,
@@ -29,8 +31,8 @@ pub(super) enum PendingResponse {
     Message(Box<Submission>, Box<str>),
     /// The fixed body that webhook senders expect.
     Webhook,
-    /// The fixed body that Healthchecks clients expect.
-    Ping,
+    /// The body that Healthchecks clients expect, followed by any warnings.
+    Ping(Box<str>),
     OwnFiles,
     Destinations,
     AlertChange(Box<AlertChange>),
@@ -83,6 +85,7 @@ impl PendingResponse {
         match self {
             PendingResponse::Ready => responder.text(status, &if_ready("ready"), out),
             PendingResponse::TextIfReady(text) => responder.text(status, &if_ready(text), out),
+            PendingResponse::MethodsIfReady => responder.text(status, &if_ready(&responder.allow()), out),
             PendingResponse::Health => responder.json(status, &monitoring::health(row), out),
             PendingResponse::Healthy => responder.json(status, &format!(r#"{{"healthy":{}}}"#, problem.is_none()), out),
             PendingResponse::Metrics
@@ -90,7 +93,7 @@ impl PendingResponse {
             | PendingResponse::Message(..)
             | PendingResponse::OwnFiles
             | PendingResponse::Destinations
-            | PendingResponse::Ping
+            | PendingResponse::Ping(_)
             | PendingResponse::Webhook => return false,
         }
         true
@@ -102,7 +105,7 @@ impl PendingResponse {
             // `Done` means that the notice was outdated, and that a newer one is stored.
             (Outcome::Posted { .. } | Outcome::Done, PendingResponse::Webhook) => responder.bytes(PLAIN, OK, out),
             (Outcome::Done, PendingResponse::AlertChange(_)) => responder.bytes(PLAIN, OK, out),
-            (Outcome::Done, PendingResponse::Ping) => responder.bytes(PLAIN, "OK", out),
+            (Outcome::Done, PendingResponse::Ping(body)) => responder.bytes(PLAIN, body, out),
             (_, PendingResponse::Message(message, author)) => {
                 return write_message(responder, (message, author), outcome, None, out);
             }

@@ -22,6 +22,7 @@ pub use self::options::SendOptions;
 use self::relay::Tee;
 use self::sender::LineSender;
 use super::requester::{Failure, Requester};
+use super::time::LocalClock;
 use super::{
     EXIT_NO_QUORUM, EXIT_REJECTED, EXIT_UNKNOWN, EXIT_UNREACHABLE, EXIT_USAGE, accounts, interrupts, listing,
     print_error, remembering, report, send_file,
@@ -31,7 +32,7 @@ use crate::cli::args::message::MessageOptions;
 use crate::cli::args::syncnet::FileArgs;
 use crate::client::core::calls::Options;
 use crate::client::key;
-use crate::model::PingSignal;
+use crate::model::{PingSignal, RunId};
 use crate::tls::trust::TlsConnector;
 use crate::types::{FeatureLevel, Seq};
 use crate::util::ends::Ends;
@@ -67,7 +68,7 @@ pub(crate) struct SendCommand {
 impl SendCommand {
     /// Runs the command and returns its exit code. `find_cluster` reads the settings.
     pub fn run(mut self, find_cluster: impl Fn() -> Result<Cluster, Failure> + Send + 'static) -> u8 {
-        if let Some(command) = self.message.job.take() {
+        if let Some(command) = self.message.job.clone() {
             let report = job_report::JobReport::new(self.message.clone(), &command);
             let timeout = self.send.timeout.take();
             return job::run(&command, report, timeout, move |input, message| {
@@ -129,8 +130,11 @@ impl SendCommand {
     /// Checks the token and the ping, and resolves a room name such as `#ops`, before anything is created or posted.
     fn verified(mut self, (options, trust): &Cluster, timeout: Option<Duration>) -> Result<SendCommand, Failure> {
         if let Some(ping) = &mut self.message.ping {
+            if let Some(schedule) = &mut ping.details.schedule {
+                LocalClock::local().complete_schedule(schedule).map_err(|text| (EXIT_USAGE, text))?;
+            }
             admission::check_ping(ping).map_err(|code| (EXIT_USAGE, code.message().to_string()))?;
-            self.send.create &= ping.every_ms.is_some();
+            self.send.create &= ping.period_ms().is_some();
         }
         if remembering::uses_token() {
             accounts::check_token(options, trust, timeout)?;
@@ -138,9 +142,14 @@ impl SendCommand {
         if self.send.to.is_empty() {
             self.send.room = listing::resolve_room(options, trust, self.send.room, timeout)?;
         }
-        if self.message.ping.is_some() {
-            Requester::start(Options { shows_key: true, ..options.clone() }, trust.clone(), timeout)?
-                .require_level(FeatureLevel::ALERTING, "syncnet send --monitor")?;
+        if let Some(ping) = &mut self.message.ping {
+            let option = if ping.details.schedule.is_some() { "schedule" } else { "monitor" };
+            let level = Requester::start(Options { shows_key: true, ..options.clone() }, trust.clone(), timeout)?
+                .require_level(ping.level(), &format!("syncnet send --{option}"))?;
+            // With an id, the success of a later run does not hide that this one hangs.
+            if self.message.job.is_some() && level >= Some(FeatureLevel::SCHEDULES) {
+                ping.details.run = Some(RunId::of(&hex::encode(options.secret)));
+            }
         }
         Ok(self)
     }

@@ -2,12 +2,13 @@
 
 use super::super::input::NotificationCommand;
 use super::{ChatModel, PendingRequest};
+use crate::cli::commands::alert_rows::{MONITOR_HEADING, monitor_row};
 use crate::cli::commands::render::{self, columns, sanitize};
 use crate::client::core::calls::{Query, Ticket};
 use crate::client::core::notifications::NotificationQuery;
 use crate::model::{
-    AlertChange, AlertSettings, Amendment, Escalation, MonitorInfo, Operation, RoomChange, describe_steps,
-    format_delay, format_period, no_destination_warning,
+    AlertChange, AlertSettings, Amendment, ErrorCode, Escalation, Operation, RoomChange, StatusRow, describe_steps,
+    format_delay, no_destination_warning,
 };
 use crate::types::RoomId;
 
@@ -54,9 +55,22 @@ impl ChatModel {
         self.submit(request, operation);
     }
 
+    /// Continues with a cron schedule once the server's status is known. The zone defaults to the user's.
+    pub(super) fn set_schedule(&mut self, room: RoomId, mut change: AlertChange, server: &StatusRow) {
+        if server.supports < change.level() {
+            return self.note(&format!("{} cannot store a cron schedule: {}", server.id, ErrorCode::NotYet));
+        }
+        if let AlertChange::MonitorCron { schedule, .. } = &mut change
+            && schedule.zone.is_empty()
+        {
+            schedule.zone = self.clock.schedule_zone().to_string();
+        }
+        self.query_alert_settings(Some(room), NotificationCommand::Configure(change));
+    }
+
     pub(super) fn on_configured(&mut self, room: RoomId, confirmation: &str, change: &AlertChange) {
         self.note(confirmation);
-        if !matches!(change, AlertChange::Monitor(..)) {
+        if matches!(change, AlertChange::Escalation { .. } | AlertChange::OnCall(_)) {
             self.query_alert_settings(Some(room), NotificationCommand::CheckDestinations);
         }
     }
@@ -79,14 +93,8 @@ impl ChatModel {
         if settings.monitors.is_empty() && settings.fresh {
             return self.note("no job monitors; /monitor NAME 24h creates one");
         }
-        let row = |monitor: &MonitorInfo| {
-            let time = |ms: Option<u64>| ms.map_or_else(|| "-".to_string(), |ms| self.clock.format_full(ms));
-            let [every, grace] = [monitor.every_ms, monitor.grace_ms].map(format_period);
-            let (room, name) = (sanitize(&monitor.room), sanitize(&monitor.name));
-            [room, name, monitor.state.name().to_string(), every, grace, time(monitor.last_ping)]
-        };
-        let heading = ["ROOM", "MONITOR", "STATE", "EVERY", "GRACE", "LAST PING"].map(str::to_string);
-        let rows: Vec<_> = std::iter::once(heading).chain(settings.monitors.iter().map(row)).collect();
+        let rows = settings.monitors.iter().map(|monitor| monitor_row(monitor, &self.clock));
+        let rows: Vec<_> = std::iter::once(MONITOR_HEADING.map(str::to_string)).chain(rows).collect();
         for line in columns(&rows).0 {
             self.print(format!("  {line}"));
         }
