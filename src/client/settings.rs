@@ -175,8 +175,8 @@ impl Settings {
                     let text = decode_utf8(bytes, path).map_err(|error| SettingsError(error.to_string()))?;
                     Some((path.as_path(), text))
                 }
-                // The default file is optional.
-                Err(e) if given.config.is_none() && e.kind() == std::io::ErrorKind::NotFound => None,
+                // The default file is optional, and a service may have a home directory that it cannot enter.
+                Err(_) if given.config.is_none() && !path.exists() => None,
                 Err(e) => {
                     return Err(SettingsError(format!(
                         "{}: cannot read the client configuration: {e}",

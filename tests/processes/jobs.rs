@@ -35,10 +35,15 @@ pub fn write_program(cluster: &Cluster, name: &str, text: &str) {
     sh(cluster, &format!("cp -p program.new {name}")).code(0);
 }
 
+/// Returns shell code that waits for a file, or for the end of the test.
+pub fn await_file(name: &str) -> String {
+    format!("while [ ! -e {name} ] && [ -e cluster.toml ]; do sleep 0.02; done")
+}
+
 /// Each job, with the end of its output as an alert shows it.
 const JOBS: [(&str, &str, &str); 6] = [
     ("silent", "true", ""),
-    ("noisy", r"for n in $(seq 200); do echo out $n; printf '\033[1m%s%%\r' $n >&2; done; cat", ""),
+    ("noisy", r"for n in $(seq 200); do echo out @nobody$n; printf '\033[1m%s%%\r' $n >&2; done; cat", ""),
     ("binary", r"head -c 100000 /bin/sh; printf '\377\0 caf\351'; exit 9", "caf"),
     ("huge", "seq -f %0999g 20000; echo the end; exit 1", "the end"),
     ("failing", "echo no space left >&2; exit 3", "no space left"),
@@ -66,11 +71,7 @@ fn jobs_are_unharmed(condition: Condition) {
     let timeout = if is_up { "" } else { "--timeout 1" };
     for (name, job, end) in JOBS {
         // The job waits at its start, where the leader can be killed.
-        write_program(
-            &cluster,
-            name,
-            &format!("#!/bin/sh\ntouch started; until [ -e go ]; do sleep 0.01; done\n{job}\n"),
-        );
+        write_program(&cluster, name, &format!("#!/bin/sh\ntouch started; {}\n{job}\n", await_file("go")));
         fs::write(cluster.path("go"), "").unwrap();
         let expected = run(shell(&cluster, "bash", &format!("exec ./{name} >expected")), "input\n");
         let expected_code = expected.status.code().unwrap_or(137);
@@ -158,7 +159,7 @@ fn jobs_are_unharmed_by_a_revoked_token() {
 #[test]
 fn a_signal_reaches_the_job_and_its_death_is_reported() {
     let cluster = server();
-    let job = "trap 'echo reloaded' USR1; echo ready; while :; do sleep 0.05; done";
+    let job = "trap 'echo reloaded' USR1; echo ready; while [ -e cluster.toml ]; do sleep 0.05; done";
     let line = format!("exec nohup syncnet send --run --monitor job --every 1h ops -- sh -c \"{job}\"");
     let running = spawn(shell(&cluster, "sh", &line));
     let has_started = || list(&cluster, "monitors", "").first().is_some_and(|monitor| monitor["state"] == "started");
@@ -194,11 +195,7 @@ fn a_job_runs_as_it_would_from_a_shell() {
         ("--run --monitor job --every 1s ops -- echo ran", 0, "ran\n"),
         ("--run --config missing.toml ops -- echo ran", 0, "ran\n"),
         // The command returns while the process that its job has left behind keeps writing.
-        (
-            "--run ops -- sh -c '(until [ -e go ]; do sleep 0.01; done; echo late) &'; echo back; touch go",
-            0,
-            "back\nlate\n",
-        ),
+        (&format!("--run ops -- sh -c '({}; echo late) &'; echo back; touch go", await_file("go")), 0, "back\nlate\n"),
         ("--run ops echo ran", 2, ""),
         ("--run ops text -- echo ran", 2, ""),
         ("--run --json ops -- echo ran", 2, ""),

@@ -3,7 +3,7 @@
 use std::fs;
 
 use super::inbox_topic::new_account;
-use super::jobs::{sh, shell};
+use super::jobs::{await_file, sh, shell};
 use super::monitors::server;
 use crate::support::run::spawn;
 use crate::support::wait_until;
@@ -12,9 +12,8 @@ use crate::support::wait_until;
 #[ignore = "CI: waits for the default timeout"]
 fn a_pipe_outlives_an_outage() {
     let mut cluster = server();
-    let token = new_account(&cluster, "ann").token;
-    let wait = |file: &str| format!("until [ -e {file} ]; do sleep 0.05; done");
-    let (down, up) = (wait("down"), wait("up"));
+    let token = new_account(&cluster, "bob").token;
+    let (down, up) = (await_file("down"), await_file("up"));
     let start = |cluster: &_, producer: &str, options: &str| {
         spawn(shell(cluster, "bash", &format!("{{ {producer}; }} | {options}; echo ${{PIPESTATUS[*]}}")))
     };
@@ -53,7 +52,7 @@ fn a_pipe_outlives_an_outage() {
         let messages = cluster.messages("server1", "slow").json().into_iter().filter(|it| it["user"] == user);
         Vec::from_iter(messages.map(|it| it["text"].as_str().unwrap().parse::<u32>().unwrap()))
     };
-    assert_eq!((texts_of(cluster.user), texts_of("ann")), (Vec::from_iter(1..=60), vec![1, 2, 3]));
+    assert_eq!((texts_of(cluster.user), texts_of("bob")), (Vec::from_iter(1..=60), vec![1, 2, 3]));
 
     let texts = cluster.messages("server1", "flood").texts("text");
     let kept = texts.len() - 2;

@@ -75,9 +75,9 @@ fn a_service_resolves_its_alert_or_is_told_that_it_cannot() {
 #[test]
 fn syncnetctl_manages_alerts_monitors_and_on_call_through_a_failover() {
     let mut cluster = Cluster::start(Options::default());
+    sh(&cluster, "syncnet send -p 5 -t 'db1 is full' --replace disk ops ''; syncnet send -p 4 dev $'a\\nb'").code(0);
     let token = new_account(&cluster, "ann").token;
     new_account(&cluster, "bob");
-    sh(&cluster, "syncnet send -p 5 -t 'db1 is full' --replace disk ops ''; syncnet send -p 4 dev $'a\\nb'").code(0);
     cluster.kill("server3");
     let ctl = |line: &str| {
         let mut command = shell(&cluster, "sh", &format!("syncnetctl {line}"));
@@ -125,9 +125,9 @@ fn syncnetctl_manages_alerts_monitors_and_on_call_through_a_failover() {
     }
     ctl("oncall clear ops").code(0);
     assert_eq!(ctl("oncall list").code(0).stdout, "");
-    assert!(sh(&cluster, "syncnet alerts </dev/null").stderr.contains("syncnetctl"));
+    assert!(sh(&cluster, "syncnet -u guest alerts </dev/null").stderr.contains("syncnetctl"));
     cluster.kill("server2");
     for line in ["alert list", "alert done ops disk", "oncall list"] {
-        sh(&cluster, &format!("syncnetctl {line} --timeout 8")).code(4);
+        sh(&cluster, &format!("SYNCNET_TOKEN={token} syncnetctl {line} --timeout 5")).code(4);
     }
 }

@@ -195,8 +195,10 @@ impl Input {
         }
     }
 
+    /// Reports the end of an outage. A full buffer makes the producer wait again.
     pub fn recover(&self) {
         self.shared.is_overdue.store(false, Relaxed);
+        print_error("the cluster is available again");
     }
 
     /// Repeats a request that times out, for as long as a line would wait.
@@ -211,6 +213,10 @@ impl Input {
             let started = Instant::now();
             let (code, cause) = match request(Some(allowed)) {
                 Err(failure @ (EXIT_UNREACHABLE | EXIT_NO_QUORUM, _)) if started.elapsed() >= allowed => failure,
+                Ok(response) if self.is_overdue() => {
+                    self.recover();
+                    return Ok(response);
+                }
                 result => return result,
             };
             match self.timeout_start(first) {

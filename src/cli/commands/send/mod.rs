@@ -69,6 +69,8 @@ impl SendCommand {
     /// Runs the command and returns its exit code. `find_cluster` reads the settings.
     pub fn run(mut self, find_cluster: impl Fn() -> Result<Cluster, Failure> + Send + 'static) -> u8 {
         if let Some(command) = self.message.job.clone() {
+            // With an id, the success of a later run does not hide that this one hangs.
+            self.message.ping.iter_mut().for_each(|ping| ping.details.run = getrandom::u64().ok().map(RunId));
             let report = job_report::JobReport::new(self.message.clone(), &command);
             let timeout = self.send.timeout.take();
             return job::run(&command, report, timeout, move |input, message| {
@@ -144,12 +146,10 @@ impl SendCommand {
         }
         if let Some(ping) = &mut self.message.ping {
             let option = if ping.details.schedule.is_some() { "schedule" } else { "monitor" };
+            let run = ping.details.run.take();
             let level = Requester::start(Options { shows_key: true, ..options.clone() }, trust.clone(), timeout)?
                 .require_level(ping.level(), &format!("syncnet send --{option}"))?;
-            // With an id, the success of a later run does not hide that this one hangs.
-            if self.message.job.is_some() && level >= Some(FeatureLevel::SCHEDULES) {
-                ping.details.run = Some(RunId::of(&hex::encode(options.secret)));
-            }
+            ping.details.run = run.filter(|_| level >= Some(FeatureLevel::SCHEDULES));
         }
         Ok(self)
     }

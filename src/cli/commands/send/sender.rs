@@ -214,10 +214,9 @@ impl LineSender<'_> {
     fn on_progress(&mut self) {
         let was_overdue = self.input.is_overdue();
         if (std::mem::take(&mut self.is_in_outage) && !self.input.has_ended()) || was_overdue {
-            print_error("the cluster is available again");
+            self.input.recover();
         }
         if was_overdue {
-            self.input.recover();
             self.waiting_line.iter_mut().for_each(|(_, since)| *since = Instant::now());
             for line in &mut self.pending {
                 if let PendingLine::InFlight(_, _, since) = line {
@@ -363,6 +362,8 @@ impl LineSender<'_> {
                 print_error(&commands::leader_excluded_warning(&leader));
                 Ok(())
             }
+            // What looks like a mention in a job's output is not meant as one.
+            Event::Notifications(_) if self.message.job.is_some() => Ok(()),
             Event::Notifications(NotificationEvent::Unreached { users, .. }) => {
                 print_error(&commands::unreached_warning(&users));
                 Ok(())
