@@ -2,6 +2,7 @@
 
 import { at, button, is_composing, is_narrow, make, marked } from "../base/dom.js";
 import { moment } from "../base/time.js";
+import { unit_warning } from "../commands/parse.js";
 import { excerpt } from "../files/attachment.js";
 import { plain_text_of } from "../messages/markup.js";
 import { find_terms } from "../search/highlight.js";
@@ -81,6 +82,8 @@ export class Search {
     const count = this.list.querySelectorAll(".hit").length;
     const some = `${count}${answer.more ? "+" : ""} ${count === 1 ? "message" : "messages"}`;
     this.count.textContent = answer.text ?? (count ? `${some}${question.room ? "" : " in all rooms"}, newest first` : "No results.");
+    const warning = unit_warning("search", typed);
+    if (warning) this.count.append(make("br", {}), warning);
     const last = question.words.at(-1) ?? "";
     if (!count && !answer.text && /[\p{L}\p{N}]$/u.test(last) && typed.trimEnd().endsWith(last)) {
       const widen = button(`Find words that start with “${last}”`, () => this.show(`${typed.trimEnd()}*`), { class: "more" });
