@@ -56,7 +56,7 @@ fn await_log(cluster: &Cluster, id: &str, text: &str) {
 #[test]
 fn watch_prints_each_refresh_as_json() {
     use std::io::BufRead;
-    let cluster = Cluster::start(Options::default());
+    let cluster = Cluster::start(Default::default());
     let mut command = cluster.command("syncnetctl", &["watch", "--json", "-i", "0.1"]);
     let mut watch = command.stdout(std::process::Stdio::piped()).spawn().unwrap();
     let lines = std::io::BufReader::new(watch.stdout.take().unwrap()).lines().take(100);

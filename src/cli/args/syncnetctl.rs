@@ -129,7 +129,14 @@ pub static WATCH: Table = Table {
     name: "syncnetctl watch",
     summary: "Show cluster status and refresh it periodically until Ctrl-C",
     usage: &["[OPTIONS]"],
-    options: &[&[Opt::value("interval", "SECS", "Refresh interval in seconds [default: 5]").or('i'), Opt::flag("json", "Print one JSON object per refresh"), CONFIG], COMMON],
+    options: &[
+        &[
+            Opt::value("interval", "SECS", "Refresh interval in seconds [default: 5]").or('i'),
+            Opt::flag("json", "Print one JSON object per refresh"),
+            CONFIG,
+        ],
+        COMMON,
+    ],
     subcommands: &[],
     notes: "On a terminal, the table is redrawn in place. Otherwise, each change is printed as a line.",
     misuse: 2,

@@ -12,13 +12,13 @@ use crate::cli::args::member::MemberCommand;
 use crate::cli::args::syncnetctl::{Args, Command, Invocation, StatusFormat, parse_invocation};
 use crate::cli::args::{Parsed, UsageError};
 use crate::cli::commands::render::{Style, sanitize};
-use crate::cli::commands::time::{LocalClock, now_ms, rfc3339};
+use crate::cli::commands::time::{LocalClock, now_ms};
 use crate::cli::commands::{
     EXIT_AUTH, accounts, remembering, reset_time, rooms, set_program_name, settings, stdout_is_closed, tail,
 };
 use crate::cli::setup;
-use crate::cli::status::query::{QueryError, StatusClient, Survey, cluster_events, survey, transfer_leadership};
-use crate::cli::status::report::{ClusterReport, format_events};
+use crate::cli::status::query::{QueryError, StatusClient, Survey, survey, transfer_leadership};
+use crate::cli::status::report::ClusterReport;
 use crate::cli::status::watch::{Watch, WatchFormat};
 use crate::cli::status::{demo, members, ready};
 use crate::cli::{backup, benchmark};
@@ -120,7 +120,13 @@ pub fn main(commit: Option<&str>) -> ExitCode {
 }
 
 /// Runs a command that talks to a cluster.
-fn run_remote(args: Args, operator: &Operator, client: (Vec<String>, StatusClient), warnings: &[String], json: bool) -> ExitCode {
+fn run_remote(
+    args: Args,
+    operator: &Operator,
+    client: (Vec<String>, StatusClient),
+    warnings: &[String],
+    json: bool,
+) -> ExitCode {
     let trust = client.1.trust.clone();
     match args.command {
         Command::Status { form: output_format } => status(&args, &client, output_format, warnings),

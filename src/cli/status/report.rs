@@ -14,7 +14,8 @@ use super::voters;
 use crate::cli::commands::render::{columns, sanitize};
 use crate::cli::commands::time;
 use crate::model::{
-    CertificateValidity, ClusterEvent, HomesJson, MemberRole, Problem, QuorumJson, Role, Severity, StatusRow, format_bytes,
+    CertificateValidity, ClusterEvent, HomesJson, MemberRole, Problem, QuorumJson, Role, Severity, StatusRow,
+    format_bytes,
 };
 use crate::types::ServerId;
 
@@ -189,9 +190,11 @@ impl ClusterReport {
         let (mut report, rows) = (self.json_report(), &self.survey.rows);
         for (json, row) in report.servers.iter_mut().zip(rows) {
             let lag = row.answer.as_ref().map(|status| lag(rows, status));
-            json.watched = Some(JsonWatchedRow { lag, disk_free_bytes: row.id().and_then(|id| free.get(&id).copied()) });
+            json.watched =
+                Some(JsonWatchedRow { lag, disk_free_bytes: row.id().and_then(|id| free.get(&id).copied()) });
         }
-        let events = events.iter().map(|it| JsonEvent { time: time::rfc3339(it.at_ms), server: it.server, text: &it.text });
+        let events =
+            events.iter().map(|it| JsonEvent { time: time::rfc3339(it.at_ms), server: it.server, text: &it.text });
         let refresh = JsonRefresh { time: time::rfc3339(now_ms), report, events: events.collect() };
         serde_json::to_string(&refresh).unwrap_or_default()
     }
@@ -221,7 +224,11 @@ impl ClusterReport {
     }
 
     /// Like [`ClusterReport::changes`]. `announced` is the upgrade that was last reported, and outlasts an outage.
-    pub(super) fn changes_after(&self, previous: Option<&ClusterReport>, announced: &mut Option<String>) -> Vec<String> {
+    pub(super) fn changes_after(
+        &self,
+        previous: Option<&ClusterReport>,
+        announced: &mut Option<String>,
+    ) -> Vec<String> {
         let mut lines = Vec::new();
         for row in &self.survey.rows {
             let old = previous.and_then(|report| report.survey.rows.iter().find(|old| old.name == row.name));

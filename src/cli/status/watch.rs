@@ -53,7 +53,8 @@ impl Watch {
             }
             WatchFormat::Changes => {
                 let events = self.new_events(&report).into_iter();
-                let events = events.map(|it| format!("{} event {} {}\n", rfc3339(it.at_ms), it.server, sanitize(&it.text)));
+                let events =
+                    events.map(|it| format!("{} event {} {}\n", rfc3339(it.at_ms), it.server, sanitize(&it.text)));
                 let lines = report.changes_after(self.previous.as_ref(), &mut self.upgrade).into_iter();
                 events.chain(lines.map(|line| format!("{} {line}\n", rfc3339(now_ms)))).collect()
             }
