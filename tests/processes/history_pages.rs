@@ -83,7 +83,8 @@ fn an_export_outlives_its_server_and_loses_no_message_that_is_replaced_meanwhile
     send(&cluster, &["ops"], &lines);
     send(&cluster, &["--replace", "duty", "ops"], "mara\n");
     send(&cluster, &["ops"], &lines);
-    let mut command = cluster.command("syncnet", &["tail", "--export", "--json", "-s", &cluster.address("server3"), "ops"]);
+    let mut command =
+        cluster.command("syncnet", &["tail", "--export", "--json", "-s", &cluster.address("server3"), "ops"]);
     let mut export = command.stdout(Stdio::piped()).spawn().unwrap();
     let mut output = BufReader::new(export.stdout.take().unwrap()).lines().map(Result::unwrap);
     // The first page does not fit in the pipe, so the export waits here.

@@ -50,6 +50,9 @@ fn an_idle_cluster_erases_expired_text_from_every_file_despite_a_restart() {
         let read = cluster.syncnet(&[&["tail"], options, &["ops"]].concat(), "").code(0);
         assert!(read.stderr.contains(warning), "{}", read.stderr);
     }
+    let export = cluster.syncnet(&["tail", "--export", "--json", "ops"], "").code(0).json();
+    assert_eq!(export[0]["gap"], serde_json::json!({"from": 1, "to": 1}));
+    assert_eq!((export.len(), export[1]["text"].as_str()), (2, Some("recent")));
 }
 
 #[test]

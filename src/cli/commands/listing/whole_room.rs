@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use super::{Format, find_room, message_line};
 use crate::cli::commands::export::Export;
+use crate::cli::commands::render::Style;
 use crate::cli::commands::requester::{Failure, Requester};
 use crate::cli::commands::time::LocalClock;
 use crate::cli::commands::timeline::{self, Timeline};
 use crate::cli::commands::{EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, Output, OutputError, json, print_error};
-use crate::cli::commands::render::Style;
 use crate::client::core::calls::{Event, Query};
 use crate::limits;
 use crate::model::{HistoryAnchor, HistoryRange, MessagePage, MessageQuery, RoomEvent, RoomInfo, Selection};
