@@ -1,5 +1,6 @@
 //! Formats room events as text and sanitizes untrusted input for the terminal. Does no I/O.
 
+use std::borrow::Cow;
 use std::fmt::Write;
 
 use unicode_width::UnicodeWidthStr;
@@ -57,6 +58,29 @@ pub fn sanitize_lines(text: &str) -> String {
 }
 
 const CONTINUATION: &str = "\n         | ";
+
+/// Replaces the tabs in an event's text with spaces up to the next tab stop, so that columns line up. Only for human
+/// readers: scripts rely on one space per tab.
+pub(super) fn expand_tabs<'a, 'e>(event: &'a RoomEvent<'e>) -> Cow<'a, RoomEvent<'e>> {
+    let is_shown = event.what.is_message()
+        || matches!(&event.what, EventKind::Amended(_, it) if matches!(**it, Amendment::Text(_)));
+    let Some(text) = event.what.text().filter(|text| is_shown && text.contains('\t')) else {
+        return Cow::Borrowed(event);
+    };
+    let mut expanded = String::new();
+    for piece in text.split_inclusive('\t') {
+        let cell = piece.strip_suffix('\t');
+        expanded += cell.unwrap_or(piece);
+        // Each cell starts at a tab stop, or after a line break.
+        let width = cell.and_then(|cell| cell.rsplit('\n').next()).map(|cell| sanitize(cell).width());
+        expanded.extend(width.map(|width| " ".repeat(TAB_COLUMNS - width % TAB_COLUMNS)));
+    }
+    let mut event = event.clone();
+    event.what.set_text(expanded);
+    Cow::Owned(event)
+}
+
+const TAB_COLUMNS: usize = 8;
 
 fn is_unsafe_char(c: char) -> bool {
     c.is_control()
@@ -170,6 +194,7 @@ impl Style {
     /// Like [`Style::event_line_with_target`], but for human readers: the chat, and `tail` on a terminal. Scripts do
     /// not depend on this wording, so it may change.
     pub(crate) fn interactive_line(self, time: String, event: &RoomEvent, target: &str) -> String {
+        let event = &*expand_tabs(event);
         let action = match &event.what {
             EventKind::Created => "created the room".to_string(),
             EventKind::Placed(member, None) if member == &event.user => "is no longer a member".to_string(),
@@ -283,6 +308,15 @@ mod tests {
             (Style { colour: false }, sample_event(EventKind::Amended(Seq(1), Box::new(Amendment::Taken))));
         assert_eq!(plain.event_line(TIME.to_string(), &taken), "13:00:00 * ann sees to message 1");
         assert_eq!(plain.interactive_line(TIME.to_string(), &taken, "message 1"), "13:00:00 * ann took on message 1");
+    }
+
+    #[test]
+    fn tabs_line_up_only_for_human_readers() {
+        let (plain, table) =
+            (Style { colour: false }, sample_event(EventKind::Message("df\n/\t9%\n/日本\t\t1%".into())));
+        let rows = |line: String| line.split(CONTINUATION).skip(1).map(str::to_string).collect::<Vec<_>>();
+        assert_eq!(rows(plain.interactive_line(String::new(), &table, "")), ["/       9%", "/日本           1%"]);
+        assert_eq!(rows(plain.event_line(String::new(), &table)), ["/ 9%", "/日本  1%"]);
     }
 
     #[test]

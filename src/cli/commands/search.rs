@@ -74,7 +74,7 @@ pub fn lines(hit: &Hit, clock: &mut LocalClock, style: Style) -> Vec<String> {
     let (day, time) = clock.format(hit.item.time_ms);
     let room = commands::render::sanitize(&hit.room);
     let number = style.dim(&format!("(message {})", hit.item.subject()));
-    let line = format!("[{room}] {}  {number}", style.event_line(time, &hit.item));
+    let line = format!("[{room}] {}  {number}", style.event_line(time, &commands::render::expand_tabs(&hit.item)));
     day.map(|day| style.dim(&day)).into_iter().chain([line]).collect()
 }
 

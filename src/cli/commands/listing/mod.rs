@@ -14,7 +14,8 @@ use super::{EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, Output, json, print_error, t
 use crate::cli::args::syncnet::Listing;
 use crate::client::core::calls::{Event, Options, Query};
 use crate::model::{
-    HistoryAnchor, MessagePage, MessageQuery, Privacy, RoomEvent, RoomInfo, Selection, direct_participants, is_direct_name,
+    HistoryAnchor, MessagePage, MessageQuery, Privacy, RoomEvent, RoomInfo, Selection, direct_participants,
+    is_direct_name,
 };
 use crate::tls::trust::TlsConnector;
 use crate::types::Seq;
@@ -212,7 +213,7 @@ fn message_line(message: &RoomEvent<'_>, clock: Option<&mut LocalClock>, style: 
         return vec![numbered(message.seq, &style.event_line(format_utc(message.time_ms), message))];
     };
     let (day, time) = clock.format(message.time_ms);
-    let line = numbered(message.seq, &style.event_line(time, message));
+    let line = numbered(message.seq, &style.event_line(time, &render::expand_tabs(message)));
     day.map(|day| style.dim(&day)).into_iter().chain([line]).collect()
 }
 

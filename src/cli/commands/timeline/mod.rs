@@ -92,7 +92,7 @@ impl Message {
     /// Formats the message, followed by annotations such as `edited`, `taken by ann` or `+1 bob`.
     #[must_use]
     pub fn line(&self, time: String, style: Style) -> String {
-        let line = style.event_line_with_target(time, &self.attributed(), &self.parent);
+        let line = style.interactive_line(time, &self.attributed(), &self.parent);
         let mut notes = Vec::new();
         notes.extend((self.editor.as_deref() == Some(&*self.item.user)).then(|| "edited".to_string()));
         notes.extend(self.assignee.as_ref().map(|user| match self.state {
