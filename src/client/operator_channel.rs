@@ -6,6 +6,7 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::net::{TcpStream, ToSocketAddrs};
 use std::time::{Duration, Instant};
 
+use super::reachability::describe_oversized_frame;
 use crate::config::Secret;
 use crate::limits;
 use crate::model::{Request, Response};
@@ -199,7 +200,7 @@ pub(super) fn handshake_response(received: &[u8]) -> Result<Option<&[u8]>, Chann
     let message = operator::split_message(received);
     match message.unwrap_or_else(|| split(received, limits::HANDSHAKE_BYTES_MAX)) {
         Split::Incomplete => Ok(None),
-        Split::TooLong(_) => Err(ChannelError::Protocol("unexpected response".to_owned())),
+        Split::TooLong(length) => Err(ChannelError::Protocol(describe_oversized_frame(length))),
         Split::Complete { body, .. } if message.is_none() => Err(plaintext_error(body)),
         Split::Complete { body, .. } => Ok(Some(body)),
     }

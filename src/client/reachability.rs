@@ -5,6 +5,14 @@ use std::collections::BTreeSet;
 use crate::protocol::TLS_REQUIRED;
 use crate::tls::trust::TlsFailure;
 
+/// Explains a frame length that exceeds the limit. The start of an HTTP response reads as one.
+pub(crate) fn describe_oversized_frame(length: u32) -> String {
+    match &length.to_le_bytes() {
+        b"HTTP" => "this is an HTTP port, not a client port".to_string(),
+        _ => format!("the server sent an oversized frame ({length} bytes)"),
+    }
+}
+
 /// What has happened since the last successful connection.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Reachability {

@@ -10,6 +10,7 @@ use mio::{Interest, Registry, Token, Waker};
 
 use super::key;
 use super::operator_codec::{Fallback, OperatorCodec};
+use super::reachability::describe_oversized_frame;
 use super::resolver::Resolver;
 use crate::limits;
 use crate::model::{ClusterInfo, KeyPins, KeySecret, Request, Response};
@@ -295,7 +296,7 @@ impl ClientSocket {
             let (body, consumed) = match frame::split(bytes, limits::CLIENT_FRAME_BYTES_MAX) {
                 Split::Complete { body, consumed } => (body, consumed),
                 Split::Incomplete => return self.ended.take().map_or(Ok(None), Err),
-                Split::TooLong(length) => return Err(format!("the server sent an oversized frame ({length} bytes)")),
+                Split::TooLong(length) => return Err(describe_oversized_frame(length)),
             };
             let decoded =
                 decode_response(self.version, body).map_err(|error| format!("invalid server response: {error}"))?;

@@ -116,3 +116,11 @@ fn public_addresses_are_shown_and_certified() {
     let covers = |name: &str| rustls::client::verify_server_name(&certificate, &name.try_into().unwrap()).is_ok();
     assert_eq!(["gw.example", "fd00::9", "chat.example.org", "example.org"].map(covers), [true, true, true, false]);
 }
+
+#[test]
+fn the_http_port_is_named_when_it_is_given_as_a_server() {
+    let cluster = super::threads::single_server();
+    let args = ["tail", "--only", "-s", &cluster.http("server1"), "--timeout", "1", "lobby"];
+    let output = cluster.syncnet(&args, "").code(3);
+    assert!(output.stderr.contains("this is an HTTP port, not a client port"), "{}", output.stderr);
+}

@@ -18,6 +18,7 @@ use rustix::time::{
 use super::{BenchError, seconds};
 use crate::cli::commands;
 use crate::cli::status::query::Endpoint;
+use crate::client::reachability::describe_oversized_frame;
 use crate::limits;
 use crate::model::{ErrorCode, Request, Response};
 use crate::protocol::native::{VERSIONS, decode_response, encode_request};
@@ -310,7 +311,7 @@ impl BenchConnection {
                 }
                 Split::Incomplete => break,
                 Split::TooLong(length) => {
-                    return Err(BenchError::unexpected(format!("a server sent an oversized frame of {length} bytes")));
+                    return Err(BenchError::unexpected(describe_oversized_frame(length)));
                 }
             }
         }

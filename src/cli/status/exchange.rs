@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use crate::client::operator_channel::{ChannelError, OperatorChannel};
 use crate::client::operator_codec::Fallback;
+use crate::client::reachability::describe_oversized_frame;
 use crate::limits;
 use crate::model::{AuthMode, ErrorCode, KeySecret, Request, Response, ServerAddress, StatusRow};
 use crate::protocol::native::{ResponseFrame, decode_response, encode_request};
@@ -198,10 +199,7 @@ pub(super) fn try_round_trip<T>(
         let body = match split(&bytes, limits::CLIENT_FRAME_BYTES_MAX) {
             Split::Complete { body, consumed } => Some((decode_response(version, body), consumed)),
             Split::Incomplete => None,
-            Split::TooLong(length) => {
-                let hint = if bytes.starts_with(b"HTTP") { "; this is an HTTP port, not a client port" } else { "" };
-                return Err(QueryError::NotOurs(format!("it announced {length} bytes{hint}")));
-            }
+            Split::TooLong(length) => return Err(QueryError::NotOurs(describe_oversized_frame(length))),
         };
         if let Some((response, consumed)) = body {
             bytes.drain(..consumed);

@@ -315,10 +315,7 @@ mod tests {
         encode_response(1, &Response::Fatal { text: text.clone() }, &mut rejection);
         for (bytes, error) in [
             (rejection, QueryError::Refused(text)),
-            (
-                b"HTTP/1.1 400".to_vec(),
-                QueryError::NotOurs("it announced 1347703880 bytes; this is an HTTP port, not a client port".into()),
-            ),
+            (b"HTTP/1.1 400".to_vec(), QueryError::NotOurs("this is an HTTP port, not a client port".into())),
             (vec![], QueryError::Unreachable("the server closed the connection".to_string())),
         ] {
             let (one, address) = listener();
