@@ -13,13 +13,13 @@ use crate::cli::args::member::MemberCommand;
 use crate::cli::args::syncnetctl::{Args, Command, Invocation, StatusFormat, parse_invocation};
 use crate::cli::args::{Parsed, UsageError};
 use crate::cli::commands::render::{Style, sanitize};
-use crate::cli::commands::time::{LocalClock, now_ms, rfc3339};
+use crate::cli::commands::time::{LocalClock, now_ms};
 use crate::cli::commands::{
     EXIT_AUTH, accounts, alerts, remembering, reset_time, rooms, set_program_name, settings, stdout_is_closed, tail,
 };
 use crate::cli::setup;
-use crate::cli::status::query::{QueryError, StatusClient, Survey, cluster_events, survey, transfer_leadership};
-use crate::cli::status::report::{ClusterReport, format_events};
+use crate::cli::status::query::{QueryError, StatusClient, Survey, survey, transfer_leadership};
+use crate::cli::status::report::ClusterReport;
 use crate::cli::status::watch::{Watch, WatchFormat};
 use crate::cli::status::{demo, members, ready};
 use crate::cli::{backup, benchmark};

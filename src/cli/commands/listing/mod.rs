@@ -220,7 +220,7 @@ fn message_line(message: &RoomEvent<'_>, clock: Option<&mut LocalClock>, style: 
         return vec![numbered(message.seq, &style.event_line(format_utc(message.time_ms), message))];
     };
     let (day, time) = clock.format(message.time_ms);
-    let line = numbered(message.seq, &style.event_line(time, message));
+    let line = numbered(message.seq, &style.event_line(time, &render::expand_tabs(message)));
     day.map(|day| style.dim(&day)).into_iter().chain([line]).collect()
 }
 
