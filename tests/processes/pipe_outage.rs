@@ -26,7 +26,7 @@ fn a_pipe_outlives_an_outage() {
     cluster.kill_all();
     fs::write(cluster.path("down"), "").unwrap();
     // The token and the name with a sign are checked before the first line is sent.
-    let late = start(&cluster, &format!("seq 3; {up}"), &format!("SYNCNET_TOKEN={token} syncnet send '#slow'"));
+    let late = start(&cluster, &format!("seq 3; {up}"), &format!("SYNCNET_TOKEN={token} syncnet send -u bob '#slow'"));
     let ended = start(&cluster, "seq 3", "syncnet send ops");
     sh(&cluster, "seq -f %09999g 3000 >big").code(0);
     let from_file = start(&cluster, "true", "syncnet send ops <big");

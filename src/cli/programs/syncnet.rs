@@ -200,6 +200,7 @@ fn run_listing(context: Context, listing: &Listing) -> u8 {
 }
 
 fn run_search(context: Context, words: &[String], count: u64) -> u8 {
+    search::query_warning(words).inspect(|warning| print_error(warning));
     let search = match search::parse_query(words, &LocalClock::local(), jiff::Timestamp::now()) {
         Ok(search) => search,
         Err(text) => {

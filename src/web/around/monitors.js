@@ -3,9 +3,10 @@
 import { copyable, entry } from "../admin/parts.js";
 import { dialog, form, input, labeled, select } from "../base/dialog.js";
 import { button, confirming, make } from "../base/dom.js";
+import { duration_warning } from "../base/parse_time.js";
 import { SHARED_BASE } from "../base/site.js";
 import { local_zone, moment } from "../base/time.js";
-import { SCHEDULE_HELP, format_period, minutes_warning, parse_schedule } from "../commands/alert_settings.js";
+import { SCHEDULE_HELP, format_period, parse_schedule } from "../commands/alert_settings.js";
 
 /** @typedef {import("../talk/chat.js").Chat} Chat */
 /**
@@ -127,7 +128,7 @@ function creation_form(chat, change, exists) {
     }
     const error = schedule ? await change(room.id, job, schedule) : SCHEDULE_HELP;
     const url = `${SHARED_BASE}api/v1/ping/${encodeURIComponent(room.name)}/${encodeURIComponent(job)}`;
-    const warning = minutes_warning(`${every.value} ${grace.value}`);
+    const warning = duration_warning(every.value) ?? duration_warning(grace.value) ?? "";
     if (!error)
       address.replaceChildren(
         warning && `${warning} `,

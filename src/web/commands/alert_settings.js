@@ -93,13 +93,6 @@ export function parse_schedule(when, grace, tz = null) {
 }
 
 /**
- * @param {string} text Durations, and possibly other words.
- * @returns {string} A warning if the unit M is used, or else an empty string.
- */
-export const minutes_warning = (text) =>
-  /\d\s*M(?![a-z])/.test(text) ? "The unit M means minutes, not months. Write m for minutes, or 30d for a month." : "";
-
-/**
  * @param {string} text
  * @param {string | null} default_zone
  * @returns {{name: string, change: MonitorChange} | null}

@@ -20,7 +20,6 @@ import {
   describe_on_call,
   escalation_operation,
   no_destination_warning,
-  minutes_warning,
   parse_destination,
   parse_escalation,
   parse_monitor,
@@ -312,10 +311,8 @@ const ALERT_COMMANDS = {
     call.chat.change(request).then((error) => (error ? call.views.print(error) : call.views.show_notifications()));
   },
   monitors: ({ chat }) => show_monitors(chat),
-  monitor: ({ chat, room, rest, views }) => {
+  monitor: ({ chat, room, rest }) => {
     const monitor = parse_monitor(rest, local_zone()) ?? fail(`Usage: ${usage("monitor")}. ${SCHEDULE_HELP}`);
-    const warning = minutes_warning(split_word(rest)[1]);
-    if (warning) views.print(warning);
     chat.operations.submit({ monitor: { room: room.id, ...monitor } });
   },
 };
@@ -345,7 +342,8 @@ const HANDLERS = {
 /** @param {Call} call */
 export function run_command(call) {
   HANDLERS[call.name](call);
-  const warning = unit_warning(call.name, call.rest);
+  // The search view shows its own warning.
+  const warning = call.name !== "search" && unit_warning(call.name, call.rest);
   if (warning) call.views.print(warning);
 }
 

@@ -265,7 +265,7 @@ pub const HELP: &str = "\
 /destinations         List where your inbox is sent, with the last results
 /destination ACTION   add ENDPOINT [RECIPIENT] [priority N]; test N; remove N
 /monitors             List the job monitors of all rooms
-/monitor NAME ACTION  Expect a job every TIME or by CRON; or pause, resume, remove
+/monitor NAME ACTION  Expect a job by TIME or CRON; or pause, resume, remove
 /topic [TEXT]         Show or set the room's topic
 /invite NAME          Add a user to the room
 /set NAME ROLE        Set a role: owner, moderator, member, muted or banned
