@@ -51,7 +51,7 @@ export default async function monitors() {
     await mara.says("/monitor report */5 * * * * 30M");
     const zone = await page.evaluate(() => Intl.DateTimeFormat().resolvedOptions().timeZone);
     await mara.shows("#log", new RegExp(`on the schedule \\*/5 \\* \\* \\* \\* in ${zone}`));
-    await mara.shows("#log", /The unit M in “1M” means minutes/);
+    await mara.shows("#log", /The unit M in “30M” means minutes/);
 
     assert.equal((await post("api/v1/ping/ops/backup/2", "no space left")).status, 200);
     await mara.shows("title", /\[1 firing\]/);
