@@ -370,6 +370,7 @@ const ALERTS: &[(&str, u64)] = &[
     ("kills", 4_400),
     ("late jobs reported", 3_000),
     ("mentions received", 39_000),
+    ("missed cron runs reported", 20),
     ("notifications of large groups", 5_000),
     ("notifications outdated", 9_000),
     ("notifications reordered", 8_500),
@@ -383,6 +384,8 @@ const ALERTS: &[(&str, u64)] = &[
     ("reports resubmitted", 350),
     ("resolved sites compared", 3_000),
     ("second escalation steps checked", 2_000),
+    ("stale next runs", 2_500),
+    ("successes beside an unfinished run", 1_200),
     ("taken alerts superseded", 80),
     ("timers across a failover", 500),
 ];

@@ -114,6 +114,7 @@ impl Checker {
     ) -> Result<(), String> {
         let applied = self.replica.command(stamp, command);
         let event = applied.items.iter().find_map(|place| command.event(stamp, *place));
+        let is_returned = matches!(applied.result, Reply::Act { seq, fate: OperationStatus::Gap { expected }, .. } if seq == expected);
         let outcome = match &applied.result {
             Reply::Act { session, seq, fate: OperationStatus::Outcome(outcome) } => {
                 Some(outcome).filter(|_| self.operations.insert((*session, *seq)))
@@ -152,6 +153,10 @@ impl Checker {
                         self.replica.clock().age_ms,
                     )?);
                 }
+            }
+            (_, Some(Operation::Ping { ping, .. }), None, _) if is_returned => {
+                let monitor = &self.monitors[job_named(&ping.monitor.shown)];
+                ensure!(monitor.has_schedule(), "{ping:?} must be admitted again without cause: {monitor:?}");
             }
             (_, Some(Operation::Ping { ping, .. }), Some(Outcome::Done), _) => {
                 ensure!(event.is_none(), "a ping posted {event:?}");

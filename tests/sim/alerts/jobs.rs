@@ -202,6 +202,10 @@ impl Monitor {
         self.deadline = Some(self.runs.iter().map(|(_, start)| *start).fold(self.next_run, u64::min) + grace_ms(job));
     }
 
+    pub fn has_schedule(&self) -> bool {
+        self.exists && self.cron_step_ms.is_some()
+    }
+
     pub fn has_unfinished_run(&self) -> bool {
         !self.runs.is_empty()
     }
