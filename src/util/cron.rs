@@ -142,7 +142,7 @@ mod tests {
         assert_eq!(spring("15,45 0-23/2 * * *", 2), "03-28 03:00 CEST, 03-28 04:15 CEST");
         assert_eq!(spring("30 * * * *", 2), "03-28 01:30 CET, 03-28 03:30 CEST");
         assert_eq!(spring("*/30 2 * * *", 1), "03-29 02:00 CEST");
-        assert_eq!(runs("@daily", "America/Havana", "2027-03-13T12:00Z", 2), "03-14 01:00 CDT, 03-15 00:00 CDT");
+        assert_eq!(runs("@daily", "America/Havana", "2025-03-08T12:00Z", 2), "03-09 01:00 CDT, 03-10 00:00 CDT");
     }
 
     #[test]
