@@ -45,7 +45,7 @@ impl Calendar {
         // A day may match either of its two fields, unless one starts with `*`, even as in `*/2`.
         let cron = parser.dom_and_dow(is_wildcard(2) || is_wildcard(4)).build().parse(expression);
         let cause =
-            |error: croner::errors::CronError| error.to_string().trim_end_matches('.').escape_debug().to_string();
+            |error: croner::errors::CronError| error.to_string().trim_end_matches('.').replace(char::is_control, "");
         let pattern = cron.map_err(|error| CronError::Expression(cause(error)))?.pattern;
         let zone = TimeZoneDatabase::bundled().get(zone).ok().filter(|zone| zone.iana_name().is_some());
         Ok(Calendar { pattern, zone: zone.ok_or(CronError::Zone)?, is_fixed_time: !is_wildcard(0) && !is_wildcard(1) })

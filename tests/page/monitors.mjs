@@ -39,6 +39,11 @@ export default async function monitors() {
     await press("Create");
     await mara.shows("dialog .fault", /backup already exists in ops/);
     await page.fill("#monitor-name", "report");
+    await page.fill("#monitor-every", "1M");
+    await press("Create");
+    await mara.shows("dialog", /The unit M in “1M” means minutes/);
+    await press("Create");
+    await mara.shows("dialog .fault", /report already exists/);
     await page.fill("#monitor-every", "0 3 * * 8");
     await press("Create");
     await mara.shows("dialog .fault", /invalid schedule/);

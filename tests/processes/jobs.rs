@@ -196,6 +196,8 @@ fn a_job_runs_as_it_would_from_a_shell() {
         ("--run --config missing.toml ops -- echo ran", 0, "ran\n"),
         // The command returns while the process that its job has left behind keeps writing.
         (&format!("--run ops -- sh -c '({}; echo late) &'; echo back; touch go", await_file("go")), 0, "back\nlate\n"),
+        ("--run --id 1 ops -- echo ran", 2, ""),
+        ("--run --monitor job --every daily ops -- echo ran 2>&1 | tail -1", 0, "syncnet: the command was not run\n"),
         ("--run ops echo ran", 2, ""),
         ("--run ops text -- echo ran", 2, ""),
         ("--run --json ops -- echo ran", 2, ""),
@@ -204,6 +206,10 @@ fn a_job_runs_as_it_would_from_a_shell() {
     ] {
         assert_eq!(sh(&cluster, &format!("syncnet send {line}")).code(code).stdout, stdout, "{line}");
     }
+    // What passes on the output of a background process holds no lock of the script.
+    let job = format!("sh -c '({}) 9>&- &'", await_file("unlocked"));
+    let line = format!("(flock 9; syncnet send --run ops -- {job}) 9>lock; flock -n lock echo free; touch unlocked");
+    assert_eq!(sh(&cluster, &line).code(0).stdout, "free\n");
     let titles = Vec::from_iter(list(&cluster, "alerts", "").into_iter().map(|alert| alert["title"].clone()));
     assert_eq!(titles, ["yes", "echo", "missing", "data"].map(|name| format!("{name} has failed")));
     sh(&cluster, "syncnet send --run --replace job -p 5 -t nightly other -- false").code(1);

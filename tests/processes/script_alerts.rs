@@ -88,7 +88,7 @@ fn syncnetctl_manages_alerts_monitors_and_on_call_through_a_failover() {
     assert_eq!(ctl("alert take '#ops' disk").code(0).stdout, "took \"db1 is full\" in ops\n");
     let table = ctl("alert list ops").code(0);
     assert!(table.lines().len() == 2 && table.lines()[1].contains("taken by ann"), "{table:?}");
-    ctl("alert release ops 1").code(0);
+    ctl("alert release ops '#1'").code(0);
     assert_eq!(ctl("alert list --json").code(0).texts("state"), ["firing", "firing"]);
     assert_eq!(
         ctl("alert done --json dev 1").code(0).json(),
@@ -103,7 +103,9 @@ fn syncnetctl_manages_alerts_monitors_and_on_call_through_a_failover() {
     }
     assert!(ctl("monitor list").code(0).lines()[1].contains("90m"));
     ctl("monitor set --schedule '30 2 * * 1-5' --tz Europe/Berlin ops backup").code(0);
-    assert!(ctl("monitor list").code(0).lines()[1].contains("30 2 * * 1-5"));
+    ctl("monitor set --schedule '0 4 * * *' ops Backup").code(0);
+    ctl("monitor set --grace 3h ops backup").code(0);
+    assert!(ctl("monitor list").code(0).lines()[1].contains("0 4 * * * Europe/Berlin  3h"));
     ctl("monitor remove ops backup").code(0);
     assert_eq!(ctl("monitor list").code(0).stdout, "");
 

@@ -1,5 +1,6 @@
 //! Command-line parsing for `syncnetctl alert`, `monitor` and `oncall`.
 
+use super::ping::{self, Timing};
 use super::{Matches, Opt, TLS, Table, UsageError};
 use crate::model::{AlertChange, Amendment, MonitorChange, Name};
 
@@ -34,7 +35,7 @@ pub(super) static MONITOR: Table = Table {
         &[
             Opt::value("every", "DURATION", "For set: the period of the job, such as 24h"),
             Opt::value("schedule", "CRON", "For set: its cron schedule instead, such as '30 2 * * 1-5' or @daily"),
-            Opt::value("tz", "ZONE", "For set: the time zone of the schedule [default: yours]"),
+            Opt::value("tz", "ZONE", "For set: the time zone of the schedule [default: unchanged, or yours]"),
             Opt::value("grace", "DURATION", "For set: how late or long a run may be"),
         ],
         CONNECTION,
@@ -80,6 +81,7 @@ pub(crate) enum AlertAction {
     ListOnCall,
     /// Amends the alert with this message number or key.
     Amend(String, Amendment<'static>),
+    SetMonitor(String, Timing),
     Configure(AlertChange),
 }
 
@@ -97,7 +99,7 @@ pub(super) fn parse(table: &Table, matches: &mut Matches) -> Result<Option<Alert
     let verbs = Vec::from_iter(table.subcommands.iter().map(|(verb, _)| *verb));
     let verb = words.next().filter(|verb| verbs.contains(&verb.as_str()));
     let verb = verb.ok_or_else(|| table.usage_error(format!("expected one of {}", verbs.join(", "))))?;
-    if let Some(name) = super::ping::SCHEDULE_OPTIONS.iter().find(|name| verb != "set" && matches.flag(name)) {
+    if let Some(name) = ping::SCHEDULE_OPTIONS.iter().find(|name| verb != "set" && matches.flag(name)) {
         return Err(table.usage_error(format!("--{name} applies only to set")));
     }
     let (room, mut hints) = (words.next(), Vec::new());
@@ -116,9 +118,7 @@ pub(super) fn parse(table: &Table, matches: &mut Matches) -> Result<Option<Alert
         "pause" => monitor(next("NAME")?, MonitorChange::Pause),
         "resume" => monitor(next("NAME")?, MonitorChange::Resume),
         "remove" => monitor(next("NAME")?, MonitorChange::Remove),
-        "set" if table == &MONITOR => {
-            AlertAction::Configure(super::ping::parse_change(table, matches, &next("NAME")?, &mut hints)?)
-        }
+        "set" if table == &MONITOR => AlertAction::SetMonitor(next("NAME")?, ping::timing(table, matches, &mut hints)?),
         "set" => {
             let list = Vec::from_iter(words.by_ref()).join(",");
             let names = list.split(|c: char| c == ',' || c.is_whitespace()).filter(|name| !name.is_empty());

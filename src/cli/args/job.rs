@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 
 use super::{Matches, Table, UsageError};
 
-/// Options that describe what `--run` finds out by itself, or that need the command's input or output.
-const EXCLUDED: [&str; 6] = ["exit-code", "start", "multiline", "file", "tee", "json"];
+/// Options that describe what `--run` finds out by itself, or that need the command's input or output. With `--id`, the
+/// different result of a second run would be dropped as a duplicate.
+const EXCLUDED: [&str; 7] = ["exit-code", "start", "multiline", "file", "tee", "json", "id"];
 
 /// Removes the command from the positional arguments, and returns it. Returns `None` without `--run`.
 pub(super) fn take_command(table: &Table, matches: &mut Matches) -> Result<Option<Vec<OsString>>, UsageError> {

@@ -79,6 +79,9 @@ impl MessageOptions {
         if template.has_tag(RESOLVED_TAG) && !matches.flag("replace") {
             hints.push("no alert is resolved: give the alert and this message the same --replace KEY".to_string());
         }
+        if matches.last("replace").is_some_and(|key| key.len() > limits::NOTICE_KEY_BYTES_MAX) {
+            hints.push(format!("the --replace KEY is longer than {} bytes", limits::NOTICE_KEY_BYTES_MAX));
+        }
         let has_priority = matches.flag("priority");
         let options =
             MessageOptions { template, has_priority, parent, is_multiline, is_tee, job, has_exit_code, ping, hints };

@@ -10,7 +10,7 @@ mod help;
 mod job;
 pub mod member;
 pub(crate) mod message;
-mod ping;
+pub(crate) mod ping;
 pub mod restore;
 pub mod rooms;
 pub mod settings;

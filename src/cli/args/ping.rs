@@ -1,7 +1,7 @@
 //! The options of `syncnet send --monitor`, and those that it shares with `syncnetctl monitor set`.
 
 use super::{Matches, Table, UsageError};
-use crate::model::{AlertChange, CronSchedule, MonitorChange, Ping, PingSignal, duration_warning, parse_duration};
+use crate::model::{CronSchedule, Ping, PingSignal, duration_warning, parse_duration};
 
 pub(super) const SCHEDULE_OPTIONS: [&str; 4] = ["every", "schedule", "tz", "grace"];
 const MESSAGE_OPTIONS: [&str; 9] = ["title", "priority", "tag", "link", "id", "replace", "reply-to", "to", "file"];
@@ -16,7 +16,7 @@ pub(super) fn parse(table: &Table, matches: &Matches, hints: &mut Vec<String>) -
     if let Some(other) = MESSAGE_OPTIONS.into_iter().find(|name| matches.flag(name)) {
         return Err(table.usage_error(format!("--monitor posts no message, and cannot be used with --{other}")));
     }
-    let (every_ms, grace_ms) = (duration(table, matches, "every", hints)?, duration(table, matches, "grace", hints)?);
+    let Timing { every_ms, schedule, grace_ms } = timing(table, matches, hints)?;
     let signal = match (table.number(matches, "exit-code")?.map(u8::try_from), matches.flag("start")) {
         (Some(_), true) => return Err(table.usage_error("--start and --exit-code are mutually exclusive")),
         (Some(Err(_)), _) => return Err(table.usage_error("--exit-code takes a number from 0 to 255")),
@@ -25,23 +25,21 @@ pub(super) fn parse(table: &Table, matches: &Matches, hints: &mut Vec<String>) -
         (None, false) => PingSignal::Success,
     };
     let mut ping = Ping { every_ms, grace_ms, ..Ping::new(&name, signal) };
-    ping.details.schedule = schedule(table, matches)?;
+    ping.details.schedule = schedule;
     Ok(Some(ping))
 }
 
-/// Returns the change of `syncnetctl monitor set`.
-pub(super) fn parse_change(
-    table: &Table,
-    matches: &Matches,
-    name: &str,
-    hints: &mut Vec<String>,
-) -> Result<AlertChange, UsageError> {
+/// The options that say when a job runs. What is not given stays as it is.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Timing {
+    pub every_ms: Option<u64>,
+    pub schedule: Option<CronSchedule>,
+    pub grace_ms: Option<u64>,
+}
+
+pub(super) fn timing(table: &Table, matches: &Matches, hints: &mut Vec<String>) -> Result<Timing, UsageError> {
     let (every_ms, grace_ms) = (duration(table, matches, "every", hints)?, duration(table, matches, "grace", hints)?);
-    match (schedule(table, matches)?, every_ms) {
-        (Some(schedule), _) => Ok(AlertChange::cron(name, schedule, grace_ms)),
-        (None, Some(every_ms)) => Ok(AlertChange::Monitor(name.into(), MonitorChange::Schedule { every_ms, grace_ms })),
-        (None, None) => Err(table.usage_error("--every or --schedule is missing")),
-    }
+    Ok(Timing { every_ms, schedule: schedule(table, matches)?, grace_ms })
 }
 
 /// Returns the schedule, which is not validated yet. Without `--tz`, its zone is empty.

@@ -14,18 +14,20 @@ use super::time::LocalClock;
 use super::{EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, EXIT_USAGE, Output, accounts, print_error, remembering, report};
 use crate::chat::admission::check_alert_change;
 use crate::cli::args::alerts::{AlertAction, AlertCommand};
+use crate::cli::args::ping::Timing;
 use crate::client::core::calls::{Event, Options, Query};
 use crate::client::core::notifications::{NotificationEvent, NotificationQuery};
 use crate::model::{
-    AlertChange, AlertSettings, Amendment, ErrorCode, OpenAlert, Operation, Outcome, RoomInfo, no_destination_warning,
+    AlertChange, AlertSettings, Amendment, CronSchedule, ErrorCode, MonitorChange, OpenAlert, Operation, Outcome,
+    RoomInfo, no_destination_warning,
 };
 use crate::tls::trust::TlsConnector;
 use crate::types::RoomId;
 
 /// Runs the command, and returns its exit code. The timeout applies to each request.
-pub(crate) fn run(options: Options, trust: TlsConnector, mut command: AlertCommand, timeout: Duration) -> u8 {
+pub(crate) fn run(options: Options, trust: TlsConnector, command: AlertCommand, timeout: Duration) -> u8 {
     command.hints.iter().for_each(|hint| print_error(hint));
-    let result = AlertClient::start(options, trust, &mut command, timeout).and_then(|mut client| {
+    let result = AlertClient::start(options, trust, &command, timeout).and_then(|mut client| {
         let lines = client.run(command.action);
         client.requester.close();
         Ok((lines?, client.is_fresh))
@@ -53,15 +55,9 @@ impl AlertClient {
     fn start(
         options: Options,
         trust: TlsConnector,
-        command: &mut AlertCommand,
+        command: &AlertCommand,
         timeout: Duration,
     ) -> Result<Self, Failure> {
-        if let AlertAction::Configure(change) = &mut command.action {
-            if let AlertChange::MonitorCron { schedule, .. } = change {
-                LocalClock::local().complete_schedule(schedule).map_err(|text| (EXIT_USAGE, text))?;
-            }
-            check_alert_change(&mut change.clone()).map_err(|code| (EXIT_USAGE, code.to_string()))?;
-        }
         if remembering::uses_token() {
             accounts::check_token(&options, &trust, Some(timeout))?;
         }
@@ -93,6 +89,10 @@ impl AlertClient {
             }
             (AlertAction::ListOnCall, room) => self.list_on_call(room),
             (AlertAction::Amend(name, amendment), Some(room)) => self.amend(&room, &name, amendment),
+            (AlertAction::SetMonitor(name, timing), Some(room)) => {
+                let change = self.complete(&room, &name, timing)?;
+                self.configure(&room, change)
+            }
             (AlertAction::Configure(change), Some(room)) => self.configure(&room, change),
             (_, None) => Err((EXIT_USAGE, "ROOM is missing".to_string())),
         }
@@ -167,8 +167,9 @@ impl AlertClient {
     /// `name` is the number of the alert's first or latest message, or else its key.
     fn amend(&mut self, room: &RoomInfo, name: &str, amendment: Amendment<'static>) -> Result<Vec<String>, Failure> {
         let alerts = self.alerts()?;
-        let by_number =
-            |alert: &&OpenAlert| name.parse().is_ok_and(|seq| [alert.first_seq.0, alert.seq.0].contains(&seq));
+        let by_number = |alert: &&OpenAlert| {
+            name.trim_start_matches('#').parse().is_ok_and(|seq| [alert.first_seq.0, alert.seq.0].contains(&seq))
+        };
         let found =
             Vec::from_iter(alerts.iter().filter(|alert| by_number(alert) || (alert.key == name && !name.is_empty())));
         let (name, advice) = (sanitize(name), "`syncnetctl alert list` shows their numbers");
@@ -192,7 +193,27 @@ impl AlertClient {
         }])
     }
 
+    /// Returns the change that sets a monitor's timing. An existing monitor supplies what is missing.
+    fn complete(&mut self, room: &RoomInfo, name: &str, timing: Timing) -> Result<AlertChange, Failure> {
+        let Timing { every_ms, schedule, grace_ms } = timing;
+        let monitors = self.settings(Some(room.room))?.monitors;
+        let existing = monitors.iter().find(|monitor| monitor.name.to_lowercase() == name.to_lowercase());
+        let cron = existing.and_then(|monitor| monitor.cron.as_ref());
+        let unchanged = cron.filter(|_| every_ms.is_none()).map(|cron| CronSchedule::new(&cron.schedule, ""));
+        if let Some(mut schedule) = schedule.or(unchanged) {
+            if let Some(cron) = cron.filter(|_| schedule.zone.is_empty()) {
+                schedule.zone.clone_from(&cron.tz);
+            }
+            LocalClock::local().complete_schedule(&mut schedule).map_err(|text| (EXIT_USAGE, text))?;
+            return Ok(AlertChange::cron(name, schedule, grace_ms));
+        }
+        let every_ms = every_ms.or(existing.map(|monitor| monitor.every_ms));
+        let every_ms = every_ms.ok_or((EXIT_USAGE, "a new monitor needs --every or --schedule".to_string()))?;
+        Ok(AlertChange::Monitor(name.into(), MonitorChange::Schedule { every_ms, grace_ms }))
+    }
+
     fn configure(&mut self, room: &RoomInfo, change: AlertChange) -> Result<Vec<String>, Failure> {
+        check_alert_change(&mut change.clone()).map_err(|code| (EXIT_USAGE, code.to_string()))?;
         let command = if matches!(change, AlertChange::MonitorCron { .. }) { "--schedule" } else { "syncnetctl" };
         self.requester.require_level(change.level(), command)?;
         let operation = Operation::ConfigureAlerts { room: room.room, change: change.clone().into() };

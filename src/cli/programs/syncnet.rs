@@ -42,6 +42,9 @@ pub fn main(commit: Option<&str>) -> ExitCode {
         Err(error) => {
             // Not `eprintln!`, which panics if stderr is closed.
             let _ = writeln!(std::io::stderr(), "{}", error.text);
+            if std::env::args_os().take_while(|word| word != "--").any(|word| word == "--run") {
+                print_error("the command was not run");
+            }
             return ExitCode::from(error.code);
         }
     };

@@ -4,7 +4,7 @@
 use std::ffi::{OsString, c_int};
 use std::fs::File;
 use std::io::{self, PipeWriter};
-use std::os::fd::{AsFd, BorrowedFd};
+use std::os::fd::{AsFd, BorrowedFd, RawFd};
 use std::os::unix::process::ExitStatusExt;
 use std::process::{Child, Command};
 use std::sync::{Arc, Mutex};
@@ -40,9 +40,17 @@ struct Caught {
     is_typed: bool,
 }
 
-impl Caught {
-    fn asks_to_exit(&self) -> bool {
-        matches!(self.signal, SIGINT | SIGQUIT | SIGTERM)
+/// The requests to exit that this process has received.
+#[derive(Default)]
+struct ExitRequests {
+    all: u32,
+    typed: u32,
+}
+
+impl ExitRequests {
+    fn count(&mut self, caught: &Caught) {
+        self.all += u32::from(matches!(caught.signal, SIGINT | SIGQUIT | SIGTERM));
+        self.typed += u32::from(caught.is_typed);
     }
 }
 
@@ -54,11 +62,12 @@ pub(super) fn run(
     timeout: Option<Duration>,
     deliver: impl Fn(&Input, MessageOptions) -> Result<u8, Failure> + Send + 'static,
 ) -> u8 {
+    let inherited = inherited_descriptors();
     let (signals, started) = (catch_signals().unwrap_or_else(|_| never()), Instant::now());
     let job = Job::start(command);
     let reporter = report.start(deliver);
-    let mut is_hurried = false;
-    let (result, signal) = match job.and_then(|job| job.wait(&signals, &mut is_hurried)) {
+    let mut requests = ExitRequests::default();
+    let (result, signal) = match job.and_then(|job| job.wait(&signals, &mut requests, &inherited)) {
         Ok(ended) => ended,
         Err(error) => {
             let name = command.first().map(|name| render::sanitize(&name.to_string_lossy())).unwrap_or_default();
@@ -68,9 +77,13 @@ pub(super) fn run(
             (JobResult { exit_code, output: text.into_bytes(), duration: Duration::ZERO }, None)
         }
     };
+    // The other commands of a pipeline need not wait for the report.
+    if let Ok(null) = File::options().read(true).write(true).open("/dev/null") {
+        let _ = (rustix::stdio::dup2_stdin(&null), rustix::stdio::dup2_stdout(&null));
+    }
     let exit_code = result.exit_code;
     let reported = reporter.finish(JobResult { duration: started.elapsed(), ..result });
-    if let Err(outcome) = await_report(&reported, &signals, timeout, is_hurried) {
+    if let Err(outcome) = await_report(&reported, &signals, timeout, requests) {
         print_error(&format!("the job exited with {exit_code}, and that {outcome}"));
     }
     if let Some(signal) = signal {
@@ -82,27 +95,28 @@ pub(super) fn run(
 }
 
 /// Waits until the result is stored. A request to exit shortens the wait, but does not end it: a supervisor often sends its
-/// signal twice, and the report of a killed job matters most.
+/// signal twice, and the report of a killed job matters most. Only a second Ctrl-C does.
 fn await_report(
     reported: &Receiver<bool>,
     signals: &Receiver<Caught>,
     timeout: Option<Duration>,
-    mut is_hurried: bool,
+    mut requests: ExitRequests,
 ) -> Result<(), &'static str> {
     let mut deadline = timeout.map(|timeout| Instant::now() + timeout);
-    loop {
-        if is_hurried {
+    while requests.typed < 2 {
+        if requests.all > 0 {
             let soon = Instant::now() + Duration::from_micros(limits::CLIENT_JOB_SIGNAL_TIMEOUT.0);
             deadline = Some(deadline.map_or(soon, |deadline| deadline.min(soon)));
         }
         select! {
             recv(reported) -> is_stored => return if is_stored == Ok(true) { Ok(()) } else { Err("was not reported") },
-            recv(signals) -> caught => is_hurried = caught.is_ok_and(|caught| caught.asks_to_exit()),
+            recv(signals) -> caught => caught.iter().for_each(|caught| requests.count(caught)),
             recv(deadline.map_or_else(never, crossbeam_channel::at)) -> _ => {
                 return Err("was not reported: the cluster did not acknowledge it in time");
             }
         }
     }
+    Err("was not reported: interrupted")
 }
 
 /// Catches the forwarded signals, except those that are ignored, as under `nohup`: the job must inherit that.
@@ -125,7 +139,7 @@ fn catch_signals() -> io::Result<Receiver<Caught>> {
 
 struct Job {
     child: Child,
-    relays: Vec<JoinHandle<io::Result<()>>>,
+    relays: Vec<JoinHandle<io::Result<Option<Relay>>>>,
     output: Arc<Mutex<Ends>>,
     /// Closing this tells the relays that the job has exited.
     running: PipeWriter,
@@ -158,7 +172,12 @@ impl Job {
     }
 
     /// Forwards signals until the job exits. Returns its result, and the signal that has ended it.
-    fn wait(mut self, signals: &Receiver<Caught>, is_hurried: &mut bool) -> io::Result<(JobResult, Option<c_int>)> {
+    fn wait(
+        mut self,
+        signals: &Receiver<Caught>,
+        requests: &mut ExitRequests,
+        inherited: &[RawFd],
+    ) -> io::Result<(JobResult, Option<c_int>)> {
         let (pid, (sender, exited)) = (Pid::from_child(&self.child), bounded::<()>(0));
         // The job is not reaped here, so its id cannot pass to another process while signals are forwarded.
         let _ = std::thread::Builder::new().name("syncnet-job".to_string()).spawn(move || {
@@ -166,15 +185,26 @@ impl Job {
             drop(sender);
         });
         while let Some(caught) = select! { recv(signals) -> caught => caught.ok(), recv(exited) -> _ => None } {
-            *is_hurried |= caught.asks_to_exit();
+            requests.count(&caught);
             if let Some(signal) = Signal::from_named_raw(caught.signal).filter(|_| !caught.is_typed) {
                 let _ = kill_process(pid, signal);
             }
         }
         let status = self.child.wait()?;
         drop(self.running);
-        let errors = self.relays.into_iter().filter_map(|relay| relay.join().ok()?.err());
-        let lost = errors.filter(|error| error.kind() != io::ErrorKind::BrokenPipe).last();
+        let (mut unfinished, mut lost) = (Vec::new(), None);
+        for ended in self.relays.into_iter().filter_map(|relay| relay.join().ok()) {
+            match ended {
+                Ok(relay) => unfinished.extend(relay),
+                Err(error) if error.kind() == io::ErrorKind::BrokenPipe => {}
+                Err(error) => lost = Some(error),
+            }
+        }
+        // A detached relay would hold them for as long as the background processes run.
+        if !unfinished.is_empty() {
+            inherited.iter().for_each(|fd| _ = nix::unistd::close(*fd));
+        }
+        unfinished.into_iter().for_each(Relay::detach);
         let mut output =
             self.output.lock().map(|mut output| std::mem::take(&mut *output)).unwrap_or_default().into_end();
         let mut add_line = |line: &str| {
@@ -195,6 +225,15 @@ impl Job {
         }
         Ok((JobResult { exit_code, output, duration: Duration::ZERO }, status.signal()))
     }
+}
+
+/// Returns the open descriptors other than the standard ones, such as the lock of a script.
+fn inherited_descriptors() -> Vec<RawFd> {
+    let entries =
+        Vec::from_iter(std::fs::read_dir("/proc/self/fd").into_iter().flatten().flatten().map(|it| it.path()));
+    // That of the directory is closed by now.
+    let open = entries.iter().filter(|path| path.is_symlink());
+    open.filter_map(|path| path.file_name()?.to_str()?.parse().ok()).filter(|fd| *fd > 2).collect()
 }
 
 /// Returns whether stdout and stderr are the same file.

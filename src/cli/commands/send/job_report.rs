@@ -10,7 +10,7 @@ use super::input::{Content, Input, Producer};
 use crate::cli::args::message::MessageOptions;
 use crate::cli::commands::requester::Failure;
 use crate::cli::commands::time::format_duration;
-use crate::cli::commands::{EXIT_OK, report};
+use crate::cli::commands::{EXIT_OK, EXIT_REJECTED, EXIT_USAGE, report};
 use crate::model::{PingSignal, end_of_output};
 use crate::util::ends::Ends;
 
@@ -49,17 +49,17 @@ impl JobReport {
         let (mut pings, input) = self.message.ping.as_ref().map(|_| Input::open(false)).unzip();
         pings.iter_mut().for_each(|pings| _ = pings.push(1, Content::Ping(PingSignal::Start)));
         let _ = std::thread::Builder::new().name("syncnet-report".to_string()).spawn(move || {
-            let deliver = |input: &Input, message| deliver(input, message).unwrap_or_else(report) == EXIT_OK;
+            let deliver = |input: &Input, message| deliver(input, message).unwrap_or_else(report);
             let early = input.map(|input| (deliver(&input, self.message.clone()), input.has_ended()));
-            let is_stored = match early {
-                Some((is_stored, true)) => is_stored,
+            let code = match early {
+                Some((code, true) | (code @ EXIT_USAGE, _)) => code,
                 // Whatever has rejected the start may be over when the job is.
-                _ => ended.recv().is_ok_and(|result| {
+                _ => ended.recv().map_or(EXIT_REJECTED, |result| {
                     let (content, message) = self.describe(&result);
                     deliver(&Input::of([content]), message)
                 }),
             };
-            stored.send(is_stored)
+            stored.send(code == EXIT_OK)
         });
         Reporter { pings, result, is_stored }
     }

@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::io::{self, PipeReader, Read, Write};
 use std::os::fd::{AsFd, BorrowedFd};
-use std::process::Command;
+use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 
@@ -76,9 +76,10 @@ pub(super) struct Relay {
 }
 
 impl Relay {
-    /// Copies until the output ends, or until `exited` is closed and the job's own output is through. After a failed
-    /// write, the pipe is closed, so that the job's next write fails too.
-    pub fn run(mut self, exited: &PipeReader) -> io::Result<()> {
+    /// Copies until the output ends, or until `exited` is closed and the job's own output is through. Returns the relay if a
+    /// process that the job has left running still holds the pipe. After a failed write, the pipe is closed, so that the job's
+    /// next write fails too.
+    pub fn run(mut self, exited: &PipeReader) -> io::Result<Option<Relay>> {
         let mut buffer = vec![0; BUFFER_BYTES];
         loop {
             let mut fds = [PollFd::new(exited, PollFlags::IN), PollFd::new(&self.from, PollFlags::IN)];
@@ -87,21 +88,21 @@ impl Relay {
                 break;
             }
             if self.copy(&mut buffer)? == 0 {
-                return Ok(());
+                return Ok(None);
             }
         }
         buffer.resize(ioctl_fionread(&self.from)? as usize, 0);
         self.copy(&mut buffer)?;
         let mut fds = [PollFd::new(&self.from, PollFlags::IN)];
         retry_on_intr(|| poll(&mut fds, Some(&Timespec::default())))?;
-        // A process that the job has left running must neither be waited for nor lose its output.
-        if fds[0].revents() != PollFlags::HUP
-            && let Err(error) =
-                Command::new("cat").stdin(self.from).stdout(self.to).stderr(std::process::Stdio::null()).spawn()
-        {
+        Ok((fds[0].revents() != PollFlags::HUP).then_some(self))
+    }
+
+    /// Leaves the copying to another process, so that the job's background processes are neither waited for nor cut off.
+    pub fn detach(self) {
+        if let Err(error) = Command::new("cat").stdin(self.from).stdout(self.to).stderr(Stdio::null()).spawn() {
             print_error(&format!("cannot pass on the output of the job's background processes: {error}"));
         }
-        Ok(())
     }
 
     fn copy(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
