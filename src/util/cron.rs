@@ -61,9 +61,7 @@ impl Calendar {
         // If the clock is about to be set back, earlier times of the day will come again.
         let ahead = self.zone.to_datetime(after.checked_add(CLOCK_CHANGE_MAX).ok()?);
         let from = self.zone.to_datetime(after).min(ahead.checked_sub(CLOCK_CHANGE_MAX).ok()?);
-        let times = self.times();
-        let local =
-            self.days(from.date(), SEARCH_DAYS).flat_map(|day| times.iter().map(move |at| day.to_datetime(*at)));
+        let local = self.days(from.date(), SEARCH_DAYS).flat_map(|day| self.times().map(move |at| day.to_datetime(at)));
         let mut repeated = None;
         for local in local.filter(|local| *local >= from) {
             let at = |offset: jiff::tz::Offset| offset.to_timestamp(local).ok();
@@ -87,10 +85,11 @@ impl Calendar {
 
     /// Returns the shortest time between two runs, without regard to clock changes. `None` if they are over four years apart.
     pub fn shortest_gap_ms(&self) -> Option<u64> {
-        let (days, times) = (Vec::from_iter(self.days(SAMPLE_DAYS.0, SAMPLE_DAYS.1)), self.times());
-        let between_days = days.windows(2).map(|pair| pair[1].duration_since(pair[0])).min()?;
-        let overnight = between_days - times.last()?.duration_since(*times.first()?);
-        let shortest = times.windows(2).map(|pair| pair[1].duration_since(pair[0])).fold(overnight, Ord::min);
+        let days = || self.days(SAMPLE_DAYS.0, SAMPLE_DAYS.1);
+        let between_days = days().zip(days().skip(1)).map(|(day, next)| next.duration_since(day)).min()?;
+        let overnight = between_days - self.times().last()?.duration_since(self.times().next()?);
+        let within_day = self.times().zip(self.times().skip(1)).map(|(time, next)| next.duration_since(time));
+        let shortest = within_day.fold(overnight, Ord::min);
         shortest.as_millis().try_into().ok()
     }
 
@@ -111,11 +110,12 @@ impl Calendar {
     }
 
     /// Returns the times of a day's runs, in order.
-    fn times(&self) -> Vec<Time> {
+    fn times(&self) -> impl Iterator<Item = Time> {
         let hours = (0..24u8).filter(|hour| self.pattern.hour_match((*hour).into()).unwrap_or(false));
-        let minutes = Vec::from_iter((0..60u8).filter(|it| self.pattern.minute_match((*it).into()).unwrap_or(false)));
-        let times = hours.flat_map(|hour| minutes.iter().map(move |minute| (hour.cast_signed(), minute.cast_signed())));
-        times.filter_map(|(hour, minute)| Time::new(hour, minute, 0, 0).ok()).collect()
+        hours.flat_map(|hour| {
+            let minutes = (0..60u8).filter(|minute| self.pattern.minute_match((*minute).into()).unwrap_or(false));
+            minutes.filter_map(move |minute| Time::new(hour.cast_signed(), minute.cast_signed(), 0, 0).ok())
+        })
     }
 }
 
