@@ -220,7 +220,7 @@ fn a_protocol_error_only_closes_the_connection() {
                 assert_eq!(session, SessionId(5));
                 break;
             }
-            Event::Unreachable { reason, .. } => assert!(reason.contains("frame"), "{reason}"),
+            Event::Unreachable { reason, .. } => assert!(reason.contains("HTTP port"), "{reason}"),
             _ => {}
         }
     }

@@ -1,8 +1,9 @@
-//! Types the README's workflow, the manual's failover test and its monitor script into a shell on a terminal.
+//! Types the README's workflow, the manual's failover test and its crontab line into a shell on a terminal.
 
 use std::fs;
 
-use crate::support::checkout::{Checkout, commands, has_curl, section};
+use crate::support::checkout::{Checkout, commands, has_curl};
+use crate::support::package_dir;
 use crate::support::terminal::Terminal;
 
 const START: &str = "scripts/start_all_servers.sh";
@@ -15,7 +16,7 @@ const SHELL: &str = r#"trap : INT; while read -r line; do echo '[start]'; eval "
 struct Shell {
     terminal: Terminal,
     commands: usize,
-    checkout: Checkout,
+    _checkout: Checkout,
 }
 
 impl Shell {
@@ -23,7 +24,7 @@ impl Shell {
         let checkout = Checkout::create();
         let terminal =
             Terminal::start(checkout.command(&["bash", "-c", SHELL]).env("TERM", "xterm").env("NO_COLOR", "1"));
-        Shell { terminal, commands: 0, checkout }
+        Shell { terminal, commands: 0, _checkout: checkout }
     }
 
     fn with_cluster() -> Shell {
@@ -100,24 +101,25 @@ fn the_failover_test_of_the_manual_works_as_printed() {
 }
 
 #[test]
-fn the_monitor_script_of_the_manual_works_under_cron_through_a_leader_kill() {
+fn the_crontab_line_of_the_manual_works_under_cron_through_a_leader_kill() {
     if !has_curl() {
         return;
     }
     let mut shell = Shell::with_cluster();
-    let text = section("docs/monitors.md", "Report a failure");
-    let script = text.split("```").find_map(|block| block.strip_prefix("sh\n")).expect("a script");
-    fs::write(shell.checkout.root.join("job"), script).unwrap();
-    let cron =
-        |command: &str| format!(r#": | env -i HOME="$HOME" LOGNAME=ann PATH="$PATH" sh job backup 24h {command}"#);
+    let page = fs::read_to_string(package_dir().join("docs/monitors.md")).unwrap();
+    let line = page
+        .lines()
+        .find_map(|line| line.strip_prefix("30 2 * * * ")?.strip_suffix("backup.sh"))
+        .expect("a crontab line");
+    let cron = |command: &str| format!(r#": | env -i HOME="$HOME" LOGNAME=ann PATH="$PATH" {line} {command}"#);
     // The leader posts a monitor's alert after the ping was acknowledged.
     let await_alerts = |text: &str| format!("until {ALERTS} | grep -F '{text}'; do sleep 0.1; done");
-    shell.run(&cron("ls /missing"), 0, &[]);
+    shell.run(&cron("ls /missing"), 2, &[]);
     shell.run(&await_alerts("backup has failed"), 0, &["exited with 2", "/missing"]);
-    shell.run(&format!("kill -9 $(cat run/server3.pid); {}", cron("false")), 0, &[]);
+    shell.run(&format!("kill -9 $(cat run/server3.pid); {}", cron("false")), 1, &[]);
     shell.run(&cron("true"), 0, &[]);
     shell.run(&await_alerts(NO_ALERTS), 0, &[]);
-    shell.run(&cron(r#"sh -c 'printf "caf\351"; false'"#), 0, &[]);
+    shell.run(&cron(r#"sh -c 'printf "caf\351"; false'"#), 1, &[]);
     shell.run(&await_alerts("caf"), 0, &[r#""first_seq":3,"#, r#""count":1"#]);
 }
 

@@ -169,7 +169,7 @@ fn check_words(page: &str, words: &[&str]) -> bool {
                 assert!(text.contains(option), "{page}: {script} has no option {option}");
             }
         }
-        option if option.starts_with("--") => {
+        option if option.starts_with("--") && option != "--" => {
             let known = man_pages().iter().flat_map(|(_, tables)| tables.iter()).any(|table| {
                 let mut options = table.all_options();
                 options.any(|known| option.strip_prefix("--") == Some(known.long))

@@ -42,6 +42,10 @@ pub(crate) fn run(options: Options, trust: TlsConnector, command: AlertCommand, 
     if is_fresh { code } else { report((EXIT_NO_QUORUM, OUT_OF_DATE.to_string())) }
 }
 
+fn no_quorum() -> Failure {
+    (EXIT_NO_QUORUM, "no reachable server has a quorum".to_string())
+}
+
 struct AlertClient {
     requester: Requester,
     timeout: Duration,
@@ -63,11 +67,7 @@ impl AlertClient {
         }
         let name = command.room.clone().map(|name| listing::resolve_room(&options, &trust, name, Some(timeout)));
         let (name, mut requester) = (name.transpose()?, Requester::start(options, trust, Some(timeout))?);
-        let room = name.map(|name| match requester.query(Query::Lookup { name: name.clone(), fresh: true })? {
-            Event::Room { room: Some(info), .. } => Ok(info),
-            Event::Room { fresh: false, .. } => Err((EXIT_NO_QUORUM, "no reachable server has a quorum".to_string())),
-            _ => Err((EXIT_REJECTED, format!("room {} does not exist", sanitize(&name)))),
-        });
+        let room = name.map(|name| listing::find_room(&mut requester, &name)?.0.ok_or_else(no_quorum));
         Ok(AlertClient { room: room.transpose()?, requester, timeout, json: command.json, is_fresh: true })
     }
 
@@ -174,7 +174,7 @@ impl AlertClient {
             Vec::from_iter(alerts.iter().filter(|alert| by_number(alert) || (alert.key == name && !name.is_empty())));
         let (name, advice) = (sanitize(name), "`syncnetctl alert list` shows their numbers");
         let alert = match found[..] {
-            _ if !self.is_fresh => return Err((EXIT_NO_QUORUM, "no reachable server has a quorum".to_string())),
+            _ if !self.is_fresh => return Err(no_quorum()),
             [] => return Err((EXIT_REJECTED, format!("no open alert has the number or key {name:?}; {advice}"))),
             [alert] => alert,
             _ => *found.iter().find(|alert| by_number(alert)).ok_or_else(|| {

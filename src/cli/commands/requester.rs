@@ -1,4 +1,4 @@
-//! A blocking request/response client. It opens a session only for [`Requester::submit`].
+//! A blocking request/response client. It opens a session only to submit an operation.
 
 use std::time::{Duration, Instant};
 

@@ -132,7 +132,7 @@ pub(super) fn readable_rooms(requester: &mut Requester) -> Result<(Vec<RoomInfo>
 }
 
 /// Looks up a room or a direct conversation, and tells whether the result is current. Fails if it is known not to exist.
-fn find_room(requester: &mut Requester, name: &str) -> Result<(Option<RoomInfo>, bool), Failure> {
+pub(super) fn find_room(requester: &mut Requester, name: &str) -> Result<(Option<RoomInfo>, bool), Failure> {
     let mut lookup = requester.query(Query::Lookup { name: name.to_string(), fresh: true })?;
     if let Event::Room { room: room @ None, .. } = &mut lookup
         && is_direct_name(name)
