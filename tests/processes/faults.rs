@@ -149,7 +149,8 @@ fn the_secret_can_be_rotated_by_rolling_restart_under_load() {
     assert_all_acknowledged(sender.wait(), sent);
     assert_all_have(&cluster, "ops", &lines(1, sent));
     for id in ["server1", "server2", "server3"] {
-        let log = cluster.log(id);
+        // A peer that is still starting has not opened its port.
+        let log = cluster.log(id).replace("Connection refused", "");
         assert!(!log.contains("rejected") && !log.contains("refused"), "{log}");
     }
 }
