@@ -49,7 +49,7 @@ pub fn load(path: Option<&Path>) -> (Key, Option<String>) {
 
 /// Loads or creates the key of a service that cannot use the default key file. It is kept in the directory that systemd has
 /// created for the service, or else in the home directory from the password database. It is not that user's own key, so the
-/// service does not act as whoever has logged in there.
+/// service does not authenticate as the account that is logged in there.
 pub(crate) fn of_service() -> Option<Key> {
     let from_systemd = std::env::var_os("STATE_DIRECTORY").and_then(|list| std::env::split_paths(&list).next());
     let home = std::env::home_dir().filter(|home| home.is_dir()).map(|home| home.join(".local/state"));

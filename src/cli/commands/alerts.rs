@@ -11,7 +11,9 @@ use super::listing::{self, OUT_OF_DATE};
 use super::render::{columns, sanitize};
 use super::requester::{Failure, Requester};
 use super::time::LocalClock;
-use super::{EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, EXIT_USAGE, Output, accounts, print_error, remembering, report};
+use super::{
+    EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, EXIT_USAGE, accounts, print_error, print_lines, remembering, report,
+};
 use crate::chat::admission::check_alert_change;
 use crate::cli::args::alerts::{AlertAction, AlertCommand};
 use crate::cli::args::ping::Timing;
@@ -36,9 +38,7 @@ pub(crate) fn run(options: Options, trust: TlsConnector, command: AlertCommand, 
         Ok(result) => result,
         Err(failure) => return report(failure),
     };
-    let mut out = Output::default();
-    let printed = lines.iter().try_for_each(|line| out.line(line)).and_then(|()| out.flush());
-    let code = printed.map_or_else(|stop| stop.code(), |()| EXIT_OK);
+    let code = print_lines(&lines).map_or_else(|stop| stop.code(), |()| EXIT_OK);
     if is_fresh { code } else { report((EXIT_NO_QUORUM, OUT_OF_DATE.to_string())) }
 }
 

@@ -140,6 +140,17 @@ pub(crate) fn report((code, text): (u8, String)) -> u8 {
     code
 }
 
+/// Returns the failure for a client that lacks a thread or a descriptor.
+fn cannot_start(error: &dyn std::fmt::Display) -> (u8, String) {
+    (EXIT_REJECTED, format!("cannot start the client: {error}"))
+}
+
+/// Prints lines to stdout.
+pub(crate) fn print_lines(lines: &[String]) -> Result<(), OutputError> {
+    let mut out = Output::default();
+    lines.iter().try_for_each(|line| out.line(line)).and_then(|()| out.flush())
+}
+
 /// Delivers SIGINT and SIGTERM through a channel. If a repeated signal forces an exit, `cleanup` runs first.
 ///
 /// # Errors

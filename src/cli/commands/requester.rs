@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::Receiver;
 
 use super::render::sanitize;
-use super::{ConnectionStatus, EXIT_REJECTED, EXIT_UNKNOWN, open_failure, rejection_code, timeout_code};
+use super::{ConnectionStatus, EXIT_REJECTED, EXIT_UNKNOWN, cannot_start, open_failure, rejection_code, timeout_code};
 use crate::client::core::calls::{DeliveryStatus, Event, Options, Query, Ticket};
 use crate::client::core::notifications::NotificationEvent;
 use crate::client::link::Client;
@@ -201,8 +201,4 @@ impl Requester {
             }
         }
     }
-}
-
-fn cannot_start(error: &dyn std::fmt::Display) -> Failure {
-    (EXIT_REJECTED, format!("cannot start the client: {error}"))
 }

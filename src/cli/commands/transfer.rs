@@ -48,8 +48,7 @@ pub(super) struct TransferConnection<U> {
 
 impl<U: TransferUi> TransferConnection<U> {
     pub fn start(options: Options, trust: TlsConnector, ui: U) -> Result<TransferConnection<U>, Failure> {
-        let (client, events) = Client::start(options, trust)
-            .map_err(|error| (EXIT_REJECTED, format!("cannot start the client: {error}")))?;
+        let (client, events) = Client::start(options, trust).map_err(|error| super::cannot_start(&error))?;
         let status = ConnectionStatus::default();
         Ok(TransferConnection {
             client,

@@ -15,7 +15,7 @@ use crate::cli::commands::search;
 use crate::cli::commands::send;
 use crate::cli::commands::tail;
 use crate::cli::commands::time::{LocalClock, time_warning};
-use crate::cli::commands::{self, Output, accounts, print_error};
+use crate::cli::commands::{self, accounts, print_error};
 use crate::client::core::calls::Options;
 use crate::client::settings::{Environment, ExplicitSettings};
 use crate::client::target::Target;
@@ -76,15 +76,13 @@ fn run(mut args: Args, message: MessageOptions) -> u8 {
     let style = Style::new(supports_ansi, std::env::var_os("NO_COLOR").as_deref());
     if commands::remembering::uses_token() {
         let timeout = commands::timeout(common.timeout, Some(SEND_TIMEOUT));
-        if let Err((code, text)) = accounts::check_token(&options, &trust, timeout) {
-            print_error(&text);
-            return code;
+        if let Err(failure) = accounts::check_token(&options, &trust, timeout) {
+            return commands::report(failure);
         }
     }
     let context = Context { options, trust, common, is_terminal: terminal, style };
-    if let Err((code, text)) = resolve_room(&context, &mut args.command, &mut args.listing) {
-        print_error(&text);
-        return code;
+    if let Err(failure) = resolve_room(&context, &mut args.command, &mut args.listing) {
+        return commands::report(failure);
     }
     if let Some(listing) = &args.listing {
         return run_listing(context, listing);
@@ -154,15 +152,8 @@ impl Context {
 
 fn run_account(command: AccountCommand, given: &ExplicitSettings, environment: &Environment) -> u8 {
     match accounts::run_own(command, given, environment, commands::timeout(given.timeout, Some(SEND_TIMEOUT))) {
-        Ok(lines) => {
-            let mut out = Output::default();
-            let printed = lines.iter().try_for_each(|line| out.line(line)).and_then(|()| out.flush());
-            printed.map_or_else(|stop| stop.code(), |()| commands::EXIT_OK)
-        }
-        Err((code, text)) => {
-            print_error(&text);
-            code
-        }
+        Ok(lines) => commands::print_lines(&lines).map_or_else(|stop| stop.code(), |()| commands::EXIT_OK),
+        Err(failure) => commands::report(failure),
     }
 }
 

@@ -10,7 +10,7 @@ use serde::Serialize;
 use super::render::{self, Style};
 use super::requester::{Failure, Requester};
 use super::time::{LocalClock, format_utc};
-use super::{EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, Output, json, print_error, timeline};
+use super::{EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, json, print_error, print_lines, report, timeline};
 use crate::cli::args::syncnet::Listing;
 use crate::client::core::calls::{Event, Options, Query};
 use crate::model::{
@@ -35,7 +35,6 @@ pub enum Format {
 /// Prints the list and returns the exit code.
 #[must_use]
 pub fn run(options: Options, trust: TlsConnector, listing: &Listing, format: Format, timeout: Option<Duration>) -> u8 {
-    let mut out = Output::default();
     let result = match (Requester::start(options, trust, timeout), listing) {
         (Err(failure), _) => Err(failure),
         (Ok(mut requester), Listing::Rooms) => list_rooms(&mut requester, format),
@@ -46,20 +45,11 @@ pub fn run(options: Options, trust: TlsConnector, listing: &Listing, format: For
             return whole_room::run(requester, room, whole_room::Layout::new(room, format, *markdown), timeout);
         }
     };
-    let printed = result.map(|(lines, fresh)| {
-        lines.iter().try_for_each(|line| out.line(line)).and_then(|()| out.flush()).map(|()| fresh)
-    });
-    match printed {
+    match result.map(|(lines, fresh)| print_lines(&lines).map(|()| fresh)) {
         Ok(Ok(true)) => EXIT_OK,
-        Ok(Ok(false)) => {
-            print_error(OUT_OF_DATE);
-            EXIT_NO_QUORUM
-        }
+        Ok(Ok(false)) => report((EXIT_NO_QUORUM, OUT_OF_DATE.to_string())),
         Ok(Err(stop)) => stop.code(),
-        Err((code, text)) => {
-            print_error(&text);
-            code
-        }
+        Err(failure) => report(failure),
     }
 }
 

@@ -8,7 +8,7 @@ use crate::cli::commands::render::Style;
 use crate::cli::commands::requester::{Failure, Requester};
 use crate::cli::commands::time::LocalClock;
 use crate::cli::commands::timeline::{self, Timeline};
-use crate::cli::commands::{EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, Output, OutputError, json, print_error};
+use crate::cli::commands::{EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, Output, OutputError, json, print_error, report};
 use crate::client::core::calls::{Event, Query};
 use crate::limits;
 use crate::model::{HistoryAnchor, HistoryRange, MessagePage, MessageQuery, RoomEvent, RoomInfo, Selection};
@@ -49,11 +49,6 @@ pub(super) fn run(requester: Requester, name: &str, layout: Layout, timeout: Opt
             report((code, format!("the export is incomplete: {text}")))
         }
     }
-}
-
-fn report((code, text): Failure) -> u8 {
-    print_error(&text);
-    code
 }
 
 fn export(reader: &mut PageReader<'_>, room: &RoomInfo, printer: &mut Printer<'_>) -> Result<(), Stop> {

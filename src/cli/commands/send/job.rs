@@ -63,7 +63,7 @@ pub(super) fn run(
     deliver: impl Fn(&Input, MessageOptions) -> Result<u8, Failure> + Send + 'static,
 ) -> u8 {
     let inherited = inherited_descriptors();
-    let (signals, started) = (catch_signals().unwrap_or_else(|_| never()), Instant::now());
+    let signals = catch_signals().unwrap_or_else(|_| never());
     let job = Job::start(command);
     let reporter = report.start(deliver);
     let mut requests = ExitRequests::default();
@@ -74,7 +74,7 @@ pub(super) fn run(
             let text = format!("cannot run {name}: {error}");
             print_error(&text);
             let exit_code = if error.kind() == io::ErrorKind::NotFound { EXIT_NOT_FOUND } else { EXIT_NOT_EXECUTABLE };
-            (JobResult { exit_code, output: text.into_bytes(), duration: Duration::ZERO }, None)
+            (JobResult { exit_code, output: text.into_bytes() }, None)
         }
     };
     // The other commands of a pipeline need not wait for the report.
@@ -82,7 +82,7 @@ pub(super) fn run(
         let _ = (rustix::stdio::dup2_stdin(&null), rustix::stdio::dup2_stdout(&null));
     }
     let exit_code = result.exit_code;
-    let reported = reporter.finish(JobResult { duration: started.elapsed(), ..result });
+    let reported = reporter.finish(result);
     if let Err(outcome) = await_report(&reported, &signals, timeout, requests) {
         print_error(&format!("the job exited with {exit_code}, and that {outcome}"));
     }
@@ -223,7 +223,7 @@ impl Job {
             add_line(&text);
             exit_code = exit_code.max(EXIT_REJECTED);
         }
-        Ok((JobResult { exit_code, output, duration: Duration::ZERO }, status.signal()))
+        Ok((JobResult { exit_code, output }, status.signal()))
     }
 }
 

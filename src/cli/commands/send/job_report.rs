@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 use std::path::Path;
-use std::time::Duration;
+use std::time::Instant;
 
 use crossbeam_channel::{Receiver, Sender, bounded};
 
@@ -19,13 +19,13 @@ pub(super) struct JobResult {
     pub exit_code: u8,
     /// At least the end of the output.
     pub output: Vec<u8>,
-    pub duration: Duration,
 }
 
 pub(super) struct JobReport {
     message: MessageOptions,
     /// The name of the program. Its arguments are not posted, because they may hold secrets.
     name: String,
+    started: Instant,
 }
 
 /// The thread that reports.
@@ -39,7 +39,7 @@ pub(super) struct Reporter {
 impl JobReport {
     pub fn new(message: MessageOptions, command: &[OsString]) -> JobReport {
         let name = command.first().and_then(|program| Path::new(program).file_name()).unwrap_or_default();
-        JobReport { message, name: name.to_string_lossy().into_owned() }
+        JobReport { message, name: name.to_string_lossy().into_owned(), started: Instant::now() }
     }
 
     /// Starts the thread. `deliver` sends an input, and returns the exit code of that.
@@ -68,7 +68,7 @@ impl JobReport {
         if self.message.ping.is_some() {
             return (ping(result), self.message);
         }
-        let duration = format_duration(result.duration.as_millis() as u64);
+        let duration = format_duration(self.started.elapsed().as_millis() as u64);
         let text =
             format!("The job exited with {} after {duration}.\n{}", result.exit_code, end_of_output(&result.output));
         let content = Content::Text(Ends::of(text.trim_end().as_bytes()).into_text(true));

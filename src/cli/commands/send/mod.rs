@@ -24,7 +24,7 @@ use self::sender::LineSender;
 use super::requester::{Failure, Requester};
 use super::time::LocalClock;
 use super::{
-    EXIT_NO_QUORUM, EXIT_REJECTED, EXIT_UNKNOWN, EXIT_UNREACHABLE, EXIT_USAGE, accounts, interrupts, listing,
+    EXIT_NO_QUORUM, EXIT_UNKNOWN, EXIT_UNREACHABLE, EXIT_USAGE, accounts, cannot_start, interrupts, listing,
     print_error, remembering, report, send_file,
 };
 use crate::chat::admission;
@@ -188,8 +188,4 @@ fn read_ping(mut signal: PingSignal, text: Option<&[u8]>, message: &MessageOptio
 
 fn catch_interrupts() -> Result<Receiver<()>, Failure> {
     interrupts(|| ()).map_err(|error| cannot_start(&error))
-}
-
-fn cannot_start(error: &io::Error) -> Failure {
-    (EXIT_REJECTED, format!("cannot start the client: {error}"))
 }

@@ -80,7 +80,7 @@ impl LineSender<'_> {
         let (client, events) = match Client::start(options, trust) {
             Ok(started) => started,
             Err(error) => {
-                return commands::report((commands::EXIT_REJECTED, format!("cannot start the client: {error}")));
+                return commands::report(commands::cannot_start(&error));
             }
         };
         let mut sender = LineSender {
@@ -210,7 +210,7 @@ impl LineSender<'_> {
         Ok(None)
     }
 
-    /// Notes that the cluster has completed a request, and reports the end of an outage to whoever is still writing.
+    /// Handles a completed request. Reports the end of an outage if the input is still open, or if the timeout had passed.
     fn on_progress(&mut self) {
         let was_overdue = self.input.is_overdue();
         if (std::mem::take(&mut self.is_in_outage) && !self.input.has_ended()) || was_overdue {
