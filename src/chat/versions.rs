@@ -19,7 +19,7 @@ use super::actor::KeyId;
 use super::shares::{Entry, Owner, SharedTable};
 use crate::limits;
 use crate::model::Name;
-use crate::types::{Lamport, LogIndex, RoomId, Seq};
+use crate::types::{FeatureLevel, Lamport, LogIndex, RoomId, Seq};
 
 /// A hash of a user name and either a replacement key or a message id. Messages in the same room with the same slot
 /// replace each other.
@@ -199,12 +199,14 @@ impl Versions {
         author: KeyId,
         key: &str,
         newest: Lamport,
+        level: FeatureLevel,
     ) -> Option<String> {
         let with_suffix = |salt| with_author_suffix(key, author, salt);
         let qualified = with_suffix(Lamport(0));
         let is_reused = self.tenures.get(&name.folded).is_some_and(|tenure| tenure.is_reused);
+        let is_kept = || level >= FeatureLevel::KEPT_KEYS && self.author_of(scope, name, key) == Some(author);
         let is_needed = self.is_foreign(scope, name, author, key, newest)
-            || (is_reused && Lamport::from_message_id(key).is_none())
+            || (is_reused && Lamport::from_message_id(key).is_none() && !is_kept())
             || self.author_of(scope, name, &qualified) == Some(author);
         // If another author has used the qualified key too, fall back to a fresh key. The message then replaces
         // nothing, but it is not rejected.

@@ -191,6 +191,8 @@ impl FeatureLevel {
     pub(crate) const CHECKED_RESETS: FeatureLevel = FeatureLevel(9);
     /// Starting at this level, job monitors have cron schedules and tell runs apart.
     pub(crate) const SCHEDULES: FeatureLevel = FeatureLevel(9);
+    /// Starting at this level, a guest keeps their replacement keys when an account of the same name is deleted.
+    pub(crate) const KEPT_KEYS: FeatureLevel = FeatureLevel(9);
     /// The highest level that this program supports.
     pub(crate) const SUPPORTED: FeatureLevel = FeatureLevel(9);
 

@@ -53,7 +53,7 @@ impl State {
         }
         let (session, author) = self.author_in(session).ok()?;
         let alert_author = |slot| self.alerts.author_of(room, slot);
-        self.versions.qualify((room, &alert_author), &session.name, author.id, key, self.clock.lamport)
+        self.versions.qualify((room, &alert_author), &session.name, author.id, key, self.clock.lamport, self.level)
     }
 
     /// Appends a message to a room, or finds the one that was posted with the same idempotency key.

@@ -294,6 +294,22 @@ fn the_next_holder_of_a_name_replaces_none_of_its_messages() {
 }
 
 #[test]
+fn a_guest_keeps_a_key_when_an_account_of_the_same_name_is_deleted() {
+    for (level, is_kept) in [(FeatureLevel::AGING, false), (FeatureLevel::KEPT_KEYS, true)] {
+        let (mut log, _) = hardened();
+        log.apply(&Command::Leader(LeaderCommand::Raise { level }));
+        let guest = log.open("backup", 8);
+        assert!(is_posted(&log.perform(guest, keyed("k", "running"))));
+        log.close(guest);
+        log.register(Actor::Operator, "backup", 9).unwrap();
+        log.delete_account("backup");
+        let guest = log.open("backup", 8);
+        assert_eq!(log.state.qualified_key(guest, LOBBY, "k").is_none(), is_kept, "{level:?}");
+        assert!(log.state.qualified_key(guest, LOBBY, "other").is_some(), "the account may have used this key");
+    }
+}
+
+#[test]
 fn a_moderator_cannot_edit_under_the_authors_name() {
     let (mut log, [ann, ..]) = hardened();
     let room = log.target(ann, "ops").unwrap();
