@@ -73,6 +73,9 @@ pub(crate) const CLIENT_BUFFERED_LINE_OVERHEAD: usize = 80;
 /// How long `send --run` tries to report its job after a request to exit. This outlasts a failover, and ends before Docker
 /// kills the process.
 pub(crate) const CLIENT_JOB_SIGNAL_TIMEOUT: Span = Span::from_ms(5_000);
+/// How long `send --run` waits for the end of the output after its job has exited. A script that logs through `tee` exits
+/// before its last lines arrive.
+pub(crate) const CLIENT_JOB_OUTPUT_TIMEOUT: Span = Span::from_ms(500);
 /// The messages per request when the terminal reads much history. A server returns no more than this.
 pub(crate) const CLIENT_HISTORY_PAGE: u32 = 500;
 /// The pages that one `/history` reads and holds, about 5 MiB. `/history more` continues after them.

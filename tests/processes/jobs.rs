@@ -219,6 +219,51 @@ fn a_job_runs_as_it_would_from_a_shell() {
 }
 
 #[test]
+fn a_report_has_the_output_that_the_job_logs_through_another_process() {
+    let cluster = server();
+    write_program(
+        &cluster,
+        "job",
+        "#!/bin/bash\nexec > >(read -r line; sleep 0.05; echo $line)\necho disk full\nexit 1\n",
+    );
+    sh(&cluster, "syncnet send --run --monitor job --every 1h ops -- ./job").code(1);
+    assert_eq!(await_alert(&cluster)["text"], "The job exited with 1.\ndisk full");
+}
+
+#[test]
+fn a_daemon_keeps_its_output_when_the_callers_process_group_is_killed() {
+    let cluster = server();
+    let daemon = format!("touch started; {}; echo late", await_file("go"));
+    write_program(
+        &cluster,
+        "job",
+        &format!("PATH=/usr/bin:/bin\nsetsid sh -c '{daemon}' &\n{}\n", await_file("started")),
+    );
+    let caller = "PATH=${PATH%%:*} syncnet send --run ops -- ./job; kill -TERM 0";
+    assert_eq!(sh(&cluster, &format!("setsid -w sh -c '{caller}'; touch go")).stdout, "late\n");
+}
+
+#[test]
+fn a_schedule_that_cannot_be_set_does_not_cost_a_job_its_alert() {
+    let mut cluster = Cluster::configured(Options { single_server: true, ..Options::default() });
+    cluster.launch_under("server1", &["env", "SYNCNETD_MAX_LEVEL=8"]);
+    cluster.await_serving("server1");
+    wait_until("the monitor exists", || sh(&cluster, "syncnet send --monitor job --every 1h ops").status.success());
+    for (zone, timing, cause) in [
+        ("UTC", "--schedule @daily", "SYNCNETD_MAX_LEVEL"),
+        ("CET-1", "--schedule @daily", "the local time zone has no name"),
+        ("UTC", "--every 1s", "between 10 seconds and 366 days"),
+    ] {
+        let line = format!("TZ={zone} syncnet send --run --monitor job {timing} ops --");
+        let stderr = sh(&cluster, &format!("{line} false")).code(1).stderr;
+        assert!(stderr.contains("schedule was not set") && stderr.contains(cause), "{stderr}");
+        await_alert(&cluster);
+        sh(&cluster, &format!("{line} true")).code(0);
+        await_no_alert(&cluster);
+    }
+}
+
+#[test]
 fn a_ping_neither_takes_a_command_for_text_nor_ends_its_producer() {
     let cluster = server();
     let ping = "syncnet send --monitor job --every 1h";

@@ -68,7 +68,7 @@ impl Requester {
     ) -> Result<Option<FeatureLevel>, Failure> {
         match self.try_query(Query::Status)? {
             Ok(Event::Status { row, .. }) if row.supports < level => {
-                let remedy = "upgrade it, or finalize its upgrade if that is held";
+                let remedy = "it is outdated, or SYNCNETD_MAX_LEVEL holds its level; `syncnetctl status` tells which";
                 Err((EXIT_REJECTED, format!("{} does not support `{command}`: {remedy}", row.id)))
             }
             Ok(Event::Status { row, .. }) => Ok(Some(row.level)),

@@ -77,7 +77,7 @@ impl SendCommand {
                 // Signals belong to the job.
                 let (command, interrupts) = (SendCommand { message, ..self.clone() }, crossbeam_channel::never());
                 let cluster = find_cluster()?;
-                let SendCommand { send, message, .. } = command.verified(&cluster, None)?;
+                let SendCommand { send, message, .. } = command.verified_for_job(&cluster)?;
                 Ok(LineSender::run(cluster, send, message, input, &interrupts))
             });
         }
@@ -127,6 +127,17 @@ impl SendCommand {
             return code.max(LineSender::run((options, cluster.1), send, message, &input, &crossbeam_channel::never()));
         }
         code
+    }
+
+    /// Like [`SendCommand::verified`], but a period or schedule that cannot be set does not cost the job its report.
+    fn verified_for_job(mut self, cluster: &Cluster) -> Result<SendCommand, Failure> {
+        self.clone().verified(cluster, None).or_else(|failure| {
+            let Some(ping) = &mut self.message.ping else { return Err(failure) };
+            (ping.every_ms, ping.grace_ms, ping.details.schedule) = (None, None, None);
+            let verified = self.verified(cluster, None)?;
+            print_error(&format!("the monitor's schedule was not set: {}", failure.1));
+            Ok(verified)
+        })
     }
 
     /// Checks the token and the ping, and resolves a room name such as `#ops`, before anything is created or posted.

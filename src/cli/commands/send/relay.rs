@@ -3,14 +3,17 @@
 use std::fs::File;
 use std::io::{self, PipeReader, Read, Write};
 use std::os::fd::{AsFd, BorrowedFd};
+use std::os::unix::process::CommandExt;
 use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
+use std::time::{Duration, Instant};
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::{Errno, ioctl_fionread, retry_on_intr};
 
 use crate::cli::commands::{EXIT_OK, EXIT_REJECTED, OutputError, print_error};
+use crate::limits;
 use crate::util::ends::Ends;
 
 const BUFFER_BYTES: usize = 64 * 1024;
@@ -76,9 +79,9 @@ pub(super) struct Relay {
 }
 
 impl Relay {
-    /// Copies until the output ends, or until `exited` is closed and the job's own output is through. Returns the relay if a
-    /// process that the job has left running still holds the pipe. After a failed write, the pipe is closed, so that the job's
-    /// next write fails too.
+    /// Copies until the output ends, or until shortly after `exited` is closed. Returns the relay if a process that the job
+    /// has left running still holds the pipe. After a failed write, the pipe is closed, so that the job's next write fails
+    /// too.
     pub fn run(mut self, exited: &PipeReader) -> io::Result<Option<Relay>> {
         let mut buffer = vec![0; BUFFER_BYTES];
         loop {
@@ -91,17 +94,28 @@ impl Relay {
                 return Ok(None);
             }
         }
-        buffer.resize(ioctl_fionread(&self.from)? as usize, 0);
-        self.copy(&mut buffer)?;
-        let mut fds = [PollFd::new(&self.from, PollFlags::IN)];
-        retry_on_intr(|| poll(&mut fds, Some(&Timespec::default())))?;
-        Ok((fds[0].revents() != PollFlags::HUP).then_some(self))
+        // The job's own output is copied however long that takes.
+        self.copy(&mut vec![0; ioctl_fionread(&self.from)? as usize])?;
+        let deadline = Instant::now() + Duration::from_micros(limits::CLIENT_JOB_OUTPUT_TIMEOUT.0);
+        while let Some(rest) = deadline.checked_duration_since(Instant::now()) {
+            let (mut fds, rest) =
+                ([PollFd::new(&self.from, PollFlags::IN)], Timespec::try_from(rest).unwrap_or_default());
+            if retry_on_intr(|| poll(&mut fds, Some(&rest)))? > 0 && self.copy(&mut buffer)? == 0 {
+                return Ok(None);
+            }
+        }
+        Ok(Some(self))
     }
 
     /// Leaves the copying to another process, so that the job's background processes are neither waited for nor cut off.
     pub fn detach(self) {
-        if let Err(error) = Command::new("cat").stdin(self.from).stdout(self.to).stderr(Stdio::null()).spawn() {
-            print_error(&format!("cannot pass on the output of the job's background processes: {error}"));
+        let mut path = std::env::var_os("PATH").unwrap_or_default();
+        path.push(if path.is_empty() { "/usr/bin:/bin" } else { ":/usr/bin:/bin" });
+        let mut cat = Command::new("cat");
+        // A daemon outlives a signal to the caller's process group, so its relay must too.
+        cat.process_group(0).env("PATH", path).stdin(self.from).stdout(self.to).stderr(Stdio::null());
+        if let Err(error) = cat.spawn() {
+            print_error(&format!("cannot run cat to pass on the output of the job's background processes: {error}"));
         }
     }
 
