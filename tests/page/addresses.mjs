@@ -18,9 +18,10 @@ export default async function addresses() {
     for (const [n, user] of users.entries()) {
       await user.says(`message ${n}`);
       await user.sees(`message ${n}`);
-      // The page also tests whether it can reach the other servers.
+      // The page also tests whether it can reach the other servers, including the first until that is known to be down.
       const [second, third] = [1, 2].map((at) => `ws://127.0.0.1:${ports[at]}/api/v1/chat`);
-      assert.deepEqual(new Set(user.sockets.slice(1).filter((url) => url !== third)), new Set([second]));
+      const [first] = user.sockets;
+      assert.deepEqual(new Set(user.sockets.filter((url) => url !== first && url !== third)), new Set([second]));
       assert.match(await user.page.textContent("#sentence"), /Connected to server2/);
     }
     // A room's URL may end in a slash.
