@@ -157,7 +157,7 @@ fn decode(argument: &OsString) -> String {
 }
 
 fn parse_template(table: &Table, matches: &Matches, parent: Option<Seq>) -> Result<Notice<'static>, UsageError> {
-    let value = |name| matches.last(name).map(|value| table.text(name, value)).transpose();
+    let value = |name| table.option_text(matches, name);
     let priority = value("priority")?.map_or(Ok(Notice::DEFAULT_PRIORITY), |text| decoration::priority(&text));
     let priority = priority.map_err(|error| table.usage_error(error))?;
     let mut text = String::new();

@@ -408,6 +408,11 @@ impl Table {
         text.ok_or_else(|| self.usage_error(format!("--{long} {value:?} is not valid UTF-8")))
     }
 
+    /// Returns the last value of an option, which must be UTF-8.
+    fn option_text(&self, matches: &Matches, long: &str) -> Result<Option<String>, UsageError> {
+        matches.last(long).map(|value| self.text(long, value)).transpose()
+    }
+
     /// Returns the positional arguments, which must be UTF-8.
     fn positionals(&self, matches: &Matches) -> Result<Vec<String>, UsageError> {
         let words = matches.positional.iter().map(|word| {

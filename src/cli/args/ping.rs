@@ -8,7 +8,7 @@ const MESSAGE_OPTIONS: [&str; 9] = ["title", "priority", "tag", "link", "id", "r
 
 /// Returns the ping to send, without the job's output. Returns `None` without `--monitor`.
 pub(super) fn parse(table: &Table, matches: &Matches, hints: &mut Vec<String>) -> Result<Option<Ping>, UsageError> {
-    let value = |name| matches.last(name).map(|value| table.text(name, value)).transpose();
+    let value = |name| table.option_text(matches, name);
     let Some(name) = value("monitor")? else {
         let stray = SCHEDULE_OPTIONS.into_iter().chain(["exit-code", "start"]).find(|name| matches.flag(name));
         return stray.map_or(Ok(None), |name| Err(table.usage_error(format!("--{name} requires --monitor"))));
@@ -44,7 +44,7 @@ pub(super) fn timing(table: &Table, matches: &Matches, hints: &mut Vec<String>) 
 
 /// Returns the schedule, which is not validated yet. Without `--tz`, its zone is empty.
 fn schedule(table: &Table, matches: &Matches) -> Result<Option<CronSchedule>, UsageError> {
-    let value = |name| matches.last(name).map(|value| table.text(name, value)).transpose();
+    let value = |name| table.option_text(matches, name);
     match (value("schedule")?, value("tz")?) {
         (Some(_), _) if matches.flag("every") => {
             Err(table.usage_error("--every and --schedule are mutually exclusive"))
@@ -56,7 +56,7 @@ fn schedule(table: &Table, matches: &Matches) -> Result<Option<CronSchedule>, Us
 }
 
 fn duration(table: &Table, matches: &Matches, name: &str, hints: &mut Vec<String>) -> Result<Option<u64>, UsageError> {
-    let Some(text) = matches.last(name).map(|value| table.text(name, value)).transpose()? else { return Ok(None) };
+    let Some(text) = table.option_text(matches, name)? else { return Ok(None) };
     let invalid = || table.usage_error(format!("--{name} takes a number and a unit, as in 90s, 15m, 24h or 7d"));
     hints.extend(duration_warning(&text).map(|warning| format!("warning: {warning}")));
     parse_duration(&text).map(|span| Some(span.as_ms())).ok_or_else(invalid)

@@ -149,7 +149,7 @@ pub(super) fn parse(table: &Table, matches: &mut Matches) -> Result<Option<Setup
     } else if table == &INSTALL {
         SetupCommand::Install(InstallOptions {
             directory: path("DIR is missing; specify the directory that contains cluster.toml")?,
-            server_id: matches.last("server-id").map(|id| table.text("server-id", id)).transpose()?,
+            server_id: table.option_text(matches, "server-id")?,
             root: matches.last("root").map(PathBuf::from),
             join: join_options(table, matches, |_| None)?,
         })

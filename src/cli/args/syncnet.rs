@@ -270,7 +270,7 @@ pub(crate) fn parse_line(
     let common = ExplicitSettings {
         servers: table.servers(&matches)?,
         only: matches.flag("only"),
-        user: matches.last("user").map(|value| table.text("user", value)).transpose()?,
+        user: table.option_text(&matches, "user")?,
         json: matches.flag("json"),
         timeout: table.seconds(&matches, "timeout")?,
         tls: table.tls(&matches)?,
@@ -341,7 +341,7 @@ fn parse_files(table: &Table, matches: &Matches) -> Result<FileArgs, UsageError>
     if let Some(name) = ["file", "filename", "download"].into_iter().find(is_empty) {
         return Err(table.usage_error(format!("--{name} must not be empty")));
     }
-    let name = matches.last("filename").map(|value| table.text("filename", value)).transpose()?;
+    let name = table.option_text(matches, "filename")?;
     Ok(FileArgs {
         file: matches.last("file").map(PathBuf::from),
         name,
@@ -351,7 +351,7 @@ fn parse_files(table: &Table, matches: &Matches) -> Result<FileArgs, UsageError>
 
 fn parse_send(table: &Table, matches: &Matches) -> Result<Command, UsageError> {
     let mut rest = table.positionals(matches)?.into_iter();
-    let recipients = matches.last("to").map(|value| table.text("to", value)).transpose()?;
+    let recipients = table.option_text(matches, "to")?;
     let to: Vec<String> =
         recipients.iter().flat_map(|recipients| recipients.split(',')).map(|name| name.trim().into()).collect();
     if to.iter().any(String::is_empty) {
@@ -359,11 +359,11 @@ fn parse_send(table: &Table, matches: &Matches) -> Result<Command, UsageError> {
     }
     let room = recipients.or_else(|| rest.next()).ok_or_else(|| table.usage_error("ROOM is missing"))?;
     let text: Vec<String> = rest.collect();
-    let id = matches.last("id").map(|value| table.text("id", value)).transpose()?;
+    let id = table.option_text(matches, "id")?;
     if id.as_deref() == Some("") {
         return Err(table.usage_error("--id must not be empty: unrelated messages would share the key"));
     }
-    let replace = matches.last("replace").map(|value| table.text("replace", value)).transpose()?;
+    let replace = table.option_text(matches, "replace")?;
     if replace.as_deref() == Some("") {
         return Err(table.usage_error("--replace must not be empty: use a key that identifies what is being updated"));
     }
@@ -385,7 +385,7 @@ fn parse_tail(table: &Table, matches: &Matches) -> Result<Command, UsageError> {
     if let Some(name) = room_option.filter(|_| room == INBOX) {
         return Err(table.usage_error(format!("--{name} applies to a room and cannot be used with --inbox")));
     }
-    let time_arg = |name: &str| matches.last(name).map(|value| table.text(name, value)).transpose();
+    let time_arg = |name: &str| table.option_text(matches, name);
     let until = time_arg("until")?;
     if let Some(name) = ["no-follow", "until"].into_iter().find(|name| matches.flag("follow") && matches.flag(name)) {
         return Err(table.usage_error(format!("--follow and --{name} are mutually exclusive")));

@@ -425,7 +425,7 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
     } else if table == &CHECK {
         Command::Status { form: StatusFormat::Check }
     } else if table == &READY {
-        Command::Ready { server_id: matches.last("server-id").map(|id| table.text("server-id", id)).transpose()? }
+        Command::Ready { server_id: table.option_text(&matches, "server-id")? }
     } else if table == &LEAD {
         let name = rest.next().ok_or_else(|| table.usage_error("SERVER is missing; specify the new leader"))?;
         let server = name

@@ -129,7 +129,7 @@ pub(crate) fn parse_all(
     let path = |long| matches.last(long).map(PathBuf::from);
     let args = Args {
         config: path("config"),
-        server_id: matches.last("server-id").map(|value| table.text("server-id", value)).transpose()?,
+        server_id: table.option_text(&matches, "server-id")?,
         data_dir: path("data-dir"),
         check_config: matches.flag("check-config"),
         init: matches.flag("init"),

@@ -103,10 +103,7 @@ pub fn run(
     let result = Requester::start(options, trust, timeout).map(|requester| print(requester, search, output));
     match result {
         Ok(Ok(code)) => code,
-        Ok(Err((code, text))) | Err((code, text)) => {
-            print_error(&text);
-            code
-        }
+        Ok(Err(failure)) | Err(failure) => commands::report(failure),
     }
 }
 

@@ -60,10 +60,7 @@ pub fn run(options: Options, trust: TlsConnector, tail: TailOptions) -> u8 {
 pub fn run_with_downloads(options: Options, trust: TlsConnector, tail: TailOptions, directory: &Path) -> u8 {
     match Downloads::start(options.clone(), trust.clone(), directory, tail.timeout) {
         Ok(downloads) => read(options, trust, tail, Some(downloads)),
-        Err((code, text)) => {
-            print_error(&text);
-            code
-        }
+        Err(failure) => commands::report(failure),
     }
 }
 
@@ -71,10 +68,7 @@ fn read(options: Options, trust: TlsConnector, tail: TailOptions, downloads: Opt
     let late_changes = LateChanges::new(options.clone(), trust.clone(), tail.timeout);
     let (client, events) = match Client::start(options.clone(), trust.clone()) {
         Ok(started) => started,
-        Err(error) => {
-            print_error(&format!("cannot start the client: {error}"));
-            return commands::EXIT_REJECTED;
-        }
+        Err(error) => return commands::report(commands::cannot_start(&error)),
     };
     if tail.room == INBOX {
         return inbox::run(&client, &events, tail);

@@ -133,7 +133,9 @@ impl SendCommand {
     fn verified_for_job(mut self, cluster: &Cluster) -> Result<SendCommand, Failure> {
         self.clone().verified(cluster, None).or_else(|failure| {
             let Some(ping) = &mut self.message.ping else { return Err(failure) };
-            (ping.every_ms, ping.grace_ms, ping.details.schedule) = (None, None, None);
+            if let (None, None, None) = (ping.every_ms.take(), ping.grace_ms.take(), ping.details.schedule.take()) {
+                return Err(failure);
+            }
             let verified = self.verified(cluster, None)?;
             print_error(&format!("the monitor's schedule was not set: {}", failure.1));
             Ok(verified)
