@@ -73,11 +73,14 @@ groups:
           summary: "The data files of {{ $labels.instance }} were deleted or replaced in the last hour"
           description: The server restarted empty and fetches the data from the others. Its log names the file. Find out what removed it.
       - alert: SyncNetCertificateExpiring
-        expr: syncnet_certificate_expiry_timestamp_seconds{job="syncnet"} - time() < 30 * 86400 and syncnet_certificate_valid == 1
+        # A short-lived certificate is renewed later, so it counts only in the last sixth of its lifetime.
+        expr: >-
+          syncnet_certificate_expiry_timestamp_seconds{job="syncnet"} - time() < 30 * 86400 and syncnet_certificate_valid == 1
+          unless syncnet_certificate_expiry_timestamp_seconds - time() > syncnet_certificate_lifetime_seconds / 6
         labels: {severity: warning}
         annotations:
           summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: Renew it, for example with `syncnetctl cert`, and copy it to the servers. They need no restart.
+          description: Find out why its ACME client has not renewed it, or renew it with `syncnetctl cert`. The servers need no restart.
       - alert: SyncNetCertificateInvalid
         # Scrapes that verify the certificate fail once it has expired, so also use the last known expiry time.
         expr: >-

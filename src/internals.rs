@@ -63,6 +63,11 @@ pub fn randomize_message_ids(node: &mut Node, random: u64) {
     node.randomize_message_ids(random);
 }
 
+/// Returns the lines of an `addresses` file that count, as the file would be written again.
+pub fn normalize_addresses(text: &str) -> String {
+    crate::util::dns::Remembered::parse(text).to_text()
+}
+
 pub fn enable_batching(node: &mut Node) {
     node.enable_batching();
 }

@@ -64,6 +64,7 @@ mod senders;
 mod settings;
 mod setup;
 mod subscribers;
+mod surroundings;
 mod thread_followers;
 mod threads;
 mod tls;

@@ -338,7 +338,7 @@ impl ClientThread {
                 Ok(None) => break,
                 Err(reason) => {
                     self.socket.close();
-                    self.step(Input::Lost(reason));
+                    self.step(Input::Lost(self.socket.explain(reason)));
                     break;
                 }
             }
@@ -353,8 +353,8 @@ impl ClientThread {
     fn on_socket_event(&mut self, socket_event: SocketEvent) {
         match socket_event {
             SocketEvent::Connected => self.step(Input::Connected),
-            SocketEvent::Failed(reason) => self.step(Input::ConnectFailed(reason)),
-            SocketEvent::Lost(reason) => self.step(Input::Lost(reason)),
+            SocketEvent::Failed(reason) => self.step(Input::ConnectFailed(self.socket.explain(reason))),
+            SocketEvent::Lost(reason) => self.step(Input::Lost(self.socket.explain(reason))),
         }
     }
 
@@ -394,7 +394,7 @@ impl ClientThread {
             match output {
                 Output::Connect { address } => {
                     if let Err(reason) = self.socket.connect(self.poll.registry(), &address, self.core.address_slot()) {
-                        self.core.step(now, Input::ConnectFailed(reason));
+                        self.core.step(now, Input::ConnectFailed(self.socket.explain(reason)));
                     }
                 }
                 Output::Send(request) => self.socket.send(&request),

@@ -10,7 +10,7 @@ use super::remembered::{RememberedCluster, contains};
 use crate::config::{self, ConfigError, ParsedConfig, Secret, ServerConfig};
 use crate::protocol::wire::auth::operator_key;
 use crate::tls::pin::Pin;
-use crate::tls::trust::{TlsMode, pins_in};
+use crate::tls::trust::{TlsMode, is_from_public_ca, pins_in};
 
 pub(super) struct LocalCluster(ParsedConfig);
 
@@ -64,6 +64,13 @@ impl LocalCluster {
     /// Returns the pin of the servers' certificate, if they have one, and that of their next key.
     pub fn pins(&self) -> Result<Option<(Pin, Option<Pin>)>, String> {
         self.0.config.tls.files.as_ref().map(|files| pins_in(&files.certificate)).transpose()
+    }
+
+    /// Returns whether `--tls system` verifies the servers at their inner addresses, judging by this machine's certificate.
+    pub fn has_public_ca(&self) -> bool {
+        let addresses = self.inner_addresses();
+        let files = self.0.config.tls.files.as_ref();
+        files.is_some_and(|files| is_from_public_ca(&files.certificate, addresses.iter().map(String::as_str)))
     }
 
     /// Derives the operator key. Returns `None` if this user may not read the secret.

@@ -14,7 +14,7 @@ pub(crate) mod operator_codec;
 pub(crate) mod probe;
 pub(crate) mod reachability;
 mod remembered;
-mod resolver;
+pub(crate) mod resolver;
 pub mod settings;
 pub mod socket;
 pub mod target;

@@ -3,7 +3,7 @@
 
 use std::fmt;
 use std::io::{self, ErrorKind, Read, Write};
-use std::net::{TcpStream, ToSocketAddrs};
+use std::net::{SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
 
 use super::reachability::describe_oversized_frame;
@@ -14,6 +14,7 @@ use crate::protocol::native::{ResponseFrame, decode_response, encode_request};
 use crate::protocol::wire::encryption::LinkCipher;
 use crate::protocol::wire::frame::{Split, split};
 use crate::protocol::wire::operator::{self, PREAMBLE, Rejection};
+use crate::util::dns::{self, Policy};
 
 /// Why the operator channel failed. The messages do not name the server, so callers put its address in front.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -110,8 +111,15 @@ impl OperatorChannel {
         secrets: &[Secret],
         timeout: Duration,
     ) -> Result<OperatorChannel, ChannelError> {
-        let mut socket = Socket::connect(address, timeout)?;
-        let cipher = handshake(&mut socket, cluster, secrets)?;
+        let answer = dns::cache().resolve(address, Policy::for_server(true, None))?;
+        let connected = Socket::connect(&answer.addresses, timeout).map_err(ChannelError::from);
+        let established = connected.and_then(|mut socket| Ok((handshake(&mut socket, cluster, secrets)?, socket)));
+        let (cipher, socket) = established.map_err(|error| match answer.failure {
+            // Whatever has that address now says nothing about the server.
+            Some(_) => ChannelError::Unreachable(super::resolver::explain(&answer, error.to_string())),
+            None => error,
+        })?;
+        dns::cache().confirm(&answer);
         let mut channel = OperatorChannel { socket, cipher, input: Vec::new(), consumed: 0, version: 1, welcome: None };
         channel.send(&Request::Hello { agent: format!("syncnet operator {}", env!("CARGO_PKG_VERSION")) })?;
         // The server welcomes the client as a guest, and then as the operator.
@@ -231,10 +239,10 @@ struct Socket {
 }
 
 impl Socket {
-    fn connect(address: &str, timeout: Duration) -> io::Result<Socket> {
+    fn connect(addresses: &[SocketAddr], timeout: Duration) -> io::Result<Socket> {
         let mut result = Err(io::Error::other("the host has no address"));
-        for address in address.to_socket_addrs()? {
-            result = result.or_else(|_| TcpStream::connect_timeout(&address, timeout));
+        for address in addresses {
+            result = result.or_else(|_| TcpStream::connect_timeout(address, timeout));
         }
         let stream = result?;
         stream.set_nodelay(true)?;

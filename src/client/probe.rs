@@ -1,10 +1,11 @@
 //! Short blocking queries that find out which cluster is at an address.
 
 use std::io::{ErrorKind, Read, Write};
-use std::net::{TcpStream, ToSocketAddrs};
+use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
 use super::key::Key;
+use super::resolver;
 use crate::limits;
 use crate::model::{AccountRequest, KeySecret, Request, Response};
 use crate::protocol::native::{ResponseFrame, decode_response, encode_request};
@@ -42,7 +43,7 @@ fn probe_all<T: Send + 'static>(
     let deadline = Instant::now() + TIMEOUT;
     for address in addresses {
         let (address, trust, sender) = (address.clone(), trust.clone(), sender.clone());
-        // The threads are not joined, because a DNS lookup has no timeout.
+        // The threads are not joined, because each address of a name has its own timeout.
         let _ = std::thread::Builder::new().name("syncnet-probe".to_string()).spawn(move || {
             let result = query(&mut Probe::connect(&address, &trust, deadline)?)?;
             sender.send((address, result)).ok()
@@ -61,11 +62,16 @@ struct Probe {
 
 impl Probe {
     fn connect(address: &str, trust: &TlsConnector, deadline: Instant) -> Option<Probe> {
-        let socket = address.to_socket_addrs().ok()?.find_map(|it| TcpStream::connect_timeout(&it, TIMEOUT).ok())?;
+        let answer = resolver::resolve(address, trust, TIMEOUT).ok()?;
+        let socket = answer.addresses.iter().find_map(|it| TcpStream::connect_timeout(it, TIMEOUT).ok())?;
         socket.set_nodelay(true).ok()?;
         let mut probe = Probe { stream: trust.connect(socket, address).ok()?, input: Vec::new(), version: 1, deadline };
         let hello = Request::Hello { agent: format!("syncnet probe {}", env!("CARGO_PKG_VERSION")) };
-        probe.ask(&hello, |it| matches!(it, Response::Welcome { .. })).map(|_| probe)
+        probe.ask(&hello, |it| matches!(it, Response::Welcome { .. }))?;
+        if trust.is_tls() {
+            resolver::confirm(&answer, &[]);
+        }
+        Some(probe)
     }
 
     fn cluster_id(&mut self) -> Option<ClusterId> {

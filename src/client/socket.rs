@@ -11,7 +11,7 @@ use mio::{Interest, Registry, Token, Waker};
 use super::key;
 use super::operator_codec::{Fallback, OperatorCodec};
 use super::reachability::describe_oversized_frame;
-use super::resolver::Resolver;
+use super::resolver::{self, Resolver};
 use crate::limits;
 use crate::model::{ClusterInfo, KeyPins, KeySecret, Request, Response};
 use crate::protocol::native::{ResponseFrame, decode_response, encode_request};
@@ -19,6 +19,7 @@ use crate::protocol::wire::frame::{self, Split};
 use crate::tls::pin::Pin;
 use crate::tls::stream::MaybeTlsStream;
 use crate::tls::trust::TlsConnector;
+use crate::util::dns::Answer;
 
 /// The poll token of the connection.
 pub(super) const CONNECTION: Token = Token(1);
@@ -83,7 +84,9 @@ pub(super) struct ClientSocket {
     resolver: Resolver,
     /// The last resolved addresses of each host name. They are cached because a DNS lookup may take longer than the
     /// connect timeout.
-    known: BTreeMap<String, HostAddresses>,
+    known: BTreeMap<String, (HostAddresses, Answer)>,
+    /// The answer that the current attempt uses, until a server has responded.
+    unconfirmed: Option<Answer>,
     /// Addresses that timed out, most recent last. They are tried after the other addresses of their host.
     unresponsive: Vec<SocketAddr>,
     readable: bool,
@@ -102,6 +105,7 @@ impl ClientSocket {
     pub(super) fn new(waker: Arc<Waker>, connector: TlsConnector) -> ClientSocket {
         ClientSocket {
             state: SocketState::None,
+            resolver: Resolver::new(Arc::clone(&waker), &connector),
             connector,
             channel: None,
             fallbacks: BTreeMap::new(),
@@ -109,9 +113,9 @@ impl ClientSocket {
             slot: 0,
             first_slot: usize::from(getrandom::u32().unwrap_or(0) as u16),
             version: 1,
-            resolver: Resolver::new(Arc::clone(&waker)),
             waker,
             known: BTreeMap::new(),
+            unconfirmed: None,
             unresponsive: Vec::new(),
             readable: false,
             writable: false,
@@ -142,17 +146,25 @@ impl ClientSocket {
 
     /// Returns the number of servers behind the current host name, or 0 if it has not been resolved.
     pub(super) fn slots(&self) -> usize {
-        self.known.get(&self.address).map_or(0, HostAddresses::slots)
+        self.known.get(&self.address).map_or(0, |(known, _)| known.slots())
     }
 
-    fn resolved(&self) -> Option<Vec<SocketAddr>> {
-        self.known.get(&self.address).map(|known| known.slot(self.first_slot + self.slot))
+    /// Returns the addresses for the current attempt, if its name has been resolved.
+    fn resolved(&mut self) -> Option<Vec<SocketAddr>> {
+        let (known, answer) = self.known.get(&self.address)?;
+        self.unconfirmed = Some(answer.clone());
+        Some(known.slot(self.first_slot + self.slot))
+    }
+
+    /// Completes the reason why the current attempt has failed.
+    pub(super) fn explain(&self, reason: String) -> String {
+        self.unconfirmed.iter().fold(reason, |reason, answer| resolver::explain(answer, reason))
     }
 
     /// Starts connecting to one of the servers behind `address`.
     pub(super) fn connect(&mut self, registry: &Registry, address: &str, slot: usize) -> Result<(), String> {
         self.close();
-        self.slot = slot;
+        (self.slot, self.unconfirmed) = (slot, None);
         self.address = address.to_string();
         if let Ok(at) = address.parse::<SocketAddr>() {
             return self.connect_to(registry, vec![at]);
@@ -196,13 +208,14 @@ impl ClientSocket {
     /// Advances a pending connection attempt.
     pub(super) fn progress(&mut self, registry: &Registry) -> Option<SocketEvent> {
         while let Some((name, addresses)) = self.resolver.next_result() {
-            if let Ok(addresses) = &addresses {
-                self.known.insert(name.clone(), HostAddresses::new(addresses.clone()));
+            if let Ok(answer) = &addresses {
+                self.known.insert(name.clone(), (HostAddresses::new(answer.addresses.clone()), answer.clone()));
             }
             if !matches!(self.state, SocketState::Resolving) || name != self.address {
                 continue;
             }
-            let connecting = addresses.and_then(|_| self.connect_to(registry, self.resolved().unwrap_or_default()));
+            let addresses = addresses.map(|_| self.resolved().unwrap_or_default());
+            let connecting = addresses.and_then(|addresses| self.connect_to(registry, addresses));
             if let Err(reason) = connecting {
                 self.close();
                 return Some(SocketEvent::Failed(reason));
@@ -304,6 +317,13 @@ impl ClientSocket {
             match decoded {
                 ResponseFrame::Welcome(version, response) => {
                     self.version = version;
+                    // A closed cluster lists its servers only in the second welcome.
+                    if let (Some(answer), Response::Welcome { servers, .. }) = (&self.unconfirmed, &response) {
+                        if self.connector.is_tls() {
+                            resolver::confirm(answer, servers);
+                        }
+                        self.unconfirmed.take_if(|answer| !servers.is_empty() || answer.failure.is_some());
+                    }
                     return Ok(Some(response));
                 }
                 ResponseFrame::Answer(response) => {
@@ -410,15 +430,14 @@ mod tests {
         let poll = mio::Poll::new().unwrap();
         let waker = Arc::new(Waker::new(poll.registry(), mio::Token(0)).unwrap());
         let mut socket = ClientSocket::new(waker, TlsConnector::off());
-        socket.resolver.lookup = |name| {
-            let (host, port) = name.split_once(':').unwrap();
+        socket.resolver.cache = crate::util::dns::AddressCache::new(|host| {
             if host == "silent" {
                 loop {
                     std::thread::park();
                 }
             }
-            Ok(vec![format!("127.0.0.1:{port}").parse().unwrap()])
-        };
+            Ok(vec![[127, 0, 0, 1].into()])
+        });
         (poll, socket, std::net::TcpListener::bind("127.0.0.1:0").unwrap())
     }
 

@@ -66,6 +66,8 @@ pub struct Target {
     required_identity: Option<ClusterIdentity>,
     /// The pinned key and the next one, if they come from the cluster configuration.
     local_pins: Option<(Pin, Option<Pin>)>,
+    /// Whether the certificate in that configuration is from a public CA, so that the other servers may have other keys.
+    has_public_ca: bool,
     operator: Option<Arc<OperatorSecrets>>,
 }
 
@@ -141,6 +143,7 @@ impl Target {
             refusal: None,
             required_identity: None,
             local_pins: None,
+            has_public_ca: false,
             operator: None,
             settings,
         };
@@ -277,8 +280,13 @@ impl Target {
         let Some(local) = local.filter(|local| self.is_at(local)) else { return Ok(()) };
         self.cluster.take_if(|cluster| !local.is(cluster));
         if !self.configured.tls {
-            self.local_pins = local.pins()?;
-            self.settings.tls = self.local_pins.map_or(TlsMode::Off, |(pin, _)| TlsMode::Key(pin));
+            (self.local_pins, self.has_public_ca) = (local.pins()?, local.has_public_ca());
+            self.settings.tls = match self.local_pins {
+                // A login outlasts the key.
+                Some(_) if self.has_public_ca && self.purpose != Purpose::Command => TlsMode::System,
+                Some((pin, _)) => TlsMode::Key(pin),
+                None => TlsMode::Off,
+            };
         }
         if self.named.is_empty() {
             self.set_servers(local.inner_addresses());
@@ -308,7 +316,8 @@ impl Target {
     /// Fails if no usable CA certificate is found, or if the credential belongs to another cluster.
     pub fn trust(&self) -> Result<TlsConnector, SettingsError> {
         self.check_credential()?;
-        let connector = TlsConnector::restricted_to(&self.settings.tls, self.required_identity.as_ref());
+        let connector =
+            TlsConnector::restricted_to((&self.settings.tls, self.has_public_ca), self.required_identity.as_ref());
         let mut connector = connector.map_err(SettingsError)?;
         let remembered = self.clusters.iter().filter_map(RememberedCluster::rotation);
         for (current, next) in remembered.chain(self.local_pins.and_then(|(current, next)| Some((current, next?)))) {

@@ -62,7 +62,12 @@ const fn fixed(name: &'static str, copy: fn(&mut Config, &Config)) -> LocalKey {
 
 const PLAIN: &str = "tls.plain";
 
-const LOCAL: [LocalKey; 25] = [
+/// The keys of the proxy mean nothing without each other.
+fn copy_proxy(to: &mut Config, from: &Config) {
+    to.local.delivery.proxy.clone_from(&from.delivery().proxy);
+}
+
+const LOCAL: [LocalKey; 29] = [
     fixed("cluster.name", |to, from| to.name.clone_from(&from.name)),
     reloadable("cluster.secret_file", |to, from| to.secrets.clone_from(&from.secrets)),
     reloadable("cluster.local_addresses", |to, from| {
@@ -103,6 +108,12 @@ const LOCAL: [LocalKey; 25] = [
     reloadable("delivery.ca_file", |to, from| {
         to.local.delivery.ca_file.clone_from(&from.delivery().ca_file);
         to.local.delivery.ca_certificates.clone_from(&from.delivery().ca_certificates);
+    }),
+    reloadable("delivery.proxy", copy_proxy),
+    reloadable("delivery.no_proxy", copy_proxy),
+    reloadable("delivery.proxy_credential_file", copy_proxy),
+    reloadable("health.notify", |to, from| {
+        to.local.delivery.notifies_of_problems = from.delivery().notifies_of_problems
     }),
     reloadable("endpoint", |to, from| to.local.delivery.endpoints.clone_from(&from.delivery().endpoints)),
 ];

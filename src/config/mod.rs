@@ -35,7 +35,7 @@ use crate::model::{AuthMode, FileLimits, RoomOrdering};
 use crate::types::{GroupId, RingPosition, ServerId, Span};
 
 pub(crate) use capacity::Capacity;
-pub(crate) use delivery::{BodyFormat, DeliveryConfig, Endpoint, Placeholder};
+pub(crate) use delivery::{BodyFormat, DeliveryConfig, Endpoint, Placeholder, Proxy};
 pub use http::HttpTrust;
 pub(crate) use implicit::{check_implicit, find_trusted_config};
 pub use keys::OmittedKeys;
@@ -340,6 +340,9 @@ pub const LOCAL_CONFIG: &str = "conf/cluster.toml";
 /// The configuration path of an installed server.
 pub const SYSTEM_CONFIG: &str = "/etc/syncnet/cluster.toml";
 
+/// The directory with the data directories of installed servers.
+pub(crate) const SYSTEM_DATA: &str = "/var/lib/syncnet";
+
 /// Returns the configuration path: `given` if set, otherwise [`LOCAL_CONFIG`] if that file exists, otherwise
 /// [`SYSTEM_CONFIG`].
 #[must_use]
@@ -357,7 +360,7 @@ pub fn find_config(given: Option<&Path>) -> PathBuf {
 pub fn data_dir(config: &Path, given: Option<&Path>, id: ServerId) -> PathBuf {
     let root = match given {
         Some(path) => return path.to_path_buf(),
-        None if config == Path::new(SYSTEM_CONFIG) => Path::new("/var/lib/syncnet"),
+        None if config == Path::new(SYSTEM_CONFIG) => Path::new(SYSTEM_DATA),
         None => Path::new("data"),
     };
     root.join(id.as_str())

@@ -63,14 +63,18 @@ impl PublicAddresses {
 
 impl Config {
     /// Returns the address at which users open the web UI: the public URL, or else that of the server `preferred` or of
-    /// another one with HTTP.
-    pub(crate) fn web_url(&self, preferred: ServerId) -> Option<String> {
+    /// another one with HTTP. A name that the servers share replaces that server's.
+    pub(crate) fn web_url(&self, preferred: ServerId, shared_name: Option<&str>) -> Option<String> {
         if let Some(url) = &self.http.public_url {
             return Some(url.to_string());
         }
         let address =
             self.server(preferred).into_iter().chain(&self.servers).find_map(ServerConfig::public_http_address)?;
-        Some(format!("{}://{address}/", if self.tls.files.is_some() { "https" } else { "http" }))
+        let (host, port) = split_port(&address);
+        let scheme = if self.tls.files.is_some() { "https" } else { "http" };
+        let port =
+            port.filter(|port| (scheme, *port) != ("https", "443")).map_or(String::new(), |port| format!(":{port}"));
+        Some(format!("{scheme}://{}{port}/", shared_name.unwrap_or(host)))
     }
 }
 

@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use toml::Spanned;
 
-use super::delivery::{RawDelivery, RawEndpoint};
+use super::delivery::{RawDelivery, RawEndpoint, RawHealth};
 use super::files::RawFiles;
 use super::http::RawHttp;
 use super::public::public_collision;
@@ -110,6 +110,8 @@ struct RawConfig {
     tls: RawTls,
     #[serde(default)]
     delivery: RawDelivery,
+    #[serde(default)]
+    health: RawHealth,
     #[serde(default)]
     endpoint: Vec<RawEndpoint>,
     #[serde(default)]
@@ -262,6 +264,7 @@ impl Validator<'_> {
         };
         config.local.delivery =
             raw.delivery.validate(&raw.endpoint, resolve_path).or_else(|(at, text)| self.error(Some(at), text))?;
+        config.local.delivery.notifies_of_problems = raw.health.notify;
         config.omitted = OmittedKeys::find(self.text, &config);
         if let Some(text) = lockout(&config) {
             return self.error(None, text);

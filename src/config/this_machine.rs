@@ -1,9 +1,10 @@
 //! Finds the configured servers that run on this machine.
 
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use super::{Config, ServerConfig};
 use crate::types::ServerId;
+use crate::util::dns::{self, Policy};
 use crate::util::machine;
 
 /// Returns this server's id. If `given` is `None`, looks for a server whose id or host matches the host name `machine`,
@@ -70,7 +71,8 @@ pub(crate) fn required_loopback(config: &Config, server: &ServerConfig) -> Optio
 
 fn is_here(server: &ServerConfig) -> bool {
     let host = server.bound_host().unwrap_or(&server.host);
-    (host, 0).to_socket_addrs().is_ok_and(|mut all| all.any(|address| machine::has_address(address.ip())))
+    let answer = dns::cache().resolve_host(host, 0, Policy::for_server(true, None));
+    answer.is_ok_and(|answer| answer.addresses.iter().any(|address| machine::has_address(address.ip())))
 }
 
 impl ServerConfig {

@@ -32,7 +32,7 @@ pub(crate) const VAPID_TOKEN_LIFETIME: Span = Span::from_ms(12 * 3_600_000);
 pub(crate) const DELIVERY_WORKERS_MAX: usize = 64;
 /// The deadline of a request. Two of them and a handover fit into 30 seconds.
 pub(crate) const DELIVERY_TIMEOUT: Span = Span::from_ms(10_000);
-/// The deadline of a request's name lookup, and that of its connection and TLS handshake.
+/// The deadline of a request's connection and TLS handshake.
 pub(crate) const DELIVERY_CONNECT_TIMEOUT: Span = Span::from_ms(4_000);
 /// Maximum bytes of a response's body that are read, so that its connection can be reused.
 pub(crate) const DELIVERY_RESPONSE_BYTES_MAX: u64 = 4096;

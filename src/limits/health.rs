@@ -44,3 +44,8 @@ pub(crate) const DATA_LOSS_SHOWN: Span = Span::from_ms(3_600_000);
 /// A status query waits only this fraction of its timeout for the addresses that a working cluster does not hear from. They
 /// matter if another cluster runs there, which responds about as fast as this one.
 pub(crate) const SILENT_ADDRESS_TIMEOUT_DIVISOR: u64 = 6;
+/// Interval at which a server checks its inodes, and the results of its host name lookups.
+pub(crate) const SURROUNDINGS_INTERVAL: Span = Span::from_ms(1_000);
+/// The number of free inodes below which a server warns, unless that is more than a tenth of them. Each segment, index and
+/// file needs one.
+pub(crate) const INODES_FREE_MIN: u64 = 10_000;

@@ -7,6 +7,7 @@ mod backup;
 mod client;
 mod clocks;
 mod delivery;
+mod dns;
 mod files;
 mod health;
 mod history;
@@ -30,6 +31,7 @@ pub(crate) use backup::*;
 pub use client::*;
 pub(crate) use clocks::*;
 pub(crate) use delivery::*;
+pub(crate) use dns::*;
 pub(crate) use files::*;
 pub(crate) use health::*;
 pub(crate) use history::*;
@@ -87,6 +89,8 @@ pub const TOKEN_BYTES_MIN: usize = 16;
 pub const CERTIFICATE_FILE_BYTES_MAX: u64 = 1024 * 1024;
 /// A certificate that expires within this many days causes a warning. This leaves time for a manual renewal.
 pub const CERTIFICATE_WARNING_DAYS: i64 = 30;
+/// A short-lived certificate warns only in this fraction of its lifetime. ACME clients renew it when a third is left.
+pub(crate) const CERTIFICATE_WARNING_DIVISOR: i64 = 6;
 
 // --- Chat ---------------------------------------------------------------------------------------
 
@@ -526,6 +530,10 @@ pub const DESCRIPTORS_RESERVED: usize = 280;
 /// The reserved descriptors not used by links or the two readers: standard streams, listeners, poll, wakers, signals,
 /// the lock file, the current and next segment, the maintenance worker's output, and clients being rejected.
 pub const DESCRIPTORS_FIXED: usize = 40;
+/// Maximum connections beyond the limit, which serve operators. Their descriptors are among `DESCRIPTORS_FIXED`.
+pub(crate) const SURPLUS_CONNECTIONS_MAX: usize = 8;
+/// How long such a connection is kept for its handshake while others wait.
+pub(crate) const SURPLUS_HANDSHAKE_TIME: Span = Span::from_ms(1_000);
 /// How long the log waits for a free file descriptor before treating it as a disk failure.
 pub const DESCRIPTORS_TIMEOUT: Span = Span::from_ms(10_000);
 /// Delay between attempts to get a file descriptor.

@@ -71,7 +71,7 @@ impl ServerHealth {
     pub(crate) fn setup_problems(&self, server: ServerId) -> Vec<Problem> {
         let certificate = self.certificate.iter().flat_map(|certificate| {
             let causes = certificate.problems().into_iter().map(|text| format!("the certificate {text}"));
-            causes.map(|cause| Problem::certificate(certificate.severity(), vec![server], cause))
+            causes.map(|cause| certificate.problem(vec![server], cause))
         });
         let config = self.config.iter().filter(|issue| issue.kind != ConfigIssueKind::Note);
         let problems = self.missing_links.iter().map(missing_link_problem).chain(certificate);
@@ -97,8 +97,16 @@ pub struct CertificateStatus {
 }
 
 impl CertificateStatus {
-    pub(crate) fn severity(&self) -> Severity {
-        if self.validity.is_rejected() { Severity::Critical } else { Severity::Warning }
+    /// Returns the problem of servers that have this certificate.
+    pub(crate) fn problem(&self, servers: Vec<ServerId>, cause: String) -> Problem {
+        let severity = if self.validity.is_rejected() { Severity::Critical } else { Severity::Warning };
+        let remedy = match self.validity {
+            CertificateValidity::NotYetValid => "check the servers' clocks",
+            _ => {
+                "renew the certificate with its ACME client or, if it is from the cluster's own CA, with `syncnetctl cert`"
+            }
+        };
+        Problem::new("certificate", severity, servers, cause, remedy)
     }
 
     /// Describes each problem as the predicate of a sentence about the certificate.
@@ -121,7 +129,7 @@ impl CertificateStatus {
 #[non_exhaustive]
 pub enum CertificateValidity {
     Valid,
-    /// The certificate is valid, but expires within [`limits::CERTIFICATE_WARNING_DAYS`].
+    /// The certificate is valid, but expires within [`limits::CERTIFICATE_WARNING_DAYS`] and within a sixth of its lifetime.
     Expiring,
     Expired,
     NotYetValid,
@@ -134,7 +142,9 @@ impl CertificateValidity {
             CertificateValidity::Expired
         } else if now < from {
             CertificateValidity::NotYetValid
-        } else if now > until - limits::CERTIFICATE_WARNING_DAYS * DAY {
+        } else if until - now
+            < (limits::CERTIFICATE_WARNING_DAYS * DAY).min((until - from) / limits::CERTIFICATE_WARNING_DIVISOR)
+        {
             CertificateValidity::Expiring
         } else {
             CertificateValidity::Valid
@@ -157,10 +167,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_certificate_is_expiring_for_its_last_30_days() {
+    fn a_certificate_is_expiring_for_its_last_30_days_or_the_last_sixth_of_its_lifetime() {
         use CertificateValidity::{Expired, Expiring, NotYetValid, Valid};
-        let times = [-1, 0, 60 * DAY, 60 * DAY + 1, 90 * DAY, 90 * DAY + 1];
-        let expected = [NotYetValid, Valid, Valid, Expiring, Expiring, Expired];
-        assert_eq!(times.map(|now| CertificateValidity::at((0, 90 * DAY), now)), expected);
+        for (lifetime, healthy) in [(365 * DAY, 335 * DAY), (90 * DAY, 75 * DAY), (6 * DAY, 5 * DAY)] {
+            let times = [-1, 0, healthy, healthy + 1, lifetime, lifetime + 1];
+            let expected = [NotYetValid, Valid, Valid, Expiring, Expiring, Expired];
+            assert_eq!(times.map(|now| CertificateValidity::at((0, lifetime), now)), expected);
+        }
     }
 }

@@ -54,11 +54,6 @@ impl Problem {
         Problem { code: code.to_string(), severity, servers, cause: cause.into(), remedy: remedy.into() }
     }
 
-    pub fn certificate(severity: Severity, servers: Vec<ServerId>, cause: String) -> Problem {
-        let remedy = "renew the certificate, for example with `syncnetctl cert`, and copy it to the servers";
-        Problem::new("certificate", severity, servers, cause, remedy)
-    }
-
     pub fn config(servers: Vec<ServerId>, cause: String) -> Problem {
         let remedy = "correct cluster.toml, and reload or restart the server; see docs/configuration.md";
         Problem::new("config", Severity::Warning, servers, cause, remedy)

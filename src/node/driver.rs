@@ -11,7 +11,7 @@ use crate::chat::accounts::Principal;
 use crate::consensus::message::SenderIdentity;
 use crate::consensus::{Cluster, ReplicaRole};
 use crate::limits;
-use crate::model::{AuthMode, CertificateStatus, ClusterHistory, KeyPins, Operation, Request, Scope};
+use crate::model::{AuthMode, CertificateStatus, ClusterHistory, KeyPins, Operation, Problem, Request, Scope};
 use crate::protocol::http::RejectedRequest;
 use crate::types::{AccountId, ConnId, FeatureLevel, Lamport, LogIndex, Now, Origin, RoomId, ServerId, Span, Tick};
 use crate::util::rng::mix;
@@ -237,6 +237,11 @@ impl Node {
     pub(crate) fn set_certificate(&mut self, certificate: CertificateStatus, pins: KeyPins, is_file_rejected: bool) {
         self.health.set_certificate(certificate, is_file_rejected);
         self.continuity.set_pins(pins);
+    }
+
+    /// Sets the problems of this server's sockets, DNS and file system, and the name that it shares with the others.
+    pub(crate) fn set_surroundings(&mut self, problems: Vec<Problem>, shared_name: Option<String>) {
+        (self.health.local_problems, self.view.shared_name) = (problems, shared_name);
     }
 
     /// Records that this node replaces one whose data files were deleted or replaced while it ran.

@@ -26,6 +26,8 @@ pub(super) struct HealthMonitor {
     data_lost_ms: Option<u64>,
     /// Whether the server has not been a voter since then.
     is_recovering: bool,
+    /// The problems that the event loop has found.
+    pub local_problems: Vec<Problem>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -69,7 +71,7 @@ impl HealthMonitor {
 
     /// Lists the problems of this server's data that no field of its status describes.
     pub fn problems(&self, view: &View) -> Vec<Problem> {
-        let (me, mut problems) = (view.me, Vec::new());
+        let (me, mut problems) = (view.me, self.local_problems.clone());
         // The node is created anew after the loss.
         let is_recent = view.now.tick.since(view.started) < limits::DATA_LOSS_SHOWN;
         if self.data_lost_ms.is_some() && !self.is_recovering && is_recent {
@@ -143,6 +145,8 @@ impl HealthMonitor {
         let Some(certificate) = &health.certificate else { return };
         let help = "When the TLS certificate in use expires, as a Unix time.";
         metrics.gauge("syncnet_certificate_expiry_timestamp_seconds", help, certificate.period.1);
+        let help = "The length of the validity period of the TLS certificate in use.";
+        metrics.gauge("syncnet_certificate_lifetime_seconds", help, certificate.period.1 - certificate.period.0);
         let help = "1 if the TLS certificate in use is within its validity period.";
         metrics.gauge("syncnet_certificate_valid", help, u8::from(!certificate.validity.is_rejected()));
         let help = "Hosts at which clients reach this server, but for which its TLS certificate is not valid.";

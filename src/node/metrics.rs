@@ -147,7 +147,7 @@ impl Node {
                 problems: self.problems(),
                 ..self.health.server_health(&self.view, &self.settings, &self.files)
             }),
-            web_url: self.view.config.web_url(self.view.me).unwrap_or_default().into(),
+            web_url: self.view.web_url().into(),
         }
     }
 }

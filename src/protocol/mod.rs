@@ -108,6 +108,8 @@ pub enum ClientProtocol {
     Web(Box<http::HttpProtocol>),
 }
 
+/// How the rejection of a connection beyond the limit starts. No release sends a code with it.
+pub(crate) const SERVER_FULL: &str = "this server is full";
 /// Starts the error for a native client that must use TLS. Clients recognize it, so it must not change.
 pub(crate) const TLS_REQUIRED: &str = "this server requires TLS for remote clients";
 

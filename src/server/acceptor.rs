@@ -54,7 +54,7 @@ impl Acceptor {
         peers: &mut Peers,
         clients: &mut Clients,
         http: &HttpSettings,
-        node: &Node,
+        node: &mut Node,
         context: &mut LoopContext<'_>,
     ) {
         for (kind, budget) in [
@@ -70,6 +70,9 @@ impl Acceptor {
                     Accepted::None => break,
                     Accepted::One(stream, address) => {
                         let from = self.local_clients.identify(address, stream.local_addr().ok());
+                        if kind != ListenerKind::Peer {
+                            clients.make_room(node, context);
+                        }
                         match kind {
                             ListenerKind::Peer => peers.accept(stream, address, context),
                             ListenerKind::Client => {

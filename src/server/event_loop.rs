@@ -15,6 +15,7 @@ use super::clients::{Clients, LocalRequest, SendBudget};
 use super::clock::Clock;
 use super::http_settings::HttpSettings;
 use super::joining::Joiner;
+use super::local_problems::LocalProblems;
 use super::loop_stats::LoopStats;
 use super::membership::MembershipRecorder;
 use super::peer_network::PeerNetwork;
@@ -109,6 +110,7 @@ pub struct Server {
     logging: Logging,
     membership: MembershipRecorder,
     joiner: Joiner,
+    local_problems: LocalProblems,
     /// Holds the data directory lock while the server runs.
     data: DataDir,
     scratch: Vec<u8>,
@@ -148,6 +150,7 @@ pub(super) struct ServerParts {
     pub(super) logging: Logging,
     pub(super) membership: MembershipRecorder,
     pub(super) joiner: Joiner,
+    pub(super) local_problems: LocalProblems,
     pub(super) data: DataDir,
 }
 
@@ -191,6 +194,7 @@ impl Server {
             logging: parts.logging,
             membership: parts.membership,
             joiner: parts.joiner,
+            local_problems: parts.local_problems,
             data: parts.data,
             scratch: vec![0; SCRATCH_BYTES],
             loop_stats: LoopStats::new(),
@@ -254,7 +258,14 @@ impl Server {
             self.node.step(self.now, Input::Timer);
         }
         self.sync_http_auth();
-        self.acceptor.accept(&mut self.network.links, &mut self.clients, &self.http, &self.node, context!(self));
+        let sender = self.node.sender();
+        self.acceptor.accept(
+            &mut self.network.links,
+            &mut self.clients,
+            &self.http,
+            &mut self.node,
+            context!(self, sender),
+        );
         if !self.disk.is_behind() {
             let sender = self.node.sender();
             self.clients.read(&mut self.node, &mut self.scratch, context!(self, sender));
@@ -414,6 +425,12 @@ impl Server {
             });
             self.node.step(self.now, Input::Reload(file));
         }
+        if let Some(found) = self.local_problems.take_change(self.clients.is_full()) {
+            if self.http.set_shared_name(&found.shared_name) {
+                self.reconfigure_http();
+            }
+            self.node.set_surroundings(found.problems, found.shared_name);
+        }
         self.network.collect_lookups(context!(self));
         let sender = self.node.sender();
         self.joiner.advance((&mut self.node, &mut self.network.links), &mut self.membership, context!(self, sender))
@@ -552,7 +569,8 @@ impl Server {
     }
 
     /// Applies a change of the effective configuration.
-    fn on_config(&mut self, config: &crate::config::Config) {
+    fn on_config(&mut self, config: &Arc<crate::config::Config>) {
+        self.local_problems.set_config(config);
         self.network.set_members(&config.servers, context!(self));
         self.http.set_config(config, self.network.unadvertised());
         self.clients.reconfigure(config);

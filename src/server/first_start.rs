@@ -1,7 +1,6 @@
 //! Keeps a restored server from starting a second cluster at an address that the clients of a running one use. This runs
 //! before the data directory is opened, so a refused start is not the first one. Later starts never depend on other clusters.
 
-use std::net::ToSocketAddrs;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -13,6 +12,7 @@ use crate::limits;
 use crate::model::{BackupRequest, MemberAddress, MemberList, Membership, Request, Response};
 use crate::storage::log::data_directory::restored::{FORMER_MEMBERS, awaits_first_start, check_level};
 use crate::types::ServerId;
+use crate::util::dns::{self, Policy};
 
 /// Fails if a restore is misplaced.
 pub(crate) fn check(
@@ -98,7 +98,9 @@ fn conflict(own: &ServerConfig, former: Option<&Membership>, running: &MemberLis
 /// Returns whether a client of `member` could arrive at this server.
 fn shares_address(own: &ServerConfig, member: &MemberAddress) -> bool {
     let own = MemberAddress::of(own);
-    let resolve = |host: &str| (host, 0).to_socket_addrs().into_iter().flatten().collect::<Vec<_>>();
+    let resolve = |host: &str| {
+        dns::cache().resolve_host(host, 0, Policy::for_server(true, None)).map_or(Vec::new(), |it| it.addresses)
+    };
     let is_same_host = || {
         own.host.eq_ignore_ascii_case(&member.host) || {
             let theirs = resolve(&member.host);

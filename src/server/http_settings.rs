@@ -1,16 +1,18 @@
 //! The settings of HTTP connections. They come from the configuration, the token file, the certificate and the node,
 //! and each of these can change while the server runs.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 
 use super::LoopContext;
 use super::clients::Clients;
-use crate::config::{Config, ServerConfig};
+use crate::config::{Config, ServerConfig, join_host_port};
 use crate::model::AuthMode;
 use crate::protocol::http;
 use crate::tls::trust::TlsMode;
 use crate::types::Origin;
+use crate::util::address::split_port;
 
 pub(super) struct HttpSettings {
     access: Arc<http::HttpAccess>,
@@ -27,10 +29,21 @@ impl HttpSettings {
         HttpSettings { access: Arc::new(http_access(config, unadvertised)), auth }
     }
 
-    /// Takes everything but the tokens and the TLS mode from a new configuration.
+    /// Takes everything but the tokens, the TLS mode and the shared name from a new configuration.
     pub fn set_config<'a>(&mut self, config: &'a Config, unadvertised: impl Iterator<Item = &'a ServerConfig> + Clone) {
         let (tokens, client_tls) = (self.access.tokens.clone(), self.access.client_tls.clone());
-        self.access = Arc::new(http::HttpAccess { tokens, client_tls, ..http_access(config, unadvertised) });
+        let mut access = http::HttpAccess { tokens, client_tls, ..http_access(config, unadvertised) };
+        access.names.shared.clone_from(&self.access.names.shared);
+        self.access = Arc::new(access);
+    }
+
+    /// Returns whether the name has changed.
+    pub fn set_shared_name(&mut self, name: &Option<String>) -> bool {
+        let has_changed = self.access.names.shared != *name;
+        if has_changed {
+            Arc::make_mut(&mut self.access).names.shared.clone_from(name);
+        }
+        has_changed
     }
 
     pub fn set_tokens(&mut self, tokens: http::Tokens) {
@@ -66,7 +79,10 @@ fn http_access<'a>(
     let allowed = servers().chain(unadvertised);
     let hosts = allowed.clone().flat_map(|server| server.public.hosts().chain([&*server.host]));
     let origins = allowed.flat_map(|it| [it.public_http_address(), it.http_port.map(|port| it.address(port))]);
-    let origins: Vec<_> = origins.flatten().collect();
+    let mut origins: Vec<_> = origins.flatten().collect();
+    // A page that was loaded by a shared name fails over to the servers' own names.
+    let ports: BTreeSet<u16> = origins.iter().filter_map(|origin| split_port(origin).1?.parse().ok()).collect();
+    origins.extend(config.http.names.iter().flat_map(|name| ports.iter().map(|port| join_host_port(name, *port))));
     let public: Vec<_> = servers().filter_map(|server| Some((server.id, server.public_http_address()?))).collect();
     let names = http::AllowedHosts::new(
         hosts.chain(config.http.names.iter().map(String::as_str)),

@@ -13,6 +13,7 @@ use socket2::{Domain, Protocol, Socket, Type};
 
 use super::ListenerKind;
 use crate::limits;
+use crate::protocol::SERVER_FULL;
 use crate::util::machine;
 
 released_paths!(server::listener);
@@ -104,13 +105,22 @@ impl Listener {
 
 fn listen(address: SocketAddr, registry: &Registry, token: Token) -> io::Result<TcpListener> {
     // mio's own `bind` would limit the backlog to 128.
-    let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
+    let socket = open_socket(address, Type::STREAM, Protocol::TCP)?;
     socket.set_reuse_address(true)?;
     socket.bind(&address.into())?;
     socket.listen(limits::ACCEPT_QUEUE)?;
     socket.set_nonblocking(true)?;
     let mut socket = TcpListener::from_std(socket.into());
     registry.register(&mut socket, token, Interest::READABLE)?;
+    Ok(socket)
+}
+
+/// Creates a socket for `address`. One for `::` also serves IPv4, whatever the system's default.
+pub(super) fn open_socket(address: SocketAddr, kind: Type, protocol: Protocol) -> io::Result<Socket> {
+    let socket = Socket::new(Domain::for_address(address), kind, Some(protocol))?;
+    if address.ip() == Ipv6Addr::UNSPECIFIED {
+        socket.set_only_v6(false)?;
+    }
     Ok(socket)
 }
 
@@ -141,8 +151,8 @@ impl ConnectionCounter {
     /// # Errors
     /// Returns a message for the client if a limit is reached.
     pub fn acquire(&mut self, address: IpAddr) -> Result<(), String> {
-        if self.total >= self.max {
-            return Err(format!("this server is full ({} connections); try another server", self.total));
+        if self.is_full() {
+            return Err(self.describe_full());
         }
         for (from, max) in prefixes(address) {
             let count = self.by_prefix.get(&from).copied().unwrap_or(0);
@@ -156,6 +166,14 @@ impl ConnectionCounter {
         }
         self.total += 1;
         Ok(())
+    }
+
+    pub(super) fn is_full(&self) -> bool {
+        self.total >= self.max
+    }
+
+    pub(super) fn describe_full(&self) -> String {
+        format!("{SERVER_FULL} ({} connections); try another server", self.max)
     }
 
     /// Returns the fraction of the total limit that is in use.

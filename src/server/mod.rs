@@ -20,6 +20,7 @@ mod http_settings;
 mod joining;
 pub mod listener;
 mod local_clients;
+mod local_problems;
 mod loop_stats;
 mod loopback;
 pub mod membership;

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::membership::has_other_voters;
 use super::signals::Signals;
+use super::workers::surroundings::is_low_on_inodes;
 use super::{ServerError, system_error};
 use crate::config::Config;
 use crate::consensus::members::decode_membership;
@@ -54,7 +55,8 @@ pub(super) fn open_data_when_space_allows(
             Err(ServerError::Full(what)) => {
                 // Wait instead of exiting, since a restart would fail in the same way.
                 if !std::mem::replace(&mut is_told, true) {
-                    log::error!("{what}: waiting for free disk space before starting");
+                    let lacking = if is_low_on_inodes(data.path) { "inodes (see `df -i`)" } else { "disk space" };
+                    log::error!("{what}: waiting for free {lacking} before starting");
                 }
             }
             opened => return opened.map(Some),

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,6 +20,7 @@ use super::http_settings::HttpSettings;
 use super::joining::{Joiner, PriorKnowledge};
 use super::listener::{Listener, Listeners, connections_max};
 use super::local_clients::LocalClients;
+use super::local_problems::LocalProblems;
 use super::loopback::add_loopback;
 use super::membership::MembershipRecorder;
 use super::open_data::{DataLocation, log_recovery, logged_membership, open_data_when_space_allows};
@@ -33,14 +34,15 @@ use super::workers::delivery::{DeliveryWorkers, OutageFile};
 use super::workers::files::FileWorker;
 use super::workers::hashing::HashWorker;
 use super::workers::logging::Logging;
-use super::workers::resolve::{resolve, resolve_all, resolve_within};
+use super::workers::resolve::{recall, resolve_all, resolve_and_remember, resolve_within};
 use super::workers::secrets::SecretReloader;
 use super::workers::storage::StorageWorkers;
+use super::workers::surroundings::SurroundingsWatcher;
 use super::{ServerError, system_error};
 use crate::client::core::proxy_pool::ProxyPool;
 use crate::config::{Config, JoinOptions, ServerConfig};
 use crate::limits;
-use crate::model::MAX_LEVEL_VARIABLE;
+use crate::model::{MAX_LEVEL_VARIABLE, Problem, Severity};
 use crate::node::Setup;
 use crate::storage::files::FileStore;
 use crate::storage::log::data_loss::WorstLoss;
@@ -48,6 +50,7 @@ use crate::storage::log::disk::RealDisk;
 use crate::storage::log::threads;
 use crate::storage::maintenance::thread as maintenance_thread;
 use crate::types::{FeatureLevel, ServerId, Span};
+use crate::util::{dns, machine};
 
 impl Server {
     /// Starts a server with the configuration loaded from `path`. The server is listening when this returns. With
@@ -90,7 +93,7 @@ impl Server {
         // Bind before opening the data directory. If this server is already running, binding fails and the second
         // process exits without touching the data.
         let listen = hosts.listen_address(own)?;
-        let mut listeners = bind_listeners(own, listen, registry)?;
+        let (mut listeners, http_problem) = bind_listeners(own, listen, registry)?;
         if config.local.listen_loopback {
             bind_loopback(&mut listeners, &config, &hosts, registry);
         }
@@ -100,6 +103,7 @@ impl Server {
         let Some((dir, opened)) = open_data_when_space_allows(&data, quarantine_reason, &mut signals)? else {
             return Ok(None);
         };
+        dns::cache().store_in(dir.path(), false);
         log_recovery(&opened.report);
         let logged = logged_membership(&opened);
         let Some(prior) = PriorKnowledge::gather((&config, own), &dir, logged.as_ref(), join)? else { return Ok(None) };
@@ -136,6 +140,8 @@ impl Server {
         let delivery = DeliveryWorkers::new(config.delivery(), outage, notify.clone());
         let store = FileStore::new(RealDisk::new(dir.path()), config.log.segment_size);
         let files = FileWorker::spawn(store, notifier(&waker)).map_err(system_error("cannot spawn file thread"))?;
+        let watcher = SurroundingsWatcher::spawn((Arc::clone(&config), me), dir.path().into(), notifier(&waker))
+            .map_err(system_error("cannot spawn monitoring thread"))?;
         let hashing =
             HashWorker::spawn(move || notify()).map_err(system_error("cannot spawn password hashing thread"))?;
         let addresses = AddressBook::new(&config, own, hosts.by_host(&config), Arc::clone(&waker))
@@ -164,6 +170,7 @@ impl Server {
             logging,
             membership,
             joiner,
+            local_problems: LocalProblems::new(me, watcher, http_problem),
             data: dir,
         })))
     }
@@ -178,16 +185,23 @@ fn notifier(waker: &Arc<Waker>) -> impl Fn() + Send + Sync + use<> {
     }
 }
 
-fn bind_listeners(own: &ServerConfig, listen: SocketAddr, registry: &mio::Registry) -> Result<Listeners, ServerError> {
+/// Also returns the problem if HTTP is configured but unavailable.
+fn bind_listeners(
+    own: &ServerConfig,
+    listen: SocketAddr,
+    registry: &mio::Registry,
+) -> Result<(Listeners, Option<Problem>), ServerError> {
     let client = bind(listen, own.client_port, "client_port", registry, CLIENT_LISTENER)?;
     // Failing to bind the HTTP port is not fatal. The first release ignored `http_port`, so existing configurations may
     // name a port that is unavailable.
-    let http = own.http_port.and_then(|port| {
-        let listener = bind(listen, port, "http_port", registry, HTTP_LISTENER);
-        listener.map_err(|error| log::warn!("HTTP is disabled: {error}")).ok()
+    let http = own.http_port.map(|port| bind(listen, port, "http_port", registry, HTTP_LISTENER)).transpose();
+    let problem = http.as_ref().err().map(|error| {
+        log::warn!("HTTP is disabled: {error}");
+        let cause = format!("{} cannot bind its HTTP port", own.id);
+        Problem::new("http_disabled", Severity::Warning, [own.id], cause, format!("{error}; then restart it"))
     });
     let peer = bind(listen, own.peer_port, "peer_port", registry, PEER_LISTENER)?;
-    Ok(Listeners { peer, client: Some(client), http })
+    Ok((Listeners { peer, client: Some(client), http: http.ok().flatten() }, problem))
 }
 
 fn bind_loopback(listeners: &mut Listeners, config: &Config, hosts: &ResolvedHosts, registry: &mio::Registry) {
@@ -249,28 +263,37 @@ struct ResolvedHosts {
 
 impl ResolvedHosts {
     /// Resolves the hosts. Waits for the name server without a time limit only if the server needs its own host's address, to bind
-    /// it or to select the multicast interface.
+    /// it or to select the multicast interface, and remembers none that this machine has.
     fn lookup(config: &Config, own: &ServerConfig) -> ResolvedHosts {
         let selects_interface = config.multicast.is_some() && config.interface.is_none() && own.bound_host().is_none();
-        let own_addresses = (own.listen.is_none() || selects_interface).then(|| resolve(&own.host, 0));
+        let must_wait = (own.listen.is_none() || selects_interface)
+            && !recall(&own.host).and_then(|all| all.first().copied()).is_some_and(machine::has_address);
+        let own_addresses = must_wait.then(|| resolve_and_remember(&own.host));
         let rest = config.servers.iter().filter(|server| server.id != own.id || own_addresses.is_none());
         let rest = rest.map(|server| (server.id, server.host.clone()));
-        let mut found = match &own_addresses {
+        let known_own = own_addresses
+            .as_ref()
+            .map_or_else(|| recall(&own.host), |found| Some(found.as_ref().ok()?.iter().map(SocketAddr::ip).collect()));
+        let mut found = match known_own.filter(|_| own.listen.is_none() || selects_interface) {
             // `check_reachable` needs the other servers' addresses to tell whether this is a mistake.
-            Some(Ok(all)) if all.iter().all(|own| own.ip().is_loopback()) => resolve_all(rest, |host| resolve(host, 0)),
-            _ => resolve_within(limits::RESOLVE_STARTUP_WAIT, rest, |host| resolve(host, 0)),
+            Some(all) if all.iter().all(IpAddr::is_loopback) => resolve_all(rest, resolve_and_remember),
+            _ => resolve_within(limits::RESOLVE_STARTUP_WAIT, rest, resolve_and_remember),
         };
         found.extend(own_addresses.map(|addresses| (own.id, addresses)));
         let mut hosts = ResolvedHosts { own: Vec::new(), own_error: None, known: Vec::new(), joins_remote: false };
         for (id, found) in found {
-            match found.map(|addresses| addresses.iter().map(SocketAddr::ip).collect()) {
+            let host = config.server(id).map_or("", |server| &server.host);
+            let found = found.map(|addresses| addresses.iter().map(SocketAddr::ip).collect()).or_else(|error| {
+                let warn = |_: &_| {
+                    log::warn!("cannot resolve host \"{host}\" of {id}: {error}; using its last known addresses")
+                };
+                recall(host).inspect(warn).ok_or(error)
+            });
+            match found {
                 Ok(ips) if id == own.id => hosts.own = ips,
                 Err(error) if id == own.id => hosts.own_error = Some(error),
                 Ok(ips) => hosts.known.push((id, ips)),
-                Err(error) => {
-                    let host = config.server(id).map_or("", |server| &server.host);
-                    log::warn!("cannot resolve host \"{host}\" of {id}: {error}; will retry");
-                }
+                Err(error) => log::warn!("cannot resolve host \"{host}\" of {id}: {error}; will retry"),
             }
         }
         hosts
@@ -287,6 +310,12 @@ impl ResolvedHosts {
     /// Returns the address on which this server binds its ports.
     fn listen_address(&self, own: &ServerConfig) -> Result<SocketAddr, ServerError> {
         let ip = own.listen.as_ref().map_or(self.own.first().copied(), |listen| listen.parse().ok());
+        let ip =
+            ip.map(
+                |ip| {
+                    if ip == Ipv6Addr::UNSPECIFIED && !machine::has_ipv6() { Ipv4Addr::UNSPECIFIED.into() } else { ip }
+                },
+            );
         // Report this as a retryable error: after a power failure, the DNS server may come up later than this machine.
         ip.map(|ip| SocketAddr::new(ip, 0)).ok_or_else(|| {
             let cause = self.own_error.as_ref().map_or("not an IP address".to_string(), ToString::to_string);
@@ -363,7 +392,11 @@ fn bind_error(address: SocketAddr, what: &str, error: &io::Error) -> ServerError
         ErrorKind::AddrNotAvailable => {
             "this address is not assigned to this machine: check --server-id, host and listen".to_owned()
         }
-        ErrorKind::PermissionDenied => "ports below 1024 require privileges: choose a higher port".to_owned(),
+        ErrorKind::PermissionDenied => {
+            "ports below 1024 require CAP_NET_BIND_SERVICE: run `syncnetctl install /etc/syncnet` to grant it to the \
+ service, or choose a higher port"
+                .to_owned()
+        }
         _ => format!("check this server's {what} in the configuration"),
     };
     ServerError::Taken(format!("cannot bind {address} ({what}): {error}; {advice}"))

@@ -31,6 +31,21 @@ impl TlsFailure {
     }
 }
 
+/// What a server says in plaintext when it has no capacity for a handshake, and how to report that. Released servers use the
+/// same words. Nothing authenticates them, so they are recognized but not repeated.
+const REJECTIONS: [(&str, &str); 4] = [
+    ("this server is full", "this server is full; try another server"),
+    ("too many connections from", "too many connections from this machine or network; close some of them"),
+    ("too many new connections", "too many new connections from your network; retry in a second"),
+    ("your network are banned", "connections from your network are banned; contact a cluster administrator"),
+];
+
+/// Returns the reason if the first bytes from a server are such a rejection. It is not a TLS error, so clients retry.
+pub(super) fn plaintext_rejection(bytes: &[u8]) -> Option<&'static str> {
+    let is_present = |words: &str| memchr::memmem::find(bytes, words.as_bytes()).is_some();
+    REJECTIONS.into_iter().find(|(words, _)| is_present(words)).map(|(_, reason)| reason)
+}
+
 /// Describes a TLS error for the user or operator.
 pub(super) fn describe(error: &Error) -> String {
     let reason = match error {

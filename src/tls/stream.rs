@@ -9,7 +9,7 @@ use std::sync::Arc;
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, ClientConnection, ServerConfig};
 
-use super::error::describe;
+use super::error::{describe, plaintext_rejection};
 use super::server_session::ServerSession;
 use crate::limits;
 
@@ -137,7 +137,11 @@ impl<S: Read + Write> Read for MaybeTlsStream<S> {
         }
         // Flush first, since the peer may be waiting for our buffered output. The read below reports any socket error.
         let _ = write_pending(tls, &mut self.socket);
-        tls.read_tls(&mut self.socket)?;
+        if tls.protocol_version().is_some() {
+            tls.read_tls(&mut self.socket)?;
+        } else {
+            read_first_response(tls, &mut self.socket)?;
+        }
         advance(tls, &mut self.socket)?;
         decrypted(tls, out).unwrap_or_else(|| Err(ErrorKind::Interrupted.into()))
     }
@@ -171,6 +175,16 @@ impl<S: Read + Write> Write for MaybeTlsStream<S> {
             Session::Client(tls) => write_pending(tls, &mut self.socket),
         }
     }
+}
+
+/// Reads the response to the client's hello, which a server without capacity sends in plaintext.
+fn read_first_response(tls: &mut ClientConnection, socket: &mut impl Read) -> io::Result<()> {
+    // `read_tls` accepts this much at once.
+    let mut chunk = [0; 512];
+    let count = socket.read(&mut chunk)?;
+    let mut bytes = chunk.get(..count).unwrap_or_default();
+    plaintext_rejection(bytes)
+        .map_or_else(|| tls.read_tls(&mut bytes).map(drop), |reason| Err(io::Error::other(reason)))
 }
 
 /// Reads buffered plaintext. Returns `None` if there is none.

@@ -4,11 +4,12 @@ use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
 
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{ClientConfig, version};
 
-use super::certificate::{has_stable_key, next_pin};
+use super::certificate::{has_stable_key, next_pin, validity};
 pub use super::error::TLS_ERROR_PREFIX;
 pub(crate) use super::error::TlsFailure;
 use super::pin::Pin;
@@ -68,13 +69,25 @@ impl TlsMode {
 
 /// Returns the pin of a server certificate's key, and that of the next key if the certificate announces one.
 pub(crate) fn pins_in(certificate: &Path) -> Result<(Pin, Option<Pin>), String> {
-    // Servers accept a chain in any order.
-    let is_ca = |der: &&CertificateDer<'_>| x509_parser::parse_x509_certificate(der).is_ok_and(|(_, it)| it.is_ca());
     let pins = read(certificate).and_then(|text| pem::certificates(&text)).and_then(|chain| {
-        let leaf = chain.iter().min_by_key(is_ca);
-        leaf.and_then(|leaf| Some((Pin::of(leaf)?, next_pin(leaf)))).ok_or("invalid certificate".to_string())
+        leaf_of(&chain).and_then(|leaf| Some((Pin::of(leaf)?, next_pin(leaf)))).ok_or("invalid certificate".to_string())
     });
     pins.map_err(|error| format!("{}: {error}", certificate.display()))
+}
+
+/// Servers accept a chain in any order.
+fn leaf_of<'a>(chain: &'a [CertificateDer<'static>]) -> Option<&'a CertificateDer<'static>> {
+    chain.iter().min_by_key(|der| x509_parser::parse_x509_certificate(der).is_ok_and(|(_, it)| it.is_ca()))
+}
+
+/// Returns whether the system's CAs have issued a server certificate for one of the addresses. Such a CA may certify another
+/// key for each server and at each renewal. Whether the certificate has expired does not matter.
+pub(crate) fn is_from_public_ca<'a>(certificate: &Path, addresses: impl Iterator<Item = &'a str>) -> bool {
+    let chain = read(certificate).and_then(|text| pem::certificates(&text)).unwrap_or_default();
+    let Some((leaf, (from, _))) = leaf_of(&chain).and_then(|leaf| Some((leaf, validity(leaf)?))) else { return false };
+    let issued = UnixTime::since_unix_epoch(Duration::from_secs(from.unsigned_abs()));
+    let intermediates: Vec<_> = chain.iter().filter(|it| *it != leaf).cloned().collect();
+    !has_stable_key(leaf) && system_accepts((leaf, &intermediates), addresses, issued)
 }
 
 /// Formats the mode as [`TlsMode::parse`] reads it.
@@ -131,12 +144,18 @@ impl TlsConnector {
     /// # Errors
     /// Fails if no usable CA certificate is found.
     pub fn new(verify: &TlsMode) -> Result<TlsConnector, String> {
-        TlsConnector::restricted_to(verify, None)
+        TlsConnector::restricted_to((verify, false), None)
     }
 
     /// Like [`TlsConnector::new`], but the handshake also fails with every server that is not of the given cluster.
-    pub(crate) fn restricted_to(verify: &TlsMode, cluster: Option<&ClusterIdentity>) -> Result<TlsConnector, String> {
+    /// With `adds_system`, the system's CAs can vouch for a server that lacks the pinned key.
+    pub(crate) fn restricted_to(
+        (verify, adds_system): (&TlsMode, bool),
+        cluster: Option<&ClusterIdentity>,
+    ) -> Result<TlsConnector, String> {
         let Some(anchor) = verify.anchor()? else { return Ok(TlsConnector::off()) };
+        let alternative =
+            (adds_system && matches!(verify, TlsMode::Key(_))).then(|| Anchor::roots(None)).transpose()?;
         let mut owner = None;
         if let Some(ClusterIdentity { tls, addresses, mismatch }) = cluster {
             let names = addresses.iter().filter_map(|address| server_name(address).ok()).collect();
@@ -144,7 +163,7 @@ impl TlsConnector {
         }
         let builder = ClientConfig::builder_with_provider(provider()).with_protocol_versions(&[&version::TLS13]);
         let builder = builder.map_err(|error| error.to_string())?;
-        let verifier = Arc::new(Verifier { anchor, owner, presented: Mutex::default() });
+        let verifier = Arc::new(Verifier { anchor, alternative, owner, presented: Mutex::default() });
         let mut config = builder.dangerous().with_custom_certificate_verifier(verifier.clone()).with_no_client_auth();
         config.resumption = rustls::client::Resumption::disabled();
         Ok(TlsConnector {
@@ -152,6 +171,10 @@ impl TlsConnector {
             is_system: *verify == TlsMode::System,
             operator: None,
         })
+    }
+
+    pub(crate) fn is_tls(&self) -> bool {
+        self.tls.is_some()
     }
 
     /// Makes this connector and its clones accept the key `next` too, if they have pinned `current`.
@@ -169,7 +192,9 @@ impl TlsConnector {
         let Presented { accepted: Some(leaf), intermediates } = verifier.presented().clone() else {
             return TlsMode::Off;
         };
-        if self.is_system || (!has_stable_key(&leaf) && system_accepts(&leaf, &intermediates, addresses)) {
+        if self.is_system
+            || (!has_stable_key(&leaf) && system_accepts((&leaf, &intermediates), addresses, UnixTime::now()))
+        {
             return TlsMode::System;
         }
         Pin::of(&leaf).map_or(TlsMode::Off, TlsMode::Key)
@@ -194,11 +219,11 @@ fn server_name(address: &str) -> io::Result<ServerName<'static>> {
 
 /// Returns whether `--tls system` would accept the certificate at one of the addresses.
 fn system_accepts<'a>(
-    leaf: &CertificateDer<'_>,
-    intermediates: &[CertificateDer<'_>],
+    chain: (&CertificateDer<'_>, &[CertificateDer<'_>]),
     addresses: impl Iterator<Item = &'a str>,
+    now: UnixTime,
 ) -> bool {
     let Ok(system) = Anchor::roots(None) else { return false };
     let mut names = addresses.filter_map(|address| server_name(address).ok());
-    names.any(|name| system.check((leaf, intermediates), &name, UnixTime::now()).is_ok())
+    names.any(|name| system.check(chain, &name, now).is_ok())
 }

@@ -11,7 +11,7 @@ use rustls::crypto::{verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{CertificateError, DigitallySignedStruct, Error, OtherError, RootCertStore, SignatureScheme};
 
-use super::error::TlsFailure;
+use super::error::{TLS_ERROR_PREFIX, TlsFailure};
 use super::pin::Pin;
 use super::{pem, provider};
 
@@ -74,6 +74,13 @@ pub(super) struct Owner {
     pub mismatch: String,
 }
 
+impl Owner {
+    /// Returns why a certificate is not one of this cluster, unless it is.
+    fn rejection(&self, chain: (&CertificateDer<'_>, &[CertificateDer<'_>]), now: UnixTime) -> Option<String> {
+        self.names.iter().try_fold(String::new(), |_, name| self.anchor.check(chain, name, now).err())
+    }
+}
+
 fn system_roots() -> Result<RootCertStore, String> {
     let found = rustls_native_certs::load_native_certs();
     let mut roots = RootCertStore::empty();
@@ -108,6 +115,8 @@ fn load_roots(file: &Path) -> Result<RootCertStore, String> {
 #[derive(Debug)]
 pub(super) struct Verifier {
     pub anchor: Anchor,
+    /// Decides about the servers that `anchor` rejects.
+    pub alternative: Option<Anchor>,
     pub owner: Option<Owner>,
     pub presented: Mutex<Presented>,
 }
@@ -138,18 +147,27 @@ impl ServerCertVerifier for Verifier {
     ) -> Result<ServerCertVerified, Error> {
         self.presented().intermediates = intermediates.iter().map(|it| it.clone().into_owned()).collect();
         let chain = (leaf, intermediates);
-        let is_other = |owner: &&Owner| !owner.names.iter().any(|name| owner.anchor.check(chain, name, now).is_ok());
-        let reason = match (self.anchor.check(chain, name, now), self.owner.as_ref().filter(is_other)) {
+        let checked = self.anchor.check(chain, name, now);
+        let checked = self.alternative.iter().fold(checked, |it, other| it.or_else(|_| other.check(chain, name, now)));
+        let foreign = self.owner.as_ref().and_then(|owner| Some((owner, owner.rejection(chain, now)?)));
+        let is_outdated =
+            |reason: &str| TlsFailure::of(&format!("{TLS_ERROR_PREFIX}{reason}")) != Some(TlsFailure::Other);
+        let pin = Pin::of(leaf).map(|pin| pin.to_string()).unwrap_or_default();
+        let reason = match (checked, foreign) {
             (Ok(()), None) => return Ok(ServerCertVerified::assertion()),
-            (Ok(()), Some(owner)) => owner.mismatch.clone(),
+            // A login's credential goes only to servers that pass its own verification, so `--tls` alone would not help.
+            (Err(reason), None) | (_, Some((_, reason))) if is_outdated(&reason) => format!(
+                "{reason}; have it renewed, or if this is the expected key, log in again with `syncnet login NAME --tls {pin}`"
+            ),
+            (Ok(()), Some((owner, _))) => owner.mismatch.clone(),
             // Offering the pin would lead the user to send the credential to this server.
-            (Err(reason), Some(owner)) => format!("{} ({reason})", owner.mismatch),
-            (Err(reason), None) => match Pin::of(leaf) {
-                Some(pin) => format!(
+            (Err(reason), Some((owner, _))) => format!("{} ({reason})", owner.mismatch),
+            (Err(reason), None) if pin.is_empty() => reason,
+            (Err(reason), None) => {
+                format!(
                     "{reason}; if this is the expected key, use --tls {pin} to trust it (`syncnet login` remembers it)"
-                ),
-                None => reason,
-            },
+                )
+            }
         };
         Err(Error::InvalidCertificate(CertificateError::Other(OtherError(Arc::new(UntrustedServer(reason))))))
     }

@@ -98,6 +98,11 @@ pub(crate) fn has_address(ip: IpAddr) -> bool {
     UdpSocket::bind((ip, 0)).and_then(|socket| socket.connect(socket.local_addr()?)).is_ok()
 }
 
+/// Returns whether the kernel supports IPv6 sockets.
+pub(crate) fn has_ipv6() -> bool {
+    UdpSocket::bind((std::net::Ipv6Addr::UNSPECIFIED, 0)).is_ok()
+}
+
 /// Returns the name and id of each user in `/etc/passwd`.
 pub(crate) fn users() -> Vec<(String, u32)> {
     let parse = |line: &str| {

@@ -4,6 +4,7 @@ pub(crate) mod address;
 pub mod build;
 pub(crate) mod charset;
 pub(crate) mod cron;
+pub(crate) mod dns;
 pub(crate) mod ends;
 pub(crate) mod file_name;
 pub(crate) mod json_line;

@@ -88,6 +88,7 @@ pub const ALL: &[Decoder] = &[
     decoder("payload", payloads, 8 * KIB, 512),
     decoder("members", members, 8 * KIB, 8),
     decoder("membership_file", membership_file, 8 * KIB, 16),
+    decoder("addresses_file", addresses_file, 16 * KIB, 512),
     decoder("portable_checkpoint", portable_checkpoint, 64 * KIB, 512),
     decoder("checkpoint_file", checkpoint_file, 256 * KIB, 64),
     decoder("index_file", index_file, 64 * KIB, 256),
@@ -139,6 +140,13 @@ pub fn operator_handshake(bytes: &[u8]) -> bool {
 pub fn membership_file(bytes: &[u8]) -> bool {
     let file = [bytes, &crc32c::crc32c(bytes).to_le_bytes()].concat();
     LastMembership::decode(&file).inspect(|last| assert_eq!(last.encode(), file)).is_some()
+}
+
+/// Parses a file of remembered addresses.
+pub fn addresses_file(bytes: &[u8]) -> bool {
+    let text = syncnet::internals::normalize_addresses(&String::from_utf8_lossy(bytes));
+    assert_eq!(syncnet::internals::normalize_addresses(&text), text);
+    !text.is_empty()
 }
 
 /// Returns the body of the only frame in `bytes`.

@@ -89,6 +89,7 @@ fn general(decoder: &str) -> Vec<Vec<u8>> {
         "record" => vec![records()],
         "payload" => payloads(),
         "members" => vec![encode_members(&members()), dynamic_members()],
+        "addresses_file" => vec![b"a.test 1800000000 192.0.2.1 2001:db8::1\nb 7 10.0.0.2\n".to_vec()],
         "membership_file" => vec![[&[1, 2, 5, 0, 0, 0, 0, 0, 0, 0][..], &dynamic_members()].concat()],
         "portable_checkpoint" => vec![portable_checkpoint(FeatureLevel::RELEASED), portable_checkpoint(FeatureLevel::HARDENED)],
         "checkpoint_file" => vec![checkpoint_file()],

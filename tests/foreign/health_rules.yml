@@ -11,7 +11,13 @@ tests:
       - {series: 'syncnet_data_lost_timestamp_seconds{job="syncnet", instance="a"}', values: 0x70}
       - {series: 'syncnet_data_lost_timestamp_seconds{job="syncnet", instance="b"}', values: 0 60x70}
       # a: expires in 31 days. b: in 29 days, and for another host. c: after 10 minutes, when scrapes start to fail.
-      # d: not valid yet.
+      # d: not valid yet. e and f: valid for 6 days, of which 2 days or 12 hours are left.
+      - {series: 'syncnet_certificate_expiry_timestamp_seconds{job="syncnet", instance="e"}', values: 172800x70}
+      - {series: 'syncnet_certificate_expiry_timestamp_seconds{job="syncnet", instance="f"}', values: 43200x70}
+      - {series: 'syncnet_certificate_lifetime_seconds{job="syncnet", instance="e"}', values: 518400x70}
+      - {series: 'syncnet_certificate_lifetime_seconds{job="syncnet", instance="f"}', values: 518400x70}
+      - {series: 'syncnet_certificate_valid{job="syncnet", instance="e"}', values: 1x70}
+      - {series: 'syncnet_certificate_valid{job="syncnet", instance="f"}', values: 1x70}
       - {series: 'syncnet_certificate_expiry_timestamp_seconds{job="syncnet", instance="a"}', values: 2678400x70}
       - {series: 'syncnet_certificate_expiry_timestamp_seconds{job="syncnet", instance="b"}', values: 2505600x70}
       - {series: 'syncnet_certificate_expiry_timestamp_seconds{job="syncnet", instance="c"}', values: 600x10 stale}
@@ -29,6 +35,7 @@ tests:
           - {labels: '{alertname="SyncNetLinkMissing", servers="a,b"}', value: 1}
           - {labels: '{alertname="SyncNetDataLost", instance="b"}', value: 1}
           - {labels: '{alertname="SyncNetCertificateExpiring", instance="b"}', value: 1}
+          - {labels: '{alertname="SyncNetCertificateExpiring", instance="f"}', value: 1}
           - {labels: '{alertname="SyncNetCertificateExpiring", instance="c"}', value: 1}
           - {labels: '{alertname="SyncNetCertificateInvalid", instance="d"}', value: 1}
           - {labels: '{alertname="SyncNetCertificateMismatch", instance="b"}', value: 1}
@@ -37,6 +44,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="SyncNetLinkMissing", servers="a,b"}', value: 1}
           - {labels: '{alertname="SyncNetCertificateExpiring", instance="b"}', value: 1}
+          - {labels: '{alertname="SyncNetCertificateExpiring", instance="f"}', value: 1}
           - {labels: '{alertname="SyncNetCertificateInvalid", instance="c"}', value: 1}
           - {labels: '{alertname="SyncNetCertificateInvalid", instance="d"}', value: 1}
           - {labels: '{alertname="SyncNetCertificateMismatch", instance="b"}', value: 1}

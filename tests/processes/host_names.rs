@@ -112,3 +112,25 @@ fn peers_are_found_when_their_names_appear_move_or_swap() {
         moved.iter().for_each(|(id, _)| cluster.kill(id));
     }
 }
+
+#[test]
+#[ignore = "CI: needs root"]
+fn servers_that_all_restart_without_dns_use_their_last_known_addresses() {
+    let Some(namespace) = Namespace::create() else { return };
+    let dns = NameServer::start(&namespace);
+    let (mut cluster, ids) = (configure(&namespace, ""), ["server1", "server2", "server3"]);
+    (1..=3).for_each(|n| dns.set(ids[n - 1], &format!("10.77.0.{n}")));
+    for start in 1..=2 {
+        ids.into_iter().for_each(|id| cluster.launch_under(id, WITH_MOCK_DNS));
+        for (id, other) in [("server1", "server2"), ("server2", "server3"), ("server3", "server1")] {
+            let text = format!("link to {other} established");
+            wait_until(&format!("{id} has a link to {other}"), || cluster.log(id).matches(&text).count() >= start);
+        }
+        let has_all =
+            |id| fs::read_to_string(cluster.path(id).join("addresses")).is_ok_and(|it| it.lines().count() == 3);
+        wait_until("all addresses are stored", || ids.into_iter().all(has_all));
+        cluster.kill_all();
+        dns.0.lock().unwrap().clear();
+    }
+    assert!(cluster.log("server1").contains("using its last known addresses"));
+}

@@ -363,6 +363,10 @@ fn a_server_out_of_descriptors_keeps_serving_clients_and_peers_and_recovers() {
     let (accepted, rejected) = connect_many(port, 200);
     assert!(accepted.len() > 20 && rejected > 100, "{} and {rejected}", accepted.len());
     normal.post("normal");
+    let mut check = cluster.bare_command("syncnetctl", &["check", "--config", "cluster.toml"]);
+    check.env_remove("SYNCNET_SERVERS");
+    let check = crate::support::run::run(check, "").code(1);
+    assert!(check.stdout.contains("server1 is full"), "the operator still gets in: {check:?}");
     // A server at its client limit must still accept a restarted peer.
     cluster.kill("server2");
     normal.post("normal");

@@ -18,8 +18,9 @@ pub static INIT: Table = Table {
         Opt::value("name", "NAME", "Cluster name [default: syncnet]"),
         Opt::value("cert-name", "HOST", "Another name or address that clients use for the servers (repeatable)"),
         Opt::value("public-url", "URL", "Address of the web UI behind a proxy or load balancer"),
-        Opt::value("listen", "ADDRESS", "IP address to bind [default: HOST if it is an address, else 0.0.0.0]"),
+        Opt::value("listen", "ADDRESS", "IP address to bind [default: HOST if it is an address, else all addresses]"),
         Opt::value("port", "PORT", "Client port; HTTP, heartbeats and peers use PORT+10, +20 and +30 [default: 8000]"),
+        Opt::value("http-port", "PORT", "HTTP port, such as 443 [default: the client port + 10]"),
         Opt::flag("multicast", "Send heartbeats by IPv4 multicast; all hosts must be on one network that delivers it"),
     ]],
     subcommands: &[],
@@ -93,6 +94,7 @@ pub struct InitOptions {
     pub port: u16,
     /// Whether heartbeats use multicast.
     pub(crate) multicast: bool,
+    pub(crate) http_port: Option<u16>,
 }
 
 impl InitOptions {
@@ -109,6 +111,7 @@ impl InitOptions {
             listen: None,
             port: 8000,
             multicast: false,
+            http_port: None,
         }
     }
 }
@@ -185,6 +188,9 @@ fn parse_init(matches: &mut Matches) -> Result<InitOptions, UsageError> {
     }
     if let Some(port) = text("port")? {
         options.port = port.parse().map_err(|_| invalid("port", &port, "a port number"))?;
+    }
+    if let Some(port) = text("http-port")? {
+        options.http_port = Some(port.parse().map_err(|_| invalid("http-port", &port, "a port number"))?);
     }
     Ok(options)
 }

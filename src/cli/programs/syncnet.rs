@@ -54,6 +54,7 @@ pub fn main(commit: Option<&str>) -> ExitCode {
 
 fn run(mut args: Args, message: MessageOptions) -> u8 {
     let environment = Environment::from_process();
+    crate::client::resolver::remember_addresses(&environment);
     match args.command.clone() {
         Command::Own(command) => return run_account(command, &args.common, &environment),
         Command::Send { room, to, text, id, replace, create } => {

@@ -48,6 +48,7 @@ pub fn main(commit: Option<&str>) -> ExitCode {
         Ok(Parsed::Print(text)) => return exit_code(print(&text), 0),
         Err(UsageError { text, code }) => return fail(&text, code),
     };
+    crate::client::resolver::remember_addresses(&Environment::from_process());
     let given =
         ExplicitSettings { servers: args.servers.clone(), tls: args.tls.clone(), ..ExplicitSettings::default() };
     match &args.command {

@@ -16,7 +16,7 @@ use crate::server::workers::certificates;
 use crate::server::workers::logging::Logging;
 use crate::server::{first_start, membership, startup};
 use crate::types::ServerId;
-use crate::util::build;
+use crate::util::{build, dns};
 
 /// Runs the program with the arguments of this process. `commit` is reported as part of its version.
 pub fn main(commit: Option<&str>) -> ExitCode {
@@ -76,6 +76,9 @@ fn run(line: &syncnetd::CommandLine) -> Result<(), ServerError> {
             "{}: --join requires the cluster's secret: copy it from a member, and set secret_file in [cluster]",
             path.display()
         )));
+    }
+    for server in &config.servers {
+        dns::cache().read_from(&config::data_dir(&path, args.data_dir.as_deref(), server.id));
     }
     let me = match &config.servers[..] {
         // A file that was written for this joiner needs no --server-id.

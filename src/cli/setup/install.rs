@@ -1,15 +1,15 @@
 //! `syncnetctl install`: copies a server's files to `/etc/syncnet` and starts the service. Everything is checked before
 //! the first change, and a run that was interrupted can be repeated.
 
+use std::collections::BTreeSet;
 use std::fs::{self, Permissions};
 use std::io::{self, ErrorKind};
 use std::net::IpAddr;
 use std::os::unix::fs::{PermissionsExt, chown};
 use std::path::{Component, Path, PathBuf};
-use std::process::Command;
 
 use super::files::{self, PRIVATE, PUBLIC, failed};
-use super::{CONFIG_FILE, Report, SetupError};
+use super::{CONFIG_FILE, Report, SetupError, service};
 use crate::cli::args::setup::InstallOptions;
 use crate::config::{self, Config, JoinOptions, ParsedConfig, SYSTEM_CONFIG};
 use crate::server::startup::check;
@@ -25,6 +25,12 @@ const USER: &str = "syncnet";
 const DIRECTORY: &str = "etc/syncnet";
 /// The unit's `EnvironmentFile`, relative to the root directory.
 const DEFAULTS: &str = "etc/default/syncnetd";
+
+/// The drop-in that lets the service bind a port below 1024, relative to the root directory.
+const LOW_PORTS: &str = "etc/systemd/system/syncnetd.service.d/low-ports.conf";
+/// In a private user namespace, the capability would not apply to the machine's network.
+const LOW_PORTS_TEXT: &str = "# Written by `syncnetctl install`, because this server has a port below 1024.\n[Service]\n\
+    CapabilityBoundingSet=CAP_NET_BIND_SERVICE\nAmbientCapabilities=CAP_NET_BIND_SERVICE\nPrivateUsers=false\n";
 
 /// A file to install.
 struct Item {
@@ -62,6 +68,9 @@ pub(super) fn install(options: &InstallOptions) -> Result<Report, SetupError> {
     let mut items = server_files(&options.directory, &directory)?;
     items.iter().try_for_each(check_unchanged)?;
     items.extend(server_id_file(&root.join(DEFAULTS), &config, me, options.join.as_ref())?);
+    if config.server(me).is_some_and(|own| own.tcp_ports().any(|(_, port)| port < 1024) || own.heartbeat_port < 1024) {
+        items.push(Item { target: root.join(LOW_PORTS), content: LOW_PORTS_TEXT.into(), mode: PUBLIC });
+    }
     create_public_directory(&directory).map_err(failed("create", &directory))?;
     let is_changed = items.iter().any(|item| !files::exists(&item.target));
     for item in &items {
@@ -114,11 +123,14 @@ fn server_files(from: &Path, to: &Path) -> Result<Vec<Item>, SetupError> {
     let text = fs::read_to_string(&source).map_err(failed("read", &source))?;
     // A bare file name as the base leaves the paths as they are written.
     let ParsedConfig { config, secret_file, token_file } = config::parse(&text, Path::new(CONFIG_FILE))?;
+    let of_delivery =
+        config.delivery().files().map(|(path, is_secret)| (path.into(), if is_secret { PRIVATE } else { PUBLIC }));
+    let of_delivery: BTreeSet<(PathBuf, u32)> = of_delivery.collect();
     let (certificate, key) = config.tls.files.map(|files| (files.certificate, files.key)).unzip();
     let private = [secret_file, token_file, key].into_iter().flatten().map(|path| (path, PRIVATE));
     let public = certificate.into_iter().chain([CONFIG_FILE.into()]).map(|path| (path, PUBLIC));
     let mut items = Vec::new();
-    for (path, mode) in private.chain(public).filter(|(path, _)| path.is_relative()) {
+    for (path, mode) in private.chain(of_delivery).chain(public).filter(|(path, _)| path.is_relative()) {
         if path.ends_with(AUTHORITY_KEY) || path.components().any(|part| part == Component::ParentDir) {
             return Err(SetupError::Invalid(format!(
                 "{}: cannot install {}; name a file inside this directory other than {AUTHORITY_KEY}, or use an \
@@ -212,8 +224,7 @@ fn create_public_directory(path: &Path) -> io::Result<()> {
 
 /// Enables and starts the service, and restarts it if its files have changed. Without systemd, returns the commands that start the server.
 fn start(me: ServerId, join: Option<&JoinOptions>, is_changed: bool) -> Result<String, SetupError> {
-    // This is the test that sd_booted(3) documents.
-    if !Path::new("/run/systemd/system").is_dir() {
+    if !service::has_systemd() {
         return Ok(format!(
             "systemd is not running. Start the server with these commands, or from your init system:\n  \
              sudo install -d -o {USER} -g {USER} -m 700 /var/lib/syncnet\n  \
@@ -221,16 +232,10 @@ fn start(me: ServerId, join: Option<&JoinOptions>, is_changed: bool) -> Result<S
             join_arguments(join)
         ));
     }
+    // Enabling also makes systemd read a new drop-in.
     for action in ["enable", if is_changed { "restart" } else { "start" }] {
-        let cause = match Command::new("systemctl").args([action, "--quiet", "syncnetd.service"]).status() {
-            Ok(status) if status.success() => continue,
-            Ok(status) => status.to_string(),
-            Err(error) => error.to_string(),
-        };
-        return Err(SetupError::Failed(format!(
-            "the files are installed, but `systemctl {action} syncnetd` failed ({cause}); see `journalctl -u \
-             syncnetd`, and then run this command again"
-        )));
+        let failed = |cause| format!("the files are installed, but {cause}, and then run this command again");
+        service::run(action).map_err(|cause| SetupError::Failed(failed(cause)))?;
     }
     if join.is_some() {
         return Ok(

@@ -6,6 +6,7 @@ mod files;
 mod init;
 mod install;
 mod restore;
+mod service;
 mod standalone;
 mod steps;
 mod template;

@@ -40,6 +40,7 @@ pub(super) fn render(options: &InitOptions) -> Result<String, String> {
     if let Some(url) = &options.public_url {
         text += &format!("public_url = {}\n", quote(url));
     }
+    text += "\n[health]\nnotify = true                   # lasting problems notify the administrators and outage_endpoint\n";
     if options.multicast {
         if let Some(host) = hosts.iter().find(|host| host.contains(':')) {
             return Err(format!("--multicast needs IPv4, but {host} is an IPv6 address; omit it to use unicast"));
@@ -49,12 +50,13 @@ pub(super) fn render(options: &InitOptions) -> Result<String, String> {
     }
     for (n, host) in hosts.iter().enumerate() {
         text += &format!("\n[[server]]\nid = \"server{}\"\nring_position = {n}\nhost = \"{host}\"\n", n + 1);
-        if let Some(listen) = options.listen.or_else(|| default_listen(host, &hosts)) {
+        if let Some(listen) = options.listen.or_else(|| default_listen(host)) {
             text += &format!("listen = \"{listen}\"\n");
         }
         let earlier = hosts.iter().take(n).filter(|other| is_same_machine(host, other)).count();
         for (key, distance) in PORTS {
-            let port = u16::try_from(usize::from(options.port) + distance + earlier);
+            let chosen = options.http_port.filter(|_| key == "http_port").map(usize::from);
+            let port = u16::try_from(chosen.unwrap_or(usize::from(options.port) + distance) + earlier);
             let port = port.map_err(|_| format!("--port {} is too high: {key} would exceed 65535", options.port))?;
             text += &format!("{key} = {port}\n");
         }
@@ -66,12 +68,10 @@ pub(super) fn is_same_machine(one: &str, two: &str) -> bool {
     one == two || (is_loopback(one) && is_loopback(two))
 }
 
-/// Returns the wildcard address for a DNS name. On its own machine, a name often resolves to 127.0.1.1 or to an address
+/// Returns the wildcard address of both IP families for a DNS name. On its own machine, a name often resolves to 127.0.1.1 or to an address
 /// of a NAT gateway, and binding either is useless.
-fn default_listen(host: &str, hosts: &[String]) -> Option<IpAddr> {
-    let has_ipv6 = hosts.iter().any(|host| host.contains(':'));
-    let wildcard = if has_ipv6 { Ipv6Addr::UNSPECIFIED.into() } else { Ipv4Addr::UNSPECIFIED.into() };
-    (host.parse::<IpAddr>().is_err() && !is_loopback(host)).then_some(wildcard)
+fn default_listen(host: &str) -> Option<IpAddr> {
+    (host.parse::<IpAddr>().is_err() && !is_loopback(host)).then_some(Ipv6Addr::UNSPECIFIED.into())
 }
 
 fn normalize_host(text: &str) -> Result<String, String> {
@@ -127,7 +127,7 @@ mod tests {
         let listens = |options: &InitOptions| -> Vec<_> {
             config(options).unwrap().servers.into_iter().map(|server| server.listen.unwrap_or_default()).collect()
         };
-        assert_eq!(listens(&options("chat1 10.0.0.2")), ["0.0.0.0", ""]);
+        assert_eq!(listens(&options("chat1 10.0.0.2")), ["::", ""]);
         assert_eq!(listens(&options("chat1 fd00::2")), ["::", ""]);
         assert_eq!(listens(&options("localhost")), [""]);
         assert_eq!(listens(&InitOptions { listen: "0.0.0.0".parse().ok(), ..options("localhost") }), ["0.0.0.0"]);

@@ -2,16 +2,19 @@
 //! response with the newest membership advertises. Behind port mapping, the advertised addresses may not work from here,
 //! so a server is remembered at the first address in that order at which it responded.
 
-use std::net::{SocketAddr, ToSocketAddrs};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
-use super::exchange::{Endpoint, QueryError, StatusClient, StatusResponse, query_cluster_id, query_status_at};
+use super::exchange::{
+    Endpoint, QueryError, StatusClient, StatusResponse, query_cluster_id, query_status_at, with_answer,
+};
 use super::outsiders::{Identity, not_a_member, several_clusters};
 use super::rows::{ServerRow, Survey, is_unreachable};
+use crate::client::resolver;
 use crate::limits;
 use crate::model::Problem;
 use crate::types::{ClusterId, FeatureLevel, ServerId, Span};
+use crate::util::dns::Answer;
 
 /// How much longer than its timeout a query thread is waited for.
 const THREAD_SLACK: Duration = Duration::from_millis(200);
@@ -54,7 +57,7 @@ struct Target {
 
 /// The result of a thread.
 enum Progress {
-    Resolved(Vec<SocketAddr>),
+    Resolved(Answer),
     Responded(Endpoint, Box<StatusResponse>),
     /// The server did not accept our credentials, which may be those of another cluster.
     Denied(QueryError, Option<ClusterId>),
@@ -82,8 +85,9 @@ impl Discovery<'_> {
         let address = address.to_string();
         let target = Target { address: address.clone(), is_given, pending: 0, has_responded: false, errors: vec![] };
         self.targets.push(target);
+        let (trust, timeout) = (self.client.trust.clone(), Duration::from_micros(self.timeout.0));
         self.spawn(self.targets.len() - 1, move || {
-            Ok(Progress::Resolved(address.to_socket_addrs()?.take(limits::STATUS_ADDRESSES_PER_NAME_MAX).collect()))
+            Ok(Progress::Resolved(resolver::resolve(&address, &trust, timeout)?))
         });
     }
 
@@ -108,7 +112,7 @@ impl Discovery<'_> {
             };
             self.targets[at].pending -= 1;
             match result {
-                Ok(Progress::Resolved(sockets)) => self.query(at, &sockets),
+                Ok(Progress::Resolved(answer)) => self.query(at, &answer),
                 Ok(Progress::Responded(endpoint, response)) => {
                     let (is_first, known) = (self.responses.is_empty(), self.targets.len());
                     self.record(at, endpoint, *response);
@@ -125,13 +129,13 @@ impl Discovery<'_> {
         }
     }
 
-    fn query(&mut self, at: usize, sockets: &[SocketAddr]) {
-        for &socket in sockets {
+    fn query(&mut self, at: usize, answer: &Answer) {
+        for &socket in answer.addresses.iter().take(limits::STATUS_ADDRESSES_PER_NAME_MAX) {
             let endpoint = Endpoint { address: self.targets[at].address.clone(), socket: Some(socket) };
-            let (timeout, client) = (self.timeout, self.client.clone());
+            let (timeout, client, answer) = (self.timeout, self.client.clone(), answer.clone());
             self.spawn(at, move || {
                 let cluster_id = || query_cluster_id(&endpoint, timeout, &client);
-                let mut response = match query_status_at(&endpoint, timeout, &client) {
+                let mut response = match with_answer(&answer, &client, query_status_at(&endpoint, timeout, &client)) {
                     Err(error) if error.denial().is_some() => return Ok(Progress::Denied(error, cluster_id())),
                     result => result?,
                 };

@@ -2,18 +2,21 @@
 
 use std::fmt;
 use std::io::{ErrorKind, Read, Write};
-use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
+use std::net::{SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
 
 use crate::client::operator_channel::{ChannelError, OperatorChannel};
 use crate::client::operator_codec::Fallback;
 use crate::client::reachability::describe_oversized_frame;
+use crate::client::resolver;
 use crate::limits;
 use crate::model::{AuthMode, ErrorCode, KeySecret, Request, Response, ServerAddress, StatusRow};
+use crate::protocol::SERVER_FULL;
 use crate::protocol::native::{ResponseFrame, decode_response, encode_request};
 use crate::protocol::wire::frame::{Split, split};
 use crate::tls::trust::{OperatorSecrets, TlsConnector, TlsFailure};
 use crate::types::{ClusterId, Span};
+use crate::util::dns::{self, Answer, Policy};
 
 /// A server's response to a status query.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -119,8 +122,23 @@ impl Endpoint {
     }
 
     pub(crate) fn resolve(&self) -> std::io::Result<Vec<SocketAddr>> {
-        self.socket.map_or_else(|| Ok(self.address.to_socket_addrs()?.collect()), |socket| Ok(vec![socket]))
+        let by_name = || Ok(dns::cache().resolve(&self.address, Policy::for_server(false, None))?.addresses);
+        self.socket.map_or_else(by_name, |socket| Ok(vec![socket]))
     }
+}
+
+/// Remembers the addresses of a name at which a query has succeeded, or adds the DNS failure to its error.
+pub(super) fn with_answer<T>(
+    answer: &Answer,
+    client: &StatusClient,
+    result: Result<T, QueryError>,
+) -> Result<T, QueryError> {
+    match result {
+        Ok(_) if client.trust.is_tls() => dns::cache().confirm(answer),
+        Err(QueryError::Unreachable(reason)) => return Err(QueryError::Unreachable(resolver::explain(answer, reason))),
+        _ => {}
+    }
+    result
 }
 
 pub(super) const REQUEST_ID: u64 = 1;
@@ -184,7 +202,23 @@ pub(super) fn try_round_trip<T>(
     pick: impl Fn(Response) -> Option<T>,
 ) -> Result<Result<T, Denial>, QueryError> {
     let deadline = Instant::now() + Duration::from_micros(timeout.0);
-    let mut stream = client.trust.connect(connect_to_one(&endpoint.resolve()?, deadline)?, &endpoint.address)?;
+    let exchange = |sockets: &[SocketAddr]| exchange((endpoint, sockets), deadline, client, request, pick);
+    if let Some(socket) = endpoint.socket {
+        return exchange(&[socket]);
+    }
+    let answer = resolver::resolve(&endpoint.address, &client.trust, time_left(deadline)?)?;
+    with_answer(&answer, client, exchange(&answer.addresses))
+}
+
+fn exchange<T>(
+    (endpoint, sockets): (&Endpoint, &[SocketAddr]),
+    deadline: Instant,
+    client: &StatusClient,
+    request: &Request,
+    pick: impl Fn(Response) -> Option<T>,
+) -> Result<Result<T, Denial>, QueryError> {
+    let mut stream = client.trust.connect(connect_to_one(sockets, deadline)?, &endpoint.address)?;
+    let socket = stream.socket.peer_addr()?;
     let mut outgoing = Vec::new();
     let hello = Request::Hello { agent: format!("syncnetctl {}", env!("CARGO_PKG_VERSION")) };
     // Send the request right after the hello. There is no need to wait for the server's welcome.
@@ -213,7 +247,6 @@ pub(super) fn try_round_trip<T>(
                         );
                     if requires_auth && is_unauthenticated && !client.key.is_none() {
                         if let Some(operator) = &client.trust.operator {
-                            let socket = stream.socket.peer_addr()?;
                             drop(stream);
                             return ask_as_operator((endpoint, socket), deadline, (client, operator), request, pick);
                         }
@@ -225,6 +258,14 @@ pub(super) fn try_round_trip<T>(
                         stream.flush()?;
                         rejections_to_skip = 1;
                     }
+                }
+                // A full server has room only for the operator channel.
+                ResponseFrame::Answer(Response::Fatal { text })
+                    if let Some(operator) =
+                        client.trust.operator.as_ref().filter(|_| text.starts_with(SERVER_FULL)) =>
+                {
+                    drop(stream);
+                    return ask_as_operator((endpoint, socket), deadline, (client, operator), request, pick);
                 }
                 // Ignore the rejection of the request that was sent before authenticating.
                 ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, .. }) if rejections_to_skip > 0 => {

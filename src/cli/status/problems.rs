@@ -46,16 +46,17 @@ pub(super) fn reported(rows: &[ServerRow]) -> Vec<Problem> {
 
 /// Returns one problem for all servers that have it, because they usually share a certificate.
 fn certificate_problems(rows: &[ServerRow]) -> impl Iterator<Item = Problem> {
-    let mut servers: BTreeMap<_, Vec<ServerId>> = BTreeMap::new();
+    let mut found = BTreeMap::new();
     for row in online(rows) {
         let Some(certificate) = &row.health.certificate else { continue };
         for text in certificate.problems() {
-            servers.entry((text, certificate.severity())).or_default().push(row.id);
+            let key = (text, certificate.validity.is_rejected());
+            found.entry(key).or_insert((certificate, Vec::new())).1.push(row.id);
         }
     }
-    servers.into_iter().map(|((text, severity), ids)| {
+    found.into_iter().map(|((text, _), (certificate, ids))| {
         let cause = format!("the certificate of {} {text}", ServerId::list(&ids));
-        Problem::certificate(severity, ids, cause)
+        certificate.problem(ids, cause)
     })
 }
 

@@ -16,7 +16,7 @@ const HISTORY_LEVEL: FeatureLevel = FeatureLevel(5);
 /// How often to poll for the completion of a leadership transfer.
 const TRANSFER_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Queries the status of the server at `host:port`. Takes at most `timeout`, excluding DNS resolution.
+/// Queries the status of the server at `host:port`. Takes at most `timeout`.
 ///
 /// # Errors
 /// Fails if the server is unreachable, times out or rejects the query.

@@ -94,7 +94,7 @@ impl Operator {
         target.cluster.take_if(|cluster| !local.is(cluster));
         if !target.configured.tls || target.settings.tls == TlsMode::Off {
             // A configuration without a certificate does not turn remembered TLS off.
-            target.local_pins = local.pins()?;
+            (target.local_pins, target.has_public_ca) = (local.pins()?, local.has_public_ca());
             if let Some((pin, _)) = target.local_pins {
                 target.settings.tls = TlsMode::Key(pin);
             }

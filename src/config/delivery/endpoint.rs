@@ -172,6 +172,10 @@ impl Endpoint {
         }
     }
 
+    pub(super) fn files(&self) -> impl Iterator<Item = &std::path::Path> {
+        self.secret_file.as_deref().into_iter().chain(self.credential_file.as_deref())
+    }
+
     pub(super) fn load_files(&mut self, cluster_secrets: &[Secret]) -> Result<(), ConfigError> {
         if let Some(file) = &self.secret_file {
             let parse = |text: &str| Ok((secret::secrets(text).unwrap_or_default(), signing_secrets(text)));

@@ -1,22 +1,25 @@
 //! The `[delivery]` section and the `[[endpoint]]` tables: what may leave the cluster, and where to.
 
 mod endpoint;
+mod proxy;
 mod template;
 #[cfg(test)]
 mod tests;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 use toml::Spanned;
 
 pub(super) use endpoint::RawEndpoint;
 pub(crate) use endpoint::{BodyFormat, Endpoint};
+pub(crate) use proxy::Proxy;
 pub(crate) use template::Placeholder;
 
 use super::{ConfigError, Invalid, PublicUrl, Secret};
 use crate::limits;
 use crate::model::DestinationKind;
+use crate::util::address::{split_port, strip_brackets};
 
 /// The push services of Chrome, Chromium, Firefox, Safari and Edge.
 const PUSH_HOSTS: [&str; 5] = [
@@ -40,6 +43,15 @@ pub(crate) struct DeliveryConfig {
     pub outage_recipient: String,
     pub heartbeat_endpoint: Option<String>,
     pub endpoints: Vec<Endpoint>,
+    pub proxy: Option<Proxy>,
+    /// The value of `notify` in `[health]`, if the file has one.
+    pub notifies_of_problems: Option<bool>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct RawHealth {
+    pub notify: Option<bool>,
 }
 
 #[derive(Default, Deserialize)]
@@ -51,6 +63,10 @@ pub(super) struct RawDelivery {
     outage_endpoint: Option<Spanned<String>>,
     outage_recipient: Option<Spanned<String>>,
     heartbeat_endpoint: Option<Spanned<String>>,
+    proxy: Option<Spanned<String>>,
+    #[serde(default)]
+    no_proxy: Vec<Spanned<String>>,
+    proxy_credential_file: Option<Spanned<PathBuf>>,
 }
 
 impl RawDelivery {
@@ -87,7 +103,15 @@ impl RawDelivery {
         let outage_recipient = self.outage_recipient.map(Spanned::into_inner).unwrap_or_default();
         let outage = self.outage_endpoint.map(|raw| webhook("outage_endpoint", &raw, &outage_recipient));
         let heartbeat = self.heartbeat_endpoint.map(|raw| webhook("heartbeat_endpoint", &raw, ""));
+        let of_proxy =
+            self.no_proxy.first().map(Spanned::span).or(self.proxy_credential_file.as_ref().map(Spanned::span));
+        if let (None, Some(span)) = (&self.proxy, of_proxy) {
+            return Err((span, "this key has no effect without proxy".to_string()));
+        }
+        let credential_file = self.proxy_credential_file.map(|file| resolve_path(file.into_inner()));
         Ok(DeliveryConfig {
+            proxy: self.proxy.map(|url| Proxy::validate(&url, &self.no_proxy, credential_file)).transpose()?,
+            notifies_of_problems: None,
             web_push: self.web_push.as_ref().map(contact).transpose()?,
             push_hosts: self.push_hosts.map(|hosts| hosts.iter().map(push_host).collect()).transpose()?,
             ca_file: self.ca_file.map(resolve_path),
@@ -144,7 +168,42 @@ fn split_url(url: &str) -> Result<(String, &str), &'static str> {
     Ok((origin.parse::<PublicUrl>()?.origin().to_string(), rest))
 }
 
+fn matches_host(pattern: &str, host: &str) -> bool {
+    pattern.strip_prefix('*').map_or(host == pattern, |end| host.ends_with(end))
+}
+
 impl DeliveryConfig {
+    /// Returns the proxy for requests to a host, if they use one.
+    pub fn proxy_for(&self, host: &str) -> Option<&Proxy> {
+        self.proxy.as_ref().filter(|proxy| proxy.serves(host))
+    }
+
+    /// Returns the hosts that this server contacts for its endpoints, each with whether a wrong address would be harmless.
+    pub fn hosts(&self) -> impl Iterator<Item = (&str, bool)> {
+        let direct = self.endpoints.iter().filter_map(|endpoint| {
+            let (scheme, authority) = endpoint.origin.split_once("://")?;
+            let host = split_port(authority).0;
+            let host = strip_brackets(host).unwrap_or(host);
+            self.proxy_for(host).is_none().then_some((host, scheme == "https"))
+        });
+        let is_harmless = |proxy: &Proxy| proxy.credential.is_none() || proxy.url.origin().starts_with("https:");
+        direct.chain(self.proxy.iter().map(move |proxy| (proxy.url.host(), is_harmless(proxy))))
+    }
+
+    /// Returns the files that the settings name, each with whether it is secret.
+    pub fn files(&self) -> impl Iterator<Item = (&Path, bool)> {
+        let of_proxy = self.proxy.iter().filter_map(|proxy| proxy.credential_file.as_deref());
+        let secret = self.endpoints.iter().flat_map(Endpoint::files).chain(of_proxy);
+        secret.map(|file| (file, true)).chain(self.ca_file.as_deref().map(|file| (file, false)))
+    }
+
+    /// Returns the keys that are set, and that release 0.3.0 rejects.
+    pub fn new_keys(&self) -> Vec<&'static str> {
+        let keys =
+            [("[health]", self.notifies_of_problems.is_some()), ("the proxy in [delivery]", self.proxy.is_some())];
+        keys.into_iter().filter_map(|(key, is_set)| is_set.then_some(key)).collect()
+    }
+
     pub fn endpoint(&self, name: &str) -> Option<&Endpoint> {
         self.endpoints.iter().find(|endpoint| endpoint.name == name)
     }
@@ -156,7 +215,7 @@ impl DeliveryConfig {
         }
         let (origin, rest) = split_url(url).map_err(|problem| format!("the subscription's URL {problem}"))?;
         let host = origin.strip_prefix("https://").ok_or("the subscription's URL must start with https://")?;
-        let is_match = |pattern: &str| pattern.strip_prefix('*').map_or(host == pattern, |end| host.ends_with(end));
+        let is_match = |pattern: &str| matches_host(pattern, host);
         let is_listed = match &self.push_hosts {
             Some(hosts) => hosts.iter().map(String::as_str).any(is_match),
             None => PUSH_HOSTS.into_iter().any(is_match),
@@ -174,6 +233,7 @@ impl DeliveryConfig {
             let error = |text| ConfigError { file: file.clone(), line: None, text };
             self.ca_certificates = crate::tls::read_ca_certificates(file).map_err(error)?;
         }
+        self.proxy.iter_mut().try_for_each(Proxy::load_credential)?;
         self.endpoints.iter_mut().try_for_each(|endpoint| endpoint.load_files(cluster_secrets))
     }
 }

@@ -65,7 +65,7 @@ pub(super) fn notification(
         time_ms,
         base_url: match destination.map(|it| &it.target) {
             Some(Target::Push(push)) => push.base_url.clone(),
-            _ => view.config.web_url(view.me).unwrap_or_default(),
+            _ => view.web_url(),
         },
         subject,
     }

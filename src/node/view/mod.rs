@@ -61,6 +61,8 @@ pub(super) struct View {
     pub is_batching: bool,
     /// The level above which this server keeps the cluster from rising. It is below that of this program.
     pub level_hold: Option<FeatureLevel>,
+    /// The configured name that has the addresses of several servers.
+    pub shared_name: Option<String>,
 }
 
 impl View {
@@ -88,6 +90,7 @@ impl View {
             stopping: false,
             is_batching: false,
             level_hold: None,
+            shared_name: None,
             first_lamport: Lamport(0),
         }
     }
@@ -104,6 +107,11 @@ impl View {
         let oldest = self.holdings.marks.first().map(|mark| mark.index);
         let unneeded = oldest.filter(|&oldest| oldest <= trimmed).unwrap_or(LogIndex(0));
         self.holdings.first.max(unneeded.next())
+    }
+
+    /// Returns the address at which users open the web UI, or an empty string if there is none.
+    pub fn web_url(&self) -> String {
+        self.config.web_url(self.me, self.shared_name.as_deref()).unwrap_or_default()
     }
 
     pub fn has_dynamic_membership(&self) -> bool {

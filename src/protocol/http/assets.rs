@@ -16,6 +16,7 @@ use sha2::{Digest, Sha256};
 
 use super::HttpAccess;
 use crate::types::ServerId;
+use crate::util::address::is_host;
 
 /// The service worker, which lets a browser open the web UI even while the server is down. It is served from the root
 /// path, because a service worker only controls the paths below its own.
@@ -77,6 +78,7 @@ pub(super) fn document_for(access: &HttpAccess, is_nested: bool) -> (&'static st
     let settings = [
         ("http-addresses", Some(http_addresses.join(","))),
         ("public-url", access.public_url.as_ref().map(ToString::to_string)),
+        ("shared-name", access.names.shared.clone().filter(|name| is_host(name))),
         ("client-addresses", Some(access.client_addresses.join(","))),
         ("client-tls", Some(access.client_tls.to_string())),
     ];

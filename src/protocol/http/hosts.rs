@@ -17,6 +17,8 @@ pub struct AllowedHosts {
     origins: Vec<String>,
     /// The origin of `public_url`, with its scheme. It is allowed whatever `Host` header the proxy sends.
     public_origin: Option<String>,
+    /// The name that has the addresses of several servers, if one is known.
+    pub(crate) shared: Option<String>,
 }
 
 /// Domain suffixes that cannot be registered publicly.
@@ -33,6 +35,7 @@ impl AllowedHosts {
             names: names.into_iter().map(str::to_lowercase).collect(),
             origins: origins.into_iter().map(normalize_authority).collect(),
             public_origin: None,
+            shared: None,
         }
     }
 

@@ -120,6 +120,9 @@ enum WebSocketResponse<'a> {
         problems: Vec<Problem>,
         #[serde(skip_serializing_if = "Option::is_none")]
         quorum: Option<QuorumJson>,
+        /// When the server's certificate expires, as Unix time in milliseconds.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        certificate_expires: Option<i64>,
         /// Empty while the configured servers are the members, and all vote.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         members: Vec<MemberJson>,
@@ -458,6 +461,7 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
             warnings: row.warnings(),
             problems: row.problems(),
             quorum: row.quorum_json(),
+            certificate_expires: row.health.certificate.as_ref().map(|it| it.period.1.saturating_mul(1000)),
             homes: row.health.homes.as_ref().map(HomesJson::of),
             members: row.health.membership.roles.iter().map(|&(id, role)| MemberJson { id, role }).collect(),
         },

@@ -16,6 +16,7 @@ mod rate_limit;
 mod record_layer;
 mod socket_buffers;
 pub mod stream;
+mod surplus;
 mod uploads;
 
 use std::net::{IpAddr, Shutdown, SocketAddr};
@@ -51,6 +52,7 @@ use outcome::Dispatch;
 use proxied::{ProxiedClients, RequestGate};
 use rate_limit::ClientRateLimiter;
 use socket_buffers::LargeBuffers;
+use surplus::SurplusConnections;
 use uploads::Uploads;
 
 released_paths!(server::clients);
@@ -80,6 +82,7 @@ fn set_options(socket: &SockRef, is_native: bool) {
 pub struct Clients {
     table: OrderedTable<ConnId, Connection<TcpStream>>,
     counter: ConnectionCounter,
+    surplus: SurplusConnections,
     /// TLS settings for new connections.
     pub certificates: Certificates,
     unread: ReadyList,
@@ -139,6 +142,7 @@ impl Clients {
         Clients {
             table: OrderedTable::default(),
             counter: ConnectionCounter::new(max),
+            surplus: SurplusConnections::default(),
             certificates,
             unread: ReadyList::default(),
             deferred: ReadyList::default(),
@@ -199,7 +203,8 @@ impl Clients {
         if let ClientProtocol::Web(http) = &mut conversation {
             http.set_time(node.cluster_time(context.now).wall_ms);
         }
-        if let Err(text) = self.admit((address.ip(), origin), node, context.now.tick) {
+        let is_surplus = self.counter.is_full() && self.surplus.has_room();
+        if let Err(text) = self.admit((address.ip(), origin), is_surplus, node, context.now.tick) {
             log::debug!("rejected client {address}: {text}");
             let mut frame = Vec::new();
             conversation.write_response(&Response::Fatal { text }, &mut frame);
@@ -214,8 +219,13 @@ impl Clients {
         let token = Token(usize::try_from(id.0).unwrap_or(usize::MAX));
         if let Err(error) = context.registry.register(&mut stream, token, Interest::READABLE | Interest::WRITABLE) {
             log::error!("cannot register the socket of client {address}: {error}");
-            self.counter.release(address.ip());
+            if !is_surplus {
+                self.counter.release(address.ip());
+            }
             return;
+        }
+        if is_surplus {
+            self.surplus.add(id, context.now.tick);
         }
         let is_native = matches!(conversation, ClientProtocol::Native(_));
         set_options(&SockRef::from(&stream), is_native);
@@ -227,12 +237,34 @@ impl Clients {
     }
 
     /// Applies bans and connection limits to a new connection. The error is sent to the client.
-    fn admit(&mut self, (address, origin): (IpAddr, Origin), node: &Node, now: Tick) -> Result<(), String> {
+    fn admit(
+        &mut self,
+        (address, origin): (IpAddr, Origin),
+        is_surplus: bool,
+        node: &Node,
+        now: Tick,
+    ) -> Result<(), String> {
         if node.is_banned(origin) {
             return Err(BANNED_MESSAGE.to_owned());
         }
         self.rate_limiter.charge_connect(now, origin)?;
-        self.counter.acquire(address)
+        if is_surplus { Ok(()) } else { self.counter.acquire(address) }
+    }
+
+    /// Returns whether the connection limit is reached.
+    pub(super) fn is_full(&self) -> bool {
+        self.counter.is_full()
+    }
+
+    /// Closes a surplus connection if a new one needs its place. Call it before [`Clients::accept`].
+    pub(super) fn make_room(&mut self, node: &mut Node, context: &mut LoopContext<'_>) {
+        let is_done = |id| self.table.get(&id).is_some_and(|conn| conn.state == ConnectionState::Lingering);
+        if self.counter.is_full()
+            && !self.surplus.has_room()
+            && let Some(id) = self.surplus.evictable(context.now.tick, is_done)
+        {
+            self.remove(id, node, context);
+        }
     }
 
     /// Records a readiness event. Returns false if `id` is not a client connection.
@@ -295,7 +327,13 @@ impl Clients {
             let serving = matches!(conn.state, ConnectionState::New | ConnectionState::Open);
             let has_query_budget = budget.queries > 0;
             let (input_before, output_before) = (conn.input.len(), conn.queued_bytes());
-            let next = if serving {
+            let is_unproven = self.surplus.is_unproven(id);
+            if is_unproven && conn.stream.operator_channel().is_some() {
+                self.surplus.admit_operator(id);
+            }
+            let next = if serving && is_unproven && operator::is_excluded(conn) {
+                Dispatch::Invalid(self.counter.describe_full())
+            } else if serving {
                 let gate = RequestGate { conn: id, node, proxied: &mut self.proxied, uploads: &mut self.uploads };
                 dispatch_next(conn, gate, context.now, has_query_budget, &quota, &mut self.rate_limiter)
             } else {
@@ -659,7 +697,9 @@ impl Clients {
         let _ = context.registry.deregister(conn.stream.socket());
         context.timers.cancel(TimerKey::Hello(id));
         context.timers.cancel(TimerKey::Linger(id));
-        self.counter.release(conn.address);
+        if !self.surplus.remove(id) {
+            self.counter.release(conn.address);
+        }
         self.proxied.leave(id);
         self.uploads.end(id);
         self.large_buffers.forget(id);

@@ -24,6 +24,11 @@ pub(super) fn is_offered(conn: &Connection<TcpStream>) -> bool {
         && conn.input.pending().starts_with(&PREAMBLE)
 }
 
+/// Returns whether the client has sent something other than that handshake.
+pub(super) fn is_excluded(conn: &Connection<TcpStream>) -> bool {
+    !conn.input.is_empty() && !is_offered(conn) && conn.stream.operator_channel().is_none()
+}
+
 /// Responds to the client's offer once it is complete, and encrypts the connection if the offer matches a secret.
 pub(super) fn handshake(conn: &mut Connection<TcpStream>, node: &mut Node, now: Now) -> Dispatch {
     let input = conn.input.pending();

@@ -13,7 +13,7 @@ use mio::Waker;
 use super::PeerAddress;
 use crate::config::{Config, ServerConfig};
 use crate::limits;
-use crate::server::workers::resolve::{HostWatcher, LinkFlags, ResolvedHost};
+use crate::server::workers::resolve::{HostWatcher, LinkFlags, ResolvedHost, recall};
 use crate::types::{RingPosition, ServerId};
 
 /// At most one address for each server, and the thread that resolves their host names.
@@ -78,6 +78,11 @@ impl AddressBook {
         };
         let alternatives: Vec<_> = self.file.iter().filter(differs).cloned().collect();
         self.resolved.retain(|host, _| members.iter().chain(&self.file).any(|server| server.host == *host));
+        for member in others.iter().chain(&alternatives) {
+            if let (false, Some(addresses)) = (self.resolved.contains_key(&member.host), recall(&member.host)) {
+                self.resolved.insert(member.host.clone(), addresses);
+            }
+        }
         let results = [(0, others), (1, alternatives)].map(|(at, servers)| self.replace_list(at, servers));
         results.into_iter().collect()
     }

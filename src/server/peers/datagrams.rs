@@ -18,6 +18,7 @@ use crate::config::Secret;
 use crate::consensus::message::{Datagram, SenderIdentity};
 use crate::limits;
 use crate::protocol::wire::datagram::{DatagramEnvelope, decode_datagram, encode_datagram};
+use crate::server::listener::open_socket;
 use crate::server::warnings::WarningLimiter;
 use crate::types::{Boot, DirectoryId, ServerId, Tick};
 
@@ -80,7 +81,7 @@ impl HeartbeatSocket {
                 socket
             }
             DatagramRoute::Unicast(address, _) => {
-                let socket = Socket::new(Domain::for_address(*address), Type::DGRAM, Some(Protocol::UDP))?;
+                let socket = open_socket(*address, Type::DGRAM, Protocol::UDP)?;
                 socket.bind(&(*address).into())?;
                 socket
             }
@@ -203,12 +204,11 @@ impl HeartbeatSocket {
 /// that a socket bound to `::` can reach IPv4 hosts through IPv4-mapped addresses.
 #[must_use]
 pub fn reachable(own: &SocketAddr, addresses: &[SocketAddr]) -> Option<SocketAddr> {
-    let same = addresses.iter().find(|address| address.is_ipv4() == own.is_ipv4()).copied();
-    same.or_else(|| match addresses.first()? {
+    addresses.iter().find_map(|address| match address {
         SocketAddr::V4(v4) if own.ip() == Ipv6Addr::UNSPECIFIED => {
             Some(SocketAddr::new(v4.ip().to_ipv6_mapped().into(), v4.port()))
         }
-        _ => None,
+        _ => (address.is_ipv4() == own.is_ipv4()).then_some(*address),
     })
 }
 

@@ -3,8 +3,8 @@
 //! also redialed as soon as a datagram from it arrives. A broken link is reported to the node immediately, so a killed
 //! process is detected by its connection reset rather than by a timeout.
 //!
-//! While the files list the servers, the one with the lower ring position dials, as in earlier releases. Once the log
-//! lists them, both dial, because either may not know the other yet.
+//! Both servers dial, because only one may know the other's address. While the files list the servers, the one with the lower
+//! ring position dials first, as earlier releases expect, and the other waits for `connect_timeout`.
 
 pub(super) mod addresses;
 pub mod datagrams;
@@ -189,10 +189,6 @@ impl Peers {
 
     /// Dials a server unless a link already exists or is being established.
     pub fn dial(&mut self, server: ServerId, context: &mut LoopContext<'_>) {
-        // A server without any link dials out of turn. It may have been removed, in which case no other server dials it.
-        if !self.always_dials(server, context) && self.peers.values().any(|peer| peer.up.is_some()) {
-            return self.schedule_dial(server, context);
-        }
         let Some(peer) = self.peers.get_mut(&server) else {
             return;
         };

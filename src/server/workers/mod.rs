@@ -8,3 +8,4 @@ pub mod logging;
 pub mod resolve;
 pub mod secrets;
 pub mod storage;
+pub(super) mod surroundings;

@@ -1,5 +1,5 @@
-//! Host name resolution. Only a host that this server binds must resolve at startup, so a DNS outage does not have to
-//! prevent startup. The other servers' addresses can change when a server moves, so they are re-resolved periodically.
+//! Resolves the hosts of the servers. Only a host that this server binds must resolve at startup, and only if it has never
+//! done so before. The other servers' addresses can change when a server moves, so they are re-resolved periodically.
 //! Lookups block and cannot be canceled, so each runs on its own thread.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,6 +15,7 @@ use mio::Waker;
 
 use crate::limits;
 use crate::types::{ServerId, Span};
+use crate::util::dns;
 
 /// Resolves a host to socket addresses, in order of preference for binding and dialing.
 ///
@@ -26,6 +27,19 @@ pub fn resolve(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
         return Err(io::Error::new(io::ErrorKind::NotFound, "the host name has no addresses"));
     }
     Ok(addresses)
+}
+
+/// Like [`resolve`], and remembers the addresses for a DNS outage. Links are authenticated, so wrong ones do no harm.
+pub(crate) fn resolve_and_remember(host: &str) -> io::Result<Vec<SocketAddr>> {
+    let addresses = resolve(host, 0)?;
+    dns::cache().remember(host, &Vec::from_iter(addresses.iter().map(SocketAddr::ip)));
+    Ok(addresses)
+}
+
+/// Returns the addresses that a host had at its last successful lookup, in order of preference.
+pub(crate) fn recall(host: &str) -> Option<Vec<IpAddr>> {
+    let addresses = dns::cache().recall(host)?.into_iter().map(|ip| SocketAddr::new(ip, 0));
+    Some(sort_by_preference(addresses.collect()).iter().map(SocketAddr::ip).collect())
 }
 
 /// Sorts loopback addresses last, because Debian maps the machine's own name to 127.0.1.1. The resolver returns that
@@ -191,7 +205,7 @@ impl HostWatcher {
             let end = Instant::now() + Duration::from_micros(limits::RESOLVE_INTERVAL.0);
             for (id, name) in self.begin_round(round) {
                 let sender = sender.clone();
-                let lookup = move || sender.send((id, round, resolve(&name, 0)));
+                let lookup = move || sender.send((id, round, resolve_and_remember(&name)));
                 if let Err(error) = thread::Builder::new().name("resolve".to_owned()).spawn(lookup) {
                     self.finish(id, round, Err(error));
                 }

@@ -51,13 +51,14 @@ function socket_at(address) {
 
 /**
  * Returns the WebSocket through which to reach each server. If the page was loaded through a proxy for the whole
- * cluster, all are the proxy's, which then chooses the server.
+ * cluster, all are the proxy's, which then chooses the server. A name that the servers share is not a proxy.
  * @param {{address: string}[]} servers
  * @returns {string[]}
  */
 export function socket_urls(servers) {
   const direct = servers.map(({ address }) => socket_at(address));
-  const is_proxied = BASE.pathname !== "/" || (BASE.href === public_url && !direct.includes(OWN_SOCKET));
+  const is_shared = BASE.hostname === setting("shared-name") && direct.some((url) => new URL(url).port === BASE.port);
+  const is_proxied = BASE.pathname !== "/" || (BASE.href === public_url && !is_shared && !direct.includes(OWN_SOCKET));
   return is_proxied ? servers.map(() => OWN_SOCKET) : direct;
 }
 

@@ -2,6 +2,7 @@
 
 import { dialog } from "../base/dialog.js";
 import { make } from "../base/dom.js";
+import { always } from "../base/store.js";
 import { span } from "../base/time.js";
 import { matters, message_of } from "../talk/session.js";
 import { Failover } from "./failover.js";
@@ -48,6 +49,7 @@ export class Servers {
     const hidden = problems.filter(({ code }) => code === "limit_near" && !this.chat.is_administrator);
     this.warnings = (status.warnings ?? []).filter((/** @type {string} */ text) => !hidden.some(({ cause }) => cause === text));
     this.quorum = status.quorum;
+    if (status.certificate_expires && status.certificate_expires !== always.get("certificate", 0)) always.set("certificate", status.certificate_expires);
     this.problems = problems.filter((problem) => !hidden.includes(problem));
     if (past.changes) this.doing = new Map(past.changes.map((/** @type {any} */ change) => [change.server, change.does]));
     if (past.changes && this.chat.is_ready) this.failover.check(this.chat.link, this.chat.server, (id) => ["leads", "follows"].includes(this.doing.get(id) ?? ""));
@@ -85,6 +87,11 @@ export class Servers {
       ({ line: "Not connected", summary: "Not connected", band: /** @type {Band} */ ({ level: "urgent", title, text: text + this.#queued() }) });
     if (!navigator.onLine && link.tried > 1) return lost("This device is offline", "You receive no messages or alerts.");
     if (has_tried_all && (last_words || link.diagnosis.problem)) return lost("Can’t connect", last_words || link.diagnosis.problem);
+    // A browser does not tell a page why a connection has failed.
+    const expires = always.get("certificate", 0);
+    if (has_tried_all && expires && expires < Date.now() && location.protocol === "https:") {
+      return lost("The certificate may have expired", `You receive no messages or alerts. The last one that this browser saw was valid until ${new Date(expires).toLocaleString()}. Ask your administrator to renew it.`);
+    }
     // Attempts that time out get more time, so a slow network is no reason for alarm yet.
     if (has_tried_all && (link.tried > link.timeouts + 1 || link.timeouts > SLOW_ATTEMPTS)) {
       const remedy = this.failover.is_impossible ? "This browser can’t fail over, so the others may still be running." : "Check your network connection.";

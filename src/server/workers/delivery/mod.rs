@@ -2,6 +2,7 @@
 
 mod client;
 mod outage_file;
+mod resolver;
 #[cfg(test)]
 mod sample;
 mod web_push;
