@@ -68,6 +68,10 @@ pub fn normalize_addresses(text: &str) -> String {
     crate::util::dns::Remembered::parse(text).to_text()
 }
 
+pub fn notification_text(notification: &Notification) -> String {
+    notification.text()
+}
+
 pub fn enable_batching(node: &mut Node) {
     node.enable_batching();
 }

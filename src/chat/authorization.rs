@@ -9,6 +9,13 @@ use crate::types::RoomId;
 
 /// The name of the audit log room. It starts with a slash, so users cannot create a room with this name.
 pub const AUDIT_ROOM: &str = "/audit";
+/// The name of the room with the alerts about the cluster itself.
+pub(crate) const HEALTH_ROOM: &str = "/health";
+
+/// Returns whether a name is that of a room to which only the cluster posts, and which only administrators read.
+pub(crate) fn is_cluster_room(name: &str) -> bool {
+    name == AUDIT_ROOM || name == HEALTH_ROOM
+}
 
 /// The properties of a room that matter for authorization.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -98,7 +105,7 @@ impl<'a> Permission<'a> {
 /// The reason for the denial. A principal that may not see a room gets [`ErrorCode::NoSuchRoom`].
 pub fn authorize(auth: AuthMode, principal: Principal<'_>, permission: Permission<'_>) -> Result<(), ErrorCode> {
     let is_for_bots = matches!(permission, Permission::FindServers | Permission::Post(_) | Permission::OpenSession);
-    if permission.room().is_some_and(|room_ref| room_ref.name == AUDIT_ROOM) {
+    if permission.room().is_some_and(|room_ref| is_cluster_room(room_ref.name)) {
         return if let Permission::Read(_) = permission {
             authorize(auth, principal, Permission::Administer)
         } else {

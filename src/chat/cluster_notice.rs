@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::{FIRING_TAG, Notice, RESOLVED_TAG};
+use super::health_alerts::ProblemChange;
+use crate::model::{FIRING_TAG, Notice, RESOLVED_TAG, Severity};
 use crate::types::{Lamport, RoomId, Seq};
 
 /// A notice from the cluster itself. The order of the fields is part of the log format.
@@ -30,6 +31,8 @@ pub(crate) enum NoticeCause {
     Superseded(Seq),
     /// The first message of a resolved alert that may be firing again, and whether the notice mentions everyone.
     PossibleRefire { first: Seq, notifies: bool },
+    /// A problem of the cluster itself, which the notice's key names. Requires feature level 9.
+    Problem(ProblemChange),
 }
 
 impl ClusterNotice {
@@ -37,6 +40,9 @@ impl ClusterNotice {
     pub(crate) fn notice(&self) -> Notice<'_> {
         let (tags, priority) = match self.cause {
             NoticeCause::PossibleRefire { .. } => ("", Notice::DEFAULT_PRIORITY),
+            NoticeCause::Problem(ProblemChange { severity: Severity::Critical, .. }) if self.is_firing => {
+                (FIRING_TAG, 5)
+            }
             _ if self.is_firing => (FIRING_TAG, 4),
             _ => (RESOLVED_TAG, Notice::DEFAULT_PRIORITY),
         };

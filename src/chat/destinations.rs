@@ -41,6 +41,8 @@ pub enum DeliveryCommand {
     HandOver(ServerId, Vec<DestinationId>),
     /// Sets the VAPID key, unless there is one.
     Key(Arc<VapidKey>),
+    /// The outage endpoint has accepted the health alerts up to this notice. Requires feature level 9.
+    ProblemsReported(Lamport),
 }
 
 /// How far a destination has come. Two servers may send at once, so any two values can be merged, in any order.

@@ -27,6 +27,7 @@ mod event_locations;
 pub(crate) mod files;
 mod grants;
 pub mod groups;
+pub(crate) mod health_alerts;
 pub(crate) mod homes;
 pub(crate) mod inbox;
 mod late_mentions;

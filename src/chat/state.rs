@@ -20,6 +20,7 @@ mod destinations;
 mod due_items;
 mod escalations;
 mod files;
+mod health_alerts;
 mod homes;
 mod inbox;
 mod invitations;
@@ -62,6 +63,7 @@ use super::digest::Digest;
 use super::editable::Editable;
 use super::event_locations::EventLocations;
 use super::files::{Files, LeaderFileCommand};
+use super::health_alerts::HealthAlerts;
 use super::homes::Homes;
 use super::inbox::Inbox;
 use super::monitors::Monitors;
@@ -124,6 +126,7 @@ pub struct State {
     pub(super) reminders: Reminders,
     pub(super) alerts: Alerts,
     pub(super) monitors: Monitors,
+    pub(super) health_alerts: HealthAlerts,
     pub(super) inbox: Inbox,
     pub(super) destinations: Destinations,
     pub(super) notification_settings: NotificationTable,
@@ -187,6 +190,7 @@ impl State {
             read_markers: ReadMarkers::default(),
             reminders: Reminders::default(),
             alerts: Alerts::default(),
+            health_alerts: HealthAlerts::default(),
             monitors: Monitors::default(),
             inbox: Inbox::default(),
             destinations: Destinations::default(),
@@ -501,9 +505,10 @@ impl State {
         self.rooms.len()
     }
 
-    /// Returns the number of public rooms, without the audit log.
+    /// Returns the number of public rooms, without the cluster's own.
     pub(crate) fn public_room_count(&self) -> u64 {
-        self.rooms.public_count().saturating_sub(usize::from(self.accounts.audit_room.is_some())) as u64
+        self.rooms.public_count().saturating_sub(self.accounts.audit_room.iter().chain(&self.health_room()).count())
+            as u64
     }
 
     /// Returns the id, latest event position and latest message number of every room.

@@ -6,6 +6,7 @@ mod capacities;
 mod destinations;
 mod file_removal;
 mod files;
+mod health_alerts;
 mod homes;
 mod identities;
 mod incidents;

@@ -72,7 +72,7 @@ pub(crate) const QUIET_PRIORITY_MAX: u8 = 2;
 /// Maximum job monitors, at 300 to 800 bytes each. Each also has a place in the table of alerts, beyond `ALERTS_MAX`.
 pub(crate) const MONITORS_MAX: usize = 4096;
 /// Maximum length of the list of open alerts.
-pub(crate) const LISTED_ALERTS_MAX: usize = ALERTS_MAX + MONITORS_MAX;
+pub(crate) const LISTED_ALERTS_MAX: usize = ALERTS_MAX + MONITORS_MAX + super::HEALTH_ALERTS_MAX;
 /// Maximum length of a monitor's name, which leaves space for the prefix of its alert's key.
 pub(crate) const MONITOR_NAME_BYTES_MAX: usize = 56;
 /// Minimum and maximum period of a monitor. The maximum also applies to its grace time.

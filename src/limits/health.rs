@@ -49,3 +49,25 @@ pub(crate) const SURROUNDINGS_INTERVAL: Span = Span::from_ms(1_000);
 /// The number of free inodes below which a server warns, unless that is more than a tenth of them. Each segment, index and
 /// file needs one.
 pub(crate) const INODES_FREE_MIN: u64 = 10_000;
+/// Interval at which a server lists its problems, in order to time them for alerts.
+pub(crate) const PROBLEM_SCAN_INTERVAL: Span = Span::from_ms(2_000);
+/// How long a warning lasts before it becomes an alert. A restart or a reboot takes less.
+pub(crate) const WARNING_ALERT_DELAY: Span = Span::from_ms(300_000);
+/// The same for a critical problem.
+pub(crate) const CRITICAL_ALERT_DELAY: Span = Span::from_ms(60_000);
+/// How long a problem must be known to be absent before it counts as over.
+pub(crate) const PROBLEM_RESOLVE_DELAY: Span = Span::from_ms(120_000);
+/// Minimum time between two notifications of a problem that has not become more severe.
+pub(crate) const PROBLEM_NOTIFY_INTERVAL: Span = Span::from_ms(3_600_000);
+/// How long the leader waits for related problems before it sends a summary to the outage endpoint.
+pub(crate) const PROBLEM_SUMMARY_DELAY: Span = Span::from_ms(5_000);
+/// How much longer each further server waits before it sends a summary that no one has delivered.
+pub(crate) const PROBLEM_SUMMARY_TURN: Span = Span::from_ms(20_000);
+/// Maximum problems that a server reports to the others.
+pub(crate) const REPORTED_PROBLEMS_MAX: usize = 64;
+/// Maximum health alerts that are open, or whose notification is less than an hour old.
+pub(crate) const HEALTH_ALERTS_MAX: usize = 256;
+/// Maximum bytes of the cause, and of the remedy, in a health alert.
+pub(crate) const PROBLEM_TEXT_BYTES_MAX: usize = 500;
+/// Maximum bytes of the text of a summary. Many services reject longer texts.
+pub(crate) const SUMMARY_TEXT_BYTES_MAX: usize = 2_000;

@@ -99,7 +99,9 @@ pub(crate) use monitor::{
 };
 pub use name::Name;
 pub use notice::Notice;
-pub(crate) use notification::{Address, DeliveryError, DeliveryJob, DeliveryReport, Notification, Subject, VapidKey};
+pub(crate) use notification::{
+    Address, DeliveryError, DeliveryJob, DeliveryReport, Notification, ProblemSummary, Subject, VapidKey,
+};
 pub use operation::{IdempotencyKey, Operation, OperationHeader, SequencedOperation};
 pub(crate) use operation::{OperationKind, RoomUse, Weight};
 pub(crate) use own_files::{FileCursor, OwnFile, OwnFiles};

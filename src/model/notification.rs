@@ -19,6 +19,39 @@ pub enum Subject {
     QuorumLost(ServerId),
     QuorumRestored(ServerId, u64),
     Heartbeat(ServerId),
+    Problems(Box<ProblemSummary>),
+}
+
+/// The changes of the cluster's health alerts, by their causes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct ProblemSummary {
+    /// Each with its remedy.
+    pub(crate) opened: Vec<(String, String)>,
+    pub(crate) resolved: Vec<String>,
+    /// The open ones that an earlier summary has reported.
+    pub(crate) lasting: Vec<String>,
+    /// Whether an open one is critical.
+    pub(crate) is_critical: bool,
+}
+
+impl ProblemSummary {
+    fn title(&self, cluster: &str) -> String {
+        let (state, first, count) = match (self.opened.first(), self.resolved.first()) {
+            (Some((cause, _)), _) => ("Problem", cause.as_str(), self.opened.len()),
+            (None, first) => ("Resolved", first.map_or("", String::as_str), self.resolved.len()),
+        };
+        let more = if count > 1 { format!(", and {} more", count - 1) } else { String::new() };
+        format!("{state} in {cluster}: {first}{more}")
+    }
+
+    fn text(&self) -> String {
+        let opened = self.opened.iter().map(|(cause, remedy)| format!("{cause}. {remedy}"));
+        let resolved = self.resolved.iter().map(|cause| format!("Resolved: {cause}."));
+        let lasting = self.lasting.iter().map(|cause| format!("Still open: {cause}."));
+        let text = Vec::from_iter(opened.chain(resolved).chain(lasting)).join("\n");
+        crate::util::truncate::shorten(&text, crate::limits::SUMMARY_TEXT_BYTES_MAX)
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -60,6 +93,8 @@ impl Notification {
             Subject::QuorumLost(_) => "quorum_lost",
             Subject::QuorumRestored(..) => "quorum_restored",
             Subject::Heartbeat(_) => "heartbeat",
+            Subject::Problems(summary) if summary.opened.is_empty() => "problem_resolved",
+            Subject::Problems(_) => "problem",
         }
     }
 
@@ -70,6 +105,8 @@ impl Notification {
             Subject::Test => 4,
             Subject::QuorumRestored(..) => 3,
             Subject::Heartbeat(_) => 1,
+            Subject::Problems(summary) if summary.opened.is_empty() => 3,
+            Subject::Problems(summary) => 4 + u8::from(summary.is_critical),
         }
     }
 
@@ -81,6 +118,7 @@ impl Notification {
             Subject::QuorumLost(server) => format!("{server} of {cluster} has no quorum"),
             Subject::QuorumRestored(server, _) => format!("{server} of {cluster} has a quorum again"),
             Subject::Heartbeat(server) => format!("{server} of {cluster} is serving clients"),
+            Subject::Problems(summary) => summary.title(cluster),
         }
     }
 
@@ -97,6 +135,7 @@ impl Notification {
             Subject::QuorumRestored(_, lasted_ms) => {
                 format!("It was without one for {}.", super::format_period(lasted_ms.next_multiple_of(1000)))
             }
+            Subject::Problems(summary) => summary.text(),
             Subject::Items { .. } | Subject::Heartbeat(_) => self.title(),
         }
     }

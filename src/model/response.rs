@@ -405,9 +405,15 @@ impl StatusRow {
         let health = &self.health;
         let outage = health.quorum.iter().filter(|_| self.leader.is_some()).filter_map(QuorumStatus::outage);
         let members = health.quorum.iter().flat_map(|quorum| &quorum.members).filter(is_included);
+        outage.chain(members.filter_map(MemberHealth::problem)).chain(self.own_problems()).collect()
+    }
+
+    /// Lists the problems that are not about the quorum or the condition of a member.
+    pub(crate) fn own_problems(&self) -> Vec<Problem> {
+        let health = &self.health;
         let files = health.files.iter().flat_map(|it| [it.cluster_problems(), it.server_problems(self.id)]);
-        let problems = outage.chain(members.filter_map(MemberHealth::problem)).chain(self.data_loss_problem());
-        problems.chain(health.setup_problems(self.id)).chain(files.flatten()).chain(health.problems.clone()).collect()
+        let problems = self.data_loss_problem().into_iter().chain(health.setup_problems(self.id));
+        problems.chain(files.flatten()).chain(health.problems.clone()).collect()
     }
 
     /// Returns the name of the role for users, which tells a replica from a server that has yet to get its vote.

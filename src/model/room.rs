@@ -108,6 +108,11 @@ pub enum Amendment<'a> {
 }
 
 impl Amendment<'_> {
+    /// Returns whether it changes who handles an alert, or whether that is done.
+    pub(crate) fn handles_alert(&self) -> bool {
+        matches!(self, Amendment::Taken | Amendment::Released | Amendment::Settled | Amendment::Reopened)
+    }
+
     /// Returns a copy that borrows the strings.
     #[must_use]
     pub fn by_ref(&self) -> Amendment<'_> {

@@ -31,6 +31,7 @@
 //! - `delivery`: sending inboxes to push services and webhooks.
 //! - `homes`: ordering by the home of a room, and two-phase commit.
 //! - `history`, `health`, `quorum_monitor`: cluster history, problems to report to operators, and which members count.
+//! - `problem_alerts`: raising those problems as alerts.
 //! - `joining`: what keeps a server from being a member.
 //! - `clocks`: which server's wall clock counts.
 //! - `presence`: who is connected.
@@ -76,6 +77,7 @@ mod metrics;
 mod output;
 mod peers;
 mod presence;
+mod problem_alerts;
 mod proposer;
 mod queries;
 mod quorum_monitor;
@@ -152,6 +154,7 @@ pub struct Node {
     maintenance: maintenance::MaintenanceState,
     members: members::MemberRequests,
     presence: presence::Presence,
+    problem_alerts: problem_alerts::ProblemAlerts,
     queries: queries::PendingQueries,
     quorum: quorum_monitor::QuorumMonitor,
     read_markers: read_markers::PendingMarkers,
@@ -222,6 +225,7 @@ impl Node {
             maintenance: maintenance::MaintenanceState::default(),
             members: members::MemberRequests::default(),
             presence: presence::Presence::default(),
+            problem_alerts: problem_alerts::ProblemAlerts::default(),
             queries: queries::PendingQueries::default(),
             quorum: quorum_monitor::QuorumMonitor::default(),
             read_markers: read_markers::PendingMarkers::default(),
@@ -258,6 +262,7 @@ impl Node {
                 self.members.on_link_changed(context!(self), server);
                 self.homes.on_link_changed(context!(self), server);
                 self.quorum.on_link_up(context!(self), server);
+                self.problem_alerts.on_link_up(context!(self), server);
                 self.announce_auth(server, version);
                 self.announce_settings(server, version);
                 if self.announced.0 == Some(server) {
@@ -268,6 +273,7 @@ impl Node {
             Input::LinkDown { server } => {
                 self.presence.forget(server);
                 self.quorum.forget(server);
+                self.problem_alerts.forget(server);
                 self.members.on_link_changed(context!(self), server);
                 self.homes.on_link_changed(context!(self), server);
                 self.view.cluster.link_down(now, server);
@@ -410,6 +416,7 @@ impl Node {
                 self.homes.on_message(context!(self), from, message);
             }
             PeerMessage::Health(message) => self.quorum.on_message(from, *message),
+            PeerMessage::Problems(report) => self.problem_alerts.on_report(from, report),
             PeerMessage::MaxLevel(hold) => _ = self.view.peers.holds.insert(from, hold),
             PeerMessage::ConfiguredAuth(auth) => self.record_peer_auth(from, auth),
             PeerMessage::Settings(settings) => self.record_peer_settings(from, *settings),
@@ -454,6 +461,7 @@ impl Node {
                 quiet &= !self.members.advance(context!(self), &mut self.files);
                 quiet &= !self.files.propose_decision(context!(self));
                 quiet &= !self.homes.propose_setup(context!(self));
+                quiet &= !self.problem_alerts.propose(context!(self));
             }
             while let Some(output) = self.view.cluster.poll() {
                 quiet = false;
@@ -513,6 +521,12 @@ impl Node {
         self.history.update(context!(self));
         self.health.update(context!(self));
         self.settings.update(context!(self));
+        if self.problem_alerts.is_scan_due(self.view.now.tick) {
+            let status = self.status_row(ConnId(0));
+            self.view.has_invalid_certificate =
+                status.health.certificate.as_ref().is_some_and(|it| it.validity.is_rejected());
+            self.problem_alerts.scan(context!(self), status.own_problems());
+        }
         self.presence.send_changes(context!(self));
         self.announce_leader();
         self.watchers.notify(context!(self));

@@ -11,6 +11,7 @@ use super::retention::leader::{due_steps, next_step};
 use super::retention::policy::AgePolicy;
 use super::view::View;
 use crate::chat::command::{Command, LeaderCommand, ServerCommand, Settings, Stamp};
+use crate::chat::destinations::DeliveryCommand;
 use crate::chat::{LeaderHomeCommand, State};
 use crate::config::{Config, Retention};
 use crate::consensus::message::EntryKind;
@@ -97,6 +98,11 @@ impl Proposer {
             Ok(Command::Server(ServerCommand::SeenInTimeline { .. })) if level < FeatureLevel::THREADS => return,
             Ok(Command::Server(ServerCommand::Files(_))) if level < FeatureLevel::FILES => return,
             Ok(Command::Server(ServerCommand::Delivery(_))) if level < FeatureLevel::DELIVERY => return,
+            Ok(Command::Server(ServerCommand::Delivery(DeliveryCommand::ProblemsReported(_))))
+                if level < FeatureLevel::HEALTH_ALERTS =>
+            {
+                return;
+            }
             Ok(Command::Server(ServerCommand::Homes(_))) if level < FeatureLevel::HOMES => return,
             Ok(Command::Account(command)) if command.level() > level => return,
             Ok(Command::Leader(_)) | Err(_) => return,
@@ -214,6 +220,11 @@ impl Proposer {
         let Some(stamper) = stamper.filter(|it| cluster.can_propose() && !it.awaits_time_reset) else { return false };
         stamper.propose(now, cluster, &Command::Leader(command));
         true
+    }
+
+    /// Returns the current log age, if this server can propose. The state has only that of the last entry.
+    pub fn age_ms(&self) -> Option<u64> {
+        self.stamper.as_ref().map(|stamper| stamper.stamp.age_ms)
     }
 
     /// Returns whether all leader-only commands that this leader has proposed are applied.

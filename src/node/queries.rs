@@ -16,7 +16,7 @@ use super::files::list_own_files;
 use super::fresh_query::{FreshQuery, QUERY_RETRY_INTERVAL};
 use super::rooms::look_up;
 use crate::chat::admission;
-use crate::chat::authorization::AUDIT_ROOM;
+use crate::chat::authorization::is_cluster_room;
 use crate::limits;
 use crate::model::{ErrorCode, Name, Response, StartAt, StopAt, is_direct_name};
 use crate::protocol::Codec;
@@ -74,11 +74,9 @@ impl PendingQueries {
 
 impl Node {
     pub(super) fn handle_lookup(&mut self, conn: ConnId, id: u64, name: &str, fresh: bool) {
-        // The existence of the audit log is public.
-        let is_audit_log = name == AUDIT_ROOM;
         // Validate the name first, so that a waiting query never stores an oversized name.
         let is_direct = name.len() <= limits::DIRECT_NAME_BYTES_MAX && is_direct_name(name) && !self.view.is_bot(conn);
-        let folded = if is_audit_log || is_direct { Ok(Name::from(name)) } else { admission::fold_room(name) };
+        let folded = if is_cluster_room(name) || is_direct { Ok(Name::from(name)) } else { admission::fold_room(name) };
         if let Err(code) = look_up(&self.view, conn, folded.as_ref().map_or("", |name| &name.folded)) {
             return self.deny_read(conn, id, code);
         }

@@ -7,6 +7,7 @@ mod fairness;
 mod inbox;
 mod logins;
 mod members;
+mod problem_alerts;
 mod settings;
 
 mod access;

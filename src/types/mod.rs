@@ -193,6 +193,8 @@ impl FeatureLevel {
     pub(crate) const SCHEDULES: FeatureLevel = FeatureLevel(9);
     /// Starting at this level, a guest keeps their replacement keys when an account of the same name is deleted.
     pub(crate) const KEPT_KEYS: FeatureLevel = FeatureLevel(9);
+    /// Starting at this level, the cluster raises its own problems as alerts.
+    pub(crate) const HEALTH_ALERTS: FeatureLevel = FeatureLevel(9);
     /// The highest level that this program supports.
     pub(crate) const SUPPORTED: FeatureLevel = FeatureLevel(9);
 

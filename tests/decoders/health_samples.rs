@@ -6,8 +6,10 @@ use syncnet::types::AccountId;
 
 pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
     let samples: &[&str] = match decoder {
-        // A leader's announcement.
-        "message" => &["0b 05 01 02 01 0161 01 04 01 01 0162 01 0909090909090909"],
+        // A leader's announcement, and a report of problems.
+        "message" => {
+            &["0b 05 01 02 01 0161 01 04 01 01 0162 01 0909090909090909", "0f 01 0163 02 01 0161 0178 0179 01"]
+        }
         "command" => return account_commands(),
         _ => &[],
     };

@@ -567,6 +567,7 @@ const AGING: &[(&str, u64)] = &[
 ];
 
 const DELIVERY: &[(&str, u64)] = &[
+    ("dead servers reported", 80),
     ("destinations added", 6_000),
     ("destinations changed", 2_000),
     ("destinations removed", 400),

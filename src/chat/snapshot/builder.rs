@@ -452,8 +452,8 @@ impl SnapshotBuilder {
             return Err(SnapshotError::Bounds("room topic"));
         }
         let rooms = &mut self.state.rooms;
-        // The audit log and the notices of accounts may exceed the limit.
-        if rooms.len() > Capacity::Rooms.ceiling() + Capacity::Accounts.ceiling() {
+        // The cluster's own rooms and the notices of accounts may exceed the limit.
+        if rooms.len() > Capacity::Rooms.ceiling() + Capacity::Accounts.ceiling() + 1 {
             return Err(SnapshotError::Bounds("rooms"));
         }
         let applied = self.state.applied;

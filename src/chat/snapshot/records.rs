@@ -10,6 +10,7 @@ use super::super::command::KeyId;
 use super::super::destinations::{DeliveryState, Destination};
 use super::super::files::{FileRecord, FileStage, Receiver};
 use super::super::grants::{Grant, waiting_name};
+use super::super::health_alerts::HealthAlert;
 use super::super::homes::{Lease, Outcomes, Transaction};
 use super::super::inbox::{Audience, Reference};
 use super::super::monitors::{Monitor, MonitorDetails, MonitorId};
@@ -97,6 +98,7 @@ enum Record {
     Thread(ThreadRecord),
     FullName(AccountId, Arc<str>),
     DetailedMonitor(MonitorId, Box<(Monitor, MonitorDetails)>),
+    HealthAlert(String, Box<HealthAlert>),
 }
 
 impl Records {
@@ -191,8 +193,10 @@ impl Records {
         });
         let destinations = state.destinations.all().map(|(id, it)| vec![Record::Destination(id, it.clone().into())]);
         let threads = ThreadRecord::large(state).map(|it| vec![Record::Thread(it)]);
+        let problems =
+            state.health_alerts.all().map(|(key, it)| vec![Record::HealthAlert(key.into(), it.clone().into())]);
         let rows = chunks(records.chain(later).take_while(|_| state.is_hardened()), limits::SNAPSHOT_RECORDS_MAX);
-        rows.chain(alerts).chain(monitors).chain(destinations).chain(threads).map(Records)
+        rows.chain(alerts).chain(monitors).chain(destinations).chain(threads).chain(problems).map(Records)
     }
 
     /// Adds the records to a state in which all other rows have been restored.
@@ -384,6 +388,10 @@ impl Record {
                         .is_none_or(|key| state.accounts.key(&key).is_some_and(|it| it.account == account));
                 (fits && id <= table.shared.last_id && destination.is_valid())
                     .then(|| state.destinations.insert(id, *destination))
+            }
+            Record::HealthAlert(key, alert) => {
+                let is_new = state.level >= FeatureLevel::HEALTH_ALERTS && state.health_alerts.get(&key).is_none();
+                (is_new && state.health_alerts.insert(&key, *alert, state.clock.age_ms)).then_some(())
             }
             Record::TitleMention(message, entry) => {
                 state.inbox.title_mentions.insert_evicting(message, entry, limits::TITLE_MENTIONS_MAX);

@@ -181,6 +181,15 @@ impl State {
         urgency
     }
 
+    /// Records that the latest message of an alert notifies users, although it is only an update.
+    pub(super) fn note_notification(&mut self, (room, seq): (RoomId, Seq)) {
+        let id = self.alerts.with_latest(room, seq);
+        let Some((id, mut alert)) = id.and_then(|id| Some((id, self.alerts.remove(id)?))) else { return };
+        (alert.notified_at, alert.details.notified) = (self.clock.age_ms, Some(seq));
+        alert.details.add_notification(seq);
+        self.store_alert(id, alert);
+    }
+
     /// Records which notifications a message ends by resolving these alerts.
     fn end_notifications(&mut self, owner: Owner, resolution: (RoomId, Seq), alerts: &[AlertId]) -> Urgency {
         let alerts = alerts.iter().filter_map(|id| self.alerts.get(*id));

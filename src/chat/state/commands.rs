@@ -87,6 +87,7 @@ impl State {
                 NoticeCause::PossibleRefire { first, .. } => {
                     self.warn_of_refire(stamp, (notice.room, *first), notice, events)
                 }
+                NoticeCause::Problem(change) => self.post_problem((index, stamp), *change, notice, events),
                 NoticeCause::Superseded(first) => self.close_superseded(stamp, (notice.room, *first), notice, events),
             },
             LeaderCommand::Restored { first_id, revokes_credentials, .. } => {

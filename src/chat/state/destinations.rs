@@ -126,6 +126,7 @@ impl State {
             DeliveryCommand::HandOver(server, ids) => {
                 ids.iter().for_each(|id| self.destinations.lease(*id, *server, lease_end_ms));
             }
+            DeliveryCommand::ProblemsReported(until) => self.health_alerts.mark_reported(*until),
             DeliveryCommand::Key(key) if !key.is_valid() => {}
             DeliveryCommand::Key(key) => drop(self.destinations.shared.key.get_or_insert_with(|| key.clone())),
         }

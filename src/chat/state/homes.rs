@@ -1,7 +1,7 @@
 //! Applies the commands for room homes, and fences off the commands that have not taken their route to the log.
 
 use super::super::accounts::Principal;
-use super::super::authorization::{AUDIT_ROOM, Permission, authorize};
+use super::super::authorization::{Permission, authorize, is_cluster_room};
 use super::super::command::{Actor, Change, Command, LeaderCommand};
 use super::super::homes::{
     Homes, LeaderHomeCommand, Proposal, Requester, RoomAction, Route, ServerHomeCommand, Target, Transaction,
@@ -67,7 +67,7 @@ impl State {
                 room.is_changeable()
             }
         };
-        if is_possible && *room.name.folded != *AUDIT_ROOM { Ok(()) } else { Err(ErrorCode::NotPermitted) }
+        if is_possible && !is_cluster_room(&room.name.folded) { Ok(()) } else { Err(ErrorCode::NotPermitted) }
     }
 
     /// Applies an authorized action. Returns whether it belongs in the audit log, which must not reveal private rooms.

@@ -53,6 +53,11 @@ impl State {
             Operation::Amend { room, amendment: Amendment::Deleted, .. } if self.recalls() => {
                 Permission::Delete(room_ref(*room)?)
             }
+            Operation::Amend { room, amendment, .. }
+                if amendment.handles_alert() && self.health_room() == Some(*room) =>
+            {
+                Permission::Administer
+            }
             Operation::Topic { room, .. } | Operation::Amend { room, .. } => Permission::Write(room_ref(*room)?),
             Operation::Create { room, or_find: true } if let Some(room) = self.renamed_room(key, &room.folded) => {
                 Permission::Create(room.into())

@@ -3,7 +3,7 @@
 use super::super::accounts::{Principal, holder_of};
 use super::super::authorization::{Permission, authorize};
 use super::super::bots;
-use super::super::cluster_notice::ClusterNotice;
+use super::super::cluster_notice::{ClusterNotice, NoticeCause};
 use super::super::command::{KeyId, Stamp};
 use super::super::dedup::PostedMessage;
 use super::super::mentions::Mentions;
@@ -166,13 +166,20 @@ impl State {
         target.last_post = self.applied;
         events.push(location);
         self.messages += 1;
-        let (user, notice) = (&posted.user, posted.notice());
+        let (user, notice, cause) = (&posted.user, posted.notice(), &posted.cause);
         let mentions = Mentions { accounts: Vec::new(), everyone: posted.mentions_everyone() };
         let posted = PostedMessage { room, seq, position, lamport: stamp.lamport, time_ms: stamp.time_ms };
         if !notice.key.is_empty() {
             self.add_version(user, (None, Author { id, owner }), &posted, &notice);
         }
-        let urgency = self.track_alert((user, id, owner), &posted, &notice, None);
+        let urgency = match (self.track_alert((user, id, owner), &posted, &notice, None), cause) {
+            (_, NoticeCause::Problem(change)) if !change.recipients.inboxes => Urgency::Repeat,
+            (Urgency::Ordinary | Urgency::Repeat, NoticeCause::Problem(_)) if notice.is_firing() => {
+                self.note_notification((room, seq));
+                Urgency::Alert
+            }
+            (urgency, _) => urgency,
+        };
         if !self.accounts.is_unused() {
             self.notify_post(Poster::Cluster(owner), location, &mentions, urgency);
         }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::address::is_open_to;
+use crate::chat::health_alerts::Recipients;
 use crate::metrics::MetricsPage;
 use crate::model::{Attempt, DeliveryError, Problem, Severity, Target};
 use crate::node::view::View;
@@ -90,6 +91,22 @@ pub(super) fn problems(view: &View) -> Vec<Problem> {
         problems.push(Problem::new("delivery_not_configured", Severity::Note, [view.me], cause, remedy));
     }
     problems
+}
+
+/// Returns who is notified of an alert about a problem. One about delivery creates no inbox item, which would be delivered too,
+/// and does not go to the endpoint that fails.
+pub(in crate::node) fn recipients_of(view: &View, problem: &Problem) -> Recipients {
+    let config = view.config.delivery();
+    let is_failing =
+        |name: &str| groups(view).get(name).is_some_and(|it| it.latest.is_some_and(|it| it.error.is_some()));
+    let (inboxes, endpoint) = match problem.code.as_str() {
+        _ if config.notifies_of_problems != Some(true) => (false, false),
+        "outage_notice_failed" | "delivery_paused" => (false, false),
+        "heartbeat_failed" => (false, config.heartbeat_endpoint != config.outage_endpoint),
+        "delivery_failing" => (false, !config.outage_endpoint.as_deref().is_some_and(is_failing)),
+        _ => (true, true),
+    };
+    Recipients { inboxes, endpoint: endpoint && config.outage_endpoint.is_some() }
 }
 
 pub(super) fn write_metrics(view: &View, counters: &Counters, metrics: &mut MetricsPage) {

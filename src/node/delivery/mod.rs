@@ -12,6 +12,7 @@ mod operator;
 mod recorder;
 mod workers;
 
+pub(super) use health::recipients_of;
 pub(super) use listing::{check_change, list_destinations, users_without_destination};
 
 use super::context::Context;

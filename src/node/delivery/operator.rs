@@ -1,14 +1,16 @@
 //! Tells the operator's endpoints that this server has lost or regained its quorum, and that it is alive. None of this
-//! uses the log, so every server sends its own.
+//! uses the log, so every server sends its own. A summary of the health alerts is sent by one server, which records that.
 
 use super::address::notification;
+use super::recorder::propose;
 use super::workers::Workers;
+use crate::chat::destinations::DeliveryCommand;
 use crate::limits;
 use crate::model::{Address, DeliveryError, DeliveryJob, Notification, Problem, Severity, Subject};
 use crate::node::context::Context;
 use crate::node::view::View;
 use crate::node::{Effect, LogLevel};
-use crate::types::{Span, Tick};
+use crate::types::{Lamport, Span, Tick};
 
 /// Sends the latest notification for one endpoint. An earlier one that has not arrived is outdated.
 #[derive(Clone, Debug, Default)]
@@ -24,7 +26,11 @@ struct Channel {
 impl Channel {
     fn replace(&mut self, view: &View, subject: Subject) {
         let id = format!("{}-{}", view.me, view.now.wall_ms).replace('.', "_");
-        self.pending = Some((notification(view, None, (id, view.now.wall_ms), subject), view.now.tick));
+        self.replace_with(view, notification(view, None, (id, view.now.wall_ms), subject));
+    }
+
+    fn replace_with(&mut self, view: &View, notification: Notification) {
+        self.pending = Some((notification, view.now.tick));
         self.retry_at = view.now.tick;
     }
 
@@ -63,6 +69,12 @@ pub(super) struct OperatorNotices {
     outages: Channel,
     heartbeat_at: Tick,
     heartbeats: Channel,
+    /// The latest health notice that the outage endpoint has not accepted, and since when. `None` once it is in `summaries`.
+    unreported: Option<(Lamport, Option<Tick>)>,
+    /// The latest health notice in the summary that is in flight.
+    summarized: Lamport,
+    /// Separate from `outages`, so that neither replaces the other.
+    summaries: Channel,
 }
 
 impl OperatorNotices {
@@ -99,7 +111,9 @@ impl OperatorNotices {
             *is_reported = true;
             self.outages.replace(cx, Subject::QuorumLost(me));
         }
-        if !cx.is_serving() || config.heartbeat_endpoint.is_none() {
+        // A server that no client can verify is of no use.
+        let is_unusable = cx.has_invalid_certificate && config.notifies_of_problems == Some(true);
+        if !cx.is_serving() || is_unusable || config.heartbeat_endpoint.is_none() {
             self.heartbeats.pending = None;
         } else if now >= self.heartbeat_at {
             self.heartbeat_at = now.after(limits::DELIVERY_HEARTBEAT_INTERVAL);
@@ -107,12 +121,40 @@ impl OperatorNotices {
         }
         self.outages.send(cx, workers, config.outage_endpoint.as_ref(), &config.outage_recipient);
         self.heartbeats.send(cx, workers, config.heartbeat_endpoint.as_ref(), "");
+        self.summarize(cx);
+        if self.summaries.in_flight.is_none() {
+            self.summarized = self.unreported.map_or(Lamport(0), |(notice, _)| notice);
+            self.summaries.send(cx, workers, config.outage_endpoint.as_ref(), &config.outage_recipient);
+        }
+    }
+
+    /// Queues a summary when it is this server's turn. The leader is first, and the others follow in case its uplink is down.
+    fn summarize(&mut self, view: &View) {
+        let (alerts, now) = (view.state.health_alerts(), view.now.tick);
+        let latest = alerts.latest_unreported().filter(|_| view.is_serving());
+        if self.unreported.map(|(notice, _)| notice) != latest.map(|(notice, _)| notice) {
+            (self.unreported, self.summaries.pending) = (latest.map(|(notice, _)| (notice, Some(now))), None);
+        }
+        let (Some((notice, time_ms)), Some((_, waiting))) = (latest, &mut self.unreported) else { return };
+        let rank = |id| (Some(id) != view.cluster.leader(), id);
+        let turn = view.quorum.members.iter().filter(|it| it.counts() && rank(it.id) < rank(view.me)).count() as u64;
+        let delay = Span(limits::PROBLEM_SUMMARY_DELAY.0 + turn * limits::PROBLEM_SUMMARY_TURN.0);
+        if waiting.take_if(|since| now.since(*since) >= delay).is_some() {
+            let (id, subject) = (format!("health-{notice}"), Subject::Problems(alerts.summary().into()));
+            self.summaries.replace_with(view, notification(view, None, (id, time_ms), subject));
+        }
     }
 
     pub fn on_result(&mut self, cx: &mut Context<'_>, ticket: u64, result: Result<(), DeliveryError>) {
         let config = cx.config.delivery();
-        let endpoints = [config.outage_endpoint.clone(), config.heartbeat_endpoint.clone()];
-        for (channel, endpoint) in [&mut self.outages, &mut self.heartbeats].into_iter().zip(endpoints) {
+        let endpoints =
+            [&config.outage_endpoint, &config.heartbeat_endpoint, &config.outage_endpoint].map(Clone::clone);
+        if result.is_ok() && self.summaries.in_flight.as_ref().is_some_and(|(own, _)| *own == ticket) {
+            propose(cx, DeliveryCommand::ProblemsReported(self.summarized));
+        }
+        for (channel, endpoint) in
+            [&mut self.outages, &mut self.heartbeats, &mut self.summaries].into_iter().zip(endpoints)
+        {
             if channel.in_flight.as_ref().is_some_and(|(own, _)| *own == ticket) {
                 channel.on_result(cx, endpoint.unwrap_or_default(), &result);
             }
@@ -121,7 +163,8 @@ impl OperatorNotices {
 
     pub fn problems(&self, view: &View) -> impl Iterator<Item = Problem> {
         let me = view.me;
-        let channels = [(&self.outages, "outage_notice_failed"), (&self.heartbeats, "heartbeat_failed")];
+        let outages = if self.outages.error.is_some() { &self.outages } else { &self.summaries };
+        let channels = [(outages, "outage_notice_failed"), (&self.heartbeats, "heartbeat_failed")];
         channels.into_iter().filter_map(move |(channel, code)| {
             let (endpoint, cause) = channel.error.as_ref()?;
             let cause = format!("{me} cannot notify the endpoint {endpoint}: {cause}");
@@ -132,7 +175,8 @@ impl OperatorNotices {
 
     /// Forgets the failures, because the operator may have corrected the endpoints.
     pub fn on_reload(&mut self) {
-        (self.outages.error, self.heartbeats.error) = (None, None);
+        (self.outages.error, self.heartbeats.error, self.summaries.error) = (None, None, None);
+        self.unreported = None;
         self.heartbeat_at = Tick(0);
     }
 }

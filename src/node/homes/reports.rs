@@ -2,7 +2,7 @@
 
 use super::HomeService;
 use crate::chat::Room;
-use crate::chat::authorization::AUDIT_ROOM;
+use crate::chat::authorization::is_cluster_room;
 use crate::limits;
 use crate::metrics::MetricsPage;
 use crate::model::{AccountResponse, HomeStatus, RoomHome, ServerRooms};
@@ -31,7 +31,7 @@ impl HomeService {
 /// Returns a page of the rooms that the connection's user may read.
 pub(in crate::node) fn list_homes(view: &View, conn: ConnId, after: RoomId) -> AccountResponse {
     let (is_readable, homes) = (view.read_filter(conn), view.state.homes());
-    let is_shown = |room: &&Room| *room.name.folded != *AUDIT_ROOM && is_readable(room);
+    let is_shown = |room: &&Room| !is_cluster_room(&room.name.folded) && is_readable(room);
     let describe = |room: &Room| RoomHome {
         id: room.id,
         name: view.state.room_name(view.account_on(conn), room).to_string(),

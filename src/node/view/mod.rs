@@ -63,6 +63,8 @@ pub(super) struct View {
     pub level_hold: Option<FeatureLevel>,
     /// The configured name that has the addresses of several servers.
     pub shared_name: Option<String>,
+    /// Whether this server's certificate is outside its validity period.
+    pub has_invalid_certificate: bool,
 }
 
 impl View {
@@ -91,6 +93,7 @@ impl View {
             is_batching: false,
             level_hold: None,
             shared_name: None,
+            has_invalid_certificate: false,
             first_lamport: Lamport(0),
         }
     }

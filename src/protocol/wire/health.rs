@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::{Condition, QuorumStatus};
+use crate::model::{Condition, Problem, QuorumStatus};
 use crate::types::Term;
 
 /// The first version in which servers send a [`HealthMessage`].
@@ -20,12 +20,28 @@ pub struct HealthMessage {
     pub(crate) secrets: Vec<[u8; 8]>,
 }
 
+/// The first version in which servers send a [`ProblemReport`].
+pub(crate) const REPORTS_PROBLEMS: u16 = 9;
+
+/// The sender's warnings and critical problems, including the conditions of members. Each says whether it has lasted long enough
+/// for an alert. Sent on every new link, and again when it changes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ProblemReport(pub(crate) Vec<(Problem, bool)>);
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::model::MemberHealth;
     use crate::protocol::wire::encode;
     use crate::types::ServerId;
+
+    #[test]
+    fn golden_bytes_of_a_problem_report() {
+        let problem = Problem::new("c", crate::model::Severity::Critical, ServerId::new("a"), "x", "y");
+        let mut out = Vec::new();
+        encode(&ProblemReport(vec![(problem, true)]), &mut out);
+        assert_eq!(hex::encode(out), "01 0163 02 01 0161 0178 0179 01".replace(' ', ""));
+    }
 
     #[test]
     fn golden_bytes() {

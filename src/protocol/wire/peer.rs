@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::clocks::ClockMessage;
 use super::files::FilePeerMessage;
-use super::health::HealthMessage;
+use super::health::{HealthMessage, ProblemReport};
 use super::homes::HomeMessage;
 use super::{Error, append, decode, deserialize_shared_blobs, encode, frame};
 use crate::config::SettingSet;
@@ -135,6 +135,8 @@ pub enum PeerMessage {
     Typing { room: RoomId, thread: Option<Seq>, user: Arc<str> },
     /// The feature level at which the sender holds the cluster, if any. Sent on every link of version 9 or later.
     MaxLevel(Option<FeatureLevel>),
+    /// The problems of the sender. Requires version 9.
+    Problems(ProblemReport),
 }
 
 /// What a server tells the others about its cluster-wide settings.
@@ -179,6 +181,7 @@ pub fn encode_message(message: &PeerMessage, out: &mut Vec<u8>) {
             | PeerMessage::Home(_)
             | PeerMessage::Health(_)
             | PeerMessage::MaxLevel(_)
+            | PeerMessage::Problems(_)
             | PeerMessage::Typing { .. }
             | PeerMessage::Presence { .. } => false,
         };

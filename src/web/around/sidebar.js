@@ -67,7 +67,7 @@ export function draw_rooms(chat, current) {
   const listed = [...chat.rooms.values()].filter((room) => is_listed(chat, room));
   const entries = listed.map((room) => ({ room, label: label_of(chat, room) }));
   entries.sort(
-    (a, b) => Number(a.room.is_audit_log) - Number(b.room.is_audit_log) || collator.compare(a.label, b.label),
+    (a, b) => Number(a.room.is_cluster_room) - Number(b.room.is_cluster_room) || collator.compare(a.label, b.label),
   );
   for (const [id, is_direct] of Object.entries({ "room-list": false, "direct-list": true })) {
     const own = entries.filter(({ room }) => (room.privacy === "direct") === is_direct);

@@ -53,7 +53,7 @@ export const waiting_label = (chat) => (chat.is_live ? "Saving…" : "Queued");
  */
 export function handling_actions(chat, handling) {
   const { room, seq, state, assignee, is_alert } = handling;
-  if (!handling.may_write || handling.is_waiting || (is_alert && state_of(handling) === "resolved")) return [];
+  if (!handling.may_handle || handling.is_waiting || (is_alert && state_of(handling) === "resolved")) return [];
   const [take, release, settle, reopen] = [
     ["take", assignee && state !== "done" ? "Take over" : "Take"],
     ["release", "Release"],

@@ -134,7 +134,7 @@ export class Router {
   /** Opens the lobby, or another room if the user has left it. */
   go_home() {
     const { rooms, membership, subscriptions } = this.#chat;
-    const all = [rooms.named(LOBBY) ?? [], [...rooms.values()].filter((room) => !room.is_audit_log)].flat();
+    const all = [rooms.named(LOBBY) ?? [], [...rooms.values()].filter((room) => !room.is_cluster_room)].flat();
     const room = all.find(({ id }) => !membership.has_left(id)) ?? all[0];
     if (room) subscriptions.open(room);
   }

@@ -236,7 +236,7 @@ export class Chat {
    * @returns {boolean}
    */
   may_delete(item, room) {
-    return !room.is_audit_log && (this.is_author(item) || this.bots.includes(item.user) || this.moderates(room));
+    return !room.is_cluster_room && (this.is_author(item) || this.bots.includes(item.user) || this.moderates(room));
   }
 
   /** @param {{user?: string}[]} keys The account's logins and tokens. */
@@ -255,7 +255,7 @@ export class Chat {
    * @returns {boolean}
    */
   owns(room) {
-    return room.standing === "owner" || (this.is_administrator && room.privacy === "everybody" && !room.is_audit_log);
+    return room.standing === "owner" || (this.is_administrator && room.privacy === "everybody" && !room.is_cluster_room);
   }
 
   /**

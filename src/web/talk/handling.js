@@ -6,7 +6,7 @@
  * The state of an alert or a message. `seq` is the message to amend, `is_disputed` means that the source still reports
  * an alert that is marked as done, and `is_waiting` that the user's own change is not acknowledged yet.
  * @typedef {{room: number, seq: number, state: string, assignee?: string | null, is_alert: boolean,
- *   is_disputed: boolean, is_waiting: boolean, may_write: boolean, since: number, until?: number}} Handling
+ *   is_disputed: boolean, is_waiting: boolean, may_write: boolean, may_handle: boolean, since: number, until?: number}} Handling
  */
 
 /**
@@ -48,12 +48,13 @@ export function handling_of_alert(chat, { room_id: room, seq, first_seq, state, 
  * @param {Chat} chat
  * @param {number} room
  * @param {(number | undefined)[]} seqs
- * @returns {{may_write: boolean, is_waiting: boolean}}
+ * @returns {{may_write: boolean, may_handle: boolean, is_waiting: boolean}}
  */
 function own_part(chat, room, seqs) {
   const targets = chat.outbox.waiting.map(({ act }) => act.take ?? act.release ?? act.settle ?? act.reopen);
   return {
     may_write: chat.rooms.get(room)?.may_write ?? true,
+    may_handle: chat.rooms.get(room)?.may_handle_alerts ?? true,
     is_waiting: targets.some((target) => target?.room === room && seqs.includes(target.seq)),
   };
 }

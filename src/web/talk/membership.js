@@ -60,7 +60,7 @@ export class Membership {
   /** @param {Room} room A room that the user has opened. It then lists the user as online. */
   enter(room) {
     const { session } = this.#chat;
-    if (room.privacy === "direct" || room.is_audit_log || this.has_left(room.id)) return;
+    if (room.privacy === "direct" || room.is_cluster_room || this.has_left(room.id)) return;
     this.#entered.delete(room.id);
     const [oldest] = this.#entered.add(room.id);
     if (this.#entered.size > ENTERED_MAX) {

@@ -125,13 +125,17 @@ export class Room {
     return this.timeline.events.find(({ position, seq }) => seq && position >= this.first)?.seq ?? Infinity;
   }
 
-  /** No other room's name starts with a slash. It can't be joined or written to. */
-  get is_audit_log() {
+  /** The audit log or the health room. No other room's name starts with a slash. It can't be joined or written to. */
+  get is_cluster_room() {
     return this.name.startsWith("/");
   }
 
+  get may_handle_alerts() {
+    return this.may_write || this.name === "/health";
+  }
+
   get may_write() {
-    return !this.is_audit_log && !this.archived && !["muted", "banned"].includes(this.standing);
+    return !this.is_cluster_room && !this.archived && !["muted", "banned"].includes(this.standing);
   }
 
   /** Whether all that was said there and is kept is here, from the beginning. */

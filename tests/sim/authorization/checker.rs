@@ -157,6 +157,10 @@ impl Checker {
                 self.timelines.entry(*room).or_default().escalate(*seq, item, &accounts, self.index)
             }
             (Command::Leader(LeaderCommand::Notice(notice)), _, Some(item)) => {
+                if notice.user == "cluster health" {
+                    let room = self.model.rooms.entry(item.room).or_insert_with(|| Room::new("", RoomKind::Health));
+                    ensure!(room.kind == RoomKind::Health, "a health alert was posted in {room:?}");
+                }
                 let room = self.model.rooms.get(&item.room).ok_or("a monitor posted in a missing room")?;
                 ensure!(!room.is_archived, "a monitor posted in an archived room");
                 let message = Message::new(item, Author::Other(Credential::Operator), &notice.key, self.index);

@@ -84,6 +84,14 @@ impl Authorization {
     }
 }
 
+/// Keeps a server down until the health room has an alert about it.
+fn raise_health_alert(world: &mut World) {
+    world.kill(0);
+    world.run_for(Span::from_ms(310_000));
+    world.start(0);
+    world.run_for(Span::from_ms(3_000));
+}
+
 /// Runs one seed.
 pub fn run(world: &mut World) {
     let mut rng = Rng::new(world.plan.seed ^ 0xA071_0123);
@@ -96,6 +104,9 @@ pub fn run(world: &mut World) {
     world.authorization().checker.requests.includes_schedules = world.plan.seed.is_multiple_of(5);
     (0..world.servers.len()).for_each(|at| world.start(at));
     world.run_for(Span::from_ms(3_000));
+    if world.plan.seed % 8 == 3 {
+        raise_health_alert(world);
+    }
     world.faults_active = true;
     world.schedule_after(Span::from_ms(2_000), SimEvent::Fault);
     world.authorization().checker.requests.includes_files = world.plan.has_files;

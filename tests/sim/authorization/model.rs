@@ -97,6 +97,7 @@ pub enum RoomKind {
     Private,
     Direct,
     Audit,
+    Health,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -265,7 +266,9 @@ impl Model {
             RoomKind::Public if is_administrator => Some(RoomRole::Owner),
             RoomKind::Public => assigned.or(Some(RoomRole::Member)),
             RoomKind::Private | RoomKind::Direct => assigned,
-            RoomKind::Audit => self.permits(credential, Permission::Administer, context).then_some(RoomRole::Muted),
+            RoomKind::Audit | RoomKind::Health => {
+                self.permits(credential, Permission::Administer, context).then_some(RoomRole::Muted)
+            }
         }
     }
 

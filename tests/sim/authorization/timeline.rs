@@ -7,7 +7,7 @@ use syncnet::model::{Amendment, RoomEvent};
 use syncnet::types::{AccountId, LogIndex, Position, Seq};
 
 use super::files::own_text;
-use super::model::{Context, Credential, Key, KeyNumber, Model, Permission};
+use super::model::{Context, Credential, Key, KeyNumber, Model, Permission, RoomKind};
 use super::operations::Actor;
 
 /// The placeholder that readers receive instead of a deleted text.
@@ -230,6 +230,11 @@ impl Timeline {
             Amendment::Deleted if is_own => require(Permission::DeleteOwn { room: item.room, is_old })?,
             Amendment::Deleted => moderates?,
             Amendment::Text(_) if is_old || !is_own => moderates.and(require(Permission::Write(item.room)))?,
+            Amendment::Taken | Amendment::Released | Amendment::Settled | Amendment::Reopened
+                if model.rooms.get(&item.room).is_some_and(|room| room.kind == RoomKind::Health) =>
+            {
+                return require(Permission::Administer).map(|()| "health alerts handled");
+            }
             _ => require(Permission::Write(item.room))?,
         }
         if let Amendment::Text(_) | Amendment::Reminder { .. } = amendment {

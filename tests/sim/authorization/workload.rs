@@ -16,7 +16,7 @@ use syncnet::util::rng::Rng;
 use super::checker::Checker;
 use super::client::Client;
 use super::codecs::UPGRADE_HEADERS;
-use super::model::{Context, Credential, KeyNumber, Permission};
+use super::model::{Context, Credential, KeyNumber, Permission, RoomKind};
 use super::requests::{KEYS, SentText, Target};
 use super::timeline::Message;
 
@@ -305,6 +305,12 @@ impl Workload<'_> {
     }
 
     fn message_operation(&mut self) -> Operation<'static> {
+        let health = self.checker.model.rooms.iter().find(|(_, room)| room.kind == RoomKind::Health).map(|(id, _)| *id);
+        if let Some(room) = health.filter(|_| self.rng.chance(10)) {
+            let amendment =
+                self.pick(&[Amendment::Taken, Amendment::Settled, Amendment::Pinned(true), Amendment::Deleted]);
+            return Operation::Amend { room, seq: Seq(1), amendment };
+        }
         let (room, text) = (self.room(Permission::Post), (self.text() + self.pick(MENTIONS)).into());
         let room = self.prefer(&[room], &[RoomId::LOBBY]);
         let dedup = self.rng.chance(5).then(|| IdempotencyKey([self.rng.below(2) as u8; 16]));

@@ -5,8 +5,10 @@
 //! |---|---|
 //! | `users` | sends operations, and changes destinations and access |
 //! | `receivers` | answers the servers' requests, or fails to |
+//! | `health_alerts` | checks the pages about servers that are down |
 //! | `model` | the reference model, and the checks |
 
+mod health_alerts;
 mod model;
 pub mod receivers;
 mod users;
@@ -20,7 +22,7 @@ use syncnet::util::rng::Rng;
 
 use super::world::{SimEvent, World};
 use model::Model;
-use receivers::{Behavior, Receivers};
+use receivers::{Behavior, Receivers, Sent};
 use users::Users;
 
 const READERS: [&str; 2] = ["bob", "eve"];
@@ -34,6 +36,7 @@ const SETTLE: Span = Span::from_ms(80_000);
 pub fn settings() -> LocalConfig {
     let text = r#"
         cluster.name = "x"
+        health.notify = true
         delivery = { web_push = "ops@example.org", push_hosts = ["push.test"], outage_endpoint = "closed" }
         endpoint = [
             { name = "pager", url = "https://pager.test/", secret_file = "s", users = ["Bob", "eve"] },
@@ -50,6 +53,8 @@ struct Workload {
     model: Model,
     /// The server, time and kind of each accepted notice about the quorum. True stands for its loss.
     notices: Vec<(usize, Tick, bool)>,
+    /// The accepted summaries of health alerts.
+    summaries: Vec<Sent>,
 }
 
 /// Runs one seed.
@@ -70,7 +75,13 @@ impl Workload {
         let mut model = Model::default();
         model.is_lossy = world.plan.table_entries.is_some() || world.plan.config.log.retention != Retention::Forever;
         let users = Users::set_up(world, &mut model)?;
-        Ok(Workload { rng: Rng::new(world.plan.seed ^ 0xDE11), users, model, notices: Vec::new() })
+        Ok(Workload {
+            rng: Rng::new(world.plan.seed ^ 0xDE11),
+            users,
+            model,
+            notices: Vec::new(),
+            summaries: Vec::new(),
+        })
     }
 
     fn run(&mut self, world: &mut World) -> Result<(), String> {
@@ -101,6 +112,9 @@ impl Workload {
             1 => self.check_killed_leader(world)?,
             _ => self.check_outage_notices(world)?,
         }
+        if world.plan.seed % 4 == 1 {
+            self.check_health_alerts(world)?;
+        }
         world.coverage.increment("worlds");
         Ok(())
     }
@@ -118,6 +132,7 @@ impl Workload {
                     let is_loss = matches!(subject, Subject::QuorumLost(_));
                     self.notices.extend(sent.is_accepted.then_some((sent.server, sent.at, is_loss)));
                 }
+                Subject::Problems(_) => self.summaries.extend(sent.is_accepted.then_some(sent)),
                 _ => {
                     self.model.check_sent(&sent, &mut world.coverage).map_err(|text| format!("{text}, in {sent:?}"))?
                 }
