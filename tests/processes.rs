@@ -65,6 +65,7 @@ mod settings;
 mod setup;
 mod subscribers;
 mod surroundings;
+mod takeover;
 mod thread_followers;
 mod threads;
 mod tls;

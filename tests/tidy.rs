@@ -274,6 +274,7 @@ const LAYERS: &[(&str, &[&str])] = &[
             // A joining server is the client of a member.
             "client::members",
             "client::operator_channel",
+            "client::standings",
             "storage::files",
             "storage::maintenance",
             "storage::log",
@@ -293,7 +294,13 @@ const LAYERS: &[(&str, &[&str])] = &[
         &[
             "cli::args",
             "server::startup::check",
-            "storage::log::data_directory::restored",
+            "server::first_start::members_with_quorum",
+            "client::standings",
+            "consensus::members::decode_membership",
+            "storage::log::data_directory",
+            "storage::log::disk::read_only",
+            "storage::maintenance::last_membership",
+            "storage::maintenance::offline::divergence",
             "server::workers::certificates",
             "cli::commands::meter",
             "cli::commands::time",

@@ -43,6 +43,8 @@ pub enum DeliveryCommand {
     Key(Arc<VapidKey>),
     /// The outage endpoint has accepted the health alerts up to this notice. Requires feature level 9.
     ProblemsReported(Lamport),
+    /// Sets cursors back to where they were before a restore. Only a takeover writes it. Requires feature level 9.
+    Rewind(Vec<(DestinationId, Lamport)>),
 }
 
 /// How far a destination has come. Two servers may send at once, so any two values can be merged, in any order.

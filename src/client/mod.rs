@@ -17,6 +17,7 @@ mod remembered;
 pub(crate) mod resolver;
 pub mod settings;
 pub mod socket;
+pub(crate) mod standings;
 pub mod target;
 
 released_paths!(client);

@@ -20,3 +20,16 @@ pub(crate) const RESTORED_PROBE_INTERVAL: Span = Span::from_ms(200);
 /// Where the Lamport times of a new cluster start: above those of clusters that have counted from 0, and below those that a
 /// restore takes from the clock. Two clusters of ten million commands overlap with a chance of 1 in 2,500.
 pub(crate) const FIRST_LAMPORT_RANGE: (u64, u64) = (1_000_000_000, 50_000_000_000);
+/// How much log age after a takeover's fork a former member may have accepted writes in, and still retire by itself. It covers
+/// the moments before the failure, and those between its return and its contact with the successor.
+pub(crate) const TAKEOVER_GRACE: Span = Span::from_ms(10_000);
+/// Interval at which a successor looks for its former members, and they check whether to retire.
+pub(crate) const SUCCESSION_INTERVAL: Span = Span::from_ms(500);
+/// How long an address is left alone that has responded without the secret. More attempts would get this network blocked there.
+pub(crate) const STRANGER_RETRY_DELAY: Span = Span::from_ms(60_000);
+/// The deadline of each step of a request for a server's standing.
+pub(crate) const STANDING_STEP_TIMEOUT: Span = Span::from_ms(2_000);
+/// The deadline of the whole request.
+pub(crate) const STANDING_TIMEOUT: Span = Span::from_ms(8_000);
+/// How long `retire` and `rejoin` wait for the running server to exit. It may be in the middle of three such requests.
+pub(crate) const RETIREMENT_TIMEOUT: Span = Span::from_ms(40_000);

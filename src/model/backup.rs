@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::FileContent;
+use super::{FileContent, Standing};
 use crate::types::{Blob, ClusterId, FileId, LogIndex};
 
 /// A step of a backup. The order of variants and fields is part of the client protocol.
@@ -21,6 +21,8 @@ pub enum BackupRequest {
     /// Lists the posted files, skipping the first `offset`. Offset 0 selects the server's current state, to which all
     /// pages refer. The bytes are read with `Request::File`.
     Files { offset: u64 },
+    /// Asks which cluster the server belongs to, and what it knows of takeovers. It needs no quorum.
+    Standing,
 }
 
 /// The result of a [`BackupRequest`]. The order of variants and fields is part of the client protocol.
@@ -37,7 +39,10 @@ pub enum BackupResponse {
     /// At least one entry, encoded by `protocol::wire::backup`.
     Entries(Blob),
     /// A chunk of a checkpoint, and the size of the whole checkpoint.
-    Checkpoint { chunk: Blob, size: u64 },
+    Checkpoint {
+        chunk: Blob,
+        size: u64,
+    },
     /// The response to `Record`.
     Proposed,
     Files {
@@ -48,6 +53,7 @@ pub enum BackupResponse {
         /// The number of files on all pages.
         total: u64,
     },
+    Standing(Standing),
 }
 
 /// Describes the log and the state at the last entry of a backup.

@@ -61,6 +61,7 @@ mod search;
 mod secret_string;
 pub(crate) mod selection;
 mod settings;
+mod succession;
 
 pub use account::{
     AccountChange, AccountInfo, AccountRequest, AccountResponse, AccountRole, AdminRequest, AuthMode, BanInfo,
@@ -124,3 +125,4 @@ pub use secret_string::SecretString;
 pub(crate) use selection::{HistoryAnchor, HistoryInfo, HistoryRange};
 pub use selection::{MessagePage, MessageQuery, Selection, UserInfo};
 pub use settings::{ConfigIssue, ConfigIssueKind, SettingInfo};
+pub(crate) use succession::{Consent, Fork, Standing, StandingReply, SuccessionStatus, Takeover};

@@ -112,6 +112,11 @@ impl Backups {
         let applied = cx.state.applied();
         let result = match request {
             BackupRequest::Head => return Some(FreshQuery::BackupHead { id }),
+            BackupRequest::Standing => {
+                let response = BackupResponse::Standing(super::succession::standing(cx)).into();
+                cx.reply(conn, Response::Backup { id, response });
+                Ok(())
+            }
             BackupRequest::Files { offset } => {
                 let page = self.list_files(cx, conn, offset);
                 page.map(|page| cx.reply(conn, Response::Backup { id, response: page.into() }))

@@ -5,13 +5,17 @@ use std::sync::Arc;
 use super::context::context;
 use super::fairness::{extra_weight, query_cost};
 use super::rejections::CredentialKind;
+use super::succession::{Situation, situation};
 use super::{JoinEvent, Node};
 use crate::chat::State;
 use crate::chat::accounts::Principal;
+use crate::config::Config;
 use crate::consensus::message::SenderIdentity;
 use crate::consensus::{Cluster, ReplicaRole};
 use crate::limits;
-use crate::model::{AuthMode, CertificateStatus, ClusterHistory, KeyPins, Operation, Problem, Request, Scope};
+use crate::model::{
+    AuthMode, CertificateStatus, ClusterHistory, KeyPins, Operation, Problem, Request, Scope, SuccessionStatus,
+};
 use crate::protocol::http::RejectedRequest;
 use crate::types::{AccountId, ConnId, FeatureLevel, Lamport, LogIndex, Now, Origin, RoomId, ServerId, Span, Tick};
 use crate::util::rng::mix;
@@ -242,6 +246,15 @@ impl Node {
     /// Sets the problems of this server's sockets, DNS and file system, and the name that it shares with the others.
     pub(crate) fn set_surroundings(&mut self, problems: Vec<Problem>, shared_name: Option<String>) {
         (self.health.local_problems, self.view.shared_name) = (problems, shared_name);
+    }
+
+    pub(crate) fn set_succession(&mut self, status: SuccessionStatus) {
+        self.view.succession = status;
+    }
+
+    /// Returns what the rules of a takeover need to know.
+    pub(crate) fn situation(&self) -> (Arc<Config>, Situation) {
+        (Arc::clone(&self.view.config), situation(&self.view, &self.joining.outsiders(&self.view)))
     }
 
     /// Records that this node replaces one whose data files were deleted or replaced while it ran.

@@ -56,7 +56,10 @@ impl JoinMonitor {
 
     pub fn problems(&self, view: &View) -> impl Iterator<Item = Problem> {
         let own = [lost_majority(view), self.other_cluster(view), self.own_stage(view), other_address(view)];
-        own.into_iter().flatten().chain(view.cluster.obsolete_peers().into_iter().map(obsolete_directory))
+        own.into_iter()
+            .flatten()
+            .chain(view.succession.problems.clone())
+            .chain(view.cluster.obsolete_peers().into_iter().map(obsolete_directory))
     }
 
     fn own_stage(&self, view: &View) -> Option<Problem> {
@@ -86,14 +89,21 @@ impl JoinMonitor {
         Some(Problem::new(code, Severity::Warning, [me], cause, remedy))
     }
 
-    fn other_cluster(&self, view: &View) -> Option<Problem> {
+    /// Returns the servers that have recently shown that they belong to another cluster.
+    pub fn outsiders(&self, view: &View) -> Vec<ServerId> {
         // A link shows that the server has changed sides.
         let is_current = |server, until| until > view.now.tick && view.cluster.link_directory(server).is_none();
         let servers = self.outsiders.iter().filter(|&(&server, &until)| is_current(server, until));
-        let servers: Vec<_> = servers.map(|(&server, _)| server).collect();
+        servers.map(|(&server, _)| server).collect()
+    }
+
+    fn other_cluster(&self, view: &View) -> Option<Problem> {
+        let mut servers = self.outsiders(view);
+        // A takeover has a more specific cause.
+        servers.retain(|server| !view.succession.problems.iter().any(|problem| problem.servers.contains(server)));
         let cause = format!("a second cluster with the same name and secret runs on {}", ServerId::list(&servers));
-        let remedy = "stop the servers of the cluster that you do not want, and start them with --join and an empty data \
-                      directory";
+        let remedy =
+            "run `syncnetctl retire` and then `syncnetctl rejoin` on each server of the cluster that you do not want";
         (!servers.is_empty()).then(|| Problem::new("other_cluster", Severity::Critical, servers, cause, remedy))
     }
 }

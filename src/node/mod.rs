@@ -33,6 +33,7 @@
 //! - `history`, `health`, `quorum_monitor`: cluster history, problems to report to operators, and which members count.
 //! - `problem_alerts`: raising those problems as alerts.
 //! - `joining`: what keeps a server from being a member.
+//! - `succession`: what the node contributes to a takeover.
 //! - `clocks`: which server's wall clock counts.
 //! - `presence`: who is connected.
 
@@ -96,6 +97,7 @@ mod selections;
 mod sessions;
 mod settings;
 mod stream_keys;
+pub(crate) mod succession;
 mod typing;
 mod view;
 mod watchers;

@@ -105,7 +105,9 @@ impl Proposer {
             }
             Ok(Command::Server(ServerCommand::Homes(_))) if level < FeatureLevel::HOMES => return,
             Ok(Command::Account(command)) if command.level() > level => return,
-            Ok(Command::Leader(_)) | Err(_) => return,
+            Ok(Command::Leader(_) | Command::Server(ServerCommand::Delivery(DeliveryCommand::Rewind(_)))) | Err(_) => {
+                return;
+            }
             Ok(command) => CommandMetadata::of(&command),
         };
         self.enqueue_from(from, command, metadata, level);

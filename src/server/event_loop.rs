@@ -21,6 +21,7 @@ use super::membership::MembershipRecorder;
 use super::peer_network::PeerNetwork;
 use super::shutdown::ShutdownStage;
 use super::signals::{SignalAction, Signals};
+use super::succession::SuccessionWatcher;
 use super::timers::Timers;
 use super::watchdog::Watchdog;
 use super::workers::delivery::DeliveryWorkers;
@@ -111,6 +112,7 @@ pub struct Server {
     membership: MembershipRecorder,
     joiner: Joiner,
     local_problems: LocalProblems,
+    succession: SuccessionWatcher,
     /// Holds the data directory lock while the server runs.
     data: DataDir,
     scratch: Vec<u8>,
@@ -151,6 +153,7 @@ pub(super) struct ServerParts {
     pub(super) membership: MembershipRecorder,
     pub(super) joiner: Joiner,
     pub(super) local_problems: LocalProblems,
+    pub(super) succession: SuccessionWatcher,
     pub(super) data: DataDir,
 }
 
@@ -195,6 +198,7 @@ impl Server {
             membership: parts.membership,
             joiner: parts.joiner,
             local_problems: parts.local_problems,
+            succession: parts.succession,
             data: parts.data,
             scratch: vec![0; SCRATCH_BYTES],
             loop_stats: LoopStats::new(),
@@ -431,6 +435,7 @@ impl Server {
             }
             self.node.set_surroundings(found.problems, found.shared_name);
         }
+        self.succession.advance(self.now.tick, &mut self.node)?;
         self.network.collect_lookups(context!(self));
         let sender = self.node.sender();
         self.joiner.advance((&mut self.node, &mut self.network.links), &mut self.membership, context!(self, sender))

@@ -14,13 +14,14 @@ use crate::storage::log::data_directory::restored::{FORMER_MEMBERS, awaits_first
 use crate::types::ServerId;
 use crate::util::dns::{self, Policy};
 
-/// Fails if a restore is misplaced.
+/// Fails if the server has retired, or if a restore is misplaced.
 pub(crate) fn check(
     config: &Config,
     me: ServerId,
     data: &Path,
     allows_second_cluster: bool,
 ) -> Result<(), ServerError> {
+    super::succession::check_not_retired(data)?;
     check_level(data).map_err(ServerError::Misconfigured)?;
     if allows_second_cluster { Ok(()) } else { check_no_other_cluster(config, me, data) }
 }
@@ -45,8 +46,8 @@ fn check_no_other_cluster(config: &Config, me: ServerId, data: &Path) -> Result<
         if let Some(conflict) = conflict(own, former.as_ref(), &list) {
             return Err(ServerError::Misconfigured(format!(
                 "cannot start the restored {me}: the cluster at {address} has a quorum and {conflict}, so clients would \
-                 write to two clusters. To add this server to that cluster, start it with an empty data directory and \
-                 --join {address}. To replace that cluster, stop all of its servers first. To run both, specify \
+                 write to two clusters. To add this server to that cluster, run `syncnetctl rejoin`, or start it with an \
+                 empty data directory and --join {address}. To replace that cluster, stop all of its servers first. To run both, specify \
                  --allow-second-cluster"
             )));
         }
@@ -68,7 +69,7 @@ fn addresses_to_ask(config: &Config, own: &ServerConfig, former: Option<&Members
 }
 
 /// Returns the members of the server's cluster. A server that proves the secret has until `deadline` to find a quorum.
-fn members_with_quorum(config: &Config, address: &str, deadline: Instant) -> Option<Box<MemberList>> {
+pub(crate) fn members_with_quorum(config: &Config, address: &str, deadline: Instant) -> Option<Box<MemberList>> {
     loop {
         let timeout = deadline.checked_duration_since(Instant::now())?;
         let mut channel = OperatorChannel::connect(address, &config.name, &config.secrets, timeout).ok()?;

@@ -33,6 +33,7 @@ pub mod ready_list;
 mod shutdown;
 pub mod signals;
 pub mod startup;
+pub(crate) mod succession;
 pub mod timers;
 pub mod warnings;
 pub(crate) mod watchdog;

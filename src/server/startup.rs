@@ -29,6 +29,7 @@ use super::peers::Peers;
 use super::peers::addresses::AddressBook;
 use super::peers::datagrams::{DatagramRoute, HeartbeatSocket, reachable};
 use super::signals::Signals;
+use super::succession::SuccessionWatcher;
 use super::workers::certificates::Certificates;
 use super::workers::delivery::{DeliveryWorkers, OutageFile};
 use super::workers::files::FileWorker;
@@ -150,6 +151,7 @@ impl Server {
         log_addresses(&config, own, &listeners)?;
         log::info!("data directory id {:016x}, boot {}, client limit {clients_max}", dir.directory.0, dir.boot);
         let http = HttpSettings::new(&config, addresses.unadvertised(), node.auth());
+        let succession = SuccessionWatcher::spawn(dir.path(), &mut node, notifier(&waker))?;
         let joiner = Joiner::start((&config, own), join, (&node, &mut peers), notifier(&waker))?;
         Ok(Some(Server::new(ServerParts {
             poll,
@@ -171,6 +173,7 @@ impl Server {
             membership,
             joiner,
             local_problems: LocalProblems::new(me, watcher, http_problem),
+            succession,
             data: dir,
         })))
     }

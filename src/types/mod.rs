@@ -195,6 +195,8 @@ impl FeatureLevel {
     pub(crate) const KEPT_KEYS: FeatureLevel = FeatureLevel(9);
     /// Starting at this level, the cluster raises its own problems as alerts.
     pub(crate) const HEALTH_ALERTS: FeatureLevel = FeatureLevel(9);
+    /// Starting at this level, a takeover keeps the notifications that were pending.
+    pub(crate) const TAKEOVER: FeatureLevel = FeatureLevel(9);
     /// The highest level that this program supports.
     pub(crate) const SUPPORTED: FeatureLevel = FeatureLevel(9);
 

@@ -117,7 +117,7 @@ const chat = new Chat({
   history_changed: () => {
     view.close();
     view.note(
-      "The cluster’s history has changed, probably because it was restored from a backup. Earlier messages may be gone.",
+      "The cluster’s history has changed, probably because of a restore or a takeover. Earlier messages may be gone.",
     );
     for (const { composer, cards } of [view, view.panel]) {
       composer.staging.reset();

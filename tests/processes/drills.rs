@@ -267,3 +267,13 @@ fn a_survivor_restores_the_cluster_after_two_disks_are_lost() {
     site.follow("Recover from a lost majority");
     site.assert_recovered(&contents, 2);
 }
+
+#[test]
+#[ignore = "CI: needs root"]
+fn a_survivor_takes_over_after_two_sites_are_lost() {
+    let Some(mut site) = Site::install() else { return };
+    let contents = site.contents(HOSTS[0]);
+    site.machines.iter_mut().for_each(|machine| drop(machine.run("systemctl stop syncnetd")));
+    site.follow("Lose two of three sites");
+    site.assert_recovered(&contents, 0);
+}

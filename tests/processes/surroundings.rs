@@ -2,13 +2,13 @@
 
 use std::fs;
 use std::io::{self, BufRead, BufReader, Write};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt;
 use std::sync::{Arc, Mutex};
 
 use serde_json::json;
 
-use super::delivery::{attach_ann, endpoint, launch};
+use super::delivery::{attach_ann, call, endpoint, launch};
 use crate::support::cluster::{Cluster, Options};
 use crate::support::namespace::Namespace;
 use crate::support::receiver::Receiver;
@@ -25,19 +25,18 @@ fn await_problem(cluster: &Cluster, cause: &str) {
     wait_until(&format!("check reports {cause:?}"), || check().stdout.contains(cause));
 }
 
-/// Starts a proxy that tunnels every request to `target`. Returns its address, and the heads of its requests.
-fn start_proxy(target: String) -> (String, Arc<Mutex<Vec<String>>>) {
+/// Starts a proxy that accepts plain requests and refuses tunnels. Returns its address, and the heads of its requests.
+fn start_proxy() -> (String, Arc<Mutex<Vec<String>>>) {
     let (listener, heads) = (TcpListener::bind("127.0.0.1:0").unwrap(), Arc::new(Mutex::new(Vec::new())));
     let started = (listener.local_addr().unwrap().to_string(), Arc::clone(&heads));
     std::thread::spawn(move || {
         for mut client in listener.incoming().flatten() {
             let lines = BufReader::new(&client).lines().map_while(Result::ok).take_while(|line| !line.is_empty());
-            heads.lock().unwrap().push(Vec::from_iter(lines).join("\n"));
-            client.write_all(b"HTTP/1.1 200 OK\r\n\r\n").unwrap();
-            let server = TcpStream::connect(&target).unwrap();
-            for (mut from, mut to) in [(client.try_clone().unwrap(), server.try_clone().unwrap()), (server, client)] {
-                std::thread::spawn(move || io::copy(&mut from, &mut to));
-            }
+            let head = Vec::from_iter(lines).join("\n");
+            let status = if head.starts_with("CONNECT") { 403 } else { 200 };
+            heads.lock().unwrap().push(head);
+            write!(client, "HTTP/1.1 {status} X\r\nConnection: close\r\nContent-Length: 0\r\n\r\n").unwrap();
+            let _ = io::copy(&mut client, &mut io::sink());
         }
     });
     started
@@ -45,25 +44,29 @@ fn start_proxy(target: String) -> (String, Arc<Mutex<Vec<String>>>) {
 
 #[test]
 fn delivery_uses_the_proxy_with_its_credential_except_for_the_listed_hosts() {
-    let (cluster, behind, direct) = (one_server(), Receiver::start(), Receiver::start());
-    let (proxy, heads) = start_proxy(behind.url.replace("http://", ""));
+    let (cluster, direct, (proxy, heads)) = (one_server(), Receiver::start(), start_proxy());
     fs::write(cluster.path("proxy.secret"), "\u{FEFF}ann:p@ss:word\r\n").unwrap();
     fs::set_permissions(cluster.path("proxy.secret"), fs::Permissions::from_mode(0o600)).unwrap();
+    // Only the proxy knows these names.
+    let endpoints =
+        [("plain", "http://pager.invalid:81/"), ("secure", "https://pager.invalid/"), ("direct", &direct.url)];
     let settings = format!(
         "[delivery]\nproxy = 'http://{proxy}'\nno_proxy = ['127.0.0.1']\nproxy_credential_file = 'proxy.secret'\n\
-         heartbeat_endpoint = 'direct'\n{}{}",
-        // Only the proxy knows this name.
-        endpoint("pager", "http://pager.invalid:81/"),
-        endpoint("direct", &direct.url)
+         heartbeat_endpoint = 'direct'\n{}",
+        endpoints.map(|(name, url)| endpoint(name, url)).concat()
     );
     let cluster = launch(cluster, &settings);
-    attach_ann(&cluster, &json!({"endpoint": "pager"}));
-    cluster.get("server1", "/ops/publish?message=tunneled+@ann");
-    behind.expect("tunneled", 200);
+    let token = attach_ann(&cluster, &json!({"endpoint": "plain"})).token;
+    assert_eq!(call(&cluster, &token, "POST /api/v1/destinations", r#"{"endpoint":"secure"}"#).0, 200);
+    cluster.get("server1", "/ops/publish?message=hello+@ann");
     direct.expect("heartbeat", 200);
-    let heads = heads.lock().unwrap();
+    let expected = ["POST http://pager.invalid:81/ ", "CONNECT pager.invalid:443 "];
+    let has = |start: &str| heads.lock().unwrap().iter().any(|head| head.starts_with(start));
+    wait_until("both requests arrive", || expected.into_iter().all(has));
+    await_problem(&cluster, "secure (through the proxy: ");
     let is_expected =
-        |head: &String| head.starts_with("CONNECT pager.invalid:81 ") && head.contains("YW5uOnBAc3M6d29yZA==");
+        |head: &String| expected.iter().any(|it| head.starts_with(it)) && head.contains("YW5uOnBAc3M6d29yZA==");
+    let heads = heads.lock().unwrap();
     assert!(heads.iter().all(is_expected), "{heads:?}");
 }
 

@@ -127,6 +127,12 @@ impl State {
                 ids.iter().for_each(|id| self.destinations.lease(*id, *server, lease_end_ms));
             }
             DeliveryCommand::ProblemsReported(until) => self.health_alerts.mark_reported(*until),
+            DeliveryCommand::Rewind(cursors) => {
+                for (id, cursor) in cursors.iter().filter(|_| self.level >= FeatureLevel::TAKEOVER) {
+                    let progress = self.destinations.get_mut(*id).map(|destination| &mut destination.progress);
+                    progress.into_iter().for_each(|progress| progress.cursor = progress.cursor.min(*cursor));
+                }
+            }
             DeliveryCommand::Key(key) if !key.is_valid() => {}
             DeliveryCommand::Key(key) => drop(self.destinations.shared.key.get_or_insert_with(|| key.clone())),
         }

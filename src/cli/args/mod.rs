@@ -12,6 +12,7 @@ pub mod member;
 pub(crate) mod message;
 pub(crate) mod ping;
 pub mod restore;
+pub(crate) mod retirement;
 pub mod rooms;
 pub mod settings;
 pub mod setup;
@@ -165,6 +166,8 @@ pub static PROGRAMS: [&[&Table]; 3] = [
         &accounts::KEYS_LIST,
         &accounts::AUDIT,
         &restore::RESTORE,
+        &retirement::RETIRE,
+        &retirement::REJOIN,
         &rooms::ROOM,
         &rooms::LIST,
         &rooms::MOVE,

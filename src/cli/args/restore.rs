@@ -2,15 +2,17 @@
 
 use std::path::PathBuf;
 
+use super::retirement::{self, OwnServerOptions};
 use super::{Matches, Opt, SERVER_ID, Table, UsageError};
 
 /// `syncnetctl restore`.
 pub static RESTORE: Table = Table {
     name: "syncnetctl restore",
     summary: "Create a new one-server cluster from a backup or from a stopped server's data directory",
-    usage: &["--from BACKUP|DATA_DIR --keep-credentials|--revoke-credentials [OPTIONS]"],
+    usage: &["--from BACKUP|DATA_DIR --keep-credentials|--revoke-credentials [OPTIONS]", "--take-over [OPTIONS]"],
     options: &[&[
         Opt::value("from", "DIR", "The backup or data directory to read"),
+        Opt::flag("take-over", "Go on with this server alone, from its own data; the others then retire"),
         Opt::flag("keep-credentials", "Keep all keys, tokens, passwords and invitations of the source"),
         Opt::flag("revoke-credentials", "Revoke all keys, tokens, passwords and invitations"),
         Opt::value("config", "FILE", "Configuration of the new server [default: as for syncnetd]"),
@@ -21,7 +23,7 @@ pub static RESTORE: Table = Table {
         Opt::flag("json", "Print one JSON object"),
     ]],
     subcommands: &[],
-    notes: "Stop all servers of the old cluster first. The source is never modified.\n\
+    notes: "Without --take-over, stop all servers of the old cluster first. The source is never modified.\n\
             Exit codes: 0 success, 1 failure, 2 usage error.",
     misuse: 2,
 };
@@ -45,28 +47,35 @@ pub struct RestoreOptions {
     /// Print JSON.
     pub json: bool,
     pub(crate) skips_corrupt: bool,
+    /// If set, `source` is empty.
+    pub(crate) takes_over: bool,
 }
 
 pub(super) fn parse(matches: &Matches) -> Result<RestoreOptions, UsageError> {
     let text = |long| matches.last(long).map(|value| RESTORE.text(long, value)).transpose();
-    // An unset shell variable must not select the default.
-    let path = |long| match matches.last(long) {
-        Some(path) if path.is_empty() => Err(RESTORE.usage_error(format!("--{long} is empty"))),
-        path => Ok(path.map(PathBuf::from)),
+    let OwnServerOptions { config, server_id, data_dir } = retirement::parse(&RESTORE, matches)?;
+    let takes_over = matches.flag("take-over");
+    let source = match (retirement::path(&RESTORE, matches, "from")?, takes_over) {
+        (Some(source), false) => Ok(source),
+        (None, false) => Err("--from is missing; specify a backup or a server's data directory"),
+        (None, true) if matches.last("until").is_none() => Ok(PathBuf::new()),
+        (_, true) => Err("--take-over continues from all of the server's own data, so it excludes --from and --until"),
     };
-    let source = path("from")?
-        .ok_or_else(|| RESTORE.usage_error("--from is missing; specify a backup or a server's data directory"))?;
+    let source = source.map_err(|text| RESTORE.usage_error(text))?;
     let revokes_credentials = match (matches.flag("keep-credentials"), matches.flag("revoke-credentials")) {
         (true, true) => Err("--keep-credentials and --revoke-credentials are mutually exclusive"),
-        (false, false) => Err("a restore brings back credentials that were revoked later; specify --keep-credentials \
-                               to accept that, or --revoke-credentials to make everyone log in anew"),
+        (false, false) if !takes_over => {
+            Err("a restore brings back credentials that were revoked later; specify --keep-credentials \
+                               to accept that, or --revoke-credentials to make everyone log in anew")
+        }
         (_, revokes) => Ok(revokes),
     };
     Ok(RestoreOptions {
         source,
-        config: path("config")?,
-        server_id: text("server-id")?,
-        data_dir: path("data-dir")?,
+        config,
+        server_id,
+        data_dir,
+        takes_over,
         until: text("until")?,
         revokes_credentials: revokes_credentials.map_err(|text| RESTORE.usage_error(text))?,
         skips_corrupt: matches.flag("skip-corrupt"),

@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 
 use super::restore::{self, RESTORE, RestoreOptions};
+use super::retirement::{self, OwnServerOptions, REJOIN, RETIRE};
 use super::syncnetd::{JOIN, REPLICA, join_options};
 use super::{Matches, Opt, SERVER_ID, Table, UsageError};
 use crate::config::JoinOptions;
@@ -72,6 +73,12 @@ pub enum SetupCommand {
     /// Announce the next server key or, if `is_final` is set, switch to it.
     #[non_exhaustive]
     RotateKey { config: Option<PathBuf>, out: Option<PathBuf>, json: bool, is_final: bool },
+    /// Retire a server in favor of a second cluster.
+    Retire(OwnServerOptions),
+    /// Let a retired server run again.
+    UndoRetirement(OwnServerOptions),
+    /// Set a server's data aside, and join the cluster that has taken over.
+    Rejoin(OwnServerOptions),
 }
 
 /// Describes a new cluster.
@@ -137,6 +144,8 @@ pub(super) fn table(word: &str) -> Option<&'static Table> {
         "install" => Some(&INSTALL),
         "secret" => Some(&SECRET),
         "restore" => Some(&RESTORE),
+        "retire" => Some(&RETIRE),
+        "rejoin" => Some(&REJOIN),
         _ => None,
     }
 }
@@ -160,6 +169,12 @@ pub(super) fn parse(table: &Table, matches: &mut Matches) -> Result<Option<Setup
         SetupCommand::Secret(path("FILE is missing; specify where to store the secret")?)
     } else if table == &RESTORE {
         SetupCommand::Restore(restore::parse(matches)?)
+    } else if table == &RETIRE && matches.flag("undo") {
+        SetupCommand::UndoRetirement(retirement::parse(table, matches)?)
+    } else if table == &RETIRE {
+        SetupCommand::Retire(retirement::parse(table, matches)?)
+    } else if table == &REJOIN {
+        SetupCommand::Rejoin(retirement::parse(table, matches)?)
     } else {
         return Ok(None);
     }))

@@ -42,6 +42,8 @@ pub static MAIN: Table = Table {
         ("reset-time", "Set the cluster's time back from the future"),
         ("backup", "Create, verify or prune a backup"),
         ("restore", "Create a new cluster from a backup or a surviving data directory"),
+        ("retire", "Stop this machine's server for good, because a second cluster goes on"),
+        ("rejoin", "Set this machine's data aside, and join the cluster that has taken over"),
         ("log", "Inspect a server's data directory"),
         ("init", "Create the configuration, secret and certificates of a closed TLS cluster"),
         ("install", "Install a server's files on this machine and start it"),

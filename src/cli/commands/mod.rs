@@ -64,7 +64,7 @@ const EXIT_INTERRUPTED: u8 = 130;
 const STDOUT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The notice that a command prints for [`Event::HistoryChanged`].
-const HISTORY_CHANGED: &str = "the cluster's history has changed, probably because it was restored from a backup; \
+const HISTORY_CHANGED: &str = "the cluster's history has changed, probably because of a restore or a takeover; \
                                earlier messages may be gone, and their numbers may be used again";
 
 /// Returns the exit code for an operation that timed out.

@@ -14,7 +14,7 @@ use crate::server::event_loop::Server;
 use crate::server::watchdog::Watchdog;
 use crate::server::workers::certificates;
 use crate::server::workers::logging::Logging;
-use crate::server::{first_start, membership, startup};
+use crate::server::{first_start, membership, startup, succession};
 use crate::types::ServerId;
 use crate::util::{build, dns};
 
@@ -140,7 +140,8 @@ fn serve(
     log::info!("syncnetd {version} starting as {me}: configuration {}, data {}", path.display(), data.display());
     let watchdog = Watchdog::from_environment()
         .map_err(|error| ServerError::Failed(format!("cannot spawn watchdog thread: {error}")))?;
-    let (options, mut restart) = ((line.join.as_ref(), line.max_level), None);
+    let join = succession::effective_join(data, line.join.as_ref())?;
+    let (options, mut restart) = ((join.as_ref(), line.max_level), None);
     loop {
         let start = Server::open(config.clone(), me, (path, data), options, restart.as_ref(), logging.clone())?;
         let Some(server) = start else { break };

@@ -1,14 +1,17 @@
-//! Cluster setup: `syncnetctl init`, `install`, `secret`, `cert` and `restore`. None of these commands contacts a server,
-//! and none replaces a secret, a key, a configuration or data.
+//! The commands that work on this machine's files: `syncnetctl init`, `install`, `secret`, `cert`, `restore`, `retire` and
+//! `rejoin`. None of them deletes a secret, a key, a configuration or data.
 
 mod cert;
 mod files;
 mod init;
 mod install;
+mod own_server;
 mod restore;
+mod retirement;
 mod service;
 mod standalone;
 mod steps;
+mod take_over;
 mod template;
 
 use std::fmt;
@@ -21,6 +24,7 @@ use crate::config::{self, ConfigError};
 use crate::limits;
 pub use cert::cert;
 pub use init::{NewCluster, init};
+use own_server::OwnServer;
 pub use standalone::ensure_configuration;
 
 /// The name of the configuration in a directory that [`init()`] has written.
@@ -82,6 +86,9 @@ pub fn run(command: &SetupCommand) -> Result<Report, SetupError> {
         SetupCommand::Init(options) => Ok(steps::report(&options.directory, &init(options)?)),
         SetupCommand::Install(options) => install::install(options),
         SetupCommand::Restore(options) => restore::run(options),
+        SetupCommand::Retire(options) => retirement::retire(&OwnServer::find(options)?),
+        SetupCommand::UndoRetirement(options) => retirement::undo(&OwnServer::find(options)?),
+        SetupCommand::Rejoin(options) => retirement::rejoin(&OwnServer::find(options)?),
         SetupCommand::RotateKey { config, out, json, is_final } => {
             let step = if *is_final { cert::KeyStep::Switch } else { cert::KeyStep::Announce };
             cert::run(config.as_deref(), out.as_deref(), *json, step)

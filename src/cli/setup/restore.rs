@@ -5,8 +5,10 @@ use std::path::Path;
 
 use serde_json::json;
 
-use super::{CONFIG_FILE, Report, SetupError};
+use super::own_server::OwnServer;
+use super::{CONFIG_FILE, Report, SetupError, take_over};
 use crate::cli::args::restore::RestoreOptions;
+use crate::cli::args::retirement::OwnServerOptions;
 use crate::cli::commands::meter::Meter;
 use crate::cli::commands::time::{LocalClock, format_utc, now_ms, rfc3339, time_warning};
 use crate::config::{self, Config, ParsedConfig, SYSTEM_CONFIG};
@@ -20,39 +22,49 @@ pub(super) fn run(options: &RestoreOptions) -> Result<Report, SetupError> {
     let clock = LocalClock::local();
     let until_ms = options.until.as_ref().map(|text| clock.parse_option(text, jiff::Timestamp::now(), None));
     let until_ms = until_ms.transpose().map_err(|text| SetupError::Invalid(format!("--until: {text}")))?;
-    let path = config::find_trusted_config(options.config.as_deref()).map_err(SetupError::Invalid)?;
-    let ParsedConfig { config, secret_file, token_file } = config::read(&path)?;
-    let id = config::find_own_server(&config, options.server_id.as_deref()).map_err(SetupError::Invalid)?;
-    let server = config.server(id).ok_or_else(|| SetupError::Invalid(format!("{id} is not in the configuration")))?;
-    let target = config::data_dir(&path, options.data_dir.as_deref(), id);
-    let plan = Plan {
-        source: &options.source,
-        target: &target,
-        server,
+    let RestoreOptions { config, server_id, data_dir, takes_over, .. } = options.clone();
+    let own = OwnServer::find(&OwnServerOptions { config, server_id, data_dir })?;
+    if takes_over && let Some(report) = take_over::resume(&own, options.json)? {
+        return Ok(report);
+    }
+    let ParsedConfig { config, secret_file, token_file } = &own.file;
+    let mut plan = Plan {
+        source: if takes_over { &own.data } else { &options.source },
+        target: &own.data,
+        server: &own.server,
         log: &config.log,
         until_ms,
         revokes_credentials: options.revokes_credentials,
         skips_corrupt: options.skips_corrupt,
-        owner: rustix::process::geteuid().is_root().then(|| owner(&target, secret_file.as_deref())).flatten(),
+        takes_over,
+        owner: rustix::process::geteuid().is_root().then(|| owner(&own.data, secret_file.as_deref())).flatten(),
         now_ms: now_ms(),
         format_time: format_utc,
     };
-    let mut meter = Meter::new("restoring");
-    let restored = restore::restore(&plan, &mut |done, total, unit| meter.show(done, total, unit));
-    let restored = restored.map_err(|error| SetupError::Failed(describe(&plan, &error)))?;
+    let restore_into = |target: &Path| {
+        let (plan, mut meter) = (Plan { target, now_ms: now_ms(), ..plan.clone() }, Meter::new("restoring"));
+        let restored = restore::restore(&plan, &mut |done, total, unit| meter.show(done, total, unit));
+        restored.map_err(|error| SetupError::Failed(describe(&plan, &error)))
+    };
+    let (restored, source) = match takes_over {
+        true => take_over::run(&own, restore_into)?,
+        false => (restore_into(&own.data)?, options.source.clone()),
+    };
+    plan.source = &source;
 
-    let mut warnings = warnings(&plan, &restored, &config);
+    let mut warnings = warnings(&plan, &restored, config);
     warnings.extend(options.until.as_deref().and_then(time_warning));
     if secret_file.is_none() {
         warnings.push("no server can join until the configuration has a secret_file; see `syncnetctl secret`".into());
     }
     if plan.revokes_credentials {
-        let files = secret_file.iter().chain(&token_file);
+        let files = secret_file.iter().chain(token_file);
         warnings.extend(
             files.map(|file| format!("the secrets in {} stay valid; replace them if they leaked", file.display())),
         );
     }
-    let steps = next_steps(&plan, &path, &config);
+    let mut steps = if takes_over { steps_after_takeover(&own)? } else { next_steps(&plan, &own.path, config) };
+    steps.extend(final_steps(&plan, &own.path));
     let text =
         if options.json { to_json(&plan, &restored, &steps, &warnings) } else { to_text(&plan, &restored, &steps) };
     Ok(Report { text, warnings })
@@ -88,9 +100,14 @@ fn describe(plan: &Plan<'_>, error: &RestoreError) -> String {
 fn warnings(plan: &Plan<'_>, restored: &Restored, config: &Config) -> Vec<String> {
     let time = format_utc(restored.time_ms);
     let mut warnings = vec![
-        "all servers of the old cluster must be stopped and stay stopped; they cannot reach the new cluster, but \
-         clients could still use them"
-            .to_owned(),
+        match plan.takes_over {
+            true => "if a majority of the other servers runs and cannot reach this one, it still accepts writes",
+            false => {
+                "all servers of the old cluster must be stopped and stay stopped; they cannot reach the new cluster, but \
+                 clients could still use them"
+            }
+        }
+        .to_owned(),
         format!(
             "suspensions, bans, removals from rooms and deletions after {time} are undone; repeat them{}",
             if plan.revokes_credentials { "" } else { ", and revoke again any key, token or password that had leaked" }
@@ -100,6 +117,14 @@ fn warnings(plan: &Plan<'_>, restored: &Restored, config: &Config) -> Vec<String
             false => "messages that only other servers held may be lost, even if they were acknowledged".to_owned(),
         },
     ];
+    let delivery = config.delivery();
+    if !plan.takes_over && (!delivery.endpoints.is_empty() || delivery.web_push.is_some()) {
+        warnings.push(
+            "delivery is paused, so no one is paged; unless this is a drill, run `syncnetctl config set delivery.paused false` \
+             once the server runs"
+                .to_owned(),
+        );
+    }
     let cut_problem = restored.end.as_ref().and_then(|end| end.problem.as_ref());
     let problems = restored.problems.iter().chain(cut_problem);
     warnings
@@ -177,10 +202,24 @@ fn next_steps(plan: &Plan<'_>, path: &Path, config: &Config) -> Vec<(&'static st
     if joins.is_empty() {
         joins.push(join("NEW_ID"));
     }
-    let mut steps = vec![
+    vec![
         ("Start this server", vec![start]),
         ("Add the other servers, each on its own machine with an empty data directory", joins),
-    ];
+    ]
+}
+
+/// Starts the server if systemd runs it, and returns the remaining steps.
+fn steps_after_takeover(own: &OwnServer) -> Result<Vec<(&'static str, Vec<String>)>, SetupError> {
+    let start = (!own.start()?).then(|| ("Start this server", vec![own.start_command()]));
+    let rejoin = (
+        "The other servers retire when they return. Then run this on each",
+        vec![format!("{} rejoin", own.syncnetctl())],
+    );
+    Ok(start.into_iter().chain([rejoin]).collect())
+}
+
+fn final_steps(plan: &Plan<'_>, path: &Path) -> Vec<(&'static str, Vec<String>)> {
+    let (file, mut steps) = (quote(path), Vec::new());
     if plan.revokes_credentials {
         let command = format!("syncnetctl user password NAME --config {file}");
         steps.push(("Give each user a new password, starting with an administrator", vec![command]));
@@ -202,6 +241,12 @@ fn to_text(plan: &Plan<'_>, restored: &Restored, steps: &[(&str, Vec<String>)]) 
         last.term,
         if plan.revokes_credentials { "revoked" } else { "kept" }
     );
+    if plan.takes_over {
+        text += &format!(
+            "It has taken over, and delivery goes on. The original data stays in {}.\n",
+            plan.source.display()
+        );
+    }
     let files = &restored.files;
     if files.count > 0 || !files.removed.is_empty() {
         let (count, bytes, removed) = (files.count, format_bytes(files.bytes), files.removed.len());
@@ -236,7 +281,7 @@ fn to_json(plan: &Plan<'_>, restored: &Restored, steps: &[(&str, Vec<String>)], 
     let removed = restored.files.removed.iter().map(|RemovedFile { id, name, room, seq, problem }| {
         json!({"id": id, "name": name, "room": room, "seq": seq, "problem": problem})
     });
-    let object = json!({
+    let mut object = json!({
         "source": if restored.is_from_backup { "backup" } else { "data_dir" },
         "data_dir": plan.target.to_string_lossy(),
         "server": plan.server.id.as_str(),
@@ -257,6 +302,9 @@ fn to_json(plan: &Plan<'_>, restored: &Restored, steps: &[(&str, Vec<String>)], 
         "warnings": warnings,
         "next": steps.iter().flat_map(|(_, commands)| commands).collect::<Vec<_>>(),
     });
+    if plan.takes_over {
+        object["set_aside"] = plan.source.to_string_lossy().into();
+    }
     format!("{object}\n")
 }
 

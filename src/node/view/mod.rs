@@ -63,6 +63,7 @@ pub(super) struct View {
     pub level_hold: Option<FeatureLevel>,
     /// The configured name that has the addresses of several servers.
     pub shared_name: Option<String>,
+    pub succession: crate::model::SuccessionStatus,
     /// Whether this server's certificate is outside its validity period.
     pub has_invalid_certificate: bool,
 }
@@ -93,6 +94,7 @@ impl View {
             is_batching: false,
             level_hold: None,
             shared_name: None,
+            succession: Default::default(),
             has_invalid_certificate: false,
             first_lamport: Lamport(0),
         }

@@ -50,6 +50,7 @@ const PROFILES: u8 = 39;
 const TYPING: u8 = 40;
 const WATCH_TYPING: u8 = 41;
 const SEEN_IN_TIMELINE: u8 = 42;
+const STANDING: u8 = 43;
 
 /// A decoded client frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -135,6 +136,7 @@ pub fn encode_request(request: &Request, out: &mut Vec<u8>) {
             Request::Backup { id, request: BackupRequest::Files { offset } } => {
                 out.field(BACKUP_FILES).field((id, offset))
             }
+            Request::Backup { id, request: BackupRequest::Standing } => out.field(STANDING).field(id),
             Request::Backup { id, request } => out.field(BACKUP).field((id, request)),
             Request::Identify { key } => out.field(IDENTIFY).field(key),
             Request::Account { id, once, ask: request } => {
@@ -250,6 +252,9 @@ pub fn decode_request(version: u16, body: &[u8]) -> Result<RequestFrame<'_>, Err
         FILE if version >= RECORDS_VERSION => Request::File { id: fields.field()?, request: fields.field()? },
         BACKUP_FILES if version >= RECORDS_VERSION => {
             Request::Backup { id: fields.field()?, request: BackupRequest::Files { offset: fields.field()? } }
+        }
+        STANDING if version >= RECORDS_VERSION => {
+            Request::Backup { id: fields.field()?, request: BackupRequest::Standing }
         }
         BACKUP if version >= RECORDS_VERSION => Request::Backup { id: fields.field()?, request: fields.field()? },
         IDENTIFY => Request::Identify { key: fields.field()? },

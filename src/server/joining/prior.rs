@@ -1,6 +1,7 @@
 //! Collects what a starting server can know about its cluster besides its log.
 
 use super::requests::Contacts;
+use crate::client::standings;
 use crate::config::{Config, JoinOptions, ServerConfig};
 use crate::consensus::JoinPlan;
 use crate::model::{AuthMode, Membership};
@@ -54,6 +55,11 @@ impl PriorKnowledge {
         };
         let LastMembership { index, membership, auth } = current;
         if membership.cluster != logged.cluster {
+            // Whether this server retires does not depend on how it once joined.
+            let reply = standings::ask_all(config, std::slice::from_ref(&address)).pop();
+            if reply.is_some_and(|it| it.known().is_some_and(|it| it.takeover_from(logged.cluster).is_some())) {
+                return Ok(Some(known));
+            }
             return Err(foreign(&format!("belongs to another cluster than the server at {address}")));
         }
         let is_listed = membership.member(own.id).is_some();

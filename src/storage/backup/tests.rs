@@ -119,7 +119,7 @@ impl Source for Server {
                 BackupResponse::Checkpoint { chunk: Blob::new(chunk), size: bytes.len() as u64 }
             }
             BackupRequest::Record { .. } => BackupResponse::Proposed,
-            BackupRequest::Files { .. } => return Err("unknown request".to_owned()),
+            BackupRequest::Files { .. } | BackupRequest::Standing => return Err("unknown request".to_owned()),
         })
     }
 

@@ -27,7 +27,8 @@ use super::log::disk::RealDisk;
 use super::log::disk::read_only::ReadOnlyDisk;
 use super::maintenance::import::{Import, ImportError};
 use super::maintenance::replay::Replay;
-use crate::chat::command::{AccountCommand, Actor, Change, Command, LeaderCommand, Stamp};
+use crate::chat::command::{AccountCommand, Actor, Change, Command, LeaderCommand, ServerCommand, Stamp};
+use crate::chat::destinations::DeliveryCommand;
 use crate::chat::time_resets::{TimeResets, is_in_future};
 use crate::chat::{LeaderFileCommand, State};
 use crate::config::{LogConfig, ServerConfig, Setting};
@@ -53,6 +54,8 @@ pub(crate) struct Plan<'a> {
     pub revokes_credentials: bool,
     /// Whether to give up what corruption makes unreadable, instead of failing.
     pub skips_corrupt: bool,
+    /// Whether the new cluster replaces the source's. The target is then inside the source, and delivery goes on.
+    pub takes_over: bool,
     /// The user and group id for the new files, if they are not for the calling user.
     pub owner: Option<(u32, u32)>,
     pub now_ms: u64,
@@ -69,6 +72,8 @@ pub(crate) struct Restored {
     pub last: LogPosition,
     /// The time of the last restored command, as Unix time in milliseconds.
     pub time_ms: u64,
+    /// Its log age.
+    pub age_ms: u64,
     /// The number of messages ever posted, including those that retention has removed.
     pub messages: u64,
     pub readable_messages: u64,
@@ -92,7 +97,7 @@ pub(crate) struct Restored {
 /// Writes the new data directory. `progress` receives the amount that is copied, the total amount, and their unit.
 pub(crate) fn restore(plan: &Plan<'_>, progress: &mut dyn FnMut(u64, u64, &str)) -> Result<Restored, RestoreError> {
     let path = resolve(plan.target)?;
-    if plan.source.canonicalize().is_ok_and(|source| path.starts_with(source)) {
+    if !plan.takes_over && plan.source.canonicalize().is_ok_and(|source| path.starts_with(source)) {
         let text = "the directory is the source or inside it, and a restore never changes its source; choose another \
                     directory, or move the source away first";
         return Err(io::Error::other(text).into());
@@ -131,6 +136,7 @@ pub(crate) fn restore(plan: &Plan<'_>, progress: &mut dyn FnMut(u64, u64, &str))
         is_from_backup: matches!(source, Source::Backup { .. }),
         last: import.last(),
         time_ms: resets.estimated_time(&state.clock()),
+        age_ms: state.clock().age_ms,
         messages: state.messages(),
         readable_messages: count_readable(&mut source, &range, state)?,
         earlier_messages,
@@ -237,7 +243,11 @@ fn append_final_commands(import: &mut Import<RealDisk>, plan: &Plan<'_>, restore
     let text = format!(
         "restored the cluster to {} from a {}, and {} all credentials",
         (plan.format_time)(restored.time_ms),
-        if restored.is_from_backup { "backup" } else { "data directory" },
+        match (restored.is_from_backup, plan.takes_over) {
+            (true, _) => "backup",
+            (false, true) => "surviving server that took over",
+            (false, false) => "data directory",
+        },
         if revokes_credentials { "revoked" } else { "kept" }
     );
     let first_id = ids::first_id(state.id_at(state.applied()), plan.now_ms);
@@ -247,12 +257,21 @@ fn append_final_commands(import: &mut Import<RealDisk>, plan: &Plan<'_>, restore
     // Below this level, the restore would not pause delivery, and a drill would send heartbeats and outage notices.
     let level = FeatureLevel::DELIVERY;
     let raise = (state.level() < level).then_some(Command::Leader(LeaderCommand::Raise { level }));
-    let close = (restored.auth != state.auth()).then(|| {
-        let change = Change::Configure(Setting::Auth(restored.auth));
-        Command::Account(
-            AccountCommand { ticket: first_id, by: Actor::Operator, author: user, name: "".into(), change }.into(),
-        )
-    });
+    let configure = |ticket, setting| {
+        let (author, change) = (user.clone(), Change::Configure(setting));
+        Command::Account(AccountCommand { ticket, by: Actor::Operator, author, name: "".into(), change }.into())
+    };
+    let close = (restored.auth != state.auth()).then(|| configure(first_id, Setting::Auth(restored.auth)));
+    let mut resumption = Vec::new();
+    if plan.takes_over && !state.is_delivery_paused() {
+        resumption.push(configure(first_id + 1, Setting::DeliveryPaused(false)));
+    }
+    if plan.takes_over && state.level() >= FeatureLevel::TAKEOVER {
+        let cursors: Vec<_> = state.destinations().all().map(|(id, it)| (id, it.progress.cursor)).collect();
+        let rewinds =
+            cursors.chunks(limits::DELIVERY_RESULTS_PER_COMMAND).map(|it| DeliveryCommand::Rewind(it.to_vec()));
+        resumption.extend(rewinds.map(|command| Command::Server(ServerCommand::Delivery(command))));
+    }
 
     let removals = restored.files.removed.chunks(limits::FILES_PER_COMMAND_MAX).map(|removed| {
         let files = removed.iter().map(|file| file.id).collect();
@@ -262,7 +281,7 @@ fn append_final_commands(import: &mut Import<RealDisk>, plan: &Plan<'_>, restore
     let clock = state.clock();
     let lamport = ids::first_lamport(clock.lamport, plan.now_ms);
     let mut stamp = Stamp { lamport, time_ms: clock.time_ms.max(plan.now_ms), ..clock };
-    for command in raise.into_iter().chain([end]).chain(close).chain(removals) {
+    for command in raise.into_iter().chain([end]).chain(close).chain(resumption).chain(removals) {
         let payload = entry::payload(&stamp, &command::encode(&command));
         let (index, term) = (import.last().index.next(), restored.last.term.next());
         import.push(Entry { index, term, kind: EntryKind::Command, payload }).map_err(|error| match error {

@@ -143,6 +143,7 @@ impl Survivor {
             log: &config.log,
             until_ms,
             revokes_credentials: false,
+            takes_over: false,
             skips_corrupt: self.skips_corrupt,
             owner: None,
             now_ms: NOW_MS,

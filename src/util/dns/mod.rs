@@ -21,7 +21,7 @@ use crate::types::Span;
 pub(crate) use remembered::Remembered;
 
 /// The name of the file, in a server's data directory or a user's state directory.
-const FILE: &str = "addresses";
+pub(crate) const FILE: &str = "addresses";
 const TIMED_OUT: &str = "the DNS lookup timed out";
 
 /// Returns the cache of this process.

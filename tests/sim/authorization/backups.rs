@@ -35,6 +35,7 @@ impl Backups {
         let index = LogIndex((sender.applied.0 + 2).saturating_sub(rng.below(10)));
         match rng.below(7) {
             0 | 1 if index.0.is_multiple_of(4) => BackupRequest::Files { offset: 0 },
+            0 | 1 if index.0 % 8 == 1 => BackupRequest::Standing,
             0 | 1 => BackupRequest::Head,
             2 => BackupRequest::Checkpoint { offset: 0 },
             3 | 4 => BackupRequest::Entries { from: LogIndex(index.0.saturating_sub(rng.below(30))), to: index },

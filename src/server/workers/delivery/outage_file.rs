@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use crate::limits;
 use crate::model::{DeliveryError, Notification, Subject};
+use crate::storage::log::data_directory::OUTAGE;
 
 #[derive(Clone, Debug)]
 pub(in crate::server) struct OutageFile {
@@ -19,7 +20,7 @@ impl OutageFile {
     }
 
     fn path(&self) -> PathBuf {
-        self.data.join("outage")
+        self.data.join(OUTAGE)
     }
 
     /// Returns when the outage started whose end is still to be reported. A torn file counts from `now_ms`.

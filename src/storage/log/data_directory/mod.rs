@@ -4,7 +4,9 @@
 
 mod identity;
 pub(crate) mod quarantine;
+pub(crate) mod replacement;
 pub(crate) mod restored;
+pub(crate) mod succession;
 pub(crate) mod unfinished;
 
 pub use identity::DirectoryIdentity;
@@ -26,6 +28,9 @@ use identity::{read_file, read_identity_file, replace_file};
 use quarantine::{move_to_quarantine, quarantine_stray_files, resume_quarantine};
 
 const LOCK: &str = "lock";
+/// The file that exists while the end of an outage is still to be reported.
+pub(crate) const OUTAGE: &str = "outage";
+
 /// An open data directory, locked until this is dropped.
 #[derive(Debug)]
 pub struct DataDir {

@@ -16,7 +16,7 @@ use crate::types::{Boot, DirectoryId, Lsn, ServerId};
 /// The checkpoint subdirectory.
 const CHECKPOINTS: &str = "checkpoint";
 /// The quarantine directory, with one numbered subdirectory per incident.
-const QUARANTINE: &str = "quarantine";
+pub(super) const QUARANTINE: &str = "quarantine";
 /// The name of the plan file, which describes a move in progress so that it can be resumed after a crash.
 const PLAN: &str = "setting-aside";
 /// The number of lines in an identity file.

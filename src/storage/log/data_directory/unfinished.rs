@@ -28,12 +28,15 @@ const CONTENTS: [&str; 7] = [
 /// Names that a directory can have and still count as empty. A new ext4 file system has the second one.
 const IGNORED: [&str; 2] = [LOCK, "lost+found"];
 
-/// Fails if a restore has started to write the directory and has not finished.
+/// Fails if a command has started to write the directory or to replace its contents, and has not finished.
 pub(crate) fn check_finished(path: &Path) -> Result<(), DirError> {
-    if !path.join(MARKER).exists() {
+    let error = io::Error::other(if path.join(MARKER).exists() {
+        "the restore into this directory has not finished; run `syncnetctl restore` again"
+    } else if super::replacement::is_interrupted(path) {
+        "`syncnetctl restore --take-over` or `syncnetctl rejoin` has not finished; run it again"
+    } else {
         return Ok(());
-    }
-    let error = io::Error::other("the restore into this directory has not finished; run `syncnetctl restore` again");
+    });
     Err(DirError::NotPermitted { path: path.to_path_buf(), error })
 }
 

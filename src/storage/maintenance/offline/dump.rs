@@ -389,6 +389,7 @@ fn command(command: &Command) -> Fields {
                 of("delivery_handover").text("server", server.as_str()).number("destinations", ids.len() as u64)
             }
             DeliveryCommand::Key(_) => of("push_key"),
+            DeliveryCommand::Rewind(cursors) => of("delivery_rewind").number("destinations", cursors.len() as u64),
             DeliveryCommand::ProblemsReported(until) => of("problems_reported").number("until", until.0),
         },
         Command::Server(ServerCommand::BackedUp { index }) => of("backed_up").number("until", index.0),

@@ -3,6 +3,7 @@
 //! inspection may be reported as missing.
 
 mod copies;
+pub(crate) mod divergence;
 pub mod dump;
 pub mod fields;
 mod file_commands;

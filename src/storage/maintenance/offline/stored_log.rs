@@ -2,7 +2,7 @@
 
 use super::OfflineDirectory;
 use crate::chat::State;
-use crate::consensus::message::{Entry, Recovered};
+use crate::consensus::message::{Entry, LogPosition, Recovered};
 use crate::limits;
 use crate::protocol::wire::checkpoint::TransferHeader;
 use crate::storage::log::checkpoint::{CheckpointInfo, Checkpoints, DIR_NAME, file_name};
@@ -78,6 +78,11 @@ impl<D: Disk> StoredLog<D> {
             recovered,
             checkpoints,
         })
+    }
+
+    /// Returns the entry that precedes the first one.
+    pub fn base(&self) -> LogPosition {
+        self.recovered.base
     }
 
     /// Returns the last entry.

@@ -242,6 +242,9 @@ impl ChatModel {
 
     fn on_done(&mut self, ticket: Ticket, outcome: Outcome) {
         self.record_own(&outcome);
+        if outcome == Outcome::Refused(ErrorCode::HistoryChanged) && self.requests.hold_post(ticket) {
+            return;
+        }
         let Some(pending_request) = self.requests.remove(ticket) else {
             return;
         };

@@ -619,6 +619,9 @@ impl ChatModel {
             self.note("… the command is queued, and has not taken effect yet");
         }
         let ticket = self.requests.track(pending_request);
+        if let Operation::Post { room, .. } = operation {
+            self.requests.mark_plain_post(ticket, room);
+        }
         let deadline = None;
         self.effects.push_back(Effect::Call(Call::Submit { ticket, act: operation, deadline }));
     }

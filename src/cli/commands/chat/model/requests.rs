@@ -154,16 +154,21 @@ pub(super) enum Purpose {
 /// A room that the user had joined in the previous history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct LostRoom {
+    pub id: RoomId,
     pub name: String,
     /// `None` if its subscription had not reached the client yet.
     pub point: Option<ResumePoint>,
     pub was_current: bool,
+    /// The posts that were never sent to it, and that wait until it is found again.
+    pub unsent: Vec<Ticket>,
 }
 
 /// The pending requests by ticket.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PendingRequests {
     table: BTreeMap<Ticket, PendingRequest>,
+    /// The rooms of the requests that are plain posts, and so refer to nothing else of a history.
+    plain_posts: BTreeMap<Ticket, RoomId>,
     last_ticket: u64,
 }
 
@@ -186,7 +191,22 @@ impl PendingRequests {
     }
 
     pub fn remove(&mut self, ticket: Ticket) -> Option<PendingRequest> {
+        self.plain_posts.remove(&ticket);
         self.table.remove(&ticket)
+    }
+
+    pub fn mark_plain_post(&mut self, ticket: Ticket, room: RoomId) {
+        self.plain_posts.insert(ticket, room);
+    }
+
+    /// Makes a plain post wait for its room, if that is being found again. Returns whether it does.
+    pub fn hold_post(&mut self, ticket: Ticket) -> bool {
+        let room = self.plain_posts.get(&ticket);
+        let waiting = self.table.values_mut().find_map(|request| match request {
+            PendingRequest::Reopen(lost) if Some(&lost.id) == room => Some(&mut lost.unsent),
+            _ => None,
+        });
+        waiting.map(|unsent| unsent.push(ticket)).is_some()
     }
 
     pub fn contains(&self, request: &PendingRequest) -> bool {

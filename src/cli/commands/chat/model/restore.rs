@@ -23,7 +23,7 @@ impl ChatModel {
         for (id, room, was_current) in self.rooms.take_all() {
             if !room.is_direct {
                 let point = change.subscriptions.iter().find(|(other, _)| *other == id).map(|(_, point)| *point);
-                self.reopen(LostRoom { name: room.name, point, was_current });
+                self.reopen(LostRoom { id, name: room.name, point, was_current, unsent: Vec::new() });
             } else if was_current {
                 // The new session finds the direct conversations again, with their unread messages.
                 self.note(&format!("you are no longer in {}; use /msg to return", render::sanitize(&room.name)));
@@ -36,7 +36,24 @@ impl ChatModel {
         self.submit(PendingRequest::Reopen(lost), operation);
     }
 
+    /// Sends the posts that waited for a room, but only if its name still means the same room.
+    fn release_posts(&mut self, lost: &LostRoom, found: &Outcome) {
+        for ticket in &lost.unsent {
+            let Some(request) = self.requests.remove(*ticket) else { continue };
+            let PendingRequest::Post { text, .. } = &request else { continue };
+            if matches!(found, Outcome::Room { room, .. } if *room == lost.id) {
+                let post = Operation::Post { room: lost.id, text: text.clone().into(), dedup: None };
+                self.submit(request, post);
+            } else {
+                self.report_unsent(text, ErrorCode::HistoryChanged);
+            }
+        }
+    }
+
     pub(super) fn on_reopened(&mut self, lost: LostRoom, outcome: Outcome) {
+        if outcome != Outcome::Refused(ErrorCode::HistoryChanged) {
+            self.release_posts(&lost, &outcome);
+        }
         match outcome {
             Outcome::Room { room, name, position, .. } => {
                 if lost.was_current && self.rooms.current.is_none() {

@@ -49,6 +49,21 @@ fn a_restore_does_not_report_displayed_messages_as_unread() {
 }
 
 #[test]
+fn a_queued_line_survives_a_restore_only_if_its_room_does() {
+    for (room, is_sent) in [(ROOM, true), (RoomId(77), false)] {
+        let mut chat = join_with_unread(0);
+        chat.typed("hello");
+        let queued = chat.last_ticket();
+        chat.event(Event::HistoryChanged(HistoryChange { subscriptions: Vec::new() }));
+        chat.done(queued, Outcome::Refused(ErrorCode::HistoryChanged));
+        assert_eq!((chat.posts(), chat.printed("not sent")), (1, false));
+        let (name, topic) = ("lobby".into(), "".into());
+        chat.done(chat.last_ticket(), Outcome::Room { room, name, topic, position: Position(3), created: false });
+        assert_eq!((chat.posts() == 2, chat.printed("not sent: hello")), (is_sent, !is_sent), "{:?}", chat.lines);
+    }
+}
+
+#[test]
 fn a_mention_is_reported_even_if_its_message_was_read() {
     let mut chat = join_with_unread(0);
     chat.event(Event::HistoryChanged(HistoryChange { subscriptions: Vec::new() }));

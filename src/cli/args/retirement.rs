@@ -1,0 +1,56 @@
+//! Command-line parsing for `syncnetctl retire` and `syncnetctl rejoin`.
+
+use std::path::PathBuf;
+
+use super::{Matches, Opt, SERVER_ID, Table, UsageError};
+
+const OWN_SERVER: &[Opt] = &[
+    Opt::value("config", "FILE", "Configuration of this server [default: as for syncnetd]"),
+    SERVER_ID,
+    Opt::value("data-dir", "DIR", "Its data directory [default: as for syncnetd]"),
+];
+
+pub(super) static RETIRE: Table = Table {
+    name: "syncnetctl retire",
+    summary: "Stop this machine's server for good, because a second cluster goes on",
+    usage: &["[--undo] [OPTIONS]"],
+    options: &[&[Opt::flag("undo", "Let the server run again; stop the other cluster first")], OWN_SERVER],
+    subcommands: &[],
+    notes: "No data is changed. Afterwards, `syncnetctl rejoin` adds the server to the other cluster.\n\
+            Exit codes: 0 success, 1 failure, 2 usage error.",
+    misuse: 2,
+};
+
+pub(super) static REJOIN: Table = Table {
+    name: "syncnetctl rejoin",
+    summary: "Set this machine's data aside, and join the cluster that has taken over",
+    usage: &["[OPTIONS]"],
+    options: &[OWN_SERVER],
+    subcommands: &[],
+    notes: "Nothing is merged or deleted.\nExit codes: 0 success, 1 failure, 2 usage error.",
+    misuse: 2,
+};
+
+/// Selects a server on this machine.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OwnServerOptions {
+    pub(crate) config: Option<PathBuf>,
+    pub(crate) server_id: Option<String>,
+    pub(crate) data_dir: Option<PathBuf>,
+}
+
+pub(super) fn parse(table: &Table, matches: &Matches) -> Result<OwnServerOptions, UsageError> {
+    Ok(OwnServerOptions {
+        config: path(table, matches, "config")?,
+        server_id: table.option_text(matches, "server-id")?,
+        data_dir: path(table, matches, "data-dir")?,
+    })
+}
+
+/// Returns the value of an option. An unset shell variable must not select the default.
+pub(super) fn path(table: &Table, matches: &Matches, long: &str) -> Result<Option<PathBuf>, UsageError> {
+    match matches.last(long) {
+        Some(path) if path.is_empty() => Err(table.usage_error(format!("--{long} is empty"))),
+        path => Ok(path.map(PathBuf::from)),
+    }
+}
