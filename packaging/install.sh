@@ -33,7 +33,7 @@ manage() {
 if [ "$*" = --uninstall ]; then
     manage disable --now syncnetd.service syncnet-backup.timer || true
     find bin lib share -type f | while read -r file; do rm -f "$prefix/$file"; done
-    rm -rf "$prefix/share/doc/syncnet"
+    rm -rf "$prefix/share/doc/syncnet" "$prefix/libexec/syncnet"
     manage daemon-reload
     echo "Uninstalled SyncNet. /var/lib/syncnet and /etc/syncnet were kept."
     exit 0
@@ -41,6 +41,7 @@ fi
 
 umask 022
 install -D -m 755 -t "$prefix/bin" bin/*
+install -D -m 755 -t "$prefix/libexec/syncnet" libexec/syncnet/*
 find lib share -type f | while read -r file; do install -D -m 644 "$file" "$prefix/$file"; done
 getent group syncnet >/dev/null || groupadd --system syncnet
 getent passwd syncnet >/dev/null ||

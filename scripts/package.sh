@@ -4,8 +4,8 @@
 #
 #   scripts/package.sh [--profile PROFILE] [-- CARGO_DEB_OPTIONS...]
 #
-# The default profile is dist. Set SYNCNET_BIN to a directory with prebuilt binaries to package those instead. If
-# cargo-deb is missing, it is installed in target/tools.
+# The default profile is dist. Set SYNCNET_BIN to a directory with prebuilt binaries to package those instead, and
+# SYNCNET_PACKAGES to another output directory. If cargo-deb is missing, it is installed in target/tools.
 
 set -euo pipefail
 # shellcheck source=common.sh
@@ -13,9 +13,9 @@ source "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/common.sh"
 
 cargo_deb_version=3.8.0
 programs=(syncnet syncnetctl syncnetd)
-out=$root/target/packages
+out=${SYNCNET_PACKAGES:-$root/target/packages}
 # The assets of [package.metadata.deb] in Cargo.toml are in this directory.
-stage=$out/stage
+stage=$root/target/packages/stage
 
 profile=dist
 if [[ ${1:-} == --profile && -n ${2:-} ]]; then
@@ -42,6 +42,7 @@ stage_files() {
         "$bin/syncnetctl" completions fish "$program" >"$stage/share/fish/vendor_completions.d/$program.fish"
         "$bin/syncnetctl" completions zsh "$program" >"$stage/share/zsh/site-functions/_$program"
     done
+    install -D "$root/conf/certbot-hook.sh" "$stage/libexec/syncnet/certbot-hook"
     for page in "$root"/man/*; do
         mkdir -p "$stage/share/man/man${page##*.}"
         gzip -9n <"$page" >"$stage/share/man/man${page##*.}/${page##*/}.gz"
@@ -56,7 +57,7 @@ build_tarball() {
     local name
     name=syncnet-$("$bin/syncnetd" --version | cut -d ' ' -f 2)-linux-$(uname -m)
     tar --create --gzip --file "$out/$name.tar.gz" --transform "s,^,$name/," --sort=name --owner=0 --group=0 \
-        --mode=u+rw,go=rX -C "$stage" bin lib share -C "$root" LICENSE -C "$root/packaging" install.sh
+        --mode=u+rw,go=rX -C "$stage" bin lib libexec share -C "$root" LICENSE -C "$root/packaging" install.sh
     echo "$out/$name.tar.gz"
 }
 
@@ -72,6 +73,7 @@ build_deb() {
 
 build "$profile"
 umask 022
+mkdir -p "$out"
 rm -f "$out"/syncnet[-_]*
 stage_files
 build_tarball

@@ -76,6 +76,7 @@ check_files() {
     grep -q "^ExecStart=$1/bin/syncnetd " "$1/lib/systemd/system/syncnetd.service" || fail "the unit runs another program"
     grep -q "^ExecStart=$1/bin/syncnetctl " "$1/lib/systemd/system/syncnet-backup.service" || fail "backups run another program"
     [[ -s $1/lib/systemd/system/syncnet-backup.timer ]] || fail "the backup timer is missing"
+    [[ -x $1/libexec/syncnet/certbot-hook ]] || fail "the certbot hook is missing"
     setpriv --reuid syncnet --regid syncnet --clear-groups touch /var/lib/syncnet/data
     touch /etc/syncnet/cluster.secret
 }
