@@ -7,141 +7,25 @@
 #
 # With NEWER.deb, follows docs/upgrading.md instead of maintaining the cluster: upgrades, goes back, and finalizes.
 #
-# Requires debootstrap and systemd-container. The first run downloads a Debian system to target/install-test, from this
-# machine's apt mirror or from MIRROR. Unoptimized programs can hash passwords too slowly for the default timeouts.
+# Requires debootstrap, systemd-container and curl. The first run downloads a Debian system to target/install-test, from
+# this machine's apt mirror or from MIRROR. Unoptimized programs can hash passwords too slowly for the default timeouts.
 
 set -euo pipefail
-# shellcheck source=common.sh
-source "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/common.sh"
+# shellcheck source=containers.sh
+source "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/containers.sh"
 
 commands_max=12
-password='correct horse battery'
 servers=(10.0.0.1 10.0.0.2 10.0.0.3)
 laptop=10.0.0.4
-image=$root/target/install-test/root
-declare -A init_pid nspawn_pid
 
-fail() {
-    echo "test_install.sh: $*" >&2
-    exit 1
-}
-
-create_image() {
-    local suite mirror
-    suite=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
-    # shellcheck disable=SC2016  # apt expands this
-    mirror=${MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' "Codename: $suite" 'Label: Debian' | sed -n 1p)}
-    [[ -n $mirror ]] || fail "apt knows no Debian mirror for $suite: run apt-get update, or set MIRROR"
-    rm -rf --one-file-system "$image.new"
-    mkdir -p "$image.new"
-    debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,sudo,openssh-server,openssh-client,iproute2 \
-        "$suite" "$image.new" "$mirror"
-    mv "$image.new" "$image"
-}
-
-# Runs this script again in new namespaces, so that its processes, mounts and interfaces disappear with it.
-run_isolated() {
-    local hierarchy
-    hierarchy=$(findmnt --noheadings --first-only --types cgroup2 --output TARGET) || fail "cgroup2 is not mounted"
-    cgroup=$hierarchy$(sed -n 's/^0:://p' /proc/self/cgroup)/syncnet-test-$$
-    mkdir "$cgroup"
-    trap 'find "$cgroup" -depth -type d -delete' EXIT
-    (
-        echo "$BASHPID" >"$cgroup/cgroup.procs"
-        SYNCNET_ISOLATED=1 exec unshare --cgroup --mount --net --pid --fork --kill-child --mount-proc "$BASH" "$0" "$@"
-    )
-}
-
-prepare_namespaces() {
-    mount -t tmpfs tmpfs /run
-    # Show systemd-nspawn only this test's part of the cgroup hierarchy.
-    mount -t tmpfs tmpfs /sys/fs/cgroup
-    mount -t cgroup2 cgroup2 /sys/fs/cgroup
-    ip link add lan up type bridge
-    ssh-keygen -q -t ed25519 -N '' -f /run/ssh-key
-}
-
-# Creates a host with an ordinary user, who can use sudo and can reach the other hosts with ssh.
-create_host() {
-    local host=$1 n=${1##*.} dir=/run/hosts/$1
-    mkdir -p "$dir"/{upper,work,root}
-    mount -t overlay overlay -o "lowerdir=$image,upperdir=$dir/upper,workdir=$dir/work" "$dir/root"
-    echo "host$n" >"$dir/root/etc/hostname"
-    echo "127.0.0.1 localhost host$n" >"$dir/root/etc/hosts"
-    : >"$dir/root/etc/machine-id"
-    chroot "$dir/root" useradd --create-home --shell /bin/bash admin
-    echo 'admin ALL=(ALL) NOPASSWD: ALL' >"$dir/root/etc/sudoers.d/admin"
-    install -D -m 600 /run/ssh-key "$dir/root/home/admin/.ssh/id_ed25519"
-    cp /run/ssh-key.pub "$dir/root/home/admin/.ssh/authorized_keys"
-    printf 'StrictHostKeyChecking accept-new\nLogLevel ERROR\n' >"$dir/root/home/admin/.ssh/config"
-    chroot "$dir/root" chown -R admin: /home/admin
-    ip netns add "$host"
+# add_host ADDRESS: boots a host on the bridge. Its address is also its name in this script.
+add_host() {
+    local host=$1 n=${1##*.}
+    create_host "$host" "host$n" "$base_image"
     ip link add "host$n" up master lan type veth peer name eth0 netns "$host"
     ip -n "$host" address add "$host/24" dev eth0
     ip -n "$host" link set eth0 up
-    ip -n "$host" link set lo up
-}
-
-boot() {
-    local host=$1 cgroup=/sys/fs/cgroup/$1-$SECONDS
-    mkdir "$cgroup"
-    (
-        echo "$BASHPID" >"$cgroup/cgroup.procs"
-        exec systemd-nspawn --boot --quiet --register=no --keep-unit --console=read-only --link-journal=no \
-            --resolv-conf=off --machine "host${host##*.}" --directory "/run/hosts/$host/root" \
-            --network-namespace-path "/run/netns/$host"
-    ) </dev/null >/dev/null &
-    nspawn_pid[$host]=$!
-    eventually has_booted "$host"
-}
-
-has_booted() {
-    init_pid[$1]=$(pgrep --parent "${nspawn_pid[$1]}" --exact systemd) && on "$1" systemctl is-active multi-user.target
-}
-
-# on HOST COMMAND...: runs a shell command in the user's home directory.
-on() {
-    nsenter --target "${init_pid[$1]}" --all env -i /sbin/runuser --login admin --command "${*:2}"
-}
-
-# type_on HOST COMMAND: like `on`, but in a terminal, where each password prompt and confirmation is answered.
-type_on() {
-    local text='' char from to
-    echo "$1\$ $2"
-    coproc terminal { on "$1" "timeout --foreground 120 script --quiet --return --command ${2@Q} /dev/null"; }
-    # shellcheck disable=SC2154  # coproc sets it
-    local pid=$terminal_PID
-    exec {from}<&"${terminal[0]}" {to}>&"${terminal[1]}"
-    while IFS= read -r -N 1 -u "$from" char; do
-        printf %s "$char"
-        text=${text#*$'\n'}$char
-        [[ $char != ' ' || ${text,,} != *password*': ' ]] || echo "$password" >&"$to"
-        [[ $text != *'[Y/n] ' ]] || echo y >&"$to"
-    done
-    exec {from}<&- {to}>&-
-    wait "$pid" || fail "the command failed on $1: $2"
-}
-
-# eventually COMMAND...: repeats a command until it succeeds, for up to a minute.
-eventually() {
-    local deadline=$((SECONDS + 60))
-    until "$@" >/run/output 2>&1; do
-        ((SECONDS < deadline)) || fail "timed out: $*"$'\n'"$(</run/output)"
-        sleep 0.2
-    done
-}
-
-# expect HOST COMMAND PATTERN: checks that a command succeeds and that its output matches.
-expect() {
-    local output
-    output=$(on "$1" "$2") || fail "the command failed on $1: $2"$'\n'"$output"
-    # shellcheck disable=SC2053  # $3 is a pattern
-    [[ $output == $3 ]] || fail "unexpected output of $2 on $1:"$'\n'"$output"
-}
-
-# copy_package PACKAGE.deb HOST
-copy_package() {
-    install -m 644 "$1" "/run/hosts/$2/root/home/admin/syncnet_$(dpkg-deb --field "$1" Version).deb"
+    boot "$host"
 }
 
 await_health() {
@@ -175,14 +59,19 @@ follow_the_guide() {
     echo "ok: a logged-in administrator after ${#steps[@]} commands"
 }
 
+# expect_sandbox HOST CAPABILITIES: checks the restrictions of the running server. CAPABILITIES is its bounding set.
+expect_sandbox() {
+    # shellcheck disable=SC2016  # the host expands this
+    expect "$1" 'sudo cat /proc/$(systemctl show --value -p MainPID syncnetd)/{status,mountinfo}' \
+        $'*CapBnd:\t'"$2"$'*NoNewPrivs:\t1*Seccomp:\t2* / ro,*'
+}
+
 check_installation() {
     local host
     for host in "${servers[@]}"; do
         expect "$host" 'cd /etc/syncnet && stat -c "%n %U %a" * | xargs' \
             'cluster.secret syncnet 600 cluster.toml root 644 server.crt root 644 server.key syncnet 600'
-        # shellcheck disable=SC2016  # the host expands this
-        expect "$host" 'sudo cat /proc/$(systemctl show --value -p MainPID syncnetd)/{status,mountinfo}' \
-            $'*CapBnd:\t0000000000000000*NoNewPrivs:\t1*Seccomp:\t2* / ro,*'
+        expect_sandbox "$host" 0000000000000000
     done
     for host in "${servers[@]:1}"; do
         expect "$host" 'sudo find /etc /home /var -name ca.key' ''
@@ -225,10 +114,8 @@ check_newcomer() {
     link=$(on "${servers[0]}" syncnetctl invite new 2>&1 | grep -o 'https://[^ '\'']*' | sed -n 1p) ||
         fail "invite new printed no link"
     type_on "$laptop" "syncnet login --invitation '$link' bob"
-    kill -KILL "${init_pid[${servers[0]}]}"
+    power_off "${servers[0]}"
     on "$laptop" syncnet send ops three
-    # systemd-nspawn locks the host's directory until it has exited.
-    wait "${nspawn_pid[${servers[0]}]}" || true
     boot "${servers[0]}"
     await_health
     expect "${servers[0]}" 'syncnet tail --no-follow ops' '*one*two*bob*three'
@@ -269,6 +156,32 @@ check_removal() {
     await_health
     expect "$laptop" 'syncnet tail --no-follow ops' '*one*two*three'
     echo "ok: removing the package keeps the data"
+}
+
+# Replaces the cluster with one whose web UI is on port 443, which needs an exception to the unit's sandbox.
+check_port_443() {
+    local host addresses=("${servers[0]}" 10.0.0.22 "${servers[2]}")
+    on "${servers[0]}" "syncnetctl init --out https --http-port 443 ${addresses[*]}" >/dev/null
+    for host in "${addresses[@]}"; do
+        on "${servers[0]}" "scp https/cluster.* https/server.* $host:"
+    done
+    for host in "${servers[@]}"; do
+        on "$host" 'sudo systemctl stop syncnetd && sudo sh -c "rm -rf /etc/syncnet/* /var/lib/syncnet/* /etc/default/syncnetd"'
+    done
+    for host in "${servers[@]}"; do
+        on "$host" sudo syncnetctl install . >/dev/null
+    done
+    power_off "${servers[2]}"
+    boot "${servers[2]}"
+    for host in "${addresses[@]}"; do
+        eventually ip netns exec "$laptop" curl --fail --silent --show-error --noproxy '*' \
+            --cacert "/run/hosts/${servers[0]}/root/home/admin/https/ca.crt" "https://$host/readyz"
+    done
+    for host in "${servers[@]}"; do
+        # 0x400 is CAP_NET_BIND_SERVICE.
+        expect_sandbox "$host" 0000000000000400
+    done
+    echo "ok: port 443 is served with one capability, also after a boot"
 }
 
 # follow_section HEADING: runs each block of commands in a section of docs/upgrading.md on one server after another, and
@@ -322,7 +235,7 @@ check_upgrade() {
 
 print_logs() {
     local host
-    for host in "${!init_pid[@]}"; do
+    for host in "${servers[@]}"; do
         echo "--- $host"
         on "$host" sudo journalctl --no-pager --lines 25 --unit syncnetd || true
     done
@@ -335,8 +248,8 @@ if [[ $# -gt 2 || ! -f ${1:-} || ! -f ${2:-$1} ]]; then
 fi
 if [[ -z ${SYNCNET_ISOLATED:-} ]]; then
     ((EUID == 0)) || fail "run this script as root"
-    hash debootstrap systemd-nspawn ssh-keygen || fail "install debootstrap, systemd-container and openssh-client"
-    [[ -d $image ]] || create_image
+    hash debootstrap systemd-nspawn ssh-keygen curl || fail "install debootstrap, systemd-container, openssh-client and curl"
+    [[ -d $base_image ]] || create_base_image
     run_isolated "$@"
     exit
 fi
@@ -344,9 +257,9 @@ fi
 trap '(($? == 0)) || print_logs' EXIT
 umask 022
 prepare_namespaces
+ip link add lan up type bridge
 for host in "${servers[@]}" "$laptop"; do
-    create_host "$host"
-    boot "$host"
+    add_host "$host"
 done
 copy_package "$1" "${servers[0]}"
 follow_the_guide
@@ -359,5 +272,6 @@ else
     check_newcomer
     check_maintenance
     check_removal
+    check_port_443
 fi
 echo "All checks passed."
