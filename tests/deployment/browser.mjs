@@ -1,0 +1,39 @@
+// Controls the tab of a running Chromium on behalf of shell scripts.
+//
+//   node browser.mjs NODE_MODULES DEVTOOLS_URL SOCKET
+//
+// A request to the Unix socket names one of `commands` in its path, and has the arguments in its query.
+
+import { createServer } from "node:http";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+
+const [modules, devtools, socket] = process.argv.slice(2);
+const { chromium } = await import(pathToFileURL(join(modules, "playwright-core/index.mjs")).href);
+const browser = await chromium.connectOverCDP(devtools);
+const page = await browser.contexts()[0].newPage();
+await page.setViewportSize({ width: 1360, height: 860 });
+
+/** @type {Record<string, (...args: string[]) => Promise<unknown>>} */
+const commands = {
+  open: (url) => page.goto(url),
+  reload: () => page.reload(),
+  login: async (name, password) => {
+    await page.fill("#name", name);
+    await page.fill("#password", password);
+    await page.keyboard.press("Enter");
+    await page.waitForSelector("dialog.welcome[open]", { state: "hidden" });
+  },
+  text: async (selector) => (await page.locator(selector).allTextContents()).join("\n"),
+  screenshot: (path) => page.screenshot({ path }),
+};
+
+createServer(async (request, response) => {
+  const { pathname, searchParams } = new URL(request.url ?? "", "http://localhost");
+  try {
+    const result = await commands[pathname.slice(1)](...searchParams.values());
+    response.end(typeof result === "string" ? `${result}\n` : "");
+  } catch (error) {
+    response.writeHead(500).end(`${error}\n`);
+  }
+}).listen(socket);
