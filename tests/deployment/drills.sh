@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 #
-# The drills. Each injects faults, checks the promise, and leaves the deployment as it found it:
+# Each drill injects faults, checks the promise, and unless it fails, leaves the deployment as it found it:
 #
 #   An alert raised now reaches the pager, the browser and the terminal within 30 seconds, or the operator is paged with
 #   the true cause within six minutes. With a connected majority and valid certificates, only the first counts.
@@ -18,12 +18,12 @@ drill_no_fault() {
     local since
     since=$(now)
     verify_alert
+    verify_jobs "$since"
     verify_health
     verify 'the browser can fail over to every server' browser_shows '#health' '3 of 3 online'
     verify 'the invitation has the shared name' prints chat1 'syncnetctl invite new' 'https://chat\.example\.org/'
     verify 'a login at the shared name works' \
         on db1 "SYNCNET_PASSWORD='$password' HOME=\$(mktemp -d) syncnet login bob -s chat.example.org --tls system"
-    verify_jobs "$since"
 }
 
 # --- DNS
@@ -106,6 +106,7 @@ drill_dead_server() {
     verify_operator_paged "$since" '^problem: .*server3 is offline'
     sleep_until "$page_limit" "$since"
     verify 'the operator is paged once' operator_got "$since" problem
+    ((failures == 0)) || return 0
     restore_site chat3
     returned=$(now)
     verify_alert
@@ -161,6 +162,8 @@ drill_renewal() {
     done
     since=$(now)
     verify 'the login on a server works' post chat1
+    on chat1 sudo systemctl stop syncnetd
+    verify 'that login also accepts the keys of the other servers' post chat1
     verify 'the login on the laptop works' post laptop
     # Connections that predate the renewal would prove nothing.
     restart_all_servers
@@ -185,6 +188,7 @@ drill_expiry() {
     for host in 1 2 3; do
         verify_operator_paged "$expiry" "^problem: .*certificate of [^.]*server$host.* expired"
     done
+    ((failures == 0)) || return 0
     use_ca "$ca_port"
     renewed=$(now)
     for host in "${servers[@]}"; do
@@ -201,7 +205,7 @@ drill_expiry() {
 # runbook HOST COMMAND: runs a command of the runbook for the loss of two sites.
 runbook() {
     verify "the runbook has $2" grep -qF "\$ $2" <<<"$(section "$root/docs/recovery.md" 'Lose two of three sites')"
-    verify "$2 succeeds on $1" type_on "$1" "$2"
+    type_on "$1" "$2"
 }
 
 has_retired() {

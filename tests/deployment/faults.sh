@@ -7,12 +7,12 @@ source "$(dirname "${BASH_SOURCE[0]}")/network.sh"
 
 # silence_name_servers ADDRESS...: drops the queries to these addresses.
 silence_name_servers() {
-    local IFS=,
+    local addresses=$*
     ip netns exec provider nft -f - <<END
 table ip silence {
     chain input {
         type filter hook input priority 0
-        ip daddr { $* } meta l4proto { tcp, udp } th dport 53 drop
+        ip daddr { ${addresses// /, } } meta l4proto { tcp, udp } th dport 53 drop
     }
 }
 END

@@ -29,6 +29,21 @@ put() {
     cat >"/run/hosts/$1/root$2"
 }
 
+# in_parallel FUNCTION HOST...: calls a function with each host at once. Prints their output one after another.
+in_parallel() {
+    local host status=0
+    local -A pid
+    for host in "${@:2}"; do
+        "$1" "$host" >"/run/$host.output" &
+        pid[$host]=$!
+    done
+    for host in "${@:2}"; do
+        wait "${pid[$host]}" || status=1
+        cat "/run/$host.output"
+    done
+    return "$status"
+}
+
 # Prints the time in milliseconds since the Unix epoch.
 now() {
     echo $((${EPOCHREALTIME//[!0-9]/} / 1000))

@@ -59,24 +59,29 @@ run_block() {
     esac
 }
 
-# run_step TEXT: runs the blocks of a step on one host after another.
-run_step() {
-    local lines line host language='' block ran=''
-    mapfile -t lines <<<"$1"
-    for host in "${hosts[@]}"; do
-        [[ ${lines[0]} == *"\`$host\`"* ]] || continue
-        ran=1
-        for line in "${lines[@]}"; do
-            if [[ $line == '   ```'?* ]]; then
-                language=${line##*\`} block=''
-            elif [[ $line == '   ```' ]]; then
-                run_block "$host" "$language" "$block"
-            else
-                block+=${line#   }$'\n'
-            fi
-        done
+# run_blocks HOST: runs the code blocks of the caller's `step`.
+run_blocks() {
+    local lines line language block=''
+    mapfile -t lines <<<"$step"
+    for line in "${lines[@]}"; do
+        if [[ $line == '   ```'?* ]]; then
+            language=${line##*\`} block=''
+        elif [[ $line == '   ```' ]]; then
+            run_block "$1" "$language" "$block"
+        else
+            block+=${line#   }$'\n'
+        fi
     done
-    [[ -n $ran ]] || fail "a step of the manual names no host: ${lines[0]}"
+}
+
+# run_step TEXT
+run_step() {
+    local step=$1 first_line=${1%%$'\n'*} host named=()
+    for host in "${hosts[@]}"; do
+        [[ $first_line != *"\`$host\`"* ]] || named+=("$host")
+    done
+    ((${#named[@]} > 0)) || fail "a step of the manual names no host: $first_line"
+    in_parallel run_blocks "${named[@]}"
 }
 
 # follow HEADING: runs the steps of a section.

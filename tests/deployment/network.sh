@@ -37,7 +37,7 @@ create_hosts() {
     for host in "${hosts[@]}"; do
         create_host "$host" "$host" "$image"
         connect_host "$host"
-        boot "$host"
     done
+    in_parallel boot "${hosts[@]}"
     ip -n provider address add "${name_servers[1]}/32" dev eth0
 }

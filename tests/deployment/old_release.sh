@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 #
-# Adapts the set-up to release 0.3.0, which lacks `init --http-port` and `send --run`, so that a drill can be shown to
-# fail there. No check is adapted.
+# Adapts the set-up to release 0.3.0, so that a drill can be shown to fail there. That release lacks `init --http-port`
+# and `send --run`, and its `install` does not copy an endpoint's secret. No check is adapted.
 
 # shellcheck source=tests/deployment/layout.sh
 source "$(dirname "${BASH_SOURCE[0]}")/layout.sh"
@@ -16,6 +16,7 @@ prepare_for_release() {
         cat >>/run/adaptations.sed <<'END'
 s/ --http-port 443//
 /^\$ syncnetctl secret/a $ sed -i 's/^http_port = 8010/http_port = 443/' cluster/cluster.toml
+s,^\$ sudo syncnetctl install \(.*\),$ sudo install -o syncnet -g syncnet -m 600 \1/pager.secret /etc/syncnet\n&,
 END
         for host in "${servers[@]}"; do
             units=/etc/systemd/system/syncnetd.service.d
