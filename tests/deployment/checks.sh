@@ -77,6 +77,11 @@ operator_got() {
     [[ $(pages_to "$operator_recipient" "$1" | cut -d : -f 1 | xargs) == "$2" ]]
 }
 
+# on_call_got_only_alerts SINCE: prints the pages that verify_alert has not caused.
+on_call_got_only_alerts() {
+    ! pages_to "$on_call_recipient" "$1" | grep -v 'Drill[0-9]'
+}
+
 # verify_operator_paged SINCE REGEX: checks the second part of the promise.
 verify_operator_paged() {
     verify_within "$page_limit" "$1" "the operator is paged with /$2/" was_paged "$operator_recipient" "$1" "$2"

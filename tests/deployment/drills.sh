@@ -129,7 +129,7 @@ drill_rolling_restart() {
     done
     sleep 15
     verify 'the operator is not paged' operator_got "$since" ''
-    verify 'the user on call gets only the alerts' test -z "$(pages_to "$on_call_recipient" "$since" | grep -v Drill)"
+    verify 'the user on call gets only the alerts' on_call_got_only_alerts "$since"
 }
 
 # --- Certificates
@@ -208,9 +208,8 @@ runbook() {
     type_on "$1" "$2"
 }
 
-has_retired() {
-    on "$1" 'sudo journalctl --boot --unit syncnetd --lines 5; systemctl is-active syncnetd' | tee /dev/stderr | tail -n 1 |
-        grep -qxE 'inactive|failed'
+has_stopped() {
+    prints "$1" 'sudo journalctl --boot --unit syncnetd --lines 5; systemctl is-active syncnetd' '^(inactive|failed)$'
 }
 
 is_one_cluster() {
@@ -226,16 +225,18 @@ go_on_with_one_site() {
     runbook chat1 'sudo syncnetctl restore --take-over'
     verify_alert
     verify 'the login on the laptop works' post laptop
+    verify_operator_paged "$1" '^quorum_restored: '
 }
 
+# rejoin_former_members SINCE: chat2 and chat3 have had a reason to retire since then.
 rejoin_former_members() {
     local host
     for host in chat2 chat3; do
-        verify_within "$alert_limit" "$1" "$host retires" has_retired "$host"
+        verify_within "$alert_limit" "$1" "$host stops" has_stopped "$host"
     done
     verify_alert
     for host in chat2 chat3; do
-        verify "$host stays stopped" has_retired "$host"
+        verify "$host stays stopped" has_stopped "$host"
         runbook "$host" 'sudo syncnetctl rejoin'
     done
     verify_within 60 "$(now)" 'every server is one of three voters' is_one_cluster
@@ -255,7 +256,7 @@ post_before_the_loss() {
 
 # The two sites lose power. They return together, so they have a quorum before they reach the survivor.
 drill_two_sites_lost() {
-    local since
+    local since host
     post_before_the_loss
     since=$(now)
     lose_site chat2
@@ -267,6 +268,9 @@ drill_two_sites_lost() {
     eventually prints chat2 'curl -sS --connect-to ::127.0.0.1 -w "%{http_code}" https://chat2.example.org/readyz' '200$'
     reconnect_all
     rejoin_former_members "$(now)"
+    for host in chat2 chat3; do
+        verify "$host has logged why it stopped" prints "$host" 'sudo journalctl --boot --unit syncnetd' 'this server has retired'
+    done
 }
 
 # The two sites are cut off together, and keep accepting messages, so only the operator may retire them.
@@ -283,9 +287,12 @@ drill_two_sites_split() {
     since=$(now)
     for host in chat1 chat2; do
         verify_within "$alert_limit" "$since" "syncnetctl check is CRITICAL on $host" prints "$host" 'sudo syncnetctl check' CRITICAL
+        verify_within "$alert_limit" "$since" "$host names the cause" prints "$host" 'sudo syncnetctl status --json' takeover_disputed
     done
     verify 'the other side keeps running' on chat3 systemctl is-active syncnetd
-    runbook chat2 'sudo syncnetctl retire'
+    for host in chat2 chat3; do
+        runbook "$host" 'sudo syncnetctl retire'
+    done
     rejoin_former_members "$(now)"
     verify 'its message is kept in the data that was set aside' on chat2 "sudo grep -rq 'written on the other side' /var/lib/syncnet"
 }

@@ -68,7 +68,7 @@ run_drills() {
     exec 9>"$results.lock"
     flock --nonblock 9 || fail "drills are already running: set SYNCNET_DEPLOYMENT to start others"
     rm -f "$results"/*
-    trap 'jobs -p | xargs -r kill 2>/dev/null' EXIT
+    trap 'jobs -p | xargs -r kill 2>/dev/null || true' EXIT
     for lane in "${lanes[@]}"; do
         lane_drills=()
         for drill in $lane; do
