@@ -14,7 +14,7 @@ use rustix::process::Signal;
 
 use super::is_installed;
 use crate::support::cluster::{Cluster, Options, tcp_port};
-use crate::support::relay::relay;
+use crate::support::relay::launch_with_relays;
 use crate::support::run::{RunOutput, Running, run, spawn};
 use crate::support::{TIMEOUT, package_dir, wait_until};
 
@@ -331,18 +331,7 @@ fn a_subscriber_behind_the_nginx_example_gets_a_message_within_30_seconds_of_a_p
         return;
     }
     let (mut cluster, is_cut) = (cluster_for_the_examples(), Arc::new(AtomicBool::new(false)));
-    // Only server1, which dials the others, uses the relays.
-    let mut configuration = fs::read_to_string(cluster.path("cluster.toml")).unwrap();
-    for id in ["server2", "server3"] {
-        cluster.launch(id);
-        wait_until("the server has read its configuration", || cluster.log(id).contains("listening on"));
-        let port = cluster.server_mut(id).peer_port;
-        let [direct, relayed] = [port, relay(port, Arc::clone(&is_cut))].map(|port| format!("peer_port = {port}\n"));
-        configuration = configuration.replace(&direct, &relayed);
-    }
-    fs::write(cluster.path("cluster.toml"), configuration).unwrap();
-    cluster.launch("server1");
-    cluster.await_leader("server3");
+    launch_with_relays(&mut cluster, &["server2", "server3"], &is_cut);
     let proxy = Example::start("nginx", &cluster, "tls/ca.crt");
     let subscribe = |base: &str, since: &str| {
         spawn(proxy.command(&["-fN", &format!("{base}/ops/json?since={since}&token={TOKEN}")]))

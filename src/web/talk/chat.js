@@ -255,7 +255,9 @@ export class Chat {
    * @returns {boolean}
    */
   owns(room) {
-    return room.standing === "owner" || (this.is_administrator && room.privacy === "everybody" && !room.is_cluster_room);
+    return (
+      room.standing === "owner" || (this.is_administrator && room.privacy === "everybody" && !room.is_cluster_room)
+    );
   }
 
   /**

@@ -4,26 +4,17 @@ use std::fs;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::{await_check, await_log, check, configure, metric};
+use super::{await_check, await_log, check, metric};
 use crate::support::cluster::{Cluster, Options, SECRET};
-use crate::support::relay::relay;
+use crate::support::relay::launch_with_relays;
 
 const WARNING: &str = "SYNCNET WARNING - no link between server1 and server2 |";
 const METRIC: &str = "syncnet_link_missing{servers=\"server1,server2\"}";
 
 #[test]
 fn a_one_way_link_between_followers_is_a_warning_until_it_works_again() {
-    let mut cluster = Cluster::configured(Options::default());
-    for id in ["server2", "server3"] {
-        cluster.launch(id);
-        await_log(&cluster, id, "listening on");
-    }
-    // Only server1, which dials server2, uses the relay.
-    let (port, is_broken) = (cluster.servers[1].peer_port, Arc::new(AtomicBool::new(false)));
-    let relayed = relay(port, Arc::clone(&is_broken));
-    configure(&cluster, &format!("peer_port = {port}\n"), &format!("peer_port = {relayed}\n"));
-    cluster.launch("server1");
-    cluster.await_leader("server3");
+    let (mut cluster, is_broken) = (Cluster::configured(Options::default()), Arc::new(AtomicBool::new(false)));
+    launch_with_relays(&mut cluster, &["server2"], &is_broken);
     assert_eq!(metric(&cluster, "server3", METRIC), 0);
 
     is_broken.store(true, Ordering::Relaxed);
