@@ -103,6 +103,8 @@ pub(crate) const CLIENT_TIMELINE_REACTIONS_MAX: usize = 16;
 /// Maximum rooms whose last event a client remembers in order to notice a restore. A reconnect checks the next one only
 /// if the previous room is gone.
 pub(crate) const CLIENT_HISTORY_MARKS_MAX: usize = 8;
+/// How long a client finds only the cluster that was replaced, before it returns to a server of it that has a quorum.
+pub(crate) const CLIENT_REPLACED_CLUSTER_DELAY: Span = Span::from_ms(10_000);
 /// Maximum room ids that a client accepts after a restore, at 8 bytes each. It leaves room for as many deleted rooms as a
 /// cluster can have rooms.
 pub(crate) const CLIENT_RELEARNED_ROOMS_MAX: usize = 2 * super::ROOMS_MAX;

@@ -10,7 +10,7 @@ use super::calls::{Event, Ticket};
 use super::notifications::NotificationEvent;
 pub use super::resume::HistoryChange;
 use super::subscriptions::Hold;
-use super::{ClientCore, INTERNAL_TICKET};
+use super::{ClientCore, INTERNAL_TICKET, LinkStage};
 use crate::limits;
 use crate::model::{ClusterInfo, ErrorCode, EventMark, EventTime, HistoryCheck, Outcome, Request};
 use crate::types::{ClientSeq, ClusterId, LogIndex, RoomId, SessionId, Tick};
@@ -36,6 +36,8 @@ pub(super) struct Continuity {
     cluster: Option<(ClusterId, LogIndex)>,
     /// The id that the cluster had before its last restore. A surviving server may still report it.
     replaced: Option<ClusterId>,
+    /// Since when the client has found no other cluster than the replaced one.
+    only_replaced_since: Option<Tick>,
     /// The cluster's time when the client first reached it. A reader that has seen no event resumes from here.
     first_contact: Option<EventTime>,
     /// The newest known event of a few rooms, and of the log. One would suffice if its room could not be deleted.
@@ -205,10 +207,17 @@ impl ClientCore {
         }
         // The address of a removed server may have been given to an unrelated cluster.
         let is_other = continuity.cluster.is_some_and(|(known, _)| known != info.id);
-        if continuity.replaced == Some(info.id) || (is_other && self.servers.is_current_retired()) {
+        let is_rejected = if continuity.replaced == Some(info.id) {
+            // A takeover can be undone.
+            let waited = now.since(*continuity.only_replaced_since.get_or_insert(now));
+            waited < limits::CLIENT_REPLACED_CLUSTER_DELAY || !matches!(self.link, LinkStage::Up { quorum: true, .. })
+        } else {
+            is_other && self.servers.is_current_retired()
+        };
+        if is_rejected {
             return self.disconnect_with_reason(now, "the server belongs to another cluster");
         }
-        continuity.server = ServerStage::Identified;
+        (continuity.server, continuity.only_replaced_since) = (ServerStage::Identified, None);
         info.mark.into_iter().for_each(|mark| continuity.record(mark));
         let (known, version) = continuity.cluster.get_or_insert((info.id, info.version));
         if *known != info.id {
@@ -267,7 +276,7 @@ impl ClientCore {
             }
         }
         // A new connection has none of the responses that are in flight on this one.
-        if self.link != super::LinkStage::Closed {
+        if self.link != LinkStage::Closed {
             self.servers.prefer_current();
             self.switch_server(now);
         }

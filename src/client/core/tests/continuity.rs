@@ -141,6 +141,38 @@ fn a_survivor_of_the_replaced_cluster_is_not_another_restore() {
 }
 
 #[test]
+fn returns_to_the_replaced_cluster_if_only_that_one_is_left_and_has_a_quorum() {
+    let mut client = ClientFixture::reader();
+    let mut visit = |cluster, has_quorum| {
+        while !matches!(client.core.link, LinkStage::Connecting(_)) {
+            client.wake();
+        }
+        client.events.clear();
+        assert_eq!(client.step(Input::Connected), ["hello"]);
+        let mut response = welcome(has_quorum);
+        if let Response::Welcome { auth, .. } = &mut response {
+            *auth = Some(AuthMode::Open);
+        }
+        client.receive(response);
+        client.receive(cluster_info(cluster, 1, &["a:1"]));
+        let has_changed = client.history_change().is_some();
+        if matches!(client.core.link, LinkStage::Up { .. }) {
+            client.step(Input::Lost("reset".into()));
+        }
+        client.now = client.now.after(limits::CLIENT_REPLACED_CLUSTER_DELAY);
+        client.step(Input::Timer);
+        has_changed
+    };
+    assert!(visit(2, true));
+    assert!(!visit(1, true));
+    assert!(!visit(2, true));
+    assert!(!visit(1, true), "the successor was there a moment ago");
+    assert!(!visit(1, false));
+    assert!(visit(1, true));
+    assert!(!visit(2, true), "the successor is now the replaced cluster");
+}
+
+#[test]
 fn another_cluster_at_the_address_of_a_removed_server_is_not_a_restore() {
     let mut client = ClientFixture::with(&["a:1"], false);
     client.call(Call::Subscribe { room: OPS, from: StartAt::Last(1), until: StopAt::Forever, stale: false });
