@@ -118,6 +118,7 @@ const chat = new Chat({
     view.close();
     view.note(
       "The cluster’s history has changed, probably because of a restore or a takeover. Earlier messages may be gone.",
+      true,
     );
     for (const { composer, cards } of [view, view.panel]) {
       composer.staging.reset();

@@ -23,6 +23,8 @@ export default async function survivor() {
   };
   try {
     const mara = await person("mara", http[0]);
+    await mara.says("kept");
+    await mara.sees("kept");
     ctl("backup create backup");
     await mara.says("lost");
     await mara.sees("lost");
@@ -30,7 +32,7 @@ export default async function survivor() {
     rmSync(join(folder, "server3"), { recursive: true });
     ctl("restore --from backup --server-id server3 --data-dir server3 --keep-credentials");
     again(2);
-    await shows(mara.page, "#log", /history has changed/);
+    await shows(mara.page, "#log", /kept.*history has changed/s);
     await mara.says("restored");
     await mara.sees("restored");
 

@@ -33,7 +33,7 @@ fn start_proxy() -> (String, Arc<Mutex<Vec<String>>>) {
         for mut client in listener.incoming().flatten() {
             let lines = BufReader::new(&client).lines().map_while(Result::ok).take_while(|line| !line.is_empty());
             let head = Vec::from_iter(lines).join("\n");
-            let status = if head.starts_with("CONNECT") { 403 } else { 200 };
+            let status = if head.starts_with("CONNECT") { 407 } else { 200 };
             heads.lock().unwrap().push(head);
             write!(client, "HTTP/1.1 {status} X\r\nConnection: close\r\nContent-Length: 0\r\n\r\n").unwrap();
             let _ = io::copy(&mut client, &mut io::sink());
@@ -63,7 +63,7 @@ fn delivery_uses_the_proxy_with_its_credential_except_for_the_listed_hosts() {
     let expected = ["POST http://pager.invalid:81/ ", "CONNECT pager.invalid:443 "];
     let has = |start: &str| heads.lock().unwrap().iter().any(|head| head.starts_with(start));
     wait_until("both requests arrive", || expected.into_iter().all(has));
-    await_problem(&cluster, "secure (through the proxy: ");
+    await_problem(&cluster, "secure (through the proxy: it rejects the credentials");
     let is_expected =
         |head: &String| expected.iter().any(|it| head.starts_with(it)) && head.contains("YW5uOnBAc3M6d29yZA==");
     let heads = heads.lock().unwrap();

@@ -9,7 +9,7 @@ use serde_json::json;
 use syncnet::util::rng::Rng;
 
 use super::delivery::{attach_ann, endpoint, launch};
-use crate::support::cluster::{Cluster, Options};
+use crate::support::cluster::{Cluster, Host, Options};
 use crate::support::receiver::Receiver;
 use crate::support::run::{RunOutput, run, spawn};
 use crate::support::wait_until;
@@ -198,6 +198,35 @@ fn a_retirement_is_undone_and_the_successor_returns_to_the_old_cluster() {
     assert!(rejoin(&mut cluster, "server3").contains("messages: 1;"));
     assert_eq!(texts(&cluster, "server3"), ["before"]);
     assert_eq!(recover(&mut cluster, "server3/set-aside/2"), ["before", "alone"]);
+}
+
+#[test]
+fn only_the_survivor_with_the_most_recent_log_takes_over_and_status_then_describes_its_cluster() {
+    let (options, host) = (Options { secret: true, ..Options::default() }, Host::localhost());
+    let mut cluster = Cluster::configured_on(options, &vec![host.clone(); 5], host, &std::env::temp_dir());
+    cluster.launch_all();
+    cluster.await_leader("server5");
+    cluster.kill("server1");
+    post(&cluster, "server2", "only the others have this");
+    ["server3", "server4", "server5"].into_iter().for_each(|id| cluster.kill(id));
+    wait_until("it has no quorum", || run(command(&cluster, "status"), "").stdout.contains("--take-over` on server2"));
+    assert_fails(&cluster, "server1", TAKE_OVER, "server2 has a more recent log");
+    assert!(!cluster.path("server1/incoming").exists());
+
+    cluster.kill("server2");
+    take_over(&mut cluster, "server2");
+    // After an undo, a former member keeps running without a quorum.
+    cluster.launch("server1");
+    assert_eq!(cluster.await_exit("server1"), Some(2));
+    cluster.kill("server2");
+    at(&cluster, "server1", "retire --undo").code(0);
+    cluster.launch("server1");
+    start(&mut cluster, &["server2"]);
+    await_dispute(&cluster, "server2", "refuses that successor");
+    for _ in 0..5 {
+        let status = run(command(&cluster, "status"), "").code(2);
+        assert!(status.stdout.contains("server1 still runs") && !status.stdout.contains("--take-over"), "{status:?}");
+    }
 }
 
 #[test]

@@ -59,7 +59,12 @@ impl OwnServer {
 
     /// Loads the configuration with its secret, and checks that this user may use the data directory.
     pub fn authenticate(&self) -> Result<Config, SetupError> {
-        let config = config::load(&self.path)?;
+        let hint = if self.path == Path::new(SYSTEM_CONFIG) && !rustix::process::geteuid().is_root() {
+            "; use sudo"
+        } else {
+            ""
+        };
+        let config = config::load(&self.path).map_err(|error| SetupError::Invalid(format!("{error}{hint}")))?;
         match std::fs::read_dir(&self.data) {
             _ if config.secrets.is_empty() => Err(SetupError::Invalid(format!(
                 "{}: this command requires the cluster's secret; set secret_file in [cluster]",
@@ -95,7 +100,7 @@ impl OwnServer {
         Survey { membership, replies: addresses.into_iter().zip(replies).collect() }
     }
 
-    fn is_service(&self) -> bool {
+    pub fn is_service(&self) -> bool {
         let system = Path::new(SYSTEM_CONFIG);
         self.path == system && self.data == config::data_dir(system, None, self.server.id) && service::has_systemd()
     }

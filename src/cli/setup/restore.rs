@@ -64,7 +64,7 @@ pub(super) fn run(options: &RestoreOptions) -> Result<Report, SetupError> {
         );
     }
     let mut steps = if takes_over { steps_after_takeover(&own)? } else { next_steps(&plan, &own.path, config) };
-    steps.extend(final_steps(&plan, &own.path));
+    steps.extend(final_steps(&plan, &own));
     let text =
         if options.json { to_json(&plan, &restored, &steps, &warnings) } else { to_text(&plan, &restored, &steps) };
     Ok(Report { text, warnings })
@@ -103,8 +103,8 @@ fn warnings(plan: &Plan<'_>, restored: &Restored, config: &Config) -> Vec<String
         match plan.takes_over {
             true => "if a majority of the other servers runs and cannot reach this one, it still accepts writes",
             false => {
-                "all servers of the old cluster must be stopped and stay stopped; they cannot reach the new cluster, but \
-                 clients could still use them"
+                "if this cluster replaces the old one, all old servers must be stopped and stay stopped; they cannot reach \
+                 the new cluster, but clients could still use them"
             }
         }
         .to_owned(),
@@ -212,19 +212,23 @@ fn next_steps(plan: &Plan<'_>, path: &Path, config: &Config) -> Vec<(&'static st
 fn steps_after_takeover(own: &OwnServer) -> Result<Vec<(&'static str, Vec<String>)>, SetupError> {
     let start = (!own.start()?).then(|| ("Start this server", vec![own.start_command()]));
     let rejoin = (
-        "The other servers retire when they return. Then run this on each",
+        if start.is_some() {
+            "The other servers retire when they return. Then run this on each"
+        } else {
+            "This server is running. The others retire when they return. Then run this on each"
+        },
         vec![format!("{} rejoin", own.syncnetctl())],
     );
     Ok(start.into_iter().chain([rejoin]).collect())
 }
 
-fn final_steps(plan: &Plan<'_>, path: &Path) -> Vec<(&'static str, Vec<String>)> {
-    let (file, mut steps) = (quote(path), Vec::new());
+fn final_steps(plan: &Plan<'_>, own: &OwnServer) -> Vec<(&'static str, Vec<String>)> {
+    let (file, program, mut steps) = (quote(&own.path), own.syncnetctl(), Vec::new());
     if plan.revokes_credentials {
-        let command = format!("syncnetctl user password NAME --config {file}");
+        let command = format!("{program} user password NAME --config {file}");
         steps.push(("Give each user a new password, starting with an administrator", vec![command]));
     }
-    steps.push(("Back up the new cluster", vec![format!("syncnetctl backup create NEW_DIR --config {file}")]));
+    steps.push(("Back up the new cluster", vec![format!("{program} backup create NEW_DIR --config {file}")]));
     steps
 }
 

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use super::own_server::{OwnServer, Survey};
 use super::{Report, SetupError};
 use crate::limits;
-use crate::model::{MemberRole, Standing};
+use crate::model::{MemberRole, Standing, StandingReply};
 use crate::storage::log::data_directory::succession::{JOIN, REFUSED, RETIRED, Retirement, TAKEOVER};
 use crate::storage::log::data_directory::{is_in_use, replacement};
 use crate::storage::maintenance::last_membership::LastMembership;
@@ -23,7 +23,7 @@ pub(super) fn retire(own: &OwnServer) -> Result<Report, SetupError> {
     let (id, survey) = (own.server.id, own.survey(&own.authenticate()?));
     let other = survey.servers(false).max_by_key(|(_, it)| it.has_quorum);
     match other {
-        Some(other) => stop_for(own, other)?,
+        Some(other) => stop_for(own, &survey, other)?,
         None if RETIRED.exists(&own.data) => {}
         None => {
             let text =
@@ -38,7 +38,15 @@ pub(super) fn retire(own: &OwnServer) -> Result<Report, SetupError> {
 }
 
 /// Writes the marker, at which a running server exits, and waits for that.
-fn stop_for(own: &OwnServer, (address, other): (&str, &Standing)) -> Result<(), SetupError> {
+fn stop_for(own: &OwnServer, survey: &Survey, (address, other): (&str, &Standing)) -> Result<(), SetupError> {
+    let older = (own.server.address(own.server.client_port), StandingReply::OlderRelease);
+    if survey.replies.contains(&older) && !own.is_service() {
+        let text = format!(
+            "{} runs a release that cannot retire; stop it, upgrade it, and repeat this command",
+            own.server.id
+        );
+        return Err(SetupError::Failed(text));
+    }
     let retirement = Retirement { cluster: other.cluster, server: other.server, address: address.to_string() };
     RETIRED.write(&own.data, &retirement).map_err(own.failed("write to"))?;
     own.stop()?;
@@ -94,7 +102,7 @@ pub(super) fn rejoin(own: &OwnServer) -> Result<Report, SetupError> {
     }
     let members =
         cluster_to_join(own, &survey).map_err(|cause| SetupError::Failed(format!("{id} cannot rejoin: {cause}")))?;
-    stop_for(own, members[0])?;
+    stop_for(own, &survey, members[0])?;
     // If this server was the successor, its own takeover is where the two clusters parted.
     let former = survey.membership.as_ref();
     let fork =

@@ -52,7 +52,18 @@ pub(super) fn run(
         return Err(cannot("it is running; stop it first".to_string()));
     }
     let incoming = replacement::prepare(data).map_err(own.failed("write to"))?;
-    let restored = restore(&incoming).inspect_err(|_| drop(own.start()))?;
+    let restored = restore(&incoming).and_then(|restored| {
+        let own_end = (restored.last.term, restored.last.index);
+        let ahead = survey.servers(true).map(|(_, it)| it).filter(|it| it.server != id && it.last > own_end);
+        match ahead.max_by_key(|it| it.last) {
+            Some(it) => Err(cannot(format!("{} has a more recent log; take over there, or stop it first", it.server))),
+            None => Ok(restored),
+        }
+    });
+    let restored = restored.inspect_err(|_| {
+        // The first error is the one to report.
+        let _ = (std::fs::remove_dir_all(&incoming), own.start());
+    })?;
     // The log may have a later membership than the one that was found without reading it.
     let former = std::fs::read(incoming.join(FORMER_MEMBERS)).ok().and_then(|payload| decode_membership(&payload));
     let mut former_members = own.addresses_of(former.as_ref().unwrap_or(membership));
@@ -68,7 +79,7 @@ pub(super) fn run(
     Ok((restored, replacement::complete(data).map_err(own.failed("replace the contents of"))?))
 }
 
-/// Returns why a takeover is unnecessary, or would lose more than it must.
+/// Returns why a takeover is unnecessary.
 fn obstacle(own: &OwnServer, config: &Config, membership: &Membership, survey: &Survey) -> Option<String> {
     let me = own.server.id;
     if let Some((_, other)) = survey.servers(false).find(|(_, it)| it.takeover_from(membership.cluster).is_some()) {
@@ -95,7 +106,5 @@ fn obstacle(own: &OwnServer, config: &Config, membership: &Membership, survey: &
             ServerId::list(&available)
         ));
     }
-    let own_end = survey.servers(true).find(|(_, it)| it.server == me)?.1.last;
-    let (_, ahead) = survey.servers(true).filter(|(_, it)| it.last > own_end).max_by_key(|(_, it)| it.last)?;
-    Some(format!("{} has a more recent log; take over there, or stop it first", ahead.server))
+    None
 }

@@ -150,8 +150,12 @@ impl Discovery<'_> {
     fn record(&mut self, at: usize, endpoint: Endpoint, response: StatusResponse) {
         self.targets[at].has_responded = true;
         let identity = Identity::of(&endpoint.address, &response);
-        let is_foreign =
+        let mut is_foreign =
             self.responses.iter().any(|(_, at, known)| Identity::of(&at.address, known).contradicts(&identity));
+        // Of several clusters, describe one that works. The remedies for another would make things worse.
+        if is_foreign && response.row.serves && !self.responses.iter().any(|(.., known)| known.row.serves) {
+            (self.responses, is_foreign) = (Vec::new(), false);
+        }
         self.identities.push(identity);
         match self.newest() {
             _ if is_foreign => return,

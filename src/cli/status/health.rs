@@ -160,13 +160,7 @@ fn no_leader(rows: &[ServerRow], cause: String) -> Problem {
     let (cause, remedy) = match voters::lost_majority(rows) {
         Some(lost) => (format!("{cause}; {lost}"), "restore the cluster; see docs/recovery.md".to_string()),
         None if offline.is_empty() => (cause, ELECTION_REMEDY.to_string()),
-        None => {
-            let mut remedy = format!("start or restart {}, or check the network", ServerId::list(&offline));
-            if offline.len() > 1 {
-                remedy += "; if they stay lost, a survivor can go on alone with `syncnetctl restore --take-over`";
-            }
-            (cause, remedy)
-        }
+        None => (cause, format!("start or restart {}, or check the network", ServerId::list(&offline))),
     };
     Problem::new("no_leader", Severity::Critical, offline, cause, remedy)
 }

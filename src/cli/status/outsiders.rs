@@ -41,7 +41,7 @@ pub(super) fn several_clusters(identities: &[Identity]) -> Option<Problem> {
     let clusters: Vec<String> = clusters.into_iter().map(describe).collect();
     let cause = format!("the addresses belong to different clusters: {}", clusters.join(" and "));
     let remedy = "stop the servers of all clusters but one, because clients write to any of them, or correct the addresses; \
-        an added server needs --join and an empty data directory; see docs/recovery.md";
+        `syncnetctl rejoin` then adds each to that one; see docs/recovery.md";
     let servers: BTreeSet<_> = involved().filter_map(|it| Some(it.names.as_ref()?.0)).collect();
     (!clusters.is_empty()).then(|| Problem::new("several_clusters", Severity::Critical, servers, cause, remedy))
 }

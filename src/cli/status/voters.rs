@@ -71,13 +71,18 @@ pub(super) fn lost_majority(rows: &[ServerRow]) -> Option<String> {
     let online = online(rows);
     let lost: Vec<&str> = online.filter(|row| has_lost_its_data(rows, row)).map(|row| row.id.as_str()).collect();
     let voters = rows.iter().filter(|row| is_voter(rows, &row.name)).count();
-    let advice = restore_advice(rows).filter(|_| voters - lost.len() < majority(voters))?;
+    let restore = "stop all servers and run `syncnetctl restore --from DATA_DIR`";
+    let advice = advise(rows, restore).filter(|_| voters - lost.len() < majority(voters))?;
     Some(format!("the data of {} is lost, so the quorum cannot return: {advice}", lost.join(", ")))
 }
 
-/// Names the command that founds the cluster anew, and the best data directory for it. Returns `None` if no server that
-/// responded has data.
+/// Says how to go on without the servers that are offline.
 pub(super) fn restore_advice(rows: &[ServerRow]) -> Option<String> {
+    advise(rows, "run `syncnetctl restore --take-over`")
+}
+
+/// Adds the best server to a command that founds the cluster anew. Returns `None` if no server that responded has data.
+fn advise(rows: &[ServerRow], command: &str) -> Option<String> {
     let online = online(rows);
     // The first entry only forms the cluster.
     let survivors = online.filter(|row| row.last_log > 1 && !has_lost_its_data(rows, row));
@@ -89,8 +94,7 @@ pub(super) fn restore_advice(rows: &[ServerRow]) -> Option<String> {
         term => format!("term {term}, "),
     };
     Some(format!(
-        "stop all servers and run `syncnetctl restore --from DATA_DIR` on {}, which has the most recent log{among} \
-         ({term}index {}); see docs/recovery.md",
+        "{command} on {}, which has the most recent log{among} ({term}index {}); see docs/recovery.md",
         best.id, best.last_log
     ))
 }

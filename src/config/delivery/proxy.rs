@@ -31,7 +31,9 @@ impl Proxy {
         let exception = |raw: &Spanned<String>| {
             let text = raw.get_ref().trim();
             let (wildcard, host) = text.strip_prefix("*.").map_or(("", text), |host| ("*.", host));
-            parse_host(host).map(|host| format!("{wildcard}{host}")).map_err(|problem| {
+            let is_network = host.split_once('/').is_some_and(|(ip, _)| ip.parse::<std::net::IpAddr>().is_ok());
+            let host = if is_network { Err("is a network, but only hosts are supported") } else { parse_host(host) };
+            host.map(|host| format!("{wildcard}{host}")).map_err(|problem| {
                 (raw.span(), format!("no_proxy: {text:?} {problem}; use \"pager.example.org\" or \"*.example.org\""))
             })
         };

@@ -210,14 +210,17 @@ export class Composer {
     ];
     const context = edit ? ["Editing a message"] : this.#awaited ? [`Opening ${this.#awaited}…`] : (replying ?? []);
     const invitation = this.#thread ? "Reply in the thread" : `Message ${this.destination}`.trim();
-    text.placeholder = room?.archived ? `${room.label(this.#chat.me)} is archived and read-only` : invitation;
+    const is_read_only = room?.archived || room?.is_cluster_room;
+    text.placeholder = is_read_only
+      ? `${room.label(this.#chat.me)} is ${room.archived ? "archived and " : ""}read-only`
+      : invitation;
     text.ariaLabel = room ? `${text.placeholder}, ${room.audience}` : text.placeholder;
     text.dir = direction(text.value);
     text.style.setProperty("height", "auto");
     text.style.setProperty("height", text.value && text.scrollHeight ? `${text.scrollHeight}px` : "auto");
     this.#parts.context.replaceChildren(...context);
     this.#parts.context.hidden = this.#parts.cancel.hidden = !context.length;
-    this.#parts.attach.hidden = Boolean(edit || this.#awaited || room?.archived);
+    this.#parts.attach.hidden = Boolean(edit || this.#awaited || is_read_only);
   }
 
   /** @param {string} text */

@@ -221,7 +221,7 @@ export class RoomView {
   /**
    * Tells this user something, in the open room or the next one.
    * @param {string} text
-   * @param {boolean} [is_output] Whether it is the output of a command.
+   * @param {boolean} [is_output] Whether it waits until the room has loaded, to be at its end, as the output of a command does.
    * @returns {void}
    */
   note(text, is_output = false) {

@@ -258,7 +258,7 @@ export class Operations {
       { list: drafts, start: "These messages from before the restore may not have been sent, and are now drafts" },
       { list: direct, start: "These direct messages from before the restore may not have been sent" },
     ].filter(({ list }) => list.length);
-    for (const { list, start } of notes) by.note(`${start}: ${list.map(({ text }) => `“${text}”`).join(" ")}`);
+    for (const { list, start } of notes) by.note(`${start}: ${list.map(({ text }) => `“${text}”`).join(" ")}`, true);
   }
 
   /**
