@@ -180,10 +180,15 @@ fn a_majority_that_has_accepted_messages_retires_only_on_command() {
 }
 
 #[test]
-fn a_retirement_is_undone_and_the_successor_returns_to_the_old_cluster() {
+fn a_retirement_is_undone_and_the_successor_and_its_reader_return_to_the_old_cluster() {
     let mut cluster = lost_cluster();
+    start(&mut cluster, &ALL);
+    let reader = spawn(cluster.bare_command("syncnet", &["tail", "-s", &cluster.address("server3"), "ops"]));
+    wait_until("the reader has the history", || reader.output().contains("before"));
+    ALL.into_iter().for_each(|id| cluster.kill(id));
     take_over(&mut cluster, "server3");
     post(&cluster, "server3", "alone");
+    wait_until("the reader follows the takeover", || reader.output().contains("alone"));
     for id in ["server1", "server2"] {
         cluster.launch(id);
         assert_eq!(cluster.await_exit(id), Some(2));
@@ -197,6 +202,8 @@ fn a_retirement_is_undone_and_the_successor_returns_to_the_old_cluster() {
     at(&cluster, "server3", "retire").code(0);
     assert!(rejoin(&mut cluster, "server3").contains("messages: 1;"));
     assert_eq!(texts(&cluster, "server3"), ["before"]);
+    post(&cluster, "server3", "undone");
+    wait_until("the reader has returned", || reader.output().contains("undone"));
     assert_eq!(recover(&mut cluster, "server3/set-aside/2"), ["before", "alone"]);
 }
 

@@ -210,7 +210,9 @@ impl ClientCore {
         let is_rejected = if continuity.replaced == Some(info.id) {
             // A takeover can be undone.
             let waited = now.since(*continuity.only_replaced_since.get_or_insert(now));
-            waited < limits::CLIENT_REPLACED_CLUSTER_DELAY || !matches!(self.link, LinkStage::Up { quorum: true, .. })
+            // A server that has just started assumes a quorum. Only a leader proves one.
+            let has_quorum = matches!(self.link, LinkStage::Up { quorum: true, leader: Some(_), .. });
+            waited < limits::CLIENT_REPLACED_CLUSTER_DELAY || !has_quorum
         } else {
             is_other && self.servers.is_current_retired()
         };

@@ -81,6 +81,8 @@ export class Chat {
   /** The highest feature level that the server supports, or 0 if it does not say. */
   #server_level = Infinity;
   has_quorum = true;
+  /** A server that has just started assumes a quorum. Only a leader proves one. */
+  has_leader = false;
   text_bytes_max = 65536;
   /** The user's account, if there is one. @type {string | null} */
   account = always.get("account", null);
@@ -345,7 +347,7 @@ export class Chat {
   #on_message(message) {
     const { type } = message;
     if (type === "welcome") this.#on_welcome(message);
-    else if (type === "quorum") this.#set_quorum(message.available);
+    else if (type === "quorum") this.#set_quorum(message.available, message.leader);
     else if (type === "message_limit") this.text_bytes_max = message.text_bytes_max;
     else if (type === "item") {
       this.subscriptions.on_item(as_written(message));
@@ -380,7 +382,7 @@ export class Chat {
     if (welcome.cluster) this.server = welcome.server;
     this.#server_level = welcome.supports ?? 0;
     this.text_bytes_max = welcome.text_bytes_max;
-    this.#set_quorum(welcome.quorum);
+    this.#set_quorum(welcome.quorum, welcome.leader);
     this.by.connection();
     if (!this.me) {
       this.continuity.watch();
@@ -444,8 +446,12 @@ export class Chat {
     this.by.connection();
   }
 
-  /** @param {boolean} has_quorum */
-  #set_quorum(has_quorum) {
+  /**
+   * @param {boolean} has_quorum
+   * @param {string | null} leader
+   */
+  #set_quorum(has_quorum, leader) {
+    this.has_leader = has_quorum && Boolean(leader);
     if (has_quorum === this.has_quorum) return;
     this.has_quorum = has_quorum;
     this.#distrust();

@@ -46,7 +46,7 @@ export class Continuity {
   /** @returns {boolean} Whether the connected server is left over from the cluster that the known one has replaced. */
   get #is_survivor() {
     const id = this.#cluster_id;
-    return !this.#chat.has_quorum && id !== this.#known.id && id === always.get("replaced_cluster", null);
+    return !this.#chat.has_leader && id !== this.#known.id && id === always.get("replaced_cluster", null);
   }
 
   /** @returns {History} */

@@ -143,15 +143,15 @@ fn a_survivor_of_the_replaced_cluster_is_not_another_restore() {
 #[test]
 fn returns_to_the_replaced_cluster_if_only_that_one_is_left_and_has_a_quorum() {
     let mut client = ClientFixture::reader();
-    let mut visit = |cluster, has_quorum| {
+    let mut visit = |cluster, has_leader: bool| {
         while !matches!(client.core.link, LinkStage::Connecting(_)) {
             client.wake();
         }
         client.events.clear();
         assert_eq!(client.step(Input::Connected), ["hello"]);
-        let mut response = welcome(has_quorum);
-        if let Response::Welcome { auth, .. } = &mut response {
-            *auth = Some(AuthMode::Open);
+        let mut response = welcome(true);
+        if let Response::Welcome { auth, leader, server, .. } = &mut response {
+            (*auth, *leader) = (Some(AuthMode::Open), has_leader.then_some(*server));
         }
         client.receive(response);
         client.receive(cluster_info(cluster, 1, &["a:1"]));
