@@ -36,10 +36,10 @@ fn ask(config: &Config, address: &str) -> StandingReply {
     match response {
         Ok(Response::Backup { response, .. }) => match *response {
             BackupResponse::Standing(standing) => StandingReply::Known(standing.into()),
-            _ => StandingReply::Stranger,
+            _ => StandingReply::Unauthenticated,
         },
         Ok(_) | Err(ChannelError::OlderRelease) => StandingReply::OlderRelease,
-        Err(error) if error.is_permanent() => StandingReply::Stranger,
+        Err(error) if error.is_permanent() => StandingReply::Unauthenticated,
         Err(_) => StandingReply::Unreachable,
     }
 }

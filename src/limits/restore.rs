@@ -26,7 +26,7 @@ pub(crate) const TAKEOVER_GRACE: Span = Span::from_ms(10_000);
 /// Interval at which a successor looks for its former members, and they check whether to retire.
 pub(crate) const SUCCESSION_INTERVAL: Span = Span::from_ms(500);
 /// How long an address is left alone that has responded without the secret. More attempts would get this network blocked there.
-pub(crate) const STRANGER_RETRY_DELAY: Span = Span::from_ms(60_000);
+pub(crate) const UNAUTHENTICATED_RETRY_DELAY: Span = Span::from_ms(60_000);
 /// The deadline of each step of a request for a server's standing.
 pub(crate) const STANDING_STEP_TIMEOUT: Span = Span::from_ms(2_000);
 /// The deadline of the whole request.

@@ -77,7 +77,7 @@ pub(crate) enum StandingReply {
     /// The server runs a release that knows no takeovers.
     OlderRelease,
     /// Something responds that lacks the cluster's name or secret.
-    Stranger,
+    Unauthenticated,
     Unreachable,
 }
 

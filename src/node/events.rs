@@ -25,7 +25,7 @@ pub(super) fn event_of<'a>(
 ) -> Option<RoomEvent<'a>> {
     let mut event = command.event(stamp, location)?;
     if let EventKind::File(message) = &mut event.what
-        && let Some(base) = Some(view.web_url()).filter(|url| !url.is_empty())
+        && let Some(base) = view.config.web_url(view.me, view.shared_name.as_deref())
     {
         message.url = format!("{}{}", base.trim_end_matches('/'), message.attachment.path());
     }

@@ -313,12 +313,8 @@ impl ResolvedHosts {
     /// Returns the address on which this server binds its ports.
     fn listen_address(&self, own: &ServerConfig) -> Result<SocketAddr, ServerError> {
         let ip = own.listen.as_ref().map_or(self.own.first().copied(), |listen| listen.parse().ok());
-        let ip =
-            ip.map(
-                |ip| {
-                    if ip == Ipv6Addr::UNSPECIFIED && !machine::has_ipv6() { Ipv4Addr::UNSPECIFIED.into() } else { ip }
-                },
-            );
+        let is_unsupported = ip == Some(Ipv6Addr::UNSPECIFIED.into()) && !machine::has_ipv6();
+        let ip = if is_unsupported { Some(Ipv4Addr::UNSPECIFIED.into()) } else { ip };
         // Report this as a retryable error: after a power failure, the DNS server may come up later than this machine.
         ip.map(|ip| SocketAddr::new(ip, 0)).ok_or_else(|| {
             let cause = self.own_error.as_ref().map_or("not an IP address".to_string(), ToString::to_string);
@@ -397,7 +393,7 @@ fn bind_error(address: SocketAddr, what: &str, error: &io::Error) -> ServerError
         }
         ErrorKind::PermissionDenied => {
             "ports below 1024 require CAP_NET_BIND_SERVICE: run `syncnetctl install /etc/syncnet` to grant it to the \
- service, or choose a higher port"
+             service, or choose a higher port"
                 .to_owned()
         }
         _ => format!("check this server's {what} in the configuration"),

@@ -157,7 +157,7 @@ pub(super) fn account_table(table: &Table, word: &str) -> Option<&'static Table>
 /// Parses a `syncnet` account command. Returns `None` if `table` is for another command.
 pub(super) fn parse_account(table: &Table, found: &Matches) -> Result<Option<AccountCommand>, UsageError> {
     let mut rest = table.positionals(found)?.into_iter();
-    let text = |long: &str| found.last(long).map(|value| table.text(long, value)).transpose();
+    let text = |long: &str| table.option_text(found, long);
     let password = found.last("password-file").map(PathBuf::from);
     let command = if table == &LOGIN {
         let (is_new, invitation, label) = (found.flag("new"), text("invitation")?, text("label")?);

@@ -142,7 +142,7 @@ pub(super) fn parse(table: &Table, matches: &mut Matches) -> Result<Option<Membe
 }
 
 fn parse_address(host: &str, matches: &Matches) -> Result<AddressUpdate, UsageError> {
-    let text = |long| matches.last(long).map(|value| SET_ADDRESS.text(long, value)).transpose();
+    let text = |long| SET_ADDRESS.option_text(matches, long);
     let is_none = |text: &str| text.trim().eq_ignore_ascii_case(NONE);
     let port = |long| {
         let parse = |text: String| {

@@ -52,7 +52,7 @@ pub struct RestoreOptions {
 }
 
 pub(super) fn parse(matches: &Matches) -> Result<RestoreOptions, UsageError> {
-    let text = |long| matches.last(long).map(|value| RESTORE.text(long, value)).transpose();
+    let text = |long| RESTORE.option_text(matches, long);
     let OwnServerOptions { config, server_id, data_dir } = retirement::parse(&RESTORE, matches)?;
     let takes_over = matches.flag("take-over");
     let source = match (retirement::path(&RESTORE, matches, "from")?, takes_over) {

@@ -189,7 +189,7 @@ fn parse_init(matches: &mut Matches) -> Result<InitOptions, UsageError> {
     if hosts.is_empty() {
         return Err(INIT.usage_error("HOST is missing; specify the address or name of each server"));
     }
-    let text = |long| matches.last(long).map(|value| INIT.text(long, value)).transpose();
+    let text = |long| INIT.option_text(matches, long);
     let invalid = |long, value: &str, what| INIT.usage_error(format!("--{long} {value:?} is not {what}"));
     let mut options = InitOptions::new(directory.into(), hosts);
     options.name = text("name")?.unwrap_or(options.name);

@@ -69,7 +69,8 @@ impl SuccessionWatcher {
         let mut status = rules.initial_status();
         node.set_succession(status.clone());
         let ((situations, requests), (sender, results)) = (bounded(0), bounded(1));
-        let mut world = World { data: data.to_path_buf(), config: node.situation().0, strangers: BTreeMap::new() };
+        let mut world =
+            World { data: data.to_path_buf(), config: node.situation().0, unauthenticated: BTreeMap::new() };
         let run = move || {
             for (config, situation) in requests {
                 world.config = config;
@@ -109,7 +110,7 @@ struct World {
     data: PathBuf,
     config: Arc<Config>,
     /// The addresses that are left alone, and since when.
-    strangers: BTreeMap<String, Instant>,
+    unauthenticated: BTreeMap<String, Instant>,
 }
 
 impl World {
@@ -125,14 +126,18 @@ impl World {
 
 impl Outside for World {
     fn ask(&mut self, addresses: &[String]) -> Vec<StandingReply> {
-        self.strangers.retain(|_, since| since.elapsed() < Duration::from_micros(limits::STRANGER_RETRY_DELAY.0));
+        self.unauthenticated
+            .retain(|_, since| since.elapsed() < Duration::from_micros(limits::UNAUTHENTICATED_RETRY_DELAY.0));
         let asked: Vec<_> =
-            addresses.iter().filter(|address| !self.strangers.contains_key(*address)).cloned().collect();
+            addresses.iter().filter(|address| !self.unauthenticated.contains_key(*address)).cloned().collect();
         let replies: BTreeMap<_, _> = asked.iter().zip(standings::ask_all(&self.config, &asked)).collect();
-        for (address, _) in replies.iter().filter(|(_, reply)| **reply == StandingReply::Stranger) {
-            self.strangers.insert(address.to_string(), Instant::now());
+        for (address, _) in replies.iter().filter(|(_, reply)| **reply == StandingReply::Unauthenticated) {
+            self.unauthenticated.insert(address.to_string(), Instant::now());
         }
-        addresses.iter().map(|address| replies.get(address).cloned().unwrap_or(StandingReply::Stranger)).collect()
+        addresses
+            .iter()
+            .map(|address| replies.get(address).cloned().unwrap_or(StandingReply::Unauthenticated))
+            .collect()
     }
 
     fn divergence(&mut self, fork: &Fork) -> Result<Divergence, String> {

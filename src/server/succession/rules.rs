@@ -141,7 +141,7 @@ fn objection_of_members(
             other => Some(objection(id.as_str(), other)),
         },
         StandingReply::OlderRelease => Some(format!("the release of {id} cannot retire")),
-        StandingReply::Stranger | StandingReply::Unreachable => is_linked.then(|| objection(id.as_str(), None)),
+        StandingReply::Unauthenticated | StandingReply::Unreachable => is_linked.then(|| objection(id.as_str(), None)),
     })
 }
 

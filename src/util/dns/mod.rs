@@ -186,7 +186,7 @@ impl AddressCache {
     /// Looks up a name in the background and remembers the result, unless a lookup has finished within `interval`.
     pub fn prefetch(self: &Arc<Self>, host: &str, interval: Span) {
         let (host, mut state) = (host.to_ascii_lowercase(), self.state());
-        match state.lookups.get(&host).and_then(|it| it.last.clone()) {
+        match state.lookups.get(&host).and_then(|it| it.last.as_ref()) {
             _ if parse_ip(&host).is_some() => {}
             Some((.., end)) if end.elapsed() < duration(interval) => {}
             // A later call tries again.
