@@ -12,11 +12,17 @@ use crate::support::wait_until;
 
 /// Returns the library that `faketime` preloads. The program itself would stay as the server's parent.
 pub fn libfaketime() -> Option<String> {
-    let output = Command::new("faketime").args(["-m", "-f", "+0", "printenv", "LD_PRELOAD"]).output().ok();
-    if output.is_none() {
-        crate::support::skip_outside_ci("faketime is not installed");
+    // The program fails if a killed process with the same pid has left the library's semaphore behind.
+    for _ in 0..20 {
+        let Ok(output) = Command::new("faketime").args(["-m", "-f", "+0", "printenv", "LD_PRELOAD"]).output() else {
+            crate::support::skip_outside_ci("faketime is not installed");
+            return None;
+        };
+        if output.status.success() {
+            return Some(String::from_utf8(output.stdout).unwrap().trim().to_string());
+        }
     }
-    Some(String::from_utf8(output?.stdout).unwrap().trim().to_string())
+    panic!("faketime keeps failing");
 }
 
 pub fn restart_next_year(cluster: &mut Cluster, id: &str, library: &str) {
