@@ -31,5 +31,7 @@ pub(crate) const UNAUTHENTICATED_RETRY_DELAY: Span = Span::from_ms(60_000);
 pub(crate) const STANDING_STEP_TIMEOUT: Span = Span::from_ms(2_000);
 /// The deadline of the whole request.
 pub(crate) const STANDING_TIMEOUT: Span = Span::from_ms(8_000);
+/// How long `rejoin` waits for another cluster with a quorum, because the successor may be starting.
+pub(crate) const SUCCESSOR_START_TIMEOUT: Span = Span::from_ms(10_000);
 /// How long `retire` and `rejoin` wait for the running server to exit. It may be in the middle of three such requests.
 pub(crate) const RETIREMENT_TIMEOUT: Span = Span::from_ms(40_000);

@@ -237,6 +237,45 @@ fn only_the_survivor_with_the_most_recent_log_takes_over_and_status_then_describ
 }
 
 #[test]
+fn rejoin_waits_for_a_successor_that_is_starting() {
+    let mut cluster = lost_cluster();
+    at(&cluster, "server1", TAKE_OVER).code(0);
+    let rejoining = command_at(&cluster, "server2", "rejoin");
+    let rejoining = std::thread::spawn(move || run(rejoining, ""));
+    std::thread::sleep(Duration::from_secs(1));
+    cluster.launch("server1");
+    assert!(rejoining.join().unwrap().code(0).stdout.contains("joins the cluster of server1"));
+}
+
+#[test]
+fn a_majority_that_has_missed_two_takeovers_is_critical_on_both_sides_until_it_rejoins() {
+    let (options, host) = (Options { secret: true, ..Options::default() }, Host::localhost());
+    let mut cluster = Cluster::configured_on(options, &vec![host.clone(); 5], host, &std::env::temp_dir());
+    cluster.launch_all();
+    cluster.await_leader("server5");
+    post(&cluster, "server1", "before");
+    cluster.await_applied();
+    cluster.kill_all();
+    take_over(&mut cluster, "server4");
+    rejoin(&mut cluster, "server5");
+    let promote = format!("member promote server5 -s {}", cluster.address("server4"));
+    wait_until("server5 votes", || run(command(&cluster, &promote), "").status.success());
+    cluster.await_applied();
+    cluster.kill_all();
+    take_over(&mut cluster, "server5");
+    start(&mut cluster, &ALL);
+    for id in ["server1", "server5"] {
+        let is_critical = |line: &str| line.starts_with("syncnet_problem{") && line.ends_with(" 2");
+        wait_until(&format!("{id} is critical"), || cluster.get(id, "/metrics").lines().any(is_critical));
+    }
+    for id in ALL {
+        at(&cluster, id, "retire").code(0);
+    }
+    rejoin(&mut cluster, "server1");
+    assert_eq!(texts(&cluster, "server1"), ["before"]);
+}
+
+#[test]
 fn an_ordinary_restore_retires_nothing_even_if_it_is_of_a_successor() {
     let mut cluster = lost_cluster();
     at(&cluster, "server1", TAKE_OVER).code(0);

@@ -96,9 +96,15 @@ pub(super) fn rejoin(own: &OwnServer) -> Result<Report, SetupError> {
             ));
         }
     }
-    let survey = own.survey(&config);
+    let mut survey = own.survey(&config);
     if JOIN.exists(&own.data) && LastMembership::read(&own.data).is_none() && survey.membership.is_none() {
         return report(format!("An earlier run has set the data aside.\n{}", own.start_or_explain()?));
+    }
+    let deadline = Instant::now() + Duration::from_micros(limits::SUCCESSOR_START_TIMEOUT.0);
+    while !is_working(own, &survey) && !survey.servers(false).any(|(_, it)| it.has_quorum) && Instant::now() < deadline
+    {
+        std::thread::sleep(Duration::from_micros(limits::RESTORED_PROBE_INTERVAL.0));
+        survey = own.survey(&config);
     }
     let members =
         cluster_to_join(own, &survey).map_err(|cause| SetupError::Failed(format!("{id} cannot rejoin: {cause}")))?;
@@ -121,15 +127,19 @@ pub(super) fn rejoin(own: &OwnServer) -> Result<Report, SetupError> {
     report(format!("{id} joins the cluster of {}.\n{kept}{start}", members[0].1.server))
 }
 
+/// Returns whether this server still belongs to a cluster with a quorum.
+fn is_working(own: &OwnServer, survey: &Survey) -> bool {
+    !RETIRED.exists(&own.data) && survey.servers(true).any(|(_, it)| it.has_quorum)
+}
+
 /// Returns at least one server of the only other cluster that has a quorum.
 fn cluster_to_join<'a>(own: &OwnServer, survey: &'a Survey) -> Result<Vec<(&'a str, &'a Standing)>, String> {
     let mut clusters: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for server in survey.servers(false).filter(|(_, it)| it.has_quorum) {
         clusters.entry(server.1.cluster).or_default().push(server);
     }
-    let is_working = !RETIRED.exists(&own.data) && survey.servers(true).any(|(_, it)| it.has_quorum);
     let others = ServerId::list(clusters.values().flatten().map(|(_, it)| &it.server));
-    match (clusters.pop_first(), is_working) {
+    match (clusters.pop_first(), is_working(own, survey)) {
         (None, true) => Err("it is already a member of the only cluster that responds".to_string()),
         (None, false) => {
             Err("no other cluster responds with a quorum; check the server that has taken over".to_string())
