@@ -12,7 +12,8 @@ use super::render::{columns, sanitize};
 use super::requester::{Failure, Requester};
 use super::time::LocalClock;
 use super::{
-    EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, EXIT_USAGE, accounts, print_error, print_lines, remembering, report,
+    EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, EXIT_USAGE, accounts, describe_empty_cluster_room, print_error,
+    print_lines, remembering, report,
 };
 use crate::chat::admission::check_alert_change;
 use crate::cli::args::alerts::{AlertAction, AlertCommand};
@@ -46,6 +47,11 @@ fn no_quorum() -> Failure {
     (EXIT_NO_QUORUM, "no reachable server has a quorum".to_string())
 }
 
+fn is_missing(requester: &mut Requester, room: &str) -> Result<bool, Failure> {
+    let lookup = requester.query(Query::Lookup { name: room.to_string(), fresh: true })?;
+    Ok(matches!(lookup, Event::Room { room: None, fresh: true, .. }))
+}
+
 struct AlertClient {
     requester: Requester,
     timeout: Duration,
@@ -67,7 +73,15 @@ impl AlertClient {
         }
         let name = command.room.clone().map(|name| listing::resolve_room(&options, &trust, name, Some(timeout)));
         let (name, mut requester) = (name.transpose()?, Requester::start(options, trust, Some(timeout))?);
-        let room = name.map(|name| listing::find_room(&mut requester, &name)?.0.ok_or_else(no_quorum));
+        let room = name.map(|name| {
+            let is_listing = matches!(command.action, AlertAction::ListAlerts);
+            match describe_empty_cluster_room(&name) {
+                Some(text) if is_missing(&mut requester, &name)? => {
+                    Err((if is_listing { EXIT_OK } else { EXIT_REJECTED }, text.to_string()))
+                }
+                _ => listing::find_room(&mut requester, &name)?.0.ok_or_else(no_quorum),
+            }
+        });
         Ok(AlertClient { room: room.transpose()?, requester, timeout, json: command.json, is_fresh: true })
     }
 

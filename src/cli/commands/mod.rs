@@ -39,6 +39,7 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 
+use crate::chat::authorization::{AUDIT_ROOM, HEALTH_ROOM};
 use crate::client::core::calls::{DeliveryStatus, Event};
 use crate::client::reachability::Reachability;
 use crate::model::{ErrorCode, ServerAddress};
@@ -334,6 +335,15 @@ impl Output {
 /// Describes the rejection of a request that names these users.
 fn account_rejection(code: ErrorCode, users: &[String]) -> String {
     render::sanitize(&code.message_for_users(users))
+}
+
+/// Says why one of the cluster's own rooms does not exist: its first entry creates it. Returns `None` for any other room.
+fn describe_empty_cluster_room(name: &str) -> Option<&'static str> {
+    match name {
+        AUDIT_ROOM => Some("the audit log is empty"),
+        HEALTH_ROOM => Some("the cluster has raised no alerts"),
+        _ => None,
+    }
 }
 
 #[cfg(test)]

@@ -18,7 +18,6 @@ use super::time::now_ms;
 use super::time_limits::{self, Place, TimeLimits};
 use super::timeline::Timeline;
 use super::{STDOUT_CHECK_INTERVAL, inbox, json, listing};
-use crate::chat::authorization::{AUDIT_ROOM, is_cluster_room};
 use crate::cli::args::syncnet::INBOX;
 use crate::cli::commands::{self, ConnectionStatus, Output, OutputError, print_error};
 use crate::client::core::calls::{Event, Options, Query, Ticket};
@@ -310,9 +309,9 @@ impl TailReader {
 
     fn on_missing_room(&mut self, fresh: bool) -> Result<Duration, TailExit> {
         let room = render::sanitize(&self.tail.room);
-        if fresh && !self.tail.wait && is_cluster_room(&self.tail.room) {
-            let is_audit_log = self.tail.room == AUDIT_ROOM;
-            print_error(if is_audit_log { "the audit log is empty" } else { "the cluster has raised no alerts" });
+        if let Some(text) = commands::describe_empty_cluster_room(&self.tail.room).filter(|_| fresh && !self.tail.wait)
+        {
+            print_error(text);
             return Err(TailExit::Code(commands::EXIT_OK));
         }
         if fresh && !self.tail.wait {

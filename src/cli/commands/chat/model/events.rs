@@ -6,7 +6,7 @@ use super::connection::ConnectedServer;
 use super::joined::SHOWN_AT_JOIN;
 use super::{ChatModel, Effect, JoinedRoom, PendingRequest, Skipped};
 use crate::cli::commands::{self, listing, render, search};
-use crate::client::core::calls::{Call, Event, Query, Ticket, room_name};
+use crate::client::core::calls::{Call, Event, Query, Ticket};
 use crate::model::{
     ErrorCode, EventKind, Hits, Operation, Outcome, Privacy, RoomEvent, RoomInfo, StartAt, StatusRow, UserInfo,
 };
@@ -142,7 +142,7 @@ impl ChatModel {
                 self.drop_deferred();
             }
             Some(PendingRequest::Reopen(lost)) => self.reopen(lost),
-            Some(PendingRequest::Leave(room)) => self.submit(PendingRequest::Leave(room), Operation::Leave { room }),
+            Some(PendingRequest::Leave(room)) => self.leave(room),
             _ => {}
         }
     }
@@ -150,6 +150,16 @@ impl ChatModel {
     fn on_looked_up(&mut self, ticket: Ticket, room: Option<RoomInfo>, fresh: bool) {
         match (self.requests.remove(ticket), room) {
             (Some(PendingRequest::ReadMarker(room)), info) => self.on_read_marker(room, info),
+            (Some(request @ (PendingRequest::Join(_) | PendingRequest::Reopen(_))), info) => {
+                let found = info.map(|RoomInfo { room, name, topic, position, .. }| Outcome::Room {
+                    room,
+                    name: name.into(),
+                    topic: topic.into(),
+                    position,
+                    created: false,
+                });
+                self.on_outcome(request, found.unwrap_or(Outcome::Refused(ErrorCode::NoSuchRoom)));
+            }
             (Some(PendingRequest::ShowTopic), Some(info)) if !info.topic.is_empty() => {
                 self.note(&format!("topic: {}", render::sanitize(&info.topic)));
             }
@@ -219,7 +229,7 @@ impl ChatModel {
         for (id, room) in rooms {
             // Skip rooms that the user is in the process of leaving.
             if !self.requests.contains(&PendingRequest::Leave(id)) {
-                self.submit(PendingRequest::Rejoin, Operation::Join { room: room_name(&room) });
+                self.enter(PendingRequest::Rejoin, &room);
             }
         }
     }
@@ -245,9 +255,12 @@ impl ChatModel {
         if outcome == Outcome::Refused(ErrorCode::HistoryChanged) && self.requests.hold_post(ticket) {
             return;
         }
-        let Some(pending_request) = self.requests.remove(ticket) else {
-            return;
-        };
+        if let Some(pending_request) = self.requests.remove(ticket) {
+            self.on_outcome(pending_request, outcome);
+        }
+    }
+
+    pub(super) fn on_outcome(&mut self, pending_request: PendingRequest, outcome: Outcome) {
         match (pending_request, outcome) {
             (PendingRequest::Post { text, .. }, Outcome::Refused(code)) => {
                 self.report_unsent(&text, code);
@@ -587,6 +600,7 @@ impl ChatModel {
 /// Says that a room does not exist. Its name may be a guess at a subcommand of `syncnet`.
 fn missing_room(room: &str) -> String {
     match room {
+        _ if let Some(text) = commands::describe_empty_cluster_room(room) => text.to_string(),
         "help" | "rooms" => format!("room {room} does not exist; did you mean /{room}, or `syncnet --{room}`?"),
         _ => format!("room {room} does not exist; /create {room} creates it"),
     }

@@ -21,6 +21,7 @@ mod unread;
 use std::collections::{BTreeMap, VecDeque};
 
 use super::input::{self, ChatInput};
+use crate::chat::authorization::is_cluster_room;
 use crate::cli::commands::backlog::Backlog;
 use crate::cli::commands::render::{self, Style};
 use crate::cli::commands::time::LocalClock;
@@ -252,7 +253,7 @@ impl ChatModel {
             }
             ChatInput::Join(room) => self.switch_room(room),
             ChatInput::Leave(room) => match self.rooms.named(room.as_deref()) {
-                Some(room) => self.submit(PendingRequest::Leave(room), Operation::Leave { room }),
+                Some(room) => self.leave(room),
                 None => self.report_no_room(room.as_deref()),
             },
             ChatInput::Rooms => self.query(PendingRequest::Rooms { first: true }, Query::Rooms),
@@ -414,7 +415,24 @@ impl ChatModel {
     }
 
     fn join(&mut self, room: String) {
-        self.submit(PendingRequest::Join(room.clone()), Operation::Join { room: room_name(&room) });
+        self.enter(PendingRequest::Join(room.clone()), &room);
+    }
+
+    /// Joins a room. The cluster's own rooms have no members, so those are only looked up.
+    fn enter(&mut self, request: PendingRequest, name: &str) {
+        if is_cluster_room(name) {
+            self.query(request, Query::Lookup { name: name.to_string(), fresh: self.connection.has_quorum() });
+        } else {
+            self.submit(request, Operation::Join { room: room_name(name) });
+        }
+    }
+
+    fn leave(&mut self, room: RoomId) {
+        if self.rooms.joined.get(&room).is_some_and(|joined| is_cluster_room(&joined.name)) {
+            self.on_outcome(PendingRequest::Leave(room), Outcome::Done);
+        } else {
+            self.submit(PendingRequest::Leave(room), Operation::Leave { room });
+        }
     }
 
     /// Shows part of a room's history again.

@@ -11,7 +11,7 @@ use crate::client::core::notifications::{NotificationEvent, NotificationQuery};
 use crate::limits;
 use crate::model::{
     AlertChange, ErrorCode, Escalation, InboxItem, InboxPage, InboxReason, NotificationLevel, NotificationSettings,
-    Operation, StartAt,
+    Operation, Outcome, StartAt,
 };
 use crate::types::{Lamport, RoomId, Seq};
 
@@ -119,6 +119,9 @@ impl ChatModel {
                 ),
                 _,
             ) => {}
+            (Some(request @ (PendingRequest::Join(_) | PendingRequest::Rejoin | PendingRequest::Reopen(_))), _) => {
+                self.on_outcome(request, Outcome::Refused(code));
+            }
             (Some(PendingRequest::ReadMarker(room)), _) => self.on_read_marker(room, None),
             (Some(PendingRequest::FollowInbox), _) => self.inbox.awaits_upgrade = code == ErrorCode::NotYet,
             (Some(PendingRequest::Users), ErrorCode::LoginNeeded) => {

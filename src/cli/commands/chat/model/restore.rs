@@ -3,7 +3,7 @@
 use super::requests::LostRoom;
 use super::{ChatModel, Effect, JoinedRoom, PendingRequest, Skipped};
 use crate::cli::commands::{HISTORY_CHANGED, render};
-use crate::client::core::calls::{Call, room_name};
+use crate::client::core::calls::Call;
 use crate::client::core::continuity::HistoryChange;
 use crate::model::{ErrorCode, Operation, Outcome, StartAt};
 use crate::types::Position;
@@ -32,8 +32,8 @@ impl ChatModel {
     }
 
     pub(super) fn reopen(&mut self, lost: LostRoom) {
-        let operation = Operation::Join { room: room_name(&lost.name) };
-        self.submit(PendingRequest::Reopen(lost), operation);
+        let name = lost.name.clone();
+        self.enter(PendingRequest::Reopen(lost), &name);
     }
 
     /// Sends the posts that waited for a room, but only if its name still means the same room.

@@ -460,3 +460,30 @@ fn undo_waits_for_an_upload_instead_of_deleting_an_earlier_message() {
     chat.typed("/undo");
     assert!(chat.printed("still being uploaded"));
 }
+
+#[test]
+fn the_health_room_is_opened_and_left_without_a_membership() {
+    let (mut chat, health) = (Harness::in_lobby(), RoomId(7));
+    let lookup = |chat: &mut Harness| {
+        chat.typed("/join /health");
+        let Some(Call::Ask { ticket, question: Query::Lookup { .. } }) = chat.calls.last() else { panic!("no lookup") };
+        *ticket
+    };
+    let ticket = lookup(&mut chat);
+    chat.typed("meant for it");
+    chat.event(Event::AskRefused { ticket, code: ErrorCode::NotPermitted, text: String::new() });
+    assert!(chat.printed("you are still in lobby") && chat.printed("not sent: meant for it") && chat.posts() == 0);
+    let ticket = lookup(&mut chat);
+    chat.event(Event::Room { ticket, room: None, fresh: true });
+    assert!(chat.printed("the cluster has raised no alerts"));
+
+    let ticket = lookup(&mut chat);
+    let info = RoomInfo { room: health, name: "/health".into(), ..RoomInfo::default() };
+    chat.event(Event::Room { ticket, room: Some(info), fresh: true });
+    assert!(chat.printed("you are in /health"));
+    assert!(matches!(chat.calls.last(), Some(Call::Subscribe { room, .. }) if *room == health));
+    chat.event(opened(SESSION));
+    assert!(chat.calls.iter().filter_map(join).all(|(_, room)| room == "lobby"));
+    chat.typed("/leave");
+    assert!(chat.calls.contains(&Call::Unsubscribe(health)) && chat.printed("you are now in lobby"));
+}
