@@ -79,6 +79,46 @@ fn an_http_port_that_cannot_be_bound_is_a_problem() {
 }
 
 #[test]
+fn check_connects_to_the_http_ports_on_request() {
+    for is_blocked in [false, true] {
+        let mut cluster = one_server();
+        let public = if is_blocked { "127.0.0.1:1".to_string() } else { cluster.http("server1") };
+        let config = fs::read_to_string(cluster.path("cluster.toml")).unwrap();
+        let config = config.replace("http_port", &format!("public_http_address = '{public}'\nhttp_port"));
+        fs::write(cluster.path("cluster.toml"), config + "[chat]\nauth = 'closed'\n").unwrap();
+        cluster.launch_all();
+        let operator = |line: &str| {
+            let args = Vec::from_iter(line.split(' ').chain(["--config", "cluster.toml"]));
+            run(cluster.command("syncnetctl", &args), "")
+        };
+        fs::write(cluster.path("password"), "correct horse battery\n").unwrap();
+        operator("user add ann --admin --password-file password").code(0);
+        cluster.syncnet(&["login", "ann", "--password-file", "password"], "").code(0);
+        let user = |args: &[&str]| run(cluster.command("syncnetctl", args), "");
+        let without = operator("check").stdout;
+        assert!(!without.contains("HTTP"), "{without}");
+        for output in [operator("check --http"), user(&["check", "--http"])] {
+            let cause = "the HTTP port of server1 is unreachable from here (127.0.0.1:1: ";
+            assert_eq!([cause, "HTTP"].map(|it| output.stdout.contains(it)), [is_blocked; 2], "{output:?}");
+            assert!(!is_blocked || output.status.code() == Some(1), "{output:?}");
+        }
+        let listed = user(&["alert", "list", "/health"]).code(0);
+        assert!(listed.stdout.is_empty() && listed.stderr.contains("has raised no alerts"), "{listed:?}");
+        user(&["alert", "take", "/health", "1"]).code(1);
+    }
+}
+
+#[test]
+fn an_endpoint_that_does_not_speak_tls_is_named_as_such() {
+    let cluster = one_server();
+    let url = format!("https://{}/ops", cluster.http("server1"));
+    let cluster = launch(cluster, &endpoint("plain", &url));
+    attach_ann(&cluster, &json!({"endpoint": "plain"}));
+    cluster.get("server1", "/ops/publish?message=hello+@ann");
+    await_problem(&cluster, "plain (the response is not TLS");
+}
+
+#[test]
 #[ignore = "CI: needs root"]
 fn a_disk_with_free_space_but_few_inodes_is_a_problem() {
     let Some(_privileged) = Namespace::create() else { return };

@@ -80,8 +80,8 @@ pub static STATUS: Table = Table {
 pub static CHECK: Table = Table {
     name: "syncnetctl check",
     summary: "Check cluster health as a Nagios-compatible monitoring plugin",
-    usage: &["[OPTIONS]"],
-    options: &[&[CONFIG], COMMON],
+    usage: &["[--http] [OPTIONS]"],
+    options: &[&[Opt::flag("http", "Also warn if a server's HTTP port is unreachable from here"), CONFIG], COMMON],
     subcommands: &[],
     notes: "Exit codes: 0 OK, 1 WARNING (degraded), 2 CRITICAL (no quorum), 3 UNKNOWN (unreachable) or usage error.",
     misuse: 3,
@@ -232,6 +232,8 @@ pub struct Invocation {
     pub config: Option<PathBuf>,
     /// Whether `--json` was given, which [`Command::Watch`] has no field for.
     pub(crate) json: bool,
+    /// Whether `check` probes the HTTP ports.
+    pub(crate) http: bool,
 }
 
 /// A `syncnetctl` subcommand.
@@ -486,7 +488,8 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
         command,
     };
     table.reject_extra(rest)?;
-    Ok(Parsed::Run(Invocation { args, config: matches.last("config").map(PathBuf::from), json: matches.flag("json") }))
+    let (config, json, http) = (matches.last("config").map(PathBuf::from), matches.flag("json"), matches.flag("http"));
+    Ok(Parsed::Run(Invocation { args, config, json, http }))
 }
 
 #[cfg(test)]

@@ -18,6 +18,7 @@ use crate::cli::commands::{
     EXIT_AUTH, accounts, alerts, remembering, reset_time, rooms, set_program_name, settings, stdout_is_closed, tail,
 };
 use crate::cli::setup;
+use crate::cli::status::http_ports;
 use crate::cli::status::query::{QueryError, StatusClient, Survey, survey, transfer_leadership};
 use crate::cli::status::report::ClusterReport;
 use crate::cli::status::watch::{Watch, WatchFormat};
@@ -43,7 +44,7 @@ pub fn main(commit: Option<&str>) -> ExitCode {
         build::set_commit(commit);
     }
     set_program_name("syncnetctl");
-    let Invocation { args, config, json } = match parse_invocation(std::env::args_os().skip(1)) {
+    let Invocation { args, config, json, http } = match parse_invocation(std::env::args_os().skip(1)) {
         Ok(Parsed::Run(invocation)) => invocation,
         Ok(Parsed::Print(text)) => return exit_code(print(&text), 0),
         Err(UsageError { text, code }) => return fail(&text, code),
@@ -115,7 +116,7 @@ pub fn main(commit: Option<&str>) -> ExitCode {
     if secrets.is_none() {
         remembering::keep_up_to_date(&operator.target);
     }
-    let code = run_remote(args, &operator, client, &warnings, json);
+    let code = run_remote(args, &operator, client, &warnings, (json, http));
     if let Some(rejection) = secrets.as_ref().and_then(|it| it.rejection.get()).filter(|_| !is_check) {
         eprintln_quietly(&format!("syncnetctl: cannot authenticate as the operator at {rejection}"));
     }
@@ -128,11 +129,11 @@ fn run_remote(
     operator: &Operator,
     client: (Vec<String>, StatusClient),
     warnings: &[String],
-    json: bool,
+    (json, http): (bool, bool),
 ) -> ExitCode {
     let trust = client.1.trust.clone();
     match args.command {
-        Command::Status { form: output_format } => status(&args, &client, output_format, warnings),
+        Command::Status { form: output_format } => status(&args, &client, output_format, http, warnings),
         Command::Watch { interval } => watch(&args, client, interval, json),
         Command::Lead { server } => lead(&args, &client, server),
         Command::Member(ref command) => member(&args, &client, command),
@@ -324,9 +325,13 @@ fn status(
     args: &Args,
     (servers, client): &(Vec<String>, StatusClient),
     output_format: StatusFormat,
+    probes_http: bool,
     warnings: &[String],
 ) -> ExitCode {
-    let survey = survey(servers, args.timeout, client);
+    let mut survey = survey(servers, args.timeout, client);
+    if probes_http {
+        http_ports::probe(&mut survey, args.timeout, client);
+    }
     if output_format != StatusFormat::Check {
         report_failures(&survey);
     }

@@ -339,7 +339,7 @@ fn ask_as_operator<T>(
 
 /// Tries each address in turn. The remaining time is split among them so that one unresponsive address cannot use it
 /// all.
-fn connect_to_one(addresses: &[SocketAddr], deadline: Instant) -> Result<TcpStream, QueryError> {
+pub(super) fn connect_to_one(addresses: &[SocketAddr], deadline: Instant) -> Result<TcpStream, QueryError> {
     let mut last = QueryError::Unreachable("the name has no address".to_string());
     for (address, untried) in addresses.iter().zip((1..=addresses.len() as u32).rev()) {
         match TcpStream::connect_timeout(address, time_left(deadline)? / untried) {

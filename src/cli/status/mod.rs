@@ -9,6 +9,7 @@ mod failures;
 mod files;
 pub mod health;
 mod homes;
+pub(crate) mod http_ports;
 mod levels;
 pub mod members;
 mod outsiders;

@@ -110,6 +110,7 @@ fn a_wrong_endpoint_is_rejected_with_the_cause() {
         (format!("[delivery]\noutage_endpoint = 'b'\n{valid}"), "is not the name of"),
         (format!("[delivery]\noutage_endpoint = 'a'\n{valid}body = '\"{{{{recipient}}}}\"'"), "outage_recipient"),
         ("[delivery]\npush_hosts = ['https://a.test']".to_string(), "is not a host"),
+        ("[delivery]\nproxy = 'http://p.test'\nno_proxy = ['10.0.0.0/8']".to_string(), "only hosts are supported"),
     ] {
         let error = parse(&text).unwrap_err();
         assert!(error.contains(cause), "{text}: {error}");

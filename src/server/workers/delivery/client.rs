@@ -104,6 +104,9 @@ fn add_context(error: DeliveryError, host: &str, proxy: Option<&Proxy>) -> Deliv
     if cause != UNRESOLVED && dns::cache().failure(proxy.map_or(host, |proxy| proxy.url.host())).is_some() {
         cause = format!("{UNRESOLVED}; at its last known address: {cause}");
     }
+    if cause.contains("InvalidContentType") {
+        cause = "the response is not TLS; check the scheme and the port of the URL".to_string();
+    }
     if proxy.is_some() && cause.contains("responded 407") {
         cause = "it rejects the credentials (407); check proxy_credential_file".to_string();
     }
