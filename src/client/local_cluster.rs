@@ -33,6 +33,20 @@ impl LocalCluster {
         config::loopback_addresses(config).unwrap_or_else(|| config.servers.iter().map(inner_address).collect())
     }
 
+    /// Returns the inner addresses, except for the servers that only a public CA can vouch for, which has certified only their
+    /// public addresses. This machine's pin verifies the others.
+    pub fn verifiable_addresses(&self) -> Vec<String> {
+        let (servers, inner) = (&self.0.config.servers, self.inner_addresses());
+        let public: Vec<_> = servers.iter().map(ServerConfig::public_client_address).collect();
+        if public == self.member_addresses() || self.is_certified_for(&inner) || !self.is_certified_for(&public) {
+            return inner;
+        }
+        let choose = |(server, public)| {
+            if self.is_certified_for(std::slice::from_ref(&public)) { inner_address(server) } else { public }
+        };
+        servers.iter().zip(public).map(choose).collect()
+    }
+
     /// Returns the inner addresses of all servers, even if they accept only local clients.
     pub fn member_addresses(&self) -> Vec<String> {
         self.0.config.servers.iter().map(inner_address).collect()
@@ -66,9 +80,15 @@ impl LocalCluster {
         self.0.config.tls.files.as_ref().map(|files| pins_in(&files.certificate)).transpose()
     }
 
-    /// Returns whether `--tls system` verifies the servers at their inner addresses, judging by this machine's certificate.
+    /// Returns whether `--tls system` verifies the other servers at their [addresses](Self::verifiable_addresses), judging by
+    /// this machine's certificate.
     pub fn has_public_ca(&self) -> bool {
-        let addresses = self.inner_addresses();
+        let inner = self.inner_addresses();
+        self.is_certified_for(&inner) || self.verifiable_addresses() != inner
+    }
+
+    /// Returns whether a public CA has issued this machine's certificate for one of the addresses.
+    fn is_certified_for(&self, addresses: &[String]) -> bool {
         let files = self.0.config.tls.files.as_ref();
         files.is_some_and(|files| is_from_public_ca(&files.certificate, addresses.iter().map(String::as_str)))
     }

@@ -289,7 +289,7 @@ impl Target {
             };
         }
         if self.named.is_empty() {
-            self.set_servers(local.inner_addresses());
+            self.set_servers(local.verifiable_addresses());
         }
         Ok(())
     }

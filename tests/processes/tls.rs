@@ -4,6 +4,8 @@ use std::fs;
 
 use rustix::process::Signal;
 
+use super::finding_servers::edit_configuration;
+use super::remembered::configure_secure;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::{RunOutput, run};
 use crate::support::wait_until;
@@ -102,4 +104,40 @@ fn a_renewed_certificate_is_reloaded_and_a_broken_one_is_rejected() {
     let check = cluster.bare_command("syncnetd", &["--config", "cluster.toml", "--check-config"]);
     let ran = run(check, "").code(2);
     assert!(ran.stderr.contains("server.crt: the file is truncated"), "{ran:?}");
+}
+
+#[test]
+fn the_operator_verifies_servers_whose_own_keys_are_certified_only_for_their_public_addresses() {
+    let mut authority = rcgen::CertificateParams::default();
+    authority.distinguished_name.push(rcgen::DnType::CommonName, "Public CA");
+    authority.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
+    let authority = rcgen::CertifiedIssuer::self_signed(authority, rcgen::KeyPair::generate().unwrap()).unwrap();
+    let (mut cluster, hosts) = (configure_secure(false), ["127.0.0.2", "127.0.0.3", "127.0.0.4"]);
+    fs::write(cluster.path("public.crt"), authority.pem()).unwrap();
+    for (server, host) in cluster.servers.iter().zip(hosts) {
+        let line = format!("client_port = {}\n", server.client_port);
+        let public = format!("listen = '0.0.0.0'\npublic_client_address = '{host}'\npublic_http_address = '{host}'\n");
+        edit_configuration(&cluster, |text| text.replace(&line, &(public + &line)));
+    }
+    let shared = fs::read_to_string(cluster.path("cluster.toml")).unwrap();
+    for (id, host) in ["server1", "server2", "server3"].into_iter().zip(hosts) {
+        let key = rcgen::KeyPair::generate().unwrap();
+        let leaf = rcgen::CertificateParams::new([host.to_string()]).unwrap().signed_by(&key, &authority).unwrap();
+        // The copy has the mode that a key needs.
+        fs::copy(cluster.path("tls/server.key"), cluster.path(&format!("tls/{id}.key"))).unwrap();
+        fs::write(cluster.path(&format!("tls/{id}.key")), key.serialize_pem()).unwrap();
+        fs::write(cluster.path(&format!("tls/{id}.crt")), leaf.pem()).unwrap();
+        fs::write(cluster.path(&format!("{id}.toml")), shared.replace("tls/server.", &format!("tls/{id}."))).unwrap();
+        cluster.server_mut(id).config = format!("{id}.toml");
+    }
+    cluster.launch_all();
+    let check = || {
+        let mut check = cluster.bare_command("syncnetctl", &["check", "--config", "server1.toml"]);
+        check.env("SSL_CERT_FILE", cluster.path("public.crt"));
+        run(check, "")
+    };
+    wait_until("check is OK, and lists no failed address", || {
+        let output = check();
+        output.status.success() && output.stdout.lines().count() == 1
+    });
 }

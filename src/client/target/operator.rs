@@ -100,7 +100,7 @@ impl Operator {
             }
         }
         if target.named.is_empty() {
-            target.set_servers(local.inner_addresses());
+            target.set_servers(local.verifiable_addresses());
             if is_given {
                 // The user's login is needed if the secret is unreadable.
                 target.cluster =
@@ -111,7 +111,7 @@ impl Operator {
             target.settings.servers.clone_from(&target.named);
             let inner: Vec<String> = target.named.iter().filter_map(|named| local.inner_address_of(named)).collect();
             let is_known = target.cluster.is_some() && !inner.is_empty();
-            target.add_fallbacks(if is_known { local.inner_addresses() } else { inner });
+            target.add_fallbacks(if is_known { local.verifiable_addresses() } else { inner });
         }
         self.operator_key = local.operator_key().map_err(|error| error.to_string())?;
         let secrets = local.secrets().unwrap_or_default();
