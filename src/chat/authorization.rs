@@ -14,7 +14,7 @@ pub(crate) const HEALTH_ROOM: &str = "/health";
 
 /// Returns whether a name is that of a room to which only the cluster posts, and which only administrators read.
 pub(crate) fn is_cluster_room(name: &str) -> bool {
-    name == AUDIT_ROOM || name == HEALTH_ROOM
+    name.eq_ignore_ascii_case(AUDIT_ROOM) || name.eq_ignore_ascii_case(HEALTH_ROOM)
 }
 
 /// The properties of a room that matter for authorization.

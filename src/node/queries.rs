@@ -76,7 +76,11 @@ impl Node {
     pub(super) fn handle_lookup(&mut self, conn: ConnId, id: u64, name: &str, fresh: bool) {
         // Validate the name first, so that a waiting query never stores an oversized name.
         let is_direct = name.len() <= limits::DIRECT_NAME_BYTES_MAX && is_direct_name(name) && !self.view.is_bot(conn);
-        let folded = if is_cluster_room(name) || is_direct { Ok(Name::from(name)) } else { admission::fold_room(name) };
+        let folded = match name {
+            _ if is_cluster_room(name) => Ok(Name::from(name.to_ascii_lowercase().as_str())),
+            _ if is_direct => Ok(Name::from(name)),
+            _ => admission::fold_room(name),
+        };
         if let Err(code) = look_up(&self.view, conn, folded.as_ref().map_or("", |name| &name.folded)) {
             return self.deny_read(conn, id, code);
         }

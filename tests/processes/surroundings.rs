@@ -102,8 +102,9 @@ fn check_connects_to_the_http_ports_on_request() {
             assert_eq!([cause, "HTTP"].map(|it| output.stdout.contains(it)), [is_blocked; 2], "{output:?}");
             assert!(!is_blocked || output.status.code() == Some(1), "{output:?}");
         }
-        let listed = user(&["alert", "list", "/health"]).code(0);
+        let listed = user(&["alert", "list", "/Health"]).code(0);
         assert!(listed.stdout.is_empty() && listed.stderr.contains("has raised no alerts"), "{listed:?}");
+        assert!(cluster.syncnet(&["tail", "--no-follow", "/AUDIT"], "").code(0).stdout.contains("ann"));
         user(&["alert", "take", "/health", "1"]).code(1);
     }
 }

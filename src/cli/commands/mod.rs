@@ -339,7 +339,7 @@ fn account_rejection(code: ErrorCode, users: &[String]) -> String {
 
 /// Says why one of the cluster's own rooms does not exist: its first entry creates it. Returns `None` for any other room.
 fn describe_empty_cluster_room(name: &str) -> Option<&'static str> {
-    match name {
+    match name.to_ascii_lowercase().as_str() {
         AUDIT_ROOM => Some("the audit log is empty"),
         HEALTH_ROOM => Some("the cluster has raised no alerts"),
         _ => None,
