@@ -35,7 +35,9 @@ fn fixed_seeds(mix: Mix) -> [Range<u64>; 2] {
         Mix::Health => 100,
         Mix::Membership => 60,
         Mix::Authorization | Mix::Alerts => 50,
-        Mix::Swarm | Mix::Homes | Mix::Delivery | Mix::Aging => 40,
+        // Only a few seeds give up items, so a smaller sample can miss that minimum.
+        Mix::Delivery => 44,
+        Mix::Swarm | Mix::Homes | Mix::Aging => 40,
         Mix::Files => 30,
         Mix::Integrations | Mix::Erasure | Mix::Library => 20,
         Mix::FileAccess => 12,
