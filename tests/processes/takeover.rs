@@ -61,6 +61,7 @@ fn texts(cluster: &Cluster, id: &str) -> Vec<String> {
 /// Waits until a server reports a critical problem with this cause.
 #[track_caller]
 fn await_dispute(cluster: &Cluster, id: &str, cause: &str) {
+    wait_until(&format!("{id} listens"), || std::net::TcpStream::connect(cluster.http(id)).is_ok());
     wait_until(&format!("{id} reports {cause:?}"), || {
         let status = run(command(cluster, &format!("status --json -s {}", cluster.address(id))), "");
         let metrics = cluster.get(id, "/metrics");
