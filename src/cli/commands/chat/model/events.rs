@@ -150,6 +150,10 @@ impl ChatModel {
     fn on_looked_up(&mut self, ticket: Ticket, room: Option<RoomInfo>, fresh: bool) {
         match (self.requests.remove(ticket), room) {
             (Some(PendingRequest::ReadMarker(room)), info) => self.on_read_marker(room, info),
+            (Some(PendingRequest::Join(name)), None) if !fresh || !self.connection.has_quorum() => {
+                self.note(&unconfirmed_room(&name));
+                self.on_switch_rejected();
+            }
             (Some(request @ (PendingRequest::Join(_) | PendingRequest::Reopen(_))), info) => {
                 let found = info.map(|RoomInfo { room, name, topic, position, .. }| Outcome::Room {
                     room,
@@ -170,7 +174,7 @@ impl ChatModel {
             (Some(PendingRequest::FindForWho(name)), None) => match name.strip_prefix('#') {
                 Some(plain) => self.who(Some(plain.trim_start_matches('#').to_string())),
                 None if fresh => self.note(&format!("room {} does not exist", render::sanitize(&name))),
-                None => self.note(&format!("no quorum, and this server has no room {}", render::sanitize(&name))),
+                None => self.note(&unconfirmed_room(&name)),
             },
             _ => {}
         }
@@ -595,6 +599,10 @@ impl ChatModel {
             render::sanitize(&lost.name)
         ));
     }
+}
+
+fn unconfirmed_room(name: &str) -> String {
+    format!("no quorum, and this server has no room {}", render::sanitize(name))
 }
 
 /// Says that a room does not exist. Its name may be a guess at a subcommand of `syncnet`.

@@ -474,6 +474,9 @@ fn the_health_room_is_opened_and_left_without_a_membership() {
     chat.event(Event::AskRefused { ticket, code: ErrorCode::NotPermitted, text: String::new() });
     assert!(chat.printed("you are still in lobby") && chat.printed("not sent: meant for it") && chat.posts() == 0);
     let ticket = lookup(&mut chat);
+    chat.event(Event::Room { ticket, room: None, fresh: false });
+    assert!(chat.printed("no quorum, and this server has no room /health") && !chat.printed("raised no alerts"));
+    let ticket = lookup(&mut chat);
     chat.event(Event::Room { ticket, room: None, fresh: true });
     assert!(chat.printed("the cluster has raised no alerts"));
 
