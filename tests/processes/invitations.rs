@@ -5,6 +5,7 @@ use std::fs;
 use super::accounts::operator;
 use super::finding_servers::{advertise_unreachable, edit_configuration};
 use super::remembered::{Laptop, configure_secure, launch_with_ann};
+use super::tls::public_authority;
 use crate::support::cluster::{Cluster, Options, current_build};
 use crate::support::run::{RunOutput, run};
 
@@ -73,10 +74,7 @@ fn a_cluster_without_tls_or_http_has_invitations_too() {
 
 #[test]
 fn the_operator_gets_a_link_without_a_pin_if_the_system_trusts_the_certificate() {
-    let mut authority = rcgen::CertificateParams::default();
-    authority.distinguished_name.push(rcgen::DnType::CommonName, "Public CA");
-    authority.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
-    let authority = rcgen::CertifiedIssuer::self_signed(authority, rcgen::KeyPair::generate().unwrap()).unwrap();
+    let authority = public_authority();
     for (covers_address, system_cas, trust) in
         [(true, "public.crt", "&tls=system"), (true, "tls/ca.crt", "&pin="), (false, "public.crt", "&pin=")]
     {

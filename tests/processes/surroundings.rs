@@ -8,7 +8,9 @@ use std::sync::{Arc, Mutex};
 
 use serde_json::json;
 
+use super::accounts::operator;
 use super::delivery::{attach_ann, call, endpoint, launch};
+use super::finding_servers::edit_configuration;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::namespace::Namespace;
 use crate::support::receiver::Receiver;
@@ -83,14 +85,10 @@ fn check_connects_to_the_http_ports_on_request() {
     for is_blocked in [false, true] {
         let mut cluster = one_server();
         let public = if is_blocked { "127.0.0.1:1".to_string() } else { cluster.http("server1") };
-        let config = fs::read_to_string(cluster.path("cluster.toml")).unwrap();
-        let config = config.replace("http_port", &format!("public_http_address = '{public}'\nhttp_port"));
-        fs::write(cluster.path("cluster.toml"), config + "[chat]\nauth = 'closed'\n").unwrap();
+        let address = format!("public_http_address = '{public}'\nhttp_port");
+        edit_configuration(&cluster, |text| text.replace("http_port", &address) + "[chat]\nauth = 'closed'\n");
         cluster.launch_all();
-        let operator = |line: &str| {
-            let args = Vec::from_iter(line.split(' ').chain(["--config", "cluster.toml"]));
-            run(cluster.command("syncnetctl", &args), "")
-        };
+        let operator = |line: &str| operator(&cluster, &Vec::from_iter(line.split(' ')));
         fs::write(cluster.path("password"), "correct horse battery\n").unwrap();
         operator("user add ann --admin --password-file password").code(0);
         cluster.syncnet(&["login", "ann", "--password-file", "password"], "").code(0);

@@ -80,6 +80,14 @@ fn lost_cluster() -> Cluster {
     cluster
 }
 
+fn five_servers() -> Cluster {
+    let (options, host) = (Options { secret: true, ..Options::default() }, Host::localhost());
+    let mut cluster = Cluster::configured_on(options, &vec![host.clone(); 5], host, &std::env::temp_dir());
+    cluster.launch_all();
+    cluster.await_leader("server5");
+    cluster
+}
+
 fn take_over(cluster: &mut Cluster, id: &str) {
     at(cluster, id, TAKE_OVER).code(0);
     start(cluster, &[id]);
@@ -210,10 +218,7 @@ fn a_retirement_is_undone_and_the_successor_and_its_reader_return_to_the_old_clu
 
 #[test]
 fn only_the_survivor_with_the_most_recent_log_takes_over_and_status_then_describes_its_cluster() {
-    let (options, host) = (Options { secret: true, ..Options::default() }, Host::localhost());
-    let mut cluster = Cluster::configured_on(options, &vec![host.clone(); 5], host, &std::env::temp_dir());
-    cluster.launch_all();
-    cluster.await_leader("server5");
+    let mut cluster = five_servers();
     cluster.kill("server1");
     post(&cluster, "server2", "only the others have this");
     ["server3", "server4", "server5"].into_iter().for_each(|id| cluster.kill(id));
@@ -250,10 +255,7 @@ fn rejoin_waits_for_a_successor_that_is_starting() {
 
 #[test]
 fn a_majority_that_has_missed_two_takeovers_is_critical_on_both_sides_until_it_rejoins() {
-    let (options, host) = (Options { secret: true, ..Options::default() }, Host::localhost());
-    let mut cluster = Cluster::configured_on(options, &vec![host.clone(); 5], host, &std::env::temp_dir());
-    cluster.launch_all();
-    cluster.await_leader("server5");
+    let mut cluster = five_servers();
     post(&cluster, "server1", "before");
     cluster.await_applied();
     cluster.kill_all();

@@ -21,6 +21,14 @@ fn cluster(single_server: bool) -> Cluster {
     cluster
 }
 
+/// Creates a CA that is not the cluster's own.
+pub fn public_authority() -> rcgen::CertifiedIssuer<'static, rcgen::KeyPair> {
+    let mut authority = rcgen::CertificateParams::default();
+    authority.distinguished_name.push(rcgen::DnType::CommonName, "Public CA");
+    authority.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
+    rcgen::CertifiedIssuer::self_signed(authority, rcgen::KeyPair::generate().unwrap()).unwrap()
+}
+
 fn generate_certificate(cluster: &Cluster) -> RunOutput {
     run(cluster.bare_command("syncnetctl", &["cert", "--config", "cluster.toml", "--json"]), "")
 }
@@ -108,10 +116,7 @@ fn a_renewed_certificate_is_reloaded_and_a_broken_one_is_rejected() {
 
 #[test]
 fn the_operator_verifies_servers_whose_own_keys_are_certified_only_for_their_public_addresses() {
-    let mut authority = rcgen::CertificateParams::default();
-    authority.distinguished_name.push(rcgen::DnType::CommonName, "Public CA");
-    authority.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
-    let authority = rcgen::CertifiedIssuer::self_signed(authority, rcgen::KeyPair::generate().unwrap()).unwrap();
+    let authority = public_authority();
     let (mut cluster, hosts) = (configure_secure(false), ["127.0.0.2", "127.0.0.3", "127.0.0.4"]);
     fs::write(cluster.path("public.crt"), authority.pem()).unwrap();
     for (server, host) in cluster.servers.iter().zip(hosts) {

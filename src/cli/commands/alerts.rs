@@ -47,11 +47,6 @@ fn no_quorum() -> Failure {
     (EXIT_NO_QUORUM, "no reachable server has a quorum".to_string())
 }
 
-fn is_missing(requester: &mut Requester, room: &str) -> Result<bool, Failure> {
-    let lookup = requester.query(Query::Lookup { name: room.to_string(), fresh: true })?;
-    Ok(matches!(lookup, Event::Room { room: None, fresh: true, .. }))
-}
-
 struct AlertClient {
     requester: Requester,
     timeout: Duration,
@@ -74,13 +69,9 @@ impl AlertClient {
         let name = command.room.clone().map(|name| listing::resolve_room(&options, &trust, name, Some(timeout)));
         let (name, mut requester) = (name.transpose()?, Requester::start(options, trust, Some(timeout))?);
         let room = name.map(|name| {
-            let is_listing = matches!(command.action, AlertAction::ListAlerts);
-            match describe_empty_cluster_room(&name) {
-                Some(text) if is_missing(&mut requester, &name)? => {
-                    Err((if is_listing { EXIT_OK } else { EXIT_REJECTED }, text.to_string()))
-                }
-                _ => listing::find_room(&mut requester, &name)?.0.ok_or_else(no_quorum),
-            }
+            let code = if matches!(command.action, AlertAction::ListAlerts) { EXIT_OK } else { EXIT_REJECTED };
+            let missing = describe_empty_cluster_room(&name).map(|text| (code, text.to_string()));
+            listing::find_room_or(&mut requester, &name, missing)?.0.ok_or_else(no_quorum)
         });
         Ok(AlertClient { room: room.transpose()?, requester, timeout, json: command.json, is_fresh: true })
     }

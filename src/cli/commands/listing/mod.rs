@@ -123,6 +123,15 @@ pub(super) fn readable_rooms(requester: &mut Requester) -> Result<(Vec<RoomInfo>
 
 /// Looks up a room or a direct conversation, and tells whether the result is current. Fails if it is known not to exist.
 pub(super) fn find_room(requester: &mut Requester, name: &str) -> Result<(Option<RoomInfo>, bool), Failure> {
+    find_room_or(requester, name, None)
+}
+
+/// Like [`find_room`], but `missing` replaces the failure for a room that does not exist.
+pub(super) fn find_room_or(
+    requester: &mut Requester,
+    name: &str,
+    missing: Option<Failure>,
+) -> Result<(Option<RoomInfo>, bool), Failure> {
     let mut lookup = requester.query(Query::Lookup { name: name.to_string(), fresh: true })?;
     if let Event::Room { room: room @ None, .. } = &mut lookup
         && is_direct_name(name)
@@ -132,7 +141,7 @@ pub(super) fn find_room(requester: &mut Requester, name: &str) -> Result<(Option
     }
     match lookup {
         Event::Room { room, fresh, .. } if room.is_some() || !fresh => Ok((room, fresh)),
-        _ => Err((EXIT_REJECTED, format!("room {} does not exist", render::sanitize(name)))),
+        _ => Err(missing.unwrap_or_else(|| (EXIT_REJECTED, format!("room {} does not exist", render::sanitize(name))))),
     }
 }
 
