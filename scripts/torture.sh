@@ -5,25 +5,26 @@
 # violated or if a kind of fault never occurred; covering all kinds takes about three minutes.
 # Requires root, ip, nft, nsenter and loop devices.
 #
-#   scripts/torture.sh [--minutes M] [--seed N] [--servers 3|5] [--only TEXT]
+#   scripts/torture.sh [--minutes M] [--seed N] [--servers 3|5] [--only TEXT] [--mixed COMMIT]
 #
+# --mixed runs every other server with the release of that commit.
 # --only selects the faults whose names contain TEXT. The seed determines the faults and their order, but their timing
 # depends on the machine. Temporary resources are named syncnet-rig-PID-N and are removed on exit, or by the next run if
 # this one is killed. The server logs of the last cluster are kept in target/torture.
 
 set -eu
 cd "$(dirname "$(readlink -f "$0")")/.."
-usage="usage: scripts/torture.sh [--minutes M] [--seed N] [--servers 3|5] [--only TEXT]"
+usage="usage: scripts/torture.sh [--minutes M] [--seed N] [--servers 3|5] [--only TEXT] [--mixed COMMIT]"
 minutes=10
 seed=$(date +%s)
 servers=3
 only=
 while [ $# -gt 0 ]; do
     case "$1" in
-        --minutes|--seed|--servers|--only) [ $# -ge 2 ] || { echo "$usage" >&2; exit 2; } ;;
+        --minutes|--seed|--servers|--only|--mixed) [ $# -ge 2 ] || { echo "$usage" >&2; exit 2; } ;;
         *) echo "$usage" >&2; exit 2 ;;
     esac
-    [ "$1" = --only ] || case "$2" in
+    [ "$1" = --only ] || [ "$1" = --mixed ] || case "$2" in
         ''|*[!0-9]*) echo "$usage" >&2; exit 2 ;;
     esac
     case "$1" in
@@ -31,6 +32,7 @@ while [ $# -gt 0 ]; do
         --seed) seed=$2 ;;
         --servers) servers=$2 ;;
         --only) only=$2 ;;
+        --mixed) SYNCNET_MIXED_WITH=$(scripts/build_release.sh "$2"); export SYNCNET_MIXED_WITH ;;
     esac
     shift 2
 done

@@ -16,7 +16,7 @@ use crate::node::{JoinEvent, Node, Setup};
 pub use crate::protocol::wire::clocks::ClockMessage;
 use crate::protocol::wire::links::Slot;
 use crate::storage::log::{FoundEvent, FoundTarget};
-use crate::types::{AccountId, Blob, ConnId, FeatureLevel, LogIndex, Now, RoomId, Seq, Tick};
+use crate::types::{AccountId, Blob, ConnId, FeatureLevel, LogIndex, Now, RoomId, Seq, ServerId, Span, Tick};
 
 pub use crate::chat::cluster_notice::ClusterNotice;
 pub use crate::chat::destinations::{DeliveryCommand, DestinationChange, Progress};
@@ -70,6 +70,16 @@ pub fn normalize_addresses(text: &str) -> String {
 
 pub fn notification_text(notification: &Notification) -> String {
     notification.text()
+}
+
+/// Returns what the timeouts of the link to a peer grow by.
+pub fn link_allowance(node: &Node, peer: ServerId) -> Span {
+    node.cluster().allowance(peer)
+}
+
+/// Returns whether this leader delays the return of leadership to an unstable server.
+pub fn defers_leader(node: &Node) -> bool {
+    node.cluster().deferred_leader().is_some()
 }
 
 pub fn enable_batching(node: &mut Node) {

@@ -32,7 +32,7 @@ const COMMIT_SEEDS: u64 = 5;
 fn fixed_seeds(mix: Mix) -> [Range<u64>; 2] {
     let count: u64 = match mix {
         Mix::Standard => 200,
-        Mix::Health => 100,
+        Mix::Health | Mix::Links => 100,
         Mix::Membership => 60,
         Mix::Authorization | Mix::Alerts => 50,
         // Only a few seeds give up items, so a smaller sample can miss that minimum.
@@ -173,6 +173,11 @@ fn rooms_keep_the_order_of_their_homes() {
 #[test]
 fn the_health_report_predicts_whether_writes_commit() {
     assert_fixed_seeds_pass(Mix::Health);
+}
+
+#[test]
+fn a_connected_majority_commits_and_keeps_its_leader_on_bad_links() {
+    assert_fixed_seeds_pass(Mix::Links);
 }
 
 #[test]

@@ -10,11 +10,13 @@
 //! 3. `election`: nomination, voting and leadership transfer.
 //! 4. `replication`: log replication and commit, checkpoints, repair and linearizable reads.
 //! 5. `membership`: the members, their liveness and cluster bootstrap.
+//! 6. `links`: timeouts that follow the round trip, and the pacing of transfers.
 //!
 //! Shared helpers: [`chain`] (log checksum), [`members`] (membership entry encoding), `quorum` (majority arithmetic).
 
 pub mod chain;
 mod election;
+mod links;
 pub mod members;
 mod membership;
 pub mod message;
@@ -168,8 +170,16 @@ pub struct Cluster {
     /// Whether the disk has enough free space for a leader.
     has_disk_space: bool,
     stopping: Option<Tick>,
-    /// We do not campaign before this time, to avoid competing with the target of a leadership transfer.
+    /// Until when the last leadership transfer may be in progress.
+    transfer_until: Tick,
+    /// We do not campaign before this time, to avoid competing with the target of a transfer that has yet to win.
     defer_campaign_until: Tick,
+    /// The last leader, or the target of its transfer. If another server leads next, this one has failed.
+    expected_leader: Option<ServerId>,
+    /// The candidacies that have timed out since there was a leader, up to `limits::ELECTION_BACKOFF_MAX`.
+    failed_candidacies: u32,
+    /// The peers whose pacer waits for a probe.
+    due_probes: Vec<ServerId>,
     /// When an operator last transferred leadership to this server.
     manual_transfer_at: Option<Tick>,
     /// When the next heartbeat is due.
@@ -269,7 +279,11 @@ impl Cluster {
             fit: true,
             has_disk_space: true,
             stopping: None,
+            transfer_until: now.tick,
             defer_campaign_until: now.tick,
+            expected_leader: None,
+            failed_candidacies: 0,
+            due_probes: Vec::new(),
             manual_transfer_at: None,
             next_heartbeat_at: now.tick,
             heartbeat_due: true,
@@ -386,7 +400,7 @@ impl Cluster {
             }
             RoleState::Following(following) => {
                 let last_contact = following.append_at.max(following.heartbeat_at);
-                let silent = last_contact.after(self.config.timing.failure_timeout).after(Span(1));
+                let silent = last_contact.after(self.failure_timeout(following.leader)).after(Span(1));
                 Some(silent.max(self.pause_grace_until))
             }
             RoleState::Candidate(candidate) => Some(candidate.until),
@@ -400,7 +414,7 @@ impl Cluster {
             report,
             self.listens_until(),
             self.silence_deadline(),
-            self.reads.deadline(),
+            self.read_deadline(),
             self.repair.deadline(),
         ];
         due.into_iter().flatten().min()

@@ -284,8 +284,13 @@ impl Cluster {
 
     /// Restarts the election timer.
     pub(super) fn reset_election_timer(&mut self) {
+        self.delay_election_timer(Span(0));
+    }
+
+    /// Restarts the election timer after `delay`.
+    pub(super) fn delay_election_timer(&mut self, delay: Span) {
         let (at, failed_attempts) = (
-            self.now.tick,
+            self.now.tick.after(delay),
             if let RoleState::Leaderless(leaderless) = &self.role { leaderless.failed_attempts } else { 0 },
         );
         let jitter = self.jitter(failed_attempts);
@@ -316,7 +321,17 @@ impl Cluster {
         });
         self.heartbeat_due = true;
         self.reads.leader_changed();
+        self.finish_election(leader);
         self.log_event(LogLevel::Info, format!("{leader} is leader in term {}", self.hard_state.term));
+    }
+
+    fn finish_election(&mut self, leader: ServerId) {
+        let now = self.now.tick;
+        // If the new leader fails at once, there is no transfer left to wait for.
+        (self.defer_campaign_until, self.failed_candidacies) = (Tick(0), 0);
+        if let Some(failed) = self.expected_leader.replace(leader).filter(|expected| *expected != leader) {
+            self.peers.entry(failed).and_modify(|peer| peer.failures.record(now));
+        }
     }
 
     /// Requests votes for the next term. Called on a leaderless follower that won a pre-vote, on the target of a
@@ -336,7 +351,7 @@ impl Cluster {
         let Some(term) = self.hard_state.term.0.checked_add(1).map(Term) else {
             return;
         };
-        let until = self.now.tick.after(self.config.timing.election_timeout).after(self.jitter(failed_attempts));
+        let until = self.now.tick.after(self.candidacy_timeout()).after(self.jitter(failed_attempts));
         self.set_term(term, Some((self.me, self.directory)));
         let votes = BTreeSet::new();
         self.role = RoleState::Candidate(Candidate { votes, is_transfer, until, lost_leader: lost, failed_attempts });
@@ -373,6 +388,7 @@ impl Cluster {
             transfer: None,
             preferred: None,
         }));
+        self.finish_election(self.me);
         self.update_followers();
         self.reads.leader_changed();
         self.heartbeat_due = true;
@@ -420,7 +436,7 @@ impl Cluster {
 
     /// Returns a random delay whose range grows with the number of failed attempts.
     fn jitter(&mut self, failed_attempts: u32) -> Span {
-        let quarter = self.config.timing.election_timeout.0 / 4;
+        let quarter = self.election_timeout().0 / 4;
         Span(self.rng.below(quarter * (1 + u64::from(failed_attempts.min(limits::ELECTION_BACKOFF_MAX))) + 1))
     }
 

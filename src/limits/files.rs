@@ -91,6 +91,8 @@ pub(crate) const FILE_LINK_PIECES_MAX: usize = FILE_TRANSFERS_MAX + FILE_CLIENT_
 pub(crate) const FILE_LINK_MESSAGES_MAX: usize = 512;
 /// The interval at which an idle file link carries a keepalive, and a failed one is dialed again.
 pub(crate) const FILE_LINK_INTERVAL: Span = Span::from_ms(500);
+/// The bytes that a file link may write in each such interval regardless of pacing: one packet.
+pub(crate) const FILE_LINK_KEEPALIVE_BYTES: usize = 1024;
 /// The shortest silence after which a file link is closed. Otherwise it has the timeout of the main link.
 pub(crate) const FILE_LINK_SILENCE_MIN: Span = Span(4 * FILE_LINK_INTERVAL.0);
 /// Buffer size of a client socket that transfers a file, in bytes, if `net.core.wmem_max` allows it. That is 10 MB/s

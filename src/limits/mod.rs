@@ -14,6 +14,7 @@ mod history;
 mod homes;
 mod http_files;
 mod joining;
+mod links;
 mod members;
 mod messages;
 mod requests;
@@ -38,6 +39,7 @@ pub(crate) use history::*;
 pub(crate) use homes::*;
 pub(crate) use http_files::*;
 pub(crate) use joining::*;
+pub(crate) use links::*;
 pub(crate) use members::*;
 pub(crate) use messages::*;
 pub(crate) use requests::*;
@@ -230,8 +232,8 @@ pub const READ_TIMEOUT: Span = Span::from_ms(1_500);
 /// How long a preferred server must be eligible before it receives leadership, so that an unstable link does not make
 /// leadership flap.
 pub const PREFERRED_AFTER: Span = Span::from_ms(2_000);
-/// Initial and maximum time for which a server is skipped after a failed leadership transfer; it doubles each time. A
-/// failed transfer blocks commands for one election timeout.
+/// Initial and maximum time for which a server is skipped after it has failed as the leader or as the target of a transfer.
+/// A failed transfer blocks commands for one election timeout.
 pub const TRANSFER_BACKOFF: (Span, Span) = (Span::from_ms(2_000), Span::from_ms(60_000));
 /// Maximum lag, in entries, at which a server counts as caught up: a fraction of a second at full load.
 pub const CAUGHT_UP_ENTRIES: u64 = 1024;

@@ -46,6 +46,17 @@ pub struct ServerHealth {
     /// Whether the server was serving clients within the stall timeout. One slow sync is no reason for a warning.
     #[serde(skip)]
     pub(crate) has_served_recently: bool,
+    #[serde(skip)]
+    pub(crate) links: Vec<LinkStatus>,
+}
+
+/// A working link to another server. The order of fields is part of the native protocol, and their names are part of JSON output.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct LinkStatus {
+    pub server: ServerId,
+    pub round_trip_us: u64,
+    /// Whether the reporting server has dialed it with small TCP segments, because the previous link stalled.
+    pub small_packets: bool,
 }
 
 impl ServerHealth {

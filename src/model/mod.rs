@@ -87,7 +87,7 @@ pub(crate) use file::{FILES_PATH, format_bytes};
 pub use file_health::FileHealth;
 pub(crate) use file_health::{count_files, list_files};
 pub use health::{CertificateStatus, CertificateValidity, ServerHealth};
-pub(crate) use health::{format_date, missing_link_problem};
+pub(crate) use health::{LinkStatus, format_date, missing_link_problem};
 pub use history::{ActivityChange, ClusterEvent, ClusterHistory, Sample, ServerActivity};
 pub(crate) use homes::HomesJson;
 pub use homes::{Abort, AbortCause, HomeStatus, RoomHome, RoomOrdering, RoomRequest, ServerRooms, TransactionCounts};

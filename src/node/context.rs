@@ -55,6 +55,14 @@ impl<'a> Context<'a> {
         self.output.streams.watch(self.view, conn);
     }
 
+    pub fn record_probe(&mut self, peer: ServerId) {
+        self.view.cluster.probe_sent(peer, self.view.now.tick);
+    }
+
+    pub fn record_probe_response(&mut self, peer: ServerId, sent: Tick) {
+        self.view.cluster.probe_answered(peer, sent, self.view.now.tick);
+    }
+
     /// Proposes a leader-only command unless an earlier one is not applied yet. Returns whether it was proposed.
     pub fn propose_alone(&mut self, command: LeaderCommand<'_>) -> bool {
         self.output.proposer.propose_alone(self.view.now, &mut self.view.cluster, &self.view.state, command)

@@ -98,6 +98,21 @@ impl Node {
         }
     }
 
+    /// Charges the bytes that were written to a file link to the peer's transfer budget.
+    pub(crate) fn record_transfer(&mut self, server: ServerId, bytes: usize) {
+        self.dirty |= self.view.cluster.record_transfer(server, bytes);
+    }
+
+    /// Records that a file link has received a part of a piece.
+    pub(crate) fn record_partial_piece(&mut self, now: Tick, server: ServerId) {
+        self.files.on_partial_piece(now, server);
+    }
+
+    /// Records that the current link to a peer was dialed with small TCP segments.
+    pub(crate) fn record_small_segments(&mut self, server: ServerId) {
+        self.links.small_segments.insert(server);
+    }
+
     /// Returns the extra cost to charge to the rate limit.
     pub(crate) fn extra_weight(&self, conn: ConnId, operation: &Operation<'_>) -> u64 {
         extra_weight(&self.view, conn, operation)

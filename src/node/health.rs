@@ -59,7 +59,8 @@ impl HealthMonitor {
         let before = std::mem::take(&mut self.links);
         for pair in cx.cluster.missing_links() {
             let mut link = before.get(&pair).copied().unwrap_or(MissingLink { since: now, is_confirmed: false });
-            let due = link.since.after(cx.config.timing.failure_timeout).after(limits::MISSING_LINK_GRACE);
+            let grace = limits::MISSING_LINK_GRACE.plus(cx.cluster.allowance(pair.0).max(cx.cluster.allowance(pair.1)));
+            let due = link.since.after(cx.config.timing.failure_timeout).after(grace);
             if !link.is_confirmed && now >= due {
                 link.is_confirmed = true;
                 let advice = "although both are running: check the firewall and the cluster secret";
@@ -116,6 +117,7 @@ impl HealthMonitor {
             files: files.status(view),
             homes: home_status(view),
             problems: Vec::new(),
+            links: Vec::new(),
             quorum: Some(view.quorum.clone()),
             cluster: Some(view.cluster.sender().cluster).filter(|id| id.0 != 0),
             has_served_recently: view.has_served_recently(),

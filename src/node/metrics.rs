@@ -85,6 +85,7 @@ impl Node {
         write_member_metrics(&self.view, metrics);
         self.files.write_metrics(&self.view, metrics);
         self.clocks.write_metrics(&self.view, metrics);
+        self.links.write_metrics(&self.view, metrics);
         self.homes.write_metrics(&self.view, metrics);
         self.delivery.write_metrics(&self.view, metrics);
         self.output.rejections.write_metrics(metrics);
@@ -105,6 +106,8 @@ impl Node {
         problems.extend(self.quorum.secret_problems(self.view.me));
         problems.extend(self.view.hold_problem());
         problems.extend(self.clocks.problems());
+        problems.extend(super::links::placement_note(&self.view));
+        problems.extend(super::links::deferral_note(&self.view));
         problems.extend(self.view.state.capacity_problem());
         problems.extend(super::retention::problems::overdue_history(&self.view, &self.maintenance.erasure));
         problems.extend(self.maintenance.low_space_problem(self.view.me).filter(|_| !self.appender.is_disk_full));
@@ -145,6 +148,7 @@ impl Node {
             has_untracked_alerts: has_untracked_alerts(&self.view),
             health: Box::new(ServerHealth {
                 problems: self.problems(),
+                links: self.links.statuses(&self.view),
                 ..self.health.server_health(&self.view, &self.settings, &self.files)
             }),
             web_url: self.view.web_url().into(),

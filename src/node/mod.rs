@@ -34,7 +34,7 @@
 //! - `problem_alerts`: raising those problems as alerts.
 //! - `joining`: what keeps a server from being a member.
 //! - `succession`: what the node contributes to a takeover.
-//! - `clocks`: which server's wall clock counts.
+//! - `clocks`: which server's wall clock counts. `links`: round trips, and the leader's placement.
 //! - `presence`: who is connected.
 
 mod accounts;
@@ -71,6 +71,7 @@ mod inbox;
 mod interface;
 mod joining;
 mod lane;
+mod links;
 mod maintenance;
 mod members;
 mod mentions;
@@ -153,6 +154,7 @@ pub struct Node {
     housekeeping: housekeeping::Housekeeping,
     inboxes: inbox::Inboxes,
     joining: joining::JoinMonitor,
+    links: links::LinkMonitor,
     maintenance: maintenance::MaintenanceState,
     members: members::MemberRequests,
     presence: presence::Presence,
@@ -224,6 +226,7 @@ impl Node {
             housekeeping: housekeeping::Housekeeping::default(),
             inboxes: inbox::Inboxes::default(),
             joining: joining::JoinMonitor::default(),
+            links: links::LinkMonitor::default(),
             maintenance: maintenance::MaintenanceState::default(),
             members: members::MemberRequests::default(),
             presence: presence::Presence::default(),
@@ -273,6 +276,7 @@ impl Node {
                 }
             }
             Input::LinkDown { server } => {
+                self.links.small_segments.remove(&server);
                 self.presence.forget(server);
                 self.quorum.forget(server);
                 self.problem_alerts.forget(server);
@@ -340,8 +344,11 @@ impl Node {
     }
 
     fn feature_deadline(&self) -> Option<Tick> {
-        let notice =
-            self.view.unavailable_since.filter(|_| self.announced.1).map(|since| since.after(limits::NO_QUORUM_NOTICE));
+        let notice = self
+            .view
+            .unavailable_since
+            .filter(|_| self.announced.1)
+            .map(|since| since.after(self.view.no_quorum_notice()));
         let stuck = self
             .view
             .apply_progress
@@ -469,6 +476,11 @@ impl Node {
                 quiet = false;
                 self.housekeeping.on_cluster_output(&output);
                 self.on_cluster_output(output, &mut records, &mut iteration);
+            }
+            while let Some(peer) = self.view.cluster.take_due_probe() {
+                quiet = false;
+                // It must follow the appends whose delay it measures.
+                iteration.deferred.push_back(clocks::start_probe(context!(self), peer));
             }
             quiet &= !self.apply(&mut iteration);
             if self.housekeeping.is_requested() {

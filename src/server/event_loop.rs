@@ -277,7 +277,8 @@ impl Server {
         self.network.links.read_files(&mut self.scratch, context!(self));
         self.network.forward_inputs(&mut self.node, self.now);
         self.settle()?;
-        self.network.links.files.flush(context!(self));
+        let sender = self.node.sender();
+        self.network.flush_files(&mut self.node, context!(self, sender));
         self.membership.observe(&self.node);
         let is_done = || self.stage.is_done(&self.clients, &self.network.links, &self.disk);
         Ok(keep_running && self.quarantine_reason.is_none() && !is_done())

@@ -6,6 +6,8 @@ use super::peers::addresses::AddressBook;
 use super::peers::datagrams::{HeartbeatSocket, ReceivedDatagram};
 use crate::config::{Secret, ServerConfig};
 use crate::node::{Input, JoinEvent, Node};
+use crate::protocol::wire::clocks::ClockMessage;
+use crate::protocol::wire::peer::PeerMessage;
 use crate::types::Now;
 
 pub(super) struct PeerNetwork {
@@ -81,16 +83,37 @@ impl PeerNetwork {
                 Input::LinkUp { server, directory, boot, .. } => {
                     self.datagrams.confirm_boot(server, directory, boot);
                     self.addresses.set_linked(server, true);
+                    if self.links.has_small_segments(server) {
+                        node.record_small_segments(server);
+                    }
                 }
                 Input::LinkDown { server } => {
                     self.datagrams.on_link_down(server);
                     self.addresses.set_linked(server, false);
+                }
+                Input::Peer(server, PeerMessage::Clock(ClockMessage::Response { .. })) => {
+                    node.step(now, input);
+                    self.links.on_round_trip(server, node.cluster().allowance(server), now.tick);
+                    continue;
                 }
                 _ => {}
             }
             node.step(now, input);
         }
         forwarded
+    }
+
+    /// Writes to the file links as much as pacing allows, and tells the node what they have transferred.
+    pub fn flush_files(&mut self, node: &mut Node, context: &mut LoopContext<'_>) {
+        let files = &mut self.links.files;
+        files.set_budgets(|server| node.cluster().transfer_budget(server));
+        files.flush(context);
+        for (server, activity) in files.take_activity() {
+            node.record_transfer(server, activity.sent_bytes);
+            if activity.has_partial_piece {
+                node.record_partial_piece(context.now.tick, server);
+            }
+        }
     }
 
     fn update_addresses(&mut self, context: &mut LoopContext<'_>) {

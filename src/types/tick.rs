@@ -50,6 +50,10 @@ impl Span {
         Span(self.0.saturating_mul(n))
     }
 
+    pub(crate) const fn plus(self, other: Span) -> Span {
+        Span(self.0.saturating_add(other.0))
+    }
+
     pub(crate) fn clamped_from_ms(ms: u64) -> Span {
         Span::from_ms(ms.min(PARSED_MS_MAX))
     }

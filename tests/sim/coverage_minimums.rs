@@ -8,7 +8,7 @@ use super::mixes::Mix;
 pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
     let has_files = matches!(mix, Mix::Files | Mix::FileAccess | Mix::Integrations);
     if seeds
-        < if has_files || matches!(mix, Mix::Homes | Mix::Erasure | Mix::Aging | Mix::Delivery) {
+        < if has_files || matches!(mix, Mix::Homes | Mix::Erasure | Mix::Aging | Mix::Delivery | Mix::Links) {
             FILE_SEEDS_MIN
         } else {
             SEEDS_MIN
@@ -27,6 +27,14 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
         Mix::FileAccess => FILE_ACCESS,
         Mix::Homes => HOMES,
         Mix::Health => HEALTH,
+        Mix::Links => &[
+            ("deferred leaders awaited", 100),
+            ("distant leaders noted", 10),
+            ("flaps", 1_500),
+            ("posts during a catch-up", 3_000),
+            ("slow clusters", 100),
+            ("slow clusters with a site down", 50),
+        ],
         Mix::Aging => AGING,
         Mix::Delivery => DELIVERY,
         Mix::Integrations => &[

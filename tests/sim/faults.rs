@@ -297,6 +297,7 @@ impl World {
         // Speed up slow readers. Otherwise they would need as long to catch up as the run has taken so far.
         self.plan.workload.window = self.plan.workload.window.max(1 << 17);
         self.net.multicast_dead = false;
+        self.net.routes = Default::default();
         self.net.jitter = 1;
         for from in 0..self.servers.len() {
             for to in (0..self.servers.len()).filter(|&to| to != from) {
@@ -333,7 +334,7 @@ impl World {
         let is_chosen = self.last_transfer_at.is_some_and(|at| self.now.since(at) < limits::MANUAL_LEADER_HOLD);
         // An administrator may have changed the setting.
         let mode = self.servers[leader].process.as_ref().map(|process| process.config.leader);
-        if mode == Some(LeaderMode::Preferred) && !is_chosen {
+        if mode == Some(LeaderMode::Preferred) && !is_chosen && !self.defers_leader() {
             let highest = self.oracle.members.current()?.voters().max_by_key(|member| member.ring)?.id;
             if server_id(leader) != highest {
                 return Some(format!("{} is the leader, expected {highest}", server_id(leader)));
@@ -381,9 +382,34 @@ impl World {
         None
     }
 
-    /// Runs until the system converges, for at most `timeout`. Returns the time taken, or the reason it did not
-    /// converge.
+    fn defers_leader(&self) -> bool {
+        self.servers.iter().filter_map(|server| server.node()).any(syncnet::internals::defers_leader)
+    }
+
+    /// Waits until a preferred leader that has failed repeatedly has served its documented delay. Returns whether there was one.
+    pub fn await_deferred_leader(&mut self) -> Result<bool, String> {
+        let (was_deferred, deadline) = (self.defers_leader(), self.now.after(Span::from_ms(65_000)));
+        while self.defers_leader() && self.run_for(Span::from_ms(200)) {
+            ensure!(self.now < deadline, "leadership does not return to the preferred server");
+        }
+        if was_deferred {
+            self.coverage.increment("deferred leaders awaited");
+            self.run_for(self.net.routes.longest_round_trip().times(4));
+        }
+        Ok(was_deferred)
+    }
+
+    /// Runs until the system converges, for at most `timeout`, and again once a deferred leader has taken over. Returns the time
+    /// of the first convergence, or the reason it did not converge.
     pub fn await_convergence(&mut self, timeout: Span) -> Result<Span, String> {
+        let took = self.converge(timeout)?;
+        if self.await_deferred_leader()? {
+            self.converge(timeout)?;
+        }
+        Ok(took)
+    }
+
+    fn converge(&mut self, timeout: Span) -> Result<Span, String> {
         let started = self.now;
         let step = Span::from_ms(20);
         while self.now.since(started) < timeout {

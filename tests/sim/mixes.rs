@@ -15,6 +15,7 @@
 //! - `Erasure` is a longer run of the standard mix, in which the history gets a retention age afterwards.
 //! - `Aging` shrinks every evicting table, and compares all reads with a reference model without limits.
 //! - `Delivery` compares what is sent to destinations with a reference model, while receivers and uplinks fail too.
+//! - `Links` checks commits, leadership and health on slow, queued and flapping links, or runs the standard mix on slow ones.
 
 use std::sync::Arc;
 
@@ -50,10 +51,11 @@ pub enum Mix {
     Integrations,
     Aging,
     Delivery,
+    Links,
 }
 
 impl Mix {
-    pub const ALL: [Mix; 14] = [
+    pub const ALL: [Mix; 15] = [
         Mix::Standard,
         Mix::Swarm,
         Mix::Library,
@@ -68,6 +70,7 @@ impl Mix {
         Mix::Integrations,
         Mix::Aging,
         Mix::Delivery,
+        Mix::Links,
     ];
 
     pub const fn name(self) -> &'static str {
@@ -86,6 +89,7 @@ impl Mix {
             Mix::Integrations => "integrations",
             Mix::Aging => "aging",
             Mix::Delivery => "delivery",
+            Mix::Links => "links",
         }
     }
 
@@ -109,6 +113,7 @@ impl Mix {
             Mix::Erasure => erasure(seed),
             Mix::Aging => aging(seed),
             Mix::Delivery => delivery(seed),
+            Mix::Links => links(seed),
             Mix::Integrations => Plan { has_bots: true, has_files: seed.is_multiple_of(3), ..authorization(seed) },
         };
         let mut rng = Rng::new(seed ^ 0xB025_7ED0);
@@ -305,6 +310,27 @@ fn health(seed: u64) -> Plan {
     plan.config = Arc::new(config);
     (plan.spares, plan.workload.count) = (5 - founders, 0);
     (plan.standard, plan.short_expiry) = (false, false);
+    plan
+}
+
+/// Generates a plan for the links mix. Every fourth seed has the clients and faults of the standard mix.
+fn links(seed: u64) -> Plan {
+    let standard = standard(seed);
+    if seed.is_multiple_of(4) {
+        return maybe_require_login(Plan { standard: false, ..standard });
+    }
+    let mut plan = Plan {
+        seed,
+        loss: standard.loss,
+        sync: standard.sync,
+        link: Delay::new(200, 2_000),
+        ..Plan::fault_free(if seed.is_multiple_of(7) { 5 } else { 3 })
+    };
+    let (config, drawn) = (Arc::make_mut(&mut plan.config), &standard.config);
+    (config.election, config.multicast) = (drawn.election, drawn.multicast);
+    if seed.is_multiple_of(5) {
+        config.leader = LeaderMode::Sticky;
+    }
     plan
 }
 

@@ -104,6 +104,7 @@ pub mod oracle;
 pub mod plan;
 pub mod quorums;
 pub mod retention;
+pub mod routes;
 pub mod run;
 pub mod sabotage;
 pub mod script;

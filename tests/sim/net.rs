@@ -10,6 +10,7 @@ use std::sync::Arc;
 use syncnet::config::{Config, ServerConfig};
 use syncnet::consensus::members::ANY_SERVERS;
 use syncnet::consensus::message::SenderIdentity;
+use syncnet::internals::link_allowance;
 use syncnet::limits;
 use syncnet::node::Input;
 use syncnet::protocol::wire::datagram;
@@ -20,6 +21,7 @@ use syncnet::protocol::wire::peer::{
 use syncnet::types::{Boot, DirectoryId, ServerId, Span, Tick};
 
 use super::plan::server_id;
+use super::routes::Routes;
 use super::server::Arrival;
 use super::world::{SimEvent, World};
 
@@ -62,10 +64,13 @@ pub struct Net {
     /// Per dialing server: the time of the last attempt and the current backoff.
     last_dial: Vec<(Tick, Span)>,
     dialing: BTreeSet<(usize, usize)>,
+    /// Per dialing server: until when a handshake over a slow route is in progress.
+    handshake_until: Vec<Tick>,
     seen: BTreeSet<(usize, DirectoryId, Boot, u64)>,
     pub multicast_dead: bool,
     /// The maximum factor applied to delays between servers.
     pub jitter: u64,
+    pub routes: Routes,
     /// A sample of earlier datagrams, for replay.
     pub old: Vec<(usize, Vec<u8>)>,
     pub sent: u64,
@@ -87,9 +92,11 @@ impl Net {
             epochs: 0,
             last_dial: vec![(Tick(0), Span(0)); pairs],
             dialing: BTreeSet::new(),
+            handshake_until: vec![Tick(0); pairs],
             seen: BTreeSet::new(),
             multicast_dead: false,
             jitter: 1,
+            routes: Routes::default(),
             old: Vec::new(),
             sent: 0,
             clients_cut: BTreeSet::new(),
@@ -220,6 +227,9 @@ impl World {
             return;
         }
         let pair = self.net.pair(from, to);
+        if self.now < self.net.handshake_until[pair] {
+            return self.schedule_dial(from, to, self.net.handshake_until[pair].since(self.now));
+        }
         let backoff = self.net.last_dial[pair].1;
         self.net.last_dial[pair] = (self.now, backoff.times(2).min(Span::from_ms(1_000)));
         let is_cut = self.net.is_cut(from, to) || self.net.is_cut(to, from);
@@ -227,13 +237,15 @@ impl World {
         // Always schedule a retry. It does nothing if this attempt succeeds.
         let silent = !reached && !self.servers[to].powered;
         let wait = if silent { self.plan.config.timing.connect_timeout } else { Span(0) };
+        let route = self.net.routes.round_trip(from, to);
         self.schedule_dial(from, to, Span(backoff.0 + wait.0 + 2 * self.plan.link.high));
         if !reached {
             return;
         }
         self.net.epochs += 1;
         let epoch = self.net.epochs;
-        let round_trip = self.plan.link.draw(&mut self.rng);
+        let round_trip = Span(self.plan.link.draw(&mut self.rng).0 + 3 * route.0);
+        self.net.handshake_until[pair] = self.now.after(route.times(4));
         for (a, b) in [(from, to), (to, from)] {
             let hello = self.hello(a);
             let incarnation = self.servers[b].incarnation;
@@ -296,7 +308,8 @@ impl World {
         if self.net.jitter > 1 {
             delay = delay.times(self.rng.between(1, self.net.jitter));
         }
-        let arrives = self.now.after(delay);
+        let bytes = if let LinkData::Frame(frame) = &data { frame.len() } else { 0 };
+        let arrives = self.net.routes.send(self.now, from, to, bytes).after(delay);
         let at = arrives.max(Tick(self.net.last[pair].0 + 1));
         self.net.last[pair] = at;
         self.schedule_at(at, SimEvent::LinkData { from, to, epoch, data, number });
@@ -427,7 +440,8 @@ impl World {
         if end.open != Some(epoch) || self.servers[at].process.is_none() {
             return;
         }
-        let over = end.last_received.after(self.plan.link_idle_timeout());
+        let allowance = self.servers[at].node().map_or(Span(0), |node| link_allowance(node, server_id(of)));
+        let over = end.last_received.after(self.plan.link_idle_timeout()).after(allowance);
         if over > self.now {
             self.schedule_at(over, SimEvent::IdleCheck { at, of, epoch });
             return;
@@ -465,8 +479,9 @@ impl World {
                 if copy > 0 {
                     delay = delay.times(self.rng.between(1, 200));
                 }
+                let arrives = self.net.routes.send(self.now, at, to, bytes.len()).after(delay);
                 let bytes = bytes.to_vec();
-                self.schedule_after(delay, SimEvent::Datagram { from: at, to, bytes });
+                self.schedule_at(arrives, SimEvent::Datagram { from: at, to, bytes });
             }
         }
     }

@@ -14,6 +14,7 @@ use super::faults::InjectedFault;
 use super::homes::HomeEvent;
 use super::mixes::{Mix, STANDARD_OPERATIONS_MIN, STANDARD_SPAN};
 use super::plan::{Fault, server_id};
+use super::routes::Routes;
 use super::sabotage::Sabotage;
 use super::server::{SCRUB_PERIOD, open_log, read_entries};
 use super::world::{SimEvent, World};
@@ -88,6 +89,8 @@ impl Case {
             Mix::Delivery => super::delivery::run,
             Mix::Aging => super::aging::run,
             Mix::Health => super::health::run,
+            Mix::Links if world.plan.faults.is_empty() => super::health::links::run,
+            Mix::Links => simulate_on_slow_links,
             Mix::Standard | Mix::Swarm | Mix::Library | Mix::Membership | Mix::Files | Mix::Homes | Mix::Erasure => {
                 simulate
             }
@@ -138,6 +141,12 @@ impl Failure {
         let (mix, seed) = (self.case.mix.name(), self.case.seed);
         format!("{mix} seed {seed} failed {text}\n    replay: {}", self.case.command())
     }
+}
+
+fn simulate_on_slow_links(world: &mut World) {
+    let longest_ms = world.rng.between(40, 900);
+    world.net.routes = Routes::draw(&mut world.rng, world.servers.len(), longest_ms);
+    simulate(world);
 }
 
 fn simulate(world: &mut World) {

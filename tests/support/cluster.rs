@@ -132,6 +132,8 @@ pub struct Cluster {
     pub disks: Option<PathBuf>,
     /// Directory of the binaries to start. Defaults to the current build; upgrade tests point it at a release.
     pub programs: PathBuf,
+    /// The servers that run other programs.
+    pub server_programs: Vec<(String, PathBuf)>,
     /// The user name of clients.
     pub user: &'static str,
     /// Operator token for `syncnetctl status`, if the configuration sets `auth`.
@@ -211,6 +213,7 @@ impl Cluster {
             multicast,
             disks: None,
             programs: current_build(),
+            server_programs: Vec::new(),
             user: "ann",
             token,
         }
@@ -244,7 +247,8 @@ impl Cluster {
 
     pub fn server_command(&self, id: &str) -> Command {
         let Server { host, config, arguments, .. } = &self.servers[self.index(id)];
-        let program = self.programs.join("syncnetd");
+        let own = self.server_programs.iter().find(|(server, _)| server == id);
+        let program = own.map_or(&self.programs, |(_, programs)| programs).join("syncnetd");
         let mut command = match self.descriptor_limit {
             None => host.command(&program),
             Some(descriptors) => {

@@ -3,6 +3,7 @@
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -94,6 +95,12 @@ impl Trial {
         for id in &ids {
             symlink(disks.data(id), cluster.path(id)).expect("a writable directory");
         }
+        if let Some(release) = std::env::var_os("SYNCNET_MIXED_WITH") {
+            // The release runs on the odd servers and on the even ones in turns, so it leads and follows.
+            static TRIALS: AtomicUsize = AtomicUsize::new(0);
+            let old = ids.iter().skip(TRIALS.fetch_add(1, Ordering::Relaxed) % 2).step_by(2);
+            cluster.server_programs = old.map(|id| (id.clone(), PathBuf::from(&release))).collect();
+        }
         cluster.launch_all();
         cluster.await_leader(&format!("server{servers}"));
         let load = Load::start(&cluster, 2, 2);
@@ -153,6 +160,16 @@ impl Trial {
         panic!("the cluster did not recover: {last}");
     }
 
+    /// Waits until the preferred server leads, or the report says that its repeated failures delay that.
+    fn await_preferred(&self, id: &str) {
+        wait_until(&format!("{id} leads or is deferred"), || {
+            let Some((true, report)) = self.report() else { return false };
+            let mut problems = report["problems"].as_array().into_iter().flatten();
+            report["servers"][0]["leader"] == id
+                || problems.any(|it| it["code"] == "leader_deferred" && it["servers"][0] == id)
+        });
+    }
+
     /// Checks that new messages are acknowledged, both now and a little later.
     pub fn assert_progress(&self, what: &str) {
         let started = Instant::now();
@@ -193,7 +210,7 @@ impl Trial {
         self.await_healthy();
         let recovery = reverted.elapsed();
         if let Some(preferred) = &self.preferred {
-            self.cluster.await_leader(preferred);
+            self.await_preferred(preferred);
         }
         self.load.await_progress(&self.load.mark(), "the fault is over");
         for id in self.ids() {

@@ -19,6 +19,9 @@ pub(super) fn report(directory: &Path, cluster: &NewCluster) -> Report {
         path("ca.key"),
         cluster.pin
     );
+    if let [_, .., last] = &servers[..] {
+        text += &format!("{} on {} is the preferred leader, so it should be well connected.\n", last.id, last.host);
+    }
     // `install` sets up one service per machine.
     let shares_machine =
         |server: &ServerConfig| servers.iter().filter(|other| is_same_machine(&other.host, &server.host)).count() > 1;

@@ -17,6 +17,7 @@ mod problems;
 pub mod query;
 pub mod ready;
 pub mod report;
+mod round_trips;
 mod rows;
 mod voters;
 pub(crate) mod watch;

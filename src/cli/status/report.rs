@@ -9,13 +9,14 @@ use super::homes;
 use super::levels;
 use super::problems::{self, missing_links};
 use super::query::Survey;
+use super::round_trips;
 use super::rows::{FreeSpace, is_unreachable, lag, online};
 use super::voters;
 use crate::cli::commands::render::{columns, sanitize};
 use crate::cli::commands::time;
 use crate::model::{
-    CertificateValidity, ClusterEvent, HomesJson, MemberRole, Problem, QuorumJson, Role, Severity, StatusRow,
-    format_bytes,
+    CertificateValidity, ClusterEvent, HomesJson, LinkStatus, MemberRole, Problem, QuorumJson, Role, Severity,
+    StatusRow, format_bytes,
 };
 use crate::types::ServerId;
 
@@ -93,6 +94,10 @@ impl ClusterReport {
         }
         let Assessment { problems, quorum, tolerated_failures, .. } = self.survey.assessment();
         // These precede the summary, because scripts look for the verdict at the end.
+        let round_trips = round_trips::summary(rows);
+        if !round_trips.is_empty() {
+            text += &format!("\n{}\n", round_trips.join("\n"));
+        }
         for (remedy, causes) in by_remedy(&problems) {
             text += &format!("\nProblem: {}\nRemedy: {}\n", sanitize(&causes.join("; ")), sanitize(remedy));
         }
@@ -417,6 +422,8 @@ struct JsonRow<'a> {
     certificate: Option<JsonCertificate<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     files: Option<JsonCopies<'a>>,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    links: &'a [LinkStatus],
     #[serde(flatten)]
     watched: Option<JsonWatchedRow>,
 }
@@ -459,6 +466,7 @@ impl<'a> JsonRow<'a> {
                 uncovered_hosts: &certificate.uncovered,
             }),
             files: response.and_then(|row| row.health.files.as_ref()).map(JsonCopies::new),
+            links: response.map_or(&[], |row| &row.health.links),
             watched: None,
         }
     }

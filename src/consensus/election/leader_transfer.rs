@@ -8,7 +8,7 @@ use crate::consensus::message::ClusterMessage;
 use crate::consensus::replication::progress::{FollowerProgress, SendMode};
 use crate::consensus::role::{LeaderTransfer, RoleState};
 use crate::limits;
-use crate::types::{GroupId, LogLevel, Now, ServerId, Term};
+use crate::types::{GroupId, LogLevel, Now, ServerId, Span, Term};
 
 impl Cluster {
     /// Starts a graceful shutdown: a leader transfers leadership, and this server stops campaigning.
@@ -36,14 +36,28 @@ impl Cluster {
     /// Returns whether a server could take over now: it is eligible, nearly caught up and responsive.
     fn could_take_over(&self, server: ServerId, progress: &FollowerProgress) -> bool {
         let timing = &self.config.timing;
-        let max_silence = timing.heartbeat_interval.times(3);
+        let max_silence = timing.heartbeat_interval.times(3).plus(self.allowance(server));
         self.is_link_member(server)
             && self.roster.latest().is_some_and(|latest| latest.voters().any(|voter| voter.id == server))
             && self.peer(server).is_some_and(|peer| self.is_eligible(server, peer))
             && progress.mode == SendMode::Replicate
             && self.log.last().index.0 - progress.received.0 <= limits::CAUGHT_UP_ENTRIES
             && self.now.tick.since(progress.last_response_at) <= max_silence
-            && (self.stopping.is_some() || !progress.in_transfer_backoff(self.now.tick))
+    }
+
+    fn is_avoided(&self, server: ServerId) -> bool {
+        self.peer(server).is_some_and(|peer| peer.failures.is_avoided(self.now.tick))
+    }
+
+    fn return_delay(&self, server: ServerId) -> Span {
+        self.peer(server).map_or(limits::PREFERRED_AFTER, |peer| peer.failures.return_delay(self.now.tick))
+    }
+
+    /// Returns the server with a higher ring position that has to wait longer than usual for leadership, and its delay.
+    pub(crate) fn deferred_leader(&self) -> Option<(ServerId, Span)> {
+        let RoleState::Leader(leader) = &self.role else { return None };
+        let (server, _) = leader.preferred.filter(|(server, _)| self.rank_of(*server) > self.rank_of(self.me))?;
+        Some((server, self.return_delay(server))).filter(|(_, delay)| *delay > limits::PREFERRED_AFTER)
     }
 
     /// Returns the servers to which leadership could be transferred now.
@@ -53,7 +67,7 @@ impl Cluster {
             return Vec::new();
         };
         let qualifies = |&(&server, progress): &(&ServerId, &FollowerProgress)| {
-            self.could_take_over(server, progress) && self.is_reachable_by_all(server)
+            self.could_take_over(server, progress) && self.is_reachable_by_all(server) && !self.is_avoided(server)
         };
         leader.progress.iter().filter(qualifies).map(|(&server, _)| server).collect()
     }
@@ -92,14 +106,14 @@ impl Cluster {
         };
         let own = self.rank_of(self.me);
         let qualifies = |&(&server, progress): &(&ServerId, &FollowerProgress)| {
-            (!higher_only || self.rank_of(server) > own && self.is_reachable_by_all(server))
-                && self.could_take_over(server, progress)
+            let is_wanted = match higher_only {
+                true => self.rank_of(server) > own && self.is_reachable_by_all(server),
+                false => self.stopping.is_some() || !self.is_avoided(server),
+            };
+            is_wanted && self.could_take_over(server, progress)
         };
-        let targets = leader.progress.iter().filter(qualifies);
-        let priority = |&(&server, progress): &(&ServerId, &FollowerProgress)| {
-            (!progress.in_transfer_backoff(self.now.tick), self.rank_of(server))
-        };
-        targets.max_by_key(priority).map(|(&server, _)| server)
+        let targets = leader.progress.iter().filter(qualifies).map(|(&server, _)| server);
+        targets.max_by_key(|&server| (!self.is_avoided(server), self.rank_of(server)))
     }
 
     /// On the leader, starts a transfer if one is due, or aborts one that has timed out.
@@ -124,18 +138,19 @@ impl Cluster {
         let target = self.best_transfer_target(urgent_reason.is_none());
         let is_manual = self.manual_transfer_at.is_some_and(|at| now.since(at) < limits::MANUAL_LEADER_HOLD);
         let preferred = self.config.leader == LeaderMode::Preferred && !is_manual;
-        let timeout = self.config.timing.election_timeout;
+        let delay =
+            target.filter(|_| urgent_reason.is_none()).map_or(limits::PREFERRED_AFTER, |it| self.return_delay(it));
+        let transfer = self.leader_state().and_then(|leader| leader.transfer.as_ref());
+        let has_timed_out = transfer.is_some_and(|it| now.since(it.since) >= self.response_timeout(it.to));
         let RoleState::Leader(leader) = &mut self.role else {
             return;
         };
         if let Some(transfer) = &leader.transfer {
-            if now.since(transfer.since) >= timeout {
+            if has_timed_out {
                 let to = transfer.to;
                 leader.transfer = None;
                 leader.preferred = None;
-                if let Some(progress) = leader.progress.get_mut(&to) {
-                    progress.back_off_transfer(now);
-                }
+                self.peers.entry(to).and_modify(|peer| peer.failures.record_transfer_timeout(now));
                 self.log_event(
                     LogLevel::Warn,
                     format!("leadership transfer to {to} timed out; {} remains leader", self.me),
@@ -149,7 +164,7 @@ impl Cluster {
         };
         let since = leader.preferred.filter(|&(server, _)| server == target).map_or(now, |(_, since)| since);
         leader.preferred = Some((target, since));
-        if stopping || is_leaving || now.since(since) >= limits::PREFERRED_AFTER {
+        if stopping || is_leaving || now.since(since) >= delay {
             leader.transfer =
                 Some(LeaderTransfer { to: target, since: now, is_manual: false, is_target_notified: false });
             let reason = urgent_reason.unwrap_or("the target has a higher ring position");
@@ -160,7 +175,14 @@ impl Cluster {
     /// Returns whether a leadership transfer took place within the last election timeout.
     #[must_use]
     pub fn had_recent_transfer(&self) -> bool {
-        self.now.tick < self.defer_campaign_until
+        self.now.tick < self.transfer_until
+    }
+
+    /// Gives the target of a transfer time to win its election.
+    pub(in crate::consensus) fn expect_transfer(&mut self, target: ServerId, timeout: Span) {
+        self.expected_leader = Some(target);
+        self.transfer_until = self.now.tick.after(timeout);
+        self.defer_campaign_until = self.transfer_until;
     }
 
     /// Tells the transfer target to start an election once it has stored the whole log durably.
@@ -191,7 +213,7 @@ impl Cluster {
         let is_from_leader = term == self.hard_state.term
             && matches!(&self.role, RoleState::Following(following) if following.leader == from);
         if is_from_leader && self.could_lead() {
-            self.defer_campaign_until = self.now.tick.after(self.config.timing.election_timeout);
+            self.expect_transfer(self.me, self.election_timeout());
             self.manual_transfer_at = is_manual.then_some(self.now.tick);
             self.become_candidate(true);
         }

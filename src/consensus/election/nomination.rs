@@ -21,7 +21,7 @@ impl Cluster {
     /// Returns whether our vote counts: the active entry or a pending one makes this server a voter, and none lists it
     /// with another data directory. A voter of either entry must be able to campaign, because it may be the only one
     /// with the longest log.
-    pub(in crate::consensus) fn is_voter(&self) -> bool {
+    pub(crate) fn is_voter(&self) -> bool {
         self.formed()
             && !self.is_quarantining
             && self.is_member(self.me, self.directory)
@@ -116,7 +116,7 @@ impl Cluster {
 
     /// Returns the time at which we campaign even if a higher-priority server may exist.
     pub(in crate::consensus) fn campaign_deadline(&self, leaderless: &Leaderless) -> Tick {
-        let wait = self.config.timing.election_timeout.times(1 + self.servers_ahead());
+        let wait = self.election_timeout().times(1 + self.servers_ahead());
         leaderless.timer_started_at.after(wait).after(leaderless.jitter)
     }
 

@@ -5,7 +5,8 @@
 use crate::consensus::message::{ClusterMessage, HardState, LogPosition, Record};
 use crate::consensus::role::RoleState;
 use crate::consensus::{Cluster, ClusterOutput};
-use crate::types::{DirectoryId, GroupId, LogLevel, ServerId, Span, Term};
+use crate::limits;
+use crate::types::{DirectoryId, GroupId, LogLevel, ServerId, Term};
 
 impl Cluster {
     /// Returns whether there is an active leader, in which case we reject vote requests. A follower considers its
@@ -15,7 +16,7 @@ impl Cluster {
     pub(in crate::consensus) fn has_active_leader(&self) -> bool {
         match &self.role {
             RoleState::Following(following) => {
-                let recent = self.now.tick.since(following.append_at) <= self.config.timing.failure_timeout;
+                let recent = self.now.tick.since(following.append_at) <= self.failure_timeout(following.leader);
                 recent && self.is_linked(following.leader)
             }
             RoleState::Leader(_) => self.has_quorum(),
@@ -52,8 +53,8 @@ impl Cluster {
         if !self.may_vote() || !self.accepts_as_leader(from) {
             return;
         }
-        if transfer {
-            self.defer_campaign_until = self.now.tick.after(self.config.timing.election_timeout);
+        if transfer && (term > self.hard_state.term || (term == self.hard_state.term && self.leader().is_none())) {
+            self.expect_transfer(from, self.response_timeout(from));
         }
         let candidate = (from, directory);
         let has_leader = self.has_active_leader() && !transfer;
@@ -79,7 +80,8 @@ impl Cluster {
         if let RoleState::Leaderless(leaderless) = &mut self.role {
             leaderless.pre_vote = None;
             leaderless.may_campaign_now = false;
-            self.reset_election_timer();
+            // The candidate may be farther away than our nearest majority.
+            self.delay_election_timer(self.allowance(from));
         }
         self.pending_vote = Some(from);
         self.send_pending_vote();
@@ -147,6 +149,7 @@ impl Cluster {
             && now >= candidate.until
         {
             candidate.failed_attempts = candidate.failed_attempts.saturating_add(1);
+            self.failed_candidacies = (self.failed_candidacies + 1).min(limits::ELECTION_BACKOFF_MAX);
             self.become_leaderless(false);
         }
     }
@@ -160,7 +163,7 @@ impl Cluster {
         };
         let last_contact = following.append_at.max(following.heartbeat_at);
         let silent = self.now.tick.since(last_contact);
-        if silent > self.config.timing.failure_timeout && self.now.tick >= self.pause_grace_until {
+        if silent > self.failure_timeout(following.leader) && self.now.tick >= self.pause_grace_until {
             self.lose_leader(&format!("no contact for {} ms", silent.as_ms()));
         }
     }
@@ -185,10 +188,8 @@ impl Cluster {
         let RoleState::Leader(leader) = &self.role else {
             return false;
         };
-        let timeout = self.config.timing.election_timeout;
-        let recent = |at| self.now.tick.since(at) <= timeout;
         self.roster.is_quorum(|server| match leader.progress.get(&server) {
-            Some(progress) => recent(progress.last_response_at),
+            Some(progress) => self.now.tick.since(progress.last_response_at) <= self.response_timeout(server),
             None => server == self.me && self.is_voter(),
         })
     }
@@ -199,9 +200,9 @@ impl Cluster {
             return;
         }
         let timing = self.config.timing;
-        let stall_timeout = Span(timing.failure_timeout.0.saturating_add(timing.heartbeat_interval.0));
+        let stall_timeout = timing.failure_timeout.plus(timing.heartbeat_interval);
         if !self.has_quorum() {
-            let ms = timing.election_timeout.as_ms();
+            let ms = self.election_timeout().as_ms();
             self.step_down(&format!("no response from a quorum for {ms} ms"));
         } else if self.durability.is_stalled(self.now.tick, stall_timeout) {
             self.step_down(&format!("its disk has been stalled for {} ms", stall_timeout.as_ms()));

@@ -105,7 +105,7 @@ impl Cluster {
         (!ready.is_empty()).then_some(MemberChange::Promote(ready))
     }
 
-    fn leader_state(&self) -> Option<&Leader> {
+    pub(in crate::consensus) fn leader_state(&self) -> Option<&Leader> {
         match &self.role {
             RoleState::Leader(leader) => Some(leader),
             _ => None,
@@ -154,7 +154,7 @@ impl Cluster {
     fn is_live(&self, server: ServerId) -> bool {
         let progress = self.leader_state().and_then(|leader| leader.progress.get(&server));
         let responds = progress.is_some_and(|progress| {
-            self.now.tick.since(progress.last_response_at) <= self.config.timing.failure_timeout && !progress.lost_data
+            self.now.tick.since(progress.last_response_at) <= self.failure_timeout(server) && !progress.lost_data
         });
         let has_link = self.is_link_member(server) && self.peer(server).is_some_and(PeerState::has_working_link);
         server == self.me || (responds && has_link)

@@ -9,13 +9,14 @@
 //!   carried nothing for the failure timeout counts as broken, long before the OS would close the connection.
 
 use crate::config::{self};
+use crate::consensus::links::pacer::Pacer;
 use crate::consensus::membership::peer::{PeerHeartbeat, PeerLink, PeerState};
 use crate::consensus::message::{ClusterMessage, Datagram, GroupHeartbeat, Heartbeat, HeartbeatFlags};
 use crate::consensus::role::RoleState;
 use crate::consensus::{Cluster, quorum};
 use crate::limits;
 use crate::model::{Member, Membership};
-use crate::types::{Boot, DirectoryId, GroupId, LogIndex, LogLevel, Now, RingPosition, ServerId, Span, Tick};
+use crate::types::{Boot, DirectoryId, GroupId, LogIndex, LogLevel, Now, RingPosition, ServerId, Tick};
 
 impl Cluster {
     /// Registers a newly established link to a server. An existing link to that server is treated as reset.
@@ -36,9 +37,11 @@ impl Cluster {
             is_silent: false,
             is_busy: true,
             hello: None,
+            pacer: Pacer::default(),
             obsolete_round: None,
         });
         peer.reset_at = None;
+        peer.failures.on_link_up(directory, boot);
         self.heartbeat_due = true;
         self.report_peer(server, "");
         self.send_hello(server);
@@ -63,6 +66,7 @@ impl Cluster {
         if let Some(peer) = self.peers.get_mut(&server) {
             peer.link = None;
             peer.reset_at = Some(at);
+            peer.failures.on_link_failed(at);
         }
         self.peers.retain(|_, peer| peer.is_listed || peer.link.is_some());
         self.heartbeat_due = true;
@@ -228,18 +232,13 @@ impl Cluster {
             return;
         }
         let (now, timing) = (self.now.tick, self.config.timing);
-        let timed_out = |link: &PeerLink| !link.is_silent && now.since(link.last_received_at) > timing.failure_timeout;
-        let links: Vec<_> = self
-            .peers
-            .iter()
-            .filter(|(_, peer)| peer.link.as_ref().is_some_and(timed_out))
-            .map(|(&id, _)| id)
-            .collect();
+        let timed_out = |peer: &PeerState| peer.silent_at(&timing).is_some_and(|at| now >= at);
+        let links: Vec<_> = self.peers.iter().filter(|(_, peer)| timed_out(peer)).map(|(&id, _)| id).collect();
         self.mark_links_silent(&links);
         let silent = |peer: &PeerState| peer.reported_alive == Some(true) && !peer.is_alive(now, &timing);
         let servers: Vec<_> = self.peers.iter().filter(|(_, peer)| silent(peer)).map(|(&id, _)| id).collect();
         for server in servers {
-            let reason = format!("no contact for {} ms", timing.failure_timeout.as_ms());
+            let reason = format!("no contact for {} ms", self.failure_timeout(server).as_ms());
             self.report_peer(server, &reason);
             self.maybe_campaign();
         }
@@ -247,16 +246,13 @@ impl Cluster {
 
     /// Returns the earliest time at which a link will reach the failure timeout if no more data arrives.
     pub(in crate::consensus) fn silence_deadline(&self) -> Option<Tick> {
-        let links = self.peers.values().filter_map(|peer| peer.link.as_ref());
-        let last_activity = links.filter(|link| !link.is_silent).map(|link| link.last_received_at).min()?;
-        let silent = last_activity.after(self.config.timing.failure_timeout).after(Span(1));
+        let silent = self.peers.values().filter_map(|peer| peer.silent_at(&self.config.timing)).min()?;
         Some(silent.max(self.pause_grace_until))
     }
 
     /// Marks links as silent. If the leader's link is among them, the leader is declared lost.
     fn mark_links_silent(&mut self, servers: &[ServerId]) {
         let (now, timing) = (self.now.tick, self.config.timing);
-        let ms = timing.failure_timeout.as_ms();
         for &server in servers {
             let Some(peer) = self.peers.get_mut(&server) else {
                 continue;
@@ -264,13 +260,16 @@ impl Cluster {
             if let Some(link) = &mut peer.link {
                 link.is_silent = true;
             }
+            peer.failures.on_link_failed(now);
             if peer.is_alive(now, &timing) {
+                let ms = peer.failure_timeout(&timing).as_ms();
                 let text = format!("the link to {server} has been silent for {ms} ms, although its datagrams arrive");
                 self.log_event(LogLevel::Warn, text);
             }
             self.heartbeat_due = true;
         }
-        if self.leader().is_some_and(|leader| servers.contains(&leader)) {
+        if let Some(leader) = self.leader().filter(|leader| servers.contains(leader)) {
+            let ms = self.failure_timeout(leader).as_ms();
             self.lose_leader(&format!("its link has been silent for {ms} ms"));
         } else if !servers.is_empty() {
             self.maybe_campaign();

@@ -1,6 +1,9 @@
 //! Per-peer state, derived from the peer's link and heartbeats.
 
 use crate::config::Timing;
+use crate::consensus::election::failures::LeaderFailures;
+use crate::consensus::links::pacer::Pacer;
+use crate::consensus::links::round_trip::{RoundTrip, allowance};
 use crate::consensus::message::{HeartbeatFlags, LogPosition};
 use crate::types::{Boot, ClusterId, DirectoryId, LogIndex, RingPosition, ServerId, Span, Term, Tick};
 
@@ -23,6 +26,9 @@ pub(in crate::consensus) struct PeerState {
     pub(in crate::consensus) is_listed: bool,
     pub(in crate::consensus) link: Option<PeerLink>,
     pub(in crate::consensus) last_heartbeat: Option<PeerHeartbeat>,
+    /// It outlasts a link, because the next one probably takes the same route.
+    pub(in crate::consensus) round_trip: RoundTrip,
+    pub(in crate::consensus) failures: LeaderFailures,
     /// When the last link was reset. `None` while a link is up.
     pub(super) reset_at: Option<Tick>,
     /// Whether the peer was last logged as alive. `None` until it is first heard from.
@@ -47,6 +53,7 @@ pub(in crate::consensus) struct PeerLink {
     /// Whether we have sent anything on this link since our last heartbeat.
     pub(in crate::consensus) is_busy: bool,
     pub(in crate::consensus) hello: Option<PeerHello>,
+    pub(in crate::consensus) pacer: Pacer,
     /// The term and round in which this server, as the leader, first saw that the link's directory is obsolete.
     pub(super) obsolete_round: Option<(Term, u64)>,
 }
@@ -81,6 +88,8 @@ impl PeerState {
             is_listed: false,
             link: None,
             last_heartbeat: None,
+            round_trip: RoundTrip::default(),
+            failures: LeaderFailures::default(),
             reset_at: None,
             reported_alive: None,
             digest_reported: LogIndex(0),
@@ -100,11 +109,26 @@ impl PeerState {
         }
     }
 
+    /// Returns what a timeout grows by if it waits for this peer.
+    pub(in crate::consensus) fn allowance(&self) -> Span {
+        self.round_trip.median().map_or(Span(0), allowance)
+    }
+
+    pub(super) fn failure_timeout(&self, timing: &Timing) -> Span {
+        timing.failure_timeout.plus(self.allowance())
+    }
+
+    /// Returns when a working link counts as silent if no more data arrives.
+    pub(super) fn silent_at(&self, timing: &Timing) -> Option<Tick> {
+        let link = self.link.as_ref().filter(|link| !link.is_silent)?;
+        Some(link.last_received_at.after(self.failure_timeout(timing)).after(Span(1)))
+    }
+
     /// Returns whether we have heard from the peer within the failure timeout. After a link reset, heartbeats are
     /// ignored for half a heartbeat interval, because the peer may have died while its last heartbeats were still
     /// queued in our socket.
     pub(in crate::consensus) fn is_alive(&self, now: Tick, timing: &Timing) -> bool {
-        let recent = |at: Tick| now.since(at) <= timing.failure_timeout;
+        let recent = |at: Tick| now.since(at) <= self.failure_timeout(timing);
         let grace = Span(timing.heartbeat_interval.0 / 2);
         let after_reset = |at: Tick| self.reset_at.is_none_or(|reset| at > reset.after(grace));
         self.link.as_ref().is_some_and(|link| recent(link.last_received_at))

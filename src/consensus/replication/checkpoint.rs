@@ -20,6 +20,7 @@ impl Cluster {
     pub(in crate::consensus) fn flush_checkpoint_to(&mut self, server: ServerId) {
         let now = self.now.tick;
         let term = self.hard_state.term;
+        let timeout = limits::CHECKPOINT_TIMEOUT.plus(self.allowance(server));
         let RoleState::Leader(leader) = &mut self.role else {
             return;
         };
@@ -27,8 +28,7 @@ impl Cluster {
             return;
         };
         let sending = progress.sending.get_or_insert_with(|| CheckpointTransfer::new(now));
-        if matches!(sending.stage, CheckpointStage::AwaitingResponse { since } if now.since(since) >= limits::CHECKPOINT_TIMEOUT)
-        {
+        if matches!(sending.stage, CheckpointStage::AwaitingResponse { since } if now.since(since) >= timeout) {
             sending.stage = CheckpointStage::QueryOffset;
         }
         match (sending.stage, sending.id) {

@@ -106,9 +106,12 @@ impl Cluster {
             }
             let next = progress.next;
             let mode = progress.mode;
-            let can_send = next <= last && progress.can_send() && progress.reading.is_none();
+            // A follower that lacks committed entries is catching up, which is paced. New entries never are.
+            let link = (next <= self.commit).then(|| self.peers.get(&server)?.link.as_ref()).flatten();
+            let bytes_max = link.map_or(usize::MAX, |link| link.pacer.budget()).min(limits::APPEND_BYTES_MAX);
+            let can_send = next <= last && bytes_max > 0 && progress.can_send() && progress.reading.is_none();
             if can_send && next >= first {
-                let entries = self.log.batch_from(next, limits::APPEND_BYTES_MAX);
+                let entries = self.log.batch_from(next, bytes_max);
                 self.send_append(server, entries);
                 continue;
             }
@@ -116,7 +119,6 @@ impl Cluster {
             if can_send && readable && progress.mode == SendMode::Replicate && now >= progress.retry_read_at {
                 progress.reading = Some(next);
                 let end = self.log.next_hole(next).map_or(first, |hole| hole.min(first));
-                let bytes_max = limits::APPEND_BYTES_MAX;
                 self.outputs.push_back(ClusterOutput::ReadEntries {
                     follower: server,
                     purpose: ReadPurpose::Append,
@@ -159,14 +161,18 @@ impl Cluster {
         let follows = prev.index.next() == progress.next;
         let entries = if follows { entries } else { Vec::new() };
         let prev_chain = self.log.chain_at(prev.index).unwrap_or(0);
+        let bytes = entries.iter().map(entry_bytes).sum();
         if let Some(last) = entries.last() {
-            progress.sent(last.index, entries.iter().map(entry_bytes).sum());
+            progress.sent(last.index, bytes);
         } else if let SendMode::Probe { in_flight: is_out } = &mut progress.mode {
             *is_out = true;
         }
         progress.round_sent = round;
         progress.commit_sent = commit;
         progress.is_heartbeat_due = false;
+        if prev.index < commit && bytes > 0 {
+            self.record_transfer(server, bytes);
+        }
         self.send(server, ClusterMessage::Append { group, term, prev, prev_chain, commit, round, entries });
     }
 

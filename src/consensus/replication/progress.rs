@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use crate::consensus::message::CheckpointId;
 use crate::limits;
-use crate::types::{DirectoryId, LogIndex, Span, Tick};
+use crate::types::{DirectoryId, LogIndex, Tick};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(in crate::consensus) enum SendMode {
@@ -64,9 +64,6 @@ pub(in crate::consensus) struct FollowerProgress {
     pub(in crate::consensus) commit_sent: LogIndex,
     /// Whether an append is due, even if it is empty.
     pub(in crate::consensus) is_heartbeat_due: bool,
-    /// The end time and the duration of the backoff after a failed leadership transfer. The follower is not chosen as a
-    /// transfer target during the backoff. The duration doubles with each failure.
-    transfer_backoff: (Tick, Span),
 }
 
 /// The state of a checkpoint transfer to a follower.
@@ -129,19 +126,7 @@ impl FollowerProgress {
             forwarded_at: None,
             commit_sent: LogIndex(0),
             is_heartbeat_due: true,
-            transfer_backoff: (now, Span(0)),
         }
-    }
-
-    /// Starts a backoff after the follower failed to take over leadership.
-    pub(in crate::consensus) fn back_off_transfer(&mut self, now: Tick) {
-        let (min, max) = limits::TRANSFER_BACKOFF;
-        let span = self.transfer_backoff.1.times(2).clamp(min, max);
-        self.transfer_backoff = (now.after(span), span);
-    }
-
-    pub(in crate::consensus) fn in_transfer_backoff(&self, now: Tick) -> bool {
-        now < self.transfer_backoff.0
     }
 
     /// Discards the appends that were in flight on a lost link, but remembers which entries are durable on the

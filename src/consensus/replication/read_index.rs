@@ -10,7 +10,7 @@ use crate::consensus::message::ClusterMessage;
 use crate::consensus::role::{ReadIndexRequest, RoleState};
 use crate::consensus::{Cluster, ClusterOutput};
 use crate::limits;
-use crate::types::{GroupId, LogIndex, Now, ServerId, Span, Tick};
+use crate::types::{GroupId, LogIndex, Now, ServerId, Tick};
 
 /// Pending reads from this server's own clients.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -46,14 +46,14 @@ impl Reads {
             }
         }
     }
-
-    /// Returns when the oldest read times out.
-    pub(in crate::consensus) fn deadline(&self) -> Option<Tick> {
-        Some(self.waiting.front()?.since.after(limits::READ_TIMEOUT))
-    }
 }
 
 impl Cluster {
+    /// Returns when the oldest read times out.
+    pub(in crate::consensus) fn read_deadline(&self) -> Option<Tick> {
+        Some(self.reads.waiting.front()?.since.after(limits::READ_TIMEOUT).after(self.voter_allowance()))
+    }
+
     /// Requests a read index: a log index that covers everything committed so far. Returns the token for the matching
     /// [`ClusterOutput::ReadDone`], or `None` if too many reads are pending.
     pub fn read(&mut self, now: Now) -> Option<u64> {
@@ -172,10 +172,12 @@ impl Cluster {
     /// Retries requests that got no response, and fails reads that have timed out.
     pub(in crate::consensus) fn check_reads(&mut self) {
         let now = self.now.tick;
-        let retry_after = Span(self.config.timing.heartbeat_interval.0.saturating_mul(3));
+        let allowance = self.voter_allowance();
+        let timeout = limits::READ_TIMEOUT.plus(allowance);
+        let retry_after = self.config.timing.heartbeat_interval.times(3).plus(allowance);
         let mut expired = Vec::new();
         while let Some(waiting) = self.reads.waiting.front() {
-            if now.since(waiting.since) < limits::READ_TIMEOUT {
+            if now.since(waiting.since) < timeout {
                 break;
             }
             expired.push(waiting.token);
@@ -190,7 +192,7 @@ impl Cluster {
             self.outputs.push_back(ClusterOutput::ReadDone { token, index: None });
         }
         if let RoleState::Leader(leader) = &mut self.role {
-            leader.read_requests.retain(|request| now.since(request.since) < limits::READ_TIMEOUT);
+            leader.read_requests.retain(|request| now.since(request.since) < timeout);
         }
     }
 }

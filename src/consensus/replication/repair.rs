@@ -17,7 +17,7 @@ use crate::types::{GroupId, LogIndex, LogLevel, Now, ServerId, Term, Tick};
 /// peers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(in crate::consensus) struct Repair {
-    /// The outstanding request: server, first index and time sent.
+    /// The outstanding request: server, first index and deadline.
     outstanding: Option<(ServerId, LogIndex, Tick)>,
     /// The servers that have failed to supply the missing entry in the current round.
     tried: BTreeSet<ServerId>,
@@ -40,7 +40,7 @@ impl Repair {
     }
 
     pub(in crate::consensus) fn deadline(&self) -> Option<Tick> {
-        let timeout = self.outstanding.map(|(_, _, at)| at.after(limits::FETCH_TIMEOUT));
+        let timeout = self.outstanding.map(|(_, _, deadline)| deadline);
         timeout.or(self.retry_at)
     }
 }
@@ -183,7 +183,7 @@ impl Cluster {
             self.on_fetch_round_failed(from);
             return;
         };
-        self.repair.outstanding = Some((server, from, now));
+        self.repair.outstanding = Some((server, from, now.after(limits::FETCH_TIMEOUT).after(self.allowance(server))));
         let group = GroupId::ROOT;
         self.send(server, ClusterMessage::Fetch { group, from, to });
     }
@@ -230,8 +230,8 @@ impl Cluster {
     /// Abandons a request that has timed out, so that the next server is tried.
     pub(in crate::consensus) fn check_repair(&mut self) {
         let now = self.now.tick;
-        if let Some((server, _, at)) = self.repair.outstanding
-            && now.since(at) >= limits::FETCH_TIMEOUT
+        if let Some((server, _, deadline)) = self.repair.outstanding
+            && now >= deadline
         {
             self.repair.outstanding = None;
             self.repair.tried.insert(server);

@@ -84,8 +84,8 @@ impl Clocks {
     /// Asks a peer for its clock, unless its release does not know the message.
     pub fn probe(cx: &mut Context<'_>, peer: ServerId) {
         if compares_clocks(cx, peer) {
-            let probe = ClockMessage::Probe { sent_us: cx.now.tick.0 };
-            cx.output.emit(Effect::Peer(peer, PeerMessage::Clock(probe)));
+            let probe = start_probe(cx, peer);
+            cx.output.emit(probe);
         }
     }
 
@@ -97,6 +97,7 @@ impl Clocks {
                 cx.output.emit(Effect::Peer(from, PeerMessage::Clock(response)));
             }
             ClockMessage::Response { sent_us, wall_ms, others } => {
+                cx.record_probe_response(from, Tick(sent_us));
                 self.readings.record(from, wall_ms, None, Tick(sent_us), self.local);
                 for (server, wall_ms, age) in others.into_iter().take(limits::PEERS_MAX) {
                     self.readings.record(server, wall_ms, Some(age), Tick(sent_us), self.local);
@@ -159,6 +160,12 @@ impl Clocks {
         let lead_ms = view.state.clock().time_ms.saturating_sub(view.now.wall_ms);
         metrics.gauge("syncnet_log_time_ahead_seconds", help, lead_ms / 1000);
     }
+}
+
+/// Returns the effect that sends a probe, which also measures the link.
+pub(super) fn start_probe(cx: &mut Context<'_>, peer: ServerId) -> Effect {
+    cx.record_probe(peer);
+    Effect::Peer(peer, PeerMessage::Clock(ClockMessage::Probe { sent_us: cx.now.tick.0 }))
 }
 
 fn compares_clocks(view: &View, peer: ServerId) -> bool {

@@ -10,10 +10,10 @@ use crate::node::context::Context;
 use crate::node::view::View;
 use crate::protocol::wire::files::{FilePeerMessage, PieceRequest};
 use crate::storage::files::FileJob;
-use crate::types::{Blob, ConnId, ServerId, Tick};
+use crate::types::{Blob, ConnId, ServerId, Span, Tick};
 use crate::util::rng::mix;
 
-/// How often the timeout of a request is extended because its source is sending other pieces over a slow link.
+/// How often the timeout of a request is extended because its source is sending pieces that were requested later.
 const EXTENSIONS_MAX: u8 = 8;
 
 /// Who needs a piece.
@@ -35,6 +35,8 @@ struct PendingPiece {
     sources: Vec<ServerId>,
     /// `None` while this server's disk is being read.
     deadline: Option<Tick>,
+    /// Whether a later request has been answered, which suggests that this one was lost.
+    is_overtaken: bool,
     extensions: u8,
 }
 
@@ -44,7 +46,7 @@ pub(super) struct Pieces {
     pending: BTreeMap<u64, PendingPiece>,
     /// Starts at a random value, so that a response to an earlier process matches no request.
     last_token: u64,
-    /// When each server last sent a piece.
+    /// When each server last sent a piece, or a part of one.
     delivered: BTreeMap<ServerId, Tick>,
     /// When each server last failed to respond, if it has sent no piece since.
     timed_out: BTreeMap<ServerId, Tick>,
@@ -65,6 +67,11 @@ impl Pieces {
     }
 }
 
+/// Returns how long a source may send nothing. The first request also waits for the handshake of the file link.
+fn fetch_timeout(view: &View, source: ServerId) -> Span {
+    limits::FILE_FETCH_TIMEOUT.plus(view.cluster.allowance(source))
+}
+
 impl FileService {
     /// Reads a piece from the first of `sources` that has it.
     pub(super) fn read_piece(
@@ -76,7 +83,7 @@ impl FileService {
     ) {
         sources.reverse();
         self.pieces.last_token += 1;
-        let pending = PendingPiece { recipient, request, sources, deadline: None, extensions: 0 };
+        let pending = PendingPiece { recipient, request, sources, deadline: None, is_overtaken: false, extensions: 0 };
         self.ask_for_piece(cx, self.pieces.last_token, pending);
     }
 
@@ -102,7 +109,7 @@ impl FileService {
             pending.deadline = None;
             submit_file_job(cx, FileJob::Read { token, piece: PieceRequest { is_verified, ..pending.request } });
         } else {
-            pending.deadline = Some(cx.now.tick.after(limits::FILE_FETCH_TIMEOUT));
+            pending.deadline = Some(cx.now.tick.after(fetch_timeout(cx, source)));
             self.send(cx, source, FilePeerMessage::Fetch { token, piece: pending.request });
         }
         self.pieces.pending.insert(token, pending);
@@ -142,6 +149,10 @@ impl FileService {
         }
     }
 
+    pub fn on_partial_piece(&mut self, now: Tick, from: ServerId) {
+        self.pieces.delivered.insert(from, now);
+    }
+
     /// Accepts a piece, also from a server that has already timed out.
     pub(super) fn on_peer_piece(
         &mut self,
@@ -154,6 +165,9 @@ impl FileService {
         let pieces = &mut self.pieces;
         pieces.delivered.insert(from, cx.now.tick);
         pieces.timed_out.remove(&from);
+        for (_, earlier) in pieces.pending.range_mut(..token) {
+            earlier.is_overtaken |= earlier.sources.last() == Some(&from);
+        }
         let is_awaited = |pending: &PendingPiece| pending.request == request && pending.deadline.is_some();
         if let Some((_, pending)) = pieces.pending.extract_if(token..=token, |_, pending| is_awaited(pending)).next() {
             self.deliver_piece(cx, &pending, Some(piece));
@@ -176,12 +190,13 @@ impl FileService {
         let is_linked = |server: ServerId| cx.cluster.links().any(|link| link == server);
         for (token, pending) in pending {
             let (Some(deadline), Some(&source)) = (pending.deadline, pending.sources.last()) else { continue };
-            let extended = delivered.get(&source).map(|at| at.after(limits::FILE_FETCH_TIMEOUT));
+            let extended = delivered.get(&source).map(|at| at.after(fetch_timeout(cx, source)));
             if !is_linked(source) {
                 failed.push((source, *token));
             } else if now < deadline {
             } else if extended > Some(now) && pending.extensions < EXTENSIONS_MAX {
-                (pending.deadline, pending.extensions) = (extended, pending.extensions + 1);
+                (pending.deadline, pending.extensions) =
+                    (extended, pending.extensions + u8::from(pending.is_overtaken));
             } else {
                 timed_out.insert(source, now);
                 failed.push((source, *token));

@@ -110,9 +110,14 @@ impl View {
         self.is_quorum_lost() && !self.is_current()
     }
 
+    /// Returns how long a leader change may take.
+    pub fn no_quorum_notice(&self) -> Span {
+        limits::NO_QUORUM_NOTICE.plus(self.cluster.voter_allowance())
+    }
+
     /// Returns whether this server has been unable to serve for longer than a leader change takes.
     pub fn is_quorum_lost(&self) -> bool {
-        let lost = |since| self.now.tick.since(since) >= limits::NO_QUORUM_NOTICE;
+        let lost = |since| self.now.tick.since(since) >= self.no_quorum_notice();
         !self.is_serving() && self.unavailable_since.is_some_and(lost)
     }
 }

@@ -557,11 +557,14 @@ fn write_status(row: &StatusRow, out: &mut FieldWriter<'_>) {
     if out.version >= RECORDS_VERSION {
         out.field((row.level, row.supports, row.serves)).field((row.configured_auth, row.has_untracked_alerts));
         out.field(&row.health).field(&row.web_url);
-        let ServerHealth { files, homes, problems, quorum, cluster, has_served_recently, .. } = &*row.health;
+        let ServerHealth { files, homes, problems, quorum, cluster, has_served_recently, links, .. } = &*row.health;
         if quorum.is_some() {
             out.field((files, homes, problems, quorum, cluster, has_served_recently));
-            if let Some(time_ms) = homes.as_ref().and_then(|homes| homes.last_abort_ms) {
-                out.field(Some(time_ms));
+            let last_abort_ms = homes.as_ref().and_then(|homes| homes.last_abort_ms);
+            if !links.is_empty() {
+                out.field((last_abort_ms, links));
+            } else if last_abort_ms.is_some() {
+                out.field(last_abort_ms);
             }
         } else if homes.is_some() {
             out.field((files, homes));
@@ -598,6 +601,7 @@ fn read_status(fields: &mut FieldReader<'_>) -> Result<StatusRow, Error> {
         (health.problems, health.quorum, health.cluster, health.has_served_recently) = fields.field()?;
         let last_abort_ms = fields.field()?;
         health.homes.iter_mut().for_each(|homes| homes.last_abort_ms = last_abort_ms);
+        health.links = fields.field()?;
     }
     Ok(StatusRow {
         id,

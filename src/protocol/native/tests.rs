@@ -239,6 +239,18 @@ fn problems_and_the_quorum_follow_the_fields_of_earlier_releases() {
 }
 
 #[test]
+fn links_follow_the_fields_of_earlier_releases() {
+    let mut row = status();
+    row.health.quorum = Some(crate::model::QuorumStatus::default());
+    row.health.links = vec![crate::model::LinkStatus { server: server().id, round_trip_us: 9, small_packets: true }];
+    let status = Response::Status { id: 5, row, servers: Vec::new(), cluster: "x".into() };
+    let body = body(2, &status);
+    let golden = "01000000 00 00 00 01 027331 09 01 00 0178".replace(' ', "");
+    assert!(hex::encode(&body).ends_with(&golden), "{}", hex::encode(&body));
+    assert!(matches!(decode_response(2, &body), Ok(ResponseFrame::Answer(decoded)) if decoded == status));
+}
+
+#[test]
 fn files_are_the_last_field_of_a_status() {
     let files = crate::model::FileHealth {
         count: 1,

@@ -10,8 +10,8 @@ use super::markup;
 use crate::model::presentation::Presentation;
 use crate::model::{
     Ack, AlertChunks, AlertSettings, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse, HistoryCheck,
-    HistoryInfo, Hit, HomesJson, InboxItem, InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome,
-    OwnFiles, OwnMessages, Privacy, Problem, QuorumJson, Response, RoomEvent, RoomInfo, RoomRole, ThreadPlace,
+    HistoryInfo, Hit, HomesJson, InboxItem, InboxPage, LinkStatus, MemberRole, Notice, NotificationSettings, OpenAlert,
+    Outcome, OwnFiles, OwnMessages, Privacy, Problem, QuorumJson, Response, RoomEvent, RoomInfo, RoomRole, ThreadPlace,
     UserInfo, Watched, is_bot, participants_of,
 };
 use crate::protocol::websocket::frame;
@@ -120,6 +120,8 @@ enum WebSocketResponse<'a> {
         problems: Vec<Problem>,
         #[serde(skip_serializing_if = "Option::is_none")]
         quorum: Option<QuorumJson>,
+        #[serde(skip_serializing_if = "<[_]>::is_empty")]
+        links: &'a [LinkStatus],
         /// When the server's certificate expires, as Unix time in milliseconds.
         #[serde(skip_serializing_if = "Option::is_none")]
         certificate_expires: Option<i64>,
@@ -461,6 +463,7 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
             warnings: row.warnings(),
             problems: row.problems(),
             quorum: row.quorum_json(),
+            links: &row.health.links,
             certificate_expires: row.health.certificate.as_ref().map(|it| it.period.1.saturating_mul(1000)),
             homes: row.health.homes.as_ref().map(HomesJson::of),
             members: row.health.membership.roles.iter().map(|&(id, role)| MemberJson { id, role }).collect(),

@@ -9,11 +9,9 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 
-use mio::net::TcpStream;
-
 use super::file_queue::FileQueue;
 use super::handshake::{EstablishedLink, HandshakeParams, PeerHandshake};
-use super::link::{LinkState, PeerLink};
+use super::link::{LinkState, PeerLink, connect};
 use crate::limits;
 use crate::node::Input;
 use crate::protocol::wire::files::FilePeerMessage;
@@ -36,6 +34,15 @@ struct FilePeer {
     address: Option<SocketAddr>,
     /// How long the link or its handshake may be silent.
     timeout: Span,
+    /// What the round trip adds to that.
+    allowance: Span,
+    /// Whether to dial with small TCP segments, because the main link has stalled or a file link has failed.
+    has_small_segments: bool,
+    /// The bytes that pacing lets the link write now.
+    budget: usize,
+    /// Whether the link may write a little beyond that, so that a catch-up which takes the whole budget cannot silence it.
+    is_keepalive_due: bool,
+    activity: Activity,
     /// Whether either server has had a message for the other. From then on, the timer runs.
     is_wanted: bool,
     link: Option<PeerLink>,
@@ -44,9 +51,22 @@ struct FilePeer {
     has_logged_failure: bool,
 }
 
+/// What a file link has done since the node last heard of it.
+#[derive(Debug, Default)]
+pub(in crate::server) struct Activity {
+    pub sent_bytes: usize,
+    pub has_partial_piece: bool,
+}
+
 impl FileLinks {
     /// Records a main link that is being established.
-    pub fn add_peer(&mut self, main: &PeerLink, established: &EstablishedLink, timeout: Span) {
+    pub fn add_peer(
+        &mut self,
+        main: &PeerLink,
+        established: &EstablishedLink,
+        timeout: Span,
+        has_small_segments: bool,
+    ) {
         let EstablishedLink { sender, version, .. } = established;
         if *version >= FILE_LINK_SINCE {
             let peer = FilePeer {
@@ -54,6 +74,11 @@ impl FileLinks {
                 process: (sender.directory, sender.boot),
                 address: main.dialed().map(|_| main.address),
                 timeout: timeout.max(limits::FILE_LINK_SILENCE_MIN),
+                allowance: Span(0),
+                has_small_segments,
+                budget: usize::MAX,
+                is_keepalive_due: false,
+                activity: Activity::default(),
                 is_wanted: false,
                 link: None,
                 queue: FileQueue::default(),
@@ -61,6 +86,25 @@ impl FileLinks {
             };
             self.0.insert(sender.server, peer);
         }
+    }
+
+    pub fn set_allowance(&mut self, server: ServerId, allowance: Span) {
+        self.0.entry(server).and_modify(|peer| peer.allowance = allowance);
+    }
+
+    /// Sets how much each link may write in the next [`flush`](FileLinks::flush).
+    pub fn set_budgets(&mut self, budget: impl Fn(ServerId) -> usize) {
+        for peer in self.0.values_mut().filter(|peer| peer.link.is_some()) {
+            let least = if std::mem::take(&mut peer.is_keepalive_due) { limits::FILE_LINK_KEEPALIVE_BYTES } else { 0 };
+            peer.budget = budget(peer.server).max(least);
+        }
+    }
+
+    pub fn take_activity(&mut self) -> impl Iterator<Item = (ServerId, Activity)> {
+        self.0
+            .values_mut()
+            .filter(|peer| peer.link.is_some())
+            .map(|peer| (peer.server, std::mem::take(&mut peer.activity)))
     }
 
     /// Closes the file link of a main link that was closed.
@@ -111,8 +155,10 @@ impl FileLinks {
     /// Closes a silent link, sends a keepalive on an idle one, or dials again.
     pub fn on_timer(&mut self, server: ServerId, context: &mut LoopContext<'_>) {
         let (Some(peer), now) = (self.0.get_mut(&server), context.now.tick) else { return };
+        let timeout = peer.timeout.plus(peer.allowance);
+        peer.is_keepalive_due = true;
         // If there is unread input, it was this process that stalled.
-        if peer.link.as_ref().is_some_and(|link| !link.readable && now.since(link.heard) >= peer.timeout) {
+        if peer.link.as_ref().is_some_and(|link| !link.readable && now.since(link.heard) >= timeout) {
             peer.close("timed out", context);
         }
         if let Some(link) = peer.link.as_mut().filter(|link| link.server().is_some() && link.is_flushed()) {
@@ -187,7 +233,8 @@ impl FilePeer {
         context.timers.set(TimerKey::FileLink(self.server), context.now.tick.after(limits::FILE_LINK_INTERVAL));
         let Some(address) = self.address.filter(|_| self.link.is_none()) else { return };
         let phase = LinkState::Connecting(self.server);
-        match TcpStream::connect(address).and_then(|it| PeerLink::register(it, address, phase, self.timeout, context)) {
+        let stream = connect(address, self.has_small_segments);
+        match stream.and_then(|it| PeerLink::register(it, address, phase, self.timeout, context)) {
             Ok(link) => self.link = Some(link),
             Err(error) => self.log_failure(&error.to_string()),
         }
@@ -211,6 +258,7 @@ impl FilePeer {
         if let Some(mut link) = self.link.take() {
             let _ = context.registry.deregister(&mut link.stream);
             self.queue.drop_pieces();
+            self.has_small_segments = true;
             self.log_failure(reason);
         }
     }
@@ -227,7 +275,7 @@ impl FilePeer {
 
     fn can_write(&self) -> bool {
         let has_output = |link: &PeerLink| !link.is_flushed() || (link.server().is_some() && !self.queue.is_empty());
-        self.link.as_ref().is_some_and(|link| link.writable && has_output(link))
+        self.budget > 0 && self.link.as_ref().is_some_and(|link| link.writable && has_output(link))
     }
 
     /// Reads once, and handles the frames that are complete.
@@ -241,6 +289,7 @@ impl FilePeer {
         let Some(link) = &mut self.link else { return Ok(0) };
         if matches!(link.phase, LinkState::Connecting(_)) {
             link.readable = link.start_handshake(identity, PeerHandshake::initiate_file_link)?;
+            link.heard = context.now.tick;
             return Ok(0);
         }
         let bytes = match link.read(scratch, context.now.tick) {
@@ -250,6 +299,7 @@ impl FilePeer {
         };
         link.receive(&scratch[..bytes])?;
         while self.handle_frame(identity, inputs)? {}
+        self.activity.has_partial_piece |= bytes > 0 && self.link.as_ref().is_some_and(|link| !link.input.is_empty());
         Ok(bytes)
     }
 
@@ -284,9 +334,12 @@ impl FilePeer {
         {
             encode_message(&PeerMessage::File(message), link.output.append_target());
         }
-        match link.send_once() {
-            Err(SendStatus::Broken) => Err("write failed".to_owned()),
-            written => Ok(written.unwrap_or(0)),
-        }
+        let written = match link.send_once(self.budget) {
+            Err(SendStatus::Broken) => return Err("write failed".to_owned()),
+            written => written.unwrap_or(0),
+        };
+        self.budget = self.budget.saturating_sub(written);
+        self.activity.sent_bytes += written;
+        Ok(written)
     }
 }

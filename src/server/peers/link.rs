@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use mio::net::TcpStream;
 use mio::{Interest, Token};
-use socket2::SockRef;
+use socket2::{Domain, SockRef, Socket, Type};
 
 use super::handshake::{HandshakeParams, PeerHandshake};
 use crate::limits;
@@ -85,7 +85,8 @@ impl PeerLink {
         }
     }
 
-    /// Wraps a new connection, and registers it with the poll. It fails if sent data is unacknowledged for `timeout`.
+    /// Wraps a new connection, and registers it with the poll. It fails if sent data is unacknowledged for `timeout` and
+    /// the allowance of the slowest link.
     pub(super) fn register(
         mut stream: TcpStream,
         address: SocketAddr,
@@ -98,6 +99,7 @@ impl PeerLink {
         context.registry.register(&mut stream, token, Interest::READABLE | Interest::WRITABLE)?;
         // If the network silently drops packets, a new dial succeeds as soon as it recovers, whereas TCP retransmission
         // could back off for minutes.
+        let timeout = timeout.plus(limits::TIMEOUT_ALLOWANCE_MAX);
         let _ = SockRef::from(&stream).set_tcp_user_timeout(Some(Duration::from_micros(timeout.0)));
         let _ = stream.set_nodelay(true);
         Ok(PeerLink::new(id, stream, address, phase, context.now.tick))
@@ -190,26 +192,29 @@ impl PeerLink {
     /// Writes as much as the socket accepts.
     pub fn send(&mut self) -> SendStatus {
         while self.writable && !self.is_flushed() {
-            if self.send_once() == Err(SendStatus::Broken) {
+            if self.send_once(usize::MAX) == Err(SendStatus::Broken) {
                 return SendStatus::Broken;
             }
         }
         if self.is_flushed() { SendStatus::All } else { SendStatus::Blocked }
     }
 
-    /// Encrypts at most one record and writes once. There must be output. Returns the number of bytes written.
-    pub(super) fn send_once(&mut self) -> Result<usize, SendStatus> {
-        let ready = match &mut self.cipher {
-            None => &mut self.output,
+    /// Takes up to `limit` bytes of output, or one record if that is less, and writes once. There must be output. Returns the
+    /// number of bytes written.
+    pub(super) fn send_once(&mut self, limit: usize) -> Result<usize, SendStatus> {
+        let taken = self.output.len().min(limit);
+        let (length, ready) = match &mut self.cipher {
+            None => (taken, &mut self.output),
             Some((cipher, record)) => {
                 if record.is_empty() {
-                    let n = cipher.encrypt(self.output.pending(), record.append_target()).ok_or(SendStatus::Broken)?;
+                    let plain = &self.output.pending()[..taken];
+                    let n = cipher.encrypt(plain, record.append_target()).ok_or(SendStatus::Broken)?;
                     self.output.consume(n);
                 }
-                record
+                (record.len(), record)
             }
         };
-        let written = write(&mut self.stream, ready.pending());
+        let written = write(&mut self.stream, &ready.pending()[..length]);
         ready.consume(written.unwrap_or(0));
         self.writable &= written != Err(SendStatus::Blocked);
         written
@@ -239,6 +244,18 @@ impl PeerLink {
             return Err(ErrorKind::ConnectionRefused.into());
         }
         Ok(true)
+    }
+}
+
+/// Starts to connect. Small segments get through a tunnel that silently drops full-size packets, in both directions.
+pub(super) fn connect(address: SocketAddr, has_small_segments: bool) -> std::io::Result<TcpStream> {
+    let socket = Socket::new(Domain::for_address(address), Type::STREAM.nonblocking(), None)?;
+    if has_small_segments {
+        let _ = socket.set_tcp_mss(limits::SMALL_SEGMENT_BYTES);
+    }
+    match socket.connect(&address.into()) {
+        Err(error) if error.raw_os_error() != Some(rustix::io::Errno::INPROGRESS.raw_os_error()) => Err(error),
+        _ => Ok(TcpStream::from_std(socket.into())),
     }
 }
 

@@ -25,7 +25,7 @@ use mio::net::TcpStream;
 use super::clients::connection::{ReadStatus, SendStatus};
 use super::peers::file_links::FileLinks;
 use super::peers::handshake::{EstablishedLink, HandshakeParams, PeerHandshake};
-use super::peers::link::{LinkState, PeerLink, nonce};
+use super::peers::link::{LinkState, PeerLink, connect, nonce};
 use super::peers::peer::Peer;
 use super::ready_list::ReadyList;
 use super::warnings::WarningLimiter;
@@ -201,7 +201,7 @@ impl Peers {
         peer.next = peer.next.wrapping_add(1);
         peer.last_dial = context.now.tick;
         context.timers.cancel(TimerKey::Dial(server));
-        match TcpStream::connect(address) {
+        match connect(address, peer.has_small_segments()) {
             Ok(stream) => {
                 let id = self.add(stream, address, LinkState::Connecting(server), context);
                 if let (Some(peer), Some(id)) = (self.peers.get_mut(&server), id) {
@@ -285,7 +285,7 @@ impl Peers {
         let link =
             link.map_err(|error| log::error!("cannot register the socket of the link to {address}: {error}")).ok()?;
         let id = link.id;
-        context.timers.set(TimerKey::Shake(id), context.now.tick.after(self.timing.connect_timeout));
+        self.await_handshake_step(id, context);
         self.links.insert(id, link);
         Some(id)
     }
@@ -293,6 +293,26 @@ impl Peers {
     /// Returns how long a link may be idle. A healthy link carries a frame in every heartbeat interval.
     fn idle_timeout(&self) -> Span {
         self.timing.connect_timeout.max(self.timing.failure_timeout.times(2))
+    }
+
+    /// Records the response to a probe, and the allowance for timeouts that follows from it.
+    pub(super) fn on_round_trip(&mut self, server: ServerId, allowance: Span, now: Tick) {
+        self.peers.entry(server).and_modify(|peer| (peer.allowance, peer.confirmed_at) = (allowance, Some(now)));
+        self.files.set_allowance(server, allowance);
+    }
+
+    /// Returns whether this server has dialed the established link with small TCP segments.
+    pub(super) fn has_small_segments(&self, server: ServerId) -> bool {
+        self.peers.get(&server).is_some_and(|peer| peer.is_dialer && peer.has_small_segments())
+    }
+
+    fn allowance(&self, server: Option<ServerId>) -> Span {
+        server.and_then(|server| self.peers.get(&server)).map_or(Span(0), |peer| peer.allowance)
+    }
+
+    /// Gives a new link `connect_timeout` for its next step, each of which takes a round trip.
+    fn await_handshake_step(&self, id: ConnId, context: &mut LoopContext<'_>) {
+        context.timers.set(TimerKey::Shake(id), context.now.tick.after(self.timing.connect_timeout));
     }
 
     /// Records a readiness event. Returns false if `id` is not a peer link.
@@ -368,6 +388,7 @@ impl Peers {
         };
         let identity = identity(&self.cluster_name, &self.secrets, &self.ids, context.sender);
         if link.start_handshake(&identity, PeerHandshake::initiate)? {
+            self.await_handshake_step(id, context);
             self.unsent.push(id);
         }
         Ok(())
@@ -424,7 +445,7 @@ impl Peers {
                             match up {
                                 Some(established) if is_file_link => self.pass_file_link(id, established, context),
                                 Some(established) => self.establish(id, established, context)?,
-                                None => {}
+                                None => self.await_handshake_step(id, context),
                             }
                         }
                         Err((text, notify_peer)) => self.reject(id, text, notify_peer, context)?,
@@ -462,7 +483,7 @@ impl Peers {
                 Ok(())
             };
         }
-        if now.since(*heard) < self.timing.failure_timeout {
+        if now.since(*heard) < self.timing.failure_timeout.plus(self.allowance(Some(theirs.server))) {
             return Err(format!(
                 "another process with id {} and a different data directory is already connected",
                 theirs.server
@@ -488,7 +509,8 @@ impl Peers {
         let SenderIdentity { server, directory, boot, .. } = sender;
         let peer = self.peers.entry(server).or_default();
         let old = peer.up.replace(id);
-        peer.pending.take_if(|pending| *pending == id);
+        peer.is_dialer = peer.pending.take_if(|pending| *pending == id).is_some();
+        peer.confirmed_at = None;
         peer.forget_failures();
         if !peer.is_listed && sender.cluster.0 == 0 && sender.members != ANY_SERVERS {
             let text = format!("{server} has no data and is not known as a member: to add it, start it with --join");
@@ -500,7 +522,7 @@ impl Peers {
             self.inputs.push_back(Input::LinkDown { server });
         }
         if let Some((link, peer)) = self.links.get_mut(&id).zip(self.peers.get_mut(&server)) {
-            self.files.add_peer(link, &established, timeout);
+            self.files.add_peer(link, &established, timeout, peer.has_small_segments());
             link.phase = LinkState::Up { server, directory, boot };
             link.heard = context.now.tick;
             log::info!("link to {server} established at {}", link.address);
@@ -600,7 +622,7 @@ impl Peers {
     /// Closes a link if it has been idle for too long.
     pub fn check_idle(&mut self, id: ConnId, context: &mut LoopContext<'_>) {
         let Some(link) = self.links.get(&id) else { return };
-        let deadline = link.heard.after(self.idle_timeout());
+        let deadline = link.heard.after(self.idle_timeout()).after(self.allowance(link.server()));
         if deadline <= context.now.tick {
             self.drop_link(id, "idle timeout", context);
         } else {
@@ -628,8 +650,9 @@ impl Peers {
             self.dial_failed(server, reason, context);
         } else if let Some(server) = link.server() {
             log::info!("link to {server} lost: {reason}");
+            let idle_timeout = self.idle_timeout();
             if let Some(peer) = self.peers.get_mut(&server) {
-                peer.up = None;
+                peer.on_link_lost(context.now.tick, link.heard, idle_timeout);
             }
             self.peers.retain(|_, peer| peer.is_listed || peer.up.is_some());
             self.schedule_dial(server, context);

@@ -21,10 +21,18 @@ pub(super) struct Peer {
     pub is_listed: bool,
     /// The established link.
     pub up: Option<ConnId>,
+    /// Whether this server has dialed that link.
+    pub is_dialer: bool,
     /// The outgoing link that is being established.
     pub pending: Option<ConnId>,
     /// When the server was last dialed.
     pub last_dial: Tick,
+    /// What the timeouts of its links grow by.
+    pub allowance: Span,
+    /// When a probe last proved that the established link works in both directions.
+    pub confirmed_at: Option<Tick>,
+    /// Until when dials use small TCP segments.
+    small_segments_until: Tick,
     /// The number of dials that have failed since the last link or change of address.
     failures: u32,
     /// Dial errors that have already been logged. Different addresses may fail for different reasons.
@@ -37,6 +45,21 @@ impl Peer {
     pub fn backoff(&self, timing: &Timing) -> Span {
         let doublings = (self.failures + u32::from(!self.dials)).min(16);
         timing.heartbeat_interval.times(1 << doublings).min(limits::DIAL_BACKOFF_MAX.max(timing.heartbeat_interval))
+    }
+
+    /// Forgets the established link. If it had stalled, an MTU black hole may be the cause, so the next dials use small segments.
+    /// If those fail too, it was an outage.
+    pub fn on_link_lost(&mut self, now: Tick, heard: Tick, idle_timeout: Span) {
+        self.up = None;
+        let stall = now.since(self.confirmed_at.take().unwrap_or(heard));
+        if stall.times(3) >= idle_timeout.times(2) {
+            self.small_segments_until = now.after(idle_timeout).after(limits::DIAL_BACKOFF_MAX);
+        }
+    }
+
+    /// Returns whether the last dial uses small TCP segments.
+    pub fn has_small_segments(&self) -> bool {
+        self.last_dial < self.small_segments_until
     }
 
     /// Counts a failed dial. Returns whether the reason is new, and should be logged.

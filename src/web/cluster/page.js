@@ -4,6 +4,7 @@ import { at, button, is_busy, make, shape } from "../base/dom.js";
 import { exactly } from "../base/time.js";
 import { homes_section } from "./homes.js";
 import { merge_problems, problems_section } from "./problems.js";
+import { round_trips_section } from "./round_trips.js";
 import { is_fault, list, spare, warn } from "./servers.js";
 import { TIME, tracks } from "./tracks.js";
 import { Watch } from "./watch.js";
@@ -96,6 +97,7 @@ export class Cluster {
       ...problems_section(problems),
       make("h2", {}, "Leadership in the last 15 minutes"), tracks(past, servers, this.chat.server, this.chat.link.roles),
       make("h2", {}, "Servers"), table(watch, servers, commit, this.chat.link.roles),
+      ...round_trips_section(servers, said.map((one) => one.status)),
       ...homes_section(said.map((one) => one.status)),
       make("h2", {}, "Events"),
       make("ol", { class: "events" }, ...past.events.toReversed().map((/** @type {any} */ event) =>

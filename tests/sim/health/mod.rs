@@ -4,10 +4,12 @@
 //! report, writes through every member, fails as many servers as the report tolerates, writes again, and heals.
 //!
 //! - `faults`: the lasting faults.
+//! - `links`: the links mix, which uses the same checks.
 //! - `report`: the real report, computed from the servers' status responses.
 //! - `writes`: the test writes.
 
 mod faults;
+pub mod links;
 mod report;
 mod writes;
 
@@ -126,6 +128,9 @@ fn await_recovery(world: &mut World) -> Result<(), String> {
         ensure!(world.run_for(Span::from_ms(500)), "an invariant was violated");
         let (report, blocker) = (Report::take(world), world.convergence_blocker());
         if report.is_ok() && blocker.is_none() && !world.is_log_time_in_future() {
+            if world.await_deferred_leader()? {
+                return await_recovery(world);
+            }
             let voters = world.oracle.members.current().map_or(1, |members| members.voters().count());
             ensure!(report.tolerated_failures() == (voters - 1) / 2, "OK, but too few failures are tolerated");
             return check_report(world, &LastingFaults::default()).map(drop);

@@ -70,6 +70,12 @@ impl Report {
         self.json["quorum"]["tolerated_failures"].as_u64().unwrap_or(0) as usize
     }
 
+    pub fn round_trip_ms(&self, from: usize, to: usize) -> Option<u64> {
+        let row = self.json["servers"].as_array()?.iter().find(|row| row["id"] == server_id(from).as_str())?;
+        let link = row["links"].as_array()?.iter().find(|link| link["server"] == server_id(to).as_str())?;
+        Some(link["round_trip_us"].as_u64()? / 1000)
+    }
+
     /// Returns whether a problem with this code and with a remedy names the server, if one is given.
     pub fn has_problem(&self, code: &str, at: Option<usize>) -> bool {
         self.json["problems"].as_array().into_iter().flatten().any(|problem| {

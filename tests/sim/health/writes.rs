@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use syncnet::client::core::proxy_session::ProxyMessage;
 use syncnet::model::{KeySecret, Notice, Outcome, Response};
-use syncnet::types::{ConnId, Origin, Span};
+use syncnet::types::{ConnId, Origin, Span, Tick};
 use syncnet::util::rng::Rng;
 
 use crate::sim::clock::Clock;
 use crate::sim::world::World;
 
-/// How long a write may take, including an election.
+/// How long a write may take, including an election, on a local network.
 pub const WRITE_TIMEOUT: Span = Span::from_ms(6_000);
 
 fn post(world: &mut World, at: usize, padding: usize) -> ConnId {
@@ -32,10 +32,31 @@ pub fn post_in_background(world: &mut World, rng: &mut Rng, padding: usize) {
     post(world, at, padding);
 }
 
+/// Allows four round trips each for detecting a failure, for the election and for the post.
+fn write_deadline(world: &World) -> Tick {
+    world.now.after(WRITE_TIMEOUT).after(world.net.routes.longest_round_trip().times(12))
+}
+
+/// Posts through each server, none of which may reject it. Returns the longest time.
+pub fn write_once(world: &mut World, servers: &[usize]) -> Result<Span, String> {
+    let mut pending: BTreeMap<ConnId, usize> = servers.iter().map(|&at| (post(world, at, 0), at)).collect();
+    let (started, deadline) = (world.now, write_deadline(world));
+    while !pending.is_empty() {
+        ensure!(world.run_for(Span::from_ms(50)) && world.now < deadline, "posts get no response: {pending:?}");
+        for received in world.take_responses() {
+            let (Some(at), response) = (pending.remove(&received.conn), received.response) else { continue };
+            let is_posted =
+                matches!(&response, Response::Acks(acks) if matches!(acks[0].outcome, Outcome::Posted { .. }));
+            ensure!(is_posted, "a post through {} has failed: {response:?}", world.servers[at].id);
+        }
+    }
+    Ok(world.now.since(started))
+}
+
 /// Posts through each server, and retries rejections. Returns those that acknowledged, with the error of the message's time.
 pub fn write_through(world: &mut World, servers: &[usize]) -> BTreeMap<usize, u64> {
     let mut pending: BTreeMap<ConnId, usize> = servers.iter().map(|&at| (post(world, at, 0), at)).collect();
-    let (deadline, mut written) = (world.now.after(WRITE_TIMEOUT), BTreeMap::new());
+    let (deadline, mut written) = (write_deadline(world), BTreeMap::new());
     while !pending.is_empty() && world.now < deadline && world.run_for(Span::from_ms(100)) {
         for received in world.take_responses() {
             let Some(at) = pending.remove(&received.conn) else { continue };

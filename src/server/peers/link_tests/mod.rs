@@ -1,5 +1,6 @@
 //! Tests of peer links over loopback sockets. Each server has its own poll, and one thread drives them alternately.
 
+mod bad_routes;
 mod files;
 
 use std::io::{Read, Write};
