@@ -39,7 +39,8 @@ pub(super) fn placement_note(view: &View) -> Option<Problem> {
     let leader = view.cluster.leader()?;
     let own = view.cluster.quorum_round_trip()?.0;
     let gain = view.cluster.shortest_round_trip(leader)?.0.checked_sub(own.saturating_mul(2))?;
-    let is_better = view.cluster.is_voter() && gain >= own.max(limits::LEADER_PLACEMENT_GAIN_MIN.0);
+    let is_measured = view.cluster.links().all(|peer| view.cluster.round_trip(peer).is_some());
+    let is_better = is_measured && view.cluster.is_voter() && gain >= own.max(limits::LEADER_PLACEMENT_GAIN_MIN.0);
     is_better.then(|| {
         let cause = format!("the leader {leader} is far from the other servers, which delays every message");
         let remedy =

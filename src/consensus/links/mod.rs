@@ -53,9 +53,9 @@ impl Cluster {
         self.peer(server)?.round_trip.median()
     }
 
-    /// Returns a peer's round trip without queueing delay.
+    /// Returns a peer's round trip without queueing delay, once there are enough samples.
     pub(crate) fn shortest_round_trip(&self, server: ServerId) -> Option<Span> {
-        self.pacer(server)?.shortest_round_trip()
+        self.pacer(server)?.shortest_round_trip().min(self.peer(server)?.round_trip.settled())
     }
 
     /// Returns the round trip to the nearest majority, or `None` if the working links reach none.

@@ -27,6 +27,11 @@ impl RoundTrip {
         self.median = Some(sorted[(sorted.len() - 1) / 2]);
     }
 
+    /// Returns the median once outliers cannot decide it.
+    pub fn settled(&self) -> Option<Span> {
+        self.median.filter(|_| self.samples.len() == limits::ROUND_TRIP_SAMPLES)
+    }
+
     pub fn median(&self) -> Option<Span> {
         self.median
     }

@@ -1,32 +1,40 @@
 //! The amendment and author indexes give the same answers whether their files exist, are missing or are corrupt.
 
 use super::*;
+use crate::chat::command::LeaderCommand;
 use crate::chat::recall::Sought;
-use crate::model::Notice;
+use crate::model::{Amendment, Notice};
 use crate::storage::log::disk::DiskFile;
-use crate::storage::log::{LinkQuery, LinkResult};
+use crate::storage::log::{FoundTarget, LinkQuery, LinkResult};
 use crate::types::Seq;
 use crate::util::rng::Rng;
 
 impl Fixture {
-    /// Posts a version and returns its number and id.
-    fn replace(&mut self, key: &str) -> (Seq, String) {
-        let (session, room) = (SessionId(2), RoomId::LOBBY);
+    fn submit(&mut self, act: Operation<'_>) {
+        let session = SessionId(2);
         let seq = self.live.session(session).unwrap().last.next();
         let head = OperationHeader { session, seq, unacknowledged: seq, lamport: Lamport(0) };
-        let act = Operation::posting(room, Notice { text: "v".into(), key: key.into(), ..Notice::default() }, None);
         self.command(&Command::Act(SequencedOperation { head, user: "ann".into(), act }));
+    }
+
+    /// Posts a version and returns its number and id.
+    fn replace(&mut self, key: &str) -> (Seq, String) {
+        let room = RoomId::LOBBY;
+        self.submit(Operation::posting(room, Notice { text: "v".into(), key: key.into(), ..Notice::default() }, None));
         (self.live.room(room).unwrap().seq, self.live.clock().lamport.message_id())
     }
 
-    fn versions_and_author(&mut self, seq: Seq) -> (Vec<Seq>, Option<KeyId>) {
+    fn target(&mut self, seq: Seq, tracked: Vec<Seq>) -> FoundTarget {
         let (room, sought, authors_until) = (RoomId::LOBBY, Sought::Number(seq), self.live.applied());
-        let request = ReadRequest::Links {
-            token: 0,
-            query: LinkQuery::Target { room, sought, authors_until, tracked: Vec::new() }.into(),
-        };
+        let request =
+            ReadRequest::Links { token: 0, query: LinkQuery::Target { room, sought, authors_until, tracked }.into() };
         let ReadResponse::Links { result, .. } = self.reader.read(&request).unwrap() else { panic!("unreadable") };
         let LinkResult::Target(Some(found)) = *result else { panic!("{result:?}") };
+        *found
+    }
+
+    fn versions_and_author(&mut self, seq: Seq) -> (Vec<Seq>, Option<KeyId>) {
+        let found = self.target(seq, Vec::new());
         (found.versions, found.author.map(|author| author.id))
     }
 
@@ -82,6 +90,22 @@ fn versions_and_authors_survive_the_loss_of_their_indexes() {
         fixture.work();
         check(&mut fixture, true);
     }
+}
+
+/// The state's table can connect two versions through one that has expired from the log.
+#[test]
+fn a_target_has_the_quotes_of_tracked_versions_that_the_log_does_not_connect_to_it() {
+    let mut fixture = Fixture::new(LOCAL);
+    let [quoted, target] = ["a", "b"].map(|key| fixture.replace(key).0);
+    let amendment = Amendment::Reminder { text: "v".into(), every_ms: 60_000 };
+    fixture.submit(Operation::Amend { room: RoomId::LOBBY, seq: quoted, amendment });
+    let stamp = Stamp { lamport: Lamport(70_000), time_ms: 1_070_000, age_ms: 70_000 };
+    let mut due = fixture.live.due(stamp.age_ms, usize::MAX).into_iter();
+    let reminder = due.find(|command| matches!(command, Command::Leader(LeaderCommand::Remind { .. }))).unwrap();
+    fixture.append_entry(EntryKind::Command, entry::payload(&stamp, &command::encode(&reminder)));
+    assert_eq!(fixture.target(target, vec![target]).quotes, []);
+    assert_eq!(fixture.target(target, vec![quoted, target]).quotes, [target.next()]);
+    assert!(crate::util::marks::take_marks().contains_key("reads that find a quote behind an expired version"));
 }
 
 #[test]
