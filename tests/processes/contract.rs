@@ -20,6 +20,7 @@ fn status_reports_the_health_in_its_exit_code() {
     let healthy = cluster.status(&[]).code(0);
     for expected in [
         "Server   Status  Leader   Uptime  Clients  Messages  Ports",
+        "Round trips: server1/server",
         "Summary: 3/3 servers online, 1 leader(s)",
         "HEALTHY - All servers online with single leader",
     ] {
@@ -80,12 +81,13 @@ fn status_json_has_the_documented_fields() {
         "supported_level",
     ];
     for row in rows {
+        let online = row["id"] != "server1";
         let mut expected: Vec<&str> = all.to_vec();
+        expected.extend(online.then_some("links"));
         expected.sort_unstable();
         let mut found = keys(row);
         found.sort();
         assert_eq!(found, expected);
-        let online = row["id"] != "server1";
         assert_eq!(row["status"], if online { "online" } else { "offline" });
         for key in &all {
             let known = online || ["id", "status", "ring_position", "address"].contains(key);
@@ -93,6 +95,8 @@ fn status_json_has_the_documented_fields() {
         }
         if online {
             assert_eq!(row["leader"], "server3");
+            assert_eq!(row["links"][0]["server"], if row["id"] == "server2" { "server3" } else { "server2" });
+            assert!(row["links"][0]["round_trip_us"].as_u64() > Some(0) && row["links"][0]["small_packets"] == false);
             assert_eq!(row["role"], if row["id"] == "server3" { "leader" } else { "follower" });
             assert_eq!(row["messages"], 1);
             assert_eq!(row["repairing"], false);
