@@ -11,6 +11,7 @@
 #   link A B [KEY=VALUE...]    Change or show the links between two hosts; either can be "all"
 #   screenshot FILE            Save a picture of the browser
 #   drill DRILL                Run one drill
+#   programs DIRECTORY         Replace the programs on all hosts, and restart the servers with their data
 #   call FUNCTION [ARG...]     Call a function of tests/deployment, such as `freeze chat1` or `terminal_text`
 #   down                       End the deployment
 #
@@ -18,7 +19,9 @@
 # (DNS, CA and pager). They are containers with systemd, and have no route to the outside. The accounts are ann and bob,
 # with the password "correct horse battery".
 #
-# Link settings: delay (ms, one way), loss (%), rate (kbit/s), queue (ms), mtu (bytes) and up (0 or 1).
+# Link settings: delay and jitter (ms, one way), loss (%), rate (kbit/s), queue (ms), mtu (bytes) and up (0 or 1). A
+# host's links with shared=1 have one outgoing queue. In each period (ms), a link drops packets for `cut` ms, or holds
+# them for `stall` ms. `call reset_links` undoes all changes.
 #
 # Environment:
 #   SYNCNET_BIN          Directory with the programs [default: build them]
@@ -33,6 +36,8 @@ script=$(readlink -f "${BASH_SOURCE[0]}")
 source "${script%/*}/../tests/deployment/prerequisites.sh"
 # shellcheck source=tests/deployment/drills.sh
 source "$parts/drills.sh"
+# shellcheck source=tests/deployment/link_drills.sh
+source "$parts/link_drills.sh"
 # shellcheck source=tests/deployment/runner.sh
 source "$parts/runner.sh"
 
@@ -86,6 +91,15 @@ on_host() {
     on "$1" "${2:-TERM=${TERM:-dumb} script --quiet /dev/null}" "${@:3}"
 }
 
+# replace_programs DIRECTORY: clients that are running keep their program.
+replace_programs() {
+    local installed
+    for installed in /run/hosts/*/root/usr/bin/syncnetd; do
+        install "$1"/syncnet{,ctl,d} "${installed%/*}"
+    done
+    restart_all_servers
+}
+
 main() {
     case ${SYNCNET_ISOLATED:+inside:}${1:-}:$# in
     inside:up:1) deploy ;;
@@ -94,13 +108,14 @@ main() {
     up:1) up ;;
     down:1) (enter touch /run/down) && flock "$instance.lock" true ;;
     on:[2-9] | on:??*) enter on_host "${@:2}" ;;
-    link:[3-9]) enter link "${@:2}" ;;
+    link:[3-9] | link:??*) enter link "${@:2}" ;;
     screenshot:2) enter browser screenshot "$(realpath "$2")" ;;
     drill:2) enter run_drill "$2" ;;
+    programs:2) enter replace_programs "$(realpath "$2")" ;;
     call:[2-9] | call:??*) enter "${@:2}" ;;
     -h:1 | --help:1) sed -n '3,/^$/s/^# \{0,1\}//p' "$script" ;;
     *)
-        echo "usage: scripts/deployment.sh drills|up|down|on|link|screenshot|drill|call ...; see --help" >&2
+        echo "usage: scripts/deployment.sh drills|up|down|on|link|screenshot|drill|programs|call ...; see --help" >&2
         exit 2
         ;;
     esac

@@ -48,3 +48,8 @@ in_parallel() {
 now() {
     echo $((${EPOCHREALTIME//[!0-9]/} / 1000))
 }
+
+# local_curl HOST ARGUMENT...: sends a request to a host's loopback address, whatever the state of its links.
+local_curl() {
+    ip netns exec "$1" curl --fail --silent --show-error --max-time 10 --noproxy '*' "${@:2}"
+}

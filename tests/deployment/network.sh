@@ -10,6 +10,10 @@ link() {
     /usr/bin/python3 "$parts/relay.py" link /run/relay.sock "$@"
 }
 
+reset_links() {
+    link all all reset && link chat1 chat2 delay=10 && link chat1 chat3 delay=20 && link chat2 chat3 delay=30
+} >/dev/null
+
 start_relay() {
     local host networks=()
     for host in "${hosts[@]}"; do
@@ -17,9 +21,7 @@ start_relay() {
     done
     # A relay that waits for the processor would add delay.
     nice -n -15 /usr/bin/python3 "$parts/relay.py" serve /run/relay.sock "${networks[@]}" &
-    eventually link chat1 chat2 delay=10
-    link chat1 chat3 delay=20 >/dev/null
-    link chat2 chat3 delay=30 >/dev/null
+    eventually reset_links
 }
 
 connect_host() {

@@ -8,8 +8,8 @@ source "$(dirname "${BASH_SOURCE[0]}")/layout.sh"
 declare -A tool_packages=([debootstrap]=debootstrap [systemd-nspawn]=systemd-container [ssh-keygen]=openssh-client
     [ip]=iproute2 [nft]=nftables [pgrep]=procps [curl]=curl [jq]=jq [openssl]=openssl [node]=nodejs [npm]=npm
     [/usr/bin/python3]=python3)
-image_packages=(bind9 bind9-dnsutils ca-certificates certbot chromium cron curl fonts-dejavu-core libnss3-tools pebble
-    prometheus-alertmanager python3-certbot-dns-rfc2136 tmux)
+image_packages=(bind9 bind9-dnsutils ca-certificates certbot chromium cron curl etcd-server fonts-dejavu-core libnss3-tools
+    pebble prometheus-alertmanager python3-certbot-dns-rfc2136 tmux)
 
 skip() {
     echo "cannot run the reference deployment: $*" >&2
@@ -53,7 +53,7 @@ create_image() {
         apt-get -qq update
         apt-get -qq -o Dpkg::Options::=--force-unsafe-io install --no-install-recommends ${image_packages[*]}
         apt-get clean
-        systemctl disable named prometheus-alertmanager apt-daily.timer apt-daily-upgrade.timer
+        systemctl disable etcd named prometheus-alertmanager apt-daily.timer apt-daily-upgrade.timer
         rm -r /usr/sbin/policy-rc.d /var/lib/apt/lists/*" >"$image.log" 2>&1 || skip "cannot create the image: see $image.log"
     # A login session for each command of a drill would cost more than the command.
     sed -i /pam_systemd/d "$image"/etc/pam.d/*

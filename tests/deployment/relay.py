@@ -3,7 +3,8 @@
     relay.py serve SOCKET HOST=NETWORK...     Create a device named HOST for each /16 network, and relay.
     relay.py link SOCKET A B [KEY=VALUE...]   Change the links between A and B, and print them. Either can be "all".
 
-Each pair of hosts has its own link, with a separate queue in each direction.
+Each pair of hosts has its own link, with a separate queue in each direction. "reset" in place of the settings
+restores the defaults.
 """
 
 import dataclasses
@@ -29,30 +30,46 @@ BATCH = 32
 @dataclasses.dataclass
 class Settings:
     delay: float = 15  # milliseconds, one way
+    jitter: float = 0  # the most milliseconds that are added to the delay, without reordering packets
     loss: float = 0  # percent of the packets
     rate: float = 100_000  # kbit/s; 0 is unlimited
     queue: float = 100  # milliseconds that a packet may wait for the link
+    shared: float = 0  # 1 uses the sender's uplink: one queue for all its links that have this setting
     mtu: float = 1500  # bytes; larger packets are dropped without an ICMP error
     up: float = 1  # 0 drops everything
+    period: float = 6000  # milliseconds between the starts of two cuts or stalls
+    cut: float = 0  # milliseconds of each period in which packets are dropped
+    stall: float = 0  # milliseconds of each period in which packets are held back
+
+
+@dataclasses.dataclass
+class Queue:
+    busy_until: float = 0
 
 
 class Link:
     """One direction between two hosts."""
 
-    def __init__(self):
+    def __init__(self, uplink):
         self.settings = Settings()
-        self.busy_until = 0.0
+        self.queue = Queue()
+        self.uplink = uplink
+        self.last_arrival = 0.0
 
     def admit(self, now, size):
         """Returns when a packet of this size arrives, or None if it is dropped."""
         settings = self.settings
-        start = max(now, self.busy_until)
-        if not settings.up or size > settings.mtu or start - now > settings.queue / 1000:
+        queue = self.uplink if settings.shared else self.queue
+        start = max(now, queue.busy_until)
+        phase = now * 1000 % (settings.period or math.inf)
+        if not settings.up or phase < settings.cut or size > settings.mtu or start - now > settings.queue / 1000:
             return None
-        self.busy_until = start + (size * 8 / (settings.rate * 1000) if settings.rate else 0)
+        queue.busy_until = start + (size * 8 / (settings.rate * 1000) if settings.rate else 0)
         if random.random() * 100 < settings.loss:
             return None
-        return self.busy_until + settings.delay / 1000
+        delay = settings.delay + random.uniform(0, settings.jitter) + max(0, settings.stall - phase)
+        self.last_arrival = max(self.last_arrival, queue.busy_until + delay / 1000)
+        return self.last_arrival
 
 
 def create_device(name):
@@ -75,7 +92,8 @@ class Relay:
     def __init__(self, networks):
         self.devices = {host: create_device(host) for host in networks}
         self.routes = {socket.inet_aton(network)[:2]: host for host, network in networks.items()}
-        self.links = {pair: Link() for pair in itertools.permutations(networks, 2)}
+        uplinks = {host: Queue() for host in networks}
+        self.links = {pair: Link(uplinks[pair[0]]) for pair in itertools.permutations(networks, 2)}
         # A heap of (arrival time, sequence number, device, packet).
         self.in_flight = []
         self.sequence = itertools.count()
@@ -107,7 +125,7 @@ class Relay:
 
     def configure(self, a, b, *assignments):
         """Changes both directions of the selected links. Returns their settings, one link per line."""
-        changes = dict(map(parse_setting, assignments))
+        changes = vars(Settings()) if assignments == ("reset",) else dict(map(parse_setting, assignments))
         selected = [(x, y) for x, y in self.links if a in (x, "all") and b in (y, "all")]
         if not selected:
             raise ValueError(f"no link between {a} and {b}: the hosts are {', '.join(self.devices)}")

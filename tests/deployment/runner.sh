@@ -10,6 +10,8 @@ script=$root/scripts/deployment.sh
 # The drills of a lane share a deployment, until one fails. The longest lanes come first. dns-silent starts its lane,
 # so that the servers have never sent a page when DNS fails.
 lanes=(
+    'round-trips slow-client download far-sites lossy-sites far-leader'
+    'catch-up upload flapping-leader mtu-black-hole spread'
     'dead-server'
     'renewal expiry hung-server cut-off-server'
     'no-fault rolling-restart'
@@ -78,6 +80,9 @@ run_drills() {
         sleep 0.2
     done
     wait
+    for drill in "${selected[@]}"; do
+        sed -n "s/^[0-9:]* figure:/$drill:/p" "$results/$drill.log" || true
+    done
     for drill in "${selected[@]}"; do
         grep -qs ' ok ' "$results/$drill.result" && continue
         status=1
