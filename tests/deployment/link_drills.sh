@@ -209,6 +209,8 @@ drill_flapping_leader() {
 }
 
 drill_far_leader() {
+    # Frequent posts would keep chat3 behind, so that no transfer to it could start an election.
+    local writer_pause=3
     begin_link_drill
     compare_with_etcd
     start_writers chat1 chat2

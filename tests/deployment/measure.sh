@@ -8,6 +8,8 @@ source "$(dirname "${BASH_SOURCE[0]}")/checks.sh"
 source "$(dirname "${BASH_SOURCE[0]}")/etcd.sh"
 
 systems=(syncnet)
+# The seconds between a response and the next write.
+writer_pause=0.1
 declare -gA writers=() first_term=()
 
 compare_with_etcd() {
@@ -60,7 +62,8 @@ start_writers() {
         first_term[$system]=$(highest_term "$system")
         for host; do
             put "$host" /srv/writing </dev/null
-            on "$host" python3 - "$system" /srv/writing "$(</run/write.token)" <"$parts/writer.py" >"/run/$system-$host.writes" 2>&1 &
+            on "$host" python3 - "$system" /srv/writing "$(</run/write.token)" "$writer_pause" \
+                <"$parts/writer.py" >"/run/$system-$host.writes" 2>&1 &
             writers[$system-$host]=$!
         done
     done

@@ -1,6 +1,6 @@
 """Writes to this host's server on an open HTTP connection, one request at a time, for as long as a file exists.
 
-    writer.py syncnet|etcd FILE TOKEN
+    writer.py syncnet|etcd FILE TOKEN PAUSE_SECONDS
 
 Prints the number of writes and their latency. Exits with 1 if one has failed.
 """
@@ -13,7 +13,6 @@ import statistics
 import sys
 import time
 
-PAUSE = 0.1
 # Both servers report a failure sooner.
 TIMEOUT = 10
 
@@ -30,7 +29,7 @@ def write(connection, request):
         return str(error)
 
 
-def main(system, path, token):
+def main(system, path, token, pause):
     if system == "etcd":
         connection = http.client.HTTPConnection("127.0.0.1", 2379, timeout=TIMEOUT)
         request = "/v3/kv/put", b'{"key": "a2V5", "value": "YSBzaG9ydCBtZXNzYWdl"}'
@@ -44,7 +43,7 @@ def main(system, path, token):
         if error := write(connection, request):
             errors[error] += 1
         times.append((time.monotonic() - start) * 1000)
-        time.sleep(PAUSE)
+        time.sleep(float(pause))
     failed = ", ".join(f"{count} failed ({error})" for error, count in errors.items()) or "0 failed"
     print(f"{len(times)} writes, {failed}, median {statistics.median(times):.0f} ms, longest {max(times):.0f} ms")
     sys.exit(1 if errors else 0)
