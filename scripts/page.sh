@@ -13,6 +13,7 @@ cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.."
 
 if command -v node >/dev/null; then
     node tests/page/cases.mjs
+    node tests/page/rebalance_rules.mjs
 fi
 chromium=$(command -v chromium || command -v chromium-browser || command -v google-chrome || true)
 firefox=$(command -v firefox-esr || command -v firefox || true)

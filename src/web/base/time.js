@@ -1,4 +1,4 @@
-// Times as people read them.
+// Times as people read them, and waiting.
 
 /** @param {Intl.DateTimeFormatOptions} how */
 const format = (how) => new Intl.DateTimeFormat("en-GB", how);
@@ -51,3 +51,6 @@ export function span(ms) {
 
 /** @returns {string} The IANA name of the user's time zone. */
 export const local_zone = () => Intl.DateTimeFormat().resolvedOptions().timeZone ?? "UTC";
+
+/** @type {(ms: number) => Promise<void>} */
+export const sleep = (ms) => new Promise((done) => setTimeout(done, ms));

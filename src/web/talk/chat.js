@@ -16,6 +16,7 @@ import { Membership } from "./membership.js";
 import { Operations } from "./operations.js";
 import { Outbox } from "./outbox.js";
 import { Profiles } from "./profiles.js";
+import { rebalance } from "./rebalance.js";
 import { RoomList } from "./room_list.js";
 import { Subscriptions } from "./subscriptions.js";
 import { Typing } from "./typing.js";
@@ -101,6 +102,8 @@ export class Chat {
   /** @type {Interruption | null} */
   #interruption = null;
   #last_id = 0;
+  /** The session that `move` is attaching. The views need not know that it opens again. */
+  #moving_session = 0;
   /** The id of the last request of a kind that earlier releases reject without its id. */
   #unsupported_id = 0;
   /** The unanswered queries, by id. @type {Map<number, (response: any) => void>} */
@@ -157,6 +160,29 @@ export class Chat {
   /** @returns {boolean} Whether the connected server has a quorum. */
   get is_live() {
     return this.link.is_up && this.has_quorum;
+  }
+
+  /** @returns {boolean} Whether the connection works, and nothing waits for a response on it. */
+  get is_idle() {
+    const is_waiting = this.#unanswered.size > 0 || this.outbox.waiting.length > 0;
+    return this.is_live && this.is_ready && this.session.is_open && !is_waiting;
+  }
+
+  /**
+   * Continues on another connection, without an interruption. The current one must be idle.
+   * @param {WebSocket} socket Its server has accepted the user's key, has a quorum, and has the known history.
+   * @param {any} welcome
+   */
+  move(socket, welcome) {
+    this.link.move(socket);
+    this.#set_server(welcome);
+    this.continuity.moved();
+    this.#moving_session = this.session.state.id;
+    this.session.begin();
+    this.subscriptions.resume();
+    this.typing.watch();
+    ["alerts", "inbox"].forEach((list) => this.#refresh(list));
+    this.by.connection();
   }
 
   /**
@@ -308,7 +334,8 @@ export class Chat {
     // The server may have been behind until now.
     if (this.is_ready) this.rooms.refresh();
     else this.#start_reading();
-    this.by.opened();
+    if (id !== this.#moving_session) this.by.opened();
+    this.#moving_session = 0;
   }
 
   /**
@@ -376,11 +403,16 @@ export class Chat {
   }
 
   /** @param {any} welcome */
-  #on_welcome(welcome) {
+  #set_server(welcome) {
     Object.assign(this, { auth: welcome.auth, last_words: "", has_connected: true });
     // Until then, the welcome has a placeholder.
     if (welcome.cluster) this.server = welcome.server;
     this.#server_level = welcome.supports ?? 0;
+  }
+
+  /** @param {any} welcome */
+  #on_welcome(welcome) {
+    this.#set_server(welcome);
     this.text_bytes_max = welcome.text_bytes_max;
     this.#set_quorum(welcome.quorum, welcome.leader);
     this.by.connection();
@@ -406,6 +438,7 @@ export class Chat {
     this.#load_account();
     this.typing.watch();
     this.rooms.reload(this.by.ready(interruption));
+    rebalance(this);
   }
 
   /**
@@ -436,6 +469,7 @@ export class Chat {
       this.#interruption ??= { server: this.server, since, was_offline: !navigator.onLine };
     }
     this.is_ready = this.#has_identified = false;
+    this.#moving_session = 0;
     this.outbox.disconnected();
     this.continuity.disconnected();
     this.file_channel.disconnect();

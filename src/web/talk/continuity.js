@@ -61,6 +61,11 @@ export class Continuity {
     this.#chat.link.send({ type: "watch_cluster" });
   }
 
+  /** Asks for the members on a new connection whose history is already verified. */
+  moved() {
+    this.#chat.link.send({ type: "watch_cluster" });
+  }
+
   /** Ends the verification for the connection that was lost. */
   disconnected() {
     this.#connection += 1;

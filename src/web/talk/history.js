@@ -1,6 +1,7 @@
 // Loads a room's history a page at a time. A page has its messages in their current state, and the room's subscription
 // keeps them current from there. Servers of earlier releases have no pages, so the subscription replays their history.
 
+import { sleep } from "../base/time.js";
 import { KEPT } from "./rooms.js";
 
 /** The number of messages before and after the place that the user jumps to. */
@@ -18,9 +19,6 @@ const TRANSIENT_ERRORS = ["no_server", "busy", "too_fast"];
  * @typedef {{items: import("./timeline.js").RoomEvent[], first: number, next: number, anchor: number, oldest: number,
  *   latest: number, replies: [number, number[]][]}} Page
  */
-
-/** @type {(ms: number) => Promise<void>} */
-const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
 
 export class History {
   #chat;

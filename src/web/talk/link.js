@@ -62,15 +62,27 @@ export class Link {
   }
 
   connect() {
-    const { url } = this;
-    const socket = new WebSocket(url);
-    this.socket = socket;
-    const began = clock();
+    this.use(new WebSocket(this.url));
     const timeout = Math.max(CONNECT_TIMEOUT, CONNECT_ROUND_TRIPS * this.round_trip) * 2 ** this.timeouts;
     this.timer = setTimeout(() => {
       this.timeouts += 1;
       this.next();
     }, Math.min(timeout, CONNECT_TIMEOUT_MAX));
+  }
+
+  /** Replaces the connection with an open one to the first URL. @param {WebSocket} socket */
+  move(socket) {
+    this.socket?.close();
+    this.index = 0;
+    this.answered_at = this.heard_at = Date.now();
+    this.use(socket);
+  }
+
+  /** Makes a socket the current one. @param {WebSocket} socket */
+  use(socket) {
+    const { url } = this;
+    this.socket = socket;
+    const began = clock();
     socket.onmessage = (event) => {
       if (this.socket !== socket) return;
       this.answered_at = this.heard_at = Date.now();
@@ -129,6 +141,11 @@ export class Link {
       this.is_searching = true;
       return this.next();
     }
+    this.ping();
+  }
+
+  /** Measures the round trip. */
+  ping() {
     this.send({ type: "ping", id: clock() });
   }
 
