@@ -70,10 +70,8 @@ drill_round_trips() {
         for system in "${systems[@]}"; do
             figure "$system at $host: $(ratio "$(median_latency "$system" "$host")" "$round_trip") round trips"
         done
-    done
-    for _ in 1 2 3; do
-        timed 70 'send at chat1' laptop 'syncnet send --only -s chat1.example.org links hello'
-        [[ -z $took ]] || figure "send at chat1: $(ratio "$took" "$round_trip") round trips"
+        timed 70 "send at $host" laptop "syncnet send --only -s $host.example.org links hello"
+        [[ -z $took ]] || figure "send at $host: $(ratio "$took" "$round_trip") round trips"
     done
 }
 
