@@ -58,6 +58,15 @@ impl Client {
     /// # Errors
     /// Returns the OS error if file descriptors or threads run out.
     pub fn start(options: Options, connector: TlsConnector) -> io::Result<(Client, Receiver<Event>)> {
+        Client::start_with(options, connector, |_| {})
+    }
+
+    /// Like [`Client::start`], with settings of the core that `Options` lacks.
+    pub(crate) fn start_with(
+        options: Options,
+        connector: TlsConnector,
+        configure: fn(&mut ClientCore),
+    ) -> io::Result<(Client, Receiver<Event>)> {
         let poll = Poll::new()?;
         let waker = Arc::new(Waker::new(poll.registry(), WAKE)?);
         let (operations, operations_in) = bounded(limits::CLIENT_CALLS_MAX);
@@ -66,7 +75,7 @@ impl Client {
         let (expirations, expirations_in) = bounded(1);
         let start = Instant::now();
         let seed = getrandom::u64().unwrap_or_else(|_| u64::from(std::process::id()));
-        let thread = ClientThread {
+        let mut thread = ClientThread {
             core: ClientCore::new(options, seed),
             socket: ClientSocket::new(Arc::clone(&waker), connector),
             poll,
@@ -78,6 +87,7 @@ impl Client {
             pending: VecDeque::new(),
             backpressured: false,
         };
+        configure(&mut thread.core);
         std::thread::Builder::new().name("syncnet-client".to_string()).spawn(move || thread.run())?;
         let client = Client { operations, calls, waker, start, last_ticket: AtomicU64::new(0), expirations };
         Ok((client, events_in))

@@ -186,3 +186,25 @@ fn files_containing(directory: &Path, bytes: &[u8]) -> Vec<PathBuf> {
     }
     found
 }
+
+#[test]
+fn send_checks_its_token_before_it_creates_or_posts_anything() {
+    let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
+    let ann = TestUser { cluster: &cluster, name: "ann", server: "server1" };
+    ann.run(&["login", "--new", "ann"]).code(0);
+    let send = |token: &str, room, lines| {
+        let mut command = ann.command(&["send", "-u", "job", room]);
+        command.env("SYNCNET_TOKEN", token.trim());
+        run(command, lines)
+    };
+    for (room, lines) in [("lobby", "private\n"), ("new", "private\n"), ("lobby", "")] {
+        let output = send(&syncnet::model::KeySecret([9; 32]).token(), room, lines).code(5);
+        assert!(output.stderr.contains("the token in SYNCNET_TOKEN"), "{output:?}");
+    }
+    let reader = ann.run(&["token", "new", "--scope", "read", "reader"]).code(0).stdout;
+    let output = send(&reader, "lobby", "one\ntwo\n").code(1);
+    assert!(output.stderr.contains("line 1:") && !output.stderr.contains("line 2:"), "{output:?}");
+    assert!(cluster.history("server1", "lobby").is_empty());
+    // Neither the guest's name nor the room's is taken.
+    assert!(cluster.syncnet(&["send", "-u", "job", "new", "x"], "").code(0).stderr.contains("created"));
+}

@@ -218,6 +218,7 @@ fn a_post_for_a_private_room_never_reaches_a_public_room_of_the_same_name() {
     cluster.syncnet(&["send", "-u", "eve", "ops", "a public namesake"], "").code(0);
     let bound = syncnet(&cluster, "ann", &["token", "new", "--room", "ops", "bound"]);
     syncnet(&cluster, "ann", &["send", "--no-create", "ops", "native"]);
+    syncnet(&cluster, "ann", &["send", "ops", "looked up"]);
     cluster.http_request("server1", &get("/ops/publish?message=before", &token));
     assert!(cluster.http_request("server1", &get("/ops/publish?message=truncated", &token[..40])).contains("no_token"));
     for (query, header) in

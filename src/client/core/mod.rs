@@ -8,6 +8,7 @@ pub mod files;
 pub(crate) mod keepalive;
 pub mod notifications;
 pub mod outbox;
+mod pipelining;
 mod proxy_action;
 pub mod proxy_pool;
 pub mod proxy_session;
@@ -33,6 +34,7 @@ use files::transfers::Transfers;
 use keepalive::{Expectation, Keepalive, Liveness};
 use notifications::NotificationEvent;
 use outbox::Outbox;
+use pipelining::Pipelining;
 use queries::{ClientQueries, QueryResult};
 use quorum::QuorumSearch;
 use servers::ServerList;
@@ -88,6 +90,7 @@ pub struct ClientCore {
     quorum_search: QuorumSearch,
     session: ClientSession,
     outbox: Outbox,
+    pipelining: Pipelining,
     resends: ResendTimers,
     subscriptions: Subscriptions,
     /// The read markers that have not been sent yet, and the time at which to send them.
@@ -121,6 +124,7 @@ impl ClientCore {
             quorum_search: QuorumSearch::default(),
             session: ClientSession::new(options.name, options.is_guess, options.key, options.secret),
             outbox: Outbox::default(),
+            pipelining: Pipelining::default(),
             resends: ResendTimers::default(),
             subscriptions: Subscriptions::default(),
             read_markers: Default::default(),
@@ -315,6 +319,9 @@ impl ClientCore {
             _ => false,
         };
         if !expected {
+            if matches!(self.link, LinkStage::Handshaking(_)) {
+                self.on_early_response(&response);
+            }
             return;
         }
         match response {
@@ -326,10 +333,13 @@ impl ClientCore {
                     // see.
                     self.link =
                         LinkStage::Handshaking(now.after(limits::READ_TIMEOUT).after(limits::CLIENT_HELLO_TIMEOUT));
-                    return self.send(Request::Identify { key: self.key });
+                    self.send(Request::Identify { key: self.key });
+                    return self.pipeline_opening(now, quorum);
                 }
                 self.servers.learn(server, &servers);
-                self.continuity.connected(auth.is_some());
+                if is_first || !self.pipelining.has_watched {
+                    self.continuity.connected(auth.is_some());
+                }
                 self.emit(Event::Connected {
                     server,
                     address: self.servers.address().to_string(),
@@ -798,6 +808,9 @@ impl ClientCore {
         };
         while let Some(operation) = self.outbox.next(session, self.session.name(), self.lamport) {
             self.send(Request::Act(operation));
+        }
+        if self.can_close_early() {
+            return self.shut_down();
         }
         if self.resends.resend_at.is_none() {
             self.resends.resend_at = self.resend_deadline(now);

@@ -69,6 +69,11 @@ impl Outbox {
         self.sent.len()
     }
 
+    /// Returns whether `Close` has been sent, and all earlier outcomes are known.
+    pub(super) fn awaits_only_close(&self) -> bool {
+        self.cursor > 0 && self.sent.front().is_some_and(|sent| sent.submission.act == Operation::Close)
+    }
+
     /// Returns the total text size of the unacknowledged commands.
     #[must_use]
     pub fn sent_bytes(&self) -> usize {

@@ -3,7 +3,7 @@
 use super::calls::{Event, Query, Ticket};
 use super::notifications::{Next, NotificationQuery, Progress};
 use crate::limits;
-use crate::model::{ErrorCode, EventTime, Request, Response, Selection, Watched};
+use crate::model::{AccountRequest, ErrorCode, EventTime, Request, Response, Selection, Watched};
 use crate::types::{RoomId, Tick};
 use crate::util::rng::Rng;
 
@@ -120,6 +120,13 @@ impl ClientQueries {
                 Query::Notifications(_) => is_anonymous,
                 _ => false,
             };
+        }
+    }
+
+    /// Holds back all queries but those that a sender starts with. Any server knows them, and they are safe to repeat.
+    pub(super) fn hold_until_welcome(&mut self) {
+        for entry in &mut self.pending {
+            entry.is_held = !matches!(entry.query, Query::Lookup { .. } | Query::Account(AccountRequest::Whoami));
         }
     }
 

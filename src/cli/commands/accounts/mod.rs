@@ -75,11 +75,16 @@ fn at_cluster(target: &Target) -> String {
 /// Returns the exit code and message if the token is invalid or cannot be checked.
 pub fn check_token(options: &Options, trust: &TlsConnector, timeout: Option<Duration>) -> Result<(), Failure> {
     let options = Options { name: String::new(), is_guess: true, shows_key: true, ..options.clone() };
+    retry_token_check(|| send_request(options.clone(), trust.clone(), AccountRequest::Whoami, timeout).map(drop))
+}
+
+/// Repeats a `Whoami` request a few times if it rejects the token.
+pub(super) fn retry_token_check(mut whoami: impl FnMut() -> Result<(), Failure>) -> Result<(), Failure> {
     for delay in limits::CLIENT_TOKEN_RETRIES.map(Some).into_iter().chain([None]) {
-        match (send_request(options.clone(), trust.clone(), AccountRequest::Whoami, timeout), delay) {
+        match (whoami(), delay) {
             (Err((super::EXIT_AUTH, _)), Some(delay)) => std::thread::sleep(Duration::from_micros(delay.0)),
             (Err((super::EXIT_AUTH, _)), None) => break,
-            (other, _) => return other.map(|_| ()),
+            (other, _) => return other,
         }
     }
     let text = "the token in SYNCNET_TOKEN or the key file is not valid: it was revoked or has expired, or its account is suspended";

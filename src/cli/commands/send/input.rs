@@ -205,7 +205,7 @@ impl Input {
     pub fn persist<T>(
         &self,
         timeout: Option<Duration>,
-        request: impl Fn(Option<Duration>) -> Result<T, Failure>,
+        mut request: impl FnMut(Option<Duration>) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
         let Some(timeout) = timeout else { return request(None) };
         let (first, mut allowed) = (Instant::now(), timeout);

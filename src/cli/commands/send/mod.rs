@@ -9,6 +9,7 @@ mod relay;
 mod resolution;
 mod sender;
 mod stdin;
+mod token_check;
 
 use std::io;
 use std::path::Path;
@@ -97,6 +98,18 @@ impl SendCommand {
     fn send_lines(self, is_patient: bool, find_cluster: impl Fn() -> Result<Cluster, Failure>) -> Result<u8, Failure> {
         let input = open_input(&self.send, &self.message, is_patient)?;
         let cluster = find_cluster()?;
+        // With nothing to verify but the token, one connection is enough.
+        if self.message.ping.is_none() && !self.send.room.starts_with('#') {
+            let checks_token = remembering::uses_token();
+            return Ok(LineSender::run_checked(
+                cluster,
+                self.send,
+                self.message,
+                &input,
+                &catch_interrupts()?,
+                checks_token,
+            ));
+        }
         let SendCommand { send, message, .. } =
             input.persist(self.send.timeout, |timeout| self.clone().verified(&cluster, timeout))?;
         Ok(LineSender::run(cluster, send, message, &input, &catch_interrupts()?))

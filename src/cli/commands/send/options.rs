@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::chat::admission::fold_room;
 use crate::cli::commands::{self, print_error, render};
 use crate::client::core::calls::{room_name, user_name};
 use crate::model::{ErrorCode, INVALID_TOKEN, Operation};
@@ -51,6 +52,11 @@ impl SendOptions {
             }
             _ => code.message_for_room(&render::sanitize(&self.room)),
         }
+    }
+
+    /// Returns whether a lookup finds the same room as [`SendOptions::room_operation`], if it exists.
+    pub(super) fn can_look_up_first(&self) -> bool {
+        self.create && self.to.is_empty() && fold_room(&self.room).is_ok()
     }
 
     /// Returns the operation that finds or creates the room or the direct conversation.

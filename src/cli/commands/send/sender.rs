@@ -9,8 +9,10 @@ use crossbeam_channel::{Receiver, at, never, select};
 use super::input::{Content, Input, Item};
 use super::options::{POSTED_ELSEWHERE, SendOptions};
 use super::resolution;
+use super::token_check::TokenCheck;
 use crate::cli::args::message::MessageOptions;
 use crate::cli::commands::{self, ConnectionStatus, Output, OutputError, json, print_error, render};
+use crate::client::core::ClientCore;
 use crate::client::core::calls::{DeliveryStatus, Event, Options, Query, Ticket};
 use crate::client::core::notifications::NotificationEvent;
 use crate::client::key::idempotency_key;
@@ -36,6 +38,8 @@ enum PendingLine {
 /// Progress of resolving the room name.
 enum RoomLookup {
     NotRequested,
+    /// A lookup runs while the session opens. If it does not yield the room, an operation finds or creates it.
+    Early(Ticket),
     Requested(Ticket),
     Resolved(RoomId),
 }
@@ -46,6 +50,8 @@ pub(super) struct LineSender<'a> {
     input: &'a Input,
     client: Client,
     room: RoomLookup,
+    /// Whether the room comes from the early lookup, which does not check the permission to post, and no line is done yet.
+    is_permission_unknown: bool,
     /// The line that is waiting for the room to be resolved, and since when.
     waiting_line: Option<(Item, Instant)>,
     pending: VecDeque<PendingLine>,
@@ -71,13 +77,27 @@ pub(super) struct LineSender<'a> {
 impl LineSender<'_> {
     /// Sends the input and returns the exit code.
     pub fn run(
-        (options, trust): (Options, TlsConnector),
+        cluster: (Options, TlsConnector),
         send: SendOptions,
         message: MessageOptions,
         input: &Input,
         interrupts: &Receiver<()>,
     ) -> u8 {
-        let (client, events) = match Client::start(options, trust) {
+        LineSender::run_checked(cluster, send, message, input, interrupts, false)
+    }
+
+    /// Like [`LineSender::run`]. With `checks_token`, it fails unless the key is a valid token.
+    pub fn run_checked(
+        (mut options, trust): (Options, TlsConnector),
+        send: SendOptions,
+        message: MessageOptions,
+        input: &Input,
+        interrupts: &Receiver<()>,
+        checks_token: bool,
+    ) -> u8 {
+        // Without the key, a lookup would find a public room instead of a private one with the same name.
+        options.shows_key |= checks_token || send.can_look_up_first();
+        let (client, events) = match Client::start_with(options, trust, ClientCore::close_early) {
             Ok(started) => started,
             Err(error) => {
                 return commands::report(commands::cannot_start(&error));
@@ -89,6 +109,7 @@ impl LineSender<'_> {
             input,
             client,
             room: RoomLookup::NotRequested,
+            is_permission_unknown: false,
             waiting_line: None,
             pending: VecDeque::new(),
             returned: BTreeMap::new(),
@@ -102,7 +123,10 @@ impl LineSender<'_> {
             unmatched: Vec::new(),
             out: Some(Output::default()),
         };
-        let result = sender.start().and_then(|()| sender.event_loop(&events, interrupts));
+        let result = sender
+            .start()
+            .and_then(|()| if checks_token { sender.check_token(&events, interrupts) } else { Ok(()) })
+            .and_then(|()| sender.event_loop(&events, interrupts));
         sender.flush();
         let code = result.err().unwrap_or(sender.exit_code);
         if let (commands::EXIT_OK, RoomLookup::Resolved(room), Some(key)) = (code, &sender.room, &sender.send.replace)
@@ -118,13 +142,31 @@ impl LineSender<'_> {
     }
 
     /// Opens the session and resolves the room without waiting for input, so that a rejection of either fails at once.
-    /// If the room may be created, resolving it is postponed until there is a line to post.
+    /// A missing room is not created until there is a line to post.
     fn start(&mut self) -> Result<(), u8> {
         self.client.open().map_err(client_ended)?;
         if !self.send.create {
             self.resolve_room()?;
+        } else if self.send.can_look_up_first() {
+            self.room = RoomLookup::Early(self.look_up_room().map_err(client_ended)?);
         }
         Ok(())
+    }
+
+    fn check_token(&mut self, events: &Receiver<Event>, interrupts: &Receiver<()>) -> Result<(), u8> {
+        let mut check = TokenCheck::default();
+        let result = self.input.persist(self.send.timeout, |timeout| {
+            commands::accounts::retry_token_check(|| {
+                check.wait((&self.client, &mut self.connection), (events, interrupts), timeout)
+            })
+        });
+        // An open cluster has opened a guest's session, which holds the name.
+        if matches!(result, Err((commands::EXIT_AUTH | commands::EXIT_REJECTED, _))) {
+            self.client.close_and_wait(events);
+        }
+        result.map_err(commands::report)?;
+        self.is_in_outage = check.deferred.contains(&Event::NoQuorum);
+        check.deferred.into_iter().try_for_each(|event| self.act_on(event))
     }
 
     /// Runs until every line is acknowledged or a fatal error occurs.
@@ -296,12 +338,20 @@ impl LineSender<'_> {
         Ok(notice)
     }
 
+    fn look_up_room(&self) -> Result<Ticket, ClientStopped> {
+        self.client.query(Query::Lookup { name: self.send.room.clone(), fresh: true })
+    }
+
+    /// Uses the result of the early lookup if there is a line for it. By the time of a later line, it could be outdated.
+    fn on_early_lookup(&mut self, room: Option<RoomId>) -> Result<(), u8> {
+        let room = room.filter(|_| self.waiting_line.is_some() || !self.input.items.is_empty());
+        self.is_permission_unknown = room.is_some();
+        self.resume_waiting_line(room.map_or(RoomLookup::NotRequested, RoomLookup::Resolved))
+    }
+
     fn resolve_room(&mut self) -> Result<(), u8> {
-        let requested = if self.send.create {
-            self.client.submit(self.send.room_operation(), None)
-        } else {
-            self.client.query(Query::Lookup { name: self.send.room.clone(), fresh: true })
-        };
+        let requested =
+            if self.send.create { self.client.submit(self.send.room_operation(), None) } else { self.look_up_room() };
         self.room = RoomLookup::Requested(requested.map_err(client_ended)?);
         Ok(())
     }
@@ -312,11 +362,20 @@ impl LineSender<'_> {
         if matches!(event, Event::Done { .. } | Event::Room { fresh: true, .. }) {
             self.on_progress();
         }
+        self.act_on(event)
+    }
+
+    fn act_on(&mut self, event: Event) -> Result<(), u8> {
+        let early = if let RoomLookup::Early(ticket) = self.room { Some(ticket) } else { None };
         let requested = match self.room {
             RoomLookup::Requested(ticket) => Some(ticket),
             _ => None,
         };
         match event {
+            Event::Room { ticket, room, fresh } if early == Some(ticket) => {
+                self.on_early_lookup(room.filter(|_| fresh).map(|info| info.room))
+            }
+            Event::AskRefused { ticket, .. } if early == Some(ticket) => self.on_early_lookup(None),
             Event::Done { ticket, outcome, .. } if requested == Some(ticket) => match outcome {
                 Outcome::Room { room, created, .. } => {
                     self.send.report_new_room(created);
@@ -338,7 +397,12 @@ impl LineSender<'_> {
             Event::AskRefused { ticket, code, .. } if requested == Some(ticket) => Err(self.room_rejected(code)),
             Event::Done { ticket, outcome, .. } => {
                 self.on_done(ticket, &outcome);
-                Ok(())
+                let is_denied = outcome == Outcome::Refused(ErrorCode::NotPermitted);
+                if std::mem::take(&mut self.is_permission_unknown) && is_denied {
+                    Err(commands::EXIT_REJECTED)
+                } else {
+                    Ok(())
+                }
             }
             Event::Unknown { ticket } if requested == Some(ticket) => {
                 // Retrying is safe: if the room was created, the retry finds it.
