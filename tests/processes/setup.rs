@@ -11,6 +11,7 @@ use tempfile::TempDir;
 
 use crate::support::RENEWAL_WARNING;
 use crate::support::cluster::{current_build, tcp_port};
+use crate::support::namespace::Namespace;
 use crate::support::run::{RunOutput, run, spawn};
 use crate::support::wait_until;
 
@@ -91,6 +92,31 @@ fn the_printed_steps_lead_to_a_closed_cluster_with_an_administrator() {
     step("syncnet login").code(0);
     machine.run(&format!("syncnet send {connect} ops hello")).code(0);
     assert!(machine.run(&format!("syncnetctl user list {connect}")).code(0).stdout.contains("ann"));
+}
+
+#[test]
+#[ignore = "CI: needs root"]
+fn servers_with_host_names_form_a_cluster_and_join_it_over_either_ip_family() {
+    for (address, disables_ipv6) in [("fd77::1", 0), ("10.77.0.1", 0), ("10.77.0.1", 1)] {
+        let (Some(namespace), machine) = (Namespace::create(), Machine::new()) else { return };
+        namespace.ip(&format!("address add {address} dev lo"));
+        namespace.enter(|| fs::write("/proc/sys/net/ipv6/conf/all/disable_ipv6", disables_ipv6.to_string()).unwrap());
+        fs::write(machine.path("hosts"), format!("{address} chat.test\n")).unwrap();
+        let start = |line: &str| {
+            let line = format!("unshare --mount sh -c 'mount --bind hosts /etc/hosts && exec {line}'");
+            namespace.enter(|| spawn(machine.command(&line)))
+        };
+        start("syncnetctl init --out c chat.test chat.test chat.test").wait().code(0);
+        let all = fs::read_to_string(machine.path("c/cluster.toml")).unwrap();
+        fs::write(machine.path("c/first.toml"), all.rsplit_once("[[server]]").unwrap().0).unwrap();
+        let _servers =
+            [(1, "first.toml"), (2, "first.toml"), (3, "cluster.toml --join chat.test:8000")].map(|(n, config)| {
+                start(&format!("syncnetd --server-id server{n} --data-dir data{n} --config c/{config}"))
+            });
+        wait_until(&format!("three servers vote over {address}"), || {
+            start("syncnetctl member list --config c/cluster.toml").wait().stdout.contains("3 voters")
+        });
+    }
 }
 
 #[test]
