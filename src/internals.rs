@@ -84,6 +84,16 @@ pub fn set_disk_full(node: &mut Node, is_full: bool) {
     node.set_disk_full(is_full);
 }
 
+/// Submits an HTTP client's message as the event loop does.
+pub fn submit_http_post(pool: &mut ProxyPool, now: Tick, requester: ConnId, message: ProxyMessage, node: &Node) {
+    crate::server::proxy_sessions::post(pool, now, requester, message.into(), node);
+}
+
+/// Returns an operation without the check of its room's name.
+pub fn unnamed<'a, 'b>(operation: &'a Operation<'b>) -> &'a Operation<'b> {
+    operation.unnamed()
+}
+
 /// Submits an HTTP client's ping. The message names the room and the credential.
 pub fn submit_http_ping(pool: &mut ProxyPool, now: Tick, requester: ConnId, message: ProxyMessage, ping: Ping) {
     pool.post_as(now, requester, Submission::of_operation(message, ProxyOperation::Ping(ping)), None);
@@ -116,7 +126,7 @@ pub fn presentation() -> Arc<Presentation> {
 
 /// Posts a message with [`presentation`] for an HTTP client.
 pub fn post_presented(pool: &mut ProxyPool, now: Tick, requester: ConnId, message: ProxyMessage) {
-    pool.post_as(now, requester, Submission { message, presentation: Some(presentation()), operation: None }, None);
+    pool.post_as(now, requester, Submission { presentation: Some(presentation()), ..message.into() }, None);
 }
 
 /// Sends that byte, and posts the file.

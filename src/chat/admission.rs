@@ -39,6 +39,14 @@ pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<boo
             }
             check(post, text_bytes_max)
         }
+        Operation::Named { post, .. } if !post.kind().is_nameable() => Err(ErrorCode::Malformed),
+        Operation::Named { post, .. } if post.text_bytes() > limits::NAMED_MESSAGE_BYTES_MAX => {
+            Err(ErrorCode::TextTooLong)
+        }
+        Operation::Named { name, post } => {
+            let folded = fold_room(&name.shown)?;
+            Ok(fold(name, folded) | check(post, text_bytes_max)?)
+        }
         Operation::Post { text, .. } => check_text(text, text_bytes_max).map(|()| false),
         Operation::Notify { notice, .. } => check_notice(notice, text_bytes_max).map(|()| false),
         Operation::Report { notice, report, .. } => {

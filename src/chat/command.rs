@@ -21,8 +21,7 @@ use crate::config::{Setting, SettingSet};
 use crate::limits;
 use crate::model::presentation::Presentation;
 use crate::model::{
-    AccountRole, AuthMode, ErrorCode, EventKind, Notice, Operation, OperationHeader, RoomEvent, SequencedOperation,
-    TokenScope,
+    AccountRole, AuthMode, ErrorCode, EventKind, Notice, OperationHeader, RoomEvent, SequencedOperation, TokenScope,
 };
 use crate::types::{
     AccountId, ClientSeq, FeatureLevel, Lamport, LogIndex, Network, Origin, Position, RoomId, Seq, ServerId, SessionId,
@@ -421,7 +420,7 @@ impl<'a> Command<'a> {
 
     /// Returns what only ntfy clients show of the message that the command posts.
     pub(crate) fn presentation(&self) -> Option<&Arc<Presentation>> {
-        if let Operation::Presented { presentation, .. } = &self.operation()?.act { Some(presentation) } else { None }
+        self.operation()?.act.presentation()
     }
 
     /// Returns the room, the author and the notice that the command posts, if any.

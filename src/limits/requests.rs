@@ -20,6 +20,9 @@ pub(crate) const PRESENTATION_BYTES_MAX: usize = 16 * 1024;
 const _: () = assert!(PRESENTATION_BYTES_MAX < STREAM_LINE_BYTES_MAX / 3);
 /// Maximum size of a message together with its presentation, which leaves space for a file or a report in the log entry.
 pub(crate) const PRESENTED_MESSAGE_BYTES_MAX: usize = super::MESSAGE_BYTES_CEILING - 4096;
+/// Maximum size of a message that carries its room's name, which leaves space for that name in the log entry. A larger one
+/// needs a quorum read instead.
+pub(crate) const NAMED_MESSAGE_BYTES_MAX: usize = PRESENTED_MESSAGE_BYTES_MAX - 1024;
 /// Maximum size of a published text before it is decoded and its control sequences are removed, in bytes. This allows
 /// the largest message in UTF-16. Anything longer is rejected, or treated as a file, without being scanned.
 pub(crate) const PUBLISH_TEXT_BYTES_MAX: usize = 2 * super::MESSAGE_BYTES_CEILING;

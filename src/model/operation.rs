@@ -138,6 +138,13 @@ pub enum Operation<'a> {
     Personal {
         change: Box<PersonalChange>,
     },
+    /// Performs `post`, which is a `Presented` or what that can hold, if `name` refers to its room when it is applied.
+    /// Otherwise the outcome is `Refused(NoSuchRoom)`, and its idempotency key stays unused. A sender can therefore take the
+    /// room's id from a state that may be stale.
+    Named {
+        name: Name,
+        post: Box<Operation<'a>>,
+    },
 }
 
 /// How an operation counts against the rate limit.
@@ -274,6 +281,8 @@ operations! {
     Presented { post, presentation } = 26, level: FeatureLevel::AGING,
         weight: SizedChange, needs_name: true, room: post.room_use(),
         text_bytes: post.text_bytes() + presentation.size_bound();
+    Named { post } = 27, level: FeatureLevel::NAMED_POSTS,
+        weight: SizedChange, needs_name: true, room: post.room_use(), text_bytes: post.text_bytes();
     Ping { room, ping } = 29, level: ping.level(),
         weight: Message, needs_name: true, room: RoomUse::Reference(*room), text_bytes: ping.text_bytes();
     ConfigureAlerts { room, change } = 30, level: change.level(),
@@ -306,16 +315,40 @@ impl OperationKind {
     pub(crate) fn is_presentable(self) -> bool {
         matches!(self, OperationKind::Post | OperationKind::Notify | OperationKind::Report | OperationKind::PostFile)
     }
+
+    /// Returns whether an operation of this kind can be the `post` of [`Operation::Named`].
+    pub(crate) fn is_nameable(self) -> bool {
+        self.is_presentable() || self == OperationKind::Presented
+    }
 }
 
 impl<'a> Operation<'a> {
-    /// Returns the operation without its presentation. Code that looks for a kind of post must match on this.
+    /// Returns the operation without the check of its room's name.
+    pub(crate) fn unnamed(&self) -> &Operation<'a> {
+        if let Operation::Named { post, .. } = self { post } else { self }
+    }
+
+    pub(super) fn unnamed_mut(&mut self) -> &mut Operation<'a> {
+        if let Operation::Named { post, .. } = self { post } else { self }
+    }
+
+    pub(crate) fn presentation(&self) -> Option<&Arc<Presentation>> {
+        if let Operation::Presented { presentation, .. } = self.unnamed() { Some(presentation) } else { None }
+    }
+
+    /// Returns the operation without its room's name and its presentation. Code that looks for a kind of post must match on this.
     pub(crate) fn bare(&self) -> &Operation<'a> {
-        if let Operation::Presented { post, .. } = self { post } else { self }
+        match self.unnamed() {
+            Operation::Presented { post, .. } => post,
+            other => other,
+        }
     }
 
     pub(crate) fn bare_mut(&mut self) -> &mut Operation<'a> {
-        if let Operation::Presented { post, .. } = self { post } else { self }
+        match self.unnamed_mut() {
+            Operation::Presented { post, .. } => post,
+            other => other,
+        }
     }
 
     /// Returns the room and the notice that this operation posts, if any.
@@ -400,7 +433,7 @@ impl Operation<'_> {
                 let (notice, attachment) = (notice.by_ref(), (**attachment).clone());
                 EventKind::File(FileMessage { notice, attachment, url: String::new() }.into())
             }
-            Operation::Presented { post, .. } => post.event_kind(),
+            Operation::Presented { post, .. } | Operation::Named { post, .. } => post.event_kind(),
             // These texts are part of the replicated history, so they must not change.
             Operation::SetEscalation { users, .. } if users.is_empty() => {
                 EventKind::Message("turned off the escalation of alerts".into())

@@ -4,7 +4,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use super::presentation::Presentation;
-use super::{AlertChange, IdempotencyKey, KeySecret, Notice, Operation, Ping, Report};
+use super::{AlertChange, IdempotencyKey, KeySecret, Name, Notice, Operation, Ping, Report};
 use crate::types::{Blob, Origin, RoomId};
 
 /// A message from a client that has no outbox. Its room is created if it does not exist.
@@ -66,11 +66,14 @@ pub struct Submission {
     /// What only ntfy clients show of the message.
     pub(crate) presentation: Option<Arc<Presentation>>,
     pub(crate) operation: Option<Box<ProxyOperation>>,
+    /// The room's name, and the room that has it in this server's state, which may be stale. If this is set, the message is
+    /// posted as [`Operation::Named`].
+    pub(crate) presumed_room: Option<(Name, RoomId)>,
 }
 
 impl Submission {
     pub(crate) fn of_operation(message: ProxyMessage, operation: ProxyOperation) -> Submission {
-        Submission { message, presentation: None, operation: Some(operation.into()) }
+        Submission { operation: Some(operation.into()), ..message.into() }
     }
 
     pub(crate) fn ping(&self) -> Option<&Ping> {
@@ -99,7 +102,7 @@ impl Submission {
 
 impl From<ProxyMessage> for Submission {
     fn from(message: ProxyMessage) -> Submission {
-        Submission { message, presentation: None, operation: None }
+        Submission { message, presentation: None, operation: None, presumed_room: None }
     }
 }
 

@@ -84,8 +84,7 @@ impl<'a> Operation<'a> {
     /// Returns the room, the answered message and the place of a reply.
     pub(crate) fn reply(&self) -> Option<(RoomId, Seq, ThreadPlace)> {
         let (room, notice) = self.notice()?;
-        let presentation =
-            if let Operation::Presented { presentation, .. } = self { Some(&**presentation) } else { None };
+        let presentation = self.presentation().map(|it| &**it);
         notice.reply_to().map(|parent| (room, parent, ThreadPlace::of(parent, presentation)))
     }
 
@@ -97,11 +96,12 @@ impl<'a> Operation<'a> {
         if place == before {
             return false;
         }
-        if let Operation::Presented { presentation, .. } = self {
+        let post = self.unnamed_mut();
+        if let Operation::Presented { presentation, .. } = post {
             Arc::make_mut(presentation).thread = Some(place);
         } else {
             let presentation = Presentation { thread: Some(place), ..Presentation::default() }.into();
-            *self = Operation::Presented { post: std::mem::replace(self, Operation::Close).into(), presentation };
+            *post = Operation::Presented { post: std::mem::replace(post, Operation::Close).into(), presentation };
         }
         true
     }

@@ -150,7 +150,8 @@ impl Node {
         self.view.state.begin(index);
         commands.first().into_iter().for_each(|(stamp, _)| self.continuity.on_applied(index, stamp));
         for (part, (stamp, command)) in (0..).zip(&commands) {
-            if !matches!(command, Command::Act(SequencedOperation { act: Operation::Post { .. }, .. })) {
+            if !matches!(command, Command::Act(SequencedOperation { act, .. }) if matches!(act.unnamed(), Operation::Post { .. }))
+            {
                 self.housekeeping.request();
             }
             self.apply_command((index, Part(part)), stamp, command, iteration);

@@ -28,7 +28,7 @@ mod metrics;
 mod open_data;
 mod peer_network;
 pub mod peers;
-mod proxy_sessions;
+pub(crate) mod proxy_sessions;
 pub mod ready_list;
 mod shutdown;
 pub mod signals;

@@ -2,16 +2,31 @@
 
 use super::ConnIdAllocator;
 use super::clients::Clients;
+use crate::chat::{State, admission};
 use crate::client::core::proxy_pool::ProxyPool;
 use crate::client::core::proxy_session::{ProxyAction, ProxyMessage};
+use crate::limits;
+use crate::model::Name;
 use crate::model::proxy::{Submission, UploadStep};
 use crate::node::{Input, Node};
 use crate::protocol::wire::auth::key_id;
-use crate::types::{AccountId, ConnId, Now, Tick};
+use crate::types::{AccountId, ConnId, FeatureLevel, Now, RoomId, Tick};
 
-pub(super) fn post(pool: &mut ProxyPool, now: Tick, requester: ConnId, message: Submission, node: &Node) {
+pub(crate) fn post(pool: &mut ProxyPool, now: Tick, requester: ConnId, mut message: Submission, node: &Node) {
     let account = prepare_post(pool, &message, node);
+    message.presumed_room = account.and_then(|_| presume_room(&message, node.state()));
     pool.post_as(now, requester, message, account);
+}
+
+/// Resolves the room of an account's message without a quorum, if the name can be checked when the message is applied.
+fn presume_room(message: &Submission, state: &State) -> Option<(Name, RoomId)> {
+    let fits = message.notice.len() + message.extra_bytes() <= limits::NAMED_MESSAGE_BYTES_MAX;
+    if state.level() < FeatureLevel::NAMED_POSTS || message.operation.is_some() || !fits {
+        return None;
+    }
+    let name = admission::fold_room(&message.room).ok()?;
+    let room = state.room_for_sender(&key_id(&message.key.0), &name.folded).ok()??;
+    Some((name, room))
 }
 
 /// Runs the steps of the clients' uploads, and then the sessions. Returns whether any session produced output.

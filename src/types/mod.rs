@@ -197,6 +197,8 @@ impl FeatureLevel {
     pub(crate) const HEALTH_ALERTS: FeatureLevel = FeatureLevel(9);
     /// Starting at this level, a takeover keeps the notifications that were pending.
     pub(crate) const TAKEOVER: FeatureLevel = FeatureLevel(9);
+    /// Starting at this level, a post can carry its room's name, which is checked when it is applied.
+    pub(crate) const NAMED_POSTS: FeatureLevel = FeatureLevel(9);
     /// The highest level that this program supports.
     pub(crate) const SUPPORTED: FeatureLevel = FeatureLevel(9);
 

@@ -267,7 +267,7 @@ impl PrivateRoomAccess {
 pub fn check_author(state: &State, command: &Command<'_>, time_ms: u64) -> Result<(), String> {
     let Some(SequencedOperation { head, user, act: operation }) = command.operation() else { return Ok(()) };
     let key = state.session(head.session).map_or(KeyId::default(), |session| session.key);
-    if let Operation::Post { room, .. } = operation
+    if let Operation::Post { room, .. } = syncnet::internals::unnamed(operation)
         && let Some(group) = state.room(*room).and_then(|room| room.group.as_deref())
     {
         let role = match state.accounts().principal(&key, time_ms) {

@@ -136,7 +136,7 @@ impl ExpiryChecker {
 pub fn key_of(operation: &Operation<'_>) -> Option<IdempotencyKey> {
     match operation {
         Operation::Post { dedup, .. } | Operation::Notify { dedup, .. } | Operation::Report { dedup, .. } => *dedup,
-        Operation::Presented { post, .. } => key_of(post),
+        Operation::Presented { post, .. } | Operation::Named { post, .. } => key_of(post),
         _ => None,
     }
 }

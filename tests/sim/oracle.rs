@@ -375,7 +375,13 @@ impl Oracle {
             }
             coverage.increment("messages with a presentation");
         }
-        let keyed = match command.operation().map(|operation| &operation.act) {
+        if let Some(Operation::Named { .. }) = command.operation().map(|operation| &operation.act) {
+            if self.model.level() < FeatureLevel(9) {
+                return Err(format!("entry {index} has a named post, which an older server cannot decode"));
+            }
+            coverage.increment("posts with a room name");
+        }
+        let keyed = match command.operation().map(|operation| syncnet::internals::unnamed(&operation.act)) {
             // These operations, and other commands such as an operator's, may repeat a text.
             Some(Operation::Report { .. } | Operation::SetEscalation { .. } | Operation::ConfigureAlerts { .. })
             | None => true,

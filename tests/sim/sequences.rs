@@ -28,16 +28,17 @@ impl SequenceChecker {
     /// current facts about that message. The same goes for an operation that relies on a monitor's current cron schedule. Its
     /// client sends it again under the same number.
     pub fn needs_readmission(command: &Command, applied: &Applied, coverage: &mut Coverage) -> bool {
-        let has_target = command.operation().is_some_and(|operation| match &operation.act {
-            Operation::Notify { notice, .. }
-            | Operation::Report { notice, .. }
-            | Operation::PostFile { notice, .. } => !notice.key.is_empty(),
-            Operation::Ping { ping, .. } => ping.every_ms.is_none() && ping.details.schedule.is_none(),
-            Operation::ConfigureAlerts { change, .. } => {
-                matches!(**change, AlertChange::Monitor(_, MonitorChange::Resume) | AlertChange::ResumeMonitor(..))
-            }
-            other => matches!(other, Operation::Amend { .. }),
-        });
+        let has_target =
+            command.operation().is_some_and(|operation| match syncnet::internals::unnamed(&operation.act) {
+                Operation::Notify { notice, .. }
+                | Operation::Report { notice, .. }
+                | Operation::PostFile { notice, .. } => !notice.key.is_empty(),
+                Operation::Ping { ping, .. } => ping.every_ms.is_none() && ping.details.schedule.is_none(),
+                Operation::ConfigureAlerts { change, .. } => {
+                    matches!(**change, AlertChange::Monitor(_, MonitorChange::Resume) | AlertChange::ResumeMonitor(..))
+                }
+                other => matches!(other, Operation::Amend { .. }),
+            });
         let is_gap = matches!(applied.result, Reply::Act { seq, fate: OperationStatus::Gap { expected }, .. } if seq == expected);
         let is_reply = command.operation().is_some_and(|it| syncnet::internals::thread_place(&it.act).is_some());
         let is_returned = (has_target || is_reply) && is_gap && applied.items.is_empty();

@@ -76,7 +76,10 @@ impl State {
                 Err(ErrorCode::NameTaken)
             } else if **user != *session.name.shown {
                 Err(ErrorCode::WrongName)
-            } else if self.auth == AuthMode::Open && self.accounts.is_unused() {
+            } else if self.auth == AuthMode::Open
+                && self.accounts.is_unused()
+                && !matches!(operation, Operation::Named { .. })
+            {
                 // Fast path for clusters without accounts.
                 Ok(operation)
             } else {
@@ -139,7 +142,7 @@ impl State {
                 self.post((id, author), stamp, (*room, *dedup), (operation, mentions), events)
             }
             // The target's versions have been restored above, and only amendments need it further.
-            Operation::Presented { post, .. } => {
+            Operation::Presented { post, .. } | Operation::Named { post, .. } => {
                 self.execute(index, stamp, (id, author), (post, mentions, None), events)
             }
             Operation::ReserveFile { room, size, dedup } => self.reserve_file((id, author), *room, *size, *dedup),
@@ -213,36 +216,34 @@ impl State {
     ) -> Result<Outcome, ErrorCode> {
         let owner = self.account_of(session).ok();
         if or_find {
-            self.check_former_key(session, name)?;
             let key = self.sessions.get(session).ok_or(ErrorCode::NoSuchSession)?.key;
-            if self.accounts.bot(&key).is_some() {
-                let room = self.room_for_bot(&key, &name.folded, self.clock.time_ms)?.ok_or(ErrorCode::NoSuchRoom)?;
-                let (name, topic) = (name.shown.clone(), "".into());
-                return Ok(Outcome::Room { room, name, topic, position: Position(0), created: false });
-            }
-            if let Some(room) = self.renamed_room(&key, &name.folded) {
-                return self.find_readable(session, room.id);
-            }
-        }
-        // Private rooms with this name are considered only if the caller is a member. Other users must not learn that
-        // they exist.
-        match (self.rooms.resolve(self.principal_of(session)?, &name.folded), owner) {
-            (Ok(Some(room)), _) => {
-                return if or_find { self.find_readable(session, room.id) } else { Err(ErrorCode::RoomExists) };
-            }
-            (Ok(None), _) if or_find && !self.may_create_by_sending(name) => return Err(ErrorCode::NoSuchRoom),
-            (Ok(None), _) => {}
-            // Only an explicit create may reuse a blocked name. The find-or-create that precedes sending a message may
-            // not.
-            (Err(_), Some(account)) if !or_find => {
-                if let Some(successor) = self.rooms.successor(account, &name.folded)? {
-                    let outcome = self.find_readable(session, successor)?;
-                    self.rooms.claim_name(account, successor);
-                    self.pin_tokens(successor);
-                    return Ok(outcome);
+            let is_bot = self.accounts.bot(&key).is_some();
+            match self.room_for_sender(&key, &name.folded)? {
+                Some(room) if is_bot => {
+                    let (name, topic) = (name.shown.clone(), "".into());
+                    return Ok(Outcome::Room { room, name, topic, position: Position(0), created: false });
                 }
+                Some(room) => return self.find_readable(session, room),
+                None if is_bot || !self.may_create_by_sending(name) => return Err(ErrorCode::NoSuchRoom),
+                None => {}
             }
-            (Err(code), _) => return Err(code),
+        } else {
+            // Private rooms with this name are considered only if the caller is a member. Other users must not learn that
+            // they exist.
+            match (self.rooms.resolve(self.principal_of(session)?, &name.folded), owner) {
+                (Ok(Some(_)), _) => return Err(ErrorCode::RoomExists),
+                (Ok(None), _) => {}
+                // Only an explicit create may reuse a blocked name.
+                (Err(_), Some(account)) => {
+                    if let Some(successor) = self.rooms.successor(account, &name.folded)? {
+                        let outcome = self.find_readable(session, successor)?;
+                        self.rooms.claim_name(account, successor);
+                        self.pin_tokens(successor);
+                        return Ok(outcome);
+                    }
+                }
+                (Err(code), None) => return Err(code),
+            }
         }
         let mut group = Group::default();
         if let Some(owner) = owner {

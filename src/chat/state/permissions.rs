@@ -6,8 +6,23 @@ use super::super::command::KeyId;
 use super::State;
 use crate::model::{Amendment, AuthMode, ErrorCode, Name, Operation, RoomChange};
 use crate::types::RoomId;
+use crate::util::marks::mark;
 
 impl State {
+    /// Returns the existing room to which a key sends under this name.
+    pub(crate) fn room_for_sender(&self, key: &KeyId, folded: &str) -> Result<Option<RoomId>, ErrorCode> {
+        if self.may_mean_private_room(key, folded) {
+            return Err(ErrorCode::LoginNeeded);
+        }
+        if self.accounts.bot(key).is_some() {
+            return self.room_for_bot(key, folded, self.clock.time_ms);
+        }
+        if let Some(room) = self.renamed_room(key, folded) {
+            return Ok(Some(room.id));
+        }
+        Ok(self.rooms.resolve(self.accounts.principal(key, self.clock.time_ms), folded)?.map(|room| room.id))
+    }
+
     /// Returns the room with this name if a bot may post there. A room outside its scope looks like a missing one.
     pub(crate) fn room_for_bot(&self, token: &KeyId, folded: &str, now_ms: u64) -> Result<Option<RoomId>, ErrorCode> {
         let bot = self.accounts.principal(token, now_ms);
@@ -46,6 +61,16 @@ impl State {
             | Operation::ReserveFile { room, .. }
             | Operation::PostFile { room, .. } => Permission::Post(room_ref(*room)?),
             Operation::Presented { post, .. } => return self.authorize_operation((key, principal), post),
+            // The name comes first, so that any other rejection is about the room that the sender means.
+            Operation::Named { name, post } => {
+                let is_meant = self.room_for_sender(key, &name.folded) == Ok(post.room_id());
+                mark("posts with a stale room name", !is_meant);
+                return if is_meant {
+                    self.authorize_operation((key, principal), post)
+                } else {
+                    Err(ErrorCode::NoSuchRoom)
+                };
+            }
             Operation::CancelFile { .. } | Operation::Close => return Ok(()),
             // A bot only finds the room, with `room_for_bot`.
             Operation::Create { or_find: true, .. } if is_bot => Permission::OpenSession,

@@ -118,3 +118,33 @@ fn the_notice_of_a_password_reset_cannot_be_removed() {
         assert_eq!(log.set_role(ann, room, user, role), rejected(ErrorCode::NotPermitted));
     }
 }
+
+fn named(room_name: &str, room: RoomId, key: u8) -> Operation<'static> {
+    let post = Operation::Post { room, text: "private".into(), dedup: Some(IdempotencyKey([key; 16])) };
+    Operation::Named { name: name(room_name), post: post.into() }
+}
+
+#[test]
+fn a_stale_name_posts_nothing_and_leaves_the_idempotency_key_unused() {
+    let (mut log, [ann, ..]) = hardened();
+    log.raise(9);
+    let old = log.target(ann, "ops").unwrap();
+    let bot = log.add_bot(("ann", 1), 11, "ops").unwrap();
+    assert!(is_posted(&log.perform(ann, named("OPS", old, 1))));
+    log.rename_room(ann, old, "old");
+    assert_eq!(log.perform(ann, named("ops", old, 2)), rejected(ErrorCode::NoSuchRoom));
+    let new = log.target(ann, "ops").unwrap();
+    assert_eq!(log.perform(ann, named("ops", old, 2)), rejected(ErrorCode::NoSuchRoom));
+    assert!(matches!(log.perform(ann, named("ops", new, 2)), Outcome::Posted { room, .. } if room == new));
+    assert_eq!(log.perform(bot, named("ops", new, 3)), rejected(ErrorCode::NoSuchRoom));
+    assert!(is_posted(&log.perform(bot, named("ops", old, 3))), "a token keeps its room's former name");
+}
+
+#[test]
+fn a_name_is_also_checked_in_a_cluster_without_accounts() {
+    let mut log = TestLog::new();
+    log.raise(9);
+    let ann = log.open("ann", 1);
+    assert_eq!(log.perform(ann, named("ops", LOBBY, 1)), rejected(ErrorCode::NoSuchRoom));
+    assert!(is_posted(&log.perform(ann, named("lobby", LOBBY, 1))));
+}

@@ -48,9 +48,17 @@ impl PendingMessage {
         matches!(self.file, Some(FileStage::Reserving(_)))
     }
 
+    /// Returns the room if it needs no lookup.
+    fn known_room(&self) -> Option<RoomId> {
+        match (&self.file, self.message.operation.as_deref()) {
+            (Some(FileStage::Posting(room, _)), _) | (_, Some(ProxyOperation::ConfigureAlerts(room, _))) => Some(*room),
+            _ => self.message.presumed_room.as_ref().map(|(_, room)| *room),
+        }
+    }
+
     fn to_operation(&self, room: RoomId, is_plain: bool) -> Operation<'static> {
         let ProxyMessage { notice, dedup, .. } = &*self.message;
-        match &self.file {
+        let operation = match &self.file {
             None if let Some(operation) = &self.message.operation => operation.to_operation(room),
             None if is_plain => self.message.to_operation(room, true),
             None => self.message.present(self.message.to_operation(room, false)),
@@ -61,6 +69,10 @@ impl PendingMessage {
                 attachment: attachment.clone(),
                 dedup: *dedup,
             }),
+        };
+        match self.message.presumed_room.clone() {
+            Some((name, _)) => Operation::Named { name, post: operation.into() },
+            None => operation,
         }
     }
 }
@@ -267,9 +279,7 @@ impl ProxySession {
 
     /// Resolves the room of a message.
     fn resolve_room(&mut self, now: Tick, waiting: PendingMessage) {
-        if let (&Some(FileStage::Posting(room, _)), _) | (_, Some(&ProxyOperation::ConfigureAlerts(room, _))) =
-            (&waiting.file, waiting.message.operation.as_deref())
-        {
+        if let Some(room) = waiting.known_room() {
             let ticket = self.register(waiting);
             return self.post_to_room(now, ticket, room, false);
         }
@@ -296,6 +306,11 @@ impl ProxySession {
 
     fn has_account(&self) -> bool {
         !KeySecret(self.options.key).is_none()
+    }
+
+    /// Returns whether the message had a presumed room.
+    fn forget_presumed_room(&mut self, ticket: Ticket) -> bool {
+        self.waiting.get_mut(&ticket).and_then(|waiting| waiting.message.presumed_room.take()).is_some()
     }
 
     fn cached_room(&self, ticket: Ticket) -> Option<RoomId> {
@@ -403,6 +418,12 @@ impl ProxySession {
                 self.uploads.start(now, ReservedFile { requester, message, room, id: file, name: new.name });
                 let ack = Ack { seq, outcome: Outcome::Reserved { file, size_max } };
                 self.actions.push_back(ProxyAction::Tell(requester, Response::Acks(vec![ack])));
+            }
+            // This server had not yet applied the change that gave the name another meaning.
+            Event::Done { ticket, outcome: Outcome::Refused(ErrorCode::NoSuchRoom), .. }
+                if self.forget_presumed_room(ticket) =>
+            {
+                self.create(now, ticket)
             }
             Event::Done { ticket, seq, outcome, .. } => {
                 // Only a message without a file can be sent again in another form.

@@ -3,6 +3,7 @@
 mod files;
 mod lagging;
 mod levels;
+mod round_trips;
 
 use super::*;
 use crate::chat::command::{LeaderCommand, PasswordHash};

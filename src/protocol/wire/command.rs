@@ -160,6 +160,11 @@ fn encode_parts(head: &OperationHeader, user: &str, operation: &Operation<'_>, o
             encode_parts(head, user, post, &mut inner);
             write_command(kind, (presentation, Blob::new(&inner)), out);
         }
+        Operation::Named { name, post } => {
+            let mut inner = Vec::new();
+            encode_parts(head, user, post, &mut inner);
+            write_command(kind, (name, Blob::new(&inner)), out);
+        }
         Operation::CancelFile { file } => write_command(kind, (head, user, file), out),
         Operation::SetNotificationLevel { room, level } => write_command(kind, (head, user, room, level), out),
         Operation::SetEscalation { room, after_ms, users } => {
@@ -352,6 +357,7 @@ fn parse_operation(kind: u16, body: &[u8]) -> Result<Option<SequencedOperation<'
             (head, user, Operation::PostFile { room, notice: notice(text, details), attachment, dedup })
         }
         OperationKind::Presented => return parse_presented(body).map(Some),
+        OperationKind::Named => return parse_named(body).map(Some),
         OperationKind::CancelFile => {
             let (head, user, file) = read_operation(body, "cancel file")?;
             (head, user, Operation::CancelFile { file })
@@ -432,13 +438,29 @@ fn parse_detailed_ping(body: &[u8]) -> Result<SequencedOperation<'_>, Error> {
 
 fn parse_presented(body: &[u8]) -> Result<SequencedOperation<'_>, Error> {
     let (presentation, inner): (_, &[u8]) = read_operation(body, "presented")?;
+    let SequencedOperation { head, user, act: post } =
+        parse_wrapped(inner, "presented", OperationKind::is_presentable)?;
+    Ok(SequencedOperation { head, user, act: Operation::Presented { post: post.into(), presentation } })
+}
+
+fn parse_named(body: &[u8]) -> Result<SequencedOperation<'_>, Error> {
+    let (name, inner): (_, &[u8]) = read_operation(body, "named")?;
+    let SequencedOperation { head, user, act: post } = parse_wrapped(inner, "named", OperationKind::is_nameable)?;
+    Ok(SequencedOperation { head, user, act: Operation::Named { name, post: post.into() } })
+}
+
+/// Decodes the post inside another operation.
+fn parse_wrapped<'a>(
+    inner: &'a [u8],
+    what: &'static str,
+    is_allowed: fn(OperationKind) -> bool,
+) -> Result<SequencedOperation<'a>, Error> {
     // Checking the kind first also bounds the recursion.
     let (kind, _) = split_envelope(inner)?;
-    if !OperationKind::from_number(kind).is_some_and(OperationKind::is_presentable) {
-        return Err(Error::Malformed { what: "presented", why: format!("command kind {kind} posts no message") });
+    if !OperationKind::from_number(kind).is_some_and(is_allowed) {
+        return Err(Error::Malformed { what, why: format!("command kind {kind} posts no message") });
     }
-    let SequencedOperation { head, user, act: post } = decode_operation(inner)?;
-    Ok(SequencedOperation { head, user, act: Operation::Presented { post: post.into(), presentation } })
+    decode_operation(inner)
 }
 
 fn notice<'a>(

@@ -121,7 +121,12 @@ impl Checker {
             }
             _ => None,
         };
-        match (command, command.operation().map(|operation| &operation.act), outcome, &event) {
+        match (
+            command,
+            command.operation().map(|operation| syncnet::internals::unnamed(&operation.act)),
+            outcome,
+            &event,
+        ) {
             (_, Some(Operation::Report { .. }), Some(Outcome::Refused(ErrorCode::Busy)), _) => {
                 counts.increment("reports resubmitted");
             }

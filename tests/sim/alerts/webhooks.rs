@@ -1,6 +1,7 @@
 //! Delivers notifications to the servers' proxy sessions, with delays, duplicates and retries.
 
 use syncnet::client::core::proxy_session::ProxyMessage;
+use syncnet::internals::submit_http_post;
 use syncnet::limits;
 use syncnet::model::{ErrorCode, Outcome, Response};
 use syncnet::protocol::webhooks::{self, WebhookSender};
@@ -70,7 +71,7 @@ impl Webhooks {
             let timeout = rng.between(1_000, RESPONSE_TIMEOUT_MS);
             // In some seeds, senders often give up on a server that is only slow.
             delivery.due_ms = now + if world.plan.seed % 2 == 1 { timeout / 30 } else { timeout };
-            process.proxy_sessions.post(tick, requester, delivery.message.clone());
+            submit_http_post(&mut process.proxy_sessions, tick, requester, delivery.message.clone(), &process.node);
             world.wake_server(at);
             delivery.is_retried
         });

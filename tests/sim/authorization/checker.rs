@@ -233,6 +233,8 @@ impl Checker {
         time_ms: u64,
     ) -> Result<&'static str, String> {
         let credential = *self.sessions.get(&head.session).ok_or("the session was never opened")?;
+        let (name, operation) =
+            if let Operation::Named { name, post } = operation { (Some(name), &**post) } else { (None, operation) };
         let operation = if let Operation::Presented { post, .. } = operation { &**post } else { operation };
         let kind = operation.event_kind();
         let text = kind
@@ -247,6 +249,11 @@ impl Checker {
             let owner = self.model.account_named(user);
             ensure!(owner.is_none() || owner == actor.account, "{actor:?} wrote under the account name {user}");
             sent.map_or(Ok(()), |sent| self.check_intent(sent, actor, item.room))?;
+            let is_meant = name.is_none_or(|name| {
+                names::means(&self.model, credential, &name.shown, item.room, actor.context)
+                    && !names::meant_private_room(&self.model, credential, &name.shown)
+            });
+            ensure!(is_meant, "the stale name {name:?} led {actor:?} to the wrong room {}", item.room);
         }
         match (operation, item, outcome) {
             (

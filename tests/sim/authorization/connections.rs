@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use std::sync::{Arc, LazyLock};
 
 use syncnet::config::Secret;
+use syncnet::internals::submit_http_post;
 use syncnet::model::Response;
 use syncnet::node::{Input, Node};
 use syncnet::protocol::{ClientMessage, ClientProtocol, DecodeResult, http, native};
@@ -97,8 +98,7 @@ impl World {
             Some(ClientMessage::Act(_, bytes)) => self.submit_encoded_operation(at, id.0, &bytes),
             Some(ClientMessage::Post(posting)) => {
                 let process = self.servers[at].process.as_mut()?;
-                process.proxy_sessions.forget_rooms_before(process.node.rooms_changed());
-                process.proxy_sessions.post(now.tick, id, *posting);
+                submit_http_post(&mut process.proxy_sessions, now.tick, id, *posting, &process.node);
             }
             Some(other) => panic!("the workload did not request {other:?}"),
             None => {}

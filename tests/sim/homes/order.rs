@@ -59,7 +59,7 @@ fn ids(commands: &[Blob]) -> impl Iterator<Item = OperationId> + '_ {
 fn ordered_room(operation: &Operation<'_>) -> Option<RoomId> {
     match *operation {
         Operation::Change { change: RoomChange::Deleted, .. } => None,
-        Operation::Presented { ref post, .. } => ordered_room(post),
+        Operation::Presented { ref post, .. } | Operation::Named { ref post, .. } => ordered_room(post),
         Operation::Post { room, .. }
         | Operation::Notify { room, .. }
         | Operation::Report { room, .. }

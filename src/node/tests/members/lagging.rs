@@ -3,7 +3,7 @@
 use super::*;
 use crate::model::{AccountRequest, AccountResponse, AdminRequest, KeySpec, SecretString, StartAt};
 
-fn key(n: u8) -> KeySpec {
+pub(super) fn key(n: u8) -> KeySpec {
     KeySpec { secret: KeySecret([n; 32]), label: "test".into(), ..KeySpec::default() }
 }
 
@@ -52,7 +52,7 @@ fn closed(me: u16) -> Setup {
 }
 
 /// Returns a closed cluster in which ann has logged in with key 1, which server1 has not noticed.
-fn closed_with_unnoticed_login() -> Servers {
+pub(super) fn closed_with_unnoticed_login() -> Servers {
     let mut servers = Servers::new(3, VERSIONS.1);
     let (password, invitation) = (SecretString("ann-password".into()), SecretString::default());
     let register = AccountRequest::Register { name: "ann".into(), password: password.clone(), key: key(2), invitation };

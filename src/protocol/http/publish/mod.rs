@@ -70,7 +70,7 @@ fn present(request: &HttpRequest, message: ProxyMessage, draft: Draft) -> Result
     if !request.stores_presentations {
         return Ok(message.into());
     }
-    Ok(Submission { presentation: presentation::build(draft, &message.notice)?, operation: None, message })
+    Ok(Submission { presentation: presentation::build(draft, &message.notice)?, ..message.into() })
 }
 
 fn posting(

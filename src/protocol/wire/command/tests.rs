@@ -328,6 +328,22 @@ fn golden_bytes_of_a_presented_post() {
 }
 
 #[test]
+fn golden_bytes_of_a_named_post() {
+    let named = |post: Operation<'static>| Operation::Named { name: name("J"), post: post.into() };
+    let presented =
+        |post: Operation<'static>| Operation::Presented { post: post.into(), presentation: Default::default() };
+    let post = Operation::Post { room: RoomId(1), text: "t".into(), dedup: None };
+    let golden = "1b000100 1f000000 014a016a 1a 01000100 12000000 fb2c010705fc70110100 01 03416e6e 0174 00";
+    assert_eq!(hex::encode(&*encode(&operation_command(named(post.clone())))), golden.replace(' ', ""));
+    for command in [post.clone(), presented(post.clone())].map(named).map(operation_command) {
+        assert_eq!(decode(&encode(&command)), Ok(command));
+    }
+    for invalid in [named(Operation::Close), named(named(post.clone())), presented(named(post))] {
+        assert!(matches!(decode(&encode(&operation_command(invalid))), Err(Error::Malformed { .. })));
+    }
+}
+
+#[test]
 fn golden_bytes_of_alerting() {
     use crate::chat::cluster_notice::{ClusterNotice, NoticeCause};
     use crate::model::{AlertChange, MonitorChange, Ping, PingSignal};

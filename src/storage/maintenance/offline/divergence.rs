@@ -53,11 +53,9 @@ impl Divergence {
     }
 
     fn count(&mut self, age_ms: u64, command: &Command<'_>) {
-        use Operation::{Amend, Gather, Notify, Place, Post, PostFile, Presented, Report};
-        match (command, command.operation().map(|operation| &operation.act)) {
-            (_, Some(Post { .. } | Notify { .. } | Report { .. } | PostFile { .. } | Presented { .. })) => {
-                self.messages += 1
-            }
+        use Operation::{Amend, Gather, Notify, Place, Post, PostFile, Report};
+        match (command, command.operation().map(|operation| operation.act.bare())) {
+            (_, Some(Post { .. } | Notify { .. } | Report { .. } | PostFile { .. })) => self.messages += 1,
             (_, Some(Place { .. })) => self.revocations += 1,
             (_, Some(Amend { .. } | Gather { .. } | Operation::Change { .. })) => {}
             (Command::Account(command), _) => self.revocations += u64::from(can_revoke(&command.change)),

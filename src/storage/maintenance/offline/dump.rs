@@ -258,6 +258,10 @@ fn command(command: &Command) -> Fields {
                     let post = SequencedOperation { head: *head, user: user.clone(), act: (**post).clone() };
                     self::command(&Command::Act(post)).number("extra_bytes", presentation.size_bound() as u64)
                 }
+                Operation::Named { name, post } => {
+                    let post = SequencedOperation { head: *head, user: user.clone(), act: (**post).clone() };
+                    self::command(&Command::Act(post)).text("room_name", &*name.shown)
+                }
                 Operation::CancelFile { file } => by("cancel-file").number("file_id", file.0),
                 Operation::Post { room, text, dedup } => {
                     let fields = by("post").number("room", room.0).text("text", &**text);
