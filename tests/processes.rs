@@ -63,6 +63,7 @@ mod send_options;
 mod senders;
 mod settings;
 mod setup;
+mod slow_clients;
 mod subscribers;
 mod surroundings;
 mod takeover;

@@ -10,15 +10,19 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::{Receiver, SendTimeoutError, Sender, TryRecvError, TrySendError, bounded};
 use mio::{Events, Poll, Token, Waker};
 
-use super::socket::{CONNECTION, ClientSocket, SocketEvent};
+use super::dialer::{DialEvent, Dialer, Winner};
+use super::rebalancer::Rebalancer;
+use super::socket::{CONNECTION, ClientSocket};
 use crate::client::core::ClientCore;
 use crate::client::core::calls::{Call, Event, Input, Options, Output, Query, Ticket};
 use crate::client::core::files::FileCall;
+use crate::client::core::servers::Candidate;
 use crate::client::core::subscriptions::ResumePoint;
 use crate::limits;
-use crate::model::{Operation, StartAt, StatusRow, StopAt};
+use crate::model::{Operation, Request, StartAt, StatusRow, StopAt};
 use crate::tls::trust::TlsConnector;
 use crate::types::{RoomId, Tick};
+use crate::util::rng::Rng;
 
 released_paths!(client::link);
 
@@ -37,6 +41,8 @@ pub struct Client {
     start: Instant,
     last_ticket: AtomicU64,
     expirations: Sender<Ticket>,
+    /// What timeouts add for the current link, in microseconds.
+    allowance: Arc<AtomicU64>,
 }
 
 /// The client thread has exited and accepts no more calls.
@@ -66,9 +72,14 @@ impl Client {
         let (expirations, expirations_in) = bounded(1);
         let start = Instant::now();
         let seed = getrandom::u64().unwrap_or_else(|_| u64::from(std::process::id()));
+        let allowance = Arc::default();
         let thread = ClientThread {
-            core: ClientCore::new(options, seed),
-            socket: ClientSocket::new(Arc::clone(&waker), connector),
+            dialer: Dialer::new(poll.registry().try_clone()?, Arc::clone(&waker), connector, options.agent.clone()),
+            core: ClientCore::new(options, seed).with_parallel_dials(),
+            connection: None,
+            rebalancer: Rebalancer::new(Rng::new(!seed)),
+            waker: Arc::clone(&waker),
+            allowance: Arc::clone(&allowance),
             poll,
             start,
             operations: operations_in,
@@ -79,7 +90,7 @@ impl Client {
             backpressured: false,
         };
         std::thread::Builder::new().name("syncnet-client".to_string()).spawn(move || thread.run())?;
-        let client = Client { operations, calls, waker, start, last_ticket: AtomicU64::new(0), expirations };
+        let client = Client { operations, calls, waker, start, last_ticket: AtomicU64::new(0), expirations, allowance };
         Ok((client, events_in))
     }
 
@@ -192,8 +203,7 @@ impl Client {
 
     /// Calls [`Client::close`] and discards events until the client has closed or a timeout expires.
     pub fn close_and_wait(&self, events: &Receiver<Event>) {
-        let grace = Duration::from_micros(limits::CLIENT_CLOSE_TIMEOUT.0) + EVENTS_WAIT;
-        let until = Instant::now() + grace;
+        let until = Instant::now() + self.close_timeout() + EVENTS_WAIT;
         if self.close().is_err() {
             return;
         }
@@ -202,6 +212,11 @@ impl Client {
                 return;
             }
         }
+    }
+
+    /// Returns how long to wait for a last response before exiting.
+    pub(crate) fn close_timeout(&self) -> Duration {
+        Duration::from_micros(limits::CLIENT_CLOSE_TIMEOUT.0 + self.allowance.load(Ordering::Relaxed))
     }
 
     fn submission(&self, operation: Operation<'static>, deadline: Option<Instant>) -> (Ticket, Call) {
@@ -251,7 +266,12 @@ fn describe_halt(row: &StatusRow) -> Option<String> {
 /// The state of the client thread.
 struct ClientThread {
     core: ClientCore,
-    socket: ClientSocket,
+    connection: Option<(Candidate, ClientSocket)>,
+    /// Works for the core while there is no connection, and for the rebalancer otherwise.
+    dialer: Dialer,
+    rebalancer: Rebalancer,
+    waker: Arc<Waker>,
+    allowance: Arc<AtomicU64>,
     poll: Poll,
     start: Instant,
     operations: Receiver<Call>,
@@ -277,8 +297,12 @@ impl ClientThread {
             let readable = ready
                 .iter()
                 .any(|event| event.token() == CONNECTION && (event.is_readable() || event.is_read_closed()));
-            self.socket.set_ready(readable, writable);
+            if let Some(socket) = self.socket() {
+                socket.set_ready(readable, writable);
+            }
+            self.poll_dialer();
             self.poll_connection();
+            self.rebalance();
             // Its submission precedes it.
             let expired = self.expirations.try_recv();
             if self.take_calls().is_err() {
@@ -290,9 +314,10 @@ impl ClientThread {
             if self.core.deadline().is_some_and(|deadline| deadline <= self.now()) {
                 self.step(Input::Timer);
             }
-            if let Some(socket_event) = self.socket.flush() {
-                self.on_socket_event(socket_event);
+            if let Some(Err(reason)) = self.socket().map(ClientSocket::flush) {
+                self.on_lost(reason);
             }
+            self.allowance.store(self.core.allowance().0, Ordering::Relaxed);
             if self.deliver().is_err() {
                 return;
             }
@@ -304,11 +329,12 @@ impl ClientThread {
     }
 
     fn wait(&mut self, ready: &mut Events) -> io::Result<()> {
-        let timeout = if self.socket.has_unread() {
+        let timeout = if self.socket().is_some_and(|socket| socket.has_unread()) {
             Some(Duration::ZERO)
         } else {
             // Round up, to avoid spinning through the last fraction of a millisecond.
-            let until = self.core.deadline().map(|deadline| deadline.since(self.now()));
+            let deadlines = [self.core.deadline(), self.dialer.deadline(), self.rebalancer.deadline()];
+            let until = deadlines.into_iter().flatten().min().map(|deadline| deadline.since(self.now()));
             until.map(|span| Duration::from_millis(span.0.div_ceil(1000)))
         };
         match self.poll.poll(ready, timeout) {
@@ -317,44 +343,87 @@ impl ClientThread {
         }
     }
 
+    fn socket(&mut self) -> Option<&mut ClientSocket> {
+        self.connection.as_mut().map(|(_, socket)| socket)
+    }
+
+    fn poll_dialer(&mut self) {
+        let now = self.now();
+        self.dialer.advance(now);
+        while self.connection.is_none() {
+            self.count_slots();
+            match self.dialer.next_event() {
+                Some(DialEvent::Accepted(server)) => self.core.on_dial_accepted(now, &server),
+                Some(DialEvent::Failed(server, reason)) => self.core.on_dial_failed(now, &server, reason),
+                Some(DialEvent::Won(winner)) => {
+                    self.core.on_dial_won(now, &winner.server, winner.round_trip, &winner.silent);
+                    self.adopt(*winner);
+                }
+                None => return,
+            }
+            self.drain(now);
+        }
+    }
+
+    fn count_slots(&mut self) {
+        self.core.set_address_slots(self.dialer.slots(&self.core.candidate().address));
+    }
+
+    fn rebalance(&mut self) {
+        if self.connection.is_none() {
+            return;
+        }
+        let Some(choice) = self.core.first_choice() else { return self.rebalancer.cancel(&mut self.dialer) };
+        let (now, is_idle) = (self.now(), self.core.is_idle() && !self.backpressured);
+        if let Some(winner) = self.rebalancer.advance(now, &mut self.dialer, &choice, is_idle) {
+            self.disconnect();
+            self.core.on_rebalanced(now, &winner.server, winner.round_trip);
+            self.adopt(*winner);
+        }
+    }
+
+    fn adopt(&mut self, Winner { server, mut socket, welcome, .. }: Winner) {
+        // Responses may have followed the welcome.
+        socket.set_ready(true, true);
+        self.connection = Some((server, socket));
+        self.count_slots();
+        self.drain(self.now());
+        self.step(Input::Answer(welcome));
+    }
+
+    fn disconnect(&mut self) {
+        if let Some((server, mut socket)) = self.connection.take() {
+            // Flush the final requests, such as closing the session.
+            let _ = socket.flush();
+            self.rebalancer.cancel(&mut self.dialer);
+            self.dialer.on_left(self.now(), server, self.core.has_timed_out());
+        }
+    }
+
+    fn on_lost(&mut self, reason: String) {
+        self.disconnect();
+        self.step(Input::Lost(reason));
+    }
+
     fn poll_connection(&mut self) {
-        let socket_event = self.socket.progress(self.poll.registry());
-        if let slots @ 2.. = self.socket.slots() {
-            self.core.set_address_slots(slots);
-        }
-        if let Some(socket_event) = socket_event {
-            self.on_socket_event(socket_event);
-        }
         if self.backpressured {
             return;
         }
-        let mut received = self.socket.fill();
-        loop {
-            match self.socket.next_response() {
+        let mut received = self.socket().is_some_and(ClientSocket::fill);
+        while let Some(socket) = self.socket() {
+            match socket.next_response() {
                 Ok(Some(response)) => {
                     received = false;
                     self.step(Input::Answer(response));
                 }
                 Ok(None) => break,
-                Err(reason) => {
-                    self.socket.close();
-                    self.step(Input::Lost(self.socket.explain(reason)));
-                    break;
-                }
+                Err(reason) => return self.on_lost(reason),
             }
         }
         if received {
             // Even a partial frame shows that the server is alive. On a slow link, receiving a large frame may take
             // longer than the keepalive timeout.
             self.step(Input::Heard);
-        }
-    }
-
-    fn on_socket_event(&mut self, socket_event: SocketEvent) {
-        match socket_event {
-            SocketEvent::Connected => self.step(Input::Connected),
-            SocketEvent::Failed(reason) => self.step(Input::ConnectFailed(self.socket.explain(reason))),
-            SocketEvent::Lost(reason) => self.step(Input::Lost(self.socket.explain(reason))),
         }
     }
 
@@ -390,19 +459,17 @@ impl ClientThread {
     fn step(&mut self, input: Input) {
         let now = self.now();
         self.core.step(now, input);
+        self.drain(now);
+    }
+
+    fn drain(&mut self, now: Tick) {
         while let Some(output) = self.core.poll() {
             match output {
-                Output::Connect { address } => {
-                    if let Err(reason) = self.socket.connect(self.poll.registry(), &address, self.core.address_slot()) {
-                        self.core.step(now, Input::ConnectFailed(self.socket.explain(reason)));
-                    }
-                }
-                Output::Send(request) => self.socket.send(&request),
-                Output::Disconnect => {
-                    // Flush the final requests, such as closing the session.
-                    let _ = self.socket.flush();
-                    self.socket.close();
-                }
+                Output::Connect { .. } => self.dialer.dial(now, self.core.candidate()),
+                // The dialer has sent it.
+                Output::Send(Request::Hello { .. }) => {}
+                Output::Send(request) => self.socket().into_iter().for_each(|socket| socket.send(&request)),
+                Output::Disconnect => self.disconnect(),
                 Output::Event(Event::NoQuorum) => {
                     self.pending.push_back(Event::NoQuorum);
                     self.core.step(now, Input::Call(Call::Ask { ticket: DIAGNOSIS, question: Query::Status }));
@@ -454,6 +521,6 @@ impl ClientThread {
     }
 
     fn wake_soon(&self) {
-        self.socket.wake();
+        let _ = self.waker.wake();
     }
 }

@@ -3,6 +3,7 @@
 
 use std::fs::File;
 use std::io::ErrorKind;
+use std::net::SocketAddr;
 use std::path::Path;
 
 use super::key::Key;
@@ -101,6 +102,10 @@ impl LocalCluster {
             None => Vec::new(),
         };
         Ok(Some(operator_key(&self.0.config.name, secrets.first())))
+    }
+
+    pub fn own_listener(&self) -> Option<(String, SocketAddr)> {
+        config::own_listener(&self.0.config)
     }
 
     pub fn name(&self) -> &str {

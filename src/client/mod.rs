@@ -3,6 +3,7 @@
 
 pub(crate) mod api;
 pub mod core;
+mod dialer;
 pub(crate) mod files;
 pub mod invitation;
 pub mod key;
@@ -13,11 +14,13 @@ pub mod operator_channel;
 pub(crate) mod operator_codec;
 pub(crate) mod probe;
 pub(crate) mod reachability;
+mod rebalancer;
 mod remembered;
 pub(crate) mod resolver;
 pub mod settings;
 pub mod socket;
 pub(crate) mod standings;
 pub mod target;
+pub(crate) mod tcp;
 
 released_paths!(client);

@@ -3,10 +3,10 @@
 
 use std::fmt;
 use std::io::{self, ErrorKind, Read, Write};
-use std::net::{SocketAddr, TcpStream};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use super::reachability::describe_oversized_frame;
+use super::tcp::{TimedStream, Timeouts};
 use crate::config::Secret;
 use crate::limits;
 use crate::model::{Request, Response};
@@ -36,7 +36,13 @@ pub enum ChannelError {
     Protocol(String),
 }
 
+const TIMED_OUT: &str = "timed out";
+
 impl ChannelError {
+    pub(crate) fn is_timeout(&self) -> bool {
+        matches!(self, ChannelError::Unreachable(cause) if cause == TIMED_OUT)
+    }
+
     /// Returns whether a retry at the same server cannot succeed until an operator changes something.
     #[must_use]
     pub fn is_permanent(&self) -> bool {
@@ -81,7 +87,7 @@ impl From<Rejection> for ChannelError {
 impl From<io::Error> for ChannelError {
     fn from(error: io::Error) -> ChannelError {
         ChannelError::Unreachable(match error.kind() {
-            ErrorKind::TimedOut | ErrorKind::WouldBlock => "timed out".to_owned(),
+            ErrorKind::TimedOut | ErrorKind::WouldBlock => TIMED_OUT.to_owned(),
             _ => error.to_string(),
         })
     }
@@ -101,7 +107,7 @@ pub struct OperatorChannel {
 
 impl OperatorChannel {
     /// Connects to the client port at `host:port` and authenticates as the operator. `timeout` applies to each step of
-    /// this call except the DNS lookup, and to each later [`send`](Self::send) and [`receive`](Self::receive).
+    /// this call except the DNS lookup, and to each later wait for the server. A slow link adds a few round trips.
     ///
     /// # Errors
     /// Fails if the server is unreachable, or has none of the secrets.
@@ -111,8 +117,21 @@ impl OperatorChannel {
         secrets: &[Secret],
         timeout: Duration,
     ) -> Result<OperatorChannel, ChannelError> {
+        let timeouts = Timeouts { connect: timeout, ..Timeouts::adaptive(timeout) };
+        let mut channel = OperatorChannel::connect_within(address, cluster, secrets, timeouts)?;
+        channel.socket.stream.timeouts.deadline = None;
+        Ok(channel)
+    }
+
+    /// Like [`OperatorChannel::connect`], but the deadline also applies to later calls.
+    pub(crate) fn connect_within(
+        address: &str,
+        cluster: &str,
+        secrets: &[Secret],
+        timeouts: Timeouts,
+    ) -> Result<OperatorChannel, ChannelError> {
         let answer = dns::cache().resolve(address, Policy::for_server(true, None))?;
-        let connected = Socket::connect(&answer.addresses, timeout).map_err(ChannelError::from);
+        let connected = TimedStream::connect(&answer.addresses, timeouts).map(Socket::new).map_err(ChannelError::from);
         let established = connected.and_then(|mut socket| Ok((handshake(&mut socket, cluster, secrets)?, socket)));
         let (cipher, socket) = established.map_err(|error| match answer.failure {
             // Whatever has that address now says nothing about the server.
@@ -140,7 +159,7 @@ impl OperatorChannel {
 
     /// Changes the timeout for later calls.
     pub fn set_timeout(&mut self, timeout: Duration) {
-        self.socket.timeout = timeout;
+        self.socket.stream.timeouts.step = timeout;
     }
 
     /// Sends a request.
@@ -155,7 +174,7 @@ impl OperatorChannel {
             let n = self.cipher.encrypt(rest, &mut records).ok_or_else(|| io::Error::from(ErrorKind::BrokenPipe))?;
             rest = &rest[n..];
         }
-        Ok(self.socket.write(&records)?)
+        Ok(self.socket.stream.write_all(&records)?)
     }
 
     /// Returns the next response. Skips unknown responses and unsolicited [`Response::Quorum`] notices.
@@ -163,7 +182,6 @@ impl OperatorChannel {
     /// # Errors
     /// Fails if the connection is lost or times out. A [`Response::Fatal`] becomes [`ChannelError::Closed`].
     pub fn receive(&mut self) -> Result<Response, ChannelError> {
-        let deadline = Instant::now() + self.socket.timeout;
         loop {
             let frame = match split(&self.input[self.consumed..], limits::PEER_FRAME_BYTES_MAX) {
                 Split::Complete { body, consumed } => {
@@ -173,7 +191,7 @@ impl OperatorChannel {
                 Split::TooLong(n) => return Err(ChannelError::Protocol(format!("frame of {n} bytes"))),
                 Split::Incomplete => {
                     self.input.drain(..std::mem::take(&mut self.consumed));
-                    let received = self.socket.read(deadline)?;
+                    let received = self.socket.read()?;
                     self.cipher.decrypt(received, &mut self.input).map_err(ChannelError::Unreachable)?;
                     continue;
                 }
@@ -193,10 +211,9 @@ impl OperatorChannel {
 fn handshake(socket: &mut Socket, cluster: &str, secrets: &[Secret]) -> Result<LinkCipher, ChannelError> {
     let (mut request, mut response) = (Vec::new(), Vec::new());
     let offers = operator::offer(cluster, secrets, &mut request);
-    socket.write(&request)?;
-    let deadline = Instant::now() + socket.timeout;
+    socket.stream.write_all(&request)?;
     loop {
-        response.extend_from_slice(socket.read(deadline)?);
+        response.extend_from_slice(socket.read()?);
         if let Some(body) = handshake_response(&response)? {
             return Ok(operator::finish(offers, body)?);
         }
@@ -233,32 +250,18 @@ fn closed(reason: &str) -> ChannelError {
 
 #[derive(Debug)]
 struct Socket {
-    stream: TcpStream,
-    timeout: Duration,
+    stream: TimedStream,
     scratch: Vec<u8>,
 }
 
 impl Socket {
-    fn connect(addresses: &[SocketAddr], timeout: Duration) -> io::Result<Socket> {
-        let mut result = Err(io::Error::other("the host has no address"));
-        for address in addresses {
-            result = result.or_else(|_| TcpStream::connect_timeout(address, timeout));
-        }
-        let stream = result?;
-        stream.set_nodelay(true)?;
-        Ok(Socket { stream, timeout, scratch: vec![0; 4 * limits::RECORD_BYTES_MAX] })
-    }
-
-    fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
-        self.stream.set_write_timeout(Some(self.timeout))?;
-        self.stream.write_all(bytes)
+    fn new(stream: TimedStream) -> Socket {
+        Socket { stream, scratch: vec![0; 4 * limits::RECORD_BYTES_MAX] }
     }
 
     /// Waits for at least one byte.
-    fn read(&mut self, deadline: Instant) -> io::Result<&[u8]> {
+    fn read(&mut self) -> io::Result<&[u8]> {
         loop {
-            let left = deadline.checked_duration_since(Instant::now()).filter(|left| !left.is_zero());
-            self.stream.set_read_timeout(Some(left.ok_or(ErrorKind::TimedOut)?))?;
             match self.stream.read(&mut self.scratch) {
                 Ok(0) => return Err(io::Error::other("the server closed the connection")),
                 Ok(n) => return Ok(&self.scratch[..n]),

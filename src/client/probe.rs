@@ -1,11 +1,11 @@
 //! Short blocking queries that find out which cluster is at an address.
 
 use std::io::{ErrorKind, Read, Write};
-use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
 use super::key::Key;
 use super::resolver;
+use super::tcp::{TimedStream, Timeouts};
 use crate::limits;
 use crate::model::{AccountRequest, KeySecret, Request, Response};
 use crate::protocol::native::{ResponseFrame, decode_response, encode_request};
@@ -40,32 +40,34 @@ fn probe_all<T: Send + 'static>(
     query: impl Fn(&mut Probe) -> Option<T> + Copy + Send + 'static,
 ) -> Vec<(String, T)> {
     let (sender, results) = crossbeam_channel::bounded(addresses.len());
-    let deadline = Instant::now() + TIMEOUT;
+    let start = Instant::now();
     for address in addresses {
         let (address, trust, sender) = (address.clone(), trust.clone(), sender.clone());
         // The threads are not joined, because each address of a name has its own timeout.
         let _ = std::thread::Builder::new().name("syncnet-probe".to_string()).spawn(move || {
-            let result = query(&mut Probe::connect(&address, &trust, deadline)?)?;
+            let result = query(&mut Probe::connect(&address, &trust)?)?;
             sender.send((address, result)).ok()
         });
     }
     drop(sender);
-    std::iter::from_fn(|| results.recv_deadline(deadline).ok()).collect()
+    let first = results.recv().ok();
+    // The first result shows how slow the link is.
+    let deadline = start + TIMEOUT.max(2 * start.elapsed());
+    first.into_iter().chain(std::iter::from_fn(|| results.recv_deadline(deadline).ok())).collect()
 }
 
 struct Probe {
-    stream: MaybeTlsStream<TcpStream>,
+    stream: MaybeTlsStream<TimedStream>,
     input: Vec<u8>,
     version: u16,
-    deadline: Instant,
 }
 
 impl Probe {
-    fn connect(address: &str, trust: &TlsConnector, deadline: Instant) -> Option<Probe> {
-        let answer = resolver::resolve(address, trust, TIMEOUT).ok()?;
-        let socket = answer.addresses.iter().find_map(|it| TcpStream::connect_timeout(it, TIMEOUT).ok())?;
-        socket.set_nodelay(true).ok()?;
-        let mut probe = Probe { stream: trust.connect(socket, address).ok()?, input: Vec::new(), version: 1, deadline };
+    fn connect(address: &str, trust: &TlsConnector) -> Option<Probe> {
+        let timeouts = Timeouts::adaptive(TIMEOUT);
+        let answer = resolver::resolve(address, trust, timeouts.connect).ok()?;
+        let socket = TimedStream::connect(&answer.addresses, timeouts).ok()?;
+        let mut probe = Probe { stream: trust.connect(socket, address).ok()?, input: Vec::new(), version: 1 };
         let hello = Request::Hello { agent: format!("syncnet probe {}", env!("CARGO_PKG_VERSION")) };
         probe.ask(&hello, |it| matches!(it, Response::Welcome { .. }))?;
         if trust.is_tls() {
@@ -107,7 +109,6 @@ impl Probe {
 
     fn read(&mut self) -> Option<()> {
         let mut chunk = [0; 4096];
-        self.stream.socket.set_read_timeout(Some(self.deadline.checked_duration_since(Instant::now())?)).ok()?;
         match self.stream.read(&mut chunk) {
             Ok(count) => (count > 0).then(|| self.input.extend_from_slice(&chunk[..count])),
             Err(error) => (error.kind() == ErrorKind::Interrupted).then_some(()),

@@ -51,7 +51,7 @@ pub(crate) use secret::load as load_secret;
 pub use secret::secrets as decode_secrets;
 pub use setting::{Setting, SettingSet};
 pub use this_machine::{find_own_server, own_server};
-pub(crate) use this_machine::{loopback_addresses, required_loopback};
+pub(crate) use this_machine::{loopback_addresses, own_listener, required_loopback};
 pub use tls::{PlainFrom, TlsConfig, TlsFiles};
 
 /// A validated cluster configuration.

@@ -1,8 +1,9 @@
 //! Finds the configured servers that run on this machine.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::path::Path;
 
-use super::{Config, ServerConfig};
+use super::{Config, SYSTEM_DATA, ServerConfig};
 use crate::types::ServerId;
 use crate::util::dns::{self, Policy};
 use crate::util::machine;
@@ -67,6 +68,19 @@ pub(crate) fn loopback_addresses(config: &Config) -> Option<Vec<String>> {
 pub(crate) fn required_loopback(config: &Config, server: &ServerConfig) -> Option<String> {
     let is_required = config.tls.rejects_remote_clients() && !server.bound_host().is_some_and(super::is_loopback);
     is_required.then(|| SocketAddr::from((Ipv4Addr::LOCALHOST, server.client_port)).to_string())
+}
+
+/// Returns the client address of this machine's server and where it listens, if it sets `listen`. Resolves no names.
+pub(crate) fn own_listener(config: &Config) -> Option<(String, SocketAddr)> {
+    let by_name = own_server(config, None, &machine::hostname()).ok();
+    config.servers.iter().find_map(|server| {
+        let ip: IpAddr = server.listen.as_ref()?.parse().ok()?;
+        let is_own =
+            by_name.map_or_else(|| Path::new(SYSTEM_DATA).join(server.id.as_str()).exists(), |id| id == server.id);
+        let ip = if ip.is_unspecified() { Ipv4Addr::LOCALHOST.into() } else { ip };
+        (is_own && machine::has_address(ip))
+            .then(|| (server.address(server.client_port), (ip, server.client_port).into()))
+    })
 }
 
 fn is_here(server: &ServerConfig) -> bool {

@@ -16,7 +16,7 @@ pub(crate) const DELIVERY_DNS_PATIENCE: Span = Span::from_ms(2_000);
 pub(crate) const DELIVERY_ADDRESS_LIFETIME: Span = Span::from_ms(7 * 24 * 3_600_000);
 /// How long the result of a slow lookup counts as current. Behind a dead name server, each lookup takes 5 seconds.
 pub(crate) const SLOW_ANSWER_LIFETIME: Span = Span::from_ms(60_000);
-/// How long a client's connection attempt waits for a lookup. It is below the connect timeout, so that the error names DNS.
+/// How long a client's connection attempt waits for a lookup. A later answer is used by the next attempt.
 pub(crate) const CLIENT_LOOKUP_TIMEOUT: Span = Span::from_ms(900);
 /// How often a server looks up its endpoints and its shared name, or retries a failed lookup of them.
 pub(crate) const DNS_PREFETCH_INTERVAL: Span = Span::from_ms(60_000);

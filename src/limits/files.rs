@@ -60,7 +60,7 @@ pub(crate) const FILE_QUEUE_BYTES_MAX: u64 = FILE_UPLOADS_MAX as u64 * FILE_WIND
 pub(crate) const FILE_REPAIRS_MAX: usize = 4;
 /// Maximum incomplete copies on a server, each with an open file.
 pub(crate) const FILE_TRANSFERS_MAX: usize = FILE_UPLOADS_MAX + FILE_REPAIRS_MAX;
-/// Maximum unanswered reads of one client. Their responses fill `OUTPUT_BYTES_MAX`.
+/// Maximum reads of one client that a server works on. Their responses fill `OUTPUT_BYTES_MAX`.
 pub(crate) const FILE_READS_PER_CLIENT_MAX: usize = 2;
 /// Maximum pieces that a server reads for clients at the same time. Further clients wait their turn.
 pub(crate) const FILE_CLIENT_READS_MAX: usize = 16;
@@ -117,6 +117,17 @@ pub(crate) const CLIENT_FILE_WRITE_LATENCY: (Span, Span) = (Span::from_ms(800), 
 pub(crate) const CLIENT_SILENCE_UPLOAD: Span = Span::from_ms(2_500);
 /// Maximum pieces of a download that are requested or received, but not consumed by the application.
 pub(crate) const CLIENT_FILE_PIECES_MAX: usize = 8;
+/// The round-trip time from which a client requests that many at once. Below it, `FILE_READS_PER_CLIENT_MAX` reach
+/// 50 MB/s, and do not delay other requests.
+pub(crate) const CLIENT_READ_AHEAD_ROUND_TRIP: Span = Span::from_ms(10);
+/// The sizes of a download's reads, in bytes. A lost connection discards an incomplete response, so the download then
+/// takes the next size. The server verifies a whole piece for each read.
+pub(crate) const CLIENT_FILE_READ_BYTES: [u64; 3] = [FILE_PIECE_BYTES, FILE_PIECE_BYTES / 4, FILE_PIECE_BYTES / 16];
+/// During a transfer, a client tolerates this many more allowances of silence. A retransmission has to pass the queue that
+/// the transfer has filled, which can take ten times as long as the idle link.
+pub(crate) const CLIENT_TRANSFER_ALLOWANCES: u64 = 8;
+/// How long a transfer makes no progress before the user is told. It is longer than a failover.
+pub(crate) const CLIENT_TRANSFER_STALL_NOTICE: Span = Span::from_ms(15_000);
 /// How often a client tries each server before it accepts that none can store or serve a file.
 pub(crate) const CLIENT_FILE_ROUNDS: usize = 2;
 /// Maximum bytes that a client keeps in its send buffer after it has sent them. Removing them moves up to a window.

@@ -13,7 +13,7 @@ pub(crate) const FORMATION_LISTEN: Span = Span(super::DIAL_BACKOFF_MAX.0 * 3 / 2
 /// How long a server of another cluster is reported after its last handshake. It covers a few missed dials.
 pub(crate) const OTHER_CLUSTER_MEMORY: Span = Span(super::DIAL_BACKOFF_MAX.0 * 5);
 /// Timeout for each step of connecting to a `--join` address.
-pub(crate) const JOIN_CONNECT_TIMEOUT: Span = Span::from_ms(3_000);
+pub(crate) const JOIN_CONNECT_TIMEOUT: Span = super::CLIENT_DIAL_TIMEOUT;
 /// Timeout for the response to a join, which has to be committed first.
 pub(crate) const JOIN_RESPONSE_TIMEOUT: Span = Span::from_ms(10_000);
 /// Delay before the `--join` addresses are tried again.

@@ -454,7 +454,7 @@ pub const CLIENT_SEND_BYTES_PER_ITERATION: usize = 64 * 1024 * 1024;
 /// iteration to be committed.
 pub const CLIENTS_FLUSHED_PER_ITERATION: usize = 64;
 /// Listen backlog. When a server fails, all its clients connect to the others at once. The kernel drops connections
-/// that do not fit, and a client gives up after [`CLIENT_CONNECT_TIMEOUT`]. The kernel caps this at
+/// that do not fit, and their clients repeat them only after a second. The kernel caps this at
 /// `net.core.somaxconn`, which is also 4096.
 pub const ACCEPT_QUEUE: i32 = 4096;
 /// Rate-limit cost of a remote connection. `CONNECT_BURST` is the burst per network. It equals the network's connection
@@ -573,8 +573,8 @@ pub const PROXY_TIMEOUT: Span = Span::from_ms(8_000);
 pub const PROXY_SESSIONS_MAX: usize = 256;
 /// Maximum room names cached per proxy session.
 pub const PROXY_ROOMS_MAX: usize = 1024;
-/// A connection that has not completed its hello within this time is closed.
-pub const HELLO_TIMEOUT: Span = Span::from_ms(5_000);
+/// A connection that has not completed its hello within this time is closed. It covers a retransmission on a slow link.
+pub const HELLO_TIMEOUT: Span = Span::from_ms(10_000);
 /// How long a listener pauses when the system is out of file descriptors.
 pub const ACCEPT_RETRY_DELAY: Span = Span::from_ms(100);
 /// Time limit for a graceful shutdown. Below the documented 5 s.

@@ -157,7 +157,8 @@ pub enum FileRequest {
     /// Describes a posted file. The response is `Info`.
     Info { file: FileId },
     /// Reads a posted file from `offset`: at most `length` bytes, and not beyond the next multiple of
-    /// `limits::FILE_PIECE_BYTES`. At most `limits::FILE_READS_PER_CLIENT_MAX` may be unanswered. The response is `Data`.
+    /// `limits::FILE_PIECE_BYTES`. Reads beyond `limits::FILE_READS_PER_CLIENT_MAX` wait on a native connection, and are
+    /// rejected on others. The response is `Data`.
     Read { file: FileId, offset: u64, length: u32 },
 }
 

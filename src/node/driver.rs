@@ -56,6 +56,11 @@ impl Node {
             && (!is_leader || self.output.proposer.has_capacity(limits::HELD_BYTES_MAX / 2))
     }
 
+    /// Returns whether the connection can start another read of a file.
+    pub(crate) fn accepts_file_read(&self, conn: ConnId) -> bool {
+        self.files.accepts_read(conn)
+    }
+
     /// Makes the message ids of a new cluster start at a random value. The ntfy app drops an id that it has seen at any
     /// server, so two clusters must not count alike.
     pub(crate) fn randomize_message_ids(&mut self, random: u64) {

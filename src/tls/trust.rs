@@ -130,6 +130,10 @@ pub struct TlsConnector {
     tls: Option<(Arc<ClientConfig>, Arc<Verifier>)>,
     is_system: bool,
     pub(crate) operator: Option<Arc<OperatorSecrets>>,
+    /// Whether the caller's timeout is only a default, which a slow link may extend.
+    pub(crate) has_default_timeout: bool,
+    /// The configured address of this machine's server, and where it listens. They differ behind NAT.
+    pub(crate) own_server: Option<Arc<(String, std::net::SocketAddr)>>,
 }
 
 impl TlsConnector {
@@ -169,7 +173,7 @@ impl TlsConnector {
         Ok(TlsConnector {
             tls: Some((Arc::new(config), verifier)),
             is_system: *verify == TlsMode::System,
-            operator: None,
+            ..TlsConnector::default()
         })
     }
 

@@ -234,6 +234,8 @@ pub struct Invocation {
     pub(crate) json: bool,
     /// Whether `check` probes the HTTP ports.
     pub(crate) http: bool,
+    /// Whether `--timeout` was left out.
+    pub(crate) has_default_timeout: bool,
 }
 
 /// A `syncnetctl` subcommand.
@@ -489,7 +491,7 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
     };
     table.reject_extra(rest)?;
     let (config, json, http) = (matches.last("config").map(PathBuf::from), matches.flag("json"), matches.flag("http"));
-    Ok(Parsed::Run(Invocation { args, config, json, http }))
+    Ok(Parsed::Run(Invocation { args, config, json, http, has_default_timeout: matches.last("timeout").is_none() }))
 }
 
 #[cfg(test)]

@@ -32,7 +32,7 @@ pub mod timeline;
 mod transfer;
 
 use std::io::{self, Write};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, bounded};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
@@ -42,7 +42,9 @@ use signal_hook::iterator::Signals;
 use crate::chat::authorization::{AUDIT_ROOM, HEALTH_ROOM};
 use crate::client::core::calls::{DeliveryStatus, Event};
 use crate::client::reachability::Reachability;
+use crate::limits;
 use crate::model::{ErrorCode, ServerAddress};
+use crate::tls::trust::TlsConnector;
 
 /// Exit code: success.
 pub const EXIT_OK: u8 = 0;
@@ -181,9 +183,21 @@ pub struct ConnectionStatus {
     servers: Reachability,
     /// Why there is no quorum, if a server has said so.
     cause: Option<String>,
+    /// How much longer than its timeout a command waits while nothing indicates an outage.
+    extension: Duration,
 }
 
 impl ConnectionStatus {
+    fn new(trust: &TlsConnector) -> ConnectionStatus {
+        let extension = trust.has_default_timeout.then_some(Duration::from_micros(limits::CLIENT_TIMEOUT_EXTENSION.0));
+        ConnectionStatus { extension: extension.unwrap_or_default(), ..ConnectionStatus::default() }
+    }
+
+    /// Postpones the deadline of a default timeout, as long as a slow link could explain the delay.
+    fn extend(&self, deadline: Instant) -> Instant {
+        if self.no_quorum || self.servers.is_outage() { deadline } else { deadline + self.extension }
+    }
+
     /// Updates the status from an event and reports an outage on stderr.
     ///
     /// # Errors
@@ -241,8 +255,11 @@ impl ConnectionStatus {
     #[must_use]
     pub fn failure(&self) -> (u8, String) {
         if !self.connected && (!self.no_quorum || self.servers.is_outage()) {
-            let failure = self.servers.main_failure().unwrap_or("no server known");
+            let failure = self.servers.main_failure().unwrap_or("no response yet");
             (EXIT_UNREACHABLE, format!("no server is reachable (last attempt: {})", render::sanitize(failure)))
+        } else if !self.no_quorum {
+            let text = "no response in time: the network is slow, or no reachable server has a quorum";
+            (EXIT_NO_QUORUM, format!("{text}; retry with a longer --timeout"))
         } else {
             (EXIT_NO_QUORUM, self.cause.clone().unwrap_or_else(|| "no reachable server has a quorum".to_string()))
         }

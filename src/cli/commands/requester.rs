@@ -37,13 +37,14 @@ impl Requester {
     /// # Errors
     /// Fails if the client thread cannot be started.
     pub fn start(options: Options, trust: TlsConnector, timeout: Option<Duration>) -> Result<Requester, Failure> {
+        let status = ConnectionStatus::new(&trust);
         let (client, events) = Client::start(options, trust).map_err(|error| cannot_start(&error))?;
         client.show_attachments();
         let deadline = timeout.map(|timeout| Instant::now() + timeout);
         Ok(Requester {
             client,
             events,
-            status: ConnectionStatus::default(),
+            status,
             deadline,
             address: String::new(),
             info: ClusterInfo::default(),
@@ -101,9 +102,16 @@ impl Requester {
 
     /// Submits an operation and returns its outcome.
     pub(super) fn submit(&mut self, operation: Operation<'static>) -> Result<Outcome, Failure> {
-        self.client.submit(operation, self.deadline).map_err(|error| cannot_start(&error))?;
+        let mut unexpired = Some(self.client.submit(operation, None).map_err(|error| cannot_start(&error))?);
         loop {
-            let event = self.events.recv().map_err(|error| cannot_start(&error))?;
+            let event = unexpired.and_then(|_| self.next_event()).map_or_else(
+                || {
+                    // Only the client knows whether the operation was sent.
+                    unexpired.take().into_iter().for_each(|ticket| self.client.expire(ticket));
+                    self.events.recv().map_err(|error| cannot_start(&error))
+                },
+                Ok,
+            )?;
             self.status.watch(&event)?;
             return match event {
                 Event::Done { outcome, .. } => Ok(outcome),
@@ -161,7 +169,7 @@ impl Requester {
     /// Returns `None` after the timeout, or if the client has stopped.
     fn next_event(&self) -> Option<Event> {
         match self.deadline {
-            Some(deadline) => self.events.recv_deadline(deadline).ok(),
+            Some(deadline) => self.events.recv_deadline(self.status.extend(deadline)).ok(),
             None => self.events.recv().ok(),
         }
     }

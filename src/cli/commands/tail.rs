@@ -76,9 +76,9 @@ fn read(options: Options, trust: TlsConnector, tail: TailOptions, downloads: Opt
     let mut reader = TailReader {
         tail,
         client,
+        connection: ConnectionStatus::new(&trust),
         servers: (options, trust),
         out: Output::default(),
-        connection: ConnectionStatus::default(),
         printed: 0,
         lookup: Ticket(0),
         is_lookup_fresh: false,
@@ -167,6 +167,7 @@ impl TailReader {
                         return TailExit::Stop(OutputError::Closed);
                     }
                     let next_check = Instant::now() + STDOUT_CHECK_INTERVAL;
+                    let deadline = deadline.map(|at| self.connection.extend(at));
                     events.recv_deadline([retry_at, deadline].into_iter().flatten().fold(next_check, Instant::min))
                 }
             };
@@ -185,7 +186,7 @@ impl TailReader {
                 }
                 Err(RecvTimeoutError::Timeout) => {
                     let now = Instant::now();
-                    if deadline.is_some_and(|at| at <= now) {
+                    if deadline.is_some_and(|at| self.connection.extend(at) <= now) {
                         if let Err(end) = self.show(Backlog::finish) {
                             return end;
                         }

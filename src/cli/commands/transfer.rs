@@ -1,6 +1,6 @@
 //! What the commands that upload or download share: their connection, progress and errors.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use crossbeam_channel::{Receiver, at, never, select};
 
@@ -15,7 +15,6 @@ use crate::client::core::files::{FileCall, FileEvent, TransferError};
 use crate::client::core::notifications::NotificationEvent;
 use crate::client::files::{FileConnection, FileFailure};
 use crate::client::link::{Client, ClientStopped};
-use crate::limits;
 use crate::model::{ErrorCode, format_bytes};
 use crate::tls::trust::TlsConnector;
 
@@ -68,7 +67,7 @@ impl<U: TransferUi> TransferConnection<U> {
         let event = select! {
             recv(self.events) -> event => event.map_err(|_| (EXIT_REJECTED, ClientStopped.to_string()))?,
             recv(cancellations) -> _ => {
-                self.give_up_at = Some(Instant::now() + Duration::from_micros(limits::CLIENT_CLOSE_TIMEOUT.0));
+                self.give_up_at = Some(Instant::now() + self.client.close_timeout());
                 return Ok(None);
             }
             recv(timer) -> _ => return Err(match self.give_up_at {

@@ -44,11 +44,12 @@ pub fn main(commit: Option<&str>) -> ExitCode {
         build::set_commit(commit);
     }
     set_program_name("syncnetctl");
-    let Invocation { args, config, json, http } = match parse_invocation(std::env::args_os().skip(1)) {
-        Ok(Parsed::Run(invocation)) => invocation,
-        Ok(Parsed::Print(text)) => return exit_code(print(&text), 0),
-        Err(UsageError { text, code }) => return fail(&text, code),
-    };
+    let Invocation { args, config, json, http, has_default_timeout } =
+        match parse_invocation(std::env::args_os().skip(1)) {
+            Ok(Parsed::Run(invocation)) => invocation,
+            Ok(Parsed::Print(text)) => return exit_code(print(&text), 0),
+            Err(UsageError { text, code }) => return fail(&text, code),
+        };
     crate::client::resolver::remember_addresses(&Environment::from_process());
     let given =
         ExplicitSettings { servers: args.servers.clone(), tls: args.tls.clone(), ..ExplicitSettings::default() };
@@ -62,7 +63,7 @@ pub fn main(commit: Option<&str>) -> ExitCode {
         }
         Command::Setup(command) => return finish_setup(setup::run(command)),
         Command::Backup(command) => return ExitCode::from(backup::run(command, &args, config.as_deref())),
-        Command::Alerts(command) => return run_as_user(&given, command.clone(), args.timeout),
+        Command::Alerts(command) => return run_as_user(&given, command.clone(), args.timeout, has_default_timeout),
         Command::Demo => return run_demo(),
         Command::Ready { server_id } => {
             return match ready::check(config.as_deref(), server_id.as_deref(), args.timeout) {
@@ -83,7 +84,7 @@ pub fn main(commit: Option<&str>) -> ExitCode {
     let is_check = args.command == Command::Status { form: StatusFormat::Check };
     let found = Operator::resolve(&given, &Environment::from_process(), config.as_deref());
     let is_foreign = found.as_ref().is_ok_and(|operator| operator.target.check_credential().is_err());
-    let (operator, trust) = match found.and_then(|operator| operator.target.trust().map(|trust| (operator, trust))) {
+    let (operator, mut trust) = match found.and_then(|operator| operator.connector().map(|trust| (operator, trust))) {
         Ok(found) => found,
         Err(e) if is_check => return exit_code(print(&format!("SYNCNET UNKNOWN - {}", plugin_line(&e.0))), 3),
         Err(e) => {
@@ -95,6 +96,7 @@ pub fn main(commit: Option<&str>) -> ExitCode {
             return fail(&format!("syncnetctl: {e}"), code);
         }
     };
+    trust.has_default_timeout = has_default_timeout;
     let mut warnings = operator.target.warnings.clone();
     // Some clusters report their status to guests, so only an administration command fails without a key.
     let key = operator.key().unwrap_or_else(|error| {
@@ -170,11 +172,12 @@ fn run_remote(
 }
 
 /// Runs a command with the login or token that `syncnet` would use. The operator is no user, and cannot post.
-fn run_as_user(given: &ExplicitSettings, command: AlertCommand, timeout: Span) -> ExitCode {
+fn run_as_user(given: &ExplicitSettings, command: AlertCommand, timeout: Span, is_default: bool) -> ExitCode {
     let target = Target::resolve(given, &Environment::from_process());
     let is_foreign = target.as_ref().is_ok_and(|target| target.check_credential().is_err());
     let found = target.and_then(|target| {
-        let (trust, (key, warning)) = (target.trust()?, target.lasting_key()?);
+        let (mut trust, (key, warning)) = (target.trust()?, target.lasting_key()?);
+        trust.has_default_timeout = is_default;
         target.warnings.iter().chain(&warning).for_each(|text| eprintln_quietly(&format!("syncnetctl: {text}")));
         remembering::keep_up_to_date(&target);
         Ok((target.options(key, "syncnetctl"), trust))

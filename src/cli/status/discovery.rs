@@ -11,6 +11,7 @@ use super::exchange::{
 use super::outsiders::{Identity, not_a_member, several_clusters};
 use super::rows::{ServerRow, Survey, is_unreachable};
 use crate::client::resolver;
+use crate::client::tcp::duration;
 use crate::limits;
 use crate::model::Problem;
 use crate::types::{ClusterId, FeatureLevel, ServerId, Span};
@@ -85,7 +86,7 @@ impl Discovery<'_> {
         let address = address.to_string();
         let target = Target { address: address.clone(), is_given, pending: 0, has_responded: false, errors: vec![] };
         self.targets.push(target);
-        let (trust, timeout) = (self.client.trust.clone(), Duration::from_micros(self.timeout.0));
+        let (trust, timeout) = (self.client.trust.clone(), self.client.timeouts(self.timeout).connect);
         self.spawn(self.targets.len() - 1, move || {
             Ok(Progress::Resolved(resolver::resolve(&address, &trust, timeout)?))
         });
@@ -102,7 +103,8 @@ impl Discovery<'_> {
     }
 
     fn collect(&mut self, receiver: &Receiver<Report>) {
-        let wait = Duration::from_micros(self.timeout.0) + THREAD_SLACK;
+        let wait =
+            self.client.timeouts(self.timeout).limit(duration(Span(u64::MAX))).unwrap_or_default() + THREAD_SLACK;
         let short_wait = Duration::from_micros(self.timeout.0 / limits::SILENT_ADDRESS_TIMEOUT_DIVISOR);
         let mut since = Instant::now();
         while self.targets.iter().any(|target| target.pending > 0 && self.is_needed(target)) {

@@ -2,13 +2,13 @@
 
 use std::fmt;
 use std::io::{ErrorKind, Read, Write};
-use std::net::{SocketAddr, TcpStream};
-use std::time::{Duration, Instant};
+use std::net::SocketAddr;
 
 use crate::client::operator_channel::{ChannelError, OperatorChannel};
 use crate::client::operator_codec::Fallback;
 use crate::client::reachability::describe_oversized_frame;
 use crate::client::resolver;
+use crate::client::tcp::{TimedStream, Timeouts, duration};
 use crate::limits;
 use crate::model::{AuthMode, ErrorCode, KeySecret, Request, Response, ServerAddress, StatusRow};
 use crate::protocol::SERVER_FULL;
@@ -17,6 +17,7 @@ use crate::protocol::wire::frame::{Split, split};
 use crate::tls::trust::{OperatorSecrets, TlsConnector, TlsFailure};
 use crate::types::{ClusterId, Span};
 use crate::util::dns::{self, Answer, Policy};
+use crate::util::machine;
 
 /// A server's response to a status query.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -157,6 +158,22 @@ impl StatusClient {
     pub fn guest(trust: TlsConnector) -> StatusClient {
         StatusClient { trust, key: KeySecret::default() }
     }
+
+    /// Returns the limits for a query that starts now.
+    pub(super) fn timeouts(&self, timeout: Span) -> Timeouts {
+        if self.trust.has_default_timeout {
+            Timeouts::adaptive(duration(timeout))
+        } else {
+            Timeouts::fixed(duration(timeout))
+        }
+    }
+
+    /// Connects to a server. That of this machine is tried directly first, because NAT may not route its address back.
+    fn connect(&self, address: &str, sockets: &[SocketAddr], timeouts: Timeouts) -> std::io::Result<TimedStream> {
+        let is_translated = || !sockets.iter().any(|socket| machine::has_address(socket.ip()));
+        let own = self.trust.own_server.as_deref().filter(|(own, _)| own == address && is_translated());
+        TimedStream::connect(&[own.map(|(_, local)| *local).as_slice(), sockets].concat(), timeouts)
+    }
 }
 
 pub(super) fn query_status_at(
@@ -201,30 +218,29 @@ pub(super) fn try_round_trip<T>(
     request: &Request,
     pick: impl Fn(Response) -> Option<T>,
 ) -> Result<Result<T, Denial>, QueryError> {
-    let deadline = Instant::now() + Duration::from_micros(timeout.0);
-    let exchange = |sockets: &[SocketAddr]| exchange((endpoint, sockets), deadline, client, request, pick);
+    let timeouts = client.timeouts(timeout);
+    let exchange = |sockets: &[SocketAddr]| exchange((endpoint, sockets), timeouts, client, request, pick);
     if let Some(socket) = endpoint.socket {
         return exchange(&[socket]);
     }
-    let answer = resolver::resolve(&endpoint.address, &client.trust, time_left(deadline)?)?;
+    let answer = resolver::resolve(&endpoint.address, &client.trust, timeouts.connect)?;
     with_answer(&answer, client, exchange(&answer.addresses))
 }
 
 fn exchange<T>(
     (endpoint, sockets): (&Endpoint, &[SocketAddr]),
-    deadline: Instant,
+    timeouts: Timeouts,
     client: &StatusClient,
     request: &Request,
     pick: impl Fn(Response) -> Option<T>,
 ) -> Result<Result<T, Denial>, QueryError> {
-    let mut stream = client.trust.connect(connect_to_one(sockets, deadline)?, &endpoint.address)?;
-    let socket = stream.socket.peer_addr()?;
+    let mut stream = client.trust.connect(client.connect(&endpoint.address, sockets, timeouts)?, &endpoint.address)?;
+    let socket = stream.socket.peer;
     let mut outgoing = Vec::new();
     let hello = Request::Hello { agent: format!("syncnetctl {}", env!("CARGO_PKG_VERSION")) };
     // Send the request right after the hello. There is no need to wait for the server's welcome.
     encode_request(&hello, &mut outgoing);
     encode_request(request, &mut outgoing);
-    stream.socket.set_write_timeout(Some(time_left(deadline)?))?;
     stream.write_all(&outgoing)?;
 
     let (mut bytes, mut version, mut is_unauthenticated) = (Vec::new(), 1, true);
@@ -248,7 +264,7 @@ fn exchange<T>(
                     if requires_auth && is_unauthenticated && !client.key.is_none() {
                         if let Some(operator) = &client.trust.operator {
                             drop(stream);
-                            return ask_as_operator((endpoint, socket), deadline, (client, operator), request, pick);
+                            return ask_as_operator((endpoint, socket), timeouts, (client, operator), request, pick);
                         }
                         is_unauthenticated = false;
                         let mut retry = Vec::new();
@@ -265,7 +281,7 @@ fn exchange<T>(
                         client.trust.operator.as_ref().filter(|_| text.starts_with(SERVER_FULL)) =>
                 {
                     drop(stream);
-                    return ask_as_operator((endpoint, socket), deadline, (client, operator), request, pick);
+                    return ask_as_operator((endpoint, socket), timeouts, (client, operator), request, pick);
                 }
                 // Ignore the rejection of the request that was sent before authenticating.
                 ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, .. }) if rejections_to_skip > 0 => {
@@ -280,7 +296,6 @@ fn exchange<T>(
             }
             continue;
         }
-        stream.socket.set_read_timeout(Some(time_left(deadline)?))?;
         match stream.read(&mut chunk) {
             Ok(0) => return Err(QueryError::Unreachable("the server closed the connection".to_string())),
             Ok(n) => bytes.extend(chunk.iter().take(n)),
@@ -307,17 +322,15 @@ fn result_of<T>(
 /// Repeats a request on the operator channel. The first connection has shown that clients can verify the server.
 fn ask_as_operator<T>(
     (endpoint, socket): (&Endpoint, SocketAddr),
-    deadline: Instant,
+    timeouts: Timeouts,
     (client, operator): (&StatusClient, &OperatorSecrets),
     request: &Request,
     pick: impl Fn(Response) -> Option<T>,
 ) -> Result<Result<T, Denial>, QueryError> {
-    let left = || deadline.saturating_duration_since(Instant::now());
-    let channel = OperatorChannel::connect(&socket.to_string(), &operator.cluster, &operator.secrets, left());
+    let channel = OperatorChannel::connect_within(&socket.to_string(), &operator.cluster, &operator.secrets, timeouts);
     let result = channel.and_then(|mut channel| {
         channel.send(request)?;
         loop {
-            channel.set_timeout(left());
             if let Some(result) = result_of(channel.receive()?, &pick) {
                 return Ok(result);
             }
@@ -328,52 +341,11 @@ fn ask_as_operator<T>(
         (Some(Fallback::Key), _) => {
             let mut client = client.clone();
             client.trust.operator = None;
-            try_round_trip(endpoint, Span(left().as_micros() as u64), &client, request, pick)
+            exchange((endpoint, &[socket]), timeouts, &client, request, pick)
         }
-        _ if left().is_zero() => Err(QueryError::Timeout),
+        (None, error) if error.is_timeout() => Err(QueryError::Timeout),
         (None, ChannelError::Closed(reason)) => Err(QueryError::Refused(reason)),
         (None, ChannelError::Unreachable(cause)) => Err(QueryError::Unreachable(cause)),
         (None, error) => Err(QueryError::Unreachable(error.to_string())),
     })
-}
-
-/// Tries each address in turn. The remaining time is split among them so that one unresponsive address cannot use it
-/// all.
-pub(super) fn connect_to_one(addresses: &[SocketAddr], deadline: Instant) -> Result<TcpStream, QueryError> {
-    let mut last = QueryError::Unreachable("the name has no address".to_string());
-    for (address, untried) in addresses.iter().zip((1..=addresses.len() as u32).rev()) {
-        match TcpStream::connect_timeout(address, time_left(deadline)? / untried) {
-            Ok(stream) => {
-                stream.set_nodelay(true)?;
-                return Ok(stream);
-            }
-            Err(e) => last = e.into(),
-        }
-    }
-    Err(last)
-}
-
-fn time_left(deadline: Instant) -> Result<Duration, QueryError> {
-    let left = deadline.saturating_duration_since(Instant::now());
-    if left.is_zero() { Err(QueryError::Timeout) } else { Ok(left) }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn unresponsive_address_leaves_time_for_the_next() {
-        // A listener with a full backlog ignores new connections.
-        let full = socket2::Socket::new(socket2::Domain::IPV4, socket2::Type::STREAM, None).unwrap();
-        full.bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into()).unwrap();
-        full.listen(0).unwrap();
-        let silent = full.local_addr().unwrap().as_socket().unwrap();
-        let waiting = std::iter::from_fn(|| TcpStream::connect_timeout(&silent, Duration::from_millis(50)).ok());
-        let _waiting: Vec<TcpStream> = waiting.take(16).collect();
-        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-        let addresses = [silent, listener.local_addr().unwrap()];
-        let stream = connect_to_one(&addresses, Instant::now() + Duration::from_millis(500)).unwrap();
-        assert_eq!(stream.peer_addr().unwrap(), addresses[1]);
-    }
 }

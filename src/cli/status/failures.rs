@@ -88,6 +88,12 @@ impl Survey {
         let failures = self.failures.iter().filter(|(address, error)| error.is_from_a_server() || !is_offline(address));
         let advice = match self.rejection() {
             Some(error) => error.is_login_needed().then(|| format!("authentication required: {}", login_advice())),
+            None if self.cluster.is_none() && self.failures.iter().any(|(_, error)| *error == QueryError::Timeout) => {
+                Some(
+                    "no server is reachable; specify a different server with -s HOST:PORT, or a longer --timeout"
+                        .to_string(),
+                )
+            }
             None if self.cluster.is_none() => {
                 Some("no server is reachable; specify a different server with -s HOST:PORT".to_string())
             }

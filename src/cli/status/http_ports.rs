@@ -1,11 +1,10 @@
 //! `syncnetctl check --http`: finds the HTTP ports that this machine cannot connect to. A server cannot see a firewall in front
 //! of it.
 
-use std::time::{Duration, Instant};
-
-use super::exchange::{Endpoint, QueryError, StatusClient, connect_to_one, round_trip};
+use super::exchange::{Endpoint, QueryError, StatusClient, round_trip};
 use super::rows::{ServerRow, Survey};
 use crate::client::resolver;
+use crate::client::tcp::TimedStream;
 use crate::model::{Problem, Request, Response, Severity};
 use crate::types::Span;
 
@@ -40,7 +39,7 @@ pub(crate) fn probe(survey: &mut Survey, timeout: Span, client: &StatusClient) {
 }
 
 fn connect(address: &str, timeout: Span, client: &StatusClient) -> Result<(), QueryError> {
-    let timeout = Duration::from_micros(timeout.0);
-    let deadline = Instant::now() + timeout;
-    connect_to_one(&resolver::resolve(address, &client.trust, timeout)?.addresses, deadline).map(drop)
+    let timeouts = client.timeouts(timeout);
+    TimedStream::connect(&resolver::resolve(address, &client.trust, timeouts.connect)?.addresses, timeouts)?;
+    Ok(())
 }

@@ -25,7 +25,7 @@ pub fn check(config: Option<&Path>, server_id: Option<&str>, timeout: Span) -> R
 
     let given = ExplicitSettings { servers: vec![address.clone()], only: true, ..ExplicitSettings::default() };
     let client = Operator::resolve(&given, &Environment::from_process(), Some(&path)).and_then(|operator| {
-        Ok(StatusClient { trust: operator.target.trust()?, key: KeySecret(operator.key()?.unwrap_or_default()) })
+        Ok(StatusClient { trust: operator.connector()?, key: KeySecret(operator.key()?.unwrap_or_default()) })
     });
     let reason = match query_status(&address, timeout, &client.map_err(|error| error.0)?) {
         Ok(status) if status.row.id != id => format!("{address} belongs to {}", status.row.id),

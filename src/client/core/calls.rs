@@ -149,7 +149,7 @@ pub enum Call {
     /// Start, continue or cancel the transfer of a file.
     File(FileCall),
     /// Close the session and the connection once everything is acknowledged. [`Event::Closed`] follows within
-    /// `limits::CLIENT_CLOSE_TIMEOUT`.
+    /// `limits::CLIENT_CLOSE_TIMEOUT`, plus a few round trips.
     Close,
 }
 

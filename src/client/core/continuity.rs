@@ -92,6 +92,10 @@ impl Continuity {
         !matches!(self.server, ServerStage::NotAsked | ServerStage::Asked)
     }
 
+    pub fn cluster_id(&self) -> Option<ClusterId> {
+        self.cluster.map(|(id, _)| id)
+    }
+
     pub fn awaits_response(&self) -> bool {
         self.server == ServerStage::Asked || self.request.is_some()
     }

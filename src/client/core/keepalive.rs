@@ -21,6 +21,8 @@ pub struct Keepalive {
     last_received: Tick,
     pinged: Option<Tick>,
     paused: bool,
+    /// What the pong timeout adds for a slow link.
+    pub(super) allowance: Span,
 }
 
 /// The result of a keepalive check.
@@ -38,7 +40,7 @@ impl Keepalive {
     /// Creates the state for a connection that has just received data.
     #[must_use]
     pub fn new(now: Tick) -> Keepalive {
-        Keepalive { last_received: now, pinged: None, paused: false }
+        Keepalive { last_received: now, ..Keepalive::default() }
     }
 
     /// Records that data arrived from the server.
@@ -69,7 +71,7 @@ impl Keepalive {
             return None;
         }
         match (self.pinged, expect) {
-            (Some(pinged), _) => Some(pinged.after(limits::CLIENT_PONG_TIMEOUT)),
+            (Some(pinged), _) => Some(pinged.after(limits::CLIENT_PONG_TIMEOUT).after(self.allowance)),
             (None, Expectation::Nothing) => None,
             (None, Expectation::Events) => Some(self.last_received.after(limits::CLIENT_IDLE_PING)),
             (None, Expectation::Response(silence)) => Some(self.last_received.after(silence)),

@@ -4,6 +4,7 @@
 
 pub mod calls;
 pub mod continuity;
+pub(crate) mod dialing;
 pub mod files;
 pub(crate) mod keepalive;
 pub mod notifications;
@@ -19,6 +20,7 @@ pub(crate) mod servers;
 pub(crate) mod session;
 pub mod subscriptions;
 mod ticket;
+pub(crate) mod timing;
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -38,6 +40,7 @@ use quorum::QuorumSearch;
 use servers::ServerList;
 use session::ClientSession;
 use subscriptions::{Hold, SubscribeResult, Subscriptions};
+use timing::LinkTiming;
 
 released_paths!(client::core);
 
@@ -57,7 +60,7 @@ enum LinkStage {
     Down,
     /// Disconnected. The next attempt starts at this time.
     BackingOff(Tick),
-    /// Waiting for the TCP connection, until this deadline.
+    /// Waiting for the connection. The next server is dialed at this time.
     Connecting(Tick),
     /// Connected and waiting for the server's welcome, until this deadline.
     Handshaking(Tick),
@@ -85,6 +88,9 @@ pub struct ClientCore {
     rng: Rng,
     servers: ServerList,
     link: LinkStage,
+    timing: LinkTiming,
+    /// Whether the I/O layer uses the interface in [`dialing`].
+    dials_in_parallel: bool,
     quorum_search: QuorumSearch,
     session: ClientSession,
     outbox: Outbox,
@@ -118,6 +124,8 @@ impl ClientCore {
             rng,
             servers,
             link: LinkStage::Down,
+            timing: LinkTiming::default(),
+            dials_in_parallel: false,
             quorum_search: QuorumSearch::default(),
             session: ClientSession::new(options.name, options.is_guess, options.key, options.secret),
             outbox: Outbox::default(),
@@ -157,16 +165,6 @@ impl ClientCore {
         self.lamport
     }
 
-    /// Returns which of the host's IP addresses the last [`Output::Connect`] is for.
-    pub(crate) fn address_slot(&self) -> usize {
-        self.servers.slot()
-    }
-
-    /// Records how many IP addresses the host of the last [`Output::Connect`] has.
-    pub(crate) fn set_address_slots(&mut self, count: usize) {
-        self.servers.set_slots(count);
-    }
-
     /// Handles one input.
     pub fn step(&mut self, now: Tick, input: Input) {
         if self.link == LinkStage::Closed {
@@ -181,7 +179,10 @@ impl ClientCore {
                 self.transfers.on_partial_response();
             }
             Input::Answer(response) => self.on_response(now, response),
-            Input::Held(held) => self.keepalive.set_paused(now, held),
+            Input::Held(held) => {
+                self.keepalive.set_paused(now, held);
+                self.timing.forget_ping();
+            }
             Input::Call(call) => self.on_call(now, call),
             Input::Timer => {}
         }
@@ -288,7 +289,7 @@ impl ClientCore {
             return;
         }
         self.abort_transfers(&TransferError::Cancelled);
-        self.closing = Some(now.after(limits::CLIENT_CLOSE_TIMEOUT));
+        self.closing = Some(now.after(limits::CLIENT_CLOSE_TIMEOUT).after(self.timing.allowance()));
         self.read_markers.1 = now;
         let opened = self.session.id().is_some() || self.session.is_requested();
         if opened || (self.session.pending() && !self.outbox.is_empty()) {
@@ -324,8 +325,9 @@ impl ClientCore {
                 if is_first && self.identifies() {
                     // Authenticate. The server then sends a second welcome with the details that this key is allowed to
                     // see.
-                    self.link =
-                        LinkStage::Handshaking(now.after(limits::READ_TIMEOUT).after(limits::CLIENT_HELLO_TIMEOUT));
+                    self.link = LinkStage::Handshaking(
+                        now.after(limits::CLIENT_QUORUM_READ_TIMEOUT).after(self.timing.allowance()),
+                    );
                     return self.send(Request::Identify { key: self.key });
                 }
                 self.servers.learn(server, &servers);
@@ -449,6 +451,9 @@ impl ClientCore {
     }
 
     fn on_query_response(&mut self, now: Tick, response: Response) {
+        if let Response::Pong { id } = response {
+            self.timing.on_pong(now, id);
+        }
         let is_last_server = self.is_round_over();
         match self.queries.on_response(now, response, is_last_server) {
             QueryResult::Emit(event) => {
@@ -566,7 +571,9 @@ impl ClientCore {
     }
 
     fn resend_deadline(&self, now: Tick) -> Option<Tick> {
-        (self.outbox.unacknowledged() > 0).then(|| now.after(limits::CLIENT_RESEND_AFTER).after(self.transmit_time()))
+        let deadline =
+            || now.after(limits::CLIENT_RESEND_AFTER).after(self.transmit_time()).after(self.timing.allowance());
+        (self.outbox.unacknowledged() > 0).then(deadline)
     }
 
     fn on_command_rejected(&mut self, now: Tick, seq: u64, code: ErrorCode, text: &str) {
@@ -607,15 +614,7 @@ impl ClientCore {
         let address = self.servers.address().to_string();
         let reason = reason.to_string();
         match self.link {
-            LinkStage::Connecting(_) | LinkStage::Handshaking(_) => {
-                // During a search for a quorum, an unreachable server counts as tried.
-                if self.quorum_search.tried > 0 {
-                    self.quorum_search.tried += 1;
-                }
-                if self.servers.record_failure() {
-                    self.emit(Event::Unreachable { address, reason });
-                }
-            }
+            LinkStage::Connecting(_) | LinkStage::Handshaking(_) => self.record_unreachable(reason),
             LinkStage::Up { since, .. } => {
                 if now.since(since) >= limits::CLIENT_BACKOFF_MAX {
                     self.servers.reset_backoff();
@@ -627,7 +626,15 @@ impl ClientCore {
         self.reset_connection(now);
     }
 
+    fn record_unreachable(&mut self, reason: String) {
+        self.quorum_search.count_unreachable();
+        if self.servers.record_failure() {
+            self.emit(Event::Unreachable { address: self.servers.address().to_string(), reason });
+        }
+    }
+
     fn reset_connection(&mut self, now: Tick) {
+        self.timing.forget_ping();
         self.quorum_search.next_round = None;
         self.session.rewind();
         self.outbox.rewind();
@@ -656,15 +663,16 @@ impl ClientCore {
             || self.continuity.awaits_response()
             || self.transfers.awaits_response()
             || self.subscriptions.awaits_response();
+        let queueing = if self.transfers.is_empty() { Span(0) } else { self.timing.transfer_allowance() };
         if self.transfers.is_writing() {
-            Expectation::Response(limits::CLIENT_SILENCE_UPLOAD)
+            Expectation::Response(Span(limits::CLIENT_SILENCE_UPLOAD.0 + queueing.0))
         } else if awaits_response {
             let silence = match self.outbox.sent_bytes() {
                 ..=limits::CLIENT_LARGE_BYTES => limits::CLIENT_SILENCE,
                 _ => limits::CLIENT_SILENCE_LARGE,
             };
             let transmit = self.session.attached().map_or(Span(0), |_| self.transmit_time());
-            Expectation::Response(Span(silence.0 + transmit.0))
+            Expectation::Response(Span(silence.0 + transmit.0 + queueing.0))
         } else if self.subscriptions.is_empty()
             && self.queries.is_empty()
             && self.transfers.is_empty()
@@ -708,21 +716,27 @@ impl ClientCore {
         for (ticket, fate) in self.outbox.expired(now, self.unsent_status()) {
             self.emit(Event::TimedOut { ticket, fate });
         }
+        self.timing.forget_old_timeouts(now);
+        self.keepalive.allowance = self.timing.allowance();
         match self.link {
             LinkStage::BackingOff(at) if at <= now => self.link = LinkStage::Down,
+            LinkStage::Connecting(at) if at <= now && self.dials_in_parallel => self.reset_connection(now),
             LinkStage::Connecting(at) if at <= now => {
                 self.disconnect_with_reason(now, "connection timed out");
             }
             LinkStage::Handshaking(at) if at <= now => {
+                self.timing.on_timeout(now);
                 self.disconnect_with_reason(now, "handshake timed out");
             }
             LinkStage::Up { .. } => match self.keepalive.check(now, self.expectation()) {
                 Liveness::Alive => {}
                 Liveness::Ping => {
                     let id = self.next_id();
+                    self.timing.on_ping(now, id);
                     self.send(Request::Ping { id });
                 }
                 Liveness::Dead => {
+                    self.timing.on_timeout(now);
                     self.disconnect_with_reason(now, "the server is not responding");
                 }
             },
@@ -742,7 +756,9 @@ impl ClientCore {
         self.search_for_quorum(now);
         if self.link == LinkStage::Down {
             if let Some(address) = self.servers.choose().map(str::to_string) {
-                self.link = LinkStage::Connecting(now.after(limits::CLIENT_CONNECT_TIMEOUT));
+                let wait =
+                    if self.dials_in_parallel { limits::CLIENT_DIAL_STAGGER } else { limits::CLIENT_CONNECT_TIMEOUT };
+                self.link = LinkStage::Connecting(now.after(wait));
                 self.outputs.push_back(Output::Connect { address });
             } else {
                 self.link = LinkStage::BackingOff(now.after(limits::CLIENT_BACKOFF_MAX));

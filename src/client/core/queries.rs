@@ -105,6 +105,11 @@ impl ClientQueries {
         self.pending.iter().any(|entry| entry.sent.is_some() || entry.is_unsent())
     }
 
+    /// Returns when the oldest unanswered query was sent.
+    pub(super) fn oldest_sent(&self) -> Option<Tick> {
+        self.pending.iter().filter_map(|entry| entry.sent).map(|(_, at)| at).min()
+    }
+
     /// Holds back notification queries while the server would answer them as it would for a guest. Without a quorum, the
     /// session cannot be attached, and a list of alerts that is marked as out of date is better than none.
     pub(super) fn set_anonymous(&mut self, is_anonymous: bool, quorum: bool) {

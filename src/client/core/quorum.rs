@@ -13,11 +13,20 @@ pub(super) struct QuorumSearch {
     pub(super) tried: usize,
     /// When to start the next round. Set once all servers have been tried.
     pub(super) next_round: Option<Tick>,
+    /// Whether `next_round` has been postponed for a slow query.
+    has_waited: bool,
     /// Whether the application was notified that there is no quorum.
     pub(super) notified: bool,
     /// Whether the client inferred the loss of quorum from a failed request. The server did not announce the loss, so
     /// it may not announce the recovery either.
     pub(super) inferred: bool,
+}
+
+impl QuorumSearch {
+    /// Counts an unreachable server as tried, if a search is in progress.
+    pub(super) fn count_unreachable(&mut self) {
+        self.tried += usize::from(self.tried > 0);
+    }
 }
 
 impl ClientCore {
@@ -109,7 +118,11 @@ impl ClientCore {
             return;
         }
         if self.quorum_search.next_round.is_some_and(|again| again <= now) {
-            self.quorum_search.next_round = None;
+            self.quorum_search.next_round = self.slow_query_deadline(now);
+            self.quorum_search.has_waited = self.quorum_search.next_round.is_some();
+            if self.quorum_search.has_waited {
+                return;
+            }
             self.quorum_search.tried = 0;
             self.servers.reset_backoff();
             if self.is_round_over() && self.quorum_search.inferred {
@@ -131,8 +144,16 @@ impl ClientCore {
             self.quorum_search.notified = true;
             self.emit(Event::NoQuorum);
         }
-        let retry = limits::CLIENT_QUORUM_RETRY;
+        let retry = Span(limits::CLIENT_QUORUM_RETRY.0 + self.timing.allowance().0);
         self.quorum_search.next_round = Some(now.after(Span(self.rng.between(retry.0, retry.0 + retry.0 / 4))));
+    }
+
+    /// Returns until when to stay for a query that the server holds longer than usual, as it does if its peers are far away.
+    fn slow_query_deadline(&self, now: Tick) -> Option<Tick> {
+        let sent = self.queries.oldest_sent().filter(|sent| now.since(*sent) > limits::READ_TIMEOUT)?;
+        let deadline = sent.after(limits::CLIENT_QUORUM_READ_TIMEOUT).after(self.timing.allowance());
+        let has_waited = self.quorum_search.has_waited;
+        (deadline > now && self.servers.len() > 1 && !has_waited).then_some(deadline)
     }
 
     pub(super) fn wants_quorum(&self) -> bool {

@@ -7,6 +7,14 @@ use crate::model::{ServerAddress, ServerInfo};
 use crate::types::{ServerId, Span};
 use crate::util::rng::Rng;
 
+/// Identifies an entry of the list.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Candidate {
+    pub address: String,
+    /// Which of the host name's IP addresses to connect to.
+    pub slot: usize,
+}
+
 /// An address at which the client expects a server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct KnownServer {
@@ -46,6 +54,8 @@ pub struct ServerList {
     unreported_failures: usize,
     /// Whether a server was found at a given address that it does not advertise. The advertised ones may not work here.
     is_mapped: bool,
+    /// Whether a server has redirected the client, which then has no choice.
+    is_redirected: bool,
     /// The address that each server advertised in the last [`ServerList::update`].
     advertised: Vec<(ServerId, String)>,
 }
@@ -73,6 +83,7 @@ impl ServerList {
             rounds: 0,
             unreported_failures: 0,
             is_mapped: false,
+            is_redirected: false,
             advertised: Vec::new(),
         }
     }
@@ -89,8 +100,25 @@ impl ServerList {
     }
 
     /// Returns which of the IP addresses of [`ServerList::address`] to connect to.
-    pub(super) fn slot(&self) -> usize {
+    fn slot(&self) -> usize {
         self.current.and_then(|at| self.known.get(at)).map_or(0, |known| known.slot)
+    }
+
+    pub(super) fn current(&self) -> Candidate {
+        Candidate { address: self.address().to_string(), slot: self.slot() }
+    }
+
+    /// Makes `server` the current one.
+    pub(super) fn select(&mut self, server: &Candidate) {
+        let at = self.known.iter().position(|known| known.address == server.address && known.slot == server.slot);
+        self.current = at.or(self.current);
+    }
+
+    /// Returns the server that the client has tried first, unless that is the current one or cannot be used.
+    pub(super) fn first_choice(&self) -> Option<Candidate> {
+        let first = self.known.iter().find(|known| !known.is_retired)?;
+        let is_elsewhere = first.id != self.known.get(self.current?)?.id;
+        (is_elsewhere && !self.is_redirected).then(|| Candidate { address: first.address.clone(), slot: first.slot })
     }
 
     fn slots(&self) -> usize {
@@ -210,7 +238,7 @@ impl ServerList {
     /// Makes `server` the next one to try. It may be at a given address that has not been identified yet, so those are
     /// candidates too. Returns false if it is excluded or is already the current server.
     pub fn prefer(&mut self, server: &ServerAddress) -> bool {
-        self.preferred = None;
+        (self.preferred, self.is_redirected) = (None, true);
         if self.add(server.id, &server.address) == self.current
             && self.current.and_then(|at| self.known.get(at)?.id) == Some(server.id)
         {

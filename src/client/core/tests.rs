@@ -3,6 +3,7 @@
 mod continuity;
 mod files;
 mod notifications;
+mod slow_links;
 
 use super::calls::Query;
 use super::*;

@@ -1,5 +1,6 @@
 //! How `syncnetctl` finds the cluster and its credential.
 
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -11,7 +12,7 @@ use crate::client::local_cluster::LocalCluster;
 use crate::client::operator_channel::{ChannelError, OperatorChannel};
 use crate::client::settings::{Environment, ExplicitSettings, SettingsError};
 use crate::config::{Secret, add_secret_hint, find_trusted_config};
-use crate::tls::trust::{OperatorSecrets, TlsMode};
+use crate::tls::trust::{OperatorSecrets, TlsConnector, TlsMode};
 
 /// The cluster that `syncnetctl` talks to. The cluster configuration is used only if it describes that cluster. If it
 /// has a secret, connections that use [`Target::trust`] prove it on the operator channel instead of sending the operator key.
@@ -21,6 +22,7 @@ pub struct Operator {
     /// `None` if the implicit configuration was refused.
     config: Option<PathBuf>,
     operator_key: Option<Key>,
+    own_server: Option<(String, SocketAddr)>,
 }
 
 /// What is needed to open the operator channel to the servers of a cluster.
@@ -62,7 +64,7 @@ impl Operator {
                 let mut target = Target::start(given, environment)?;
                 target.select_cluster(false);
                 target.warnings.push(problem);
-                Ok(Operator { target: target.finish()?, config: None, operator_key: None })
+                Ok(Operator { target: target.finish()?, config: None, operator_key: None, own_server: None })
             }
         }
     }
@@ -75,7 +77,7 @@ impl Operator {
     ) -> Result<Operator, SettingsError> {
         let mut target = Target::start(given, environment)?;
         target.select_cluster(!is_given);
-        let mut operator = Operator { target, config: Some(config.clone()), operator_key: None };
+        let mut operator = Operator { target, config: Some(config.clone()), operator_key: None, own_server: None };
         match operator.use_configuration(&config, is_given) {
             Err(problem) if is_given || operator.target.is_default() => return Err(SettingsError(problem)),
             Err(problem) => operator.target.warnings.push(problem),
@@ -113,6 +115,7 @@ impl Operator {
             let is_known = target.cluster.is_some() && !inner.is_empty();
             target.add_fallbacks(if is_known { local.verifiable_addresses() } else { inner });
         }
+        self.own_server = local.own_listener();
         self.operator_key = local.operator_key().map_err(|error| error.to_string())?;
         let secrets = local.secrets().unwrap_or_default();
         if !secrets.is_empty() && target.settings.token.is_none() {
@@ -121,6 +124,13 @@ impl Operator {
             target.operator = Some(OperatorSecrets { cluster, secrets, key_addresses, rejection }.into());
         }
         local.check_tokens().map_err(|error| error.to_string())
+    }
+
+    /// Like [`Target::trust`], but status queries reach this machine's server even behind NAT.
+    pub(crate) fn connector(&self) -> Result<TlsConnector, SettingsError> {
+        let mut connector = self.target.trust()?;
+        connector.own_server = self.own_server.clone().map(Into::into);
+        Ok(connector)
     }
 
     /// Returns the same cluster with the user's credential, for what the operator may not do.

@@ -83,6 +83,10 @@ impl FileService {
         self.downloads.is_congested = is_congested;
     }
 
+    pub fn accepts_read(&self, conn: ConnId) -> bool {
+        self.downloads.reads.get(&conn).is_none_or(|reads| reads.len() < limits::FILE_READS_PER_CLIENT_MAX)
+    }
+
     pub(super) fn describe_file(
         &mut self,
         cx: &mut Context<'_>,

@@ -9,7 +9,7 @@ use super::outcome::Dispatch;
 use super::proxied::RequestGate;
 use super::rate_limit::{ClientRateLimiter, too_fast, weight, weight_of_text};
 use crate::limits;
-use crate::model::Response;
+use crate::model::{FileRequest, Request, Response};
 use crate::node::Input;
 use crate::protocol::{self, ClientMessage, ClientProtocol};
 use crate::server::clients::connection::Connection;
@@ -59,6 +59,7 @@ pub(super) fn dispatch_next(
     // It is safe to read the origin before parsing. Parsing an HTTP request may change the origin, but the resulting
     // message for the node is not returned until a later call.
     let origin = if let ClientProtocol::Web(http) = &conn.conversation { http.origin() } else { conn.origin };
+    let is_native = matches!(conn.conversation, ClientProtocol::Native(_));
     let (message, consumed) = match conn.parse_next_gated(gate.node.cluster_time(now), &mut gate) {
         protocol::DecodeResult::Incomplete => return Dispatch::Incomplete,
         protocol::DecodeResult::Busy => return Dispatch::Backpressure,
@@ -83,6 +84,12 @@ pub(super) fn dispatch_next(
             0
         }
         ClientMessage::Ask(_) if !has_query_budget => return Dispatch::OverBudget,
+        // A distant client sends its reads ahead. The response to an earlier one resumes the connection.
+        ClientMessage::Ask(Request::File { request: FileRequest::Read { .. }, .. })
+            if is_native && !node.accepts_file_read(id) =>
+        {
+            return Dispatch::Backpressure;
+        }
         ClientMessage::Ask(request) => {
             let cost = node.query_cost(&request);
             node.step(now, Input::Client(id, request));

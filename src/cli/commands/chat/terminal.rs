@@ -410,7 +410,7 @@ impl TerminalChat {
     /// Cancels the transfers, and waits for them to free their reservations and remove their partial files.
     fn end_transfers(&mut self) {
         self.transfers.cancel_all();
-        let deadline = Instant::now() + Duration::from_micros(limits::CLIENT_CLOSE_TIMEOUT.0 * 2);
+        let deadline = Instant::now() + 2 * self.client.close_timeout();
         while !self.transfers.is_idle()
             && let Ok(report) = self.transfers.reports.recv_deadline(deadline)
         {
@@ -421,7 +421,7 @@ impl TerminalChat {
     /// Closes the session, giving pending messages a last chance to be acknowledged.
     fn shut_down(&mut self, code: u8, events: &Receiver<Event>) -> u8 {
         if code == commands::EXIT_OK {
-            let deadline = Instant::now() + Duration::from_micros(limits::CLIENT_CLOSE_TIMEOUT.0);
+            let deadline = Instant::now() + self.client.close_timeout();
             while self.model.has_deferred()
                 && let Ok(event) = events.recv_deadline(deadline)
             {
@@ -431,7 +431,7 @@ impl TerminalChat {
         }
         self.end_transfers();
         if code == commands::EXIT_OK && self.client.close().is_ok() {
-            let grace = Duration::from_micros(limits::CLIENT_CLOSE_TIMEOUT.0 * 2);
+            let grace = 2 * self.client.close_timeout();
             let deadline = Instant::now() + grace;
             while let Ok(event) = events.recv_deadline(deadline) {
                 if event == Event::Closed {

@@ -1,6 +1,6 @@
 //! Tells the sender of a resolution if an alert with its key is still open.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use crossbeam_channel::Receiver;
 
@@ -8,14 +8,13 @@ use crate::cli::commands::{print_error, render};
 use crate::client::core::calls::{Event, Query};
 use crate::client::core::notifications::{NotificationEvent, NotificationQuery};
 use crate::client::link::Client;
-use crate::limits;
 use crate::types::RoomId;
 
 /// Warns about the alerts with `key` that a stored resolution has left open, which are those of other authors. A client that
 /// may not read the room learns nothing.
 pub(super) fn report_open_alerts(client: &Client, events: &Receiver<Event>, room: RoomId, key: &str) {
     let Ok(query) = client.query(Query::Notifications(NotificationQuery::Alerts { watch: false })) else { return };
-    let deadline = Instant::now() + Duration::from_micros(limits::CLIENT_CLOSE_TIMEOUT.0);
+    let deadline = Instant::now() + client.close_timeout();
     let alerts = loop {
         match events.recv_deadline(deadline) {
             Ok(Event::Notifications(NotificationEvent::Alerts { alerts, fresh: true, .. })) => break alerts,

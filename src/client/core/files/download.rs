@@ -9,6 +9,8 @@ use crate::limits::{self, FILE_PIECE_BYTES};
 use crate::model::{FileRequest, FileResponse};
 use crate::types::FileId;
 
+const SHORTEST_READ: usize = limits::CLIENT_FILE_READ_BYTES.len() - 1;
+
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Downloader {
     ticket: Ticket,
@@ -25,6 +27,10 @@ pub(super) struct Downloader {
     requests: VecDeque<(u64, Range<u64>)>,
     /// The number of pieces that the application has not consumed yet.
     unconsumed: usize,
+    /// Whether a part of the next response has arrived.
+    has_partial: bool,
+    /// The number of incomplete responses that were lost, less one for each piece that has arrived since.
+    losses: usize,
 }
 
 impl Downloader {
@@ -38,6 +44,8 @@ impl Downloader {
             is_short: false,
             requests: VecDeque::new(),
             unconsumed: 0,
+            has_partial: false,
+            losses: 0,
         }
     }
 
@@ -51,8 +59,15 @@ impl Downloader {
 
     /// Forgets what belongs to the connection.
     pub fn rewind(&mut self) {
+        self.losses += usize::from(std::mem::take(&mut self.has_partial));
         self.requests.clear();
         self.requested = self.received;
+    }
+
+    /// Returns whether a part of a response counts as progress. It does not once even the shortest read has been lost.
+    pub fn on_partial_response(&mut self) -> bool {
+        self.has_partial = !self.requests.is_empty();
+        self.has_partial && self.losses <= SHORTEST_READ
     }
 
     pub fn on_consumed(&mut self) {
@@ -65,7 +80,8 @@ impl Downloader {
             None if self.requests.is_empty() => (FileRequest::Info { file }, 0),
             Some(_) if self.is_short && !self.requests.is_empty() => return None,
             Some(size) if offset < size && self.unconsumed + self.requests.len() < limits::CLIENT_FILE_PIECES_MAX => {
-                let length = (FILE_PIECE_BYTES - offset % FILE_PIECE_BYTES).min(size - offset);
+                let unit = limits::CLIENT_FILE_READ_BYTES[self.losses.min(SHORTEST_READ)];
+                let length = (unit - offset % unit).min(size - offset);
                 (FileRequest::Read { file, offset, length: length as u32 }, length)
             }
             _ => return None,
@@ -78,6 +94,7 @@ impl Downloader {
     /// Handles the response to one of its requests. Returns `None` if the response is invalid.
     pub fn on_response(&mut self, id: u64, response: FileResponse) -> Option<Vec<Effect>> {
         let (ticket, (_, range)) = (self.ticket, self.requests.pop_front_if(|(first, _)| *first == id)?);
+        self.has_partial = false;
         let event = match (response, self.size) {
             (FileResponse::Info(attachment), None) if attachment.id == self.file => {
                 self.size = Some(attachment.size);
@@ -91,6 +108,8 @@ impl Downloader {
                     return Some(vec![Effect::Progress]);
                 }
                 (self.received, self.unconsumed) = (offset + bytes.len() as u64, self.unconsumed + 1);
+                let ends_piece = self.received.is_multiple_of(FILE_PIECE_BYTES);
+                self.losses = self.losses.min(SHORTEST_READ).saturating_sub(ends_piece.into());
                 self.is_short = self.received < range.end;
                 if self.is_short {
                     self.requested = self.received;

@@ -29,6 +29,8 @@ struct Transfer {
     timeout: Option<Span>,
     /// The time of the last progress. `None` stands for the current step.
     progressed_at: Option<Tick>,
+    /// Whether the user has been told that there is no progress.
+    is_stall_reported: bool,
     /// No request is sent before this time.
     paused_until: Option<Tick>,
     /// How often a server could not store or serve the file.
@@ -55,6 +57,11 @@ impl Transfer {
         }
     }
 
+    fn stall_notice_at(&self) -> Option<Tick> {
+        let is_reported = self.is_stall_reported || self.uploader().is_some_and(Uploader::is_reported);
+        self.progressed_at.filter(|_| !is_reported).map(|at| at.after(limits::CLIENT_TRANSFER_STALL_NOTICE))
+    }
+
     fn timeout_at(&self) -> Option<Tick> {
         let timeout = self.timeout.filter(|_| !self.uploader().is_some_and(Uploader::is_reported))?;
         Some(Tick(self.progressed_at?.0.saturating_add(timeout.0)))
@@ -66,6 +73,8 @@ impl Transfer {
 pub(crate) struct Transfers {
     active: BTreeMap<Ticket, Transfer>,
     shows_attachments: bool,
+    /// Set once a server has rejected reads beyond those that it works on, as release 0.3.0 does.
+    is_read_ahead_rejected: bool,
 }
 
 impl Transfers {
@@ -107,14 +116,24 @@ impl Transfers {
     }
 
     pub fn deadline(&self) -> Option<Tick> {
-        self.active.values().flat_map(|transfer| [transfer.timeout_at(), transfer.paused_until]).flatten().min()
+        self.active.values().flat_map(|it| [it.timeout_at(), it.paused_until, it.stall_notice_at()]).flatten().min()
     }
 
     /// Counts a part of a response as progress, because one piece may take longer than the timeout on a slow link.
     pub fn on_partial_response(&mut self) {
-        for transfer in self.active.values_mut().filter(|transfer| transfer.unanswered_reads() > 0) {
-            transfer.progressed_at = None;
+        for transfer in self.active.values_mut() {
+            if let Machine::Download(downloader) = &mut transfer.machine
+                && downloader.on_partial_response()
+            {
+                transfer.progressed_at = None;
+            }
         }
+    }
+
+    /// Returns how many reads may be unanswered.
+    fn reads_max(&self, round_trip: Span) -> usize {
+        let reads_ahead = round_trip >= limits::CLIENT_READ_AHEAD_ROUND_TRIP && !self.is_read_ahead_rejected;
+        if reads_ahead { limits::CLIENT_FILE_PIECES_MAX } else { limits::FILE_READS_PER_CLIENT_MAX }
     }
 
     /// Prepares for a new connection.
@@ -128,8 +147,8 @@ impl Transfers {
     }
 
     /// Returns the next request of the transfer that has waited longest.
-    fn next_request(&mut self, now: Tick, id: u64, (may_write, may_read): (bool, bool)) -> Option<FileRequest> {
-        let may_read = may_read && self.unanswered_reads() < limits::FILE_READS_PER_CLIENT_MAX;
+    fn next_request(&mut self, now: Tick, id: u64, (may_write, reads_max): (bool, usize)) -> Option<FileRequest> {
+        let may_read = self.unanswered_reads() < reads_max;
         let mut ready: Vec<_> = self.active.values_mut().filter(|transfer| transfer.paused_until.is_none()).collect();
         ready.sort_by_key(|transfer| transfer.last_request);
         ready.into_iter().find_map(|transfer| {
@@ -198,8 +217,16 @@ impl ClientCore {
             TransferError::Rejected { code: ErrorCode::Busy, text: "too many transfers are in progress".to_string() }
         } else {
             let (progressed_at, paused_until, obstacle) = (None, None, None);
-            let transfer =
-                Transfer { machine, timeout, progressed_at, paused_until, failures: 0, obstacle, last_request: 0 };
+            let transfer = Transfer {
+                machine,
+                timeout,
+                progressed_at,
+                paused_until,
+                is_stall_reported: false,
+                failures: 0,
+                obstacle,
+                last_request: 0,
+            };
             self.transfers.active.insert(ticket, transfer);
             return;
         };
@@ -244,7 +271,7 @@ impl ClientCore {
                 Effect::Release(file) => self.outbox.push(RELEASE_TICKET, Operation::CancelFile { file }, None),
                 Effect::Progress => {
                     if let Some(transfer) = self.transfers.active.get_mut(&ticket) {
-                        (transfer.progressed_at, transfer.obstacle) = (None, None);
+                        (transfer.progressed_at, transfer.obstacle, transfer.is_stall_reported) = (None, None, false);
                         // A full disk accepts some bytes each time it is tried, so those do not reset the count.
                         transfer.failures = transfer.uploader().map_or(0, |_| transfer.failures);
                     }
@@ -294,12 +321,24 @@ impl ClientCore {
         id: u64,
         response: Result<FileResponse, (ErrorCode, String)>,
     ) {
+        let round_trip = self.timing.round_trip();
+        if matches!(response, Err((ErrorCode::Busy, _)))
+            && self.transfers.unanswered_reads() > limits::FILE_READS_PER_CLIENT_MAX
+        {
+            // A new connection has none of the responses that are in flight on this one.
+            self.transfers.is_read_ahead_rejected = true;
+            self.servers.prefer_current();
+            return self.switch_server(now);
+        }
         let Some((&ticket, transfer)) = self.transfers.active.iter_mut().find(|(_, it)| it.has_request(id)) else {
             return;
         };
         let handled = response.and_then(|response| {
             let effects = match &mut transfer.machine {
-                Machine::Upload(uploader) => uploader.on_response(now, id, response),
+                // The size of writes follows the time that they wait in queues, not the distance to the server.
+                Machine::Upload(uploader) => {
+                    uploader.on_response(Tick(now.0.saturating_sub(round_trip.0)), id, response)
+                }
                 Machine::Download(downloader) => downloader.on_response(id, response),
             };
             effects.ok_or_else(|| (ErrorCode::FileUnavailable, "the server sent an invalid response".to_string()))
@@ -341,7 +380,8 @@ impl ClientCore {
         }
         // A server that does not know the user yet would hide the files of private rooms.
         let is_anonymous = self.session.pending() && !self.identifies();
-        let allowed = (self.session.attached().is_some(), !(is_anonymous && quorum));
+        let reads_max = if is_anonymous && quorum { 0 } else { self.transfers.reads_max(self.timing.round_trip()) };
+        let allowed = (self.session.attached().is_some(), reads_max);
         while let Some(request) = self.transfers.next_request(now, self.last_id + 1, allowed) {
             let id = self.next_id();
             self.send(Request::File { id, request });
@@ -353,6 +393,13 @@ impl ClientCore {
         transfer.progressed_at.get_or_insert(now);
         transfer.paused_until.take_if(|until| *until <= now);
         if transfer.timeout_at().is_none_or(|at| at > now) {
+            let is_stalled = transfer.stall_notice_at().is_some_and(|at| at <= now);
+            transfer.is_stall_reported |= is_stalled;
+            // A missing quorum has its own notice.
+            if is_stalled && !self.quorum_search.notified {
+                let seconds = limits::CLIENT_TRANSFER_STALL_NOTICE.as_ms() / 1000;
+                self.emit(Event::Remark(format!("the transfer has made no progress for {seconds} seconds; retrying")));
+            }
             return;
         }
         let status = match transfer.obstacle.take() {

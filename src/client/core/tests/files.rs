@@ -199,3 +199,45 @@ fn a_program_sees_a_file_as_a_notice_unless_it_opts_in() {
     client.step(Input::Timer);
     assert_eq!(client.events, [item(EventKind::Notice(notice.into())), file]);
 }
+
+impl ClientFixture {
+    /// Connects over a link with a round-trip time of 150 ms, and returns the requests of the transfers.
+    fn reconnect_far_away(&mut self) -> Vec<String> {
+        self.core.on_dial_won(self.now, &self.core.candidate(), Span::from_ms(150), &[]);
+        self.handshake();
+        self.receive(cluster_info(1, 1, &["a:1", "b:1"]))
+    }
+
+    /// Returns a distant client and its first reads.
+    fn downloading() -> (ClientFixture, Vec<String>) {
+        let mut client = ClientFixture::new(&["a:1", "b:1"]);
+        client.call(Call::File(FileCall::Download { ticket: TICKET, file: FILE, timeout: Some(TIMEOUT.times(3)) }));
+        let info = client.reconnect_far_away().remove(0);
+        let reads = client.respond(&info, FileResponse::Info(attachment()));
+        (client, reads)
+    }
+}
+
+#[test]
+fn a_distant_client_reads_ahead_unless_the_server_rejects_that() {
+    let (mut client, reads) = ClientFixture::downloading();
+    assert_eq!(reads.len(), limits::CLIENT_FILE_PIECES_MAX);
+    assert_eq!(client.reject(&reads[2], ErrorCode::Busy), ["disconnect", "connect a:1"]);
+    assert_eq!(client.reconnect_far_away().len(), limits::FILE_READS_PER_CLIENT_MAX);
+}
+
+#[test]
+fn a_download_that_loses_every_response_shortens_its_reads_and_is_reported() {
+    let (mut client, mut reads) = ClientFixture::downloading();
+    let mut lengths = Vec::new();
+    while client.failure().is_none() {
+        lengths.push(field(&reads[0], "length") / 1024);
+        assert!(lengths.len() < 20, "the download never ends");
+        client.now = client.now.after(Span::from_ms(5_000));
+        client.step(Input::Heard);
+        client.step(Input::Lost("reset".into()));
+        reads = client.reconnect_far_away();
+    }
+    assert_eq!(lengths[..4], [256, 64, 16, 16]);
+    assert_eq!(client.events.iter().filter(|event| matches!(event, Event::Remark(_))).count(), 1);
+}

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::cli::commands::render::sanitize;
+use crate::client::core::dialing::REBALANCING;
 use crate::model::ACCESS_CHANGED;
 use crate::types::ServerId;
 
@@ -20,8 +21,8 @@ pub(super) struct ConnectedServer {
 pub(super) struct ChatConnection {
     current: Option<ConnectedServer>,
     was_connected: bool,
-    /// Whether the server closed the connection only to end a subscription. The chat then reports the room instead.
-    is_resubscribing: bool,
+    /// Whether the connection was closed only to rebalance, or to end a subscription, whose room the chat reports instead.
+    is_routine_reconnect: bool,
     /// Unreachable addresses already reported during this outage.
     failures: BTreeSet<String>,
     /// The last known leader. It may be out of date while there is no quorum.
@@ -34,7 +35,7 @@ impl ChatConnection {
         ChatConnection {
             current: None,
             was_connected: false,
-            is_resubscribing: false,
+            is_routine_reconnect: false,
             failures: BTreeSet::new(),
             leader: None,
             quorum: true,
@@ -56,7 +57,7 @@ impl ChatConnection {
             // The search for a quorum visits every server again and again.
             (Some(_), _) if !quorum && !self.quorum => None,
             (Some(_), _) => Some("switched to"),
-            (None, true) if self.is_resubscribing => None,
+            (None, true) if self.is_routine_reconnect => None,
             (None, true) => Some("reconnected to"),
             (None, false) => Some("connected to"),
         };
@@ -78,15 +79,15 @@ impl ChatConnection {
     }
 
     pub fn disconnected(&mut self, reason: &str) -> Option<String> {
-        self.is_resubscribing = reason == ACCESS_CHANGED;
+        self.is_routine_reconnect = reason == ACCESS_CHANGED || reason == REBALANCING;
         let from = self.current.take().map_or_else(String::new, |endpoint| format!(" to {}", endpoint.server));
-        (!self.is_resubscribing)
+        (!self.is_routine_reconnect)
             .then(|| format!("connection{from} lost ({}); trying the other servers", sanitize(reason)))
     }
 
     /// Records a failed connection attempt. Each address is reported once per outage.
     pub fn unreachable(&mut self, address: &str, reason: &str) -> Option<String> {
-        self.is_resubscribing = false;
+        self.is_routine_reconnect = false;
         let is_new = self.failures.insert(address.to_string());
         is_new.then(|| format!("cannot reach {} ({}); retrying", sanitize(address), sanitize(reason)))
     }
@@ -122,6 +123,18 @@ impl ChatConnection {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_return_to_the_first_choice_is_not_shown() {
+        let at = |address: &str| ConnectedServer {
+            server: ServerId::UNNAMED,
+            address: address.into(),
+            cluster: String::new(),
+        };
+        let mut connection = ChatConnection::new();
+        connection.connected(at("b"), None, true);
+        assert_eq!([connection.disconnected(REBALANCING), connection.connected(at("a"), None, true)], [None, None]);
+    }
 
     #[test]
     fn the_search_for_a_quorum_shows_only_the_server_that_has_one() {

@@ -1,0 +1,76 @@
+//! Tests clients that are far away from their server.
+
+use std::fs;
+use std::io::{Read, Write};
+use std::net::{Shutdown, TcpListener, TcpStream};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, mpsc};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use super::remembered::{Laptop, configure_secure, launch_with_ann};
+use crate::support::cluster::Cluster;
+
+fn copy_with_delay(mut from: TcpStream, mut to: TcpStream, delay: Duration) {
+    let (sender, chunks) = mpsc::channel();
+    thread::spawn(move || {
+        let mut bytes = vec![0; 1 << 16];
+        while let Ok(n @ 1..) = from.read(&mut bytes)
+            && sender.send((Instant::now() + delay, bytes[..n].to_vec())).is_ok()
+        {}
+    });
+    thread::spawn(move || {
+        for (due, bytes) in chunks {
+            thread::sleep(due.saturating_duration_since(Instant::now()));
+            let _ = to.write_all(&bytes);
+        }
+        let _ = to.shutdown(Shutdown::Write);
+    });
+}
+
+/// Starts a relay to the server. Returns the options that use it, and the number of its connections.
+fn slow_link(cluster: &Cluster, round_trip_ms: u64) -> (String, Arc<AtomicUsize>) {
+    let (listener, target) = (TcpListener::bind("127.0.0.1:0").unwrap(), cluster.address("server1"));
+    let options = format!("-s {} --tls {}", listener.local_addr().unwrap(), cluster.path("tls/ca.crt").display());
+    let connections = Arc::new(AtomicUsize::new(0));
+    let (count, delay) = (Arc::clone(&connections), Duration::from_millis(round_trip_ms / 2));
+    thread::spawn(move || {
+        for client in listener.incoming().flatten() {
+            let Ok(server) = TcpStream::connect(&target) else { return };
+            count.fetch_add(1, Ordering::Relaxed);
+            copy_with_delay(client.try_clone().unwrap(), server.try_clone().unwrap(), delay);
+            copy_with_delay(server, client, delay);
+        }
+    });
+    (options, connections)
+}
+
+#[test]
+fn commands_work_with_default_timeouts_and_obey_explicit_ones() {
+    let (cluster, owner, laptop) = (launch_with_ann(configure_secure(true)), Laptop::new(), Laptop::new());
+    owner.log_in(&cluster);
+    // A machine without a login knows no faster way to the server.
+    let token = owner.run("syncnet token new far --scope all").code(0).stdout;
+    let (options, _) = slow_link(&cluster, 1_200);
+    let run = |command: &str| laptop.run_with("SYNCNET_TOKEN", &token, &command.replace("AT", &options));
+    thread::scope(|scope| {
+        for command in ["syncnet send AT --only ops far", "syncnetctl status AT", "syncnetctl user list AT"] {
+            scope.spawn(move || assert_eq!(run(command).code(0).stderr, "", "{command}"));
+        }
+        assert!(run("syncnetctl status AT --timeout 2").code(3).stderr.contains("a longer --timeout"));
+        run("syncnetctl user list AT --timeout 2").code(3);
+    });
+}
+
+#[test]
+fn a_server_accepts_the_reads_that_a_distant_client_sends_ahead() {
+    let (cluster, laptop) = (launch_with_ann(configure_secure(true)), Laptop::new());
+    laptop.log_in(&cluster);
+    let content: Vec<u8> = (0..5_000_000_u32).map(|at| (at % 251) as u8).collect();
+    fs::write(laptop.0.path().join("dump"), &content).unwrap();
+    laptop.run("syncnet send --file dump ops").code(0);
+    let (options, connections) = slow_link(&cluster, 100);
+    laptop.run(&format!("syncnet tail {options} --only --no-follow --download saved ops")).code(0);
+    assert!(fs::read(laptop.0.path().join("saved/dump")).unwrap() == content);
+    assert_eq!(connections.load(Ordering::Relaxed), 2, "one for the messages and one for the file");
+}
