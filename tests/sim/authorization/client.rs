@@ -124,6 +124,9 @@ impl Client {
             let sent = SentText { sender: self.sender.clone(), target: Target::Id(*room), replacement_key: key.into() };
             requests.texts.insert(text.to_string(), sent);
         }
+        if let Operation::Change { room, .. } = operation {
+            requests.changing_room = Some(room);
+        }
         let seq = session.last.next();
         let unacknowledged = ClientSeq(seq.0.saturating_sub(8).max(1));
         let head = OperationHeader { session: session.id, seq, unacknowledged, lamport: Lamport(0) };

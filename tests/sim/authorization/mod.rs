@@ -191,8 +191,33 @@ fn step(world: &mut World, rng: &mut Rng) -> Option<()> {
             let (id, request) = members::request(rng, &world.plan.config.servers[0]);
             client.query(id, request, &mut checker.requests);
         }
+        let (key, sender) = (client.key, client.sender.clone());
+        post_behind_change(world, at, key, sender);
     }
     world.wake_server(at);
+    Some(())
+}
+
+/// Posts over HTTP to a room whose change is in flight, so that the server resolves a name that is about to be stale.
+fn post_behind_change(world: &mut World, at: usize, key: KeyNumber, sender: Sender) -> Option<()> {
+    let Authorization { connections, checker, .. } = world.authorization.as_mut()?;
+    let room = checker.model.rooms.get(&checker.requests.changing_room.take()?).filter(|it| !it.name.is_empty())?;
+    let (name, text) = (room.name.clone(), format!("late {}.", checker.requests.texts.len()));
+    let sender = Sender { credentials: vec![Credential::Bearer(key)], ..sender };
+    let mut client = Client::new(Protocol::Http, sender.clone(), key, [0; 16]);
+    let headers =
+        format!("Host: localhost\r\nConnection: close\r\nAuthorization: Bearer {}\r\n", KeySecret([key; 32]).token());
+    client
+        .sent
+        .extend(format!("POST /{name} HTTP/1.1\r\n{headers}Content-Length: {}\r\n\r\n{text}", text.len()).bytes());
+    let target = requests::Target::Name(name, checker.index);
+    checker.requests.texts.insert(text, requests::SentText { sender, target, replacement_key: String::new() });
+    let (server, address) = (&world.servers[at], IpAddr::from([127, 0, 0, 1]));
+    let (life, conversation) = (server.incarnation, connections::accept(server.node()?, Protocol::Http, address));
+    let connection =
+        Connection { client, server: at, life, address, is_streaming: false, is_closing: false, conversation };
+    world.conn_count += 1;
+    connections.insert(ConnId(world.conn_count), connection);
     Some(())
 }
 

@@ -50,6 +50,8 @@ pub struct Requests {
     pub accounts: Vec<(Sender, AccountRequest)>,
     /// The messages and edits that were sent, keyed by their text. Every text is unique.
     pub texts: BTreeMap<String, SentText>,
+    /// The room that a client has just requested to rename, archive or delete.
+    pub changing_room: Option<RoomId>,
 }
 
 /// Finds the pool key that has this hash.
