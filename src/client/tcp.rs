@@ -4,35 +4,18 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
 
-use socket2::{Domain, Socket, Type};
-
 use super::core::timing::allowance;
 use crate::limits;
 use crate::types::Span;
+use crate::util::tcp::new_socket;
 
 pub(crate) const fn duration(span: Span) -> Duration {
     Duration::from_micros(span.0)
 }
 
-fn new_socket(address: SocketAddr, has_small_segments: bool) -> io::Result<Socket> {
-    let socket = Socket::new(Domain::for_address(address), Type::STREAM, None)?;
-    // Frames are small and latency-sensitive.
-    socket.set_tcp_nodelay(true)?;
-    if has_small_segments && !address.ip().is_loopback() {
-        // The handshake announces the size, so it limits both directions. Most paths also work without it.
-        let _ = socket.set_tcp_mss(limits::CLIENT_SMALL_SEGMENT_BYTES);
-    }
-    Ok(socket)
-}
-
-/// Starts connecting without blocking. Small segments pass a path that silently drops large packets.
-pub(super) fn start_connect(address: SocketAddr, has_small_segments: bool) -> io::Result<mio::net::TcpStream> {
-    let socket = new_socket(address, has_small_segments)?;
-    socket.set_nonblocking(true)?;
-    match socket.connect(&address.into()) {
-        Err(error) if error.raw_os_error() != Some(rustix::io::Errno::INPROGRESS.raw_os_error()) => Err(error),
-        _ => Ok(mio::net::TcpStream::from_std(socket.into())),
-    }
+/// Returns the segment size that passes a path which silently drops large packets, unless there can be no such path.
+pub(super) fn small_segments(address: SocketAddr) -> Option<u32> {
+    (!address.ip().is_loopback()).then_some(limits::SMALL_SEGMENT_BYTES)
 }
 
 /// The time limits of a blocking connection.
@@ -79,7 +62,8 @@ impl TimedStream {
         let mut last = io::Error::other("the name has no address");
         for (&peer, untried) in addresses.iter().zip((1..=addresses.len() as u32).rev()) {
             let (timeout, start) = (timeouts.connect.min(timeouts.limit(Duration::MAX)? / untried), Instant::now());
-            match new_socket(peer, true).and_then(|it| it.connect_timeout(&peer.into(), timeout).map(|()| it)) {
+            let socket = new_socket(peer, small_segments(peer));
+            match socket.and_then(|it| it.connect_timeout(&peer.into(), timeout).map(|()| it)) {
                 Ok(socket) => {
                     let allowance = duration(allowance(Span(start.elapsed().as_micros() as u64)));
                     return Ok(TimedStream { stream: socket.into(), allowance, peer, timeouts });
@@ -115,6 +99,8 @@ impl Write for TimedStream {
 
 #[cfg(test)]
 pub(super) mod tests {
+    use socket2::{Domain, Socket, Type};
+
     use super::*;
 
     /// Returns an address that ignores new connections as long as the sockets exist, because its backlog is full.

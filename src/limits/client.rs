@@ -29,23 +29,17 @@ pub(crate) const CLIENT_DIAL_STAGGER: Span = Span::from_ms(250);
 pub(crate) const CLIENT_DIAL_TIMEOUT: Span = Span::from_ms(4_000);
 /// How long a client waits for a TCP connection before it dials the same address again, or a server that it has just left.
 pub(crate) const CLIENT_REDIAL_DELAY: Span = Span::from_ms(2_000);
-/// The number of round trips that a timeout adds, which leaves time for a retransmission.
-pub(crate) const CLIENT_TIMEOUT_ROUND_TRIPS: u64 = 4;
 /// The most that a timeout adds for a slow link, and the longest that doubling makes it.
 pub(crate) const CLIENT_ALLOWANCE_MAX: Span = Span::from_ms(10_000);
 /// How often a timeout doubles at most. On a LAN, this adds only milliseconds.
 pub(crate) const CLIENT_DOUBLINGS_MAX: u32 = 3;
 /// How long a client remembers a timeout, and that it has left a server.
 pub(crate) const CLIENT_TIMEOUT_MEMORY: Span = Span::from_ms(60_000);
-/// The number of pings whose median is the round-trip time.
-pub(crate) const CLIENT_ROUND_TRIP_SAMPLES: usize = 5;
 /// The most that a default timeout grows while a server keeps responding: a dozen slow round trips with stalls.
 pub(crate) const CLIENT_TIMEOUT_EXTENSION: Span = Span::from_ms(45_000);
-/// The TCP segment size that avoids an MTU black hole. With its headers, it fits the smallest MTU of IPv6.
-pub(crate) const CLIENT_SMALL_SEGMENT_BYTES: u32 = 1200;
-/// How long a client waits for a response that needs a quorum read. A server whose peers are far away extends
-/// `READ_TIMEOUT` by up to 2.5 s.
-pub(crate) const CLIENT_QUORUM_READ_TIMEOUT: Span = Span(super::READ_TIMEOUT.0 + Span::from_ms(3_000).0);
+/// How long a client waits for a response that needs a quorum read. It outlasts the longest such read.
+pub(crate) const CLIENT_QUORUM_READ_TIMEOUT: Span =
+    super::READ_TIMEOUT.plus(super::TIMEOUT_ALLOWANCE_MAX).plus(Span::from_ms(500));
 /// The shortest and longest time between two checks of a client's first choice of server. Each costs a handshake.
 pub(crate) const CLIENT_REBALANCE_INTERVAL: (Span, Span) = (Span::from_ms(10_000), Span::from_ms(30_000));
 /// The time limit of such a check, including the wait for a moment without outstanding requests.

@@ -1,4 +1,4 @@
-//! Limits for the links between servers: how timeouts follow the round trip, and how transfers are paced.
+//! Limits for slow links: how timeouts follow the round trip, and how transfers are paced.
 
 use crate::types::tick::Span;
 
@@ -6,7 +6,7 @@ use crate::types::tick::Span;
 pub(crate) const ROUND_TRIP_SAMPLES: usize = 5;
 /// The round trips that a timeout grows by. TCP needs about three to recover from two losses of the same packet.
 pub(crate) const TIMEOUT_ROUND_TRIPS: u64 = 4;
-/// The most that a timeout grows by. It lets the health report show a failure within ten seconds.
+/// The most that a server's timeout grows by. It lets the health report show a failure within ten seconds.
 pub(crate) const TIMEOUT_ALLOWANCE_MAX: Span = Span::from_ms(2_500);
 
 /// The queueing delay that transfers may cause, or half the round trip if that is more.

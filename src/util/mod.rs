@@ -21,6 +21,7 @@ pub(crate) mod shell;
 pub mod small_list;
 pub(crate) mod spelling;
 pub(crate) mod table_size;
+pub(crate) mod tcp;
 #[cfg(test)]
 pub(crate) mod test_length;
 pub(crate) mod truncate;

@@ -5,7 +5,7 @@ use crate::types::{Span, Tick};
 
 /// Returns what a timeout adds for a link with this round-trip time.
 pub(crate) fn allowance(round_trip: Span) -> Span {
-    round_trip.times(limits::CLIENT_TIMEOUT_ROUND_TRIPS).min(limits::CLIENT_ALLOWANCE_MAX)
+    round_trip.times(limits::TIMEOUT_ROUND_TRIPS).min(limits::CLIENT_ALLOWANCE_MAX)
 }
 
 /// Doubles `span` for each of the timeouts, up to a limit.
@@ -17,7 +17,7 @@ pub(crate) fn doubled(span: Span, timeouts: u32) -> Span {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct LinkTiming {
     /// The latest round-trip times, newest first.
-    samples: [Span; limits::CLIENT_ROUND_TRIP_SAMPLES],
+    samples: [Span; limits::ROUND_TRIP_SAMPLES],
     /// The id of the ping that is being timed, and when it was sent.
     ping: Option<(u64, Tick)>,
     /// The number of connections that have gone silent recently.

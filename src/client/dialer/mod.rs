@@ -21,6 +21,7 @@ use crate::model::{Request, Response};
 use crate::tls::trust::TlsConnector;
 use crate::types::{Span, Tick};
 use crate::util::dns::Answer;
+use crate::util::tcp::start_connect;
 use attempt::{Attempt, Stage, is_established};
 use hosts::Hosts;
 
@@ -136,7 +137,8 @@ impl Dialer {
             accepted: None,
             last_progress: now,
         };
-        let stream = tcp::start_connect(attempt.address, self.has_small_segments).and_then(|mut stream| {
+        let segment_bytes = tcp::small_segments(attempt.address).filter(|_| self.has_small_segments);
+        let stream = start_connect(attempt.address, segment_bytes).and_then(|mut stream| {
             self.registry.register(&mut stream, CONNECTION, Interest::READABLE | Interest::WRITABLE)?;
             Ok(stream)
         });

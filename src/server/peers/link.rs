@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use mio::net::TcpStream;
 use mio::{Interest, Token};
-use socket2::{Domain, SockRef, Socket, Type};
+use socket2::SockRef;
 
 use super::handshake::{HandshakeParams, PeerHandshake};
 use crate::limits;
@@ -15,6 +15,7 @@ use crate::server::LoopContext;
 use crate::server::buffer::Buffer;
 use crate::server::clients::connection::{ReadStatus, SendStatus, write};
 use crate::types::{Boot, ConnId, DirectoryId, ServerId, Span, Tick};
+use crate::util::tcp::start_connect;
 
 /// The state of a link.
 #[derive(Debug)]
@@ -249,14 +250,7 @@ impl PeerLink {
 
 /// Starts to connect. Small segments get through a tunnel that silently drops full-size packets, in both directions.
 pub(super) fn connect(address: SocketAddr, has_small_segments: bool) -> std::io::Result<TcpStream> {
-    let socket = Socket::new(Domain::for_address(address), Type::STREAM.nonblocking(), None)?;
-    if has_small_segments {
-        let _ = socket.set_tcp_mss(limits::SMALL_SEGMENT_BYTES);
-    }
-    match socket.connect(&address.into()) {
-        Err(error) if error.raw_os_error() != Some(rustix::io::Errno::INPROGRESS.raw_os_error()) => Err(error),
-        _ => Ok(TcpStream::from_std(socket.into())),
-    }
+    start_connect(address, has_small_segments.then_some(limits::SMALL_SEGMENT_BYTES))
 }
 
 pub(super) fn nonce() -> Option<[u8; 16]> {
