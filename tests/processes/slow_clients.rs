@@ -54,7 +54,7 @@ fn commands_work_with_default_timeouts_and_obey_explicit_ones() {
     let (options, _) = slow_link(&cluster, 1_200);
     let run = |command: &str| laptop.run_with("SYNCNET_TOKEN", &token, &command.replace("AT", &options));
     thread::scope(|scope| {
-        for command in ["syncnet send AT --only ops far", "syncnetctl status AT", "syncnetctl user list AT"] {
+        for command in ["syncnet send AT --only lobby far", "syncnetctl status AT", "syncnetctl user list AT"] {
             scope.spawn(move || assert_eq!(run(command).code(0).stderr, "", "{command}"));
         }
         assert!(run("syncnetctl status AT --timeout 2").code(3).stderr.contains("a longer --timeout"));
@@ -70,7 +70,13 @@ fn a_server_accepts_the_reads_that_a_distant_client_sends_ahead() {
     fs::write(laptop.0.path().join("dump"), &content).unwrap();
     laptop.run("syncnet send --file dump ops").code(0);
     let (options, connections) = slow_link(&cluster, 100);
-    laptop.run(&format!("syncnet tail {options} --only --no-follow --download saved ops")).code(0);
+    let token = laptop.run("syncnet token new far").code(0).stdout;
+    let connections_of = |arguments: &str| {
+        let tail = format!("syncnet tail {options} --only --no-follow {arguments}");
+        laptop.run_with("SYNCNET_TOKEN", &token, &tail).code(0);
+        connections.swap(0, Ordering::Relaxed)
+    };
+    let without_file = connections_of("ops");
+    assert_eq!(connections_of("--download saved ops"), without_file + 1, "a rejected read causes a reconnect");
     assert!(fs::read(laptop.0.path().join("saved/dump")).unwrap() == content);
-    assert_eq!(connections.load(Ordering::Relaxed), 2, "one for the messages and one for the file");
 }
