@@ -128,6 +128,8 @@ pub(super) struct Connections {
     by_session: OrderedTable<SessionId, ConnId>,
     by_secret: BTreeMap<SecretHash, ConnId>,
     timers: BTreeSet<(Tick, ConnId)>,
+    /// What the round trips between the servers add to `STALL_TIMEOUT`.
+    pub allowance: Span,
     /// The total size of all commands that were accepted but are not applied yet.
     unapplied_bytes: usize,
     /// Sessions that connected, disconnected or were renamed since the last presence update.
@@ -140,6 +142,7 @@ impl Default for Connections {
     fn default() -> Connections {
         Connections {
             conns: OrderedTable::default(),
+            allowance: Span(0),
             by_session: OrderedTable::default(),
             by_secret: BTreeMap::new(),
             timers: BTreeSet::new(),
@@ -292,7 +295,7 @@ impl Connections {
         if let Some(entry) = self.conns.get_mut(&conn) {
             self.by_secret.insert(opening.secret, conn);
             entry.pending_mut().opening = Some(Box::new(opening));
-            self.set_timer(conn, Some(now.after(STALL_TIMEOUT)));
+            self.set_timer(conn, Some(self.stall_deadline(now)));
         }
     }
 
@@ -346,7 +349,7 @@ impl Connections {
         pending.bytes += bytes;
         self.unapplied_bytes += bytes;
         if pending.timer.is_none() {
-            self.set_timer(conn, Some(now.after(STALL_TIMEOUT)));
+            self.set_timer(conn, Some(self.stall_deadline(now)));
         }
         SequenceCheck::Next
     }
@@ -372,7 +375,9 @@ impl Connections {
         }
         if progress && pending.opening.is_none() {
             let is_in_doubt = pending.commands.get(0).is_some_and(|(oldest, _)| *oldest < pending.in_doubt);
-            let at = entry.awaits_outcome().then(|| now.after(if is_in_doubt { DOUBT_TIMEOUT } else { STALL_TIMEOUT }));
+            let awaits_outcome = entry.awaits_outcome();
+            let at =
+                awaits_outcome.then(|| if is_in_doubt { now.after(DOUBT_TIMEOUT) } else { self.stall_deadline(now) });
             self.set_timer(conn, at);
         }
     }
@@ -411,7 +416,11 @@ impl Connections {
         bound.next = from;
         let pending = entry.pending_mut();
         self.unapplied_bytes -= pending.discard_commands();
-        self.set_timer(conn, Some(now.after(STALL_TIMEOUT)));
+        self.set_timer(conn, Some(self.stall_deadline(now)));
+    }
+
+    fn stall_deadline(&self, now: Tick) -> Tick {
+        now.after(STALL_TIMEOUT).after(self.allowance)
     }
 
     /// Returns the earliest deadline of any connection.

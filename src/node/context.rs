@@ -61,6 +61,7 @@ impl<'a> Context<'a> {
 
     pub fn record_probe_response(&mut self, peer: ServerId, sent: Tick) {
         self.view.cluster.probe_answered(peer, sent, self.view.now.tick);
+        self.view.connections.allowance = self.view.cluster.voter_allowance();
     }
 
     /// Proposes a leader-only command unless an earlier one is not applied yet. Returns whether it was proposed.
