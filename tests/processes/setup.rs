@@ -109,13 +109,20 @@ fn servers_with_host_names_form_a_cluster_and_join_it_over_either_ip_family() {
         start("syncnetctl init --out c chat.test chat.test chat.test").wait().code(0);
         let all = fs::read_to_string(machine.path("c/cluster.toml")).unwrap();
         fs::write(machine.path("c/first.toml"), all.rsplit_once("[[server]]").unwrap().0).unwrap();
-        let _servers =
-            [(1, "first.toml"), (2, "first.toml"), (3, "cluster.toml --join chat.test:8000")].map(|(n, config)| {
-                start(&format!("syncnetd --server-id server{n} --data-dir data{n} --config c/{config}"))
-            });
-        wait_until(&format!("three servers vote over {address}"), || {
-            start("syncnetctl member list --config c/cluster.toml").wait().stdout.contains("3 voters")
-        });
+        let server =
+            |n, config| start(&format!("syncnetd --server-id server{n} --data-dir data{n} --config c/{config}"));
+        let await_voters = |count| {
+            wait_until(&format!("{count} servers vote over {address}"), || {
+                start("syncnetctl member list --config c/cluster.toml")
+                    .wait()
+                    .stdout
+                    .contains(&format!("{count} voters"))
+            })
+        };
+        let _founders = [1, 2].map(|n| server(n, "first.toml"));
+        await_voters(2);
+        let _joiner = server(3, "cluster.toml --join chat.test:8000");
+        await_voters(3);
     }
 }
 

@@ -121,6 +121,10 @@ impl Player<'_> {
         if value["event"] == "notice" && value["text"] == "(deleted)" && value["key"] != "" {
             value["event"] = "message".into();
         }
+        // A client numbers its own operations. Up to 0.3.0, `syncnet send` used the first to find its room.
+        if value["text"] == "a reply from a script" && value["n"] == 1 {
+            value["n"] = 2.into();
+        }
         let is_error = value["code"].is_string() || value["type"] == "fatal";
         // Only message ids vary between runs. Keys and invitations (which have `expires`) and servers (which have
         // `address` or `host`) have stable ids.

@@ -10,17 +10,23 @@ use crate::types::Seq;
 use crate::util::rng::Rng;
 
 impl Fixture {
-    fn submit(&mut self, act: Operation<'_>) {
+    fn sequenced(&self, act: Operation<'static>) -> Command<'static> {
         let session = SessionId(2);
         let seq = self.live.session(session).unwrap().last.next();
         let head = OperationHeader { session, seq, unacknowledged: seq, lamport: Lamport(0) };
-        self.command(&Command::Act(SequencedOperation { head, user: "ann".into(), act }));
+        Command::Act(SequencedOperation { head, user: "ann".into(), act })
+    }
+
+    fn apply_at(&mut self, age_ms: u64, command: &Command) {
+        let stamp = Stamp { lamport: Lamport(age_ms), time_ms: 1_000_000 + age_ms, age_ms };
+        self.append_and_apply(EntryKind::Command, entry::payload(&stamp, &command::encode(command)));
     }
 
     /// Posts a version and returns its number and id.
     fn replace(&mut self, key: &str) -> (Seq, String) {
         let room = RoomId::LOBBY;
-        self.submit(Operation::posting(room, Notice { text: "v".into(), key: key.into(), ..Notice::default() }, None));
+        let notice = Notice { text: "v".into(), key: key.to_string().into(), ..Notice::default() };
+        self.command(&self.sequenced(Operation::posting(room, notice, None)));
         (self.live.room(room).unwrap().seq, self.live.clock().lamport.message_id())
     }
 
@@ -98,11 +104,10 @@ fn a_target_has_the_quotes_of_tracked_versions_that_the_log_does_not_connect_to_
     let mut fixture = Fixture::new(LOCAL);
     let [quoted, target] = ["a", "b"].map(|key| fixture.replace(key).0);
     let amendment = Amendment::Reminder { text: "v".into(), every_ms: 60_000 };
-    fixture.submit(Operation::Amend { room: RoomId::LOBBY, seq: quoted, amendment });
-    let stamp = Stamp { lamport: Lamport(70_000), time_ms: 1_070_000, age_ms: 70_000 };
-    let mut due = fixture.live.due(stamp.age_ms, usize::MAX).into_iter();
+    fixture.apply_at(1_000, &fixture.sequenced(Operation::Amend { room: RoomId::LOBBY, seq: quoted, amendment }));
+    let mut due = fixture.live.due(70_000, usize::MAX).into_iter();
     let reminder = due.find(|command| matches!(command, Command::Leader(LeaderCommand::Remind { .. }))).unwrap();
-    fixture.append_entry(EntryKind::Command, entry::payload(&stamp, &command::encode(&reminder)));
+    fixture.apply_at(70_000, &reminder);
     assert_eq!(fixture.target(target, vec![target]).quotes, []);
     assert_eq!(fixture.target(target, vec![quoted, target]).quotes, [target.next()]);
     assert!(crate::util::marks::take_marks().contains_key("reads that find a quote behind an expired version"));

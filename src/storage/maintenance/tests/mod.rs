@@ -185,12 +185,16 @@ impl Fixture {
     }
 
     /// Durably appends and applies the next entry.
-    fn append_entry(&mut self, kind: EntryKind, payload: Blob) {
+    fn append_and_apply(&mut self, kind: EntryKind, payload: Blob) -> Vec<Reply> {
         let index = self.live.applied().next();
         self.chain = chain(self.chain, TERM, index, kind, &payload);
         let entry = Entry { index, term: TERM, kind, payload };
         self.append(vec![Record::Entry { group: ROOT, entry: entry.clone(), chain: self.chain }]);
-        for reply in self.apply(&entry) {
+        self.apply(&entry)
+    }
+
+    fn append_entry(&mut self, kind: EntryKind, payload: Blob) {
+        for reply in self.append_and_apply(kind, payload) {
             let opened = matches!(reply, Reply::Opened { result: Ok(_), .. });
             let posted = matches!(reply, Reply::Act { fate: OperationStatus::Outcome(Outcome::Posted { .. }), .. });
             assert!(opened || posted, "{reply:?}");
