@@ -14,6 +14,8 @@ use syncnet::protocol::native::{RequestFrame, decode_request, encode_response};
 use syncnet::tls::trust::TlsConnector;
 use syncnet::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId};
 
+use crate::support::uninterrupted;
+
 /// Generous timeout that only a hung test reaches.
 const TIMEOUT: Duration = Duration::from_secs(30);
 const ROOM: RoomId = RoomId(1);
@@ -178,7 +180,7 @@ fn a_slow_event_consumer_gets_backpressure_and_misses_nothing() {
         }
         peer.send(&Response::End { room: ROOM });
         // Wait until the client disconnects.
-        let _ = peer.stream.read(&mut [0]);
+        let _ = uninterrupted(|| peer.stream.read(&mut [0]));
     });
     // Let the channel fill up before reading from it.
     while events.len() < events.capacity().unwrap() {
@@ -212,7 +214,7 @@ fn a_protocol_error_only_closes_the_connection() {
         peer.greet();
         assert!(matches!(peer.read(), Request::Open { .. }));
         peer.confirm_session(0);
-        let _ = peer.stream.read(&mut [0]);
+        let _ = uninterrupted(|| peer.stream.read(&mut [0]));
     });
     loop {
         match events.recv_timeout(TIMEOUT).expect("an event") {
@@ -238,7 +240,7 @@ fn host_names_are_resolved_and_failures_are_reported() {
     let server = std::thread::spawn(move || {
         let mut peer = MockConnection::accept(&only);
         peer.greet();
-        let _ = peer.stream.read(&mut [0]);
+        let _ = uninterrupted(|| peer.stream.read(&mut [0]));
     });
     let mut unreachable = false;
     loop {

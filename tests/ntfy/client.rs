@@ -74,6 +74,7 @@ impl Response {
             Body::Socket(socket) => loop {
                 match socket.read() {
                     Ok(Message::Text(text)) => return Ok(Some(text.trim_end().to_string())),
+                    Err(tungstenite::Error::Io(error)) if error.kind() == std::io::ErrorKind::Interrupted => {}
                     Err(tungstenite::Error::Io(error)) => return Err(error.to_string()),
                     // ntfy ends a poll without a closing handshake.
                     Ok(Message::Close(_)) | Err(_) => return Ok(None),

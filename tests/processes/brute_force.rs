@@ -19,9 +19,9 @@ use syncnet::util::rng::Rng;
 
 use super::accounts::{CLOSED, operator};
 use super::hostile::{NormalClient, frame_of, hello, median_and_p99};
-use crate::support::TIMEOUT;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::run;
+use crate::support::{TIMEOUT, uninterrupted};
 
 /// Number of requests per pipelined batch.
 const BATCH_SIZE: usize = 50;
@@ -71,7 +71,7 @@ fn exchange(stream: &mut TcpStream, bytes: &[u8], count: usize) -> Vec<Response>
     let (mut input, mut responses) = (Vec::new(), Vec::new());
     while responses.len() < count {
         let mut more = [0; 65_536];
-        let n = stream.read(&mut more).expect("a response");
+        let n = uninterrupted(|| stream.read(&mut more)).expect("a response");
         assert!(n > 0, "disconnected after {responses:?}");
         input.extend_from_slice(&more[..n]);
         while let Split::Complete { body, consumed } = split(&input, limits::CLIENT_FRAME_BYTES_MAX) {

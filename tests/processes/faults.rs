@@ -1,12 +1,12 @@
 //! Checks that no message is lost or duplicated when servers fail.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use rustix::process::Signal;
 
 use crate::support::cluster::{Cluster, Options, SECRET};
 use crate::support::run::{RunOutput, Running, run};
-use crate::support::wait_until;
+use crate::support::{skip, wait_until};
 
 /// Returns the lines `line {from}` to `line {to}`.
 pub fn lines(from: usize, to: usize) -> Vec<String> {
@@ -266,12 +266,20 @@ fn a_manual_leadership_transfer_loses_nothing() {
     send_lines(&mut sender, 1, 100, 100);
     let lead = |server: &str| run(cluster.command("syncnetctl", &["lead", server]), "");
     // A newly elected leader rejects leadership transfers for a while, so retry.
-    wait_until("the leadership transfer is accepted", || lead("server1").status.success());
+    let mut requested = Instant::now();
+    wait_until("the leadership transfer is accepted", || {
+        requested = Instant::now();
+        lead("server1").status.success()
+    });
     send_lines(&mut sender, 101, 200, 200);
     assert_all_acknowledged(sender.wait(), 200);
     cluster.await_leader("server1");
     assert_all_have(&cluster, "ops", &lines(1, 200));
     assert!(lead("sever2").code(1).stderr.contains("there is no server sever2; the servers are server1, "));
-    let too_soon = lead("server2").code(1);
-    assert!(too_soon.stderr.contains("try again in 5 seconds"), "{too_soon:?}");
+    let next = lead("server2");
+    if requested.elapsed() < Duration::from_secs(5) {
+        assert!(next.code(1).stderr.contains("try again in 5 seconds"));
+    } else {
+        skip("the machine is too busy to request a second transfer within 5 seconds");
+    }
 }

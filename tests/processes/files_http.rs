@@ -12,7 +12,7 @@ use super::inbox_topic::{connect, new_account};
 use super::private_rooms::RawClient;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::run;
-use crate::support::wait_until;
+use crate::support::{uninterrupted, wait_until};
 
 const PNG: &[u8] = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR\0\0\0\x02\0\0\0\x03\x08\x02\0\0\0";
 
@@ -187,7 +187,7 @@ fn stalled_downloads_stay_within_the_output_budget_and_do_not_stop_others() {
         socket
     };
     let stalled: Vec<TcpStream> = (0..600).map(start_download).collect();
-    stalled.iter().for_each(|socket| assert_eq!(socket.peek(&mut [0]).unwrap(), 1));
+    stalled.iter().for_each(|socket| assert_eq!(uninterrupted(|| socket.peek(&mut [0])).unwrap(), 1));
     assert!(curl(&cluster, &[&url]).body == file);
     cluster.syncnet(&["tail", "--no-follow", "--after", "0", "--download", "saved", "ops"], "").code(0);
     assert!(fs::read(cluster.path("saved/core.bin")).unwrap() == file);

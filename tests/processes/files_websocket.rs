@@ -9,6 +9,7 @@ use tungstenite::protocol::frame::coding::{Data, OpCode};
 use tungstenite::{Message, WebSocket};
 
 use crate::support::cluster::{Cluster, Options};
+use crate::support::read_message;
 
 const PIECE: usize = 256 * 1024;
 
@@ -39,7 +40,7 @@ impl Client {
     /// Skips all messages before the next one of this type.
     pub fn receive(&mut self, kind: &str) -> Value {
         loop {
-            let Message::Text(text) = self.socket.read().unwrap() else { continue };
+            let Message::Text(text) = read_message(&mut self.socket).unwrap() else { continue };
             let message: Value = serde_json::from_str(&text).unwrap();
             if message["type"] == kind {
                 return message;
@@ -56,7 +57,7 @@ impl Client {
     /// Returns the messages of this type that arrive before the response to a new request.
     pub fn drain(&mut self, kind: &str) -> Vec<Value> {
         self.send(&json!({"type": "status", "id": 99}));
-        let texts = std::iter::from_fn(|| Some(self.socket.read().unwrap())).filter(Message::is_text);
+        let texts = std::iter::from_fn(|| Some(read_message(&mut self.socket).unwrap())).filter(Message::is_text);
         let messages = texts.map(|text| serde_json::from_slice::<Value>(&text.into_data()).unwrap());
         messages.take_while(|message| message["id"] != 99).filter(|message| message["type"] == kind).collect()
     }
@@ -104,7 +105,7 @@ fn a_file_is_uploaded_on_a_second_connection_posted_and_read_back() {
     }
     let mut attachment = loop {
         transfer.send(&finish);
-        let response: Value = serde_json::from_slice(&transfer.socket.read().unwrap().into_data()).unwrap();
+        let response: Value = serde_json::from_slice(&read_message(&mut transfer.socket).unwrap().into_data()).unwrap();
         if response["type"] != "file_replicating" {
             assert_eq!(response["type"], "file_stored", "{response}");
             break response["attachment"].clone();
@@ -132,7 +133,8 @@ fn a_file_is_uploaded_on_a_second_connection_posted_and_read_back() {
 
     for (offset, end) in [(0, PIECE), (PIECE, size)] {
         transfer.send(&json!({"type": "read_file", "id": 6, "file": file, "offset": offset, "length": PIECE}));
-        let data = std::iter::repeat_with(|| transfer.socket.read().unwrap()).find(Message::is_binary).unwrap();
+        let data =
+            std::iter::repeat_with(|| read_message(&mut transfer.socket).unwrap()).find(Message::is_binary).unwrap();
         let header = [6, offset as u64].map(u64::to_be_bytes).concat();
         assert!(data.into_data() == [&[2], &header[..], &content[offset..end]].concat(), "at {offset}");
     }

@@ -19,7 +19,7 @@ use syncnet::protocol::wire::frame::{Split, split};
 use syncnet::types::{ClientSeq, Lamport, RoomId, SessionId};
 
 use crate::support::cluster::{Cluster, Options};
-use crate::support::{TIMEOUT, wait_until};
+use crate::support::{TIMEOUT, uninterrupted, wait_until};
 
 /// Maximum growth of a server's resident memory during an attack, in bytes.
 const MEMORY_GROWTH_MAX: u64 = 256 * 1024 * 1024;
@@ -94,7 +94,7 @@ impl NormalClient {
                 return Some(response);
             }
             let mut bytes = [0; 4096];
-            match self.stream.read(&mut bytes) {
+            match uninterrupted(|| self.stream.read(&mut bytes)) {
                 Ok(0) => panic!("disconnected"),
                 Ok(n) => self.input.extend_from_slice(&bytes[..n]),
                 Err(error) if error.kind() == ErrorKind::WouldBlock => return None,
@@ -325,7 +325,7 @@ fn connect_many(port: u16, count: usize) -> (Vec<TcpStream>, usize) {
         // A rejected connection may already be closed.
         let _ = stream.write_all(&hello());
         let mut bytes = [0; 4096];
-        let n = stream.read(&mut bytes).unwrap_or(0);
+        let n = uninterrupted(|| stream.read(&mut bytes)).unwrap_or(0);
         match split(&bytes[..n], limits::CLIENT_FRAME_BYTES_MAX) {
             Split::Complete { body, .. } => {
                 match decode_response(2, body)
@@ -401,7 +401,10 @@ fn a_server_out_of_descriptors_keeps_serving_clients_and_peers_and_recovers() {
     limit(u64::from(DESCRIPTOR_LIMIT));
     for mut stream in waiting {
         stream.set_read_timeout(Some(TIMEOUT)).expect("a socket option");
-        assert!(stream.read(&mut [0; 4096]).is_ok_and(|n| n > 0), "waiting clients must be served after recovery");
+        assert!(
+            uninterrupted(|| stream.read(&mut [0; 4096])).is_ok_and(|n| n > 0),
+            "waiting clients must be served after recovery"
+        );
     }
     normal.post("normal");
 }

@@ -11,7 +11,7 @@ use tungstenite::WebSocket;
 
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::{RunOutput, run, spawn};
-use crate::support::{TIMEOUT, package_dir, wait_until};
+use crate::support::{TIMEOUT, package_dir, read_message, wait_until};
 
 pub struct Account {
     pub token: String,
@@ -47,7 +47,8 @@ fn websocket(cluster: &Cluster, id: &str, path: &str) -> WebSocket<TcpStream> {
 
 /// Returns the next object whose `field` is `value`.
 fn next(socket: &mut WebSocket<TcpStream>, field: &str, value: &str) -> Value {
-    let mut objects = std::iter::repeat_with(|| serde_json::from_slice::<Value>(&socket.read().unwrap().into_data()));
+    let mut objects =
+        std::iter::repeat_with(|| serde_json::from_slice::<Value>(&read_message(socket).unwrap().into_data()));
     objects.find_map(|object| object.ok().filter(|object| object[field] == value)).unwrap()
 }
 
@@ -199,7 +200,7 @@ fn every_live_subscription_ends_without_a_quorum_but_history_stays_readable() {
         lines.for_each(|_| check_time());
         assert!(lost_at.elapsed().as_secs() >= 9, "an election must not end a stream");
     }
-    while !socket.read().unwrap().is_close() {
+    while !read_message(&mut socket).unwrap().is_close() {
         check_time();
     }
     check_time();

@@ -14,9 +14,9 @@ use syncnet::protocol::wire::frame::{Split, split};
 use syncnet::types::{Lamport, Position, RoomId, Seq};
 
 use super::hostile::{frame_of, hello};
-use crate::support::TIMEOUT;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::{run, spawn};
+use crate::support::{TIMEOUT, uninterrupted};
 
 /// A client that sends raw frames.
 pub struct RawClient {
@@ -65,7 +65,7 @@ impl RawClient {
                 }
             }
             let mut more = [0; 4096];
-            let n = self.stream.read(&mut more).expect("a response");
+            let n = uninterrupted(|| self.stream.read(&mut more)).expect("a response");
             assert!(n > 0, "disconnected at {request:?}");
             self.input.extend_from_slice(&more[..n]);
         }

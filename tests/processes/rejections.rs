@@ -13,7 +13,7 @@ use tungstenite::Message;
 
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::run;
-use crate::support::wait_until;
+use crate::support::{read_message, wait_until};
 
 const CLUSTER_TOKEN: &str = "0123456789abcdef";
 
@@ -113,7 +113,7 @@ fn every_rejection_is_counted_once_and_logged_without_tokens() {
     let mut subscriber = connect("/ops/ws");
     subscriber.get_mut().write_all(&[0x81, 0x81, 0, 0, 0, 0, 0xff]).unwrap();
     for (mut socket, status) in [(chat, 1003), (subscriber, 1007)] {
-        let close = std::iter::repeat_with(|| socket.read().unwrap()).find(Message::is_close);
+        let close = std::iter::repeat_with(|| read_message(&mut socket).unwrap()).find(Message::is_close);
         assert!(matches!(&close, Some(Message::Close(Some(close))) if u16::from(close.code) == status), "{close:?}");
     }
     expected.extend([("malformed", 1), ("bad_frame", 2)]);

@@ -15,6 +15,7 @@ use tungstenite::WebSocket;
 use self::payloads::{BUILDS, Event, Request, SENDERS, State};
 use super::inbox_topic::{connect, new_account};
 use crate::support::cluster::{Cluster, Options};
+use crate::support::read_message;
 
 const CLUSTER_TOKENS: [&str; 2] = ["0123456789abcdef0123456789abcdef", "fedcba9876543210fedcba9876543210"];
 
@@ -74,7 +75,7 @@ impl Responder {
 
     fn request(&mut self, request: &Value, response_type: &str) -> Value {
         self.socket.send(request.to_string().into()).unwrap();
-        let frames = std::iter::repeat_with(|| self.socket.read().unwrap().into_data());
+        let frames = std::iter::repeat_with(|| read_message(&mut self.socket).unwrap().into_data());
         let mut responses = frames.filter_map(|frame| serde_json::from_slice::<Value>(&frame).ok());
         let response = responses.find(|it| it["type"] == response_type || it["type"] == "refused").unwrap();
         assert_eq!(response["type"], response_type, "{response}");

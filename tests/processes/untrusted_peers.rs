@@ -20,7 +20,7 @@ use syncnet::types::{Boot, ClusterId, DirectoryId, GroupId, LogIndex, RingPositi
 
 use super::hostile::{NormalClient, term_and_leader};
 use crate::support::cluster::{Cluster, Options, SECRET};
-use crate::support::{TIMEOUT, wait_until};
+use crate::support::{TIMEOUT, uninterrupted, wait_until};
 
 fn cluster() -> Cluster {
     Cluster::start(Options { secret: true, slow_timing: true, ..Options::default() })
@@ -59,7 +59,7 @@ impl Eavesdropper {
     fn capture(&self, count: usize) -> Vec<Vec<u8>> {
         let mut bytes = [0; 2048];
         let mut next = |_| {
-            let n = self.socket.recv(&mut bytes).expect("servers send heartbeats");
+            let n = uninterrupted(|| self.socket.recv(&mut bytes)).expect("servers send heartbeats");
             bytes[..n].to_vec()
         };
         (0..count).map(&mut next).collect()
@@ -233,7 +233,7 @@ impl PeerConnection {
                 return Some(handshake);
             }
             let mut bytes = [0; 4096];
-            match self.stream.read(&mut bytes) {
+            match uninterrupted(|| self.stream.read(&mut bytes)) {
                 Ok(n) if n > 0 => self.input.extend_from_slice(&bytes[..n]),
                 _ => return None,
             }

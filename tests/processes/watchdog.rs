@@ -9,12 +9,14 @@ use rustix::process::Signal;
 
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::run;
-use crate::support::{TIMEOUT, wait_until};
+use crate::support::{TIMEOUT, uninterrupted, wait_until};
 
 fn receive(socket: &UnixDatagram, timeout: Duration) -> Option<String> {
     let mut buffer = [0; 512];
     socket.set_read_timeout(Some(timeout)).unwrap();
-    socket.recv(&mut buffer).ok().map(|length| String::from_utf8_lossy(&buffer[..length]).into_owned())
+    uninterrupted(|| socket.recv(&mut buffer))
+        .ok()
+        .map(|length| String::from_utf8_lossy(&buffer[..length]).into_owned())
 }
 
 /// Discards the queued notifications, and expects new ones for longer than the watchdog's timeout.

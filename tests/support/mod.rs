@@ -20,9 +20,11 @@ pub mod screen;
 pub mod terminal;
 pub mod watch;
 
-use std::io::Write;
+use std::io::{Read, Write};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
+
+use tungstenite::{Message, WebSocket};
 
 pub fn package_dir() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
@@ -38,6 +40,27 @@ pub fn wait_until(description: &str, mut condition: impl FnMut() -> bool) {
         assert!(Instant::now() < deadline, "timed out waiting until {description}");
         std::thread::sleep(Duration::from_millis(30));
     }
+}
+
+/// Repeats an interrupted read. The kernel does not restart a read that has a timeout, and even an ignored SIGCHLD interrupts
+/// it if the child's parent thread has blocked signals in order to start another process.
+pub fn uninterrupted<T>(mut read: impl FnMut() -> std::io::Result<T>) -> std::io::Result<T> {
+    loop {
+        match read() {
+            Err(error) if error.kind() == std::io::ErrorKind::Interrupted => {}
+            result => return result,
+        }
+    }
+}
+
+/// Reads from a WebSocket that has a read timeout.
+pub fn read_message(socket: &mut WebSocket<impl Read + Write>) -> std::io::Result<Message> {
+    uninterrupted(|| {
+        socket.read().map_err(|error| match error {
+            tungstenite::Error::Io(error) => error,
+            other => std::io::Error::other(other),
+        })
+    })
 }
 
 /// What `syncnetctl cert` says whenever it replaces a certificate.
