@@ -8,6 +8,7 @@ use super::keepalive::Expectation;
 use super::servers::Candidate;
 use super::{ClientCore, LinkStage};
 use crate::limits;
+use crate::model::{AuthMode, KeySecret};
 use crate::types::{ClusterId, Span, Tick};
 
 /// The reason in [`Event::Disconnected`] for a move that the user need not know about.
@@ -18,6 +19,9 @@ pub(crate) const REBALANCING: &str = "returning to the first choice of server";
 pub(crate) struct FirstChoice {
     pub server: Candidate,
     pub cluster: ClusterId,
+    pub auth: Option<AuthMode>,
+    /// The key that it has to accept, if the client authenticates during the handshake.
+    pub key: Option<KeySecret>,
     /// That of the current connection.
     pub round_trip: Span,
 }
@@ -91,7 +95,13 @@ impl ClientCore {
     pub(crate) fn first_choice(&self) -> Option<FirstChoice> {
         let works = matches!(self.link, LinkStage::Up { quorum: true, .. }) && self.closing.is_none();
         let cluster = self.continuity.cluster_id().filter(|_| works)?;
-        Some(FirstChoice { server: self.servers.first_choice()?, cluster, round_trip: self.timing.round_trip() })
+        Some(FirstChoice {
+            server: self.servers.first_choice()?,
+            cluster,
+            auth: self.auth,
+            key: self.identifies().then_some(self.key),
+            round_trip: self.timing.round_trip(),
+        })
     }
 
     /// Returns whether a change of server would interrupt no request.
