@@ -1,9 +1,11 @@
 //! Queries the cluster and prepares the output for `syncnetctl watch`.
 
 use std::collections::BTreeMap;
+use std::thread;
 
-use super::query::{StatusClient, cluster_events, free_space, survey};
+use super::query::{StatusClient, Survey, cluster_events, free_space, survey};
 use super::report::{ClusterReport, format_events};
+use super::rows::FreeSpace;
 use crate::cli::commands::render::{sanitize, wrap_line};
 use crate::cli::commands::time::{now_ms, rfc3339};
 use crate::limits;
@@ -20,6 +22,9 @@ pub(crate) enum WatchFormat {
     /// One JSON object.
     Json,
 }
+
+/// What a refresh shows besides the status.
+type Details = (FreeSpace, Vec<ClusterEvent>);
 
 /// Queries a cluster periodically, and remembers what it has reported.
 pub(crate) struct Watch {
@@ -38,40 +43,68 @@ impl Watch {
 
     /// Queries the servers, and returns the text to print.
     pub fn refresh(&mut self, format: WatchFormat) -> String {
-        let mut addresses = self.servers.clone();
-        // Also query discovered servers, in case the configured ones go down.
-        addresses.extend(self.previous.iter().flat_map(ClusterReport::addresses));
-        let report = ClusterReport::next(survey(&addresses, self.timeout, &self.client), self.previous.as_ref());
+        let (survey, (free, events)) = self.query(format);
+        let report = ClusterReport::next(survey, self.previous.as_ref());
         let now_ms = now_ms();
         let text = match format {
             WatchFormat::Table { columns } => {
                 // Move the cursor home and clear below it, which redraws without flicker.
                 let clear = if self.previous.is_none() { "\x1b[2J\x1b[H" } else { "\x1b[H\x1b[J" };
-                let table = report.watch_table(&free_space(&report.survey, self.timeout, &self.client), now_ms);
-                let events = cluster_events(&report.survey, 0, self.timeout, &self.client);
+                let table = report.watch_table(&free, now_ms);
                 clear.to_string() + &wrap(&(table + &format_events(&events)), columns)
             }
             WatchFormat::Changes => {
-                let events = self.new_events(&report).into_iter();
+                let events = self.new_events(events).into_iter();
                 let events =
                     events.map(|it| format!("{} event {} {}\n", rfc3339(it.at_ms), it.server, sanitize(&it.text)));
                 let lines = report.changes_after(self.previous.as_ref(), &mut self.upgrade).into_iter();
                 events.chain(lines.map(|line| format!("{} {line}\n", rfc3339(now_ms)))).collect()
             }
-            WatchFormat::Json => {
-                let free = free_space(&report.survey, self.timeout, &self.client);
-                report.watch_json(&free, &self.new_events(&report), now_ms) + "\n"
-            }
+            WatchFormat::Json => report.watch_json(&free, &self.new_events(events), now_ms) + "\n",
         };
         self.previous = Some(report);
         text
     }
 
-    fn new_events(&mut self, report: &ClusterReport) -> Vec<ClusterEvent> {
-        let mut events = cluster_events(&report.survey, self.filter.since_ms(), self.timeout, &self.client);
+    /// Requests the details together with the status, from the servers that were online before. On a slow link, one query after
+    /// the other would show an old status. If the status has changed, the details are requested again.
+    fn query(&self, format: WatchFormat) -> (Survey, Details) {
+        let mut addresses = self.servers.clone();
+        // Also query discovered servers, in case the configured ones go down.
+        addresses.extend(self.previous.iter().flat_map(ClusterReport::addresses));
+        let previous = self.previous.as_ref().map(|report| &report.survey);
+        let (survey, details) = in_parallel(
+            || survey(&addresses, self.timeout, &self.client),
+            || previous.map(|previous| self.details(previous, format)),
+        );
+        let states = |survey: &Survey| Vec::from_iter(survey.online().map(|(row, _)| (row.id, row.term, row.serves)));
+        let details = details.filter(|_| previous.map(states) == Some(states(&survey)));
+        let details = details.unwrap_or_else(|| self.details(&survey, format));
+        (survey, details)
+    }
+
+    fn details(&self, survey: &Survey, format: WatchFormat) -> Details {
+        let free = || free_space(survey, self.timeout, &self.client);
+        let events = |since_ms| cluster_events(survey, since_ms, self.timeout, &self.client);
+        match format {
+            WatchFormat::Table { .. } => in_parallel(free, || events(0)),
+            WatchFormat::Changes => (FreeSpace::new(), events(self.filter.since_ms())),
+            WatchFormat::Json => in_parallel(free, || events(self.filter.since_ms())),
+        }
+    }
+
+    fn new_events(&mut self, mut events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
         events.retain(|event| self.filter.admit(event));
         events
     }
+}
+
+/// Runs two queries at once, or in turn if no thread can be spawned.
+fn in_parallel<A, B: Send>(first: impl FnOnce() -> A, second: impl Fn() -> B + Sync) -> (A, B) {
+    thread::scope(|scope| {
+        let spawned = thread::Builder::new().spawn_scoped(scope, &second);
+        (first(), spawned.ok().and_then(|it| it.join().ok()).unwrap_or_else(&second))
+    })
 }
 
 /// Passes each event once. Every server records an event at its own time, and the server that is asked can change.
