@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::view::View;
+use crate::config::LeaderMode;
 use crate::limits;
 use crate::metrics::{MetricsPage, seconds};
 use crate::model::{LinkStatus, Problem, Severity};
@@ -43,8 +44,9 @@ pub(super) fn placement_note(view: &View) -> Option<Problem> {
     let is_better = is_measured && view.cluster.is_voter() && gain >= own.max(limits::LEADER_PLACEMENT_GAIN_MIN.0);
     is_better.then(|| {
         let cause = format!("the leader {leader} is far from the other servers, which delays every message");
-        let remedy =
-            format!("run `syncnetctl config set cluster.leader sticky`, and then `syncnetctl lead {}`", view.me);
+        let is_sticky = view.config.leader == LeaderMode::Sticky;
+        let first = if is_sticky { "" } else { "`syncnetctl config set cluster.leader sticky`, and then " };
+        let remedy = format!("run {first}`syncnetctl lead {}`", view.me);
         Problem::new("leader_distant", Severity::Note, [leader], cause, remedy)
     })
 }

@@ -164,7 +164,7 @@ function table(watch, servers, commit, roles) {
       ["Last log index", status ? [number.format(status.last), behind > 0 && make("span", { class: "small" }, ` ${number.format(behind)} behind`)] : ["–"]],
       ["Users", [now ? number.format(now.past.people) : "–"]],
       ["Messages per second", [make("span", { class: "figure" }, now ? rate(messages_a_minute) : "–"), before?.past && spark(before, "messages_a_minute", most_messages)]],
-      ["Write latency", [make("span", { class: write_us > SLOW_US ? "figure burns" : "figure" }, now && write_us ? `${(write_us / 1000).toFixed(1)} ms${write_us > SLOW_US ? ", slow" : ""}` : "–"),
+      ["Disk latency", [make("span", { class: write_us > SLOW_US ? "figure burns" : "figure" }, now && write_us ? `${(write_us / 1000).toFixed(1)} ms${write_us > SLOW_US ? ", slow" : ""}` : "–"),
         before?.past && spark(before, "write_us", most_write)]],
       ["Free disk space", is_known ? [make("span", { class: free < FULL * all ? "figure burns" : "figure" }, `${bytes(free)}${is_full ? ", full" : free < FULL * all ? ", nearly full" : ""}`), bar(1 - free / all)] : ["–"]],
     ]);
@@ -172,7 +172,7 @@ function table(watch, servers, commit, roles) {
     return make("tr", { class: now ? null : "gone" }, make("th", { scope: "row" }, id, role !== "voter" && make("span", { class: "small" }, ` ${role}`)),
       ...cells.map(([name, inside]) => make("td", { "data-name": name }, make("div", {}, ...inside))));
   });
-  const heads = ["Server", "Last log index", "Users", "Messages per second", "Write latency", "Free disk space"];
+  const heads = ["Server", "Last log index", "Users", "Messages per second", "Disk latency", "Free disk space"];
   return make("table", {}, make("thead", {}, make("tr", {}, ...heads.map((name) => make("th", { scope: "col" }, name)))), make("tbody", {}, ...rows));
 }
 
