@@ -25,6 +25,7 @@
 #
 # Environment:
 #   SYNCNET_BIN          Directory with the programs [default: build them]
+#   SYNCNET_PACKAGE      Debian package to install [default: create one with scripts/package.sh]
 #   SYNCNET_DEPLOYMENT   Name of the instance, to run several side by side [default: default]
 #
 # Logs, pages and screenshots are kept in target/deployment/instances. Requires root on Debian, and installs the other

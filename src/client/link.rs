@@ -226,7 +226,12 @@ impl Client {
 
     /// Returns how long to wait for a last response before exiting.
     pub(crate) fn close_timeout(&self) -> Duration {
-        Duration::from_micros(limits::CLIENT_CLOSE_TIMEOUT.0 + self.allowance.load(Ordering::Relaxed))
+        Duration::from_micros(limits::CLIENT_CLOSE_TIMEOUT.0) + self.allowance()
+    }
+
+    /// Returns what a timeout should add for the current link.
+    pub(crate) fn allowance(&self) -> Duration {
+        Duration::from_micros(self.allowance.load(Ordering::Relaxed))
     }
 
     fn submission(&self, operation: Operation<'static>, deadline: Option<Instant>) -> (Ticket, Call) {

@@ -37,6 +37,8 @@ pub(crate) const CLIENT_DOUBLINGS_MAX: u32 = 3;
 pub(crate) const CLIENT_TIMEOUT_MEMORY: Span = Span::from_ms(60_000);
 /// The most that a default timeout grows while a server keeps responding: a dozen slow round trips with stalls.
 pub(crate) const CLIENT_TIMEOUT_EXTENSION: Span = Span::from_ms(45_000);
+/// How many allowances a default timeout adds during an outage: one to reach each of three servers, and one for the request.
+pub(crate) const CLIENT_OUTAGE_ALLOWANCES: u32 = 4;
 /// How long a client waits for a response that needs a quorum read. It outlasts the longest such read.
 pub(crate) const CLIENT_QUORUM_READ_TIMEOUT: Span =
     super::READ_TIMEOUT.plus(super::TIMEOUT_ALLOWANCE_MAX).plus(Span::from_ms(500));

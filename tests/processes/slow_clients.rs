@@ -9,7 +9,9 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use super::remembered::{Laptop, configure_secure, launch_with_ann};
-use crate::support::cluster::Cluster;
+use crate::support::cluster::{Cluster, Options};
+use crate::support::terminal::Terminal;
+use crate::support::wait_until;
 
 fn copy_with_delay(mut from: TcpStream, mut to: TcpStream, delay: Duration) {
     let (sender, chunks) = mpsc::channel();
@@ -60,6 +62,21 @@ fn commands_work_with_default_timeouts_and_obey_explicit_ones() {
         assert!(run("syncnetctl status AT --timeout 2").code(3).stderr.contains("a longer --timeout"));
         run("syncnetctl user list AT --timeout 2").code(3);
     });
+}
+
+#[test]
+fn the_chat_does_not_call_a_message_pending_for_the_usual_round_trip() {
+    let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
+    cluster.syncnet(&["send", "ops", "first"], "").code(0);
+    let (options, _) = slow_link(&cluster, 1_200);
+    let mut command = cluster.bare_command("syncnet", &["--only", "ops"]);
+    let mut chat = Terminal::start(command.args(options.split(' ').take(2)).env("TERM", "xterm"));
+    chat.expect_text("ann: first");
+    chat.enter("second");
+    wait_until("the message is stored", || cluster.messages("server1", "ops").stdout.contains("second"));
+    cluster.syncnet(&["send", "-u", "bob", "ops", "third"], "").code(0);
+    chat.expect_text("bob: third");
+    assert_eq!(chat.count("pending"), 0, "{chat:?}");
 }
 
 #[test]

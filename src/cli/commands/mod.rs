@@ -193,9 +193,12 @@ impl ConnectionStatus {
         ConnectionStatus { extension: extension.unwrap_or_default(), ..ConnectionStatus::default() }
     }
 
-    /// Postpones the deadline of a default timeout, as long as a slow link could explain the delay.
-    fn extend(&self, deadline: Instant) -> Instant {
-        if self.no_quorum || self.servers.is_outage() { deadline } else { deadline + self.extension }
+    /// Postpones the deadline of a default timeout, as long as a slow link could explain the delay. In an outage, only
+    /// the time for reaching the servers is added, so that a distant user outlasts the same failover as a nearby one.
+    fn extend(&self, deadline: Instant, allowance: Duration) -> Instant {
+        let is_outage = self.no_quorum || self.servers.is_outage();
+        deadline
+            + if is_outage { self.extension.min(allowance * limits::CLIENT_OUTAGE_ALLOWANCES) } else { self.extension }
     }
 
     /// Updates the status from an event and reports an outage on stderr.
@@ -403,6 +406,17 @@ mod tests {
         };
         assert!(gives_up(["TLS: not trusted"; 3]));
         assert!(!gives_up(["TLS: not trusted", "connection refused", "TLS: not trusted"]));
+    }
+
+    #[test]
+    fn an_outage_extends_a_default_timeout_only_on_a_slow_link() {
+        let now = Instant::now();
+        let added = |extension, no_quorum, allowance| {
+            let status =
+                ConnectionStatus { extension: Duration::from_secs(extension), no_quorum, ..Default::default() };
+            (status.extend(now, Duration::from_secs(allowance)) - now).as_secs()
+        };
+        assert_eq!([added(45, false, 0), added(45, true, 0), added(45, true, 6), added(0, true, 6)], [45, 0, 24, 0]);
     }
 
     #[test]

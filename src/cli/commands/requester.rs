@@ -169,7 +169,7 @@ impl Requester {
     /// Returns `None` after the timeout, or if the client has stopped.
     fn next_event(&self) -> Option<Event> {
         match self.deadline {
-            Some(deadline) => self.events.recv_deadline(self.status.extend(deadline)).ok(),
+            Some(deadline) => self.events.recv_deadline(self.status.extend(deadline, self.client.allowance())).ok(),
             None => self.events.recv().ok(),
         }
     }

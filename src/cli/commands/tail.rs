@@ -167,7 +167,7 @@ impl TailReader {
                         return TailExit::Stop(OutputError::Closed);
                     }
                     let next_check = Instant::now() + STDOUT_CHECK_INTERVAL;
-                    let deadline = deadline.map(|at| self.connection.extend(at));
+                    let deadline = deadline.map(|at| self.connection.extend(at, self.client.allowance()));
                     events.recv_deadline([retry_at, deadline].into_iter().flatten().fold(next_check, Instant::min))
                 }
             };
@@ -186,7 +186,7 @@ impl TailReader {
                 }
                 Err(RecvTimeoutError::Timeout) => {
                     let now = Instant::now();
-                    if deadline.is_some_and(|at| self.connection.extend(at) <= now) {
+                    if deadline.is_some_and(|at| self.connection.extend(at, self.client.allowance()) <= now) {
                         if let Err(end) = self.show(Backlog::finish) {
                             return end;
                         }

@@ -324,7 +324,7 @@ impl TerminalChat {
                 }
                 recv(reports) -> report => report.into_iter().for_each(|report| self.show_report(report)),
                 recv(interrupts) -> _ => self.model.quit(),
-                default(SLOW_ACK) => self.model.report_slow(),
+                default(SLOW_ACK + self.client.allowance()) => self.model.report_slow(),
             }
             events = new_events.unwrap_or(events);
             if key_checked.elapsed() >= SLOW_ACK {
