@@ -38,12 +38,17 @@ pub(super) fn discover(addresses: &[String], timeout: Span, client: &StatusClien
 /// a failure.
 fn confirm_running(rows: &mut [ServerRow], timeout: Span, client: &StatusClient) {
     std::thread::sleep(Duration::from_micros(limits::UNREACHABLE_CONFIRMATION_DELAY.0));
-    for row in rows {
-        let (Some(status), Some(endpoint)) = (&mut row.answer, &row.reached_at) else { continue };
-        if let Ok(again) = query_status_at(endpoint, timeout, client) {
-            status.health.running.retain(|id| again.row.health.running.contains(id));
+    std::thread::scope(|scope| {
+        for row in rows {
+            let (Some(status), Some(endpoint)) = (&mut row.answer, &row.reached_at) else { continue };
+            // Without a thread, the first response stands, as it does if the query fails.
+            let _ = std::thread::Builder::new().spawn_scoped(scope, move || {
+                if let Ok(again) = query_status_at(endpoint, timeout, client) {
+                    status.health.running.retain(|id| again.row.health.running.contains(id));
+                }
+            });
         }
-    }
+    });
 }
 
 /// A `host:port` to query. Its host may resolve to several servers.

@@ -73,23 +73,26 @@ impl Watch {
         // Also query discovered servers, in case the configured ones go down.
         addresses.extend(self.previous.iter().flat_map(ClusterReport::addresses));
         let previous = self.previous.as_ref().map(|report| &report.survey);
-        let (survey, details) = in_parallel(
-            || survey(&addresses, self.timeout, &self.client),
-            || previous.map(|previous| self.details(previous, format)),
-        );
+        let early = previous.and_then(|it| thread::Builder::new().spawn(self.details_query(it, format)).ok());
+        let survey = survey(&addresses, self.timeout, &self.client);
         let states = |survey: &Survey| Vec::from_iter(survey.online().map(|(row, _)| (row.id, row.term, row.serves)));
-        let details = details.filter(|_| previous.map(states) == Some(states(&survey)));
-        let details = details.unwrap_or_else(|| self.details(&survey, format));
+        // After a change, the thread may be waiting for a server that has hung.
+        let early = early.filter(|_| previous.map(states) == Some(states(&survey)));
+        let details = early.and_then(|it| it.join().ok()).unwrap_or_else(self.details_query(&survey, format));
         (survey, details)
     }
 
-    fn details(&self, survey: &Survey, format: WatchFormat) -> Details {
-        let free = || free_space(survey, self.timeout, &self.client);
-        let events = |since_ms| cluster_events(survey, since_ms, self.timeout, &self.client);
-        match format {
-            WatchFormat::Table { .. } => in_parallel(free, || events(0)),
-            WatchFormat::Changes => (FreeSpace::new(), events(self.filter.since_ms())),
-            WatchFormat::Json => in_parallel(free, || events(self.filter.since_ms())),
+    fn details_query(&self, survey: &Survey, format: WatchFormat) -> impl FnOnce() -> Details + use<> {
+        let (survey, client, timeout, since_ms) =
+            (survey.clone(), self.client.clone(), self.timeout, self.filter.since_ms());
+        move || {
+            let free = || free_space(&survey, timeout, &client);
+            let events = |since_ms| cluster_events(&survey, since_ms, timeout, &client);
+            match format {
+                WatchFormat::Table { .. } => in_parallel(free, || events(0)),
+                WatchFormat::Changes => (FreeSpace::new(), events(since_ms)),
+                WatchFormat::Json => in_parallel(free, || events(since_ms)),
+            }
         }
     }
 
