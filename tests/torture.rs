@@ -67,7 +67,7 @@ fn partitions_lose_nothing() {
 #[test]
 #[ignore = "CI: needs root"]
 fn partial_partitions_lose_nothing() {
-    let kinds = [Fault::LeaderCannotSend, Fault::LeaderCannotReceive, Fault::PairCut, Fault::LeaderPortCut];
+    let kinds = [Fault::LeaderCannotSend, Fault::LeaderCannotReceive, Fault::PairCut, Fault::LeaderLinksCut];
     assert_survives(3, Mode::Standard, &kinds);
 }
 

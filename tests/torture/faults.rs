@@ -30,7 +30,7 @@ pub enum Fault {
     LeaderCannotSend,
     LeaderCannotReceive,
     PairCut,
-    LeaderPortCut,
+    LeaderLinksCut,
     DatagramsCut,
     TcpCut,
     Loss,
@@ -58,7 +58,7 @@ pub const ALL: [(Fault, &str); 24] = [
     (Fault::LeaderCannotSend, "one way: the leader cannot send"),
     (Fault::LeaderCannotReceive, "one way: the leader cannot receive"),
     (Fault::PairCut, "two servers cut, all others see both"),
-    (Fault::LeaderPortCut, "the leader's peer port cut"),
+    (Fault::LeaderLinksCut, "the leader's TCP links cut"),
     (Fault::DatagramsCut, "datagrams cut, TCP works"),
     (Fault::TcpCut, "* TCP between servers cut, datagrams work"),
     (Fault::Loss, "5 to 20% packet loss"),
@@ -142,10 +142,7 @@ impl Fault {
                 pair.iter().for_each(|n| trial.record_target(&all[n - 1]));
                 assert_progress_with(trial, &Rules::default().between(pair[0], pair[1]));
             }
-            Fault::LeaderPortCut => {
-                let port = trial.cluster.servers[leader_at - 1].peer_port;
-                assert_progress_with(trial, &Rules::default().tcp_port(port));
-            }
+            Fault::LeaderLinksCut => assert_progress_with(trial, &Rules::default().tcp_links(leader_at)),
             Fault::DatagramsCut => assert_progress_with(trial, &Rules::default().datagrams()),
             Fault::TcpCut => {
                 let ports = trial.cluster.servers.iter().map(|server| server.peer_port);

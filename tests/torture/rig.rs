@@ -67,6 +67,13 @@ impl Rules {
         self
     }
 
+    /// Drops TCP traffic between one server and the others, whichever side has dialed.
+    pub fn tcp_links(mut self, server: usize) -> Rules {
+        self.add(&format!("iifname s{server} oifname \"s*\" ip protocol tcp counter drop"));
+        self.add(&format!("iifname \"s*\" oifname s{server} ip protocol tcp counter drop"));
+        self
+    }
+
     /// Drops all datagrams between servers.
     pub fn datagrams(mut self) -> Rules {
         self.add("iifname \"s*\" oifname \"s*\" ip protocol udp counter drop");
