@@ -81,14 +81,6 @@ term() { status | jq -e '[.servers[].term] | max'; }
 # memory ID FIELD: prints a field of a server's status in KiB.
 memory() { awk -v field="$2:" '$1 == field { print $2 }' "/proc/${pid_of[$1]}/status"; }
 
-has_all_copies() {
-    local id copies
-    for id in "${ids[@]}"; do
-        copies=("$work/$id"/files/*[0-9])
-        [[ -e ${copies[0]} ]] || return 1
-    done
-}
-
 # The leader receives the upload, because that is the worst case for messages. A follower serves the download.
 upload_syncnet() {
     "$bin/syncnet" send --only -s "127.0.0.1:$((base + 3))" --timeout 60 --file "$work/file.bin" files
@@ -110,7 +102,7 @@ download_curl() {
 
 # transfer CLIENT: measures an upload and a download on a new cluster, and appends the results to the files CLIENT.*.
 transfer() {
-    local client=$1 id began first_term last_term deadline
+    local client=$1 id began first_term last_term
     local -A resident
     start_all
     await_preferred_leader
@@ -125,11 +117,7 @@ transfer() {
     began=$(now)
     "upload_$client" >"$work/upload.log" 2>>"$work/client.log" || die "the upload with $client failed"
     seconds_since "$began" >>"$work/$client.acknowledged"
-    deadline=$((SECONDS + 300))
-    until has_all_copies; do
-        ((SECONDS < deadline)) || die "a server has no copy of the file"
-        sleep 0.02
-    done
+    await_all_copies
     seconds_since "$began" >>"$work/$client.copied"
     kill -INT "${background_pids[0]}"
     wait "${background_pids[0]}" || die "syncnetctl bench publish failed during the upload"

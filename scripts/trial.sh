@@ -234,6 +234,17 @@ await_preferred_leader() {
     done
 }
 
+# Waits until every server has a complete file.
+await_all_copies() {
+    local id deadline=$((SECONDS + 300))
+    for id in "${ids[@]}"; do
+        until compgen -G "$work/$id/files/*[0-9]" >/dev/null; do
+            ((SECONDS < deadline)) || die "$id has no copy of the file"
+            sleep 0.02
+        done
+    done
+}
+
 # Prints the Unix time in microseconds.
 now() { echo "${EPOCHREALTIME/[.,]/}"; }
 
