@@ -7,12 +7,15 @@ use crate::config::LeaderMode;
 use crate::limits;
 use crate::metrics::{MetricsPage, seconds};
 use crate::model::{LinkStatus, Problem, Severity};
-use crate::types::ServerId;
+use crate::protocol::wire::clocks::{ANNOUNCES_DISTANCE, ClockMessage};
+use crate::types::{ServerId, Span};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct LinkMonitor {
     /// The peers whose current link this server has dialed with small TCP segments.
     pub small_segments: BTreeSet<ServerId>,
+    /// The leader whose latest probe has announced a distant majority, and its round trip to that majority.
+    distant_leader: Option<(ServerId, Span)>,
 }
 
 impl LinkMonitor {
@@ -32,23 +35,44 @@ impl LinkMonitor {
         let help = "The round trip to each connected server.";
         metrics.labeled("gauge", "syncnet_peer_round_trip_seconds", help, "server", round_trips);
     }
+
+    pub fn on_clock_message(&mut self, from: ServerId, message: &ClockMessage) {
+        match *message {
+            ClockMessage::DistantProbe { distance, .. } => self.distant_leader = Some((from, distance)),
+            ClockMessage::Probe { .. } => _ = self.distant_leader.take_if(|(leader, _)| *leader == from),
+            ClockMessage::Response { .. } => {}
+        }
+    }
+
+    /// Reports a leader that takes at least twice as long to commit as this voter would.
+    pub fn placement_note(&self, view: &View) -> Option<Problem> {
+        let (leader, distance) = self.distant_leader.filter(|(leader, _)| view.cluster.leader() == Some(*leader))?;
+        let own = view.cluster.quorum_distance()?.0;
+        let is_better =
+            view.cluster.is_voter() && distance.0.saturating_sub(own) >= own.max(limits::LEADER_PLACEMENT_GAIN_MIN.0);
+        is_better.then(|| {
+            let cause = format!("the leader {leader} is far from the other servers, which delays every message");
+            let is_sticky = view.config.leader == LeaderMode::Sticky;
+            let first = if is_sticky { "" } else { "`syncnetctl config set cluster.leader sticky`, and then " };
+            let remedy = format!("run {first}`syncnetctl lead {}`", view.me);
+            Problem::new("leader_distant", Severity::Note, [leader], cause, remedy)
+        })
+    }
 }
 
-/// Reports a leader that takes at least twice as long to commit as this voter would. The leader's nearest majority shares a
-/// server with this voter's, so it is at least as far away as the leader is from here, less this voter's own distance.
-pub(super) fn placement_note(view: &View) -> Option<Problem> {
-    let leader = view.cluster.leader()?;
-    let own = view.cluster.quorum_round_trip()?.0;
-    let gain = view.cluster.shortest_round_trip(leader)?.0.checked_sub(own.saturating_mul(2))?;
-    let is_measured = view.cluster.links().all(|peer| view.cluster.round_trip(peer).is_some());
-    let is_better = is_measured && view.cluster.is_voter() && gain >= own.max(limits::LEADER_PLACEMENT_GAIN_MIN.0);
-    is_better.then(|| {
-        let cause = format!("the leader {leader} is far from the other servers, which delays every message");
-        let is_sticky = view.config.leader == LeaderMode::Sticky;
-        let first = if is_sticky { "" } else { "`syncnetctl config set cluster.leader sticky`, and then " };
-        let remedy = format!("run {first}`syncnetctl lead {}`", view.me);
-        Problem::new("leader_distant", Severity::Note, [leader], cause, remedy)
-    })
+/// Returns a probe to send now. A follower cannot infer the leader's distance, because its own route may be the only slow one.
+pub(super) fn probe_for(view: &View, peer: ServerId) -> ClockMessage {
+    let sent_us = view.now.tick.0;
+    let is_supported = view.peers.levels.get(&peer).is_some_and(|level| level.0 >= ANNOUNCES_DISTANCE);
+    if is_supported
+        && view.cluster.leader() == Some(view.me)
+        && let Some(distance) = view.cluster.quorum_distance()
+        && distance >= limits::LEADER_PLACEMENT_GAIN_MIN
+    {
+        ClockMessage::DistantProbe { sent_us, distance }
+    } else {
+        ClockMessage::Probe { sent_us }
+    }
 }
 
 /// Explains why leadership has not returned to the highest ring position.

@@ -106,7 +106,7 @@ impl Node {
         problems.extend(self.quorum.secret_problems(self.view.me));
         problems.extend(self.view.hold_problem());
         problems.extend(self.clocks.problems());
-        problems.extend(super::links::placement_note(&self.view));
+        problems.extend(self.links.placement_note(&self.view));
         problems.extend(super::links::deferral_note(&self.view));
         problems.extend(self.view.state.capacity_problem());
         problems.extend(super::retention::problems::overdue_history(&self.view, &self.maintenance.erasure));

@@ -418,7 +418,10 @@ impl Node {
             PeerMessage::Heartbeat(heartbeat) => self.view.cluster.link_heartbeat(now, from, heartbeat),
             PeerMessage::Presence { is_all, here, gone } => self.presence.on_message(from, is_all, here, &gone),
             PeerMessage::Typing { room, thread, user } => self.typing.deliver(context!(self), room, thread, &user),
-            PeerMessage::Clock(message) => self.clocks.on_message(context!(self), from, message),
+            PeerMessage::Clock(message) => {
+                self.links.on_clock_message(from, &message);
+                self.clocks.on_message(context!(self), from, message);
+            }
             PeerMessage::File(message) => self.files.on_message(context!(self), from, message),
             PeerMessage::Home(message) => {
                 self.view.cluster.link_activity(now, from);

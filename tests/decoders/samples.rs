@@ -466,6 +466,10 @@ fn messages() -> Vec<Vec<u8>> {
     messages.push(PeerMessage::MembersChanged { token: 1, result: Ok(member_list()) });
     let others = vec![(ServerId::new("server2").unwrap(), 3, syncnet::types::Span(4))];
     messages.push(PeerMessage::Clock(syncnet::internals::ClockMessage::Response { sent_us: 1, wall_ms: 2, others }));
+    messages.push(PeerMessage::Clock(syncnet::internals::ClockMessage::DistantProbe {
+        sent_us: 1,
+        distance: syncnet::types::Span(2),
+    }));
     let encode = |message| body(|out| peer::encode_message(message, out));
     messages.iter().map(encode).collect()
 }

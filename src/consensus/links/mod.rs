@@ -53,15 +53,18 @@ impl Cluster {
         self.peer(server)?.round_trip.median()
     }
 
-    /// Returns a peer's round trip without queueing delay, once there are enough samples.
-    pub(crate) fn shortest_round_trip(&self, server: ServerId) -> Option<Span> {
-        self.pacer(server)?.shortest_round_trip().min(self.peer(server)?.round_trip.settled())
+    /// Returns the round trip to the nearest majority without queueing delay, once every link has enough samples.
+    pub(crate) fn quorum_distance(&self) -> Option<Span> {
+        let shortest =
+            |peer: &PeerState| peer.link.as_ref()?.pacer.shortest_round_trip().min(peer.round_trip.settled());
+        let is_measured = self.peers.values().all(|peer| !peer.has_working_link() || shortest(peer).is_some());
+        self.quorum_round_trip(shortest).filter(|_| is_measured)
     }
 
     /// Returns the round trip to the nearest majority, or `None` if the working links reach none.
-    pub(crate) fn quorum_round_trip(&self) -> Option<Span> {
+    fn quorum_round_trip(&self, measure: impl Fn(&PeerState) -> Option<Span>) -> Option<Span> {
         let nearness = |server| match self.peer(server) {
-            Some(peer) => peer.has_working_link().then(|| peer.round_trip.median().unwrap_or_default()),
+            Some(peer) => peer.has_working_link().then(|| measure(peer).unwrap_or_default()),
             None => (server == self.me).then_some(Span(0)),
         };
         Some(self.roster.quorum_value(|server| nearness(server).map(std::cmp::Reverse))?.0)
@@ -88,7 +91,8 @@ impl Cluster {
     }
 
     pub(super) fn election_timeout(&self) -> Span {
-        let allowance = self.quorum_round_trip().map_or_else(|| self.voter_allowance(), allowance);
+        let allowance =
+            self.quorum_round_trip(|peer| peer.round_trip.median()).map_or_else(|| self.voter_allowance(), allowance);
         self.config.timing.election_timeout.plus(allowance)
     }
 

@@ -91,7 +91,7 @@ impl Clocks {
 
     pub fn on_message(&mut self, cx: &mut Context<'_>, from: ServerId, message: ClockMessage) {
         match message {
-            ClockMessage::Probe { sent_us } => {
+            ClockMessage::Probe { sent_us } | ClockMessage::DistantProbe { sent_us, .. } => {
                 let others = self.readings.direct(self.local.tick).filter(|(server, ..)| *server != from).collect();
                 let response = ClockMessage::Response { sent_us, wall_ms: self.local.wall_ms, others };
                 cx.output.emit(Effect::Peer(from, PeerMessage::Clock(response)));
@@ -165,7 +165,7 @@ impl Clocks {
 /// Returns the effect that sends a probe, which also measures the link.
 pub(super) fn start_probe(cx: &mut Context<'_>, peer: ServerId) -> Effect {
     cx.record_probe(peer);
-    Effect::Peer(peer, PeerMessage::Clock(ClockMessage::Probe { sent_us: cx.now.tick.0 }))
+    Effect::Peer(peer, PeerMessage::Clock(super::links::probe_for(cx, peer)))
 }
 
 fn compares_clocks(view: &View, peer: ServerId) -> bool {

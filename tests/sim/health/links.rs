@@ -86,8 +86,10 @@ fn check_round_trips(world: &mut World, report: &Report) -> Result<(), String> {
     };
     let (current, best) = (commit_ms(leader), servers.iter().map(|&at| commit_ms(at)).min().unwrap_or(0));
     let is_noted = report.has_problem("leader_distant", Some(leader));
-    let is_right = if is_noted { current > best + 50 } else { current < 3 * best + 200 };
+    let is_right = if is_noted { current > best + 50 } else { current < 2 * best + 150 };
     ensure!(is_right, "the leader commits in {current} ms and the best server in {best} ms, but noted is {is_noted}");
+    let has_slow_route = servers.iter().any(|&at| actual_ms(leader, at) > 3 * commit_ms(at) + 100);
+    world.coverage.add("slow routes to a well-placed leader", u64::from(has_slow_route && !is_noted));
     world.coverage.add("distant leaders noted", u64::from(is_noted));
     Ok(())
 }
