@@ -99,11 +99,13 @@ export default async function destinations() {
     const [, number] = (await page.textContent("#destinations")).match(/This browser No\. (\d+)/);
     await page.keyboard.press("Escape");
     await mara.says(`/destination remove ${number}`);
-    await settings_show(/^(?!.*This browser)/s);
+    // The command opens the settings when it is done, which would cover the button that opens them.
+    await page.waitForSelector("#destinations");
+    await settings_show(/^(?!.*This browser No\.)/s);
     await page.keyboard.press("Escape");
     await page.reload();
     await shows("#log", /only while this page is open: it was removed from your destinations/);
-    await settings_show(/^(?!.*This browser)/s);
+    await settings_show(/^(?!.*This browser No\.)/s);
     await page.click("button:text('Turn on push')");
     await settings_show(/This browser No\. \dNothing sent yet/);
 
