@@ -63,8 +63,7 @@ impl LinkMonitor {
 /// Returns a probe to send now. A follower cannot infer the leader's distance, because its own route may be the only slow one.
 pub(super) fn probe_for(view: &View, peer: ServerId) -> ClockMessage {
     let sent_us = view.now.tick.0;
-    let is_supported = view.peers.levels.get(&peer).is_some_and(|level| level.0 >= ANNOUNCES_DISTANCE);
-    if is_supported
+    if view.peers.supports(peer, ANNOUNCES_DISTANCE)
         && view.cluster.leader() == Some(view.me)
         && let Some(distance) = view.cluster.quorum_distance()
         && distance >= limits::LEADER_PLACEMENT_GAIN_MIN

@@ -566,7 +566,7 @@ impl Node {
     fn on_cluster_output(&mut self, output: ClusterOutput, records: &mut Vec<Record>, iteration: &mut Iteration) {
         match output {
             ClusterOutput::Send(to, ClusterMessage::Obsolete { .. })
-                if self.view.peers.levels.get(&to).is_none_or(|level| level.0 < OBSOLETE_SINCE) => {}
+                if !self.view.peers.supports(to, OBSOLETE_SINCE) => {}
             ClusterOutput::Send(to, message) => {
                 iteration.deferred.push_back(Effect::Peer(to, PeerMessage::Cluster(message)))
             }

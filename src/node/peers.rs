@@ -22,6 +22,11 @@ pub(super) struct Announcements {
 }
 
 impl Announcements {
+    /// Returns whether a peer is known to support a version of the peer protocol.
+    pub fn supports(&self, server: ServerId, version: u16) -> bool {
+        self.levels.get(&server).is_some_and(|level| level.0 >= version)
+    }
+
     /// Records the protocol version of a new link. Returns whether its two ends announce their holds.
     pub fn on_link_up(&mut self, server: ServerId, version: u16) -> bool {
         self.levels.insert(server, FeatureLevel(version));

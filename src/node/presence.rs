@@ -228,7 +228,7 @@ fn local_session_name(view: &View, session: SessionId) -> Option<Arc<str>> {
 
 /// Returns whether that server's binary supports presence.
 fn supports_presence(view: &View, server: ServerId) -> bool {
-    view.peers.levels.get(&server).is_some_and(|level| *level >= FeatureLevel::ACCOUNTS)
+    view.peers.supports(server, FeatureLevel::ACCOUNTS.0)
 }
 
 /// Returns the members of a private room who have not joined it with any session.

@@ -131,7 +131,7 @@ impl QuorumMonitor {
     }
 
     fn announce_to(&self, cx: &mut Context<'_>, server: ServerId) {
-        if cx.peers.levels.get(&server).is_some_and(|level| level.0 >= ANNOUNCES_HEALTH) {
+        if cx.peers.supports(server, ANNOUNCES_HEALTH) {
             cx.output.emit(Effect::Peer(server, PeerMessage::Health(Box::new(self.announced.clone()))));
         }
     }

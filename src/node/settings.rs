@@ -155,7 +155,7 @@ impl Node {
 
 /// Sends a message to the connected servers that support this version of the peer protocol.
 fn broadcast(cx: &mut Context<'_>, version: u16, message: &PeerMessage) {
-    let supports = |server: &ServerId| cx.peers.levels.get(server).is_some_and(|level| level.0 >= version);
+    let supports = |server: &ServerId| cx.peers.supports(*server, version);
     let servers: Vec<_> = cx.cluster.links().filter(supports).collect();
     cx.output.emit_all(servers.into_iter().map(|server| Effect::Peer(server, message.clone())));
 }

@@ -45,7 +45,7 @@ impl Typing {
         if !admit(&mut self.senders, conn, cx.now.tick, limits::TYPING_INTERVAL) {
             return;
         }
-        let supports_it = |server: &_| cx.peers.levels.get(server).is_some_and(|it| *it >= FeatureLevel::THREADS);
+        let supports_it = |server: &_| cx.peers.supports(*server, FeatureLevel::THREADS.0);
         for server in cx.cluster.links().filter(supports_it).collect::<Vec<_>>() {
             cx.output.emit(Effect::Peer(server, PeerMessage::Typing { room, thread, user: Arc::clone(&user) }));
         }

@@ -169,7 +169,7 @@ pub(super) fn start_probe(cx: &mut Context<'_>, peer: ServerId) -> Effect {
 }
 
 fn compares_clocks(view: &View, peer: ServerId) -> bool {
-    view.peers.levels.get(&peer).is_some_and(|level| level.0 >= COMPARES_CLOCKS)
+    view.peers.supports(peer, COMPARES_CLOCKS)
 }
 
 fn skew_problem(server: ServerId, clock_ms: u64, reference_ms: u64, is_outvoted: bool) -> Problem {

@@ -55,7 +55,7 @@ impl ProblemAlerts {
     }
 
     fn report_to(&self, cx: &mut Context<'_>, server: ServerId) {
-        let is_supported = cx.peers.levels.get(&server).is_some_and(|level| level.0 >= REPORTS_PROBLEMS);
+        let is_supported = cx.peers.supports(server, REPORTS_PROBLEMS);
         if let Some(report) = self.reports.get(&cx.me).filter(|_| is_supported) {
             cx.output.emit(Effect::Peer(server, PeerMessage::Problems(report.clone())));
         }
