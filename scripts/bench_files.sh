@@ -158,8 +158,7 @@ speed() { printf '%-50s %8.2f s  %8.1f MiB/s\n' "$1" "$(median "$2")" "$(quotien
 
 setup_cluster files 3
 export SYNCNET_KEY_FILE=$work/key SYNCNET_USER=uploader
-printf '[files]\nsize_max = "%dMiB"\nuser_quota = "%dMiB"\ntotal_quota = "%dMiB"\n' "$mib" $((2 * mib)) $((2 * mib)) |
-    write_configuration files
+file_limits "$mib" | write_configuration files
 add_secret
 head -c $((mib << 20)) /dev/urandom >"$work/file.bin"
 

@@ -49,8 +49,7 @@ compare() {
 }
 
 setup_cluster regressions 3
-printf '[files]\nsize_max = "%dMiB"\nuser_quota = "%dMiB"\ntotal_quota = "%dMiB"\n' "$mib" $((2 * mib)) $((2 * mib)) |
-    write_closed_configuration regressions
+file_limits "$mib" | write_closed_configuration regressions
 head -c "${mib}M" /dev/urandom >"$work/file.bin"
 sync -f "$work"
 

@@ -143,6 +143,11 @@ TOML
     } >"$work/cluster.toml"
 }
 
+# file_limits MIB: prints the configuration that admits a file of that size.
+file_limits() {
+    printf '[files]\nsize_max = "%dMiB"\nuser_quota = "%dMiB"\ntotal_quota = "%dMiB"\n' "$1" $((2 * $1)) $((2 * $1))
+}
+
 # Adds a cluster secret to the configuration, so that the links between servers are encrypted.
 add_secret() {
     sed -i '/^name = /a secret_file = "cluster.secret"' "$work/cluster.toml"
