@@ -111,18 +111,13 @@ fn servers_with_host_names_form_a_cluster_and_join_it_over_either_ip_family() {
         fs::write(machine.path("c/first.toml"), all.rsplit_once("[[server]]").unwrap().0).unwrap();
         let server =
             |n, config| start(&format!("syncnetd --server-id server{n} --data-dir data{n} --config c/{config}"));
-        let await_voters = |count| {
-            wait_until(&format!("{count} servers vote over {address}"), || {
-                start("syncnetctl member list --config c/cluster.toml")
-                    .wait()
-                    .stdout
-                    .contains(&format!("{count} voters"))
-            })
-        };
-        let _founders = [1, 2].map(|n| server(n, "first.toml"));
-        await_voters(2);
-        let _joiner = server(3, "cluster.toml --join chat.test:8000");
-        await_voters(3);
+        // A server that joins early must not keep the others from forming the cluster.
+        let early = [server(2, "first.toml"), server(3, "cluster.toml --join chat.test:8000")];
+        wait_until("the joining server is linked", || early[0].errors().contains("link to server3 established"));
+        let _late = server(1, "first.toml");
+        wait_until(&format!("all servers vote over {address}"), || {
+            start("syncnetctl member list --config c/cluster.toml").wait().stdout.contains("3 voters")
+        });
     }
 }
 

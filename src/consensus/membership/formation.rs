@@ -93,6 +93,9 @@ impl Cluster {
                 Some(Some(hello)) if hello.cluster.0 != 0 => {
                     blockers.push(format!("{server} (has not sent the membership yet)"))
                 }
+                // An empty server that waits to join is no sign of an existing cluster.
+                Some(Some(hello))
+                    if hello.digest == ANY_SERVERS && !hello.replaced && self.config.server(*server).is_none() => {}
                 Some(Some(hello)) if hello.digest != digest => {
                     blockers.push(format!("{server} (different configuration)"))
                 }
