@@ -2,36 +2,46 @@
 //! response with the newest membership advertises. Behind port mapping, the advertised addresses may not work from here,
 //! so a server is remembered at the first address in that order at which it responded.
 
+use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
 use super::exchange::{
-    Endpoint, QueryError, StatusClient, StatusResponse, query_cluster_id, query_status_at, with_answer,
+    Endpoint, QueryError, StatusClient, StatusResponse, query_cluster_id, query_status_and_history, query_status_at,
+    with_answer,
 };
 use super::outsiders::{Identity, not_a_member, several_clusters};
 use super::rows::{ServerRow, Survey, is_unreachable};
 use crate::client::resolver;
 use crate::client::tcp::duration;
 use crate::limits;
-use crate::model::Problem;
+use crate::model::{ClusterHistory, Problem};
 use crate::types::{ClusterId, FeatureLevel, ServerId, Span};
 use crate::util::dns::Answer;
 
 /// How much longer than its timeout a query thread is waited for.
 const THREAD_SLACK: Duration = Duration::from_millis(200);
 
-/// Implements [`survey`](super::query::survey).
-pub(super) fn discover(addresses: &[String], timeout: Span, client: &StatusClient) -> Survey {
+pub(super) type Histories = BTreeMap<ServerId, ClusterHistory>;
+
+/// Implements [`survey`](super::query::survey). With `history_since_ms`, also returns the servers' histories.
+pub(super) fn discover(
+    addresses: &[String],
+    history_since_ms: Option<u64>,
+    timeout: Span,
+    client: &StatusClient,
+) -> (Survey, Histories) {
     let (sender, receiver) = channel();
+    let (targets, responses, identities, histories) = Default::default();
     let mut discovery =
-        Discovery { timeout, client, sender, targets: Vec::new(), responses: Vec::new(), identities: Vec::new() };
+        Discovery { history_since_ms, timeout, client, sender, targets, responses, identities, histories };
     addresses.iter().for_each(|address| discovery.add(address, true));
     discovery.collect(&receiver);
     let mut survey = discovery.finish();
     if survey.rows.iter().any(|row| is_unreachable(&survey.rows, row)) {
         confirm_running(&mut survey.rows, timeout, client);
     }
-    survey
+    (survey, discovery.histories)
 }
 
 /// Asks the responding servers again which peers are running, because they may have responded just before they noticed
@@ -64,7 +74,7 @@ struct Target {
 /// The result of a thread.
 enum Progress {
     Resolved(Answer),
-    Responded(Endpoint, Box<StatusResponse>),
+    Responded(Endpoint, Box<(StatusResponse, Option<ClusterHistory>)>),
     /// The server did not accept our credentials, which may be those of another cluster.
     Denied(QueryError, Option<ClusterId>),
 }
@@ -73,6 +83,7 @@ enum Progress {
 type Report = (usize, Result<Progress, QueryError>);
 
 struct Discovery<'a> {
+    history_since_ms: Option<u64>,
     timeout: Span,
     client: &'a StatusClient,
     sender: Sender<Report>,
@@ -81,6 +92,7 @@ struct Discovery<'a> {
     responses: Vec<(usize, Endpoint, StatusResponse)>,
     /// Those of all servers that responded.
     identities: Vec<Identity>,
+    histories: Histories,
 }
 
 impl Discovery<'_> {
@@ -140,28 +152,30 @@ impl Discovery<'_> {
         for &socket in answer.addresses.iter().take(limits::STATUS_ADDRESSES_PER_NAME_MAX) {
             let endpoint = Endpoint { address: self.targets[at].address.clone(), socket: Some(socket) };
             let (timeout, client, answer) = (self.timeout, self.client.clone(), answer.clone());
+            let since_ms = self.history_since_ms;
             self.spawn(at, move || {
                 let cluster_id = || query_cluster_id(&endpoint, timeout, &client);
-                let mut response = match with_answer(&answer, &client, query_status_at(&endpoint, timeout, &client)) {
+                let result = query_status_and_history(&endpoint, since_ms, timeout, &client);
+                let (mut response, history) = match with_answer(&answer, &client, result) {
                     Err(error) if error.denial().is_some() => return Ok(Progress::Denied(error, cluster_id())),
                     result => result?,
                 };
                 if response.row.health.quorum.is_none() && response.row.supports >= FeatureLevel::MEMBERSHIP {
                     response.row.health.cluster = cluster_id();
                 }
-                Ok(Progress::Responded(endpoint, Box::new(response)))
+                Ok(Progress::Responded(endpoint, Box::new((response, history))))
             });
         }
     }
 
-    fn record(&mut self, at: usize, endpoint: Endpoint, response: StatusResponse) {
+    fn record(&mut self, at: usize, endpoint: Endpoint, (response, history): (StatusResponse, Option<ClusterHistory>)) {
         self.targets[at].has_responded = true;
         let identity = Identity::of(&endpoint.address, &response);
         let mut is_foreign =
             self.responses.iter().any(|(_, at, known)| Identity::of(&at.address, known).contradicts(&identity));
         // Of several clusters, describe one that works. The remedies for another would make things worse.
         if is_foreign && response.row.serves && !self.responses.iter().any(|(.., known)| known.row.serves) {
-            (self.responses, is_foreign) = (Vec::new(), false);
+            (self.responses, self.histories, is_foreign) = (Vec::new(), Histories::new(), false);
         }
         self.identities.push(identity);
         match self.newest() {
@@ -174,6 +188,7 @@ impl Discovery<'_> {
                 others.for_each(|server| self.add(&server.address, false));
             }
         }
+        self.histories.extend(history.map(|history| (response.row.id, history)));
         self.responses.push((at, endpoint, response));
     }
 
@@ -238,7 +253,7 @@ impl Discovery<'_> {
         failures
     }
 
-    fn finish(self) -> Survey {
+    fn finish(&self) -> Survey {
         let mut failures = self.failures();
         let Some(newest) = self.newest() else {
             let rows = self.targets.iter().map(|target| ServerRow::unknown(&target.address));

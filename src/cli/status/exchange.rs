@@ -1,4 +1,4 @@
-//! One blocking request to one server. Each request uses its own connection, which suits occasional polling.
+//! One blocking query to one server. Each query uses its own connection, which suits occasional polling.
 
 use std::fmt;
 use std::io::{ErrorKind, Read, Write};
@@ -10,12 +10,12 @@ use crate::client::reachability::describe_oversized_frame;
 use crate::client::resolver;
 use crate::client::tcp::{TimedStream, Timeouts, duration};
 use crate::limits;
-use crate::model::{AuthMode, ErrorCode, KeySecret, Request, Response, ServerAddress, StatusRow};
+use crate::model::{AuthMode, ClusterHistory, ErrorCode, KeySecret, Request, Response, ServerAddress, StatusRow};
 use crate::protocol::SERVER_FULL;
 use crate::protocol::native::{ResponseFrame, decode_response, encode_request};
 use crate::protocol::wire::frame::{Split, split};
 use crate::tls::trust::{OperatorSecrets, TlsConnector, TlsFailure};
-use crate::types::{ClusterId, Span};
+use crate::types::{ClusterId, FeatureLevel, Span};
 use crate::util::dns::{self, Answer, Policy};
 use crate::util::machine;
 
@@ -143,6 +143,8 @@ pub(super) fn with_answer<T>(
 }
 
 pub(super) const REQUEST_ID: u64 = 1;
+/// The lowest feature level at which servers record a history of cluster events.
+pub(super) const HISTORY_LEVEL: FeatureLevel = FeatureLevel(5);
 
 /// Credentials and TLS trust for status queries.
 #[derive(Clone, Debug)]
@@ -181,10 +183,31 @@ pub(super) fn query_status_at(
     timeout: Span,
     client: &StatusClient,
 ) -> Result<StatusResponse, QueryError> {
-    round_trip(at, timeout, client, &Request::Status { id: REQUEST_ID }, |response| match response {
-        Response::Status { id: REQUEST_ID, row, servers, cluster } => Some(StatusResponse { row, servers, cluster }),
-        _ => None,
-    })
+    Ok(query_status_and_history(at, None, timeout, client)?.0)
+}
+
+/// Queries the status and, on the same connection, any history after `since_ms`. A missing history is not an error.
+pub(super) fn query_status_and_history(
+    at: &Endpoint,
+    since_ms: Option<u64>,
+    timeout: Span,
+    client: &StatusClient,
+) -> Result<(StatusResponse, Option<ClusterHistory>), QueryError> {
+    let past = since_ms.map(|since_ms| Request::Past { id: REQUEST_ID, since_ms });
+    let (mut status, mut history) = (None, None);
+    let requests = Requests { first: &Request::Status { id: REQUEST_ID }, extra: past.as_ref() };
+    let result = resolve_and_exchange(at, timeout, client, requests, |response| {
+        match response {
+            Response::Status { id: REQUEST_ID, row, servers, cluster } => {
+                status.get_or_insert(StatusResponse { row, servers, cluster });
+            }
+            Response::Past { id: REQUEST_ID, past } => history = Some(past),
+            _ => {}
+        }
+        status.take_if(|status| history.is_some() || past.is_none() || status.row.supports < HISTORY_LEVEL)
+    });
+    let status = result.and_then(|it| Ok(it?)).or_else(|error| status.ok_or(error))?;
+    Ok((status, history))
 }
 
 /// Asks a server for the id of its cluster, which needs no credentials. Returns `None` if it has none or does not tell.
@@ -218,8 +241,26 @@ pub(super) fn try_round_trip<T>(
     request: &Request,
     pick: impl Fn(Response) -> Option<T>,
 ) -> Result<Result<T, Denial>, QueryError> {
+    resolve_and_exchange(endpoint, timeout, client, Requests { first: request, extra: None }, pick)
+}
+
+/// The requests of one connection.
+#[derive(Clone, Copy)]
+struct Requests<'a> {
+    first: &'a Request,
+    /// Is not sent in protocol version 1, in which an unknown request closes the connection.
+    extra: Option<&'a Request>,
+}
+
+fn resolve_and_exchange<T>(
+    endpoint: &Endpoint,
+    timeout: Span,
+    client: &StatusClient,
+    requests: Requests<'_>,
+    pick: impl FnMut(Response) -> Option<T>,
+) -> Result<Result<T, Denial>, QueryError> {
     let timeouts = client.timeouts(timeout);
-    let exchange = |sockets: &[SocketAddr]| exchange((endpoint, sockets), timeouts, client, request, pick);
+    let exchange = |sockets: &[SocketAddr]| exchange((endpoint, sockets), timeouts, client, requests, pick);
     if let Some(socket) = endpoint.socket {
         return exchange(&[socket]);
     }
@@ -231,8 +272,8 @@ fn exchange<T>(
     (endpoint, sockets): (&Endpoint, &[SocketAddr]),
     timeouts: Timeouts,
     client: &StatusClient,
-    request: &Request,
-    pick: impl Fn(Response) -> Option<T>,
+    requests: Requests<'_>,
+    mut pick: impl FnMut(Response) -> Option<T>,
 ) -> Result<Result<T, Denial>, QueryError> {
     let mut stream = client.trust.connect(client.connect(&endpoint.address, sockets, timeouts)?, &endpoint.address)?;
     let socket = stream.socket.peer;
@@ -240,10 +281,10 @@ fn exchange<T>(
     let hello = Request::Hello { agent: format!("syncnetctl {}", env!("CARGO_PKG_VERSION")) };
     // Send the request right after the hello. There is no need to wait for the server's welcome.
     encode_request(&hello, &mut outgoing);
-    encode_request(request, &mut outgoing);
+    encode_request(requests.first, &mut outgoing);
     stream.write_all(&outgoing)?;
 
-    let (mut bytes, mut version, mut is_unauthenticated) = (Vec::new(), 1, true);
+    let (mut bytes, mut version, mut is_unauthenticated, mut extra) = (Vec::new(), 1, true, requests.extra);
     let (mut chunk, mut rejections_to_skip) = ([0; 16 * 1024], 0);
     loop {
         let body = match split(&bytes, limits::CLIENT_FRAME_BYTES_MAX) {
@@ -256,7 +297,8 @@ fn exchange<T>(
             match response.map_err(|e| QueryError::NotOurs(e.to_string()))? {
                 ResponseFrame::Welcome(chosen, welcome) => {
                     version = chosen;
-                    let requires_auth = matches!(request, Request::ChangeMembers { .. })
+                    outgoing.clear();
+                    let requires_auth = matches!(requests.first, Request::ChangeMembers { .. })
                         || matches!(
                             welcome,
                             Response::Welcome { auth: Some(AuthMode::Accounts | AuthMode::Closed), .. }
@@ -264,16 +306,18 @@ fn exchange<T>(
                     if requires_auth && is_unauthenticated && !client.key.is_none() {
                         if let Some(operator) = &client.trust.operator {
                             drop(stream);
-                            return ask_as_operator((endpoint, socket), timeouts, (client, operator), request, pick);
+                            return ask_as_operator((endpoint, socket), timeouts, (client, operator), requests, pick);
                         }
                         is_unauthenticated = false;
-                        let mut retry = Vec::new();
-                        encode_request(&Request::Identify { key: client.key }, &mut retry);
-                        encode_request(request, &mut retry);
-                        stream.write_all(&retry)?;
-                        stream.flush()?;
+                        encode_request(&Request::Identify { key: client.key }, &mut outgoing);
+                        encode_request(requests.first, &mut outgoing);
                         rejections_to_skip = 1;
                     }
+                    if let Some(extra) = extra.take_if(|_| version > 1) {
+                        encode_request(extra, &mut outgoing);
+                    }
+                    stream.write_all(&outgoing)?;
+                    stream.flush()?;
                 }
                 // A full server has room only for the operator channel.
                 ResponseFrame::Answer(Response::Fatal { text })
@@ -281,14 +325,14 @@ fn exchange<T>(
                         client.trust.operator.as_ref().filter(|_| text.starts_with(SERVER_FULL)) =>
                 {
                     drop(stream);
-                    return ask_as_operator((endpoint, socket), timeouts, (client, operator), request, pick);
+                    return ask_as_operator((endpoint, socket), timeouts, (client, operator), requests, pick);
                 }
                 // Ignore the rejection of the request that was sent before authenticating.
                 ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, .. }) if rejections_to_skip > 0 => {
                     rejections_to_skip -= 1
                 }
                 ResponseFrame::Answer(response) => {
-                    if let Some(result) = result_of(response, &pick) {
+                    if let Some(result) = result_of(response, &mut pick) {
                         return result;
                     }
                 }
@@ -308,7 +352,7 @@ fn exchange<T>(
 /// Returns the result of the request, or `None` for an unsolicited response.
 fn result_of<T>(
     response: Response,
-    pick: impl Fn(Response) -> Option<T>,
+    pick: impl FnOnce(Response) -> Option<T>,
 ) -> Option<Result<Result<T, Denial>, QueryError>> {
     match response {
         Response::Refused { id: REQUEST_ID, code, .. } if Denial::CODES.contains(&code) => Some(Ok(Err(Denial(code)))),
@@ -319,19 +363,20 @@ fn result_of<T>(
     }
 }
 
-/// Repeats a request on the operator channel. The first connection has shown that clients can verify the server.
+/// Repeats the requests on the operator channel. The first connection has shown that clients can verify the server.
 fn ask_as_operator<T>(
     (endpoint, socket): (&Endpoint, SocketAddr),
     timeouts: Timeouts,
     (client, operator): (&StatusClient, &OperatorSecrets),
-    request: &Request,
-    pick: impl Fn(Response) -> Option<T>,
+    requests: Requests<'_>,
+    mut pick: impl FnMut(Response) -> Option<T>,
 ) -> Result<Result<T, Denial>, QueryError> {
     let channel = OperatorChannel::connect_within(&socket.to_string(), &operator.cluster, &operator.secrets, timeouts);
     let result = channel.and_then(|mut channel| {
-        channel.send(request)?;
+        channel.send(requests.first)?;
+        requests.extra.map_or(Ok(()), |extra| channel.send(extra))?;
         loop {
-            if let Some(result) = result_of(channel.receive()?, &pick) {
+            if let Some(result) = result_of(channel.receive()?, &mut pick) {
                 return Ok(result);
             }
         }
@@ -341,7 +386,7 @@ fn ask_as_operator<T>(
         (Some(Fallback::Key), _) => {
             let mut client = client.clone();
             client.trust.operator = None;
-            exchange((endpoint, &[socket]), timeouts, &client, request, pick)
+            exchange((endpoint, &[socket]), timeouts, &client, requests, pick)
         }
         (None, error) if error.is_timeout() => Err(QueryError::Timeout),
         (None, ChannelError::Closed(reason)) => Err(QueryError::Refused(reason)),

@@ -5,14 +5,11 @@ use std::time::{Duration, Instant};
 
 use super::discovery::discover;
 pub use super::exchange::{Endpoint, QueryError, StatusClient, StatusResponse};
-use super::exchange::{REQUEST_ID, query_status_at, round_trip};
-use super::rows::FreeSpace;
+use super::exchange::{HISTORY_LEVEL, REQUEST_ID, query_status_at, round_trip};
 pub use super::rows::Survey;
-use crate::model::{ClusterEvent, ClusterHistory, Request, Response, Role};
-use crate::types::{FeatureLevel, ServerId, Span, Usage};
+use crate::model::{ClusterEvent, Request, Response, Role, StatusRow};
+use crate::types::{ServerId, Span, Usage};
 
-/// The lowest feature level at which servers record a history of cluster events.
-const HISTORY_LEVEL: FeatureLevel = FeatureLevel(5);
 /// How often to poll for the completion of a leadership transfer.
 const TRANSFER_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
@@ -43,37 +40,19 @@ pub(crate) fn query_usage_at(at: &Endpoint, timeout: Span, client: &StatusClient
 /// ready to serve clients. Returns an empty list if the query fails or no server is new enough to record events.
 #[must_use]
 pub fn cluster_events(survey: &Survey, since_ms: u64, timeout: Span, client: &StatusClient) -> Vec<ClusterEvent> {
-    let online = survey.online().filter(|(row, _)| row.supports >= HISTORY_LEVEL);
-    let Some((_, oldest)) = online.max_by_key(|(row, _)| (row.serves, row.uptime_ms)) else { return Vec::new() };
-    query_history(&oldest, since_ms, timeout, client).map(|past| past.events).unwrap_or_default()
-}
-
-/// Asks the online servers in parallel for their free disk space. Leaves out those that do not tell.
-pub(super) fn free_space(survey: &Survey, timeout: Span, client: &StatusClient) -> FreeSpace {
-    std::thread::scope(|scope| {
-        let queries = survey.online().filter(|(row, _)| row.supports >= HISTORY_LEVEL).filter_map(|(row, at)| {
-            let query = move || {
-                let (free, all) = query_history(&at, u64::MAX, timeout, client).ok()?.disk;
-                (all > 0).then_some((row.id, free))
-            };
-            std::thread::Builder::new().spawn_scoped(scope, query).ok()
+    let Some((_, at)) = event_source(survey) else { return Vec::new() };
+    let events =
+        round_trip(&at, timeout, client, &Request::Past { id: REQUEST_ID, since_ms }, |response| match response {
+            Response::Past { id: REQUEST_ID, past } => Some(past.events),
+            _ => None,
         });
-        // Start all threads before waiting for the first.
-        let queries = Vec::from_iter(queries);
-        queries.into_iter().filter_map(|query| query.join().ok()?).collect()
-    })
+    events.unwrap_or_default()
 }
 
-fn query_history(
-    at: &Endpoint,
-    since_ms: u64,
-    timeout: Span,
-    client: &StatusClient,
-) -> Result<ClusterHistory, QueryError> {
-    round_trip(at, timeout, client, &Request::Past { id: REQUEST_ID, since_ms }, |response| match response {
-        Response::Past { id: REQUEST_ID, past } => Some(past),
-        _ => None,
-    })
+/// Returns the server whose events describe the cluster best.
+pub(super) fn event_source(survey: &Survey) -> Option<(&StatusRow, Endpoint)> {
+    let online = survey.online().filter(|(row, _)| row.supports >= HISTORY_LEVEL);
+    online.max_by_key(|(row, _)| (row.serves, row.uptime_ms))
 }
 
 /// Asks the leader in `survey` to transfer leadership to `to` and waits for the transfer to complete.
@@ -124,17 +103,17 @@ pub fn transfer_leadership(
 /// before the timeout and list a server that does not respond.
 #[must_use]
 pub fn survey(addresses: &[String], timeout: Span, client: &StatusClient) -> Survey {
-    discover(addresses, timeout, client)
+    discover(addresses, None, timeout, client).0
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{ServerAddress, StatusRow};
+    use crate::model::ServerAddress;
     use crate::protocol::native::{decode_request, encode_response};
     use crate::protocol::wire::frame::{Split, split};
     use crate::tls::trust::TlsConnector;
-    use crate::types::ServerId;
+    use crate::types::FeatureLevel;
     use std::io::{Read, Write};
     use std::net::TcpListener;
 

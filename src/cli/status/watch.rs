@@ -1,9 +1,9 @@
 //! Queries the cluster and prepares the output for `syncnetctl watch`.
 
 use std::collections::BTreeMap;
-use std::thread;
 
-use super::query::{StatusClient, Survey, cluster_events, free_space, survey};
+use super::discovery::discover;
+use super::query::{StatusClient, Survey, event_source};
 use super::report::{ClusterReport, format_events};
 use super::rows::FreeSpace;
 use crate::cli::commands::render::{sanitize, wrap_line};
@@ -23,9 +23,6 @@ pub(crate) enum WatchFormat {
     Json,
 }
 
-/// What a refresh shows besides the status.
-type Details = (FreeSpace, Vec<ClusterEvent>);
-
 /// Queries a cluster periodically, and remembers what it has reported.
 pub(crate) struct Watch {
     servers: Vec<String>,
@@ -43,7 +40,7 @@ impl Watch {
 
     /// Queries the servers, and returns the text to print.
     pub fn refresh(&mut self, format: WatchFormat) -> String {
-        let (survey, (free, events)) = self.query(format);
+        let (survey, free, events) = self.query(format);
         let report = ClusterReport::next(survey, self.previous.as_ref());
         let now_ms = now_ms();
         let text = match format {
@@ -66,48 +63,21 @@ impl Watch {
         text
     }
 
-    /// Requests the details together with the status, from the servers that were online before. On a slow link, one query after
-    /// the other would show an old status. If the status has changed, the details are requested again.
-    fn query(&self, format: WatchFormat) -> (Survey, Details) {
+    fn query(&self, format: WatchFormat) -> (Survey, FreeSpace, Vec<ClusterEvent>) {
         let mut addresses = self.servers.clone();
         // Also query discovered servers, in case the configured ones go down.
         addresses.extend(self.previous.iter().flat_map(ClusterReport::addresses));
-        let previous = self.previous.as_ref().map(|report| &report.survey);
-        let early = previous.and_then(|it| thread::Builder::new().spawn(self.details_query(it, format)).ok());
-        let survey = survey(&addresses, self.timeout, &self.client);
-        let states = |survey: &Survey| Vec::from_iter(survey.online().map(|(row, _)| (row.id, row.term, row.serves)));
-        // After a change, the thread may be waiting for a server that has hung.
-        let early = early.filter(|_| previous.map(states) == Some(states(&survey)));
-        let details = early.and_then(|it| it.join().ok()).unwrap_or_else(self.details_query(&survey, format));
-        (survey, details)
-    }
-
-    fn details_query(&self, survey: &Survey, format: WatchFormat) -> impl FnOnce() -> Details + use<> {
-        let (survey, client, timeout, since_ms) =
-            (survey.clone(), self.client.clone(), self.timeout, self.filter.since_ms());
-        move || {
-            let free = || free_space(&survey, timeout, &client);
-            let events = |since_ms| cluster_events(&survey, since_ms, timeout, &client);
-            match format {
-                WatchFormat::Table { .. } => in_parallel(free, || events(0)),
-                WatchFormat::Changes => (FreeSpace::new(), events(since_ms)),
-                WatchFormat::Json => in_parallel(free, || events(since_ms)),
-            }
-        }
+        let since_ms = if let WatchFormat::Table { .. } = format { 0 } else { self.filter.since_ms() };
+        let (survey, mut histories) = discover(&addresses, Some(since_ms), self.timeout, &self.client);
+        let free = histories.iter().filter(|(_, it)| it.disk.1 > 0).map(|(id, it)| (*id, it.disk.0)).collect();
+        let history = event_source(&survey).and_then(|(row, _)| histories.remove(&row.id));
+        (survey, free, history.map(|it| it.events).unwrap_or_default())
     }
 
     fn new_events(&mut self, mut events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
         events.retain(|event| self.filter.admit(event));
         events
     }
-}
-
-/// Runs two queries at once, or in turn if no thread can be spawned.
-fn in_parallel<A, B: Send>(first: impl FnOnce() -> A, second: impl Fn() -> B + Sync) -> (A, B) {
-    thread::scope(|scope| {
-        let spawned = thread::Builder::new().spawn_scoped(scope, &second);
-        (first(), spawned.ok().and_then(|it| it.join().ok()).unwrap_or_else(&second))
-    })
 }
 
 /// Passes each event once. Every server records an event at its own time, and the server that is asked can change.
