@@ -10,6 +10,8 @@ pub(crate) const BACKUPS_MAX: usize = 4;
 pub(crate) const BACKUP_READ_PAUSE: Span = Span::from_ms(2);
 /// Maximum payload bytes per read for a backup, unless a single entry is larger. The entries must fit into one frame.
 pub(crate) const BACKUP_READ_BYTES_MAX: usize = 192 * 1024;
+/// Maximum unanswered reads of a backup. Their responses fill `OPERATOR_SOCKET_BYTES`.
+pub(crate) const BACKUP_READS_AHEAD_MAX: usize = 16;
 /// Maximum files per page of a backup's listing. Each takes up to 160 bytes.
 pub(crate) const BACKUP_FILES_PER_PAGE: usize = 1024;
 /// Maximum size of a block in a pack, in bytes. A block is held in memory until its hash has been checked.

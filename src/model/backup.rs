@@ -11,7 +11,8 @@ use crate::types::{Blob, ClusterId, FileId, LogIndex};
 pub enum BackupRequest {
     /// Asks where the log ends, including everything that was committed when the request arrived.
     Head,
-    /// Reads applied entries, starting at `from` and ending at `to` or earlier.
+    /// Reads applied entries, starting at `from` and ending at `to` or earlier. At a server that supports feature level 9,
+    /// `from` 0 continues after the connection's previous response, so a client can send several reads ahead.
     Entries { from: LogIndex, to: LogIndex },
     /// Reads a chunk of a checkpoint. Offset 0 selects the checkpoint that precedes the retained log.
     Checkpoint { offset: u64 },

@@ -28,6 +28,8 @@ struct Slot {
     stage: Stage,
     /// The earliest time for the next read.
     not_before: Tick,
+    /// The entry after those that were sent last.
+    next_entry: LogIndex,
     /// The checkpoint that is being copied.
     checkpoint: Option<CheckpointId>,
     /// The state whose files are being listed, and their ids.
@@ -52,6 +54,10 @@ enum Piece {
 impl Backups {
     pub fn forget(&mut self, conn: ConnId) {
         self.0.remove(&conn);
+    }
+
+    pub fn accepts_read(&self, conn: ConnId) -> bool {
+        self.0.get(&conn).is_none_or(|slot| slot.stage == Stage::Idle)
     }
 
     /// Returns when the next paused read is due.
@@ -102,7 +108,7 @@ impl Backups {
         cx: &mut Context<'_>,
         conn: ConnId,
         id: u64,
-        request: BackupRequest,
+        mut request: BackupRequest,
     ) -> Option<FreshQuery> {
         if let Err(code) = cx.authorize(conn, Permission::CopyData) {
             cx.reject(conn, id, code);
@@ -110,6 +116,11 @@ impl Backups {
         }
         // Later entries may not be committed.
         let applied = cx.state.applied();
+        if let BackupRequest::Entries { from: from @ LogIndex(0), .. } = &mut request
+            && let Some(slot) = self.0.get(&conn)
+        {
+            *from = slot.next_entry;
+        }
         let result = match request {
             BackupRequest::Head => return Some(FreshQuery::BackupHead { id }),
             BackupRequest::Standing => {
@@ -175,9 +186,10 @@ impl Backups {
     /// Sends the result of a log read. There are no entries if they were trimmed or are unreadable.
     pub fn on_entries(&mut self, cx: &mut Context<'_>, conn: ConnId, entries: &[Entry]) {
         let Some(id) = self.finish_read(cx.now.tick, conn, None) else { return };
-        if entries.is_empty() {
+        let Some(last) = entries.last() else {
             return reject_backup(cx, conn, id, "this server has trimmed these entries or cannot read them");
-        }
+        };
+        self.0.entry(conn).and_modify(|slot| slot.next_entry = last.index.next());
         let mut encoded = Vec::with_capacity(limits::CLIENT_FRAME_BYTES_MAX);
         entries.iter().for_each(|entry| encode_entry(entry, &mut encoded));
         cx.reply(conn, Response::Backup { id, response: BackupResponse::Entries(Blob::new(&encoded)).into() });

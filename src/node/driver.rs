@@ -14,7 +14,8 @@ use crate::consensus::message::SenderIdentity;
 use crate::consensus::{Cluster, ReplicaRole};
 use crate::limits;
 use crate::model::{
-    AuthMode, CertificateStatus, ClusterHistory, KeyPins, Operation, Problem, Request, Scope, SuccessionStatus,
+    AuthMode, BackupRequest, CertificateStatus, ClusterHistory, FileRequest, KeyPins, Operation, Problem, Request,
+    Scope, SuccessionStatus,
 };
 use crate::protocol::http::RejectedRequest;
 use crate::types::{AccountId, ConnId, FeatureLevel, Lamport, LogIndex, Now, Origin, RoomId, ServerId, Span, Tick};
@@ -56,9 +57,15 @@ impl Node {
             && (!is_leader || self.output.proposer.has_capacity(limits::HELD_BYTES_MAX / 2))
     }
 
-    /// Returns whether the connection can start another read of a file.
-    pub(crate) fn accepts_file_read(&self, conn: ConnId) -> bool {
-        self.files.accepts_read(conn)
+    /// Returns whether the request is a read that must wait for the connection's earlier reads.
+    pub(crate) fn is_read_ahead(&self, conn: ConnId, request: &Request) -> bool {
+        match request {
+            Request::File { request: FileRequest::Read { .. }, .. } => !self.files.accepts_read(conn),
+            Request::Backup { request: BackupRequest::Entries { .. } | BackupRequest::Checkpoint { .. }, .. } => {
+                !self.backups.accepts_read(conn)
+            }
+            _ => false,
+        }
     }
 
     /// Makes the message ids of a new cluster start at a random value. The ntfy app drops an id that it has seen at any

@@ -132,6 +132,32 @@ drill_download() {
     delete_uploads
 }
 
+# The operator's commands run on chat1 and on the laptop, which are far from the others.
+drill_distant_operator() {
+    local since bytes
+    begin_link_drill
+    upload 20000000
+    on chat1 'head -c 7500000 /dev/urandom | base64 -w 10000 | syncnet send uploads'
+    link_to_servers chat1 delay=150
+    sleep "$settling_time"
+    on chat1 sudo rm -rf /srv/far
+    timed 200 'backup at 300 ms' chat1 'sudo syncnetctl backup create -s chat3.example.org /srv/far'
+    bytes=$(du --summarize --bytes /run/hosts/chat1/root/srv/far | cut -f 1)
+    [[ -z $took ]] || figure "backup of $((bytes / 1000000)) MB: $((bytes / took)) kB/s"
+    verify 'the backup is intact' on chat1 sudo syncnetctl backup verify /srv/far
+    delete_uploads
+
+    link_to_servers laptop delay=600
+    on laptop 'timeout 45 syncnetctl watch' >/run/watch.out &
+    eventually grep HEALTHY /run/watch.out
+    sleep "$((RANDOM % 5)).$((RANDOM % 10))"
+    since=$(now)
+    freeze chat2
+    verify_within 30 "$since" 'watch at 1,200 ms shows a hung server' grep DEGRADED /run/watch.out
+    thaw chat2
+    wait $! || true
+}
+
 # --- One site is down
 
 # two_sites_left SETTING...
@@ -276,7 +302,11 @@ drill_spread() {
     done
     figure "clients after a rolling restart: $(client_spread)"
     start_writers chat1
+    # The writer looks up its server first.
+    sleep 3
+    silence_name_servers "${name_servers[@]}"
     verify_within 300 "$(now)" 'every client is back at its first choice' has_spread 6/12/6
+    restore_name_servers
     stop_writers 0
     verify_within 10 "$(now)" 'each client has printed each post once' readers_printed "$(cut -d ' ' -f 1 /run/syncnet-chat1.writes)"
 }

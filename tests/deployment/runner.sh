@@ -11,7 +11,7 @@ script=$root/scripts/deployment.sh
 # so that the servers have never sent a page when DNS fails.
 lanes=(
     'round-trips slow-client download far-sites lossy-sites far-leader'
-    'catch-up upload flapping-leader mtu-black-hole spread'
+    'catch-up upload flapping-leader mtu-black-hole spread distant-operator'
     'dead-server'
     'renewal expiry hung-server cut-off-server'
     'no-fault rolling-restart'

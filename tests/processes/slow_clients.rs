@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use super::remembered::{Laptop, configure_secure, launch_with_ann};
 use crate::support::cluster::{Cluster, Options};
+use crate::support::run::{run, spawn};
 use crate::support::terminal::Terminal;
 use crate::support::wait_until;
 
@@ -96,4 +97,45 @@ fn a_server_accepts_the_reads_that_a_distant_client_sends_ahead() {
     let without_file = connections_of("ops");
     assert_eq!(connections_of("--download saved ops"), without_file + 1, "a rejected read causes a reconnect");
     assert!(fs::read(laptop.0.path().join("saved/dump")).unwrap() == content);
+}
+
+#[test]
+fn a_distant_backup_has_the_same_contents_as_a_local_one() {
+    let (cluster, laptop) = (launch_with_ann(configure_secure(true)), Laptop::new());
+    laptop.log_in(&cluster);
+    // Entries and files of uneven sizes, so that the pieces are too.
+    let lines: String = (0..900).map(|n| format!("{n} {}\n", "x".repeat(n * n % 7_000))).collect();
+    run(laptop.command("syncnet send ops"), &lines).code(0);
+    for size in [1, 3_000_000, 0, 262_144, 262_145, 20] {
+        fs::write(laptop.0.path().join("dump"), Vec::from_iter((0..size).map(|at: u32| (at % 251) as u8))).unwrap();
+        laptop.run("syncnet send --file dump ops").code(0);
+    }
+    let (options, connections) = slow_link(&cluster, 100);
+    let syncnetctl = |args: &[&str]| run(cluster.bare_command("syncnetctl", args), "").code(0).json().remove(0);
+    for (directory, server) in [("far", options.split(' ').nth(1).unwrap()), ("near", &cluster.address("server1"))] {
+        syncnetctl(&["backup", "create", "--config", "cluster.toml", "--json", "-s", server, directory]);
+        // The audit log has two messages.
+        assert_eq!(syncnetctl(&["backup", "verify", "--json", directory])["messages_posted"], 900 + 6 + 2);
+        assert_eq!(fs::read_dir(cluster.path(directory).join("files")).unwrap().count(), 6);
+    }
+    assert_eq!(
+        connections.load(Ordering::Relaxed),
+        2,
+        "one copies, and one records; a rejected read changes the server"
+    );
+}
+
+#[test]
+fn a_refresh_of_watch_takes_one_connection() {
+    let (cluster, owner, laptop) = (launch_with_ann(configure_secure(true)), Laptop::new(), Laptop::new());
+    owner.log_in(&cluster);
+    let token = owner.run("syncnet token new far --scope all").code(0).stdout;
+    let (options, connections) = slow_link(&cluster, 100);
+    let mut command = laptop.command(&format!("syncnetctl watch {options} --json --interval 600"));
+    command.env("SYNCNET_TOKEN", token);
+    let watch = spawn(command);
+    wait_until("the first refresh", || watch.output().ends_with('\n'));
+    let refresh: serde_json::Value = serde_json::from_str(&watch.output()).unwrap();
+    assert!(refresh["servers"][0]["disk_free_bytes"].as_u64() > Some(0), "{refresh}");
+    assert_eq!(connections.load(Ordering::Relaxed), 1);
 }

@@ -6,21 +6,20 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, Select, TryRecvError, bounded};
 
+use super::connection::Connection;
 use super::{Failure, Meter, add_redundancy, require_intact};
 use crate::cli::commands::{EXIT_REJECTED, EXIT_UNREACHABLE, EXIT_USAGE};
-use crate::client::operator_channel::{ChannelError, OperatorChannel};
+use crate::client::operator_channel::ChannelError;
 use crate::client::settings::{Environment, ExplicitSettings, SettingsError};
 use crate::client::target::{ChannelTarget, Operator};
 use crate::config::find_trusted_config;
 use crate::limits;
-use crate::model::{BackupRequest, BackupResponse, ErrorCode, FileRequest, FileResponse, Request, Response};
-use crate::storage::backup::{Absence, CopyError, Created, Run, Source, WriteLock};
-use crate::types::{Blob, FileId, LogIndex};
+use crate::model::{BackupRequest, BackupResponse, ErrorCode, Response};
+use crate::storage::backup::{CopyError, Created, Run, WriteLock};
+use crate::types::LogIndex;
 
 /// How often, and at what interval, a server is asked whether it has applied the record of a backup.
 const RECORD_POLLS: (u32, Duration) = (50, Duration::from_millis(20));
-
-const UNEXPECTED: &str = "unexpected response";
 
 /// The inputs of a run.
 pub(super) struct Job<'a> {
@@ -55,6 +54,7 @@ impl Job<'_> {
         let mut run = Run::begin(lock.disk.clone()).map_err(failure)?;
         let mut meter = Meter::new("copying");
         let created = servers.try_each(|connection| {
+            connection.negotiate().map_err(|text| Attempt::Retry { text, progressed: false })?;
             let before = run.progress();
             match run.copy(connection, &mut |done, total, unit| meter.show(done, total, unit)) {
                 Ok(created) => Ok(created),
@@ -64,8 +64,8 @@ impl Job<'_> {
         })?;
         drop((run, meter));
         let checked = self.check(lock);
-        let record = || servers.try_each(|connection| connection.record(created.head.index));
-        let recorded = (checked.is_ok() && created.unavailable.is_empty()).then(record);
+        let report = || servers.try_each(|connection| record(connection, created.head.index));
+        let recorded = (checked.is_ok() && created.unavailable.is_empty()).then(report);
         Ok(Outcome { created, checked, recorded })
     }
 
@@ -181,84 +181,22 @@ impl<'a> Servers<'a> {
                 }
             }
         }
-        Ok(Connection { job: self.job, channel, last_id: 0 })
+        Ok(Connection::new(channel, self.job.stop))
     }
 }
 
-struct Connection<'a> {
-    job: &'a Job<'a>,
-    channel: OperatorChannel,
-    last_id: u64,
-}
-
-impl Connection<'_> {
-    /// Sends a request and returns the response. An error has a code if the server has rejected the request.
-    fn exchange(&mut self, request: impl FnOnce(u64) -> Request) -> Result<Response, (Option<ErrorCode>, String)> {
-        if self.job.is_stopped() {
-            return Err((None, "interrupted".to_owned()));
-        }
-        self.last_id += 1;
-        let lost = |error: ChannelError| (None, error.to_string());
-        self.channel.send(&request(self.last_id)).map_err(lost)?;
-        loop {
-            match self.channel.receive().map_err(lost)? {
-                response @ (Response::Backup { id, .. } | Response::File { id, .. }) if id == self.last_id => {
-                    return Ok(response);
-                }
-                Response::Refused { code, text, .. } => return Err((Some(code), text)),
-                // A server also sends notifications, for example when the members change.
-                _ => {}
-            }
+/// Has the cluster record that the backup up to `index` has succeeded.
+fn record(connection: &mut Connection<'_>, index: LogIndex) -> Result<(), Attempt> {
+    let failed = |(code, text)| match code {
+        Some(ErrorCode::NotYet) => Attempt::Abort(Failure { code: EXIT_REJECTED, text }),
+        _ => Attempt::Retry { text, progressed: false },
+    };
+    connection.call(BackupRequest::Record { index }).map_err(failed)?;
+    for _ in 0..RECORD_POLLS.0 {
+        match connection.call(BackupRequest::Head).map_err(failed)? {
+            BackupResponse::Head { recorded, .. } if recorded >= index => return Ok(()),
+            _ => std::thread::sleep(RECORD_POLLS.1),
         }
     }
-
-    fn call(&mut self, request: BackupRequest) -> Result<BackupResponse, (Option<ErrorCode>, String)> {
-        match self.exchange(|id| Request::Backup { id, request })? {
-            Response::Backup { response, .. } => Ok(*response),
-            _ => Err((None, UNEXPECTED.to_owned())),
-        }
-    }
-
-    /// Has the cluster record that the backup up to `index` has succeeded.
-    fn record(&mut self, index: LogIndex) -> Result<(), Attempt> {
-        let failed = |(code, text)| match code {
-            Some(ErrorCode::NotYet) => Attempt::Abort(Failure { code: EXIT_REJECTED, text }),
-            _ => Attempt::Retry { text, progressed: false },
-        };
-        self.call(BackupRequest::Record { index }).map_err(failed)?;
-        for _ in 0..RECORD_POLLS.0 {
-            match self.call(BackupRequest::Head).map_err(failed)? {
-                BackupResponse::Head { recorded, .. } if recorded >= index => return Ok(()),
-                _ => std::thread::sleep(RECORD_POLLS.1),
-            }
-        }
-        Err(failed((None, "the record was not committed".to_owned())))
-    }
-}
-
-impl Source for Connection<'_> {
-    fn request(&mut self, request: BackupRequest) -> Result<BackupResponse, String> {
-        self.call(request).map_err(|(_, text)| text)
-    }
-
-    fn request_if_supported(&mut self, request: BackupRequest) -> Result<Option<BackupResponse>, String> {
-        match self.call(request) {
-            Err((Some(ErrorCode::Malformed), _)) => Ok(None),
-            result => result.map(Some).map_err(|(_, text)| text),
-        }
-    }
-
-    fn read_file(&mut self, file: FileId, offset: u64) -> Result<Result<Blob, Absence>, String> {
-        let request = FileRequest::Read { file, offset, length: limits::FILE_PIECE_BYTES as u32 };
-        match self.exchange(|id| Request::File { id, request }) {
-            Ok(Response::File { response, .. }) => match *response {
-                FileResponse::Data { bytes, .. } => Ok(Ok(bytes)),
-                _ => Err(UNEXPECTED.to_owned()),
-            },
-            Ok(_) => Err(UNEXPECTED.to_owned()),
-            Err((Some(ErrorCode::NoSuchFile), _)) => Ok(Err(Absence::Deleted)),
-            Err((Some(ErrorCode::FileUnavailable), _)) => Ok(Err(Absence::Unavailable)),
-            Err((_, text)) => Err(text),
-        }
-    }
+    Err(failed((None, "the record was not committed".to_owned())))
 }

@@ -1,5 +1,6 @@
 //! `syncnetctl backup`. This file runs the commands and prints their results, and `create` talks to the servers.
 
+mod connection;
 mod create;
 
 use std::io::{self, Write};

@@ -9,7 +9,7 @@ use super::outcome::Dispatch;
 use super::proxied::RequestGate;
 use super::rate_limit::{ClientRateLimiter, too_fast, weight, weight_of_text};
 use crate::limits;
-use crate::model::{FileRequest, Request, Response};
+use crate::model::Response;
 use crate::node::Input;
 use crate::protocol::{self, ClientMessage, ClientProtocol};
 use crate::server::clients::connection::Connection;
@@ -85,11 +85,7 @@ pub(super) fn dispatch_next(
         }
         ClientMessage::Ask(_) if !has_query_budget => return Dispatch::OverBudget,
         // A distant client sends its reads ahead. The response to an earlier one resumes the connection.
-        ClientMessage::Ask(Request::File { request: FileRequest::Read { .. }, .. })
-            if is_native && !node.accepts_file_read(id) =>
-        {
-            return Dispatch::Backpressure;
-        }
+        ClientMessage::Ask(request) if is_native && node.is_read_ahead(id, &request) => return Dispatch::Backpressure,
         ClientMessage::Ask(request) => {
             let cost = node.query_cost(&request);
             node.step(now, Input::Client(id, request));

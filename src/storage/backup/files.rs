@@ -87,6 +87,7 @@ impl<D: Disk> FileCopier<D> {
                 None => _ = self.absent.insert(*file, Absence::Deleted),
             }
         }
+        source.expect_files(wanted.iter().map(|(file, content)| (*file, content.size)));
         let total = wanted.iter().fold(0u64, |sum, (_, content)| sum.saturating_add(content.size));
         let mut done = 0u64;
         for (file, content) in wanted {
