@@ -26,6 +26,7 @@ pub(super) fn upgrade_progress(rows: &[ServerRow]) -> Option<String> {
     let reason = match (older.as_str(), list(&|row| row.is_none()).as_str()) {
         ("", _) if level >= newest => return None,
         ("", _) if !is_level_known(rows) && online(rows).any(|row| row.last_log > 0) => return None,
+        ("", "") if !is_level_known(rows) => return None,
         ("", "") => "the leader is about to raise it".to_string(),
         ("", absent) if online(rows).all(|row| row.last_log == 0) => {
             format!("a new cluster forms once all servers have started; waiting for {absent}")

@@ -96,6 +96,9 @@ impl Cluster {
                 // An empty server that waits to join is no sign of an existing cluster.
                 Some(Some(hello))
                     if hello.digest == ANY_SERVERS && !hello.replaced && self.config.server(*server).is_none() => {}
+                Some(Some(hello)) if hello.digest == ANY_SERVERS && digest != ANY_SERVERS && !hello.replaced => {
+                    blockers.push(format!("{server} (started with --join, which a founder of a new cluster must omit)"))
+                }
                 Some(Some(hello)) if hello.digest != digest => {
                     blockers.push(format!("{server} (different configuration)"))
                 }
