@@ -7,8 +7,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
 use super::exchange::{
-    Endpoint, QueryError, StatusClient, StatusResponse, query_cluster_id, query_status_and_history, query_status_at,
-    with_answer,
+    Endpoint, QueryError, StatusClient, StatusResponse, query_cluster_id, query_status_and_history, with_answer,
 };
 use super::outsiders::{Identity, not_a_member, several_clusters};
 use super::rows::{ServerRow, Survey, is_unreachable};
@@ -22,6 +21,7 @@ use crate::util::dns::Answer;
 /// How much longer than its timeout a query thread is waited for.
 const THREAD_SLACK: Duration = Duration::from_millis(200);
 
+type Reply = (StatusResponse, Option<ClusterHistory>);
 pub(super) type Histories = BTreeMap<ServerId, ClusterHistory>;
 
 /// Implements [`survey`](super::query::survey). With `history_since_ms`, also returns the servers' histories.
@@ -37,34 +37,17 @@ pub(super) fn discover(
         Discovery { history_since_ms, timeout, client, sender, targets, responses, identities, histories };
     addresses.iter().for_each(|address| discovery.add(address, true));
     discovery.collect(&receiver);
-    let mut survey = discovery.finish();
-    if survey.rows.iter().any(|row| is_unreachable(&survey.rows, row)) {
-        confirm_running(&mut survey.rows, timeout, client);
+    if discovery.has_unreachable_server() {
+        discovery.confirm();
     }
-    (survey, discovery.histories)
-}
-
-/// Asks the responding servers again which peers are running, because they may have responded just before they noticed
-/// a failure.
-fn confirm_running(rows: &mut [ServerRow], timeout: Span, client: &StatusClient) {
-    std::thread::sleep(Duration::from_micros(limits::UNREACHABLE_CONFIRMATION_DELAY.0));
-    std::thread::scope(|scope| {
-        for row in rows {
-            let (Some(status), Some(endpoint)) = (&mut row.answer, &row.reached_at) else { continue };
-            // Without a thread, the first response stands, as it does if the query fails.
-            let _ = std::thread::Builder::new().spawn_scoped(scope, move || {
-                if let Ok(again) = query_status_at(endpoint, timeout, client) {
-                    status.health.running.retain(|id| again.row.health.running.contains(id));
-                }
-            });
-        }
-    });
+    (discovery.finish(), discovery.histories)
 }
 
 /// A `host:port` to query. Its host may resolve to several servers.
 struct Target {
     address: String,
     is_given: bool,
+    endpoints: Vec<Endpoint>,
     /// The number of threads that have not reported yet.
     pending: usize,
     has_responded: bool,
@@ -74,7 +57,7 @@ struct Target {
 /// The result of a thread.
 enum Progress {
     Resolved(Answer),
-    Responded(Endpoint, Box<(StatusResponse, Option<ClusterHistory>)>),
+    Responded(Endpoint, Box<Reply>),
     /// The server did not accept our credentials, which may be those of another cluster.
     Denied(QueryError, Option<ClusterId>),
 }
@@ -101,7 +84,14 @@ impl Discovery<'_> {
             return;
         }
         let address = address.to_string();
-        let target = Target { address: address.clone(), is_given, pending: 0, has_responded: false, errors: vec![] };
+        let target = Target {
+            address: address.clone(),
+            is_given,
+            endpoints: vec![],
+            pending: 0,
+            has_responded: false,
+            errors: vec![],
+        };
         self.targets.push(target);
         let (trust, timeout) = (self.client.trust.clone(), self.client.timeouts(self.timeout).connect);
         self.spawn(self.targets.len() - 1, move || {
@@ -122,10 +112,9 @@ impl Discovery<'_> {
     fn collect(&mut self, receiver: &Receiver<Report>) {
         let wait =
             self.client.timeouts(self.timeout).limit(duration(Span(u64::MAX))).unwrap_or_default() + THREAD_SLACK;
-        let short_wait = Duration::from_micros(self.timeout.0 / limits::SILENT_ADDRESS_TIMEOUT_DIVISOR);
         let mut since = Instant::now();
         while self.targets.iter().any(|target| target.pending > 0 && self.is_needed(target)) {
-            let deadline = since + if self.have_all_running_responded() { short_wait } else { wait };
+            let deadline = since + if self.have_all_running_responded() { self.short_wait() } else { wait };
             let Ok((at, result)) = receiver.recv_timeout(deadline.saturating_duration_since(Instant::now())) else {
                 return;
             };
@@ -148,9 +137,64 @@ impl Discovery<'_> {
         }
     }
 
+    /// Returns how long to wait for a silent address once the servers that were expected have responded.
+    fn short_wait(&self) -> Duration {
+        Duration::from_micros(self.timeout.0 / limits::SILENT_ADDRESS_TIMEOUT_DIVISOR)
+    }
+
+    fn has_unreachable_server(&self) -> bool {
+        let rows = self.finish().rows;
+        rows.iter().any(|row| is_unreachable(&rows, row))
+    }
+
+    /// Queries the servers again, because one that seems unreachable may have failed or recovered during the first queries.
+    /// Where a query fails, the first result stands.
+    fn confirm(&mut self) {
+        std::thread::sleep(duration(limits::UNREACHABLE_CONFIRMATION_DELAY));
+        let is_silent =
+            |target: &Target| !target.has_responded && !target.errors.iter().any(QueryError::is_from_a_server);
+        let silent = self.targets.iter().enumerate().filter(|(_, target)| is_silent(target));
+        let silent = silent.flat_map(|(at, target)| target.endpoints.iter().map(move |it| (at, it.clone(), false)));
+        let known = self.responses.iter().map(|(at, endpoint, _)| (*at, endpoint.clone(), true));
+        let ((sender, receiver), mut awaited) = (channel(), 0);
+        for (at, endpoint, is_known) in known.chain(silent) {
+            let (since_ms, timeout, client, sender) =
+                (self.history_since_ms, self.timeout, self.client.clone(), sender.clone());
+            let thread = std::thread::Builder::new().spawn(move || {
+                let result = query_status_and_history(&endpoint, since_ms, timeout, &client);
+                drop(sender.send((at, endpoint, is_known, result)));
+            });
+            awaited += usize::from(is_known && thread.is_ok());
+        }
+        drop(sender);
+        while awaited > 0 || self.has_unreachable_server() {
+            let report = if awaited > 0 { receiver.recv().ok() } else { receiver.recv_timeout(self.short_wait()).ok() };
+            let Some((at, endpoint, is_known, result)) = report else { return };
+            awaited -= usize::from(is_known);
+            match result {
+                Ok(reply) if is_known => self.update(&endpoint, reply),
+                Ok(reply) => self.record(at, endpoint, reply),
+                Err(_) => {}
+            }
+        }
+    }
+
+    /// Replaces a response with a later one, unless that describes other members. A peer counts as running only if both say so.
+    fn update(&mut self, endpoint: &Endpoint, (mut new, history): Reply) {
+        let Some((.., old)) = self.responses.iter_mut().find(|(_, at, _)| at == endpoint) else { return };
+        old.row.health.running.retain(|id| new.row.health.running.contains(id));
+        if old.row.id == new.row.id && old.servers == new.servers {
+            new.row.health.running = std::mem::take(&mut old.row.health.running);
+            new.row.health.cluster = old.row.health.cluster;
+            self.histories.extend(history.map(|history| (new.row.id, history)));
+            *old = new;
+        }
+    }
+
     fn query(&mut self, at: usize, answer: &Answer) {
         for &socket in answer.addresses.iter().take(limits::STATUS_ADDRESSES_PER_NAME_MAX) {
             let endpoint = Endpoint { address: self.targets[at].address.clone(), socket: Some(socket) };
+            self.targets[at].endpoints.push(endpoint.clone());
             let (timeout, client, answer) = (self.timeout, self.client.clone(), answer.clone());
             let since_ms = self.history_since_ms;
             self.spawn(at, move || {
@@ -168,7 +212,7 @@ impl Discovery<'_> {
         }
     }
 
-    fn record(&mut self, at: usize, endpoint: Endpoint, (response, history): (StatusResponse, Option<ClusterHistory>)) {
+    fn record(&mut self, at: usize, endpoint: Endpoint, (response, history): Reply) {
         self.targets[at].has_responded = true;
         let identity = Identity::of(&endpoint.address, &response);
         let mut is_foreign =

@@ -40,7 +40,7 @@ pub(crate) fn query_usage_at(at: &Endpoint, timeout: Span, client: &StatusClient
 /// ready to serve clients. Returns an empty list if the query fails or no server is new enough to record events.
 #[must_use]
 pub fn cluster_events(survey: &Survey, since_ms: u64, timeout: Span, client: &StatusClient) -> Vec<ClusterEvent> {
-    let Some((_, at)) = event_source(survey) else { return Vec::new() };
+    let Some((_, at)) = event_source(survey, None) else { return Vec::new() };
     let events =
         round_trip(&at, timeout, client, &Request::Past { id: REQUEST_ID, since_ms }, |response| match response {
             Response::Past { id: REQUEST_ID, past } => Some(past.events),
@@ -49,10 +49,11 @@ pub fn cluster_events(survey: &Survey, since_ms: u64, timeout: Span, client: &St
     events.unwrap_or_default()
 }
 
-/// Returns the server whose events describe the cluster best.
-pub(super) fn event_source(survey: &Survey) -> Option<(&StatusRow, Endpoint)> {
+/// Returns the server whose events describe the cluster best. It stays `previous` while that serves, because a server that has
+/// hung describes its own outage late.
+pub(super) fn event_source(survey: &Survey, previous: Option<ServerId>) -> Option<(&StatusRow, Endpoint)> {
     let online = survey.online().filter(|(row, _)| row.supports >= HISTORY_LEVEL);
-    online.max_by_key(|(row, _)| (row.serves, row.uptime_ms))
+    online.max_by_key(|(row, _)| (row.serves, Some(row.id) == previous, row.uptime_ms))
 }
 
 /// Asks the leader in `survey` to transfer leadership to `to` and waits for the transfer to complete.
@@ -145,25 +146,31 @@ mod tests {
         all.iter().enumerate().map(server).collect()
     }
 
-    /// Serves these bytes to one client on a background thread, then closes the connection.
     fn serve(listener: TcpListener, response: Vec<u8>) {
+        serve_each(listener, vec![response]);
+    }
+
+    /// Serves each response to one client on a background thread, and closes its connection.
+    fn serve_each(listener: TcpListener, responses: Vec<Vec<u8>>) {
         std::thread::spawn(move || {
-            let (mut stream, _) = listener.accept().unwrap();
-            let mut bytes = Vec::new();
-            let mut requests = Vec::new();
-            while requests.len() < 2 {
-                let mut chunk = [0; 1024];
-                let n = stream.read(&mut chunk).unwrap();
-                bytes.extend(&chunk[..n]);
-                while let Split::Complete { body, consumed } = split(&bytes, 1 << 16) {
-                    requests.push(format!("{:?}", decode_request(1, body).unwrap()));
-                    bytes.drain(..consumed);
+            for response in responses {
+                let (mut stream, _) = listener.accept().unwrap();
+                let mut bytes = Vec::new();
+                let mut requests = Vec::new();
+                while requests.len() < 2 {
+                    let mut chunk = [0; 1024];
+                    let n = stream.read(&mut chunk).unwrap();
+                    bytes.extend(&chunk[..n]);
+                    while let Split::Complete { body, consumed } = split(&bytes, 1 << 16) {
+                        requests.push(format!("{:?}", decode_request(1, body).unwrap()));
+                        bytes.drain(..consumed);
+                    }
                 }
-            }
-            assert!(requests[0].starts_with("Hello") && requests[1].starts_with("Ask(Status"), "{requests:?}");
-            // Write in small chunks to simulate fragmentation.
-            for piece in response.chunks(100) {
-                stream.write_all(piece).unwrap();
+                assert!(requests[0].starts_with("Hello") && requests[1].starts_with("Ask(Status"), "{requests:?}");
+                // Write in small chunks to simulate fragmentation.
+                for piece in response.chunks(100) {
+                    stream.write_all(piece).unwrap();
+                }
             }
         });
     }
@@ -174,6 +181,16 @@ mod tests {
 
     /// Encodes the status of a server whose membership entry has this index, or 0 if the members have never changed.
     fn status_at(cluster: &str, n: usize, servers: &[ServerAddress], index: u64) -> Vec<u8> {
+        edited_status(cluster, n, servers, index, |_| ())
+    }
+
+    fn edited_status(
+        cluster: &str,
+        n: usize,
+        servers: &[ServerAddress],
+        index: u64,
+        edit: impl FnOnce(&mut StatusRow),
+    ) -> Vec<u8> {
         let mut row = StatusRow {
             id: id(n),
             role: Role::Follower,
@@ -196,6 +213,7 @@ mod tests {
             health: Box::default(),
             web_url: Box::default(),
         };
+        edit(&mut row);
         let (mut bytes, version) = (Vec::new(), if index == 0 { 1 } else { 2 });
         if index > 0 {
             row.health.membership.index.0 = index;
@@ -222,6 +240,37 @@ mod tests {
         assert_eq!(survey.cluster.as_deref(), Some("x"));
         let rows: Vec<(&str, bool)> = survey.rows.iter().map(|row| (row.name.as_str(), row.answer.is_some())).collect();
         assert_eq!(rows, [("server1", true), ("server2", true), ("server3", false)]);
+    }
+
+    #[test]
+    fn a_failure_or_recovery_during_a_survey_gives_the_later_state() {
+        for recovers in [false, true] {
+            let ((one, a), (two, b)) = (listener(), listener());
+            let servers = addresses(&[&a, &b]);
+            let status = |n, term, running| {
+                edited_status("x", n, &servers, 9, |row| {
+                    (row.term, row.health.running) = (term, (1..=running).map(id).collect())
+                })
+            };
+            serve_each(one, vec![status(1, 1, 2), status(1, 2, if recovers { 2 } else { 1 })]);
+            serve_each(two, vec![vec![], if recovers { status(2, 2, 2) } else { vec![] }]);
+            let survey = survey(&[a], TIMEOUT.times(10), &StatusClient::guest(TlsConnector::off()));
+            let terms = Vec::from_iter(survey.rows.iter().map(|row| row.answer.as_ref().map(|it| it.term)));
+            assert_eq!((terms, survey.failures.is_empty()), (vec![Some(2), recovers.then_some(2)], recovers));
+            assert_eq!(survey.state_of(&survey.rows[1]), if recovers { "online" } else { "offline" });
+        }
+    }
+
+    #[test]
+    fn events_keep_coming_from_one_server_while_it_serves() {
+        for (serves, previous, expected) in [(true, None, 2), (true, Some(id(1)), 1), (false, Some(id(1)), 2)] {
+            let ((one, a), (two, b)) = (listener(), listener());
+            let servers = addresses(&[&a, &b]);
+            serve(one, edited_status("x", 1, &servers, 9, |row| (row.supports, row.serves) = (HISTORY_LEVEL, serves)));
+            serve(two, edited_status("x", 2, &servers, 9, |row| (row.supports, row.uptime_ms) = (HISTORY_LEVEL, 5)));
+            let survey = survey(&[a], TIMEOUT, &StatusClient::guest(TlsConnector::off()));
+            assert_eq!(event_source(&survey, previous).unwrap().0.id, id(expected));
+        }
     }
 
     #[test]

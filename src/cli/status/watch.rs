@@ -31,11 +31,20 @@ pub(crate) struct Watch {
     previous: Option<ClusterReport>,
     upgrade: Option<String>,
     filter: EventFilter,
+    event_source: Option<ServerId>,
 }
 
 impl Watch {
     pub fn new(servers: Vec<String>, client: StatusClient, timeout: Span) -> Watch {
-        Watch { servers, client, timeout, previous: None, upgrade: None, filter: EventFilter::new(now_ms()) }
+        Watch {
+            servers,
+            client,
+            timeout,
+            previous: None,
+            upgrade: None,
+            filter: EventFilter::new(now_ms()),
+            event_source: None,
+        }
     }
 
     /// Queries the servers, and returns the text to print.
@@ -63,14 +72,15 @@ impl Watch {
         text
     }
 
-    fn query(&self, format: WatchFormat) -> (Survey, FreeSpace, Vec<ClusterEvent>) {
+    fn query(&mut self, format: WatchFormat) -> (Survey, FreeSpace, Vec<ClusterEvent>) {
         let mut addresses = self.servers.clone();
         // Also query discovered servers, in case the configured ones go down.
         addresses.extend(self.previous.iter().flat_map(ClusterReport::addresses));
         let since_ms = if let WatchFormat::Table { .. } = format { 0 } else { self.filter.since_ms() };
         let (survey, mut histories) = discover(&addresses, Some(since_ms), self.timeout, &self.client);
         let free = histories.iter().filter(|(_, it)| it.disk.1 > 0).map(|(id, it)| (*id, it.disk.0)).collect();
-        let history = event_source(&survey).and_then(|(row, _)| histories.remove(&row.id));
+        self.event_source = event_source(&survey, self.event_source).map(|(row, _)| row.id);
+        let history = self.event_source.and_then(|id| histories.remove(&id));
         (survey, free, history.map(|it| it.events).unwrap_or_default())
     }
 
