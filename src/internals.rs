@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use crate::chat::State;
-use crate::chat::inbox::Audience;
+use crate::chat::unread::inbox::Audience;
 use crate::cli::commands::chat::paste::PasteFilter;
 use crate::client::core::proxy_pool::ProxyPool;
 use crate::consensus::{JoinPlan, JoinStage};
@@ -18,10 +18,10 @@ use crate::protocol::wire::links::Slot;
 use crate::storage::log::{FoundEvent, FoundTarget};
 use crate::types::{AccountId, Blob, ConnId, FeatureLevel, LogIndex, Now, RoomId, Seq, ServerId, Span, Tick};
 
-pub use crate::chat::cluster_notice::ClusterNotice;
-pub use crate::chat::destinations::{DeliveryCommand, DestinationChange, Progress};
-pub use crate::chat::recall::Sought;
-pub use crate::chat::retention::RetentionCommand;
+pub use crate::chat::alerts::cluster_notice::ClusterNotice;
+pub use crate::chat::cluster::retention::RetentionCommand;
+pub use crate::chat::delivery::{DeliveryCommand, DestinationChange, Progress};
+pub use crate::chat::messages::recall::Sought;
 pub use crate::model::alert_settings::{AlertChange, AlertSettings};
 pub use crate::model::destination::{DestinationId, DestinationList, DestinationRequest, PushSubscription, Target};
 pub use crate::model::monitor::{MonitorChange, MonitorState, Ping, PingSignal, RunId};
@@ -158,7 +158,7 @@ pub fn thread_place(reply: &Operation<'_>) -> Option<(Seq, bool)> {
 
 /// Returns the accounts for which an event has added a personal inbox item, or an unread reply in a thread.
 pub fn notified_accounts(state: &State, event: &RoomEvent<'_>) -> Vec<AccountId> {
-    let audiences = state.inbox().added_by(event.lamport, event.room, event.seq);
+    let audiences = state.unread().inbox().added_by(event.lamport, event.room, event.seq);
     let addressed = Vec::from_iter(audiences.filter_map(Audience::account));
     let has_reply = |account: &AccountId| state.read_markers().is_read_in_thread(*account, event.room, event.seq);
     let all = state.accounts().after("").map(|account| account.id);
@@ -187,6 +187,7 @@ pub fn history_info(page: &MessagePage) -> Option<&HistoryInfo> {
 pub fn open_alert(state: &State, room: RoomId, first: Seq) -> Option<(Seq, Option<String>)> {
     state
         .alerts()
+        .table()
         .open_after((room, first.previous()))
         .next()
         .filter(|(id, _)| *id == (room, first))

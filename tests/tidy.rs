@@ -2,6 +2,8 @@
 //! layering, and no unfinished work is left. Each rule is a function that returns a file's violations, and each has a
 //! test showing that it detects a violation.
 
+#[path = "tidy/chat.rs"]
+mod chat;
 #[path = "tidy/imports.rs"]
 mod imports;
 #[path = "tidy/source.rs"]
@@ -467,15 +469,16 @@ const NODE_FILES: &[&str] = &[
     "src/node/settings.rs",
 ];
 
-fn extends_node(file: &File) -> bool {
+/// Returns whether a file adds methods to the type with this name.
+fn extends(file: &File, name: &str) -> bool {
     file.code.lines().any(|line| {
         let mut words = line.split_whitespace();
-        words.next() == Some("impl") && words.next().and_then(|path| path.rsplit("::").next()) == Some("Node")
+        words.next() == Some("impl") && words.next().and_then(|path| path.rsplit("::").next()) == Some(name)
     })
 }
 
 fn unlisted_node_methods(file: &File) -> Vec<String> {
-    if !extends_node(file) || NODE_FILES.contains(&file.path.as_str()) {
+    if !extends(file, "Node") || NODE_FILES.contains(&file.path.as_str()) {
         return Vec::new();
     }
     vec![format!("{}: `impl Node` outside NODE_FILES: make the feature a type with its own state", file.path)]
@@ -486,7 +489,7 @@ fn only_listed_files_add_methods_to_node() {
     let files = files(&["src"]);
     for path in NODE_FILES {
         assert!(
-            files.iter().any(|file| file.path == *path && extends_node(file)),
+            files.iter().any(|file| file.path == *path && extends(file, "Node")),
             "{path} is listed but has no `impl Node`"
         );
     }

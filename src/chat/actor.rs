@@ -1,5 +1,7 @@
 //! Identifies who is behind a command.
 
+use std::hash::Hash;
+
 use serde::{Deserialize, Serialize};
 
 use crate::types::Origin;
@@ -42,3 +44,7 @@ impl Actor {
         matches!(self, Actor::Anonymous | Actor::Network(_) | Actor::Invited)
     }
 }
+
+/// A hash of a session's secret.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct SecretHash(pub [u8; 16]);

@@ -1,6 +1,6 @@
 //! The result of applying a command.
 
-use super::command::SecretHash;
+use super::actor::SecretHash;
 use super::event_locations::EventLocations;
 use crate::model::{ErrorCode, Outcome};
 use crate::types::{ClientSeq, SessionId};

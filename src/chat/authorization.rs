@@ -1,21 +1,14 @@
 //! Authorization. All protocols and commands use the single function [`authorize`].
 
 use super::accounts::Principal;
-use super::grants::{pinned_room, waiting_name};
-use super::groups::Group;
+use super::accounts::grants::{pinned_room, waiting_name};
 use super::rooms::Room;
-use crate::model::{AccountRole, AuthMode, ErrorCode, Privacy, RoomRole, Scope};
+use super::rooms::groups::{Group, effective_role, is_private};
+use crate::model::{AccountRole, AuthMode, ErrorCode, RoomRole, Scope};
 use crate::types::RoomId;
 
-/// The name of the audit log room. It starts with a slash, so users cannot create a room with this name.
-pub const AUDIT_ROOM: &str = "/audit";
-/// The name of the room with the alerts about the cluster itself.
-pub(crate) const HEALTH_ROOM: &str = "/health";
-
-/// Returns whether a name is that of a room to which only the cluster posts, and which only administrators read.
-pub(crate) fn is_cluster_room(name: &str) -> bool {
-    name.eq_ignore_ascii_case(AUDIT_ROOM) || name.eq_ignore_ascii_case(HEALTH_ROOM)
-}
+pub use super::rooms::own_rooms::AUDIT_ROOM;
+pub(crate) use super::rooms::own_rooms::{HEALTH_ROOM, is_cluster_room};
 
 /// The properties of a room that matter for authorization.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -149,7 +142,7 @@ pub fn authorize(auth: AuthMode, principal: Principal<'_>, permission: Permissio
         (Principal::Account(account, token_scope) | Principal::Bot(account, token_scope), permission) => {
             // A plain room name in a token's scope, from before tokens were pinned, matches only the room that the account
             // reaches by that plain name, not one that the account must address as `NAME~ID`.
-            let has_numbered_name = group.is_some_and(|group| group.numbered_for.contains(&account.id));
+            let has_numbered_name = group.is_some_and(|group| group.is_numbered_for(account.id));
             let is_in_scope = |room: RoomRef<'_>| {
                 let is_match = |element: &str| match pinned_room(element) {
                     Some(pinned) => room.id == Some(pinned),
@@ -201,24 +194,6 @@ pub fn authorize(auth: AuthMode, principal: Principal<'_>, permission: Permissio
         },
     }
     check_room_role(principal, group, permission)
-}
-
-fn is_private(group: Option<&Group>) -> bool {
-    group.is_some_and(|group| group.privacy != Privacy::Everybody)
-}
-
-/// Returns a principal's role in a room. Administrators count as owners of every public room, regardless of their
-/// assigned role.
-pub(super) fn effective_role(principal: Principal<'_>, group: Option<&Group>) -> Option<RoomRole> {
-    match principal {
-        Principal::Account(account, _) | Principal::Bot(account, _)
-            if account.rank == AccountRole::Administrator && !is_private(group) =>
-        {
-            Some(RoomRole::Owner)
-        }
-        Principal::Account(account, _) | Principal::Bot(account, _) => group?.role(account.id),
-        Principal::Operator | Principal::Proxy | Principal::Guest => None,
-    }
 }
 
 /// Checks the room-level rules (role and archive flag) for a principal that has passed the cluster-level rules.

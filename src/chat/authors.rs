@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::command::KeyId;
+use super::actor::KeyId;
 use crate::types::{AccountId, Lamport, LogIndex, SessionId};
 
 /// The author of a message. The default stands for the cluster itself. The order of fields is part of the log format.

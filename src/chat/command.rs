@@ -10,45 +10,29 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::cluster_notice::ClusterNotice;
-use super::destinations::{DeliveryCommand, DestinationChange};
+use super::alerts::cluster_notice::ClusterNotice;
+use super::cluster::retention::RetentionCommand;
+use super::delivery::{DeliveryCommand, DestinationChange};
 use super::files::{LeaderFileCommand, ServerFileCommand};
 use super::homes::{LeaderHomeCommand, RoomAction, ServerHomeCommand};
 use super::mentions::Mentions;
-use super::recall::Recall;
-use super::retention::RetentionCommand;
+use super::messages::recall::Recall;
 use crate::config::{Setting, SettingSet};
-use crate::limits;
 use crate::model::presentation::Presentation;
 use crate::model::{
-    AccountRole, AuthMode, ErrorCode, EventKind, Notice, OperationHeader, RoomEvent, SequencedOperation, TokenScope,
+    AccountRole, AuthMode, ErrorCode, EventKind, Notice, OperationHeader, RoomEvent, SequencedOperation,
 };
-use crate::types::{
-    AccountId, ClientSeq, FeatureLevel, Lamport, LogIndex, Network, Origin, Position, RoomId, Seq, ServerId, SessionId,
-};
+use crate::types::{AccountId, ClientSeq, FeatureLevel, LogIndex, Network, Position, RoomId, Seq, ServerId, SessionId};
 
-pub use super::actor::{Actor, KeyId};
+pub use super::accounts::credentials::{NewKey, PasswordHash};
+pub use super::actor::{Actor, KeyId, SecretHash};
+pub use super::env::{Settings, Stamp};
+pub use super::sessions::lifecycle::OpenCommand;
 
 // Re-exported because earlier releases of the library exposed this path.
 #[doc(hidden)]
 pub use crate::model::Name;
 released_paths!(chat::command);
-
-/// The timestamps that the leader adds to a command when appending it. The leader contributes nothing else to an entry.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Stamp {
-    /// One more than the highest Lamport time that the leader or the client has seen.
-    pub lamport: Lamport,
-    /// The cluster's wall clock, as Unix time in milliseconds. Decreases only after [`Change::ResetTime`].
-    pub time_ms: u64,
-    /// The log age: a timestamp in milliseconds on the log's monotonic clock. Session expiry and reminders use this
-    /// clock.
-    pub age_ms: u64,
-}
-
-/// A hash of a session's secret.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct SecretHash(pub [u8; 16]);
 
 /// A command in the log, stored after its [`Stamp`]. The numeric tags are defined in `protocol::wire::command`.
 ///
@@ -74,24 +58,6 @@ pub enum Command<'a> {
 
 // Each command is moved several times, at up to 100,000 commands per second, so rare large variants are boxed.
 const _: () = assert!(size_of::<Command<'_>>() <= size_of::<SequencedOperation<'_>>() + 8);
-
-/// Opens a session. Repeating it with the same secret returns the same session.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct OpenCommand {
-    /// The requested user name.
-    pub name: Name,
-    /// The key that will hold the name.
-    pub key: KeyId,
-    /// Authenticates the client when it resumes the session on another connection.
-    pub secret: SecretHash,
-    /// The highest Lamport timestamp that the client has seen.
-    pub lamport: Lamport,
-    /// True if `name` is a default rather than the user's choice. The server then uses the account's name instead, if
-    /// the key belongs to an account.
-    pub is_guess: bool,
-    /// The client's network, for the per-network session limit.
-    pub origin: Origin,
-}
 
 /// A change to accounts, keys, invitations, bans, settings or rooms. It is idempotent, so a server retries it until it
 /// is applied.
@@ -204,27 +170,6 @@ pub enum Change {
         generation: u32,
         hash: Option<PasswordHash>,
     },
-}
-
-/// A key to be added to an account.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct NewKey {
-    pub id: KeyId,
-    pub label: Arc<str>,
-    pub reach: TokenScope,
-    /// Expiry as Unix time in milliseconds, or 0 if the key never expires.
-    pub expires_ms: u64,
-}
-
-/// An Argon2id password hash in PHC string format, which includes the salt and cost parameters.
-#[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(transparent)]
-pub struct PasswordHash(pub Arc<str>);
-
-impl std::fmt::Debug for PasswordHash {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("(hash)")
-    }
 }
 
 impl AccountCommand<'_> {
@@ -500,25 +445,5 @@ impl<'a> Command<'a> {
         };
         let (lamport, time_ms) = (stamp.lamport, stamp.time_ms);
         Some(RoomEvent { room, position, seq, lamport, time_ms, session, client_seq, user: user.into(), what: kind })
-    }
-}
-
-/// The configuration that `apply` depends on. It is replicated, so that editing configuration files cannot make the
-/// replicas diverge.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Settings {
-    /// How long an idle session or an idempotency key is kept, in milliseconds.
-    pub session_expiry_ms: u64,
-    /// How long an idle session keeps its name, in milliseconds.
-    pub name_release_ms: u64,
-}
-
-impl Default for Settings {
-    /// Returns the settings that apply before the leader's first settings entry.
-    fn default() -> Settings {
-        Settings {
-            session_expiry_ms: limits::SESSION_EXPIRY_DEFAULT.as_ms(),
-            name_release_ms: limits::NAME_RELEASE.as_ms(),
-        }
     }
 }

@@ -5,11 +5,10 @@
 //! produce different results, their digests stay different. A corrupt table is detected as soon as a result depends on
 //! it. The digest detects faults, not attacks: collisions are easy to compute.
 
+use super::applied::{OperationStatus, Reply};
 use crate::model::{ErrorCode, Outcome};
 use crate::types::{ClientSeq, LogIndex, Position, RoomId, Seq, SessionId};
 use crate::util::rng::mix;
-
-use super::applied::{OperationStatus, Reply};
 
 /// The state of the hash chain.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]

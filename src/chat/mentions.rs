@@ -3,9 +3,13 @@
 //! A mention is `@` and a name, with a word boundary on both sides, outside code and links. The web UI highlights
 //! mentions by the same rules, and both pass the cases in `tests/cases/mentions.json`.
 
+use std::borrow::Cow;
+use std::hash::Hash;
+
 use serde::{Deserialize, Serialize};
 use unicode_normalization::char::is_combining_mark;
 
+use super::accounts::Accounts;
 use super::admission::fold_user;
 use crate::limits;
 use crate::model::ON_CALL_NAME;
@@ -141,6 +145,36 @@ fn link_length(text: &str) -> usize {
     text.find(ends_link).unwrap_or(text.len())
 }
 
+/// Stands for the users on call, in the mentions of a message and in an escalation step. No account has this id.
+pub(crate) const ON_CALL: AccountId = AccountId(0);
+
+/// Returns the mentions that admission has resolved. A server that had not applied the current feature level or the
+/// first account resolves none, and then the simpler rule of earlier levels applies.
+pub(super) fn mentions_in<'a>(accounts: &Accounts, text: &str, resolved: Option<&'a Mentions>) -> Cow<'a, Mentions> {
+    if let Some(mentions) = resolved {
+        return Cow::Borrowed(mentions);
+    }
+    if memchr::memchr(b'@', text.as_bytes()).is_none() {
+        return Cow::Owned(Mentions::default());
+    }
+    let named = mentioned_names(text).filter_map(|name| accounts.named(&name));
+    let mut accounts: Vec<_> = named.map(|account| account.id).collect();
+    accounts.sort_unstable();
+    accounts.dedup();
+    Cow::Owned(Mentions { accounts, everyone: false })
+}
+
+/// Returns the names mentioned in `text`, as in `@ann`, for a message that was admitted without resolved mentions, as
+/// all are below feature level 7. Only ASCII letters are case-folded, so that all servers find
+/// the same names even if they were built with different Unicode versions.
+pub fn mentioned_names(text: &str) -> impl Iterator<Item = String> {
+    let is_delimiter = |c: char| c.is_whitespace() || ",;:!?()[]{}<>\"'".contains(c);
+    let name = move |rest: &str| {
+        rest.split(is_delimiter).next().unwrap_or_default().trim_end_matches('.').to_ascii_lowercase()
+    };
+    text.split('@').skip(1).map(name).filter(|name| !name.is_empty()).take(limits::MENTIONS_MAX)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -190,5 +224,12 @@ mod tests {
         let lookups = std::cell::Cell::new(0);
         find(&"@a,b,c,d ".repeat(10_000), |_| lookups.replace(lookups.get() + 1) == usize::MAX);
         assert_eq!(lookups.get(), limits::MENTION_LOOKUPS_MAX);
+    }
+
+    #[test]
+    fn finds_mentions_next_to_punctuation() {
+        let found = |text: &str| mentioned_names(text).collect::<Vec<_>>();
+        assert_eq!(found("@Ann, can you look? (@bob.) a@b @ zoë@zoë"), ["ann", "bob", "b", "zoë"]);
+        assert_eq!(found("nobody"), Vec::<String>::new());
     }
 }

@@ -4,9 +4,13 @@
 //! before a command enters the log is in [`admission`]. This module depends on `model` and the utility modules, and
 //! knows nothing about consensus.
 //!
-//! Start with [`command`] (the inputs), then read [`state`] (the dispatch), [`authorization`] (the permission checks),
-//! and finally the tables that they operate on.
+//! The state consists of parts, each a directory with one type whose tables are private. A part reads only those before it:
+//! [`accounts`], [`rooms`], [`sessions`], `messages`, `files`, `homes`, `alerts`, `unread`, `delivery`.
+//!
+//! Start with [`command`] (the inputs), then read [`state`] (the dispatch) and [`authorization`] (the permission checks).
 
+mod access;
+mod account_commands;
 pub mod accounts;
 mod actor;
 pub mod admission;
@@ -14,52 +18,28 @@ pub(crate) mod alerts;
 mod applied;
 pub mod authorization;
 pub(crate) mod authors;
-pub mod bans;
-mod bots;
-pub(crate) mod cluster_notice;
+pub(crate) mod cluster;
 pub mod command;
-pub mod dedup;
-mod deletions;
-pub(crate) mod destinations;
+pub(crate) mod delivery;
 pub mod digest;
-mod editable;
+mod env;
 mod event_locations;
 pub(crate) mod files;
-mod grants;
-pub mod groups;
-pub(crate) mod health_alerts;
 pub(crate) mod homes;
-pub(crate) mod inbox;
-mod late_mentions;
-mod marker_table;
 pub(crate) mod mentions;
-mod message_set;
-pub(crate) mod monitors;
-pub mod names;
-pub(crate) mod notification_settings;
-mod own_messages;
-mod private_names;
-pub mod read_markers;
-pub(crate) mod recall;
-pub mod recent;
-pub mod reminders;
+pub(crate) mod messages;
+mod readmission;
 mod restores;
-pub(crate) mod retention;
-mod room;
 pub mod rooms;
 pub mod sessions;
 pub(crate) mod shares;
 pub mod snapshot;
 pub mod state;
-
-released_paths!(chat);
-
 #[cfg(test)]
 mod tests;
-mod thread_replies;
-mod threads;
-pub(crate) mod time_resets;
-pub(crate) mod versions;
+pub(crate) mod unread;
+
+released_paths!(chat);
 
 pub use applied::{Applied, OperationStatus, Reply};
 pub use event_locations::{EventLocation, EventLocations};

@@ -30,6 +30,12 @@ pub(crate) fn has_share(own: usize, total: usize, capacity: usize) -> bool {
     total < unreserved || (total < capacity && own < capacity / limits::SHARE_DIVISOR)
 }
 
+/// Returns the capacity at which [`has_share`] would reject the user who has the most of `total` entries.
+pub(super) fn with_reserve(total: usize, largest: Option<usize>) -> usize {
+    let unreserved = total * limits::RESERVE_DIVISOR / (limits::RESERVE_DIVISOR - 1);
+    (largest.unwrap_or(0) * limits::SHARE_DIVISOR).clamp(total, unreserved)
+}
+
 /// The limits of a table that has both per-user and per-network quotas.
 pub(super) struct Quota {
     pub capacity: usize,

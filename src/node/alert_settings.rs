@@ -22,9 +22,9 @@ pub(super) fn send_alert_settings(
         return cx.reject(conn, id, ErrorCode::NoSuchRoom);
     }
     let (monitors, more) = monitors_after(cx, conn, room, after);
-    let table = cx.state.notification_settings();
+    let table = cx.state.alerts();
     let policy = room.and_then(|room| table.escalation(room));
-    let on_call = room.map_or(Vec::new(), |room| cx.state.readers_among(room, table.on_call(room)));
+    let on_call = room.map_or(Vec::new(), |room| table.readers_among(cx.state.access(), room, table.on_call(room)));
     let escalated = policy.iter().flat_map(|policy| &policy.steps).flat_map(|(_, accounts)| accounts);
     let settings = AlertSettings {
         steps: policy.iter().flat_map(|policy| &policy.steps).map(|step| describe_step(cx, step)).collect(),
@@ -51,7 +51,7 @@ fn monitors_after(
 ) -> (Vec<MonitorInfo>, Option<MonitorCursor>) {
     let (account, is_readable, clock) = (view.account_on(conn), view.read_filter(conn), view.state.clock());
     let (first, name) = after.unwrap_or_default().max((room.unwrap_or_default(), String::new()));
-    let all = view.state.monitors().after((first, name.into()));
+    let all = view.state.alerts().monitors().after((first, name.into()));
     let mut listed = all
         .take_while(|((other, _), _)| room.is_none_or(|room| room == *other))
         .filter_map(|(id, monitor)| Some((id, monitor, view.state.room(id.0).filter(|room| is_readable(room))?)));

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use super::context::Context;
 use super::view::View;
 use super::watchers::Watchers;
-use crate::chat::alerts::{Alert, AlertId};
-use crate::chat::notification_settings::ON_CALL;
+use crate::chat::alerts::table::{Alert, AlertId};
+use crate::chat::mentions::ON_CALL;
 use crate::limits;
 use crate::model::{
     AlertChunks, ErrorCode, Escalation, NotificationSettings, ON_CALL_NAME, OpenAlert, Problem, Response, Severity,
@@ -19,7 +19,7 @@ use crate::util::rng::mix;
 /// it did. An empty list from a cluster that does not track alerts yet would be misleading.
 pub(super) fn reject_notification_query(cx: &mut Context<'_>, conn: ConnId, id: u64) -> bool {
     match cx.authorize_any_read(conn) {
-        Ok(()) if cx.state.has_notifications() => return false,
+        Ok(()) if cx.state.env().has_notifications() => return false,
         Ok(()) => {
             let text = cx.upgrade_needed_message(FeatureLevel::NOTIFICATIONS);
             cx.reply(conn, Response::Refused { id, code: ErrorCode::NotYet, text });
@@ -98,14 +98,14 @@ pub(super) fn send_notification_settings(cx: &mut Context<'_>, conn: ConnId, id:
     if reject_notification_query(cx, conn, id) {
         return;
     }
-    let (account, table) = (cx.account_on(conn), cx.state.notification_settings());
+    let (account, table) = (cx.account_on(conn), cx.state.unread().levels());
     let settings = {
         let is_readable = cx.read_filter(conn);
         let is_readable = |room: RoomId| cx.state.room(room).is_some_and(&is_readable);
         let levels = account.into_iter().flat_map(|account| table.levels_of(account));
-        let escalation = room.filter(|room| is_readable(*room)).and_then(|room| table.escalation(room));
+        let escalation = room.filter(|room| is_readable(*room)).and_then(|room| cx.state.alerts().escalation(room));
         NotificationSettings {
-            topic: account.map(|account| cx.state.inbox_topic(account)),
+            topic: account.map(|account| cx.state.unread().inbox_topic(account)),
             levels: levels.filter(|(room, _)| is_readable(*room)).collect(),
             escalation: escalation.and_then(|policy| policy.steps.first()).map(|step| describe_step(cx, step)),
         }
@@ -124,12 +124,12 @@ pub(super) fn describe_step(view: &View, (after_ms, accounts): &(u64, Vec<Accoun
 /// Returns whether an alert has recently been posted without being added to the full table of open alerts.
 pub(super) fn has_untracked_alerts(view: &View) -> bool {
     let until_ms = |at_ms: u64| at_ms.saturating_add(limits::UNTRACKED_ALERT_WARNING.as_ms());
-    view.state.alerts().overflow_ms.is_some_and(|at_ms| view.now.wall_ms < until_ms(at_ms))
+    view.state.alerts().table().overflow_ms.is_some_and(|at_ms| view.now.wall_ms < until_ms(at_ms))
 }
 
 /// Reports recent displacements. A sender of routine notices causes them all the time, so the cluster stays healthy.
 pub(super) fn displacement_note(view: &View) -> Option<Problem> {
-    let displaced = view.state.alerts().displaced;
+    let displaced = view.state.alerts().table().displaced;
     let until_ms = displaced.last_ms.saturating_add(limits::UNTRACKED_ALERT_WARNING.as_ms());
     let cause = "in the last hour, new alerts have displaced older, unresolved ones from the list of open alerts";
     let remedy = "close old alerts with /done-all ROOM in the chat, and send routine notices with priority 3";
@@ -143,7 +143,7 @@ type Listed<'a> = (AlertId, &'a Alert, Arc<str>);
 fn readable_alerts(view: &View, conn: ConnId, after: AlertId) -> impl Iterator<Item = Listed<'_>> {
     let (account, is_readable) = (view.account_on(conn), view.read_filter(conn));
     let mut last = (RoomId(0), None);
-    view.state.alerts().open_after(after).filter_map(move |(id, alert)| {
+    view.state.alerts().table().open_after(after).filter_map(move |(id, alert)| {
         if last.0 != id.0 {
             let room = view.state.room(id.0).filter(|room| is_readable(room));
             last = (id.0, room.map(|room| view.state.room_name(account, room)));

@@ -14,8 +14,8 @@ use super::output::PendingRead;
 use super::retention::policy::AgePolicy;
 use super::rooms::room_info;
 use super::{Effect, Iteration, LogLevel, Node};
+use crate::chat::cluster::retention::RetentionCommand;
 use crate::chat::command::{Change, Command, LeaderCommand, ServerCommand, Stamp};
-use crate::chat::retention::RetentionCommand;
 use crate::chat::{LeaderHomeCommand, OperationStatus, Reply};
 use crate::consensus::ReplicaRole;
 use crate::consensus::message::{Entry, EntryKind};
@@ -169,7 +169,7 @@ impl Node {
     ) {
         let (trimmed, ordering) = (self.view.state.trimmed(), self.view.state.homes().ordering());
         let extra_cost = command_cost(&self.view, command);
-        let memberships = self.view.state.private_memberships();
+        let memberships = self.view.state.rooms().private_memberships();
         let reply_count = self.view.state.read_markers().reply_count();
         let applied = self.view.state.command(stamp, command);
         self.view.state.record_author(&mut self.recalls.authors, stamp, command, &applied.items);
@@ -190,7 +190,7 @@ impl Node {
         for &(room, position, seq) in applied.items.iter() {
             iteration.refs.push(EventRef { room, position, seq, group: GroupId::ROOT, index, part });
             // Retention applies to the audit log, but not to this copy. An earlier process has logged what is replayed.
-            if Some(room) == self.view.state.audit_room()
+            if Some(room) == self.view.state.accounts().audit_room()
                 && !self.view.is_replayed(index)
                 && let Some(event) = command.event(stamp, (room, position, seq))
             {
@@ -219,7 +219,7 @@ impl Node {
             }
             if let Operation::Personal { change } = &operation.act
                 && let PersonalChange::MarkUnread { room, .. } = **change
-                && let Some(account) = self.view.state.authorship(operation.head.session).account
+                && let Some(account) = self.view.state.access().authorship(operation.head.session).account
             {
                 self.read_markers.discard(account, room);
                 self.room_changes.record_marker(account, room, self.view.now.tick);
@@ -227,7 +227,7 @@ impl Node {
             // Opening a direct conversation adds back the users who have left it.
             if let Operation::Gather { people, .. } = &operation.act
                 && let Reply::Act { fate: OperationStatus::Outcome(Outcome::Room { room, .. }), .. } = applied.result
-                && self.view.state.private_memberships() > memberships
+                && self.view.state.rooms().private_memberships() > memberships
             {
                 self.invite(room, people);
             }
@@ -264,8 +264,8 @@ impl Node {
                         _ => self.view.apply_progress.access_changes.accounts = true,
                     }
                     if let Change::Password { account, .. } | Change::ResetPassword { account, .. } = command.change
-                        && let Some(room) = self.view.state.notices_of(account)
-                        && room.0 == self.view.state.id_at(index)
+                        && let Some(room) = self.view.state.rooms().notices_of(self.view.state.accounts(), account)
+                        && room.0 == self.view.state.env().id_at(index)
                     {
                         self.view.apply_progress.access_changes.invitations.entry(account).or_default().insert(room);
                     }

@@ -10,8 +10,8 @@ use super::maintenance::{ChunkRecipient, MaintenanceState};
 use super::output::PendingRead;
 use super::view::View;
 use crate::chat::authorization::Permission;
+use crate::chat::cluster::time_resets::is_in_future;
 use crate::chat::command::{Command, ServerCommand};
-use crate::chat::time_resets::is_in_future;
 use crate::consensus::message::{CheckpointId, Entry};
 use crate::limits;
 use crate::model::{BackupHead, BackupRequest, BackupResponse, ErrorCode, Response};
@@ -213,7 +213,7 @@ pub(super) fn send_backup_head(cx: &mut Context<'_>, conn: ConnId, id: u64, fres
         Ok(head) => head,
         Err(text) => return reject_backup(cx, conn, id, text),
     };
-    let (first, recorded) = (cx.first_offered_entry(), cx.state.last_backup().index);
+    let (first, recorded) = (cx.first_offered_entry(), cx.state.cluster().last_backup().index);
     cx.reply(conn, Response::Backup { id, response: BackupResponse::Head { head, first, recorded }.into() });
 }
 
@@ -240,7 +240,7 @@ fn record_backup(cx: &mut Context<'_>, conn: ConnId, id: u64, index: LogIndex) {
         let text = cx.upgrade_needed_message(FeatureLevel::BACKUPS);
         return cx.reply(conn, Response::Refused { id, code: ErrorCode::NotYet, text });
     }
-    if index > cx.state.last_backup().index {
+    if index > cx.state.cluster().last_backup().index {
         cx.output.push_command(&Command::Server(ServerCommand::BackedUp { index }));
     }
     cx.reply(conn, Response::Backup { id, response: BackupResponse::Proposed.into() });

@@ -135,14 +135,14 @@ impl Node {
         }
         // During an upgrade, a webhook's notice is posted without its report.
         if let Operation::Report { room, notice, dedup, .. } = operation
-            && !self.view.state.has_notifications()
+            && !self.view.state.env().has_notifications()
         {
             *operation = Operation::Notify { room: *room, notice: std::mem::take(notice), dedup: *dedup };
             changed = true;
         }
         if let Operation::Report { report, .. } = operation
             && let Report::Alerts(group) = &mut **report
-            && !self.view.state.has_alerting()
+            && !self.view.state.env().has_alerting()
         {
             changed |= !std::mem::take(&mut group.subjects).is_empty();
         }
@@ -181,7 +181,7 @@ impl Node {
         {
             self.read_markers.discard(account, *room);
         }
-        changed |= self.view.state.add_next_run(operation, self.view.now.wall_ms);
+        changed |= self.view.state.alerts().add_next_run(operation, self.view.now.wall_ms);
         changed |= name_target(&self.view, head.session, operation.bare_mut());
         if let Operation::Rename { .. } = operation {
             let rooms = self.view.state.session(head.session).map_or(0, |session| session.rooms().len());
@@ -196,25 +196,28 @@ impl Node {
 /// Rewrites an operation so that its event identifies the right message for every client. Returns whether the
 /// operation was modified.
 fn name_target(view: &View, session: SessionId, operation: &mut Operation<'_>) -> bool {
+    let (access, messages, alerts) = (view.state.access(), view.state.message_tables(), view.state.alerts());
     if let Operation::Report { room, notice, report, .. } = operation
         && let Report::Alerts(group) = &**report
     {
-        view.state.restate(session, *room, group, notice);
+        alerts.restate(access, messages, session, *room, group, notice);
         return true;
     }
     match operation {
         Operation::Notify { room, notice, .. }
         | Operation::Report { room, notice, .. }
-        | Operation::PostFile { room, notice, .. } => {
-            view.state.qualified_key(session, *room, &notice.key).map(|key| notice.key = key.into()).is_some()
-        }
+        | Operation::PostFile { room, notice, .. } => alerts
+            .qualified_key(access, messages, session, *room, &notice.key)
+            .map(|key| notice.key = key.into())
+            .is_some(),
         // Taking an escalation or a reminder takes the alert that it is about.
         Operation::Amend { room, seq, amendment: Amendment::Taken | Amendment::Released | Amendment::Settled } => {
-            view.state.alert_of(*room, *seq).is_some_and(|(_, alert)| std::mem::replace(seq, alert.seq) != alert.seq)
+            alerts
+                .alert_of(access.env, messages, *room, *seq)
+                .is_some_and(|(_, alert)| std::mem::replace(seq, alert.seq) != alert.seq)
         }
-        Operation::Amend { room, seq, amendment: Amendment::Reopened } => view
-            .state
-            .any_alert_of(*room, *seq)
+        Operation::Amend { room, seq, amendment: Amendment::Reopened } => alerts
+            .any_alert_of(access.env, messages, *room, *seq)
             .is_some_and(|(_, alert)| std::mem::replace(seq, alert.seq) != alert.seq),
         _ => false,
     }

@@ -98,14 +98,16 @@ fn extra_cost(view: &View, operation: &Operation<'_>) -> usize {
         Operation::Report { report, .. } => {
             return if let Report::Alerts(group) = &**report { group.members.len() } else { 0 };
         }
-        _ if operation.sets_escalation() => return view.state.alerts().open_count() * limits::MESSAGES_PER_MEMBER,
+        _ if operation.sets_escalation() => {
+            return view.state.alerts().table().open_count() * limits::MESSAGES_PER_MEMBER;
+        }
         _ => {}
     }
     let (Operation::Place { room, .. } | Operation::Change { room, .. }) = operation else { return 0 };
     let Some(room) = view.state.room(*room) else { return 0 };
     let members = room.group.as_deref().map_or(0, |group| group.size());
     // Removing users from a room scans all sessions.
-    let sessions = if room.members() == 0 { 0 } else { view.state.session_count() };
+    let sessions = if room.members() == 0 { 0 } else { view.state.sessions().len() };
     let (updated, scanned) = match operation {
         Operation::Change { change: RoomChange::Name(_), .. } => (members, 0),
         Operation::Change { change: RoomChange::Deleted, .. } => (members, sessions),
@@ -145,10 +147,10 @@ pub(super) fn query_cost(view: &View, request: &Request) -> usize {
         // This scans the user's private rooms.
         Request::Lookup { name, .. } if is_direct_name(name) => limits::WHO_QUERY_COST,
         // In the worst case, these requests scan every room to fill one page.
-        Request::OwnRooms { .. } => 1 + view.state.room_count() / limits::ROOMS_PER_QUERY,
+        Request::OwnRooms { .. } => 1 + view.state.rooms().len() / limits::ROOMS_PER_QUERY,
         // The first page scans them once more, for changes.
         Request::Rooms { .. } | Request::ChangedRooms { .. } => {
-            1 + 2 * view.state.room_count() / limits::ROOMS_PER_QUERY
+            1 + 2 * view.state.rooms().len() / limits::ROOMS_PER_QUERY
         }
         Request::Account { ask, .. } => match **ask {
             AccountRequest::Administer(
@@ -158,7 +160,7 @@ pub(super) fn query_cost(view: &View, request: &Request) -> usize {
                 | AdminRequest::Settings { .. }
                 | AdminRequest::Configure { .. },
             ) => limits::WHO_QUERY_COST,
-            AccountRequest::Rooms(_) => limits::WHO_QUERY_COST + view.state.room_count() / limits::ROOMS_PER_QUERY,
+            AccountRequest::Rooms(_) => limits::WHO_QUERY_COST + view.state.rooms().len() / limits::ROOMS_PER_QUERY,
             _ => 1,
         },
         Request::File { request, .. } => {

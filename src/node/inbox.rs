@@ -13,7 +13,7 @@ use super::events::{command_of, event_of};
 use super::output::PendingRead;
 use super::view::View;
 use super::watchers::Watchers;
-use crate::chat::inbox::Reference;
+use crate::chat::unread::inbox::Reference;
 use crate::limits;
 use crate::model::presentation::Presentation;
 use crate::model::{
@@ -131,17 +131,32 @@ impl Inboxes {
             StartAt::Last(0) => latest,
             StartAt::Last(count) => {
                 let limit = (count as usize, wants_resolutions(cx, conn));
-                let last = cx.state.select_inbox(account, (Lamport(0)..=latest, true), limit, cx.read_filter(conn));
+                let last = cx.state.unread().select_inbox(
+                    cx.state.access(),
+                    cx.state.message_tables(),
+                    account,
+                    (Lamport(0)..=latest, true),
+                    limit,
+                    cx.read_filter(conn),
+                );
                 // If the scan ended early, start at the beginning rather than skip items.
                 last.items
                     .last()
                     .filter(|_| last.items.len() == count as usize)
                     .map_or(Lamport(0), |(id, _)| id.previous())
             }
-            StartAt::Time(time_ms) => {
-                cx.state.inbox_cursor_at(account, cx.state.time_resets().start_time(time_ms, cx.now.wall_ms))
-            }
-            StartAt::Ago(ms) => cx.state.inbox_cursor_at(account, cx.now.wall_ms.saturating_sub(ms)),
+            StartAt::Time(time_ms) => cx.state.unread().inbox_cursor_at(
+                cx.state.env(),
+                cx.state.cluster(),
+                account,
+                cx.state.cluster().time_resets().start_time(time_ms, cx.now.wall_ms),
+            ),
+            StartAt::Ago(ms) => cx.state.unread().inbox_cursor_at(
+                cx.state.env(),
+                cx.state.cluster(),
+                account,
+                cx.now.wall_ms.saturating_sub(ms),
+            ),
             StartAt::Position(_) | StartAt::AfterSeq(_) => Lamport(0),
         };
         self.resume(cx, watchers, conn, InboxRequest { id, after, watch, fresh, reads: 0 }, false);
@@ -165,7 +180,14 @@ impl Inboxes {
         let range = (request.after.next()..=latest, false);
         let has_resolutions = wants_resolutions(cx, conn);
         let limit = (limits::INBOX_ITEMS_PER_PAGE, has_resolutions);
-        let selection = cx.state.select_inbox(account, range, limit, cx.read_filter(conn));
+        let selection = cx.state.unread().select_inbox(
+            cx.state.access(),
+            cx.state.message_tables(),
+            account,
+            range,
+            limit,
+            cx.read_filter(conn),
+        );
         let cached = &self.cached;
         let events = selection.items.iter().map(|(_, item)| text_key(item));
         let missing = events.enumerate().find(|(_, key)| !cached.contains_key(key));
@@ -306,13 +328,14 @@ fn inbox_item(
         other => (other.notice()?.by_ref(), None),
     };
     // The state does not list every old version of a deleted message.
-    if view.state.is_deleted_version(event) {
+    if view.state.message_tables().is_deleted_version(event) {
         return None;
     }
     let room = view.state.room_name(Some(account), view.state.room(item.room)?).to_string();
     let text =
         if item.reason == InboxReason::Invitation { format!("invited you to {room}") } else { notice.text.to_string() };
-    let mut clears = if has_resolutions { view.state.ended_notifications(account, item).collect() } else { Vec::new() };
+    let mut clears =
+        if has_resolutions { view.state.unread().ended_notifications(account, item).collect() } else { Vec::new() };
     let replaces = item.replaces().filter(|_| has_resolutions).map(|notified| clears.pop().unwrap_or(notified));
     Some(InboxItem {
         id,

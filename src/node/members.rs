@@ -283,7 +283,7 @@ fn last_audited_membership(view: &View) -> Result<LogIndex, ChangeError> {
 }
 
 fn unaudited_membership(view: &View) -> Option<(LogIndex, &Membership)> {
-    let audited = view.state.member_audit().audited;
+    let audited = view.state.cluster().member_audit().audited;
     view.cluster.membership().filter(|(index, membership)| membership.is_dynamic() && *index > audited)
 }
 
@@ -293,7 +293,7 @@ fn member_list(view: &View) -> Option<Box<MemberList>> {
         let address = member.address.clone().or_else(|| view.config.server(member.id).map(MemberAddress::of))?;
         Some(MemberState { id: member.id, address, lag: view.lag_of(member.id) })
     });
-    let known = view.state.member_audit().known.iter().copied();
+    let known = view.state.cluster().member_audit().known.iter().copied();
     Some(Box::new(MemberList {
         index,
         membership: membership.clone(),

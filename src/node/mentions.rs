@@ -7,8 +7,7 @@ use super::presence::Presence;
 use super::view::View;
 use crate::chat::Room;
 use crate::chat::authorization::{Permission, authorize};
-use crate::chat::mentions::{self, GroupMention, Mentions};
-use crate::chat::notification_settings::ON_CALL;
+use crate::chat::mentions::{self, GroupMention, Mentions, ON_CALL};
 use crate::limits;
 use crate::model::{Operation, Privacy, Response, RoomRole, SequencedOperation};
 use crate::protocol::Codec;
@@ -23,7 +22,7 @@ pub(super) fn resolve_mentions(
     operation: &SequencedOperation<'_>,
 ) -> Option<Mentions> {
     let accounts = cx.state.accounts();
-    if accounts.is_unused() || !cx.state.has_notifications() {
+    if accounts.is_unused() || !cx.state.env().has_notifications() {
         return None;
     }
     let (room, texts) = operation.act.mentioning_texts()?;
@@ -52,7 +51,7 @@ pub(super) fn resolve_mentions(
     if let Operation::Amend { room, seq, .. } = operation.act
         && names.iter().any(|name| group_of(name) == Some(GroupMention::Here))
     {
-        resolved.accounts.extend(cx.state.inbox().mentioned_in(room, seq));
+        resolved.accounts.extend(cx.state.unread().inbox().mentioned_in(room, seq));
     }
     resolved.accounts.sort_unstable();
     resolved.accounts.dedup();
@@ -66,7 +65,7 @@ pub(super) fn resolve_mentions(
         let named = names.iter().filter_map(|name| accounts.named(name)).chain(departed);
         // A bot may not learn who can read the room.
         let may_know = authorize(cx.auth(), principal, Permission::Write(room.into())).is_ok();
-        let unreached = named.filter(|account| may_know && !cx.state.can_read(account.id, room));
+        let unreached = named.filter(|account| may_know && !cx.state.access().can_read(account.id, room));
         let (room, users) = (room.id, Vec::from_iter(unreached.map(|account| account.name.shown.to_string())));
         unmatched.retain(|name| may_know || group_of(name) == Some(GroupMention::OnCall));
         if !users.is_empty() {
@@ -91,8 +90,10 @@ fn add_group(
     match group {
         // Resolving it in `apply` takes into account a change that is still in flight.
         GroupMention::OnCall => {
-            resolved.accounts.extend(view.state.has_alerting().then_some(ON_CALL));
-            room.is_none_or(|room| !view.state.readers_among(room.id, &[ON_CALL]).is_empty())
+            resolved.accounts.extend(view.state.env().has_alerting().then_some(ON_CALL));
+            room.is_none_or(|room| {
+                !view.state.alerts().readers_among(view.state.access(), room.id, &[ON_CALL]).is_empty()
+            })
         }
         GroupMention::Here if let Some(online) = room.and_then(|room| presence.online_followers(view, room)) => {
             resolved.accounts.extend(&online);

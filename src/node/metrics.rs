@@ -63,14 +63,20 @@ impl Node {
         metrics.gauge(
             "syncnet_backup_last_success_timestamp_seconds",
             help,
-            self.view.state.last_backup().time_ms / 1000,
+            self.view.state.cluster().last_backup().time_ms / 1000,
         );
         let help = "Fill level of the tables that evict old entries when full, from 0 to 1.";
-        metrics.labeled("gauge", "syncnet_cache_used_ratio", help, "of", self.view.state.cache_usage().map(ratio));
+        metrics.labeled(
+            "gauge",
+            "syncnet_cache_used_ratio",
+            help,
+            "of",
+            self.view.state.cache_usage().into_iter().map(ratio),
+        );
         let help = "1 if an alert was posted in the last hour that the full table of open alerts does not list.";
         metrics.gauge("syncnet_alerts_untracked", help, u8::from(has_untracked_alerts(&self.view)));
         let help = "Untaken alerts that a newer alert of their sender has displaced from the list of open alerts.";
-        metrics.counter("syncnet_alerts_displaced_total", help, self.view.state.alerts().displaced.count);
+        metrics.counter("syncnet_alerts_displaced_total", help, self.view.state.alerts().table().displaced.count);
         metrics.gauge(
             "syncnet_messages",
             "Total number of messages ever posted in all rooms.",

@@ -145,7 +145,7 @@ impl Presence {
     /// Returns the connected accounts that have joined a room, or can read it and have neither left nor muted it. Returns
     /// `None` if there are too many to mention.
     pub fn online_followers(&self, view: &View, room: &Room) -> Option<Vec<AccountId>> {
-        let (accounts, settings) = (view.state.accounts(), view.state.notification_settings());
+        let (accounts, settings) = (view.state.accounts(), view.state.unread().levels());
         let is_connected = self.connection_check(view);
         let joined = room.user_names().map(|(folded, _)| folded);
         let members = room.private_members().filter_map(|id| accounts.get(id)).map(|account| &*account.name.folded);
@@ -159,7 +159,7 @@ impl Presence {
             let Some(account) = accounts.named(name).filter(|_| is_connected(name)) else { continue };
             let has_left =
                 matches!(settings.level(account.id, room.id), Some(NotificationLevel::Left | NotificationLevel::Muted));
-            if (has_joined || !has_left) && view.state.can_read(account.id, room) {
+            if (has_joined || !has_left) && view.state.access().can_read(account.id, room) {
                 followers.insert(account.id);
             }
         }
@@ -195,7 +195,7 @@ impl Presence {
         accounts.map(move |Account { id, name, .. }| UserInfo {
             name: name.shown.to_string(),
             online: is_connected(&name.folded),
-            full_name: view.state.full_name(*id).cloned(),
+            full_name: view.state.accounts().full_name(*id).cloned(),
         })
     }
 

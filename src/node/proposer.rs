@@ -11,7 +11,7 @@ use super::retention::leader::{due_steps, next_step};
 use super::retention::policy::AgePolicy;
 use super::view::View;
 use crate::chat::command::{Command, LeaderCommand, ServerCommand, Settings, Stamp};
-use crate::chat::destinations::DeliveryCommand;
+use crate::chat::delivery::DeliveryCommand;
 use crate::chat::{LeaderHomeCommand, State};
 use crate::config::{Config, Retention};
 use crate::consensus::message::EntryKind;

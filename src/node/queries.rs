@@ -271,7 +271,7 @@ impl Node {
             return self.reject(conn, id, ErrorCode::Busy);
         }
         let Some(codec) = self.view.connections.get(conn).and_then(|connection| connection.codec) else { return };
-        let (resets, now_ms) = (self.view.state.time_resets(), self.view.now.wall_ms);
+        let (resets, now_ms) = (self.view.state.cluster().time_resets(), self.view.now.wall_ms);
         let since = |time_ms| ReadFrom::Since(resets.last_before(time_ms), time_ms);
         let from = match from {
             StartAt::Position(at) => ReadFrom::Position(at),

@@ -84,7 +84,7 @@ impl PendingMarkers {
                 let is_new = state.read_markers().of(account, room) < Some(seq)
                     || state.read_markers().late_mentions_in(account, room).any(|mention| mention <= seq)
                     || (!skips_replies && state.read_markers().has_unread_reply_near(account, room, seq));
-                (is_new && state.accepts_marker(account, room, seq)).then_some((key, seq))
+                (is_new && state.unread().accepts_marker(state.access(), account, room, seq)).then_some((key, seq))
             });
         let markers: Vec<_> = markers.collect();
         self.proposed.extend(markers.iter().copied());

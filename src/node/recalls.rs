@@ -1,4 +1,4 @@
-//! Holds the operations whose admission needs [facts from the log](crate::chat::recall), and reads those facts.
+//! Holds the operations whose admission needs [facts from the log](crate::chat::messages::recall), and reads those facts.
 //!
 //! A session's operations must reach the log in sequence, so the later ones wait too. They count against the connection's
 //! limits like all pending operations.
@@ -11,8 +11,10 @@ use super::output::PendingRead;
 use super::view::View;
 use crate::chat::authors::{AuthorLog, Authorship};
 use crate::chat::command::{Command, LeaderCommand};
-use crate::chat::recall::{Recall, RecalledThread, Sought, Target};
-use crate::chat::versions::{Slot, with_author_suffix};
+use crate::chat::messages::recall::{Recall, RecalledThread, Sought, Target};
+use crate::chat::messages::replies::answered;
+use crate::chat::messages::replies::participants_named;
+use crate::chat::messages::versions::{Slot, with_author_suffix};
 use crate::limits;
 use crate::model::{Amendment, ErrorCode, Operation, OperationHeader, SequencedOperation};
 use crate::storage::log::{FoundEvent, FoundTarget, LinkQuery, LinkResult};
@@ -127,8 +129,11 @@ impl Recalls {
                 read.applied = cx.state.applied();
             }
             self.in_flight += 1;
-            let tracked =
-                if let Sought::Number(seq) = sought { cx.state.tracked_versions(room, seq) } else { Vec::new() };
+            let tracked = if let Sought::Number(seq) = sought {
+                cx.state.message_tables().tracked_versions(room, seq)
+            } else {
+                Vec::new()
+            };
             let query = match sought {
                 Sought::Thread(message) => LinkQuery::Thread { room, message },
                 sought => LinkQuery::Target { room, sought, authors_until: self.authors.start(), tracked },
@@ -158,11 +163,13 @@ impl Recalls {
         mut read: Option<Box<TargetRead>>,
     ) -> Result<Option<Recall>, NotAdmitted> {
         let (session, thread) = (operation.head.session, thread(view, operation, &mut read)?);
-        let sender = || view.state.authorship(session).id;
+        let sender = || view.state.access().authorship(session).id;
         let recall = |read_at, target| Recall { sender: sender(), read_at, target, thread: thread.clone().unzip().1 };
         let quote = read.as_deref().and_then(|read| move_reminder(view, &mut operation.act, read));
-        let Some(sought) = view.state.recall_needed(operation).or_else(|| reminded(view, operation)) else {
-            let depends_on_sender = view.state.recalls() && (is_rewritten || view.state.has_unsafe_key(operation));
+        let Some(sought) = view.state.readmission().recall_needed(operation).or_else(|| reminded(view, operation))
+        else {
+            let depends_on_sender =
+                view.state.env().recalls() && (is_rewritten || view.state.readmission().has_unsafe_key(operation));
             return Ok((depends_on_sender || thread.is_some()).then(|| recall(None, None)));
         };
         // Some rewritten keys depend on the time, so the next attempt can look for another one.
@@ -176,7 +183,9 @@ impl Recalls {
             LinkResult::Target(Some(found)) if !is_amendment || is_recalled(view, sought.0, &found.message) => {
                 self.target(view, sought.0, operation, found).map(Some)
             }
-            LinkResult::ExpiredTarget(quotes) => Some(view.state.expired_target(operation, quotes)),
+            LinkResult::ExpiredTarget(quotes) => {
+                Some(view.state.message_tables().expired_target(view.state.access(), operation, quotes))
+            }
             LinkResult::Target(_) => Some(None),
             _ => None,
         };
@@ -233,9 +242,10 @@ impl Recalls {
         let versions = found.versions.iter().rev().copied();
         let related = match is_deletion {
             true => versions.chain(found.quotes.iter().copied()).take(limits::DELETED_TOGETHER_MAX).collect(),
-            false => {
-                versions.filter(|seq| state.is_followed((room, *seq))).take(limits::RECALLED_VERSIONS_MAX).collect()
-            }
+            false => versions
+                .filter(|seq| state.message_tables().is_followed((room, *seq)))
+                .take(limits::RECALLED_VERSIONS_MAX)
+                .collect(),
         };
         // Otherwise a token could delete any old message by first replacing it.
         let (id, time_ms) = found.oldest.filter(|_| is_deletion).unwrap_or((event.lamport, event.time_ms));
@@ -244,16 +254,18 @@ impl Recalls {
             id: Slot::of(&event.user, &event.id()),
             family: found.family,
             // The table may have forgotten the author by the time the operation is applied.
-            author: author.unwrap_or_else(|| state.recent_authorship(operation.head.session, (room, event.seq))),
-            time_ms: state.time_resets().ordered_time(id, time_ms),
+            author: author.unwrap_or_else(|| {
+                state.message_tables().recent_authorship(state.access(), operation.head.session, (room, event.seq))
+            }),
+            time_ms: state.cluster().time_resets().ordered_time(id, time_ms),
             latest: found.latest,
             related,
             is_partial: found.is_partial,
         };
         let needs_author = match &operation.act {
-            Operation::Amend { amendment, .. } if is_deletion || !target.has_versions() => {
-                state.lacks_author(operation.head.session, (room, event.seq), amendment)
-            }
+            Operation::Amend { amendment, .. } if is_deletion || !target.has_versions() => state
+                .message_tables()
+                .lacks_author(state.access(), operation.head.session, (room, event.seq), amendment),
             _ => true,
         };
         (author.is_some() || !needs_author).then_some(target)
@@ -265,7 +277,7 @@ impl Recalls {
 fn is_recalled(view: &View, room: RoomId, found: &FoundEvent) -> bool {
     let is_deleted_version = || {
         let (stamp, command) = command_of(found)?;
-        Some(view.state.is_deleted_version(&command.event(&stamp, (room, found.position, found.seq))?))
+        Some(view.state.message_tables().is_deleted_version(&command.event(&stamp, (room, found.position, found.seq))?))
     };
     visible_event(view, room, found).is_some() || is_deleted_version() == Some(true)
 }
@@ -274,8 +286,10 @@ fn is_recalled(view: &View, room: RoomId, found: &FoundEvent) -> bool {
 fn reminded(view: &View, operation: &SequencedOperation<'_>) -> Option<(RoomId, Sought)> {
     let Operation::Amend { room, seq, amendment: Amendment::Reminder { .. } } = operation.act else { return None };
     let state = &view.state;
-    (state.recalls() && state.may_recall(operation) && state.amendable_room((room, seq)).is_ok())
-        .then_some((room, Sought::Number(seq)))
+    (state.env().recalls()
+        && state.access().may_recall(operation)
+        && state.message_tables().amendable_room(state.rooms(), (room, seq)).is_ok())
+    .then_some((room, Sought::Number(seq)))
 }
 
 /// Returns the message that a found escalation or repeat of a reminder quotes.
@@ -297,7 +311,9 @@ fn move_reminder(view: &View, operation: &mut Operation<'_>, read: &TargetRead) 
     }
     mark("reminders moved from a quote to its original", true);
     // The client has sent the text of the quote, which adds its own words and misses later edits.
-    if let Some(current) = view.state.reminder_text(*room, original) {
+    if let Some(current) =
+        view.state.alerts().reminder_text(view.state.env(), view.state.message_tables(), *room, original)
+    {
         *text = current.into();
     }
     Some(std::mem::replace(seq, original))
@@ -310,17 +326,19 @@ fn thread(
     read: &mut Option<Box<TargetRead>>,
 ) -> Result<Option<ThreadOf>, NotAdmitted> {
     let own = read.take_if(|read| matches!(read.sought.1, Sought::Thread(_)));
-    let answered = view.state.answered(&operation.act).filter(|_| view.state.may_recall(operation));
+    let answered = answered(view.state.access(), &operation.act).filter(|_| view.state.access().may_recall(operation));
     let Some((room, parent)) = answered else { return Ok(None) };
     let own = own.filter(|read| read.sought == (room, Sought::Thread(parent)));
     let recalled = match own.as_deref() {
         Some(TargetRead { result: LinkResult::Thread(found), applied, .. }) => {
-            let participants = view.state.participants_named(&found.writers);
+            let participants = participants_named(view.state.access(), &found.writers);
             Some(((room, parent), RecalledThread { root: found.root, participants, read_at: *applied }))
         }
         _ => read.as_ref().and_then(|read| read.thread.clone()).filter(|(message, _)| *message == (room, parent)),
     };
-    let Some(root) = recalled.as_ref().map(|(_, it)| it.root).or_else(|| view.state.thread_root(room, parent)) else {
+    let Some(root) =
+        recalled.as_ref().map(|(_, it)| it.root).or_else(|| view.state.message_tables().thread_root(room, parent))
+    else {
         return Err(match own {
             Some(own) if own.result == LinkResult::Incomplete => NotAdmitted::Waits(own),
             Some(own) => TargetRead { failures: own.failures + 1, ..*own }.retry(),

@@ -61,7 +61,7 @@ pub(super) fn look_up(view: &View, conn: ConnId, folded: &str) -> Result<Option<
     let is_reading = view.connections.get(conn).is_some_and(|it| matches!(it.codec, Some(Codec::Web(_))));
     match view.key_of(conn).filter(|_| view.is_bot(conn) && !is_reading) {
         Some(token) => {
-            let room = view.state.room_for_bot(&token, folded, view.now.wall_ms)?;
+            let room = view.state.access().room_for_bot(&token, folded, view.now.wall_ms)?;
             Ok(room.map(|room| RoomInfo { room, name: folded.to_string(), ..RoomInfo::default() }))
         }
         None if is_direct_name(folded) => {
@@ -79,7 +79,9 @@ pub(super) fn look_up(view: &View, conn: ConnId, folded: &str) -> Result<Option<
 /// Returns a room's information as the connection's user sees it.
 pub(super) fn room_info(view: &View, conn: ConnId, room: &Room) -> RoomInfo {
     let (account_id, group) = (view.account_on(conn), room.group.as_deref());
-    let unread = account_id.map(|account| view.state.unread(account, room)).unwrap_or_default();
+    let unread = account_id
+        .map(|account| view.state.unread().counts(view.state.env(), view.state.message_tables(), account, room))
+        .unwrap_or_default();
     RoomInfo {
         room: room.id,
         name: view.state.room_name(account_id, room).to_string(),

@@ -71,7 +71,7 @@ impl Searches {
                 cx.reject(conn, id, ErrorCode::Busy);
             }
             Ok(room) => {
-                let mut query = PreparedQuery::new(search, room, before).across(cx.state.time_resets());
+                let mut query = PreparedQuery::new(search, room, before).across(cx.state.cluster().time_resets());
                 if room.is_none() && !cx.state.accounts().is_unused() {
                     query.restrict_to(cx.readable_rooms(conn, RoomId(0)).map(|room| room.id).collect());
                 }

@@ -9,6 +9,7 @@ use super::events::{command_of, encoded_len, event_of, visible_event, visible_pr
 use super::fairness::{User, has_share, user_of};
 use super::output::PendingRead;
 use super::view::View;
+use crate::chat::messages::replies::participants_named;
 use crate::limits;
 use crate::model::{ErrorCode, HistoryAnchor, HistoryInfo, MessagePage, MessageQuery, Response, RoomEvent, Selection};
 use crate::protocol::Codec;
@@ -62,10 +63,14 @@ impl Selections {
             Selection::Thread(parent) => messages(Wanted::Thread(parent)),
             // A pin from before feature level 8 can be on a version that has expired.
             Selection::Pinned => messages(Wanted::LatestVersions(
-                cx.state.pinned(room).filter_map(|seq| cx.state.versions_of(room, seq).pop_last()).collect(),
+                cx.state
+                    .message_tables()
+                    .pinned(room)
+                    .filter_map(|seq| cx.state.message_tables().versions_of(room, seq).pop_last())
+                    .collect(),
             )),
             Selection::History(mut range) => {
-                let (resets, mut misdated) = (cx.state.time_resets(), Lamport(0));
+                let (resets, mut misdated) = (cx.state.cluster().time_resets(), Lamport(0));
                 if let HistoryAnchor::Time(time_ms) = &mut range.at {
                     *time_ms = resets.start_time(*time_ms, cx.now.wall_ms);
                     misdated = resets.last_before(*time_ms);
@@ -90,8 +95,9 @@ impl Selections {
             // The result may depend on messages that have expired since, and the state may have forgotten their deletions.
             _ if active.trimmed < cx.state.trimmed() => return self.read(cx, conn, active),
             LinkResult::Thread(found) => {
-                let participants = cx.state.participants_named(&found.writers);
-                let follows = |account| cx.state.follows_thread(account, (room, found.root), &participants);
+                let participants = participants_named(cx.state.access(), &found.writers);
+                let follows =
+                    |account| cx.state.message_tables().follows_thread(account, (room, found.root), &participants);
                 let thread = Some((found.root, cx.account_on(conn).is_some_and(follows)));
                 return self.read(cx, conn, ActiveSelection { thread, ..active });
             }

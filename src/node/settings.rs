@@ -72,8 +72,10 @@ impl SettingsMonitor {
 impl Node {
     /// Recomputes the effective configuration, and announces it if it has changed.
     pub(super) fn refresh_config(&mut self) {
-        let mut config =
-            Config { servers: self.view.cluster.servers(), ..self.view.file.with_recorded(self.view.state.recorded()) };
+        let mut config = Config {
+            servers: self.view.cluster.servers(),
+            ..self.view.file.with_recorded(&self.view.state.env().recorded)
+        };
         config.set_default_plain(config.chat.auth.max(self.view.auth_before_catch_up()));
         self.settings.invalidate();
         if config != *self.view.config {
@@ -85,7 +87,8 @@ impl Node {
 
     /// Recomputes the effective configuration if the log has changed what it depends on.
     pub(super) fn follow_recorded_settings(&mut self) {
-        let (recorded, index) = (self.view.state.recorded(), self.view.cluster.membership().map(|(index, _)| index));
+        let (recorded, index) =
+            (&self.view.state.env().recorded, self.view.cluster.membership().map(|(index, _)| index));
         if self.settings.followed.0 != *recorded || self.settings.followed.1 != index {
             self.settings.followed = (recorded.clone(), index);
             self.refresh_config();

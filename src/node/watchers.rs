@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::context::Context;
 use super::view::View;
 use crate::chat::command::{Command, LeaderCommand, ServerCommand, Stamp};
-use crate::chat::inbox::Audience;
+use crate::chat::unread::inbox::Audience;
 use crate::chat::{EventLocation, Room};
 use crate::model::{Amendment, Operation, PersonalChange, Privacy, Response, SequencedOperation, Watched};
 use crate::types::{AccountId, ConnId, LogIndex, RoomId};
@@ -116,17 +116,15 @@ impl Watchers {
             location.2
         };
         let (inbox, mut is_added) = (&mut self.inbox, false);
-        for audience in view.state.inbox().added_by(stamp.lamport, room, seq) {
+        for audience in view.state.unread().inbox().added_by(stamp.lamport, room, seq) {
             is_added = true;
             match audience {
                 Audience::Account(account) => inbox.changed_accounts.extend([account]),
                 Audience::Readers => inbox.changed_rooms.extend([room]),
-                Audience::Followers if view.state.inbox().has_resolution(room, seq) => {
+                Audience::Followers if view.state.unread().inbox().has_resolution(room, seq) => {
                     inbox.changed_rooms.extend([room])
                 }
-                Audience::Followers => {
-                    inbox.changed_accounts.extend(view.state.notification_settings().followers(room))
-                }
+                Audience::Followers => inbox.changed_accounts.extend(view.state.unread().levels().followers(room)),
             }
         }
         is_added
@@ -142,12 +140,12 @@ impl Watchers {
         } else if let Some(SequencedOperation { head, act: Operation::Personal { change }, .. }) = command.operation()
             && let PersonalChange::ReadReplies { .. } = **change
         {
-            self.inbox.changed_accounts.extend(view.state.authorship(head.session).account);
+            self.inbox.changed_accounts.extend(view.state.access().authorship(head.session).account);
         }
     }
 
     pub fn notify(&mut self, cx: &mut Context<'_>) {
-        let removals = (cx.state.alerts().displaced.count, cx.state.trimmed());
+        let removals = (cx.state.alerts().table().displaced.count, cx.state.trimmed());
         self.alerts.is_all_changed |= std::mem::replace(&mut self.removals, removals) != removals;
         for watched in [Watched::Alerts, Watched::Inbox] {
             for conn in self.list(watched).take_affected(|room| cx.state.room(room)) {

@@ -25,7 +25,7 @@ fn presume_room(message: &Submission, state: &State) -> Option<(Name, RoomId)> {
         return None;
     }
     let name = admission::fold_room(&message.room).ok()?;
-    let room = state.room_for_sender(&key_id(&message.key.0), &name.folded).ok()??;
+    let room = state.access().room_for_sender(&key_id(&message.key.0), &name.folded).ok()??;
     Some((name, room))
 }
 

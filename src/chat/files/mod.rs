@@ -1,19 +1,21 @@
 //! The file table: which files exist, and which servers have them. It is the inventory that every server's disk follows.
 
 mod quotas;
+mod removal;
+mod snapshot;
 mod table;
-
-pub(crate) use quotas::ExceededLimit;
-pub(crate) use table::Files;
+mod uploads;
 
 use serde::{Deserialize, Serialize};
 
-use super::actor::KeyId;
-use super::shares::Owner;
-use super::versions::Slot;
+use crate::chat::actor::KeyId;
+use crate::chat::messages::versions::Slot;
+use crate::chat::shares::Owner;
 use crate::limits;
 use crate::model::{Attachment, FileContent, FileHash, FileLimits};
 use crate::types::{Boot, DirectoryId, FileId, LogIndex, Origin, RoomId, Seq, ServerId, SessionId};
+
+pub(crate) use table::Files;
 
 /// The server process that receives an upload which cannot be resumed elsewhere.
 pub(crate) type Receiver = (ServerId, DirectoryId, Boot);

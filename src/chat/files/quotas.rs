@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use super::super::shares::{Owner, has_share};
-use super::Files;
+use super::table::Files;
+use crate::chat::shares::{Owner, has_share};
 use crate::limits;
 use crate::model::{ErrorCode, format_bytes};
 use crate::types::{FeatureLevel, Origin};
@@ -101,7 +101,7 @@ impl Files {
     }
 
     /// Returns how many bytes to reserve for a new upload. For an unknown size, that is all that the limits allow.
-    pub(in crate::chat) fn allowance(
+    pub(super) fn allowance(
         &self,
         level: FeatureLevel,
         owner: Owner,

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
-use super::super::shares::Owner;
-use super::super::versions::Slot;
 use super::{FileRecord, FileStage, Post, Receiver, Reservation};
+use crate::chat::messages::versions::Slot;
+use crate::chat::shares::Owner;
 use crate::model::{FileContent, FileCursor, FileLimits};
 use crate::types::{DirectoryId, FileId, LogIndex, RoomId, Seq};
 use crate::util::ordered_set::OrderedSet;
@@ -22,7 +22,7 @@ pub(crate) struct FileUsage {
 /// All fields after `records` are derived from the records and the rooms.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Files {
-    pub(in crate::chat) limits: FileLimits,
+    pub(super) limits: FileLimits,
     /// The uploads that end with a server process. Each is in `uploads`.
     receivers: BTreeMap<FileId, Receiver>,
     records: OrderedTable<FileId, FileRecord>,
@@ -92,7 +92,7 @@ impl Files {
     }
 
     /// Binds an upload to a server process. Returns false if it is not an upload, or was already bound.
-    pub(in crate::chat) fn bind(&mut self, id: FileId, receiver: Receiver) -> bool {
+    pub(super) fn bind(&mut self, id: FileId, receiver: Receiver) -> bool {
         self.uploads.contains(&id) && self.receivers.insert(id, receiver).is_none()
     }
 
@@ -102,7 +102,7 @@ impl Files {
     }
 
     /// Returns the `count` lowest ids of the files that a data directory holds.
-    pub(in crate::chat) fn held_by(&self, directory: DirectoryId, count: usize) -> Vec<FileId> {
+    pub(super) fn held_by(&self, directory: DirectoryId, count: usize) -> Vec<FileId> {
         let sets = self.holder_sets.iter().filter(|(holders, _)| holders.contains(&directory));
         let mut held: Vec<_> = sets.flat_map(|(_, files)| files.iter().copied().take(count)).collect();
         let uploads = self.reservations().filter(|(_, record, _)| record.holders.contains(&directory));
@@ -131,20 +131,20 @@ impl Files {
     }
 
     /// Returns a room's posted files.
-    pub(in crate::chat) fn in_room(&self, room: RoomId) -> impl Iterator<Item = FileId> {
+    pub(super) fn in_room(&self, room: RoomId) -> impl Iterator<Item = FileId> {
         self.by_message.range((room, Seq(0))..=(room, Seq(u64::MAX))).map(|(_, id)| *id)
     }
 
     /// Returns the files of the messages that a message with this slot replaces.
-    pub(in crate::chat) fn in_slot(&self, room: RoomId, slot: Slot) -> impl Iterator<Item = FileId> {
+    pub(super) fn in_slot(&self, room: RoomId, slot: Slot) -> impl Iterator<Item = FileId> {
         self.by_slot.range((room, slot, FileId(0))..=(room, slot, FileId(u64::MAX))).map(|(.., id)| *id)
     }
 
-    pub(in crate::chat) fn in_deleted_rooms(&self) -> impl Iterator<Item = FileId> {
+    pub(super) fn in_deleted_rooms(&self) -> impl Iterator<Item = FileId> {
         self.deleted_rooms.iter().flat_map(|room| self.in_room(*room))
     }
 
-    pub(in crate::chat) fn mark_room_deleted(&mut self, room: RoomId) {
+    pub(super) fn mark_room_deleted(&mut self, room: RoomId) {
         if self.in_room(room).next().is_some() {
             self.deleted_rooms.insert(room);
         }
@@ -173,7 +173,7 @@ impl Files {
     }
 
     /// Adds a file from a checkpoint. The indexes whose order differs from that of the ids are faster to build at the end.
-    pub(in crate::chat) fn restore(&mut self, id: FileId, record: FileRecord) {
+    pub(super) fn restore(&mut self, id: FileId, record: FileRecord) {
         match &record.stage {
             FileStage::Uploading(_) => _ = self.uploads.insert(id),
             FileStage::Posted(post) => {
@@ -189,7 +189,7 @@ impl Files {
         self.records.insert(id, record);
     }
 
-    pub(in crate::chat) fn remove(&mut self, id: FileId) {
+    pub(super) fn remove(&mut self, id: FileId) {
         self.receivers.remove(&id);
         if let Some(FileRecord { room, .. }) = self.take(id)
             && self.in_room(room).next().is_none()

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::super::actor::Actor;
+use crate::chat::actor::Actor;
 use crate::model::{Abort, AbortCause, RoomOrdering};
 use crate::types::{Boot, ClientSeq, DirectoryId, LogIndex, RoomId, ServerId, SessionId};
 

@@ -4,19 +4,22 @@
 //! lease does not expire with time: an operation is checked against it when it is applied.
 
 mod commands;
+pub(crate) mod routing;
+mod snapshot;
 mod transactions;
 
 use std::collections::BTreeMap;
+use std::hash::Hash;
 
 use serde::{Deserialize, Serialize};
 
-pub use commands::{Incarnation, LeaderHomeCommand, Proposal, Requester, RoomAction, ServerHomeCommand};
-pub(crate) use transactions::{Outcomes, Transaction, Transactions};
-
-use super::Room;
+use crate::chat::rooms::Room;
 use crate::limits;
 use crate::model::{Operation, Privacy, RoomChange, RoomOrdering, RoomUse};
 use crate::types::{LogIndex, RoomId, ServerId};
+
+pub use commands::{Incarnation, LeaderHomeCommand, Proposal, Requester, RoomAction, ServerHomeCommand};
+pub(crate) use transactions::{Outcomes, Transaction, Transactions};
 
 /// What decides the [`Route`] of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -69,7 +72,7 @@ pub(crate) struct Homes {
     /// The number of commands left in the current batch, and its route, which is `None` if the batch is stale. Both have
     /// their defaults between entries.
     batch: (u8, Option<Route>),
-    pub transactions: Transactions,
+    transactions: Transactions,
 }
 
 impl Homes {
@@ -100,10 +103,6 @@ impl Homes {
 
     pub fn leases(&self) -> impl Iterator<Item = (ServerId, Lease)> + '_ {
         self.leases.iter().map(|(server, lease)| (*server, *lease))
-    }
-
-    pub(super) fn all(&self) -> impl Iterator<Item = (RoomId, ServerId)> + '_ {
-        self.of_room.iter().map(|(room, server)| (*room, *server))
     }
 
     pub(super) fn set_ordering(&mut self, ordering: RoomOrdering) {
@@ -161,5 +160,14 @@ impl Homes {
         let (left @ 1.., route) = self.batch else { return Some(Route::Leader) };
         self.batch = (left - 1, route.filter(|_| left > 1));
         route
+    }
+
+    pub fn transactions(&self) -> &Transactions {
+        &self.transactions
+    }
+
+    /// Returns the times that came from the log's wall clock.
+    pub(super) fn times_mut(&mut self) -> impl Iterator<Item = &mut u64> {
+        self.transactions.last_abort_ms.iter_mut()
     }
 }

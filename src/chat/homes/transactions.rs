@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Proposal, Requester};
+use super::commands::{Proposal, Requester};
 use crate::limits;
 use crate::model::{Abort, AbortCause, TransactionCounts};
 use crate::types::{LogIndex, RoomId, ServerId};
@@ -47,7 +47,7 @@ pub(crate) struct Outcomes {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Transactions {
     open: BTreeMap<RoomId, Transaction>,
-    pub(in crate::chat) outcomes: Outcomes,
+    pub(super) outcomes: Outcomes,
     /// When the last abort happened, as Unix time in milliseconds. Recorded from feature level 8 on.
     pub last_abort_ms: Option<u64>,
 }
@@ -90,19 +90,19 @@ impl Transactions {
     }
 
     /// Adds a transaction. Returns false if it is not admitted.
-    pub(in crate::chat) fn begin(&mut self, transaction: Transaction) -> bool {
+    pub(super) fn begin(&mut self, transaction: Transaction) -> bool {
         let room = transaction.proposal.room;
         self.admits(room) && self.open.insert(room, transaction).is_none()
     }
 
-    pub(in crate::chat) fn agree(&mut self, room: RoomId, id: LogIndex, server: ServerId) {
+    pub(super) fn agree(&mut self, room: RoomId, id: LogIndex, server: ServerId) {
         if let Some(transaction) = self.open.get_mut(&room).filter(|transaction| transaction.id == id) {
             transaction.awaited.retain(|awaited| *awaited != server);
         }
     }
 
     /// Records why a transaction ends, and returns its requester. Returns `None` if it has already ended.
-    pub(in crate::chat) fn abort(&mut self, room: RoomId, id: LogIndex, abort: Abort) -> Option<Requester> {
+    pub(super) fn abort(&mut self, room: RoomId, id: LogIndex, abort: Abort) -> Option<Requester> {
         let requester = self.of_room(room).filter(|transaction| transaction.id == id)?.proposal.requester;
         self.outcomes.last_abort = Some((requester, abort));
         self.end(requester, false);
@@ -110,7 +110,7 @@ impl Transactions {
     }
 
     /// Ends the transaction of a requester whose command has got its result, if there is one.
-    pub(in crate::chat) fn end(&mut self, requester: Requester, is_committed: bool) {
+    pub(super) fn end(&mut self, requester: Requester, is_committed: bool) {
         let ended = self.open.extract_if(.., |_, transaction| transaction.proposal.requester == requester).count();
         let count = if is_committed { &mut self.outcomes.committed } else { &mut self.outcomes.aborted };
         *count = count.saturating_add(ended as u64);

@@ -1,238 +1,236 @@
-//! Applies the commands that are not session operations: opening a session, and server and leader commands.
+//! Applies the commands of servers and the leader, and the changes that concern the whole cluster.
 
-use super::super::accounts::Principal;
-use super::super::authorization::{Permission, authorize};
-use super::super::cluster_notice::NoticeCause;
-use super::super::command::{LeaderCommand, OpenCommand, ServerCommand, Stamp};
-use super::super::shares::Quota;
-use super::{EventLocations, LastBackup, Reply, State};
-use crate::limits;
-use crate::model::{AuthMode, ErrorCode, Name};
-use crate::types::{FeatureLevel, LogIndex, SessionId};
+use super::State;
+use crate::chat::alerts::escalations::Escalation;
+use crate::chat::applied::Reply;
+use crate::chat::cluster::time_resets::is_in_future;
+use crate::chat::command::{LeaderCommand, ServerCommand};
+use crate::chat::delivery::DeliveryCommand;
+use crate::chat::env::Stamp;
+use crate::chat::event_locations::EventLocations;
+use crate::chat::files::LeaderFileCommand;
+use crate::chat::homes::Requester;
+use crate::config::Setting;
+use crate::model::{ErrorCode, OperationHeader};
+use crate::types::{AccountId, FeatureLevel, LogIndex};
 
 impl State {
     pub(super) fn server_command(&mut self, command: &ServerCommand) -> Reply {
         match command {
-            ServerCommand::Files(command) => {
-                self.server_file_command(command);
-                Reply::None
+            ServerCommand::Files(command) => self.files.server_command(&self.env, command),
+            ServerCommand::Delivery(_) if self.env.level < FeatureLevel::DELIVERY => {}
+            ServerCommand::Delivery(DeliveryCommand::ProblemsReported(until)) => {
+                self.alerts.mark_problems_reported(*until)
             }
-            ServerCommand::Delivery(command) => {
-                self.delivery_command(command);
-                Reply::None
+            ServerCommand::Delivery(command) => self.destinations.server_command(&self.env, command),
+            ServerCommand::Homes(command) => {
+                let aborted = self.homes.server_command(access!(self), command);
+                return self.reject_aborted(aborted);
             }
-            ServerCommand::Homes(command) => self.server_home_command(command),
-            ServerCommand::Skip { head, code } => self.skip_operation(head, *code),
+            ServerCommand::Skip { head, code } => return self.skip_operation(head, *code),
             ServerCommand::Touch { sessions, .. } => {
                 for session in sessions {
-                    self.touch_session(*session);
+                    self.sessions.touch(&self.env, &self.accounts, *session);
                     self.sessions.shrink(*session);
-                    if let Some(session) = self.sessions.get(*session).filter(|_| self.level >= FeatureLevel::AGING) {
-                        self.accounts.mark_used(&session.key, self.clock.time_ms);
+                    if let Some(session) = self.sessions.get(*session).filter(|_| self.env.level >= FeatureLevel::AGING)
+                    {
+                        self.accounts.mark_used(&session.key, self.env.clock.time_ms);
                     }
                 }
-                Reply::None
             }
-            ServerCommand::BackedUp { index } => {
-                if self.level >= FeatureLevel::BACKUPS && self.last_backup.index < *index && *index < self.applied {
-                    self.last_backup = LastBackup { index: *index, time_ms: self.clock.time_ms };
-                }
-                Reply::None
-            }
+            ServerCommand::BackedUp { index } => self.cluster.record_backup(&self.env, *index),
             ServerCommand::Seen { marks } | ServerCommand::SeenInTimeline { marks } => {
                 let skips_replies = matches!(command, ServerCommand::SeenInTimeline { .. });
-                marks.iter().for_each(|marker| self.mark_read(*marker, skips_replies));
-                Reply::None
-            }
-        }
-    }
-
-    pub(super) fn leader_command(
-        &mut self,
-        index: LogIndex,
-        stamp: &Stamp,
-        command: &LeaderCommand<'_>,
-        events: &mut EventLocations,
-    ) -> Reply {
-        match command {
-            LeaderCommand::Release { session, user } => self.release_idle_session(*session, user, events),
-            LeaderCommand::Files(command) => self.leader_file_command(command),
-            LeaderCommand::Homes(command) => return self.leader_home_command(*command),
-            LeaderCommand::Expire { session } => self.expire(*session),
-            LeaderCommand::ForgetKeys => {
-                if let Some(until_ms) = self.clock.age_ms.checked_sub(self.settings.session_expiry_ms) {
-                    self.idempotency_keys.forget(until_ms, limits::EXPIRE_KEYS_MAX);
-                }
-            }
-            LeaderCommand::Settings(settings) => {
-                self.settings = *settings;
-                self.enforce_recorded();
-            }
-            LeaderCommand::RecordSettings(settings) => self.record_missing(settings),
-            LeaderCommand::Trim { index: until } => self.trim(index, *until),
-            LeaderCommand::Retention(_) if self.level < FeatureLevel::TIMED_RETENTION => {}
-            LeaderCommand::Retention(command) => self.retention.apply(*command, index, self.clock.age_ms),
-            LeaderCommand::Raise { level } => self.raise_level(*level),
-            LeaderCommand::AuditMembers { entry, members, .. } => self.audit_members(*entry, members, events),
-            LeaderCommand::Admit { auth } => {
-                self.auth = *auth;
-                self.enforce_recorded();
-            }
-            LeaderCommand::Remind { room, seq, user, text } => self.remind((*room, *seq), user, text, events),
-            LeaderCommand::Escalate { room, alert, .. } => self.escalate((*room, *alert), command, events),
-            LeaderCommand::Notice(notice) => match &notice.cause {
-                NoticeCause::Monitor(name, cause) => {
-                    self.post_monitor_notice(stamp, ((notice.room, name.clone()), *cause), notice, events)
-                }
-                NoticeCause::PossibleRefire { first, .. } => {
-                    self.warn_of_refire(stamp, (notice.room, *first), notice, events)
-                }
-                NoticeCause::Problem(change) => self.post_problem((index, stamp), *change, notice, events),
-                NoticeCause::Superseded(first) => self.close_superseded(stamp, (notice.room, *first), notice, events),
-            },
-            LeaderCommand::Restored { first_id, revokes_credentials, .. } => {
-                self.restore(index, *first_id, *revokes_credentials, events)
+                marks.iter().for_each(|marker| self.unread.mark_read(access!(self), *marker, skips_replies));
             }
         }
         Reply::None
     }
 
-    pub(super) fn open_session(&mut self, index: LogIndex, open: &OpenCommand) -> Result<SessionId, ErrorCode> {
-        let OpenCommand { name, key, secret, is_guess, origin, .. } = open;
-        let principal = self.accounts.principal(key, self.clock.time_ms);
-        authorize(self.auth, principal, Permission::OpenSession)?;
-        if self.accounts.is_revoked_or_expired_token(key, self.clock.time_ms) {
-            return Err(ErrorCode::LoginNeeded);
-        }
-        if let Some(id) = self.sessions.by_secret(secret) {
-            if self.sessions.get(id).is_none_or(|session| session.key != *key) {
-                return Err(ErrorCode::WrongSecret);
+    pub(super) fn leader_command(
+        &mut self,
+        stamp: &Stamp,
+        command: &LeaderCommand<'_>,
+        events: &mut EventLocations,
+    ) -> Reply {
+        match command {
+            LeaderCommand::Release { session, user } => {
+                self.sessions.release_idle(&self.env, &mut self.rooms, *session, user, events)
             }
-            return if self.touch_session(id) { Ok(id) } else { Err(ErrorCode::NameTaken) };
+            LeaderCommand::Files(command) => {
+                self.files.leader_command(&self.env, command);
+                if let LeaderFileCommand::Limits(_) = command {
+                    self.enforce_recorded();
+                }
+            }
+            LeaderCommand::Homes(command) => {
+                let aborted = self.homes.leader_command(access!(self), *command);
+                return self.reject_aborted(aborted);
+            }
+            LeaderCommand::Expire { session } => {
+                if self.sessions.expire(&self.env, *session) {
+                    self.files.remove_uploads_of(*session);
+                }
+            }
+            LeaderCommand::ForgetKeys => self.messages.expire_keys(&self.env),
+            LeaderCommand::Settings(settings) => {
+                self.env.settings = *settings;
+                self.enforce_recorded();
+            }
+            LeaderCommand::RecordSettings(settings) => {
+                self.env.record_missing(settings);
+                self.enforce_recorded();
+            }
+            LeaderCommand::Trim { index: until } => self.trim(*until),
+            LeaderCommand::Retention(_) if self.env.level < FeatureLevel::TIMED_RETENTION => {}
+            LeaderCommand::Retention(command) => self.cluster.apply_retention(&self.env, *command),
+            LeaderCommand::Raise { level } => self.raise_level(*level),
+            LeaderCommand::AuditMembers { entry, members, .. } => {
+                if self.cluster.audit_members(&self.env, *entry, members) {
+                    self.append_audit_entry(events);
+                }
+            }
+            LeaderCommand::Admit { auth } => {
+                self.env.auth = *auth;
+                self.enforce_recorded();
+            }
+            LeaderCommand::Remind { room, seq, user, text } => {
+                if self.messages.remind(access!(self), (*room, *seq), user, text) {
+                    self.rooms.append_message(*room, events);
+                }
+            }
+            LeaderCommand::Escalate { room, alert, seq, user, text } => {
+                let (user, text) = (user.to_string(), text.to_string());
+                self.escalate(&Escalation { alert: (*room, *alert), seq: *seq, user, text }, events);
+            }
+            LeaderCommand::Notice(notice) => self.post_cluster_notice(stamp, notice, events),
+            LeaderCommand::Restored { first_id, revokes_credentials, .. } => {
+                self.restore(*first_id, *revokes_credentials, events)
+            }
         }
-        if self.sessions.len() >= limits::SESSIONS_MAX {
-            return Err(ErrorCode::SessionsFull);
-        }
-        let owner = principal.owner(key, *origin);
-        let own = self.is_hardened().then(|| self.sessions.owners.count(owner));
-        if !Quota::SESSIONS.allows(*origin, own, self.sessions.count_from(*origin), self.sessions.len()) {
-            return Err(ErrorCode::TooManySessions);
-        }
-        let name = match principal {
-            // Unless the authentication mode is open, an account must use its own name.
-            Principal::Account(account, _) if *is_guess || self.auth != AuthMode::Open => &account.name,
-            _ => self.accounts.bot(key).unwrap_or(name),
-        };
-        // All sessions that hold a name spell it the same way, so a new session adopts the existing spelling.
-        let name = match self.names.named(&name.folded) {
-            Some(held) => held,
-            None => Name::new(&name.shown, &name.folded),
-        };
-        let holder = self.accounts.holder(&name.folded, *key).ok_or(ErrorCode::NameOwned)?;
-        if !self.names.acquire(&name, holder) {
-            return Err(ErrorCode::NameTaken);
-        }
-        self.accounts.mark_used(key, self.clock.time_ms);
-        let id = SessionId(self.id_at(index));
-        self.sessions.add(id, name, (*key, *secret), *origin, self.clock.age_ms);
-        if self.is_hardened() {
-            self.sessions.owners.charge(id, owner);
-        }
-        Ok(id)
+        Reply::None
     }
 
-    /// Records activity on a session, reacquiring its name if possible. Returns whether the session holds its name.
-    pub(super) fn touch_session(&mut self, id: SessionId) -> bool {
-        let Some(session) = self.sessions.get(id) else {
-            return false;
-        };
-        // Fast path: the session's last-activity time is already up to date.
-        if session.named && session.last_active_ms == self.clock.age_ms {
-            return true;
-        }
-        let named = session.named || {
-            let holder = self.accounts.holder(&session.name.folded, session.key);
-            holder.is_some_and(|holder| self.names.acquire(&session.name, holder))
-        };
-        self.sessions.set_activity(id, self.clock.age_ms, named);
-        named
-    }
-
-    /// Releases an idle session's name. Does nothing if the session has been active or renamed since the leader
-    /// proposed the release.
-    fn release_idle_session(&mut self, id: SessionId, user: &str, events: &mut EventLocations) {
-        let Some(session) = self.sessions.get(id) else {
-            return;
-        };
-        let due_ms = session.last_active_ms().saturating_add(self.settings.name_release_ms);
-        if !session.named || *session.name.shown != *user || due_ms > self.clock.age_ms {
-            return;
-        }
-        self.leave_all_rooms(id, events);
-        self.release_name(id);
-    }
-
-    /// Removes an expired session, but only if its name has already been released. The release has to come first
-    /// because it removes the session from its rooms, and only the `Release` command carries the user name that the
-    /// leave events need.
-    fn expire(&mut self, id: SessionId) {
-        let Some(session) = self.sessions.get(id) else {
-            return;
-        };
-        let due_ms = session.last_active_ms().saturating_add(self.settings.session_expiry_ms);
-        if !session.named && due_ms <= self.clock.age_ms {
-            self.remove_session(id);
+    /// Makes an abort the result of its requester's command, which can then no longer commit.
+    fn reject_aborted(&mut self, requester: Option<Requester>) -> Reply {
+        match requester {
+            // Released clients know this code, and report it as a reason to try again.
+            Some(Requester::Operation(session, seq)) => {
+                self.skip_operation(&OperationHeader { session, seq, ..OperationHeader::default() }, ErrorCode::Busy)
+            }
+            Some(Requester::Ticket(ticket)) => {
+                let result = Err(ErrorCode::Aborted);
+                self.accounts.record_result(ticket, result, self.env.clock.age_ms);
+                Reply::Account { ticket, result }
+            }
+            None => Reply::None,
         }
     }
 
-    /// Advances the trim point, at most to the entry before `index`. The result is added to the digest, because there
+    /// Advances the trim point, at most to the entry before this one. The result is added to the digest, because there
     /// is no reply or event that would reveal a difference between replicas.
-    fn trim(&mut self, index: LogIndex, until: LogIndex) {
-        self.trimmed = self.trimmed.max(until.min(index.previous()));
-        self.digest.trimmed(self.trimmed);
-        self.expire_files();
-        self.alerts.expire_texts(self.trimmed);
-        self.inbox.last_until(self.trimmed).for_each(|item| self.destinations.note_dropped(item));
+    fn trim(&mut self, until: LogIndex) {
+        self.env.trimmed = self.env.trimmed.max(until.min(self.env.applied.previous()));
+        self.digest.trimmed(self.env.trimmed);
+        self.files.expire(&self.env);
+        self.alerts.expire_texts(self.env.trimmed);
+        self.unread.inbox().last_until(self.env.trimmed).for_each(|item| self.destinations.note_dropped(item));
     }
 
-    pub(super) fn leave_all_rooms(&mut self, id: SessionId, events: &mut EventLocations) {
-        let Some(session) = self.sessions.get_mut(id) else {
-            return;
-        };
-        for &room in session.take_rooms().iter() {
-            if let Some(room) = self.rooms.get_mut(room)
-                && room.exit(&session.name.folded)
-            {
-                events.push(room.next_event(false));
+    /// Records a setting that an administrator has chosen. Choosing a retention also confirms it. Returns false if nothing
+    /// has changed.
+    pub(super) fn configure(&mut self, setting: Setting) -> bool {
+        let confirms = matches!(setting, Setting::Retention(_)) && self.cluster.confirm_retention();
+        let is_new = self.env.recorded.insert(setting);
+        self.enforce_recorded();
+        is_new || confirms
+    }
+
+    /// Makes the recorded settings override those from a leader's file, which the leader may have proposed before it
+    /// applied a change.
+    fn enforce_recorded(&mut self) {
+        for setting in self.env.recorded.iter() {
+            match setting {
+                Setting::Auth(auth) => self.env.auth = auth,
+                Setting::SessionExpiry(span) => self.env.settings.session_expiry_ms = span.as_ms(),
+                Setting::Ordering(ordering) => self.homes.set_ordering(ordering),
+                _ => self.files.set_limit(setting),
             }
         }
     }
 
-    /// Closes a session without leave events, for commands whose log entry does not contain the session's name.
-    pub(super) fn drop_session(&mut self, id: SessionId) {
-        let Some(session) = self.sessions.get(id) else { return };
-        for room in session.rooms() {
-            if let Some(room) = self.rooms.get_mut(*room) {
-                room.exit(&session.name.folded);
-            }
+    /// Sets the clock, and the later times that the state has taken from it, back to `to_ms`. Expiry times stay, because
+    /// clients chose them. Returns false if the clock was not in the future.
+    pub(super) fn reset_time(&mut self, to_ms: u64) -> Result<bool, ErrorCode> {
+        if self.env.level < FeatureLevel::TIME_RESET {
+            return Err(ErrorCode::NotYet);
         }
-        self.release_name(id);
-        self.remove_session(id);
+        if !is_in_future(self.env.clock.time_ms, to_ms) {
+            return Ok(false);
+        }
+        self.cluster.record_time_reset(&self.env, to_ms);
+        self.alerts.cap_times(to_ms);
+        let times = self.accounts.times_mut().chain(self.messages.times_mut()).chain(self.destinations.times_mut());
+        times
+            .chain(self.homes.times_mut())
+            .chain([&mut self.env.clock.time_ms])
+            .for_each(|time_ms| *time_ms = to_ms.min(*time_ms));
+        Ok(true)
     }
 
-    /// Removes a session with its stored outcomes and its uploads.
-    pub(super) fn remove_session(&mut self, id: SessionId) {
-        self.remove_uploads_of(id);
-        self.stored_outcomes -= self.sessions.remove(id).map_or(0, |session| session.outcomes());
-    }
-
-    pub(super) fn release_name(&mut self, id: SessionId) {
-        if let Some(session) = self.sessions.get(id)
-            && session.named
+    fn raise_level(&mut self, level: FeatureLevel) {
+        let was_hardened = self.env.is_hardened();
+        if self.env.level < FeatureLevel::AGING && level >= FeatureLevel::AGING {
+            self.alerts.record_sources(&self.env, &self.messages);
+            self.messages.start_recalling(&self.rooms);
+        }
+        if self.env.level < FeatureLevel::TIMED_RETENTION
+            && level >= FeatureLevel::TIMED_RETENTION
+            && self.rooms.message_count() > 0
         {
-            self.names.release(&session.name.folded);
-            let last_active_ms = session.last_active_ms();
-            self.sessions.set_activity(id, last_active_ms, false);
+            self.cluster.await_retention_confirmation();
         }
+        let starts_alerting = !self.env.has_alerting() && level >= FeatureLevel::ALERTING;
+        self.env.level = self.env.level.max(level);
+        if starts_alerting {
+            // Informational alerts no longer escalate.
+            self.alerts.reschedule_all(&self.env);
+        }
+        if self.env.is_hardened() && !was_hardened {
+            // References by name get the id of the account or room that has the name now.
+            self.rooms.harden();
+            for key in self.accounts.all_keys().map(|(id, _)| *id).collect::<Vec<_>>() {
+                self.restrict_key(key, None);
+            }
+            self.messages.harden(access!(self));
+
+            self.sessions.harden(&self.env, &self.accounts, &mut self.rooms);
+        }
+    }
+
+    fn restore(&mut self, first_id: u64, revokes: bool, events: &mut EventLocations) {
+        self.raise_level(FeatureLevel::BACKUPS);
+        self.env.restores.add(self.env.applied, first_id);
+        self.cluster.forget_backups_and_boundaries();
+        // A client's sequence numbers may be ahead of its restored session, which would then report a gap forever.
+        self.close_sessions(|_| true, None);
+        self.files.forget_holders();
+        if revokes {
+            for id in self.accounts.all().map(|account| account.id).collect::<Vec<AccountId>>() {
+                // Both fail only for an unknown account.
+                let _ = self.accounts.set_password(id, &None);
+                let _ = self.revoke_keys(id, events);
+            }
+            for code in self.accounts.invitations().map(|(code, _)| *code).collect::<Vec<_>>() {
+                self.accounts.uninvite(&code);
+            }
+        }
+        // The restored cluster may be a drill.
+        if self.env.level >= FeatureLevel::DELIVERY {
+            self.configure(Setting::DeliveryPaused(true));
+            self.destinations.skip_pending(&self.env, revokes);
+        }
+        self.digest.restored(self.env.new_id(), revokes);
+        self.append_audit_entry(events);
     }
 }

@@ -322,7 +322,7 @@ fn a_membership_entry_is_audited_once_and_its_ids_are_remembered() {
     };
     assert_eq!([audit(2, 1), audit(2, 1), audit(1, 1), audit(99, 1)], [1, 0, 0, 0]);
     assert!((3..100).all(|n| audit(n, n) == 1));
-    let known = &log.state.member_audit().known;
+    let known = &log.state.cluster().member_audit().known;
     assert_eq!(known.len(), limits::KNOWN_MEMBERS_MAX);
     assert!(known.contains(&id(0)) && known.contains(&id(98)) && !known.contains(&id(3)), "{known:?}");
     assert_eq!(log.state.room_named(None, AUDIT_ROOM).map(|room| room.seq), Some(Seq(98)));

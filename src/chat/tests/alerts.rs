@@ -41,7 +41,7 @@ pub(super) fn group(members: &[(u64, bool, u64)], truncated: u32) -> AlertGroup 
 pub(super) fn admitted(state: &State, session: SessionId, room: RoomId, group: AlertGroup) -> Operation<'static> {
     let (title, tags) = if group.is_firing { ("FIRING: disk", "firing") } else { ("RESOLVED: disk", "resolved") };
     let mut notice = Notice { title: title.into(), tags: tags.into(), key: "disk".into(), ..Notice::default() };
-    state.restate(session, room, &group, &mut notice);
+    state.alerts().restate(state.access(), state.message_tables(), session, room, &group, &mut notice);
     Operation::Report { room, notice: notice.into(), report: Report::Alerts(group).into(), dedup: None }
 }
 
@@ -59,7 +59,7 @@ impl TestLog {
 
     /// Returns the first message, state and assignee of each open alert.
     pub(super) fn open_alerts(&self) -> Vec<(u64, AlertState, Option<&str>)> {
-        let open = self.state.alerts().open_after(Default::default());
+        let open = self.state.alerts().table().open_after(Default::default());
         open.map(|((_, first), alert)| (first.0, alert.state().unwrap(), alert.assignee.as_deref())).collect()
     }
 
@@ -106,7 +106,7 @@ fn earlier_feature_levels_track_nothing() {
     let (mut log, [ann, ..]) = super::identities::hardened();
     log.perform(ann, notice("k", 5));
     log.post_text(ann, LOBBY, "@bob");
-    assert_eq!((&log.state.alerts, &log.state.inbox), (&Default::default(), &Default::default()));
+    assert_eq!((log.state.alerts().table(), log.state.unread().inbox()), (&Default::default(), &Default::default()));
 }
 
 #[test]
@@ -218,11 +218,11 @@ fn a_full_table_drops_the_oldest_alert_without_a_key_and_leaves_space_for_other_
             log.next(ann, |head, user| Command::Act(SequencedOperation { head, user, act: notice("", 5) }));
         assert!(is_posted(&outcome));
     }
-    assert_eq!(log.state.alerts().open_count(), limits::ALERTS_MAX / 4 * 3);
-    assert!(log.state.alerts().overflow_ms.is_some());
+    assert_eq!(log.state.alerts().table().open_count(), limits::ALERTS_MAX / 4 * 3);
+    assert!(log.state.alerts().table().overflow_ms.is_some());
     assert_eq!(log.open_alerts()[0].0, limits::ALERTS_MAX as u64 / 4 + 1);
     log.perform(bob, notice("", 5));
-    assert_eq!(log.state.alerts().open_count(), limits::ALERTS_MAX / 4 * 3 + 1);
+    assert_eq!(log.state.alerts().table().open_count(), limits::ALERTS_MAX / 4 * 3 + 1);
 }
 
 #[test]
@@ -285,9 +285,9 @@ fn a_new_alert_displaces_its_senders_oldest_untaken_one_of_at_most_its_priority(
     assert_eq!(post(&mut log, ann, "database", 5), [1, 4, 5]);
     assert_eq!(post(&mut log, ann, "database", 5), [1, 4, 5], "an update needs no space");
     assert_eq!(post(&mut log, ann, "urgent", 5), [1, 5, 7], "a repeat lists a displaced alert again");
-    assert_eq!((log.state.alerts.displaced.count, log.state.alerts.overflow_ms), (3, None));
+    assert_eq!((log.state.alerts().table().displaced.count, log.state.alerts().table().overflow_ms), (3, None));
     assert_eq!(post(&mut log, ann, "routine", 4), [1, 5, 7]);
-    assert!(log.state.alerts.overflow_ms.is_some());
+    assert!(log.state.alerts().table().overflow_ms.is_some());
     assert_eq!(post(&mut log, bob, "", 5), [1, 5, 7], "no one displaces another sender's alert");
 }
 
@@ -312,7 +312,8 @@ fn an_alert_outlives_its_message_without_the_text() {
     let until = log.state.applied();
     log.perform(ann, notice("repeats", 5));
     log.apply(&Command::Leader(LeaderCommand::Trim { index: until }));
-    let texts: Vec<_> = log.state.alerts.all().map(|(_, alert)| (&*alert.title, alert.shown_text())).collect();
+    let texts: Vec<_> =
+        log.state.alerts().table().all().map(|(_, alert)| (&*alert.title, alert.shown_text())).collect();
     let expired = ("", "(the message has expired)");
     assert_eq!(texts, [expired, expired, ("disk", "")]);
 

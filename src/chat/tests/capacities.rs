@@ -133,6 +133,6 @@ fn a_user_learns_of_a_password_reset_although_the_table_of_rooms_is_full() {
     assert!(create(&mut log, ann).is_err());
     let account = log.account("ann").id;
     log.change(Actor::Operator, "ann", Change::PasswordAndRevoke { account, hash: None }).0.unwrap();
-    assert!(log.state.notices_of(account).is_some());
+    assert!(log.state.rooms().notices_of(log.state.accounts(), account).is_some());
     assert_eq!(snapshot::build(log.state.rows()).as_ref(), Ok(&log.state));
 }

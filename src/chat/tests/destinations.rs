@@ -4,7 +4,9 @@ use super::accounts::new_key;
 use super::alerts::{at_level_8, notice};
 use super::restore::restored;
 use super::*;
-use crate::chat::destinations::{DeliveryCommand, DestinationChange, Progress, Status};
+use crate::chat::delivery::changes::sender_of;
+use crate::chat::delivery::due_items::backlog;
+use crate::chat::delivery::{DeliveryCommand, DestinationChange, Progress, Status};
 use crate::model::{DestinationId, PushSubscription, SecretString, Target, VapidKey};
 
 fn push(number: u8) -> Target {
@@ -36,7 +38,17 @@ impl TestLog {
 
     fn due_count(&self) -> usize {
         let (_, destination) = self.state.destinations().all().next().unwrap();
-        self.state.backlog(destination, (destination.progress.cursor, self.state.latest_item()), 0).items.len()
+        backlog(
+            self.state.access(),
+            self.state.message_tables(),
+            self.state.alerts(),
+            self.state.unread(),
+            destination,
+            (destination.progress.cursor, self.state.unread().latest_item(self.state.env())),
+            0,
+        )
+        .items
+        .len()
     }
 }
 
@@ -83,13 +95,13 @@ fn a_full_account_makes_room_only_by_dropping_an_expired_subscription() {
 fn a_restore_pauses_delivery_and_revoking_credentials_replaces_the_key() {
     let (mut log, [_, bob, _]) = at_level_8();
     let vapid = |n| DeliveryCommand::Key(VapidKey { public: vec![n], private: vec![n] }.into());
-    let public = |log: &TestLog| log.state.destinations().shared.key.as_ref().map(|key| key.public[0]);
+    let public = |log: &TestLog| log.state.destinations().shared().key.as_ref().map(|key| key.public[0]);
     [1, 2].into_iter().for_each(|n| log.record(vapid(n)));
     log.attach(1, pager(1)).unwrap();
     log.perform(bob, notice("disk", 5));
-    assert_eq!((public(&log), log.due_count(), log.state.is_delivery_paused()), (Some(1), 1, false));
+    assert_eq!((public(&log), log.due_count(), log.state.env().is_delivery_paused()), (Some(1), 1, false));
     log.apply(&restored(1000, false));
-    assert_eq!((public(&log), log.due_count(), log.state.is_delivery_paused()), (Some(1), 0, true));
+    assert_eq!((public(&log), log.due_count(), log.state.env().is_delivery_paused()), (Some(1), 0, true));
     log.apply(&restored(2000, true));
     assert_eq!((public(&log), log.targets()), (None, Vec::new()));
 }
@@ -112,7 +124,7 @@ fn the_lease_of_a_sender_ends_by_the_log_age() {
     for expected in [Some(sender), None] {
         log.age_ms += limits::SENDER_LEASE.as_ms() * 2 / 3;
         log.touch(ann);
-        assert_eq!(log.state.sender_of(log.state.destinations().get(DestinationId(1)).unwrap()), expected);
+        assert_eq!(sender_of(log.state.env(), log.state.destinations().get(DestinationId(1)).unwrap()), expected);
     }
 }
 
@@ -121,8 +133,14 @@ fn an_item_counts_as_dropped_as_soon_as_a_trim_hides_it() {
     let (mut log, [_, bob, _]) = at_level_8();
     log.attach(1, pager(1)).unwrap();
     log.perform(bob, notice("disk", 5));
-    let (item, index) = (log.state.latest_item(), log.state.applied());
+    let (item, index) = (log.state.unread().latest_item(log.state.env()), log.state.applied());
     log.apply(&Command::Leader(LeaderCommand::Trim { index }));
     let destination = log.state.destinations().get(DestinationId(1)).unwrap();
-    assert_eq!((log.due_count(), log.state.last_dropped_item(destination, &destination.progress)), (0, Some(item)));
+    assert_eq!(
+        (
+            log.due_count(),
+            log.state.destinations().last_dropped_item(log.state.unread(), destination, &destination.progress)
+        ),
+        (0, Some(item))
+    );
 }

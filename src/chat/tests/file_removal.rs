@@ -132,7 +132,7 @@ fn a_checkpoint_with_an_impossible_file_is_rejected() {
     let (posted, upload) = (log.share(ann, LOBBY, ""), log.reserve(ann, LOBBY, Some(5)).unwrap());
     let is_rejected = |file, change: &dyn Fn(&mut FileRecord)| {
         let mut state = log.state.clone();
-        state.files.update(file, change);
+        state.parts_mut().files.update(file, change);
         build(state.rows()).is_err()
     };
     let with_stage = |file, change: fn(&mut FileStage)| is_rejected(file, &|record| change(&mut record.stage));

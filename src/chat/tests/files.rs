@@ -84,7 +84,7 @@ impl TestLog {
     }
 
     fn explanation(&self, id: SessionId, size: Option<u64>) -> String {
-        self.state.exceeded_file_limit(id, size).unwrap().to_string()
+        self.state.files().exceeded_limit(self.state.access(), id, size).unwrap().to_string()
     }
 }
 
@@ -125,7 +125,7 @@ fn a_reservation_needs_the_level_the_room_and_a_new_lamport_time() {
     let (mut log, [ann, bob, _]) = with_notifications();
     let private = log.open_private_room(ann, Some("pay"), &[]).unwrap();
     assert_eq!(log.reserve(bob, private, None), Err(ErrorCode::NoSuchRoom));
-    log.state.clock.lamport = Lamport(log.stamp().lamport.0);
+    log.state.parts_mut().env.clock.lamport = Lamport(log.stamp().lamport.0);
     assert_eq!(log.reserve(ann, private, None), Err(ErrorCode::Busy));
     assert_eq!(log.file_ids(), []);
 
@@ -216,7 +216,7 @@ fn the_end_of_the_table_is_reserved_for_users_with_few_files() {
     for n in 1..limits::LEGACY_FILES_MAX as u64 * 3 / 4 {
         let FileStage::Posted(post) = &mut record.stage else { panic!("not posted") };
         post.seq = post.seq.next();
-        log.state.files.insert(FileId(1 << 40 | n), record.clone());
+        log.state.parts_mut().files.insert(FileId(1 << 40 | n), record.clone());
     }
     assert_eq!(log.reserve(ann, LOBBY, Some(1)), Err(ErrorCode::FilesFull));
     assert!(log.explanation(ann, None).contains("49152 of at most 65536, and 49152 are yours"));
@@ -230,10 +230,10 @@ fn the_byte_quotas_set_the_number_of_files() {
     let file = log.share(ann, LOBBY, "");
     let mut record = log.file(file).clone();
     let mut fill = |log: &mut TestLog, count: u64| {
-        for n in log.state.files.len() as u64..count {
+        for n in log.state.files().len() as u64..count {
             let FileStage::Posted(post) = &mut record.stage else { panic!("not posted") };
             post.seq = Seq(1 << 40 | n);
-            log.state.files.insert(FileId(1 << 40 | n), record.clone());
+            log.state.parts_mut().files.insert(FileId(1 << 40 | n), record.clone());
         }
     };
     fill(&mut log, 65_535);
@@ -312,7 +312,10 @@ fn an_urgent_file_without_text_opens_an_alert_with_its_name() {
     let (mut log, [ann, ..]) = with_notifications();
     let (notice, attachment) = (Notice { priority: 5, ..Notice::default() }.into(), log.upload(ann, LOBBY, 5).into());
     log.perform(ann, Operation::PostFile { room: LOBBY, notice, attachment, dedup: None });
-    assert_eq!(log.state.alert_of(LOBBY, Seq(1)).unwrap().1.text, "a.log");
+    assert_eq!(
+        log.state.alerts().alert_of(log.state.env(), log.state.message_tables(), LOBBY, Seq(1)).unwrap().1.text,
+        "a.log"
+    );
 }
 
 #[test]

@@ -2,26 +2,29 @@
 
 use super::alerts::{FIRING, RESOLVED, at_level_8};
 use super::*;
-use crate::chat::cluster_notice::{ClusterNotice, NoticeCause};
-use crate::chat::health_alerts::{ProblemChange, Recipients};
+use crate::chat::alerts::cluster_notice::{ClusterNotice, NoticeCause};
+use crate::chat::alerts::health::{ProblemChange, Recipients};
 use crate::model::{Amendment, Severity};
 use crate::types::FeatureLevel;
 
 impl TestLog {
     fn problem(&self, is_firing: bool, inboxes: bool) -> Command<'static> {
-        let follows = self.state.health_alerts().get("k").map_or(Lamport(0), |alert| alert.latest.0);
+        let follows = self.state.alerts().health().get("k").map_or(Lamport(0), |alert| alert.latest.0);
         let change =
             ProblemChange { follows, severity: Severity::Warning, recipients: Recipients { inboxes, endpoint: true } };
-        let (room, cause) = (self.state.health_room_at(self.state.applied().next()), NoticeCause::Problem(change));
+        let (room, cause) = (
+            self.state.rooms().health_room_at(self.state.env(), self.state.applied().next()),
+            NoticeCause::Problem(change),
+        );
         let [user, key, title, text] = ["cluster health", "k", "broken", "repair it"].map(String::from);
         Command::Leader(LeaderCommand::Notice(ClusterNotice { room, cause, user, key, title, text, is_firing }.into()))
     }
 
     /// Applies a notice twice, as two leaders might. Returns how many inbox items it has added.
     fn post_problem(&mut self, is_firing: bool, inboxes: bool) -> usize {
-        let (command, before) = (self.problem(is_firing, inboxes), self.state.inbox().all().count());
+        let (command, before) = (self.problem(is_firing, inboxes), self.state.unread().inbox().all().count());
         assert_eq!([0; 2].map(|_| self.apply(&command).items.len()), [1, 0]);
-        self.state.inbox().all().count() - before
+        self.state.unread().inbox().all().count() - before
     }
 }
 
@@ -31,11 +34,11 @@ fn a_notice_is_posted_once_and_notifies_only_if_it_says_so() {
     assert!(log.apply(&log.problem(FIRING, true)).items.is_empty(), "an older server could not decode it");
     log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::HEALTH_ALERTS }));
     assert!(log.apply(&log.problem(RESOLVED, true)).items.is_empty());
-    let rooms = log.state.public_room_count();
+    let rooms = log.state.rooms().public_room_count(log.state.accounts());
     assert_eq!([false, true].map(|inboxes| log.post_problem(FIRING, inboxes)), [0, 1]);
-    assert_eq!((log.open_alerts().len(), log.state.public_room_count()), (1, rooms));
+    assert_eq!((log.open_alerts().len(), log.state.rooms().public_room_count(log.state.accounts(),)), (1, rooms));
 
-    let room = log.state.health_room().unwrap();
+    let room = log.state.rooms().health_room().unwrap();
     assert_eq!(log.amend(sessions[1], room, 2, Amendment::Taken), rejected(ErrorCode::NotPermitted));
     assert_eq!(log.post_text(sessions[0], room, "me too"), rejected(ErrorCode::NotPermitted));
     assert_eq!([log.post_problem(RESOLVED, true), log.open_alerts().len()], [1, 0]);

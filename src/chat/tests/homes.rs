@@ -135,8 +135,8 @@ fn a_deletion_waits_for_every_vote() {
     fixture.vote(id, "b", None);
     fixture.entry(&[fixture.deletion()]);
     let homes = fixture.log.state.homes();
-    assert!(!fixture.exists() && homes.transactions.is_empty());
-    assert_eq!((homes.transactions.counts().committed, homes.public_rooms(server("a"))), (1, 0));
+    assert!(!fixture.exists() && homes.transactions().is_empty());
+    assert_eq!((homes.transactions().counts().committed, homes.public_rooms(server("a"))), (1, 0));
 }
 
 #[test]
@@ -152,7 +152,7 @@ fn an_abort_is_final_and_names_the_server() {
         fixture.log.age_ms += limits::TRANSACTION_TIMEOUT.as_ms();
         fixture.log.apply_due();
         assert_eq!(outcome(&fixture.log.apply(&late_commit)), rejected(ErrorCode::Busy));
-        let transactions = &fixture.log.state.homes().transactions;
+        let transactions = &fixture.log.state.homes().transactions();
         assert!(fixture.exists() && transactions.is_empty());
         assert_eq!(transactions.last_abort().map(|last| last.1), Some(Abort { server: server(blamed), cause }));
     }
@@ -164,11 +164,16 @@ fn an_outsider_can_neither_pause_a_private_room_nor_notice_its_home() {
     let (eve, room) = (fixture.log.open("eve", 2), fixture.room);
     for outsider in [Actor::Key(key(2)), Actor::Operator] {
         fixture.prepare(outsider);
-        assert!(fixture.log.state.homes().transactions.is_empty());
+        assert!(fixture.log.state.homes().transactions().is_empty());
     }
     fixture.prepare(Actor::Key(key(1)));
     let state = &fixture.log.state;
-    let view = |session| (state.route(session, Target::Room(room)), state.is_paused(session, room));
+    let view = |session| {
+        (
+            state.homes().route(state.access(), session, Target::Room(room)),
+            state.homes().is_paused(state.access(), session, room),
+        )
+    };
     assert_eq!([view(fixture.ann), view(eve)], [(Route::Home(server("a")), true), (Route::Leader, false)]);
     assert_eq!(fixture.log.post_text(eve, room, "hi"), rejected(ErrorCode::NoSuchRoom));
 }
@@ -179,5 +184,5 @@ fn a_bot_posts_to_a_private_room_through_its_home() {
         Fixture::new(Operation::Gather { name: Some(name("plans")), people: Vec::new() });
     log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::AGING }));
     let bot = log.add_bot(("ann", 1), 11, "plans").unwrap();
-    assert_eq!(log.state.route(bot, Target::Room(room)), Route::Home(server("a")));
+    assert_eq!(log.state.homes().route(log.state.access(), bot, Target::Room(room)), Route::Home(server("a")));
 }

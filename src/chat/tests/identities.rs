@@ -280,15 +280,32 @@ fn the_next_holder_of_a_name_replaces_none_of_its_messages() {
         let id = log.store(first, keyed("", "I did not approve")).1.lamport.message_id();
         log.store(first, keyed("k", "no"));
         let keys = [id.as_str(), "k"];
-        assert_eq!(keys.map(|key| log.state.qualified_key(first, LOBBY, key)), [None, None]);
+        assert_eq!(
+            keys.map(|key| log.state.alerts().qualified_key(
+                log.state.access(),
+                log.state.message_tables(),
+                first,
+                LOBBY,
+                key
+            )),
+            [None, None]
+        );
         log.close(first);
         log.delete_account("ann");
         let next = log.open(user, 9);
         for key in keys {
             assert_eq!(log.perform(next, keyed(key, "I approve")), rejected(ErrorCode::NotAuthor));
-            let own = log.state.qualified_key(next, LOBBY, key).expect("key should be rewritten for the new author");
+            let own = log
+                .state
+                .alerts()
+                .qualified_key(log.state.access(), log.state.message_tables(), next, LOBBY, key)
+                .expect("key should be rewritten for the new author");
             assert!(is_posted(&log.perform(next, keyed(&own, "I approve"))));
-            assert_eq!(log.state.qualified_key(next, LOBBY, key), Some(own), "rewritten key should be stable");
+            assert_eq!(
+                log.state.alerts().qualified_key(log.state.access(), log.state.message_tables(), next, LOBBY, key),
+                Some(own),
+                "rewritten key should be stable"
+            );
         }
     }
 }
@@ -304,8 +321,21 @@ fn a_guest_keeps_a_key_when_an_account_of_the_same_name_is_deleted() {
         log.register(Actor::Operator, "backup", 9).unwrap();
         log.delete_account("backup");
         let guest = log.open("backup", 8);
-        assert_eq!(log.state.qualified_key(guest, LOBBY, "k").is_none(), is_kept, "{level:?}");
-        assert!(log.state.qualified_key(guest, LOBBY, "other").is_some(), "the account may have used this key");
+        assert_eq!(
+            log.state
+                .alerts()
+                .qualified_key(log.state.access(), log.state.message_tables(), guest, LOBBY, "k")
+                .is_none(),
+            is_kept,
+            "{level:?}"
+        );
+        assert!(
+            log.state
+                .alerts()
+                .qualified_key(log.state.access(), log.state.message_tables(), guest, LOBBY, "other")
+                .is_some(),
+            "the account may have used this key"
+        );
     }
 }
 
@@ -551,7 +581,9 @@ fn a_message_from_before_the_upgrade_is_not_replaced_by_its_id() {
     let (mut log, [ann, ..]) = three_users();
     let id = log.store(ann, keyed("", "its author is unknown")).1.lamport.message_id();
     log.harden();
-    assert!(log.state.qualified_key(ann, LOBBY, &id).is_some());
+    assert!(
+        log.state.alerts().qualified_key(log.state.access(), log.state.message_tables(), ann, LOBBY, &id).is_some()
+    );
 }
 
 #[test]
@@ -563,7 +595,11 @@ fn occupying_the_keys_of_a_name_does_not_block_its_next_holder() {
         log.store(squatter, keyed(&key, "x"));
         log.close(squatter);
         let monitor = log.open("monitor", 9);
-        key = log.state.qualified_key(monitor, LOBBY, "k").unwrap();
+        key = log
+            .state
+            .alerts()
+            .qualified_key(log.state.access(), log.state.message_tables(), monitor, LOBBY, "k")
+            .unwrap();
         log.close(monitor);
     }
     let monitor = log.open("monitor", 9);

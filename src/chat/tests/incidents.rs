@@ -110,7 +110,18 @@ fn users_are_warned_if_an_alert_may_have_fired_again_with_its_old_start_time() {
         let is_plain = |notice: Notice<'_>| notice.key.is_empty() && notice.tags.is_empty();
         assert!(command.notice().is_some_and(|(.., notice)| is_plain(notice)), "clients must not show it as resolved");
         assert!(matches!(&log.notices_after(0)[..], [text] if text.starts_with("MAY BE FIRING: disk")));
-        assert_eq!(log.state.unread(log.account("bob").id, log.state.room(LOBBY).unwrap()).mentions, 1);
+        assert_eq!(
+            log.state
+                .unread()
+                .counts(
+                    log.state.env(),
+                    log.state.message_tables(),
+                    log.account("bob").id,
+                    log.state.room(LOBBY).unwrap()
+                )
+                .mentions,
+            1
+        );
         assert_eq!(log.open_alerts(), []);
         assert_eq!(log.report(ann, resolved.clone()), None);
     }
@@ -203,7 +214,7 @@ fn an_alert_that_was_marked_as_done_can_be_reopened_until_it_is_resolved() {
     log.amend(ann, LOBBY, 1, Amendment::Text("edited".into()));
     assert_eq!(log.amend(bob, LOBBY, 1, Amendment::Reopened), Outcome::Done);
     assert_eq!(log.open_alerts(), [(1, AlertState::Firing, None)]);
-    assert!(log.state.alerts.all().all(|(_, alert)| (&*alert.title, &*alert.text) == ("disk", "edited")));
+    assert!(log.state.alerts().table().all().all(|(_, alert)| (&*alert.title, &*alert.text) == ("disk", "edited")));
     log.amend(bob, LOBBY, 1, Amendment::Settled);
     log.perform(ann, notice("k", 3));
     assert_eq!(log.amend(bob, LOBBY, 1, Amendment::Reopened), rejected(ErrorCode::CannotReopen));

@@ -110,9 +110,9 @@ fn the_notice_of_a_password_reset_cannot_be_removed() {
     let account = log.account("ann").id;
     let password = |hash: &str| Change::Password { account, generation: 0, hash: Some(PasswordHash(hash.into())) };
     log.change(Actor::Key(key(1)), "ann", password("own")).0.unwrap();
-    assert_eq!(log.state.notices_of(account), None);
+    assert_eq!(log.state.rooms().notices_of(log.state.accounts(), account), None);
     ["one", "two"].into_iter().for_each(|hash| log.change(Actor::Operator, "ann", password(hash)).0.unwrap());
-    let room = log.state.notices_of(account).unwrap();
+    let room = log.state.rooms().notices_of(log.state.accounts(), account).unwrap();
     assert_eq!(log.amend(ann, room, 2, Amendment::Deleted), rejected(ErrorCode::NotAuthor));
     for (user, role) in [("ann", None), ("bob", Some(RoomRole::Member))] {
         assert_eq!(log.set_role(ann, room, user, role), rejected(ErrorCode::NotPermitted));

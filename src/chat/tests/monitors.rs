@@ -37,7 +37,7 @@ impl TestLog {
     }
 
     fn monitor_state(&self) -> Option<MonitorState> {
-        self.state.monitors().after(Default::default()).next().map(|(_, monitor)| monitor.state)
+        self.state.alerts().monitors().after(Default::default()).next().map(|(_, monitor)| monitor.state)
     }
 }
 
@@ -110,7 +110,10 @@ fn only_a_default_grace_time_follows_the_period() {
     for (every, grace, expected) in [(100, None, 10), (200, None, 20), (200, Some(5), 5), (300, None, 5)] {
         let (every_ms, grace_ms) = (every * MINUTE_MS, grace.map(|minutes: u64| minutes * MINUTE_MS));
         log.perform(ann, change(MonitorChange::Schedule { every_ms, grace_ms }));
-        assert_eq!(log.state.monitors().after(Default::default()).next().unwrap().1.grace_ms, expected * MINUTE_MS);
+        assert_eq!(
+            log.state.alerts().monitors().after(Default::default()).next().unwrap().1.grace_ms,
+            expected * MINUTE_MS
+        );
     }
 }
 
@@ -135,7 +138,7 @@ fn a_new_monitor_is_armed_and_pausing_or_removing_it_closes_its_alert() {
     log.perform(ann, change(MonitorChange::Remove));
     assert_eq!(log.perform(ann, change(MonitorChange::Resume)), rejected(ErrorCode::NoSuchMonitor));
     assert!(log.notices_after(0)[1].starts_with("RESOLVED: backup is no longer monitored"));
-    assert_eq!((log.open_alerts(), &log.state.monitors), (vec![], &Default::default()));
+    assert_eq!((log.open_alerts(), log.state.alerts().monitors()), (vec![], &Default::default()));
 }
 
 #[test]
@@ -148,7 +151,7 @@ fn archiving_a_room_pauses_its_monitors_and_deleting_it_removes_them() {
     assert_eq!(log.perform(ann, ping(room, failure())), rejected(ErrorCode::Archived));
     assert_eq!((log.due_notices(), log.monitor_state()), (vec![], Some(MonitorState::Paused)));
     log.perform(ann, Operation::Change { room, change: RoomChange::Deleted });
-    assert_eq!(log.state.monitors, Default::default());
+    assert_eq!(*log.state.alerts().monitors(), Default::default());
 }
 
 #[test]

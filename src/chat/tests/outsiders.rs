@@ -15,7 +15,7 @@ fn a_later_public_room_does_not_capture_the_name_when_a_new_member_invites() {
     log.set_role(cy, private, "bob", Some(RoomRole::Moderator));
     log.set_role(bob, private, "ann", Some(RoomRole::Member));
     assert_eq!([ann, bob].map(|session| log.target(session, "plans")), [Err(ErrorCode::AmbiguousRoom); 2]);
-    log.state.rooms.private.former = Default::default();
+    log.state.parts_mut().rooms.evict_former_names();
     assert_eq!(log.target(ann, "plans"), Err(ErrorCode::AmbiguousRoom), "name should stay blocked after eviction");
     let public = log.create_room(ann, "plans", false);
     assert!(public.is_ok() && log.target(ann, "plans") == public);
@@ -37,9 +37,9 @@ fn a_mention_is_recorded_only_for_members() {
     let (mut log, [ann, ..]) = hardened();
     let private = log.open_private_room(ann, Some("pay"), &["bob"]).unwrap();
     for (text, is_recorded) in [("@cy", false), ("@bob", true)] {
-        let before = log.state.read_markers.clone();
+        let before = log.state.read_markers().clone();
         log.post_text(ann, private, text);
-        assert_eq!(log.state.read_markers != before, is_recorded, "{text}");
+        assert_eq!(*log.state.read_markers() != before, is_recorded, "{text}");
     }
 }
 

@@ -6,7 +6,7 @@ use crate::model::Amendment;
 
 impl TestLog {
     fn pins(&self) -> Vec<u64> {
-        self.state.pinned(LOBBY).map(|seq| seq.0).collect()
+        self.state.message_tables().pinned(LOBBY).map(|seq| seq.0).collect()
     }
 }
 

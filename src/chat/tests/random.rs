@@ -48,12 +48,12 @@ pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
             level: FeatureLevel(rng.between(6, FeatureLevel::SUPPORTED.0.into()) as u16),
         }),
         48 if rng.chance(15) => super::restore::restored(rng.draw() >> rng.below(64), rng.chance(30)),
-        52..=54 if state.has_notifications() => {
+        52..=54 if state.env().has_notifications() => {
             let members = [1, 2, 3].map(|n| rng.chance(50).then(|| (n, rng.chance(60), rng.below(5))));
             let group = super::alerts::group(&members.into_iter().flatten().collect::<Vec<_>>(), rng.chance(20).into());
             Command::Act(SequencedOperation { head, user, act: super::alerts::admitted(state, id, room, group) })
         }
-        55 if state.has_notifications() => {
+        55 if state.env().has_notifications() => {
             let accounts = state.accounts().after("").map(|account| account.id).filter(|_| rng.chance(50)).collect();
             let act = Operation::Post { room, text: "m".into(), dedup: None };
             Command::Mentioning(
@@ -129,17 +129,17 @@ fn random_operation(
             ];
             Operation::Personal { change: rng.pick(&changes).cloned().expect("list is not empty").into() }
         }
-        56 if state.has_notifications() => {
+        56 if state.env().has_notifications() => {
             let level =
                 rng.pick(&[NotificationLevel::All, NotificationLevel::Muted]).copied().filter(|_| rng.chance(80));
             Operation::SetNotificationLevel { room, level }
         }
-        57 if state.has_notifications() => Operation::SetEscalation {
+        57 if state.env().has_notifications() => Operation::SetEscalation {
             room,
             after_ms: 1_000,
             users: rng.chance(80).then_some(any_name).into_iter().collect(),
         },
-        60 | 61 if state.has_alerting() => {
+        60 | 61 if state.env().has_alerting() => {
             let signals = [PingSignal::Success, PingSignal::Start, PingSignal::of_exit(Some(1))];
             let signal = rng.pick(&signals).cloned().expect("list is not empty");
             let mut ping =
@@ -151,7 +151,7 @@ fn random_operation(
             }
             Operation::Ping { room, ping: ping.into() }
         }
-        62 | 63 if state.has_alerting() => {
+        62 | 63 if state.env().has_alerting() => {
             let steps = vec![(1_000, vec![name("oncall")]), (2_000, vec![any_name.clone()])];
             let changes = [
                 AlertChange::Escalation { steps, repeat_ms: rng.chance(50).then_some(1_000) },
@@ -192,9 +192,9 @@ fn random_operation(
                 Amendment::Deleted,
                 Amendment::Taken,
                 Amendment::Released,
-                Amendment::Pinned(rng.chance(70) && state.has_notifications()),
+                Amendment::Pinned(rng.chance(70) && state.env().has_notifications()),
                 Amendment::Settled,
-                if state.has_alerting() { Amendment::Reopened } else { Amendment::Settled },
+                if state.env().has_alerting() { Amendment::Reopened } else { Amendment::Settled },
                 reminder,
             ];
             let amendment = rng.pick(&amendments).cloned().expect("list is not empty");
@@ -399,7 +399,9 @@ fn due_commands_eventually_remove_everything() {
     }
     log.apply(&Command::Leader(LeaderCommand::Settings(Settings::default())));
     // A reminder repeats until a user takes its message.
-    log.state.reminders = Default::default();
+    for (room, ..) in Vec::from_iter(log.state.room_ends()) {
+        log.state.parts_mut().messages.cancel_reminders_in(room);
+    }
     log.age_ms += 2 * limits::SESSION_EXPIRY_DEFAULT.as_ms();
     log.apply_due();
     assert_eq!(log.state.sizes(), (0, 0, 0), "all sessions, names and keys should have expired");

@@ -2,8 +2,8 @@
 
 use super::alerts::{notice, with_notifications};
 use super::*;
-use crate::chat::recall::{Recall, Sought, Target};
-use crate::chat::versions::Slot;
+use crate::chat::messages::recall::{Recall, Sought, Target};
+use crate::chat::messages::versions::Slot;
 use crate::model::{Amendment, Notice};
 use crate::protocol::wire::command;
 use crate::types::AccountId;
@@ -24,7 +24,9 @@ impl TestLog {
     /// Stands in for admission. The log has no other versions of a message, and no author beyond the tables.
     pub(super) fn with_recall(&self, command: Command<'static>) -> Command<'static> {
         let Command::Act(operation) = command else { return command };
-        let Some((room, sought)) = self.state.recall_needed(&operation) else { return Command::Act(operation) };
+        let Some((room, sought)) = self.state.readmission().recall_needed(&operation) else {
+            return Command::Act(operation);
+        };
         let (clock, (id, author, related)) = (self.state.clock(), Default::default());
         let target = if let Sought::Number(seq) = sought { Some((seq, self.state.applied())) } else { None };
         let target = target.map(|latest| Target {
@@ -38,14 +40,14 @@ impl TestLog {
             is_partial: false,
         });
         let read_at = self.state.room(room).map(|room| (room.seq, clock.lamport));
-        let sender = self.state.authorship(operation.head.session).id;
+        let sender = self.state.access().authorship(operation.head.session).id;
         Command::Recalled((operation, None, Recall { sender, read_at, target, thread: None }).into())
     }
 
     /// Posts a notice as ann, and returns what a read of the log would find now.
     fn post_and_recall(&mut self, ann: SessionId, key: &'static str) -> Recall {
         let Outcome::Posted { seq, lamport, time_ms, .. } = self.perform(ann, notice(key, 3)) else { panic!() };
-        let (id, author) = (Slot::of("ann", &lamport.message_id()), self.state.authorship(ann));
+        let (id, author) = (Slot::of("ann", &lamport.message_id()), self.state.access().authorship(ann));
         let (family, latest) = (if key.is_empty() { id } else { Slot::of("ann", key) }, (seq, self.state.applied()));
         let target = Target { seq, id, family, author, time_ms, latest, related: vec![seq], is_partial: false };
         Recall { sender: author.id, read_at: Some((seq, lamport)), target: Some(target), thread: None }
@@ -77,11 +79,11 @@ fn a_pin_follows_an_evicted_version_and_expires_with_its_message() {
         assert_eq!(log.admitted(ann, amendment(seq, Amendment::Pinned(true)), Some(recall)), Some(Outcome::Done));
     }
     ["a", "b", "c", "d", "e", "oncall"].into_iter().for_each(|key| drop(log.perform(ann, notice(key, 3))));
-    assert_eq!(Vec::from_iter(log.state.pinned(LOBBY)), [Seq(1), Seq(8)]);
+    assert_eq!(Vec::from_iter(log.state.message_tables().pinned(LOBBY)), [Seq(1), Seq(8)]);
 
     log.apply(&Command::Leader(LeaderCommand::Trim { index }));
     log.touch(ann);
-    assert_eq!(Vec::from_iter(log.state.pinned(LOBBY)), [Seq(8)]);
+    assert_eq!(Vec::from_iter(log.state.message_tables().pinned(LOBBY)), [Seq(8)]);
     shrink_tables(None);
 }
 
@@ -121,7 +123,8 @@ fn deleting_never_runs_out() {
 #[test]
 fn golden_bytes_of_a_recalled_operation() {
     let participants = vec![AccountId(10)];
-    let thread = Some(crate::chat::recall::RecalledThread { root: Seq(9), participants, read_at: LogIndex(11) });
+    let thread =
+        Some(crate::chat::messages::recall::RecalledThread { root: Seq(9), participants, read_at: LogIndex(11) });
     let (id, author, latest) = (Slot::default(), Default::default(), (Seq(6), LogIndex(7)));
     let target =
         Target { seq: Seq(4), id, family: id, author, time_ms: 5, latest, related: vec![Seq(8)], is_partial: true };

@@ -25,7 +25,18 @@ impl TestLog {
     }
 
     fn inbox_size(&self, account: AccountId) -> usize {
-        self.state.select_inbox(account, (Lamport(0)..=Lamport(u64::MAX), false), (10, false), |_| true).items.len()
+        self.state
+            .unread()
+            .select_inbox(
+                self.state.access(),
+                self.state.message_tables(),
+                account,
+                (Lamport(0)..=Lamport(u64::MAX), false),
+                (10, false),
+                |_| true,
+            )
+            .items
+            .len()
     }
 }
 
@@ -78,7 +89,7 @@ fn revoking_ends_keys_tokens_passwords_and_invitations_but_no_reminder() {
             log.state.accounts().is_valid_invitation(&key(9), 0),
         ];
         assert_eq!(works, [!revokes; 4]);
-        assert_eq!(log.state.reminders.count(), 1);
+        assert_eq!(log.state.message_tables().reminders().count(), 1);
         let (account, generation) = (log.account("dee").id, log.account("dee").generation);
         let again = log.change(Actor::Anonymous, "dee", Change::AddKey { account, generation, key: new_key(4) }).0;
         assert_eq!(again.err(), revokes.then_some(ErrorCode::KeyRevoked));

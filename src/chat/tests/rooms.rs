@@ -277,9 +277,9 @@ fn a_reminder_ends_when_a_repetition_is_taken_or_its_room_is_archived() {
             }));
         }
         log.amend(ann, room, 2, Amendment::Reaction("+1".into(), true));
-        assert!(log.state.reminders.next().is_some());
+        assert!(log.state.message_tables().reminders().next().is_some());
         assert_eq!(log.perform(ann, end), Outcome::Done);
-        assert_eq!(log.state.reminders.next(), None);
+        assert_eq!(log.state.message_tables().reminders().next(), None);
     }
 }
 
@@ -327,7 +327,7 @@ fn unacknowledged_outcomes_are_bounded() {
         log.post_text(ann, LOBBY, "x");
     }
     // Simulate many sessions that each store the maximum number of outcomes.
-    log.state.stored_outcomes += limits::OUTCOMES_MAX;
+    *log.state.parts_mut().sessions.outcome_count_mut() += limits::OUTCOMES_MAX;
     let seq = limits::OUTCOMES_GUARANTEED as u64 + 1;
     assert_eq!(status_of(&log.apply(&post(ann, seq, "ann"))), OperationStatus::Gap { expected: ClientSeq(seq) });
     assert!(is_posted(&log.post_text(bob, LOBBY, "x")), "a session with few outcomes should not be blocked");
@@ -339,5 +339,5 @@ fn unacknowledged_outcomes_are_bounded() {
         user: "ann".into(),
         act: operation
     })))));
-    assert_eq!(log.state.stored_outcomes, limits::OUTCOMES_MAX + 2);
+    assert_eq!(log.state.sessions().outcome_count(), limits::OUTCOMES_MAX + 2);
 }

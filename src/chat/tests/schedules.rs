@@ -31,7 +31,7 @@ impl Job {
 
     fn admit(&self, mut operation: Operation<'static>) -> Operation<'static> {
         admission::check(&mut operation, 100).unwrap();
-        self.log.state.add_next_run(&mut operation, self.log.stamp().time_ms);
+        self.log.state.alerts().add_next_run(&mut operation, self.log.stamp().time_ms);
         operation
     }
 

@@ -21,7 +21,7 @@ fn only_an_administrator_changes_a_setting_and_each_change_is_audited_once() {
     for by in [Actor::Anonymous, Actor::Key(key(2)), Actor::Key(key(3))] {
         assert!(matches!(log.change(by, "", Change::Configure(CLOSED)), (Err(_), 0)), "{by:?}");
     }
-    assert!(log.state.recorded().is_empty());
+    assert!(log.state.env().recorded.is_empty());
     assert_eq!(log.change(Actor::Key(key(1)), "ann", Change::Configure(CLOSED)), (Ok(()), 1));
     assert_eq!(log.change(Actor::Operator, "", Change::Configure(CLOSED)), (Ok(()), 0), "nothing has changed");
     assert_eq!(log.state.auth(), AuthMode::Closed);
@@ -40,12 +40,12 @@ fn values_from_a_leaders_file_never_replace_recorded_ones() {
     log.apply(&Command::Leader(LeaderCommand::Settings(Settings::default())));
     assert_eq!(log.state.settings().session_expiry_ms, 90_000);
     log.apply(&Command::Leader(LeaderCommand::RecordSettings(vec![Setting::Auth(AuthMode::Open), rate].into())));
-    assert_eq!(log.state.recorded().iter().collect::<Vec<_>>(), [CLOSED, EXPIRY, rate]);
+    assert_eq!(log.state.env().recorded.iter().collect::<Vec<_>>(), [CLOSED, EXPIRY, rate]);
 }
 
 #[test]
 fn only_setting_the_retention_at_level_8_confirms_it() {
-    use crate::chat::retention::RetentionCommand;
+    use crate::chat::cluster::retention::RetentionCommand;
     let retention = Setting::Retention(crate::config::Retention::Age(Span::from_ms(60_000)));
     for is_recorded in [false, true] {
         let mut log = TestLog::new();
@@ -59,7 +59,7 @@ fn only_setting_the_retention_at_level_8_confirms_it() {
         assert!(build(log.state.rows()).unwrap().retention().is_unconfirmed);
 
         assert_eq!(log.change(Actor::Operator, "", Change::Configure(retention)), (Ok(()), 1));
-        assert!(!log.state.retention().is_unconfirmed);
+        assert!(!log.state.cluster().retention().is_unconfirmed);
         for _ in 0..=limits::BOUNDARIES_MAX {
             log.apply(&Command::Leader(LeaderCommand::Retention(RetentionCommand::Checkpoint)));
         }

@@ -59,7 +59,7 @@ fn flood_does_not_shorten_the_edit_window_of_other_users() {
 
 #[test]
 fn many_floods_together_evict_only_their_own_messages() {
-    let mut editable = crate::chat::editable::Editable::default();
+    let mut editable = crate::chat::messages::editable::Editable::default();
     for n in 0..=2 * limits::EDITABLE_MAX as u64 {
         let author = AccountId(if n == 0 { 0 } else { 1 + n % 40 });
         editable.push(Lamport(n), recent::RecentMessage { room: LOBBY, seq: Seq(n), author, time_ms: 1 });
@@ -99,7 +99,7 @@ fn deletions_are_shared_and_freed_by_retention() {
     assert_eq!(log.post_and_amend(ann, Amendment::Deleted), Ok(()));
     log.apply(&Command::Leader(LeaderCommand::Trim { index }));
     (0..1000).for_each(|_| log.touch(bob));
-    assert_eq!(log.state.deleted.table().keys(..).collect::<Vec<_>>(), [(LOBBY, Seq(196_610))]);
+    assert_eq!(log.state.message_tables().deleted().table().keys(..).collect::<Vec<_>>(), [(LOBBY, Seq(196_610))]);
     assert_eq!(log.post_and_amend(bob, Amendment::Deleted), Ok(()));
 }
 

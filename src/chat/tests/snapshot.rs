@@ -83,7 +83,7 @@ fn restored_names_share_memory_like_the_originals() {
             panic!("expected a room outcome");
         };
         assert!(Arc::ptr_eq(stored, &room.name.shown) && Arc::ptr_eq(topic, &room.topic));
-        let held = state.names.named("ann").unwrap();
+        let held = state.sessions().names().named("ann").unwrap();
         assert!(Arc::ptr_eq(&held.folded, &session.name.folded));
         assert!(Arc::ptr_eq(&held.shown, &session.name.shown));
     }

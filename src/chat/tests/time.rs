@@ -40,7 +40,7 @@ fn a_reset_is_audited_once_and_survives_a_snapshot() {
     assert_eq!(log.change(Actor::Operator, "", RESET), (Ok(()), 1));
     assert_eq!(log.change(Actor::Operator, "", RESET), (Ok(()), 0));
     let (state, key) = (&log.state, log.state.accounts().key(&key(1)).unwrap());
-    assert_eq!([state.clock().time_ms, state.last_backup().time_ms, key.since_ms, key.used_ms], [NOW_MS; 4]);
+    assert_eq!([state.clock().time_ms, state.cluster().last_backup().time_ms, key.since_ms, key.used_ms], [NOW_MS; 4]);
     assert_eq!(build(log.state.rows()), Ok(log.state));
 }
 
@@ -48,7 +48,7 @@ fn a_reset_is_audited_once_and_survives_a_snapshot() {
 fn a_reader_that_resumes_at_a_misdated_event_starts_at_the_reset() {
     let mut log = misdated(FeatureLevel::TIME_RESET);
     assert_eq!(log.change(Actor::Operator, "", RESET).0, Ok(()));
-    let resets = log.state.time_resets();
+    let resets = log.state.cluster().time_resets();
     assert_eq!(resets.start_time(FUTURE_MS, NOW_MS + 5), NOW_MS);
     assert_eq!(resets.start_time(FUTURE_MS + 1, NOW_MS + 5), FUTURE_MS + 1);
     assert_eq!(resets.start_time(FUTURE_MS, FUTURE_MS), FUTURE_MS, "that time has really come");

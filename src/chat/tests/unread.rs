@@ -3,8 +3,8 @@
 use super::accounts::new_key;
 use super::*;
 use crate::chat::command::Actor;
-use crate::chat::inbox::Audience;
 use crate::chat::mentions::Mentions;
+use crate::chat::unread::inbox::Audience;
 use crate::model::{AccountRole, Amendment, PersonalChange, RoomChange, RoomRole};
 use crate::types::FeatureLevel;
 use crate::util::rng::Rng;
@@ -23,7 +23,12 @@ fn read(log: &mut TestLog, user: &str, room: RoomId, seq: u64) {
 
 /// Returns the numbers of unread messages and mentions.
 fn unread(log: &TestLog, user: &str, room: RoomId) -> (u64, u64) {
-    let unread = log.state.unread(log.account(user).id, log.state.room(room).unwrap());
+    let unread = log.state.unread().counts(
+        log.state.env(),
+        log.state.message_tables(),
+        log.account(user).id,
+        log.state.room(room).unwrap(),
+    );
     (unread.messages, unread.mentions)
 }
 
@@ -49,7 +54,7 @@ fn markers_are_stored_beyond_the_capacity_of_the_table() {
         let account = log.account(&user).id;
         log.apply(&Command::Server(ServerCommand::Seen { marks: rooms.map(|room| (account, room, Seq(1))).into() }));
     }
-    assert!(log.state.read_markers.table.len() <= limits::EVICTABLE_MARKERS_MAX);
+    assert!(log.state.read_markers().table.len() <= limits::EVICTABLE_MARKERS_MAX);
     for room in [rooms[0], rooms[2199]] {
         log.post_text(ann, room, "new");
         assert!((0..500).all(|n| unread(&log, &format!("user{n}"), room) == (1, 0)));
@@ -101,7 +106,7 @@ fn the_marker_of_a_private_room_is_evictable_only_without_a_role() {
     read(&mut log, "bob", room, 0);
     for (role, evictable) in [(None, 1), (Some(RoomRole::Member), 0)] {
         log.set_role(ann, room, "bob", role);
-        assert_eq!(log.state.read_markers.table.evictable(), evictable);
+        assert_eq!(log.state.read_markers().table.evictable(), evictable);
     }
 }
 
@@ -202,7 +207,8 @@ fn read_inbox_items_are_evicted_before_unread_ones() {
         read(&mut log, "bob", LOBBY, seq);
     }
     let items = |log: &TestLog, user| {
-        let items = log.state.inbox.range(Audience::Account(log.account(user).id), Lamport(0)..=Lamport(u64::MAX));
+        let items =
+            log.state.unread().inbox().range(Audience::Account(log.account(user).id), Lamport(0)..=Lamport(u64::MAX));
         items.map(|(.., item)| item.seq.0).collect::<Vec<_>>()
     };
     assert_eq!((items(&log, "cy"), items(&log, "bob")), (vec![1], vec![8, 9, 10]));

@@ -7,7 +7,7 @@ use crossbeam_channel::{Receiver, RecvTimeoutError};
 use super::STDOUT_CHECK_INTERVAL;
 use super::tail_options::{StartPosition, TailOptions};
 use super::{ConnectionStatus, Output, OutputError, json, print_error, render};
-use crate::chat::time_resets::is_in_future;
+use crate::chat::cluster::time_resets::is_in_future;
 use crate::cli::commands;
 use crate::client::core::calls::{Event, Query};
 use crate::client::core::notifications::{NotificationEvent, NotificationQuery};

@@ -3,7 +3,7 @@
 
 use super::tail_options::{StartPosition, TailOptions};
 use super::time::now_ms;
-use crate::chat::time_resets::is_in_future;
+use crate::chat::cluster::time_resets::is_in_future;
 use crate::model::{HistoryAnchor, HistoryRange, MessagePage};
 use crate::types::{Position, Seq};
 

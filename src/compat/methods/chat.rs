@@ -1,14 +1,14 @@
 //! Backward-compatible aliases for renamed methods, associated constants and unit variants in `chat`.
 
+use crate::chat::accounts::bans::{Ban, Bans};
 use crate::chat::accounts::{Accounts, Principal};
 use crate::chat::authorization::Permission;
-use crate::chat::bans::{Ban, Bans};
 use crate::chat::command::{AccountCommand, Actor, Command, KeyId, Stamp};
-use crate::chat::groups::Group;
-use crate::chat::names::Names;
-use crate::chat::read_markers::ReadMarkers;
 use crate::chat::rooms::Rooms;
+use crate::chat::rooms::groups::Group;
 use crate::chat::sessions::Sessions;
+use crate::chat::sessions::names::Names;
+use crate::chat::unread::read_markers::ReadMarkers;
 use crate::chat::{Room, Session, SnapshotBuilder, SnapshotError, SnapshotRow, State};
 use crate::model::{ErrorCode, Name, RoomEvent, RoomRole};
 use crate::types::{AccountId, ClientSeq, Origin, Position, RoomId, Seq, SessionId};

@@ -10,6 +10,10 @@ pub mod accounts {
     pub use crate::chat::accounts::AccountKey as Key;
 }
 
+pub mod bans {
+    pub use crate::chat::accounts::bans::{Ban, Bans};
+}
+
 pub mod codes {}
 
 pub mod command {
@@ -25,7 +29,13 @@ pub mod content {
 }
 
 pub mod dedup {
-    pub use crate::chat::dedup::{IdempotencyKeys as Keys, PostedMessage as Posted, ScopedKey as Key};
+    pub use crate::chat::messages::dedup::{
+        IdempotencyKeys, IdempotencyKeys as Keys, PostedMessage, PostedMessage as Posted, ScopedKey, ScopedKey as Key,
+    };
+}
+
+pub mod groups {
+    pub use crate::chat::rooms::groups::Group;
 }
 
 pub mod image {
@@ -34,11 +44,27 @@ pub mod image {
 }
 
 pub mod marks {
-    pub use crate::chat::read_markers::{ReadMarkers as Marks, mentioned_names as names};
+    pub use crate::chat::mentions::mentioned_names as names;
+    pub use crate::chat::unread::read_markers::ReadMarkers as Marks;
+}
+
+pub mod names {
+    pub use crate::chat::sessions::names::Names;
+}
+
+pub mod read_markers {
+    pub use crate::chat::mentions::mentioned_names;
+    pub use crate::chat::unread::read_markers::ReadMarkers;
 }
 
 pub mod recent {
-    pub use crate::chat::recent::{RecentMessage as Said, RecentMessages as Recent};
+    pub use crate::chat::messages::recent::{
+        RecentMessage, RecentMessage as Said, RecentMessages, RecentMessages as Recent,
+    };
+}
+
+pub mod reminders {
+    pub use crate::chat::messages::reminders::{Reminder, Reminders};
 }
 
 pub mod rights {

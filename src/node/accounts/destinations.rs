@@ -4,7 +4,7 @@ use super::handlers::{author, own_account};
 use super::{AccountCaller, AccountService};
 use crate::chat::authorization::Permission;
 use crate::chat::command::Change;
-use crate::chat::destinations::DestinationChange;
+use crate::chat::delivery::DestinationChange;
 use crate::model::{AccountResponse, DestinationRequest, ErrorCode, Response};
 use crate::node::context::Context;
 use crate::node::delivery::{check_change, list_destinations};

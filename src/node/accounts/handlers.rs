@@ -2,10 +2,10 @@
 
 use super::passwords::AfterHash;
 use super::{AccountCaller, AccountService, bots, listings};
+use crate::chat::accounts::bans::Ban;
 use crate::chat::accounts::{Account, AccountKey, Principal};
 use crate::chat::admission;
 use crate::chat::authorization::Permission;
-use crate::chat::bans::Ban;
 use crate::chat::command::{Actor, Change, KeyId, NewKey};
 use crate::limits;
 use crate::model::{
@@ -55,7 +55,7 @@ impl AccountService {
                 let (by, _) = author(cx, conn);
                 let (account, name) = own_account(cx, conn)?;
                 let Actor::Key(key) = by else { return Err(ErrorCode::LoginNeeded) };
-                let change = if cx.state.is_hardened() {
+                let change = if cx.state.env().is_hardened() {
                     Change::LogOut { account }
                 } else {
                     Change::RemoveKeys { account, keys: vec![key] }
@@ -246,7 +246,7 @@ impl AccountService {
             AccountChange::Password(new) => (Change::Password { account, generation, hash }, Some(new)),
             // The feature level is checked when the request arrives, but only for administrators. Check again in case
             // the caller became an administrator while the request was waiting.
-            AccountChange::PasswordAndRevoke(_) if !cx.state.is_hardened() => return Err(ErrorCode::NotYet),
+            AccountChange::PasswordAndRevoke(_) if !cx.state.env().is_hardened() => return Err(ErrorCode::NotYet),
             AccountChange::PasswordAndRevoke(new) => (Change::PasswordAndRevoke { account, hash }, Some(new)),
         };
         // A reset does not require the old password, so a token must not reset the password of its own account. Its
@@ -280,7 +280,7 @@ impl AccountService {
         let invitation = (!invitation.0.trim().is_empty()).then(|| auth::invitation_id(&invitation.0));
         let invitation = check_invitation(cx, invitation)?;
         cx.confusables.check_account(&cx.state, &name, false)?;
-        let is_counted = cx.state.is_hardened() && requester.origin != Origin(0);
+        let is_counted = cx.state.env().is_hardened() && requester.origin != Origin(0);
         let by = match invitation {
             Some(_) if cx.state.level() >= FeatureLevel::ISSUERS => Actor::Invited,
             _ if is_counted => Actor::Network(requester.origin),

@@ -4,6 +4,7 @@ use super::handlers::author;
 use super::{AccountCaller, AccountService};
 use crate::chat::authorization::Permission;
 use crate::chat::command::Change;
+use crate::chat::homes::routing::authorize_room_action;
 use crate::chat::{RoomAction, admission};
 use crate::model::{AccountResponse, ErrorCode, Privacy, Response, RoomRequest};
 use crate::node::context::Context;
@@ -35,7 +36,7 @@ impl AccountService {
             RoomAction::Delete if !room.is_changeable() => {
                 Some((ErrorCode::NotPermitted, "the lobby and direct messages cannot be deleted".to_string()))
             }
-            _ if let Err(code) = cx.state.authorize_room_action(by, room.id, action) => return Err(code),
+            _ if let Err(code) = authorize_room_action(cx.state.access(), by, room.id, action) => return Err(code),
             _ if cx.state.level() < FeatureLevel::HOMES => {
                 Some((ErrorCode::NotYet, cx.upgrade_needed_message(FeatureLevel::HOMES)))
             }

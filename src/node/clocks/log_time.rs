@@ -1,7 +1,7 @@
 //! Notices that the log's time is in the future, and checks a request to set it back.
 
+use crate::chat::cluster::time_resets::is_in_future;
 use crate::chat::command::Change;
-use crate::chat::time_resets::is_in_future;
 use crate::model::{Problem, Severity};
 use crate::node::view::View;
 

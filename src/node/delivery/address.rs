@@ -1,7 +1,7 @@
 //! Checks a destination against this server's configuration, and resolves where its notifications go.
 
 use crate::chat::admission::fold_user;
-use crate::chat::destinations::Destination;
+use crate::chat::delivery::Destination;
 use crate::config::Endpoint;
 use crate::model::{Address, DeliveryError, DestinationId, DestinationKind, Notification, Subject, Target};
 use crate::node::view::View;
@@ -31,7 +31,7 @@ pub(super) fn address_of(view: &View, destination: &Destination) -> Result<Addre
         Target::Endpoint { name, recipient } => (name.clone(), recipient.clone()),
         Target::Push(push) => {
             config.push_url(&push.endpoint.0).map_err(DeliveryError::Unreachable)?;
-            let key = view.state.destinations().shared.key.clone();
+            let key = view.state.destinations().shared().key.clone();
             let key = key.ok_or_else(|| DeliveryError::Unreachable("the cluster has no Web Push key yet".into()))?;
             return Ok(Address::Push(push.clone(), key));
         }
@@ -43,7 +43,7 @@ pub(super) fn address_of(view: &View, destination: &Destination) -> Result<Addre
     }
     Ok(match endpoint.kind {
         DestinationKind::NtfyRelay => {
-            let topic_url = format!("{recipient}/{}", view.state.inbox_topic(destination.account));
+            let topic_url = format!("{recipient}/{}", view.state.unread().inbox_topic(destination.account));
             Address::NtfyRelay { endpoint: name, topic_url }
         }
         _ => Address::Webhook { endpoint: name, recipient },

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::address::is_open_to;
-use crate::chat::health_alerts::Recipients;
+use crate::chat::alerts::health::Recipients;
 use crate::metrics::MetricsPage;
 use crate::model::{Attempt, DeliveryError, Problem, Severity, Target};
 use crate::node::view::View;
@@ -56,7 +56,7 @@ fn groups(view: &View) -> BTreeMap<&str, Group<'_>> {
 
 pub(super) fn problems(view: &View) -> Vec<Problem> {
     let config = view.config.delivery();
-    if view.state.is_delivery_paused() {
+    if view.state.env().is_delivery_paused() {
         let is_used = !view.state.destinations().is_empty()
             || config.outage_endpoint.is_some()
             || config.heartbeat_endpoint.is_some();

@@ -1,8 +1,8 @@
 //! One destination as its sender sees it: what to send next, and what a result means for its cursor.
 
 use super::address::notification;
-use crate::chat::destinations::{Destination, Progress, Status};
-use crate::chat::state::{Backlog, DueItem};
+use crate::chat::delivery::due_items::{Backlog, DueItem, backlog};
+use crate::chat::delivery::{Destination, Progress, Status};
 use crate::limits;
 use crate::model::{Attempt, DeliveryError, DestinationId, InboxItem, Notification, Subject, Target};
 use crate::node::context::Context;
@@ -58,7 +58,8 @@ impl Lane {
             *at = view.now.tick;
         }
         self.progress.merge(&destination.progress);
-        let has_dropped = view.state.last_dropped_item(destination, &self.progress).is_some();
+        let has_dropped =
+            view.state.destinations().last_dropped_item(view.state.unread(), destination, &self.progress).is_some();
         let is_ready = self.in_flight.is_none() && self.retry.is_none_or(|(_, at)| at <= view.now.tick);
         let is_behind = self.progress.cursor < latest || self.progress.tested < destination.test.0;
         is_ready && (is_behind || has_dropped) && !self.progress.status.is_expired
@@ -79,10 +80,19 @@ impl Lane {
             return Some(notification(cx, Some(destination), (format!("{id}-{test}"), requested_ms), Subject::Test));
         }
         // How many of the dropped items were due is unknown.
-        if let Some(dropped) = cx.state.last_dropped_item(destination, &self.progress) {
+        if let Some(dropped) = cx.state.destinations().last_dropped_item(cx.state.unread(), destination, &self.progress)
+        {
             (self.progress.missed, self.progress.dropped) = (self.progress.missed + 1, dropped);
         }
-        let mut backlog = cx.state.backlog(destination, (self.progress.cursor, sources.latest), cx.now.wall_ms);
+        let mut backlog = backlog(
+            cx.state.access(),
+            cx.state.message_tables(),
+            cx.state.alerts(),
+            cx.state.unread(),
+            destination,
+            (self.progress.cursor, sources.latest),
+            cx.now.wall_ms,
+        );
         sources.steps += backlog.scanned;
         let (item, count) = self.choose(cx, destination, &mut backlog, sources)?;
         let items: Vec<_> = backlog.items[..count].iter().map(|it| (it.id, it.reference.time_ms)).collect();

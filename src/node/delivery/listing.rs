@@ -5,7 +5,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
 use super::address::{address_of, is_open_to};
 use crate::chat::command::KeyId;
-use crate::chat::destinations::{Destination, DestinationChange};
+use crate::chat::delivery::{Destination, DestinationChange};
 use crate::config::{Endpoint, Placeholder, PublicUrl};
 use crate::limits;
 use crate::model::{
@@ -42,7 +42,7 @@ pub(in crate::node) fn list_destinations(view: &View, account: AccountId, key: O
     let open = config.endpoints.iter().filter(|endpoint| is_open_to(view, endpoint, account));
     let info =
         |it: &Endpoint| EndpointInfo { name: it.name.clone(), kind: it.kind, needs_recipient: needs_recipient(it) };
-    let key = table.shared.key.as_ref().filter(|_| config.web_push.is_some());
+    let key = table.shared().key.as_ref().filter(|_| config.web_push.is_some());
     DestinationList {
         destinations: destinations.collect(),
         endpoints: open.map(info).collect(),
@@ -60,7 +60,7 @@ fn problem_of(view: &View, destination: &Destination) -> Option<String> {
         "the subscription has expired; open the web UI on that device to renew it"
     } else if destination.key.is_some_and(|key| !view.is_valid_key(&key)) {
         "the token that added it has expired; add it again"
-    } else if view.state.is_delivery_paused() {
+    } else if view.state.env().is_delivery_paused() {
         PAUSED
     } else {
         let configured = address_of(view, destination).err().map(|error| error.to_string());
@@ -92,7 +92,7 @@ pub(in crate::node) fn check_change(
     change: DestinationChange,
 ) -> Result<DestinationChange, String> {
     let (target, priority) = match change {
-        DestinationChange::Test(_) if view.state.is_delivery_paused() => return Err(PAUSED.to_string()),
+        DestinationChange::Test(_) if view.state.env().is_delivery_paused() => return Err(PAUSED.to_string()),
         DestinationChange::Add(_, 0 | 6..) => return Err("the lowest priority to send must be 1 to 5".to_string()),
         DestinationChange::Add(Target::Push(push), priority) => (check_subscription(view, &push)?, priority),
         DestinationChange::Add(Target::Endpoint { name, recipient }, priority) => {

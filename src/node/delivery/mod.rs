@@ -20,7 +20,8 @@ use super::inbox::Inboxes;
 use super::presence::Presence;
 use super::view::View;
 use super::{Effect, LogLevel};
-use crate::chat::destinations::{DeliveryCommand, Destination};
+use crate::chat::delivery::changes::sender_of;
+use crate::chat::delivery::{DeliveryCommand, Destination};
 use crate::consensus::ReplicaRole;
 use crate::limits;
 use crate::metrics::MetricsPage;
@@ -81,7 +82,8 @@ impl DeliveryService {
         if self.pass.is_none() && !self.workers.has_startable() {
             return;
         }
-        let sources = &mut Sources { inboxes, presence, latest: cx.state.latest_item(), steps: 0 };
+        let sources =
+            &mut Sources { inboxes, presence, latest: cx.state.unread().latest_item(cx.state.env()), steps: 0 };
         while sources.steps < limits::DELIVERY_STEPS_PER_ITERATION
             && let Some(id) = self.workers.next_startable().or_else(|| self.next_in_pass(cx))
         {
@@ -178,7 +180,7 @@ impl DeliveryService {
 
     /// Has a worker generate the VAPID key if the cluster needs one. The first one in the log counts.
     fn request_key(&mut self, cx: &mut Context<'_>) {
-        let is_missing = cx.config.delivery().web_push.is_some() && cx.state.destinations().shared.key.is_none();
+        let is_missing = cx.config.delivery().web_push.is_some() && cx.state.destinations().shared().key.is_none();
         let is_due = self.key_requested.is_none_or(|at| cx.now.tick.since(at) >= limits::DELIVERY_RECORD_INTERVAL);
         if is_missing && is_due && cx.state.level() >= FeatureLevel::DELIVERY && cx.is_serving() {
             self.key_requested = Some(cx.now.tick);
@@ -208,7 +210,7 @@ impl DeliveryService {
 fn may_send(view: &View) -> bool {
     let is_current =
         view.is_serving() && is_working(view, view.me) && view.state.applied() >= view.cluster.term_start();
-    is_current && !view.stopping && !view.state.is_delivery_paused()
+    is_current && !view.stopping && !view.state.env().is_delivery_paused()
 }
 
 fn is_working(view: &View, server: ServerId) -> bool {
@@ -216,7 +218,7 @@ fn is_working(view: &View, server: ServerId) -> bool {
 }
 
 fn is_sender(view: &View, destination: &Destination) -> bool {
-    match view.state.sender_of(destination) {
+    match sender_of(view.state.env(), destination) {
         Some(server) if is_working(view, server) => {
             let is_behind = view.cluster.role() == ReplicaRole::Leader && view.now.wall_ms < view.state.clock().time_ms;
             mark("sender leases seen by a leader whose clock is behind", is_behind && server != view.me);

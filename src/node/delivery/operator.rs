@@ -4,7 +4,7 @@
 use super::address::notification;
 use super::recorder::propose;
 use super::workers::Workers;
-use crate::chat::destinations::DeliveryCommand;
+use crate::chat::delivery::DeliveryCommand;
 use crate::limits;
 use crate::model::{Address, DeliveryError, DeliveryJob, Notification, Problem, Severity, Subject};
 use crate::node::context::Context;
@@ -95,7 +95,7 @@ impl OperatorNotices {
             return;
         }
         // Until the log is replayed, a pause may be unknown.
-        if cx.state.is_delivery_paused() || cx.is_replaying() {
+        if cx.state.env().is_delivery_paused() || cx.is_replaying() {
             return;
         }
         let config = cx.config.clone();
@@ -130,7 +130,7 @@ impl OperatorNotices {
 
     /// Queues a summary when it is this server's turn. The leader is first, and the others follow in case its uplink is down.
     fn summarize(&mut self, view: &View) {
-        let (alerts, now) = (view.state.health_alerts(), view.now.tick);
+        let (alerts, now) = (view.state.alerts().health(), view.now.tick);
         let latest = alerts.latest_unreported().filter(|_| view.is_serving());
         if self.unreported.map(|(notice, _)| notice) != latest.map(|(notice, _)| notice) {
             (self.unreported, self.summaries.pending) = (latest.map(|(notice, _)| (notice, Some(now))), None);

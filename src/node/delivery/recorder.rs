@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::lane::Lane;
 use crate::chat::command::{Command, ServerCommand};
-use crate::chat::destinations::{DeliveryCommand, Progress};
+use crate::chat::delivery::{DeliveryCommand, Progress};
 use crate::limits;
 use crate::model::DestinationId;
 use crate::node::context::Context;

@@ -12,7 +12,8 @@ pub(in crate::node) fn explain_file_limit(
     outcome: &Outcome,
 ) {
     if let (Operation::ReserveFile { size, .. }, &Outcome::Refused(code)) = (operation, outcome)
-        && let Some(limit) = cx.state.exceeded_file_limit(head.session, *size).filter(|it| it.code() == code)
+        && let Some(limit) =
+            cx.state.files().exceeded_limit(cx.state.access(), head.session, *size).filter(|it| it.code() == code)
     {
         cx.reply(conn, Response::Refused { id: head.seq.0, code, text: limit.to_string() });
     }

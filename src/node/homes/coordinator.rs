@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::HomeService;
 use crate::chat::command::{AccountCommand, Actor, Command, ServerCommand};
+use crate::chat::homes::routing::is_undecided;
 use crate::chat::{Proposal, Reply, Requester, RoomAction, ServerHomeCommand};
 use crate::limits;
 use crate::model::{ErrorCode, Response};
@@ -55,7 +56,7 @@ impl Coordinator {
     ) {
         let Some(by) = cx.state.session(session).map(|session| Actor::Key(session.key)) else { return };
         let requester = Requester::Operation(session, seq);
-        if cx.state.is_undecided(requester) {
+        if is_undecided(cx.state.access(), requester) {
             self.coordinate(cx, (room, RoomAction::Delete), requester, by, record);
         } else {
             // This server lags, or the operation is out of sequence. The log's reply makes the client resend if needed.
@@ -79,9 +80,9 @@ impl Coordinator {
     pub fn advance(&mut self, cx: &mut Context<'_>) {
         let mut requests = std::mem::take(&mut self.requests);
         let now = cx.now.tick;
-        requests.retain(|requester, request| cx.state.is_undecided(*requester) && now < request.expires_at);
+        requests.retain(|requester, request| is_undecided(cx.state.access(), *requester) && now < request.expires_at);
         // Propose no more transactions than can be opened.
-        let (free, mut preparing) = (cx.state.homes().transactions.free(), BTreeSet::new());
+        let (free, mut preparing) = (cx.state.homes().transactions().free(), BTreeSet::new());
         for request in requests.values_mut() {
             let mut takes_slot = || preparing.len() < free && preparing.insert(request.proposal.room);
             let Some(phase) = next_phase(cx, &request.proposal).filter(|phase| *phase == Phase::Commit || takes_slot())
@@ -131,8 +132,10 @@ impl HomeService {
 
 /// Returns `None` while votes are missing, or other transactions are in the way.
 fn next_phase(view: &View, &Proposal { room, action, requester, by, .. }: &Proposal) -> Option<Phase> {
-    let transactions = &view.state.homes().transactions;
-    if transactions.is_agreed(room, requester) || !view.state.needs_transaction(by, room, action) {
+    let transactions = &view.state.homes().transactions();
+    if transactions.is_agreed(room, requester)
+        || !view.state.homes().needs_transaction(view.state.access(), by, room, action)
+    {
         return Some(Phase::Commit);
     }
     transactions.admits(room).then_some(Phase::Prepare)
@@ -140,7 +143,7 @@ fn next_phase(view: &View, &Proposal { room, action, requester, by, .. }: &Propo
 
 /// Logs an abort, given the reply to the command that may have caused it.
 pub(super) fn on_possible_abort(cx: &mut Context<'_>, reply: &Reply) {
-    let last = cx.state.homes().transactions.last_abort();
+    let last = cx.state.homes().transactions().last_abort();
     if let Some((_, abort)) = last.filter(|_| *reply != Reply::None && cx.apply_progress.is_caught_up()) {
         cx.output.log_event(LogLevel::Warn, format!("a transaction to move or delete a room was aborted: {abort}"));
     }
@@ -148,7 +151,7 @@ pub(super) fn on_possible_abort(cx: &mut Context<'_>, reply: &Reply) {
 
 /// Returns the message for a requester whose transaction was aborted. Only the latest cause is remembered.
 pub(in crate::node) fn abort_message(view: &View, requester: Requester) -> Option<String> {
-    let (_, abort) = view.state.homes().transactions.last_abort().filter(|(last, _)| *last == requester)?;
+    let (_, abort) = view.state.homes().transactions().last_abort().filter(|(last, _)| *last == requester)?;
     Some(format!("the transaction was aborted, and the room is unchanged: {abort}"))
 }
 

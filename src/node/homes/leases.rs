@@ -107,7 +107,7 @@ impl HomeService {
         }
         let is_proposed = due(cx).is_some_and(|decision| cx.propose_alone(LeaderCommand::Homes(decision)));
         // All servers have to act on these entries, so they must learn of the commit at once.
-        if is_proposed || !cx.state.homes().transactions.is_empty() {
+        if is_proposed || !cx.state.homes().transactions().is_empty() {
             cx.expedite_commit(&self.reachable);
         }
         is_proposed
@@ -138,7 +138,7 @@ impl HomeService {
     /// Aborts a transaction before its timeout if it waits for a server that is down. One from an earlier term is
     /// aborted too, because the log age has stood still since the last entry of that term.
     fn due_abort(&self, view: &View) -> Option<LeaderHomeCommand> {
-        view.state.homes().transactions.all().find_map(|transaction| {
+        view.state.homes().transactions().all().find_map(|transaction| {
             let is_left_over = transaction.id < view.cluster.term_start();
             let new_leader = is_left_over.then_some(Abort { server: view.me, cause: AbortCause::NewLeader });
             let abort =

@@ -36,7 +36,7 @@ impl Participant {
         let mut votes = Vec::new();
         let awaits_vote = |transaction: &&Transaction| transaction.awaited.contains(&cx.me) && cx.is_serving();
         let mut stages = BTreeMap::new();
-        for transaction in cx.state.homes().transactions.all().filter(awaits_vote) {
+        for transaction in cx.state.homes().transactions().all().filter(awaits_vote) {
             let stage = before.remove(&transaction.id).unwrap_or_else(|| start_draining(cx, transaction));
             let mut stage = drain(cx, transaction, stage);
             if let Stage::Voting { refusal, next_at } = &mut stage

@@ -21,7 +21,7 @@ impl HomeService {
         metrics.gauge("syncnet_home_active", help, u8::from(own.is_some_and(|own| own.is_active)));
         let help = "Operations that this server has ordered as a home.";
         metrics.counter("syncnet_home_operations_total", help, self.sequencer.ordered);
-        let counts = view.state.homes().transactions.counts();
+        let counts = view.state.homes().transactions().counts();
         let outcomes = [("committed", counts.committed), ("aborted", counts.aborted)];
         let help = "Transactions to move or delete a room, in the whole cluster.";
         metrics.labeled("counter", "syncnet_room_transactions_total", help, "outcome", outcomes);
@@ -48,7 +48,7 @@ pub(in crate::node) fn list_homes(view: &View, conn: ConnId, after: RoomId) -> A
 pub(in crate::node) fn home_status(view: &View) -> Option<HomeStatus> {
     let homes = Some(view.state.homes()).filter(|homes| homes.is_on())?;
     let with_active_home: u64 = homes.leases().map(|(server, _)| homes.public_rooms(server)).sum();
-    let of_leader = view.state.public_room_count().saturating_sub(with_active_home);
+    let of_leader = view.state.rooms().public_room_count(view.state.accounts()).saturating_sub(with_active_home);
     let servers = view.config.servers.iter().map(|server| server.id).map(|server| {
         let (home_rooms, is_active) = (homes.public_rooms(server), homes.lease(server).is_some());
         let own = if is_active { home_rooms } else { 0 };
@@ -57,8 +57,8 @@ pub(in crate::node) fn home_status(view: &View) -> Option<HomeStatus> {
     });
     Some(HomeStatus {
         servers: servers.collect(),
-        transactions: homes.transactions.counts(),
-        last_abort: homes.transactions.last_abort().map(|(_, abort)| abort),
-        last_abort_ms: homes.transactions.last_abort_ms,
+        transactions: homes.transactions().counts(),
+        last_abort: homes.transactions().last_abort().map(|(_, abort)| abort),
+        last_abort_ms: homes.transactions().last_abort_ms,
     })
 }

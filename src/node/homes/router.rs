@@ -112,6 +112,7 @@ impl HomeService {
 
 /// Returns the route of an operation, or `None` while a transaction pauses its room.
 fn open_route(view: &View, session: SessionId, target: Target) -> Option<Route> {
-    let is_paused = matches!(target, Target::Room(room) if view.state.is_paused(session, room));
-    (!is_paused).then(|| view.state.route(session, target))
+    let is_paused =
+        matches!(target, Target::Room(room) if view.state.homes().is_paused(view.state.access(), session, room));
+    (!is_paused).then(|| view.state.homes().route(view.state.access(), session, target))
 }

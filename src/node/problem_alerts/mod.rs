@@ -12,9 +12,9 @@ use super::Effect;
 use super::context::Context;
 use super::delivery::recipients_of;
 use super::view::View;
-use crate::chat::cluster_notice::{ClusterNotice, NoticeCause};
+use crate::chat::alerts::cluster_notice::{ClusterNotice, NoticeCause};
+use crate::chat::alerts::health::{HealthAlert, ProblemChange, Recipients};
 use crate::chat::command::LeaderCommand;
-use crate::chat::health_alerts::{HealthAlert, ProblemChange, Recipients};
 use crate::consensus::ReplicaRole;
 use crate::limits;
 use crate::model::{Condition, MemberHealth, Problem, Severity};
@@ -102,7 +102,7 @@ impl ProblemAlerts {
             let mut members = view.quorum.members.iter().map(|member| member.id);
             members.any(|id| id.as_str() == name && (is_offline(&id) || !self.reports.contains_key(&id)))
         };
-        let open = view.state.health_alerts().all().filter(|(_, alert)| alert.is_open).map(|(key, _)| key);
+        let open = view.state.alerts().health().all().filter(|(_, alert)| alert.is_open).map(|(key, _)| key);
         let absent =
             open.filter(|key| !present.iter().any(|(it, _)| key_of(it) == *key) && !servers_in(key).any(is_silent));
         let timed =
@@ -115,7 +115,7 @@ impl ProblemAlerts {
         if cx.cluster.role() != ReplicaRole::Leader || cx.state.level() < FeatureLevel::HEALTH_ALERTS || cx.stopping {
             return false;
         }
-        let (alerts, Some(age_ms)) = (cx.state.health_alerts(), cx.output.proposer.age_ms()) else { return false };
+        let (alerts, Some(age_ms)) = (cx.state.alerts().health(), cx.output.proposer.age_ms()) else { return false };
         let over = self.absent.iter().filter(|(_, absent)| **absent >= limits::PROBLEM_RESOLVE_DELAY);
         let mut resolutions = over.filter_map(|(key, _)| resolution(cx, key, alerts.get(key)?));
         let notice = self
@@ -161,7 +161,7 @@ fn self_contained(problem: Problem) -> Problem {
 
 /// Returns the notice that opens an alert, changes its severity, or notifies of one that has been quiet so far.
 fn alert(view: &View, key: &str, problem: &Problem, age_ms: u64) -> Option<ClusterNotice> {
-    let (alerts, severity) = (view.state.health_alerts(), problem.severity);
+    let (alerts, severity) = (view.state.alerts().health(), problem.severity);
     let (previous, open) = (alerts.get(key), alerts.get(key).filter(|alert| alert.is_open));
     let is_known = open.is_some_and(|open| !open.informed.is_empty() && severity <= open.severity);
     let may_notify = !is_known && previous.is_none_or(|alert| alert.may_notify(severity, age_ms));
@@ -185,7 +185,7 @@ fn notice(
     is_firing: bool,
 ) -> ClusterNotice {
     ClusterNotice {
-        room: view.state.health_room_at(view.cluster.last().index.next()),
+        room: view.state.rooms().health_room_at(view.state.env(), view.cluster.last().index.next()),
         cause: NoticeCause::Problem(change),
         user: AUTHOR.to_string(),
         key: key.to_string(),

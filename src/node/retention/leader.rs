@@ -2,7 +2,7 @@
 
 use super::policy::AgePolicy;
 use crate::chat::State;
-use crate::chat::retention::RetentionCommand;
+use crate::chat::cluster::retention::RetentionCommand;
 use crate::config::{Config, Retention, Setting};
 use crate::node::view::View;
 use crate::types::FeatureLevel;
@@ -15,7 +15,7 @@ pub(in crate::node) fn due_steps(view: &View, age_ms: u64) -> &'static [Retentio
             &[RetentionCommand::Roll, RetentionCommand::Checkpoint]
         }
         _ if next_tick(&view.config, state).is_some_and(|due_ms| due_ms <= age_ms) => &[RetentionCommand::Tick],
-        None if state.retention().is_unconfirmed && has_no_age(view) => &[RetentionCommand::Confirm],
+        None if state.cluster().retention().is_unconfirmed && has_no_age(view) => &[RetentionCommand::Confirm],
         _ => &[],
     }
 }
@@ -39,5 +39,5 @@ fn has_no_age(view: &View) -> bool {
     let is_no_age = |setting| !matches!(setting, Setting::Retention(Retention::Age(_)));
     let peers = view.config.servers.iter().filter(|server| server.id != view.me);
     let mut files = peers.map(|server| view.peers.settings.get(&server.id)?.file.get(own));
-    is_no_age(own) && (view.state.recorded().get(own).is_some() || files.all(|file| file.is_some_and(is_no_age)))
+    is_no_age(own) && (view.state.env().recorded.get(own).is_some() || files.all(|file| file.is_some_and(is_no_age)))
 }

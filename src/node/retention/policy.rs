@@ -18,7 +18,7 @@ impl AgePolicy {
     /// Returns the configured age, unless it waits for an upgrade or a confirmation. Until then, the log is trimmed only
     /// at the checkpoints that its traffic causes.
     pub fn enforced(config: &Config, state: &State) -> Option<AgePolicy> {
-        let is_enforced = state.level() >= FeatureLevel::TIMED_RETENTION && !state.retention().is_unconfirmed;
+        let is_enforced = state.level() >= FeatureLevel::TIMED_RETENTION && !state.cluster().retention().is_unconfirmed;
         AgePolicy::of(config.log.retention).filter(|_| is_enforced)
     }
 
@@ -50,6 +50,6 @@ impl AgePolicy {
     /// An idle cluster has boundaries too, so that a server that failed to roll or to checkpoint gets another chance.
     pub fn next_boundary(self, state: &State) -> u64 {
         let interval_ms = self.age.as_ms() / limits::BOUNDARIES_PER_AGE + limits::BOUNDARY_INTERVAL_EXTRA.as_ms();
-        state.retention().boundaries.last().map_or(0, |last| last.age_ms.saturating_add(interval_ms))
+        state.cluster().retention().boundaries.last().map_or(0, |last| last.age_ms.saturating_add(interval_ms))
     }
 }

@@ -51,7 +51,7 @@ fn differences(view: &View) -> Vec<ConfigIssue> {
 fn conflicts_with_log(view: &View) -> Vec<ConfigIssue> {
     let written = view.file.written_settings().collect();
     let conflict = |own: Setting| {
-        let logged = view.state.recorded().get(own).filter(|logged| *logged != own)?;
+        let logged = view.state.env().recorded.get(own).filter(|logged| *logged != own)?;
         let (kind, text) = match own {
             _ if logged.in_force(&written) == logged => {
                 (ConfigIssueKind::Note, format!("= {own} in the file is not in force: the log has {logged}"))

@@ -16,7 +16,7 @@ type Rejection = (ErrorCode, String);
 pub(in crate::node) fn describe_settings(view: &View, key: &str) -> Result<Vec<SettingInfo>, Rejection> {
     let (config, members) = (logged_config(view), settings_of_members(view));
     let describe = |setting: Setting| {
-        let recorded = view.state.recorded().get(setting);
+        let recorded = view.state.env().recorded.get(setting);
         let (setting, is_recorded) = (recorded.unwrap_or(setting), recorded.is_some());
         let exceptions = members.iter().filter_map(|(id, member)| {
             let value = if is_recorded { setting.in_force(&member.written) } else { member.file.get(setting)? };
@@ -42,7 +42,7 @@ pub(in crate::node) fn check_setting(view: &View, key: &str, value: &str, force:
     if view.state.level() < setting.level() {
         return Err((ErrorCode::NotYet, view.upgrade_needed_message(setting.level())));
     }
-    let mut recorded = view.state.recorded().clone();
+    let mut recorded = view.state.env().recorded.clone();
     recorded.insert(setting);
     let new = view.file.with_recorded(&recorded);
     let rejection =
@@ -89,7 +89,7 @@ fn deleted_at_once(view: &View, setting: Setting) -> Option<&'static str> {
 /// Returns the configuration with all recorded values, even those that this server's file overrides.
 fn logged_config(view: &View) -> Config {
     let mut config = Config::clone(&view.file);
-    view.state.recorded().iter().for_each(|setting| setting.write_to(&mut config));
+    view.state.env().recorded.iter().for_each(|setting| setting.write_to(&mut config));
     config
 }
 

@@ -36,7 +36,7 @@ impl TestNode {
     }
 
     fn open_priorities(&self) -> Vec<u8> {
-        self.node.state().alerts().open_after(Default::default()).map(|(_, alert)| alert.priority).collect()
+        self.node.state().alerts().table().open_after(Default::default()).map(|(_, alert)| alert.priority).collect()
     }
 }
 
@@ -56,7 +56,7 @@ fn a_problem_pages_after_its_delay_and_is_resolved_two_minutes_after_its_end() {
 fn notes_never_become_alerts_and_only_the_setting_enables_notifications() {
     let mut server = server(false);
     assert_eq!(server.pages_during(10 * MINUTE, Some(("broken", Severity::Note))), NOTHING);
-    assert_eq!(server.node.state().health_room(), None);
+    assert_eq!(server.node.state().rooms().health_room(), None);
     assert_eq!(server.pages_during(10 * MINUTE, Some(("broken", Severity::Warning))), NOTHING);
     assert_eq!(server.open_priorities(), [4]);
     assert_eq!((server.pages_during(3 * MINUTE, None), server.open_priorities()), (vec![], vec![]));

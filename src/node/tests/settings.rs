@@ -143,6 +143,6 @@ fn a_dynamic_membership_records_the_settings_without_relaxing_auth() {
     node.view.cluster.change_members(now, node.view.cluster.membership().unwrap().0, &change, "test").unwrap();
     server.step(Input::Timer);
     reload(&mut server, |file| (file.chat.auth, file.chat.message_size_max) = (AuthMode::Open, 5));
-    assert_eq!(server.node.state().recorded().iter().next(), Some(Setting::Auth(AuthMode::Closed)));
+    assert_eq!(server.node.state().env().recorded.iter().next(), Some(Setting::Auth(AuthMode::Closed)));
     assert_eq!((server.node.auth(), server.node.view.config.chat.message_size_max), (AuthMode::Closed, 1 << 16));
 }

@@ -66,7 +66,7 @@ impl View {
     /// follows them, and only if all of them are known.
     pub fn auth_to_replicate(&self) -> AuthMode {
         let logged = self.state.auth();
-        if self.state.recorded().get(Setting::Auth(logged)).is_some() {
+        if self.state.env().recorded.get(Setting::Auth(logged)).is_some() {
             return logged;
         }
         let is_known = |server: &ServerConfig| server.id == self.me || self.peers.auth.contains_key(&server.id);

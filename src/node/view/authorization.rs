@@ -178,14 +178,18 @@ impl View {
 
     /// Like [`View::room_for`], but looks the room up by its case-folded name, as resolved for this caller.
     pub fn room_named_for(&self, conn: ConnId, folded: &str) -> Result<Option<&Room>, ErrorCode> {
-        let renamed = self.key_of(conn).and_then(|key| self.state.renamed_room(&key, folded));
+        let renamed = self
+            .key_of(conn)
+            .and_then(|key| self.state.rooms().renamed_room(self.state.env(), self.state.accounts(), &key, folded));
         let resolved =
             renamed.map_or_else(|| self.state.rooms().lookup(self.principal_of(conn), folded), |it| Ok(Some(it)));
         let found = resolved.ok().flatten();
         match self.authorize(conn, Permission::Read(found.map_or(RoomRef::named(folded), RoomRef::from))) {
             Ok(())
                 if found.is_some()
-                    && self.key_of(conn).is_some_and(|key| self.state.may_mean_private_room(&key, folded)) =>
+                    && self.key_of(conn).is_some_and(|key| {
+                        self.state.rooms().may_mean_private_room(self.state.env(), self.state.accounts(), &key, folded)
+                    }) =>
             {
                 Err(ErrorCode::LoginNeeded)
             }

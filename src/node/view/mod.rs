@@ -125,16 +125,16 @@ impl View {
 
     /// Returns whether the files, rather than the log, determine the cluster-wide settings.
     pub fn follows_files(&self) -> bool {
-        self.state.recorded().is_empty() && !self.has_dynamic_membership()
+        self.state.env().recorded.is_empty() && !self.has_dynamic_membership()
     }
 
     /// Returns the values that this server must record as the leader. Until there are none, no newcomer may get a vote:
     /// if it were elected, it would record the values of its own file.
     pub fn unrecorded_settings(&self) -> SettingSet {
-        if self.follows_files() || self.state.recorded().is_complete() {
+        if self.follows_files() || self.state.env().recorded.is_complete() {
             return SettingSet::default();
         }
-        let missing = self.config.settings().filter(|setting| self.state.recorded().get(*setting).is_none());
+        let missing = self.config.settings().filter(|setting| self.state.env().recorded.get(*setting).is_none());
         let in_force = |setting| match setting {
             Setting::Auth(_) => Setting::Auth(self.auth_to_replicate()),
             other => other,

@@ -4,8 +4,8 @@
 
 use super::Error;
 use super::command::{ENVELOPE_BYTES, decode};
+use crate::chat::cluster::retention::RetentionCommand;
 use crate::chat::command::{Command, LeaderCommand, Stamp};
-use crate::chat::retention::RetentionCommand;
 use crate::consensus::message::{Entry, EntryKind};
 use crate::limits::ENTRY_COMMANDS_MAX;
 use crate::types::{Blob, Lamport, Part};

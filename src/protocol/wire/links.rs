@@ -7,8 +7,8 @@ use super::entry::{command_at, parse_commands};
 pub(crate) use crate::chat::authors::Authorship;
 pub(crate) use crate::chat::command::KeyId;
 use crate::chat::command::{Command, LeaderCommand};
-pub(crate) use crate::chat::recall::Sought;
-pub(crate) use crate::chat::versions::Slot;
+pub(crate) use crate::chat::messages::recall::Sought;
+pub(crate) use crate::chat::messages::versions::Slot;
 use crate::model::{Amendment, MARKED_DONE_TAG, Notice, Operation, RoomEvent, ThreadPlace};
 use crate::types::{Lamport, Part, Position, RoomId, Seq};
 

@@ -10,8 +10,8 @@ use std::borrow::Cow;
 use unicode_normalization::UnicodeNormalization;
 
 use super::entry::{parse_commands, timestamps};
+use crate::chat::cluster::time_resets::TimeResets;
 use crate::chat::command::{Command, LeaderCommand};
-use crate::chat::time_resets::TimeResets;
 use crate::model::{Amendment, Notice, Operation, Search, SequencedOperation, bot_label};
 use crate::types::{Lamport, Part, RoomId};
 

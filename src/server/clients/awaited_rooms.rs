@@ -35,7 +35,7 @@ impl AwaitedRooms {
 
     /// Removes and returns the connections that wait for a room that was created since the last call.
     pub fn take_woken(&mut self, state: &State) -> Vec<ConnId> {
-        let checked = std::mem::replace(&mut self.checked, RoomId(state.id_at(state.applied())));
+        let checked = std::mem::replace(&mut self.checked, RoomId(state.env().id_at(state.applied())));
         let mut woken = Vec::new();
         if self.by_name.is_empty() {
             return woken;

@@ -27,7 +27,9 @@ impl ReadableMessages {
 
     pub fn count(&self, end: &State) -> u64 {
         let Some(hidden) = &self.hidden else { return 0 };
-        let rooms = end.room_ends().filter(|(room, ..)| ![end.audit_room(), end.health_room()].contains(&Some(*room)));
+        let rooms = end
+            .room_ends()
+            .filter(|(room, ..)| ![end.accounts().audit_room(), end.rooms().health_room()].contains(&Some(*room)));
         rooms.map(|(room, _, seq)| seq.0.saturating_sub(hidden.get(&room).map_or(0, |seq| seq.0))).sum()
     }
 }

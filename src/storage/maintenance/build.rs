@@ -238,7 +238,7 @@ impl<D: Disk> MaintenanceWorker<D> {
     pub(super) fn write_checkpoint(&mut self, replay: &Replay, begins: bool) -> Result<(), BuildError> {
         let id = self.store_checkpoint(replay, begins)?;
         self.search_indexing.on_checkpoint(&replay.state);
-        self.thin_checkpoints(replay.state.retention())?;
+        self.thin_checkpoints(replay.state.cluster().retention())?;
         self.report(MaintenanceReport::Made { id });
         Ok(())
     }

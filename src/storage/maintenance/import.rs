@@ -101,7 +101,7 @@ impl<D: Disk> Import<D> {
 
     /// Ends the current segment if the history had a retention age. Only a full segment can be erased in part.
     pub fn end_history(&mut self) -> io::Result<()> {
-        if self.state().retention().boundaries.is_empty() { Ok(()) } else { self.log.roll() }
+        if self.state().cluster().retention().boundaries.is_empty() { Ok(()) } else { self.log.roll() }
     }
 
     /// Makes everything durable, and returns the end of the log. A server that opens it has nothing to replay.

@@ -6,7 +6,7 @@ use std::io;
 
 use super::worker::MaintenanceWorker;
 use super::{RetainedCheckpoint, RetentionStatus};
-use crate::chat::retention::RetentionState;
+use crate::chat::cluster::retention::RetentionState;
 use crate::limits;
 use crate::storage::log::disk::Disk;
 use crate::storage::log::index::entries::EntryIndex;

@@ -27,9 +27,9 @@ use super::log::disk::RealDisk;
 use super::log::disk::read_only::ReadOnlyDisk;
 use super::maintenance::import::{Import, ImportError};
 use super::maintenance::replay::Replay;
+use crate::chat::cluster::time_resets::{TimeResets, is_in_future};
 use crate::chat::command::{AccountCommand, Actor, Change, Command, LeaderCommand, ServerCommand, Stamp};
-use crate::chat::destinations::DeliveryCommand;
-use crate::chat::time_resets::{TimeResets, is_in_future};
+use crate::chat::delivery::DeliveryCommand;
 use crate::chat::{LeaderFileCommand, State};
 use crate::config::{LogConfig, ServerConfig, Setting};
 use crate::consensus::members::{encode_membership, restored_membership};
@@ -250,7 +250,7 @@ fn append_final_commands(import: &mut Import<RealDisk>, plan: &Plan<'_>, restore
         },
         if revokes_credentials { "revoked" } else { "kept" }
     );
-    let first_id = ids::first_id(state.id_at(state.applied()), plan.now_ms);
+    let first_id = ids::first_id(state.env().id_at(state.applied()), plan.now_ms);
     let user = format!("operator of {}", plan.server.id);
     let (user, text) = (Cow::Borrowed(user.as_str()), text.into());
     let end = Command::Leader(LeaderCommand::Restored { first_id, revokes_credentials, user: user.clone(), text });
@@ -263,7 +263,7 @@ fn append_final_commands(import: &mut Import<RealDisk>, plan: &Plan<'_>, restore
     };
     let close = (restored.auth != state.auth()).then(|| configure(first_id, Setting::Auth(restored.auth)));
     let mut resumption = Vec::new();
-    if plan.takes_over && !state.is_delivery_paused() {
+    if plan.takes_over && !state.env().is_delivery_paused() {
         resumption.push(configure(first_id + 1, Setting::DeliveryPaused(false)));
     }
     if plan.takes_over && state.level() >= FeatureLevel::TAKEOVER {

@@ -3,8 +3,8 @@
 
 use super::error::RestoreError;
 use super::source::Source;
+use crate::chat::cluster::time_resets::TimeResets;
 use crate::chat::command::Stamp;
-use crate::chat::time_resets::TimeResets;
 use crate::consensus::message::EntryKind;
 use crate::protocol::wire::entry;
 use crate::types::LogIndex;

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::path::Path;
 
 use super::error::RestoreError;
-use crate::chat::time_resets::TimeResets;
+use crate::chat::cluster::time_resets::TimeResets;
 use crate::consensus::message::Entry;
 use crate::model::AuthMode;
 use crate::storage::backup::{Backup, BackupError, is_backup};
@@ -105,7 +105,14 @@ impl Source {
         };
         let Replay { state, at, .. } = replay;
         let (time_ms, messages, auth) = (state.clock().time_ms, state.messages(), state.auth());
-        SourceEnd { index: at.index, time_ms, messages, auth, time_resets: state.time_resets().clone(), problem }
+        SourceEnd {
+            index: at.index,
+            time_ms,
+            messages,
+            auth,
+            time_resets: state.cluster().time_resets().clone(),
+            problem,
+        }
     }
 
     /// Selects the generation of a backup that has the history up to `until_ms`.

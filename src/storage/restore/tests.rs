@@ -197,7 +197,7 @@ fn keeps_the_uncommitted_tail_replaces_the_members_and_leaves_the_source_alone()
     assert!(old.path("new/checkpoint").read_dir().unwrap().count() > 2, "retention needs old checkpoints");
     let (state, seqs) = old.inspect("new");
     assert_eq!(seqs, Vec::from_iter(1..=200));
-    assert_eq!((state.session_count(), state.id_at(state.applied())), (0, NOW_MS * 1000));
+    assert_eq!((state.sessions().len(), state.env().id_at(state.applied())), (0, NOW_MS * 1000));
     assert!(state.clock().lamport > Lamport(1 << 32));
 
     let again = old.restore(("new", "again"), None).unwrap();

@@ -1,7 +1,7 @@
 //! Tests of operations whose admission reads the log.
 
 use super::*;
-use crate::chat::versions::with_author_suffix;
+use crate::chat::messages::versions::with_author_suffix;
 use crate::util::table_size::shrink_tables;
 
 const ROOM: RoomId = RoomId::LOBBY;
@@ -69,7 +69,15 @@ fn an_author_deletes_a_recent_message_while_the_author_index_is_rebuilt() {
     team.responses(CY);
     team.server.run(100);
     assert_eq!(outcome(&team.responses(BOB)), Outcome::Done);
-    assert_eq!(team.server.node.state().recent_authorship(team.sessions[&BOB], (ROOM, Seq(1))).account, None);
+    assert_eq!(
+        team.server
+            .node
+            .state()
+            .message_tables()
+            .recent_authorship(team.server.node.state().access(), team.sessions[&BOB], (ROOM, Seq(1)))
+            .account,
+        None
+    );
     shrink_tables(None);
 }
 
@@ -79,7 +87,8 @@ fn a_key_stays_rewritten_when_no_other_author_has_it_any_more() {
     shrink_tables(Some(2));
     // Once the table of names is full, any other name may have had earlier authors.
     [ANN, BOB].into_iter().for_each(|conn| team.post_keys(conn, &[""]));
-    let rewritten = with_author_suffix("k", team.server.node.state().authorship(team.sessions[&CY]).id, Lamport(0));
+    let rewritten =
+        with_author_suffix("k", team.server.node.state().access().authorship(team.sessions[&CY]).id, Lamport(0));
     team.post_keys(CY, &[&rewritten, "a", "b", "k"]);
     assert_eq!(team.last_logged().replacement_key(), Some((ROOM, &*rewritten)));
     shrink_tables(None);
@@ -104,7 +113,7 @@ fn deleting_an_expired_version_cancels_the_reminder_of_its_quote() {
     let mut team = Team::new();
     team.post_keys(BOB, &["k", "", "k"]);
     team.submit(BOB, amend(2, Amendment::Reminder { text: "x".into(), every_ms: 3_600_000 }));
-    assert!(team.server.node.state().has_reminders(ROOM));
+    assert!(team.server.node.state().message_tables().has_reminders(ROOM));
     team.start_read(BOB, amend(1, Amendment::Deleted));
     let read = team.server.effects.drain(..).find(|effect| matches!(effect, Effect::Read(_)));
     let Some(Effect::Read(ReadRequest::Links { token, query })) = read else { panic!("{read:?}") };
@@ -112,7 +121,7 @@ fn deleting_an_expired_version_cancels_the_reminder_of_its_quote() {
     let result = LinkResult::ExpiredTarget(vec![Seq(2)]).into();
     team.server.step(Input::Read(ReadResponse::Links { token, result }));
     assert_eq!(outcome(&team.responses(BOB)), Outcome::Done);
-    assert!(!team.server.node.state().has_reminders(ROOM));
+    assert!(!team.server.node.state().message_tables().has_reminders(ROOM));
 }
 
 fn remind(seq: u64, text: &'static str) -> Operation<'static> {
@@ -136,7 +145,7 @@ fn a_reminder_on_an_escalation_ends_with_the_deletion_of_its_alert() {
     assert_eq!(team.last_logged(), amend(alert, reminder("secret")));
     // This log reader lists no quotes, like one in which the escalation has expired.
     assert_eq!(outcome(&team.submit(ANN, amend(alert, Amendment::Deleted))), Outcome::Done);
-    assert!(!team.server.node.state().has_reminders(room));
+    assert!(!team.server.node.state().message_tables().has_reminders(room));
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::chat::command::{Command, KeyId, LeaderCommand, OpenCommand, SecretHash, Settings, Stamp};
-use crate::chat::dedup::PostedMessage;
+use crate::chat::messages::dedup::PostedMessage;
 use crate::chat::snapshot::StoredOutcome;
 use crate::consensus::message::EntryKind;
 use crate::model;

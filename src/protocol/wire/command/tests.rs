@@ -345,7 +345,7 @@ fn golden_bytes_of_a_named_post() {
 
 #[test]
 fn golden_bytes_of_alerting() {
-    use crate::chat::cluster_notice::{ClusterNotice, NoticeCause};
+    use crate::chat::alerts::cluster_notice::{ClusterNotice, NoticeCause};
     use crate::model::{AlertChange, MonitorChange, Ping, PingSignal};
     let room = RoomId(1);
     let ping = |signal| {
@@ -443,7 +443,7 @@ fn golden_bytes_of_markers_that_skip_replies() {
 
 #[test]
 fn golden_bytes_of_delivery() {
-    use crate::chat::destinations::{DeliveryCommand, DestinationChange, Progress, Status};
+    use crate::chat::delivery::{DeliveryCommand, DestinationChange, Progress, Status};
     use crate::model::{Attempt, DestinationId, PushSubscription, SecretString, Target, VapidKey};
     let (id, server) = (DestinationId(9), ServerId::new("s").unwrap());
     let delivery = |command| Command::Server(ServerCommand::Delivery(command));
@@ -476,7 +476,7 @@ fn golden_bytes_of_delivery() {
 
 #[test]
 fn golden_bytes_of_retention_steps() {
-    use crate::chat::retention::RetentionCommand::{Checkpoint, Confirm, Roll, Tick};
+    use crate::chat::cluster::retention::RetentionCommand::{Checkpoint, Confirm, Roll, Tick};
     for (step, body) in [(Roll, "00"), (Checkpoint, "01"), (Tick, "02"), (Confirm, "03")] {
         let command = Command::Leader(LeaderCommand::Retention(step));
         assert_eq!(hex::encode(&*encode(&command)), format!("3500010001000000{body}"));

@@ -3,9 +3,9 @@
 use super::OfflineDirectory;
 use super::fields::{FieldValue, Fields};
 use super::{file_commands, home_commands};
+use crate::chat::cluster::retention::RetentionCommand;
 use crate::chat::command::{Command, LeaderCommand, ServerCommand, Stamp};
-use crate::chat::destinations::DeliveryCommand;
-use crate::chat::retention::RetentionCommand;
+use crate::chat::delivery::DeliveryCommand;
 use crate::consensus::members::decode_membership;
 use crate::consensus::message::{EntryKind, LogPosition};
 use crate::model::{

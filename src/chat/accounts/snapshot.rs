@@ -1,0 +1,113 @@
+//! Writes the accounts to a snapshot, and validates what it restores from one.
+
+use super::grants::waiting_name;
+use super::{Account, AccountKey, Accounts};
+use crate::chat::actor::KeyId;
+use crate::chat::env::Env;
+use crate::chat::snapshot::checks::{check_chunk_len, check_name, is_room_name};
+use crate::chat::snapshot::records::Record;
+use crate::chat::snapshot::writer::{SnapshotWriter, chunks};
+use crate::chat::snapshot::{SnapshotError, SnapshotRow};
+use crate::limits;
+use crate::model::{ErrorCode, Name};
+use crate::types::FeatureLevel;
+
+impl Accounts {
+    pub(in crate::chat) fn write_snapshot<'a>(&'a self, out: &mut SnapshotWriter<'a>) {
+        out.rows(self.all().cloned().map(SnapshotRow::Account));
+        out.rows(self.all_keys().map(|(id, key)| SnapshotRow::Key(*id, key.clone())));
+        out.rows(self.invitations().map(|(code, invitation)| SnapshotRow::Invitation(*code, invitation.clone())));
+        out.rows(self.bans.all().map(|(network, ban)| SnapshotRow::Ban(network, ban)));
+        out.rows(self.bots.iter().map(|(key, name)| SnapshotRow::Bot(key, name)));
+        let changes = self.recent_results().map(|(age_ms, ticket, result)| (age_ms, ticket, result.err()));
+        out.rows(chunks(changes, limits::SNAPSHOT_CHANGES_MAX).map(SnapshotRow::Changes));
+        out.pairs(self.grants.iter(), Record::Grant);
+        out.pairs(self.owners.iter(), Record::AccountOwner);
+        out.pairs(self.former_keys.iter(), Record::FormerKey);
+        out.map(&self.issuers, Record::Issuer);
+        out.map(&self.full_names, Record::FullName);
+    }
+
+    pub(in crate::chat) fn restore_row(&mut self, env: &Env, row: SnapshotRow) -> Result<(), SnapshotError> {
+        match row {
+            SnapshotRow::Account(account) => self.restore_account(env, account),
+            SnapshotRow::Key(id, key) => self.restore_account_key(id, key),
+            SnapshotRow::Invitation(code, invitation) => {
+                let fits = self.restore_invitation(code, invitation);
+                fits.then_some(()).ok_or(SnapshotError::Order("invitation"))
+            }
+            SnapshotRow::Ban(network, ban) => {
+                let fits = self.bans.restore(network, ban);
+                fits.then_some(()).ok_or(SnapshotError::Order("network ban"))
+            }
+            SnapshotRow::Bot(key, name) => {
+                self.restore_bot(key, name).then_some(()).ok_or(SnapshotError::Contradiction("bot"))
+            }
+            SnapshotRow::Changes(changes) => self.restore_change_results(env, changes),
+            _ => Err(SnapshotError::Order("row type")),
+        }
+    }
+
+    /// Returns `None` if the record is invalid.
+    pub(in crate::chat) fn restore_record(&mut self, env: &Env, record: Record) -> Option<()> {
+        match record {
+            Record::Grant(id, grant) => {
+                let issued = &self.key(&id)?.reach;
+                let is_valid = (grant.scope.scope, grant.scope.rooms.len()) == (issued.scope, issued.rooms.len());
+                (is_valid && grant.scope.rooms.iter().all(|room| is_room_name(waiting_name(room).unwrap_or(room))))
+                    .then(|| self.grants.insert(id, grant))
+            }
+            Record::AccountOwner(id, owner) => self.get(id).is_some().then(|| self.owners.charge(id, owner)),
+            Record::FormerKey(key, entry) => {
+                self.key(&key).is_none().then(|| self.former_keys.insert_evicting(key, entry, limits::REVOKED_KEYS_MAX))
+            }
+            Record::Issuer(code, issuer) => {
+                (self.has_invitation(&code) && self.issuers.insert(code, issuer).is_none()).then_some(())
+            }
+            Record::FullName(account, name) => {
+                let is_valid =
+                    env.level >= FeatureLevel::THREADS && (1..=limits::FULL_NAME_BYTES_MAX).contains(&name.len());
+                (is_valid && self.full_names.insert(self.get(account)?.id, name).is_none()).then_some(())
+            }
+            _ => None,
+        }
+    }
+
+    fn restore_account(&mut self, env: &Env, account: Account) -> Result<(), SnapshotError> {
+        check_name(&account.name, limits::NAME_BYTES_MAX)?;
+        if self.all().last().is_some_and(|last| last.id >= account.id) || self.named(&account.name.folded).is_some() {
+            return Err(SnapshotError::Order("accounts"));
+        }
+        let password = account.password.as_ref().map_or(0, |hash| hash.0.len());
+        if account.id.0 > env.new_id() || password > limits::PASSWORD_HASH_BYTES_MAX {
+            return Err(SnapshotError::Contradiction(
+                "account id exceeds the applied index, or password hash is too long",
+            ));
+        }
+        let name = Name::new(&account.name.shown, &account.name.folded);
+        self.add(Account { name, ..account }).map_err(|_| SnapshotError::Bounds("accounts"))
+    }
+
+    fn restore_account_key(&mut self, id: KeyId, key: AccountKey) -> Result<(), SnapshotError> {
+        let fits = key.label.len() <= limits::KEY_LABEL_BYTES_MAX
+            && key.reach.rooms.len() <= limits::ROOMS_PER_KEY_MAX
+            && key.reach.rooms.iter().all(|room| room.len() <= limits::ROOM_NAME_BYTES_MAX);
+        (fits && self.restore_key(id, key)).then_some(()).ok_or(SnapshotError::Order("account key"))
+    }
+
+    fn restore_change_results(
+        &mut self,
+        env: &Env,
+        changes: Vec<(u64, u64, Option<ErrorCode>)>,
+    ) -> Result<(), SnapshotError> {
+        check_chunk_len(changes.len(), limits::SNAPSHOT_CHANGES_MAX, "account changes per row")?;
+        for (age_ms, ticket, error) in changes {
+            let last_ms = self.recent_results().last().map_or(0, |(last_ms, ..)| last_ms);
+            if age_ms < last_ms || age_ms > env.clock.age_ms {
+                return Err(SnapshotError::Order("account changes"));
+            }
+            self.record_result(ticket, error.map_or(Ok(()), Err), age_ms);
+        }
+        Ok(())
+    }
+}

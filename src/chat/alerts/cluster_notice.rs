@@ -1,0 +1,56 @@
+//! The notices that the leader posts in order to open or close an alert, or to warn of one.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::health::ProblemChange;
+use crate::model::{FIRING_TAG, Notice, RESOLVED_TAG, Severity};
+use crate::types::{Lamport, RoomId, Seq};
+
+/// A notice from the cluster itself. The order of the fields is part of the log format.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ClusterNotice {
+    pub room: RoomId,
+    pub(crate) cause: NoticeCause,
+    pub user: String,
+    pub key: String,
+    pub title: String,
+    pub text: String,
+    pub is_firing: bool,
+}
+
+/// Identifies what a notice reports, so that it is posted once even if two leaders propose it. The order of variants is part
+/// of the log format.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) enum NoticeCause {
+    /// A monitor's case-folded name, and the Lamport time of the command that the notice follows from.
+    Monitor(Arc<str>, Lamport),
+    /// The first message of an alert that a later incident of its group has superseded.
+    Superseded(Seq),
+    /// The first message of a resolved alert that may be firing again, and whether the notice mentions everyone.
+    PossibleRefire { first: Seq, notifies: bool },
+    /// A problem of the cluster itself, which the notice's key names. Requires feature level 9.
+    Problem(ProblemChange),
+}
+
+impl ClusterNotice {
+    /// Returns the notice as clients see it. It is part of the replicated history, so it must not change.
+    pub(crate) fn notice(&self) -> Notice<'_> {
+        let (tags, priority) = match self.cause {
+            NoticeCause::PossibleRefire { .. } => ("", Notice::DEFAULT_PRIORITY),
+            NoticeCause::Problem(ProblemChange { severity: Severity::Critical, .. }) if self.is_firing => {
+                (FIRING_TAG, 5)
+            }
+            _ if self.is_firing => (FIRING_TAG, 4),
+            _ => (RESOLVED_TAG, Notice::DEFAULT_PRIORITY),
+        };
+        let [title, text, key] = [&self.title, &self.text, &self.key].map(|text| text.as_str().into());
+        Notice { title, text, link: "".into(), tags: tags.into(), key, priority }
+    }
+
+    pub(in crate::chat) fn mentions_everyone(&self) -> bool {
+        matches!(self.cause, NoticeCause::PossibleRefire { notifies: true, .. })
+    }
+}

@@ -1,0 +1,88 @@
+//! Writes the alerts, monitors and escalation settings to a snapshot, and validates what it restores from one.
+
+use super::Alerts;
+use super::escalations::EscalationPolicy;
+use super::monitors::MonitorDetails;
+use super::table::Alert;
+use crate::chat::access::Access;
+use crate::chat::snapshot::records::Record;
+use crate::chat::snapshot::writer::SnapshotWriter;
+use crate::limits;
+use crate::types::{FeatureLevel, LogIndex, Seq};
+
+impl Alerts {
+    pub(in crate::chat) fn write_snapshot<'a>(&'a self, out: &mut SnapshotWriter<'a>) {
+        out.records(self.table.overflow_ms.map(Record::AlertOverflow));
+        out.records(Some(self.table.displaced).filter(|it| it.count > 0).map(Record::DisplacedAlerts));
+        out.pairs(self.table.key_versions.iter(), Record::KeyVersion);
+        out.records(self.policies.iter().map(|(room, policy)| match (&policy.steps[..], policy.repeat_ms) {
+            ([step], None) => Record::Escalation(*room, step.clone()),
+            _ => Record::EscalationSteps(*room, policy.clone()),
+        }));
+        out.map(&self.users_on_call, Record::OnCall);
+        out.large(self.table.all().map(|(id, alert)| {
+            let source = (alert.index > LogIndex(0)).then_some(Record::AlertSource(id, alert.index, alert.author));
+            let mut alert = Alert { index: LogIndex(0), author: None, ..alert.clone() };
+            let details = Some(alert.take_details()).filter(|details| *details != Default::default());
+            let details = details.map(|details| Record::AlertDetails(id, details.into()));
+            [Record::Alert(id, alert.into())].into_iter().chain(source).chain(details).collect()
+        }));
+        out.large(self.monitors.all().map(|(id, monitor)| {
+            let mut monitor = monitor.clone();
+            vec![match std::mem::take(&mut monitor.details) {
+                details if details == MonitorDetails::default() => Record::Monitor(id.clone(), monitor.into()),
+                details => Record::DetailedMonitor(id.clone(), (monitor, details).into()),
+            }]
+        }));
+        out.large(self.health.all().map(|(key, it)| vec![Record::HealthAlert(key.into(), it.clone().into())]));
+    }
+
+    /// Returns `None` if the record is invalid.
+    pub(in crate::chat) fn restore_record(&mut self, access: Access<'_>, record: Record) -> Option<()> {
+        match record {
+            Record::Alert(id, alert) => {
+                // A due escalation without a policy would never be proposed.
+                let can_escalate = alert.escalate_at.is_none() || self.escalation(id.0).is_some();
+                let fits = alert.closed_at().is_some() || self.table.open_count() < limits::LISTED_ALERTS_MAX;
+                (access.rooms.has_reached((id.0, alert.seq)) && alert.is_valid() && can_escalate && fits)
+                    .then(|| self.table.insert(id, *alert))
+            }
+            Record::AlertSource(id, index, author) => {
+                (index <= access.env.applied && self.table.set_source(id, index, author)).then_some(())
+            }
+            Record::AlertDetails(id, details) => self.table.set_details(id, *details),
+            Record::DisplacedAlerts(displaced) => {
+                (std::mem::replace(&mut self.table.displaced, displaced).count == 0).then_some(())
+            }
+            Record::AlertOverflow(time_ms) => self.table.overflow_ms.replace(time_ms).is_none().then_some(()),
+            Record::KeyVersion(key, entry) => {
+                self.table.key_versions.insert_evicting(key, entry, limits::KEY_VERSIONS_MAX);
+                Some(())
+            }
+            Record::Escalation(room, step) => self.restore_record(
+                access,
+                Record::EscalationSteps(room, EscalationPolicy { steps: vec![step], repeat_ms: None }),
+            ),
+            Record::EscalationSteps(room, policy) => (access.rooms.has_reached((room, Seq(0))) && policy.is_valid())
+                .then(|| drop(self.policies.insert(room, policy))),
+            Record::OnCall(room, accounts) => (access.rooms.has_reached((room, Seq(0)))
+                && accounts.len() <= limits::ESCALATION_USERS_MAX)
+                .then(|| self.set_on_call(room, accounts)),
+            Record::Monitor(id, monitor) => {
+                let fits = self.monitors.len() < limits::MONITORS_MAX && id.1.len() <= limits::MONITOR_NAME_BYTES_MAX;
+                (fits && access.rooms.has_reached((id.0, Seq(0))) && monitor.is_valid())
+                    .then(|| self.monitors.insert(id, *monitor))
+            }
+            Record::DetailedMonitor(id, parts) => {
+                let (mut monitor, details) = Some(*parts).filter(|_| access.env.level >= FeatureLevel::SCHEDULES)?;
+                monitor.details = details;
+                self.restore_record(access, Record::Monitor(id, monitor.into()))
+            }
+            Record::HealthAlert(key, alert) => {
+                let is_new = access.env.level >= FeatureLevel::HEALTH_ALERTS && self.health.get(&key).is_none();
+                (is_new && self.health.insert(&key, *alert, access.env.clock.age_ms)).then_some(())
+            }
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,102 @@
+//! Decides which inbox items are sent to a destination.
+
+use super::{Destination, Destinations, Progress};
+use crate::chat::access::Access;
+use crate::chat::accounts::Principal;
+use crate::chat::alerts::Alerts;
+use crate::chat::alerts::tracking::Handling;
+use crate::chat::authorization::{Permission, authorize};
+use crate::chat::env::Env;
+use crate::chat::messages::Messages;
+use crate::chat::unread::Unread;
+use crate::chat::unread::inbox::{Audience, Reference};
+use crate::limits;
+use crate::model::{InboxReason, Notice, NotificationLevel, TokenScope};
+use crate::types::Lamport;
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct DueItem {
+    pub id: Lamport,
+    pub reference: Reference,
+    pub priority: u8,
+    /// Whether it is about an alert that no one has taken.
+    pub is_alert: bool,
+}
+
+/// The due items after a cursor.
+#[derive(Debug)]
+pub(crate) struct Backlog {
+    /// Oldest first.
+    pub items: Vec<DueItem>,
+    /// The id up to which the inbox was examined.
+    pub end: Lamport,
+    pub scanned: usize,
+}
+
+impl Destinations {
+    /// Returns the highest id of an item that may have been for a destination, and that the inbox has dropped unnoticed.
+    pub(crate) fn last_dropped_item(
+        &self,
+        unread: &Unread,
+        destination: &Destination,
+        progress: &Progress,
+    ) -> Option<Lamport> {
+        let cursor = progress.cursor.max(progress.dropped);
+        let [personal, readers, followers] = self.shared.dropped;
+        let mut levels = unread.levels().levels_of(destination.account);
+        let follows = followers > cursor && levels.any(|(_, level)| level == NotificationLevel::All);
+        Some(personal.max(readers).max(if follows { followers } else { cursor })).filter(|id| *id > cursor)
+    }
+}
+
+/// Returns what is due for a destination after `cursor` and up to `latest`, with the rights of its key at `now_ms`.
+pub(crate) fn backlog(
+    access: Access<'_>,
+    messages: &Messages,
+    alerts: &Alerts,
+    unread: &Unread,
+    destination: &Destination,
+    (cursor, latest): (Lamport, Lamport),
+    now_ms: u64,
+) -> Backlog {
+    let scope = TokenScope::default();
+    let principal = match &destination.key {
+        Some(key) => Some(access.accounts.principal(key, now_ms)).filter(|it| it.account_id().is_some()),
+        None => access.accounts.get(destination.account).map(|account| Principal::Account(account, &scope)),
+    };
+    let selection = unread.select_inbox(
+        access,
+        messages,
+        destination.account,
+        (cursor.next()..=latest, false),
+        (limits::SUMMARY_ITEMS_MAX, false),
+        |room| principal.is_some_and(|it| authorize(access.env.auth, it, Permission::Read(room.into())).is_ok()),
+    );
+    let due = selection.items.into_iter().filter_map(|(id, reference)| {
+        let (notice_priority, is_alert) = match handling(access.env, messages, alerts, unread, &reference) {
+            Handling::Untaken(priority) => (priority, true),
+            Handling::Handled => return None,
+            Handling::NoAlert if unread.markers().is_unread(destination.account, reference.room, reference.seq) => {
+                (Notice::DEFAULT_PRIORITY, false)
+            }
+            Handling::NoAlert => return None,
+        };
+        let priority = reference.priority(notice_priority);
+        (priority >= destination.priority).then_some(DueItem { id, reference, priority, is_alert })
+    });
+    let end = selection.stopped_at.unwrap_or(latest.max(cursor));
+    Backlog { items: due.collect(), end, scanned: selection.scanned }
+}
+
+/// Returns what has become of the alert that an item is about.
+fn handling(env: &Env, messages: &Messages, alerts: &Alerts, unread: &Unread, item: &Reference) -> Handling {
+    let seq = match item.reason {
+        InboxReason::Message | InboxReason::Invitation => return Handling::NoAlert,
+        _ if item.quotes != item.seq => item.quotes,
+        InboxReason::Alert => item.seq,
+        // A personal item takes the place of the alert's own.
+        _ if unread.inbox().reason(Audience::Readers, item.room, item.seq) == Some(InboxReason::Alert) => item.seq,
+        _ => return Handling::NoAlert,
+    };
+    alerts.alert_handling(env, messages, (item.room, seq), item.time_ms)
+}

@@ -1,0 +1,227 @@
+//! The table of destinations. A destination is a cursor into its account's inbox, with the results of its deliveries.
+//! The order of variants and fields is part of the log and checkpoint formats.
+
+pub(crate) mod changes;
+pub(crate) mod due_items;
+mod snapshot;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::Hash;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::actor::KeyId;
+use crate::limits;
+use crate::model::{Attempt, DestinationId, Target, VapidKey};
+use crate::types::{AccountId, Lamport, ServerId};
+
+/// A change that an account makes to its own destinations.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum DestinationChange {
+    Add(Target, u8),
+    Remove(DestinationId),
+    Test(DestinationId),
+}
+
+impl DestinationChange {
+    /// Returns the text of the audit entry, which leaves out the recipient. It must not change.
+    pub(super) fn audit_text(&self) -> String {
+        match self {
+            DestinationChange::Add(Target::Endpoint { name, .. }, _) => {
+                format!("attached their inbox to the endpoint {name}")
+            }
+            DestinationChange::Add(Target::Push(push), _) => format!("turned on Web Push for \"{}\"", push.label),
+            DestinationChange::Remove(id) => format!("removed their destination {id}"),
+            DestinationChange::Test(id) => format!("tested their destination {id}"),
+        }
+    }
+}
+
+/// What a sending server records. Repeating a command changes nothing.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum DeliveryCommand {
+    Progress(ServerId, Vec<(DestinationId, Progress)>),
+    /// Makes this server the sender of these destinations.
+    HandOver(ServerId, Vec<DestinationId>),
+    /// Sets the VAPID key, unless there is one.
+    Key(Arc<VapidKey>),
+    /// The outage endpoint has accepted the health alerts up to this notice. Requires feature level 9.
+    ProblemsReported(Lamport),
+    /// Sets cursors back to where they were before a restore. Only a takeover writes it. Requires feature level 9.
+    Rewind(Vec<(DestinationId, Lamport)>),
+}
+
+/// How far a destination has come. Two servers may send at once, so any two values can be merged, in any order.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Progress {
+    /// Every item up to this id was delivered, given up, or not due.
+    pub cursor: Lamport,
+    /// The latest test that was sent.
+    pub tested: Lamport,
+    /// The number of notifications that were given up.
+    pub missed: u64,
+    /// The highest id that the inbox has dropped before the cursor reached it, and that was counted as missed.
+    pub dropped: Lamport,
+    pub status: Status,
+}
+
+/// The result of the latest attempt. The higher value is the later one.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Status {
+    /// Whether the push service has ended the subscription. Nothing is sent to it any more.
+    pub is_expired: bool,
+    pub attempts: u64,
+    pub last: Option<Attempt>,
+}
+
+impl Progress {
+    pub(crate) fn merge(&mut self, other: &Progress) {
+        (self.cursor, self.tested) = (self.cursor.max(other.cursor), self.tested.max(other.tested));
+        (self.missed, self.dropped) = (self.missed.max(other.missed), self.dropped.max(other.dropped));
+        if other.status > self.status {
+            self.status = other.status.clone();
+        }
+    }
+
+    pub(crate) fn error(&self) -> Option<&str> {
+        self.status.last.as_ref()?.error.as_deref()
+    }
+
+    pub(super) fn is_valid(&self) -> bool {
+        self.error().is_none_or(|error| error.len() <= limits::DELIVERY_ERROR_BYTES_MAX)
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Destination {
+    pub account: AccountId,
+    /// The key that added it, with which it ends. `None` for an endpoint whose login has logged out.
+    pub key: Option<KeyId>,
+    pub target: Target,
+    /// The lowest priority that is sent.
+    pub priority: u8,
+    /// The Lamport time and the Unix time of the latest request for a test.
+    pub test: (Lamport, u64),
+    /// The server that sends instead of the leader, and the log age at which its lease ends.
+    pub sender: Option<(ServerId, u64)>,
+    pub progress: Progress,
+}
+
+impl Destination {
+    pub fn is_push(&self) -> bool {
+        matches!(self.target, Target::Push(_))
+    }
+
+    pub(super) fn is_valid(&self) -> bool {
+        let fits = match &self.target {
+            Target::Endpoint { name, recipient } => {
+                name.len() <= limits::DESTINATION_NAME_BYTES_MAX && recipient.len() <= limits::RECIPIENT_BYTES_MAX
+            }
+            Target::Push(push) => {
+                push.endpoint.0.len().max(push.base_url.len()) <= limits::PUSH_URL_BYTES_MAX
+                    && push.p256dh.len().max(push.auth.0.len()) <= limits::RECIPIENT_BYTES_MAX
+                    && push.label.len() <= limits::DESTINATION_NAME_BYTES_MAX
+            }
+        };
+        fits && (1..=5).contains(&self.priority) && self.progress.is_valid()
+    }
+}
+
+/// What the table has besides its destinations.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct DeliveryState {
+    pub last_id: DestinationId,
+    pub key: Option<Arc<VapidKey>>,
+    /// For each table of the inbox, the highest id that eviction or retention has removed while there were destinations.
+    pub dropped: [Lamport; 3],
+    /// The log age at which the last lease of a sender ends.
+    pub leases_end_ms: u64,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Destinations {
+    table: BTreeMap<DestinationId, Destination>,
+    by_account: BTreeSet<(AccountId, DestinationId)>,
+    shared: DeliveryState,
+}
+
+impl Destinations {
+    pub fn len(&self) -> usize {
+        self.table.len()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.table.is_empty()
+    }
+
+    pub fn get(&self, id: DestinationId) -> Option<&Destination> {
+        self.table.get(&id)
+    }
+
+    pub(super) fn get_mut(&mut self, id: DestinationId) -> Option<&mut Destination> {
+        self.table.get_mut(&id)
+    }
+
+    pub fn all(&self) -> impl Iterator<Item = (DestinationId, &Destination)> {
+        self.starting_at(DestinationId(0))
+    }
+
+    pub(super) fn all_mut(&mut self) -> impl Iterator<Item = &mut Destination> {
+        self.table.values_mut()
+    }
+
+    pub fn starting_at(&self, id: DestinationId) -> impl Iterator<Item = (DestinationId, &Destination)> {
+        self.table.range(id..).map(|(id, destination)| (*id, destination))
+    }
+
+    pub fn of(&self, account: AccountId) -> impl Iterator<Item = (DestinationId, &Destination)> {
+        let ids = self.by_account.range((account, DestinationId(0))..=(account, DestinationId(u64::MAX)));
+        ids.filter_map(|(_, id)| Some((*id, self.table.get(id)?)))
+    }
+
+    pub(super) fn insert(&mut self, id: DestinationId, destination: Destination) {
+        self.remove(id);
+        self.by_account.insert((destination.account, id));
+        self.table.insert(id, destination);
+    }
+
+    pub(super) fn remove(&mut self, id: DestinationId) {
+        if let Some(destination) = self.table.remove(&id) {
+            self.by_account.remove(&(destination.account, id));
+        }
+    }
+
+    /// Keeps those of an account's destinations for which `keep` returns true.
+    pub(super) fn retain(&mut self, account: AccountId, mut keep: impl FnMut(&mut Destination) -> bool) {
+        for id in self.of(account).map(|(id, _)| id).collect::<Vec<_>>() {
+            if !self.table.get_mut(&id).is_some_and(&mut keep) {
+                self.remove(id);
+            }
+        }
+    }
+
+    pub(super) fn lease(&mut self, id: DestinationId, sender: ServerId, end_ms: u64) {
+        if let Some(destination) = self.table.get_mut(&id) {
+            (destination.sender, self.shared.leases_end_ms) = (Some((sender, end_ms)), end_ms);
+        }
+    }
+
+    /// Records that a table of the inbox has lost the item with this id.
+    pub(super) fn note_dropped(&mut self, (table, id): (usize, Lamport)) {
+        if !self.is_empty() {
+            self.shared.dropped[table] = self.shared.dropped[table].max(id);
+        }
+    }
+
+    /// Returns the times that came from a wall clock.
+    pub(super) fn times_mut(&mut self) -> impl Iterator<Item = &mut u64> {
+        self.all_mut().flat_map(|Destination { test, progress: Progress { status, .. }, .. }| {
+            [&mut test.1].into_iter().chain(status.last.as_mut().map(|it| &mut it.time))
+        })
+    }
+
+    pub fn shared(&self) -> &DeliveryState {
+        &self.shared
+    }
+}

@@ -1,0 +1,69 @@
+//! Facts about old messages that a command carries. `apply` cannot read the log, and its tables keep only recent messages,
+//! so the server that admits an operation *recalls* what they lack. The order of all fields is part of the log format.
+
+use serde::{Deserialize, Serialize};
+
+use super::versions::Slot;
+use crate::chat::actor::KeyId;
+use crate::chat::authors::Authorship;
+use crate::types::{AccountId, Lamport, LogIndex, Seq};
+
+/// The message that an operation is about.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Sought {
+    Number(Seq),
+    /// The message that a post with this user name and replacement key replaces.
+    Key {
+        user: String,
+        key: String,
+    },
+    /// The thread of the message that a reply answers.
+    Thread(Seq),
+}
+
+/// What the admission of an operation has relied on. Its contents are not part of the library's API.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Recall {
+    /// The author behind the session.
+    pub(crate) sender: KeyId,
+    /// The room's last message and the Lamport time when the log was read, if it was.
+    pub(crate) read_at: Option<(Seq, Lamport)>,
+    /// `None` if there is no such message, or it has expired.
+    pub(crate) target: Option<Target>,
+    /// For a reply, its thread, if that was read from the log.
+    pub(crate) thread: Option<RecalledThread>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct RecalledThread {
+    pub root: Seq,
+    /// The accounts that have written in it, the latest last.
+    pub participants: Vec<AccountId>,
+    /// The last applied entry when the log was read.
+    pub read_at: LogIndex,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Target {
+    pub seq: Seq,
+    /// The slots of the message's id, and of its first version.
+    pub id: Slot,
+    pub family: Slot,
+    /// While the author index is being rebuilt, it has at most the account.
+    pub author: Authorship,
+    /// The Unix time in milliseconds from which the edit window counts.
+    pub time_ms: u64,
+    /// The latest version, and its entry.
+    pub latest: (Seq, LogIndex),
+    /// For a deletion, the messages to hide. Otherwise, the versions that are pinned or have a reminder.
+    pub related: Vec<Seq>,
+    /// Whether a deletion must hide further versions through `family`.
+    pub is_partial: bool,
+}
+
+impl Target {
+    pub fn has_versions(&self) -> bool {
+        self.family != self.id || self.latest.0 != self.seq
+    }
+}

@@ -1,0 +1,112 @@
+//! Applies replies to the table of threads, and finds whom they notify.
+
+use super::Messages;
+use super::recall::RecalledThread;
+use super::threads::{ThreadRole, add_participant};
+use crate::chat::access::Access;
+use crate::chat::admission::fold_user;
+use crate::chat::env::Env;
+use crate::chat::shares::Owner;
+use crate::limits;
+use crate::model::{ErrorCode, Operation, ThreadPlace};
+use crate::types::{AccountId, FeatureLevel, LogIndex, RoomId, Seq, SessionId};
+
+/// A reply that is being applied.
+pub(in crate::chat) struct ThreadReply {
+    parent: Seq,
+    place: ThreadPlace,
+    participants: Vec<AccountId>,
+}
+
+impl Messages {
+    /// Returns the first message of a message's thread, unless only the log has it.
+    pub(crate) fn thread_root(&self, room: RoomId, message: Seq) -> Option<Seq> {
+        self.threads.find(room, message).map(|(root, _)| root)
+    }
+
+    /// Returns whether an account follows a thread, given the participants that the log has.
+    pub(crate) fn follows_thread(&self, account: AccountId, (room, root): (RoomId, Seq), logged: &[AccountId]) -> bool {
+        let participants = self.threads.participants(room, root).unwrap_or(logged);
+        self.threads.followers(room, root, participants).contains(&account)
+    }
+
+    /// Returns the reply that an operation posts. Fails if its admission has relied on missing or outdated facts.
+    pub(in crate::chat) fn thread_reply(
+        &self,
+        access: Access<'_>,
+        operation: &Operation<'_>,
+        recalled: Option<&RecalledThread>,
+    ) -> Result<Option<ThreadReply>, ()> {
+        let Some((room, parent, place)) = answered(access, operation).and(operation.reply()) else { return Ok(None) };
+        let participants = match recalled.filter(|it| it.root == place.root && it.root <= parent) {
+            Some(recalled) => {
+                let is_current = recalled.read_at >= self.threads.evicted;
+                self.threads.participants(room, place.root).or(is_current.then_some(&recalled.participants[..]))
+            }
+            None => self.threads.find(room, parent).filter(|(root, _)| *root == place.root).map(|(_, all)| all),
+        };
+        let participants = participants.ok_or(())?.iter().copied().take(limits::THREAD_FOLLOWERS_MAX).collect();
+        Ok(Some(ThreadReply { parent, place, participants }))
+    }
+
+    /// Records the reply that a session has just posted. Returns the followers of its thread, except its writer.
+    pub(in crate::chat) fn add_reply(
+        &mut self,
+        access: Access<'_>,
+        (session, owner): (SessionId, Owner),
+        (room, seq): (RoomId, Seq),
+        ThreadReply { parent, place, mut participants }: ThreadReply,
+    ) -> Vec<AccountId> {
+        let (root, writer) = (place.root, access.writer(session));
+        if let Some(writer) = writer {
+            add_participant(&mut participants, writer);
+            self.threads.choices.remove(&(room, root, false, writer));
+        }
+        let mut followers = self.threads.followers(room, root, &participants);
+        followers.retain(|account| Some(*account) != writer);
+        for member in [parent, seq].into_iter().filter(|member| *member != root) {
+            if self.threads.participants(room, member).is_none() {
+                self.threads.insert((room, member), access.env.entry(owner, ThreadRole::Member(root)));
+            }
+        }
+        self.threads.insert((room, root), access.env.entry(owner, ThreadRole::Root(participants)));
+        if place.is_thread_only {
+            self.threads.thread_only.add(room, seq);
+        }
+        followers
+    }
+
+    pub(in crate::chat) fn follow_thread(
+        &mut self,
+        env: &Env,
+        account: AccountId,
+        (room, root): (RoomId, Seq),
+        is_on: bool,
+    ) -> Result<(), ErrorCode> {
+        let others = self.threads.subscribers(room, root).filter(|other| *other != account).count();
+        if is_on && others >= limits::THREAD_FOLLOWERS_MAX {
+            return Err(ErrorCode::TooManyPeople);
+        }
+        self.threads.choose((room, root, is_on, account), env.applied.0);
+        Ok(())
+    }
+}
+
+/// Returns the room and the answered message if an operation posts a reply to a message that exists.
+pub(crate) fn answered(access: Access<'_>, operation: &Operation<'_>) -> Option<(RoomId, Seq)> {
+    let (room, parent, _) = operation.reply().filter(|_| access.env.level >= FeatureLevel::THREADS)?;
+    (parent <= access.rooms.get(room)?.seq).then_some((room, parent))
+}
+
+/// Returns the accounts behind the names that have written in a thread, each with the given session and entry.
+pub(crate) fn participants_named(access: Access<'_>, writers: &[(String, SessionId, LogIndex)]) -> Vec<AccountId> {
+    let mut participants = Vec::new();
+    for (user, session, index) in writers {
+        let named = fold_user(user).ok().and_then(|name| access.accounts.named(&name.folded)).map(|it| it.id);
+        if let Some(account) = named.or_else(|| access.writer(*session)).filter(|it| access.env.existed_at(*it, *index))
+        {
+            add_participant(&mut participants, account);
+        }
+    }
+    participants
+}

@@ -1,0 +1,287 @@
+//! Posts and amends messages, and passes them on to files, alerts and inboxes.
+
+use std::borrow::Cow;
+
+use super::State;
+use crate::chat::access::Author;
+use crate::chat::alerts::cluster_notice::{ClusterNotice, NoticeCause};
+use crate::chat::alerts::escalations::Escalation;
+use crate::chat::alerts::reports::GroupUpdate;
+use crate::chat::alerts::tracking::Urgency;
+use crate::chat::env::Stamp;
+use crate::chat::event_locations::EventLocations;
+use crate::chat::mentions::{Mentions, mentions_in};
+use crate::chat::messages::dedup::PostedMessage;
+use crate::chat::messages::recall::Target;
+use crate::chat::messages::reminders::Reminder;
+use crate::chat::messages::versions::Slot;
+use crate::chat::rooms::own_rooms::HEALTH_ROOM;
+use crate::chat::shares::Owner;
+use crate::chat::unread::notifications::Poster;
+use crate::model::{AlertChange, Amendment, Attachment, ErrorCode, IdempotencyKey, Notice, Operation, Outcome, Report};
+use crate::types::{FeatureLevel, Lamport, RoomId, Seq, SessionId};
+
+impl State {
+    /// Appends a message to a room, or finds the one that was posted with the same idempotency key.
+    pub(super) fn post(
+        &mut self,
+        (id, author): (SessionId, Author),
+        stamp: &Stamp,
+        (room, dedup): (RoomId, Option<IdempotencyKey>),
+        (operation, mentions): (&Operation<'_>, Option<&Mentions>),
+        events: &mut EventLocations,
+    ) -> Result<Outcome, ErrorCode> {
+        let session = self.sessions.get(id).ok_or(ErrorCode::NoSuchSession)?;
+        let key = dedup.map(|dedup| (session.key, dedup));
+        if let Some(key) = &key
+            && let Some(posted) = self.messages.check_idempotency_key(&self.env, key, author.owner)?
+        {
+            return Ok(posted.outcome());
+        }
+        let quoted;
+        let (notice, report) = match operation {
+            Operation::PostFile { notice, attachment, .. } => {
+                quoted = quoted_notice(notice, attachment);
+                (Some(&quoted), None)
+            }
+            Operation::Notify { notice, .. } => (Some(&**notice), None),
+            Operation::Report { notice, report, .. } => (Some(&**notice), Some(&**report)),
+            _ => (None, None),
+        };
+        let replacement = notice.filter(|notice| self.env.is_hardened() && !notice.key.is_empty());
+        // Admission rewrites keys that could match another author's message (see `qualified_key`). Such a key can still
+        // get here if the name passed to another user while the message was in flight.
+        if replacement.is_some_and(|notice| {
+            self.alerts.is_foreign_key(&self.env, &self.messages, room, (&session.name, author.id), &notice.key)
+        }) {
+            return Err(ErrorCode::NotAuthor);
+        }
+
+        let mut update = None;
+        if let Some((notice, report)) = notice.zip(report) {
+            self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
+            let is_current = match report {
+                Report::Alerts(group) => {
+                    update = self.alerts.accept_group(access!(self), id, room, group, notice)?;
+                    update.is_some()
+                }
+                Report::Version(version) => self.alerts.accept_version(
+                    &self.env,
+                    (&session.name.shown, author.owner),
+                    room,
+                    &notice.key,
+                    *version,
+                ),
+            };
+            if !is_current {
+                return Ok(Outcome::Done);
+            }
+        }
+
+        let location @ (room, position, seq) = self.rooms.append_message(room, events).ok_or(ErrorCode::NoSuchRoom)?;
+        let posted = PostedMessage { room, seq, position, lamport: stamp.lamport, time_ms: stamp.time_ms };
+        self.messages.record_post(&self.env, (&session.name, author), key, &posted);
+        let notice = notice.map(|notice| (notice, session.name.shown.clone()));
+        if let Owner::Account(account) = author.owner {
+            self.confirm_room(account, room);
+        }
+        let urgency = notice.map_or(Urgency::Ordinary, |(notice, user)| {
+            self.track_notice(&user, (Some(id), author), &posted, notice, update)
+        });
+        if !self.accounts.is_unused() {
+            if self.env.level >= FeatureLevel::AGING {
+                self.rooms.note_post(&self.env, room);
+            }
+            self.unread.add_post(access!(self), &self.alerts, (id, author), location, (operation, mentions), &urgency);
+        }
+        Ok(posted.outcome())
+    }
+
+    pub(super) fn post_file(
+        &mut self,
+        (id, author): (SessionId, Author),
+        stamp: &Stamp,
+        (operation, mentions): (&Operation<'_>, Option<&Mentions>),
+        events: &mut EventLocations,
+    ) -> Result<Outcome, ErrorCode> {
+        let Operation::PostFile { room, notice, attachment, dedup } = operation else {
+            return Err(ErrorCode::Malformed);
+        };
+        let session = self.sessions.get(id).ok_or(ErrorCode::NoSuchSession)?;
+        let (user, file) = (session.name.shown.clone(), attachment.id);
+        if let Some(posted) =
+            dedup.and_then(|dedup| self.messages.idempotency_keys().get(&(session.key, dedup))).copied()
+        {
+            self.files.cancel(&self.sessions, id, file);
+            return Ok(posted.outcome());
+        }
+        self.files.check_stored(&self.sessions, id, *room, attachment)?;
+        let outcome = self.post((id, author), stamp, (*room, *dedup), (operation, mentions), events)?;
+        if let Outcome::Posted { seq, lamport, .. } = outcome {
+            let own = Slot::of(&user, &lamport.message_id());
+            let slots = [
+                own,
+                if notice.key.is_empty() {
+                    own
+                } else {
+                    self.messages.versions().family(*room, Slot::of(&user, &notice.key))
+                },
+            ];
+            self.files.mark_posted(&self.env, attachment, seq, author.id, slots);
+        }
+        Ok(outcome)
+    }
+
+    /// Posts a notice of the leader, unless it is no longer due. Its text is not searched for mentions.
+    pub(super) fn post_cluster_notice(&mut self, stamp: &Stamp, posted: &ClusterNotice, events: &mut EventLocations) {
+        let Some((id, owner)) = self.alerts.accept_notice(access!(self), stamp, posted) else { return };
+        if let NoticeCause::Problem(_) = posted.cause {
+            self.rooms.add_cluster_room(posted.room, HEALTH_ROOM);
+        }
+        let Some(location @ (room, position, seq)) = self.rooms.append_message(posted.room, events) else { return };
+        self.rooms.note_post(&self.env, room);
+        let (user, notice, cause) = (&posted.user, posted.notice(), &posted.cause);
+        let mentions = Mentions { accounts: Vec::new(), everyone: posted.mentions_everyone() };
+        let posted = PostedMessage { room, seq, position, lamport: stamp.lamport, time_ms: stamp.time_ms };
+        let urgency = match (self.track_notice(user, (None, Author { id, owner }), &posted, &notice, None), cause) {
+            (_, NoticeCause::Problem(change)) if !change.recipients.inboxes => Urgency::Repeat,
+            (Urgency::Ordinary | Urgency::Repeat, NoticeCause::Problem(_)) if notice.is_firing() => {
+                self.alerts.note_notification(&self.env, (room, seq));
+                Urgency::Alert
+            }
+            (urgency, _) => urgency,
+        };
+        if !self.accounts.is_unused() {
+            self.unread.notify_post(access!(self), &self.alerts, Poster::Cluster(owner), location, &mentions, &urgency);
+        }
+        self.messages.evict_versions();
+    }
+
+    /// Updates the versions, files and alerts for a notice that was just posted.
+    fn track_notice(
+        &mut self,
+        user: &str,
+        (session, author): (Option<SessionId>, Author),
+        posted: &PostedMessage,
+        notice: &Notice<'_>,
+        update: Option<GroupUpdate>,
+    ) -> Urgency {
+        let room = posted.room;
+        if self.env.is_hardened() && !notice.key.is_empty() {
+            let [named, key] = self.messages.add_version(&self.env, user, author, posted, notice);
+            // Any message can be named by its id, so this would let a limited token erase all of its account's files.
+            let keeps_old = self.env.recalls()
+                && Lamport::from_message_id(&notice.key).is_some()
+                && session.is_some_and(|session| self.access().is_limited_token(session, room));
+            self.files.remove_replaced_files(&self.env, &self.messages, author, posted, [named, key], keeps_old);
+            self.messages.compact_versions(room, key);
+        }
+        let urgency =
+            self.alerts.track(&self.env, &self.messages, (user, author.id, author.owner), posted, notice, update);
+        if let Urgency::Resolution(_, notifications) = &urgency {
+            self.unread.add_resolution(&self.env, author.owner, (room, posted.seq), notifications.clone());
+        }
+        urgency
+    }
+
+    /// Escalates an alert if that is still due.
+    pub(super) fn escalate(&mut self, escalation: &Escalation, events: &mut EventLocations) {
+        let Escalation { alert: id @ (room, _), seq, .. } = *escalation;
+        let Some((owner, recipients)) = self.alerts.check_escalation(access!(self), escalation) else { return };
+        let Some(location) = self.rooms.append_message(room, events) else { return };
+        self.messages.add_quote(&self.env, (room, seq), location.2);
+        self.alerts.record_escalation(&self.env, id, location.2);
+        self.unread.notify_escalation(access!(self), &self.alerts, location, (owner, seq), recipients);
+    }
+
+    /// Changes a room's alert settings, and posts a message that says so.
+    pub(super) fn configure_alerts(
+        &mut self,
+        (id, owner): (SessionId, Owner),
+        room: RoomId,
+        change: &AlertChange,
+        events: &mut EventLocations,
+    ) -> Result<Outcome, ErrorCode> {
+        if !self.alerts.change_settings(access!(self), &self.messages, (id, owner), room, change)? {
+            return Ok(Outcome::Done);
+        }
+        let location = self.rooms.append_message(room, events).ok_or(ErrorCode::NoSuchRoom)?;
+        if let AlertChange::OnCall(_) = change {
+            self.unread.notify_on_call(access!(self), &self.alerts, id, location);
+        }
+        Ok(Outcome::Done)
+    }
+
+    /// Validates and applies an amendment to a message.
+    pub(super) fn amend(
+        &mut self,
+        id: SessionId,
+        (room, seq): (RoomId, Seq),
+        (amendment, mentions, target): (&Amendment<'_>, Option<&Mentions>, Option<&Target>),
+        events: &mut EventLocations,
+    ) -> Result<Outcome, ErrorCode> {
+        let position = self.messages.check_amendment(access!(self), id, (room, seq), amendment, target)?;
+        let (session, author) = self.access().author_in(id)?;
+        let (user, key) = (session.name.shown.clone(), session.key);
+        for version in self.alerts.amend(&self.env, &self.messages, (room, seq), &user, amendment) {
+            self.messages.cancel_reminder(room, version);
+        }
+        match amendment {
+            Amendment::Reminder { text, every_ms } => {
+                let user = user.to_string();
+                let reminder = Reminder { user, text: text.to_string(), every_ms: *every_ms, repeats: Vec::new() };
+                self.messages.set_reminder(access!(self), (room, seq), reminder, (key, author.owner))?;
+            }
+            Amendment::Deleted => self.delete_message((room, seq), author.owner, target)?,
+            Amendment::Taken | Amendment::Settled => self.messages.cancel_reminder(room, seq),
+            Amendment::Text(text) => {
+                self.messages.edit(&self.env, (room, position, seq), (&user, author.owner), text);
+                if self.env.has_notifications() {
+                    self.unread.notify_edit(
+                        access!(self),
+                        &self.alerts,
+                        id,
+                        (room, position, seq),
+                        &mentions_in(&self.accounts, text, mentions),
+                    );
+                }
+            }
+            Amendment::Pinned(is_on) => {
+                self.messages.set_pinned(&self.env, (room, seq), author.owner, *is_on, target)?
+            }
+            Amendment::Reopened => self.alerts.reopen(&self.env, &self.messages, room, seq)?,
+            Amendment::Reaction(..) | Amendment::Released => {}
+        }
+        self.rooms.announce(room, events);
+        Ok(Outcome::Done)
+    }
+
+    /// Hides a message with its versions, and removes their alerts, inbox items and files.
+    fn delete_message(
+        &mut self,
+        (room, seq): (RoomId, Seq),
+        owner: Owner,
+        target: Option<&Target>,
+    ) -> Result<(), ErrorCode> {
+        let deletion = if self.env.recalls() {
+            self.messages.delete(access!(self), (room, seq), owner, target)
+        } else {
+            self.messages.delete_within_quota(&self.env, room, seq, owner)?
+        };
+        if let Some((latest, family)) = deletion.family {
+            self.files.remove_deleted_file(room, latest, Some(family));
+        }
+        for (seq, slot) in deletion.messages {
+            self.alerts.delete(&self.env, &self.messages, room, seq);
+            self.unread.withdraw_items(room, seq);
+            self.files.remove_deleted_file(room, seq, slot);
+        }
+        Ok(())
+    }
+}
+
+/// Returns what alerts and reminders quote of a message with a file: its notice, or else the file's name.
+fn quoted_notice<'a>(notice: &'a Notice<'_>, attachment: &'a Attachment) -> Notice<'a> {
+    let notice = notice.by_ref();
+    if notice.is_empty() { Notice { text: Cow::Borrowed(&attachment.name), ..notice } } else { notice }
+}

@@ -1,0 +1,113 @@
+//! What each account has read and is notified of: read markers, mentions, inboxes and notification levels.
+
+mod counts;
+pub(crate) mod inbox;
+mod late_mentions;
+pub(crate) mod levels;
+mod marker_table;
+pub(super) mod notifications;
+pub(super) mod own_messages;
+pub(crate) mod read_markers;
+mod selection;
+mod snapshot;
+pub(super) mod thread_replies;
+
+use std::hash::Hash;
+
+use self::inbox::Inbox;
+use self::levels::NotificationTable;
+use self::read_markers::ReadMarkers;
+use crate::chat::access::Access;
+use crate::chat::env::Env;
+use crate::config::Capacity;
+use crate::limits;
+use crate::model::{ErrorCode, NotificationLevel, Outcome};
+use crate::types::{AccountId, FeatureLevel, Lamport, LogIndex, RoomId, SessionId};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Unread {
+    markers: ReadMarkers,
+    inbox: Inbox,
+    levels: NotificationTable,
+    /// What the current command has evicted from the inbox. Empty between commands.
+    evicted_items: Vec<(usize, Lamport)>,
+}
+
+impl Unread {
+    pub fn markers(&self) -> &ReadMarkers {
+        &self.markers
+    }
+
+    pub fn inbox(&self) -> &Inbox {
+        &self.inbox
+    }
+
+    pub fn levels(&self) -> &NotificationTable {
+        &self.levels
+    }
+
+    pub(super) fn set_notification_level(
+        &mut self,
+        access: Access<'_>,
+        id: SessionId,
+        room: RoomId,
+        level: Option<NotificationLevel>,
+    ) -> Result<Outcome, ErrorCode> {
+        let account = access.account_of(id)?;
+        if level.is_some() {
+            self.levels.check_share(account, room, access.env.capacity(Capacity::NotificationLevels))?;
+        }
+        self.levels.set_level(account, room, level);
+        Ok(Outcome::Done)
+    }
+
+    /// Chooses the seed of the inbox topics. By then the digest covers the random ticket of an account change.
+    pub(super) fn seed_topics(&mut self, access: Access<'_>, digest: u64) {
+        if self.inbox.topic_seed == 0 && access.env.has_notifications() && !access.accounts.is_unused() {
+            self.inbox.topic_seed = digest | 1;
+        }
+    }
+
+    /// Returns the table and id of an item that the current command has evicted from the inbox.
+    pub(super) fn take_evicted_item(&mut self) -> Option<(usize, Lamport)> {
+        self.evicted_items.pop()
+    }
+
+    /// Removes a batch of the inbox items whose events retention has removed.
+    pub(super) fn prune_trimmed(&mut self, trimmed: LogIndex) {
+        self.inbox.prune(trimmed);
+    }
+
+    pub(super) fn forget_account(&mut self, account: AccountId) {
+        self.markers.forget_account(account);
+        self.levels.forget_account(account);
+    }
+
+    pub(super) fn forget_room(&mut self, room: RoomId) {
+        self.markers.forget_room(room);
+        self.levels.forget_room(room);
+    }
+
+    /// Returns the number of read markers that count against a limit at which new ones are rejected.
+    pub(super) fn limited_markers(&self, env: &Env) -> usize {
+        if env.level < FeatureLevel::AGING { self.markers.table.len() } else { 0 }
+    }
+
+    /// Returns the limit on notification levels at which some account would be rejected now.
+    pub(super) fn level_demand(&self) -> usize {
+        let shares = self.levels.counts.iter().map(|(_, count)| count * limits::SHARE_DIVISOR);
+        shares.fold(self.levels.level_count(), usize::max)
+    }
+
+    /// Returns the name, size and capacity of the tables that evict old entries.
+    pub(super) fn cache_usage(&self) -> [(&'static str, usize, usize); 5] {
+        let [personal, urgent, ordinary] = self.inbox.sizes();
+        [
+            ("read_markers", self.markers.table.evictable(), limits::EVICTABLE_MARKERS_MAX),
+            ("own_messages", self.markers.own.table.len(), limits::OWN_MESSAGE_ROOMS_MAX),
+            ("inbox_personal", personal, limits::INBOX_PERSONAL_MAX),
+            ("inbox_urgent", urgent, limits::INBOX_SHARED_MAX),
+            ("inbox_ordinary", ordinary, limits::INBOX_SHARED_MAX),
+        ]
+    }
+}

@@ -1,0 +1,324 @@
+//! Adds items to inboxes, and withdraws them.
+
+use std::collections::BTreeSet;
+
+use super::Unread;
+use super::inbox::{Audience, Reference};
+use crate::chat::access::{Access, Author};
+use crate::chat::alerts::Alerts;
+use crate::chat::alerts::tracking::Urgency;
+use crate::chat::env::Env;
+use crate::chat::event_locations::EventLocation;
+use crate::chat::mentions::{Mentions, ON_CALL, mentioned_names, mentions_in};
+use crate::chat::messages::Messages;
+use crate::chat::shares::Owner;
+use crate::limits;
+use crate::model::{InboxReason, Operation, Privacy};
+use crate::types::{AccountId, RoomId, Seq, SessionId};
+
+/// Who has posted a message.
+#[derive(Clone, Copy)]
+pub(in crate::chat) enum Poster {
+    Session(SessionId),
+    /// The leader, on the quota of this owner.
+    Cluster(Owner),
+}
+
+/// Where an inbox item comes from.
+#[derive(Clone, Copy)]
+struct Sender {
+    owner: Owner,
+    /// See [`Reference::author`].
+    author: Option<AccountId>,
+    /// See [`Reference::quotes`]. `None` if the message quotes no other.
+    quotes: Option<Seq>,
+}
+
+impl Unread {
+    /// Notifies users of a session's new message, and updates what is unread.
+    pub(in crate::chat) fn add_post(
+        &mut self,
+        access: Access<'_>,
+        alerts: &Alerts,
+        (id, author): (SessionId, Author),
+        location @ (room, _, seq): EventLocation,
+        (operation, mentions): (&Operation<'_>, Option<&Mentions>),
+        urgency: &Urgency,
+    ) {
+        let text = operation.message_text().unwrap_or_default();
+        if access.env.has_notifications() {
+            let mentions = mentions_in(access.accounts, text, mentions);
+            self.notify_post(access, alerts, Poster::Session(id), location, &mentions, urgency);
+            if let Some((_, notice)) = operation.notice().filter(|_| access.env.has_alerting()) {
+                self.note_title_mentions(access.env, author.owner, (room, seq), &notice.title, &mentions);
+            }
+            self.track_unread(access, (id, author), (room, seq));
+        } else if text.contains('@') {
+            self.count_mentions(access, (room, seq), text);
+        }
+    }
+
+    /// Notifies users of a new message.
+    pub(in crate::chat) fn notify_post(
+        &mut self,
+        access: Access<'_>,
+        alerts: &Alerts,
+        poster: Poster,
+        location: EventLocation,
+        mentions: &Mentions,
+        urgency: &Urgency,
+    ) {
+        let (room_id, _, seq) = location;
+        let Some(room) = access.rooms.get(room_id).filter(|_| *urgency != Urgency::Repeat) else { return };
+        let participants: Vec<_> =
+            if room.privacy() == Privacy::Direct { room.private_members().collect() } else { Vec::new() };
+        let has_followers = self.levels.followers(room_id).next().is_some();
+        let is_urgent = *urgency == Urgency::Alert || mentions.everyone;
+        let resolves = if let Urgency::Resolution(notified, _) = *urgency { Some(notified) } else { None };
+        if !is_urgent && !has_followers && participants.is_empty() && mentions.accounts.is_empty() && resolves.is_none()
+        {
+            return;
+        }
+        let sender = match poster {
+            Poster::Session(id) => sender(access, id),
+            Poster::Cluster(owner) => Some(Sender { owner, author: None, quotes: None }),
+        };
+        let Some(sender) = sender else { return };
+        let mentioned = reachable(access, alerts, room_id, mentions, sender);
+        for &account in &mentioned {
+            self.markers.add_mention(account, room_id, seq);
+            self.add_item(access.env, Audience::Account(account), location, sender, InboxReason::Mention);
+        }
+        if is_urgent {
+            let reason = if *urgency == Urgency::Alert { InboxReason::Alert } else { InboxReason::Mention };
+            self.add_item(access.env, Audience::Readers, location, sender, reason);
+        } else {
+            let is_followed = participants.is_empty() && has_followers;
+            if is_followed || resolves.is_some() {
+                let reason = if is_followed { InboxReason::Message } else { InboxReason::Alert };
+                self.add_item(access.env, Audience::Followers, location, Sender { quotes: resolves, ..sender }, reason);
+            }
+            for account in participants {
+                if sender.owner != Owner::Account(account) && !mentioned.contains(&account) {
+                    self.add_item(access.env, Audience::Account(account), location, sender, InboxReason::Direct);
+                }
+            }
+        }
+    }
+
+    /// Counts the mentions of a message below feature level 7.
+    fn count_mentions(&mut self, access: Access<'_>, (room, seq): (RoomId, Seq), text: &str) {
+        // Record mentions only for accounts that can see the room. Otherwise a hidden mention could evict a visible
+        // one, which would reveal activity in the private room.
+        let is_hardened = access.env.is_hardened();
+        let can_see = |account| {
+            !is_hardened || access.rooms.get(room).is_some_and(|room| access.rooms.is_visible(Some(account), room))
+        };
+        let mentioned =
+            mentioned_names(text).filter_map(|name| access.accounts.named(&name)).filter(|account| can_see(account.id));
+        mentioned.for_each(|account| self.markers.add_mention(account.id, room, seq));
+    }
+
+    fn add_item(
+        &mut self,
+        env: &Env,
+        audience: Audience,
+        (room, position, seq): EventLocation,
+        sender: Sender,
+        reason: InboxReason,
+    ) {
+        let (author, time_ms) = (sender.author, env.clock.time_ms);
+        let reference =
+            Reference { room, position, seq, quotes: sender.quotes.unwrap_or(seq), reason, author, time_ms };
+        let evicted = self.inbox.add(audience, env.clock.lamport, env.entry(sender.owner, reference));
+        self.evicted_items.extend(evicted);
+    }
+
+    /// Notifies the followers of a thread of a reply, except those whom it has notified for another reason. If it stays
+    /// in its thread, it is unread for the followers and for those whom it addresses until they see it.
+    pub(in crate::chat) fn notify_followers(
+        &mut self,
+        access: Access<'_>,
+        messages: &Messages,
+        alerts: &Alerts,
+        id: SessionId,
+        location: EventLocation,
+        followers: &[AccountId],
+    ) {
+        let ((room, _, seq), Some(sender)) = (location, sender(access, id)) else { return };
+        let notified: Vec<_> = self.inbox.added_by(access.env.clock.lamport, room, seq).collect();
+        let followers = alerts.readers_among(access, room, followers);
+        for audience in followers.iter().copied().map(Audience::Account) {
+            if !notified.contains(&audience) && !notified.contains(&Audience::Readers) {
+                self.add_item(access.env, audience, location, sender, InboxReason::Message);
+            }
+        }
+        if messages.is_thread_only(room, seq) {
+            let addressed = notified.into_iter().filter_map(Audience::account);
+            for account in addressed.chain(followers).collect::<BTreeSet<_>>() {
+                self.markers.replies.insert((room, account, seq), true, access.env.applied.0);
+            }
+        }
+    }
+
+    /// Notifies the users whom an edit newly mentions, and withdraws the mentions that it removes. `location` has the
+    /// position of the edit and the number of the edited message.
+    pub(in crate::chat) fn notify_edit(
+        &mut self,
+        access: Access<'_>,
+        alerts: &Alerts,
+        id: SessionId,
+        location: EventLocation,
+        mentions: &Mentions,
+    ) {
+        let (room, _, seq) = location;
+        let Some(sender) = sender(access, id) else { return };
+        let is_direct = access.rooms.get(room).is_some_and(|room| room.privacy() == Privacy::Direct);
+        let accounts = reachable(access, alerts, room, mentions, sender).into_iter().map(Audience::Account);
+        let wanted: Vec<_> = accounts.chain(mentions.everyone.then_some(Audience::Readers)).collect();
+        let existing = self.inbox.of_message(room, seq).filter(|(.., reason)| *reason == InboxReason::Mention);
+        let existing: Vec<_> = existing.map(|(audience, item, _)| (audience, item)).collect();
+        // An edit replaces only the text, and nothing records which of the mentions are in the title.
+        let withdraws = self.inbox.title_mentions.get(&(room, seq)).is_none();
+        for &(audience, item) in existing.iter().filter(|(audience, _)| withdraws && !wanted.contains(audience)) {
+            self.withdraw_mention(audience, room, seq);
+            // A direct message notifies with or without the mention.
+            if !is_direct {
+                self.inbox.remove(audience, item);
+            }
+        }
+        for audience in wanted.into_iter().filter(|audience| existing.iter().all(|(other, _)| other != audience)) {
+            if let Audience::Account(account) = audience {
+                self.markers.add_mention(account, room, seq);
+                if access.env.has_alerting() && self.markers.of(account, room) >= Some(seq) {
+                    self.markers.late_mentions.by_name.insert((account, room, seq));
+                }
+            } else if access.env.has_alerting() {
+                let entry = access.env.entry(sender.owner, sender.author);
+                self.markers.late_mentions.add_for_everyone((room, seq), entry);
+            }
+            self.add_item(access.env, audience, location, sender, InboxReason::Mention);
+        }
+    }
+
+    fn withdraw_mention(&mut self, audience: Audience, room: RoomId, seq: Seq) {
+        match audience {
+            Audience::Account(account) => self.markers.remove_mention(account, room, seq),
+            Audience::Readers => drop(self.markers.late_mentions.of_everyone.remove(&(room, seq))),
+            Audience::Followers => {}
+        }
+    }
+
+    /// Remembers a message if one of its mentions may be in its title.
+    fn note_title_mentions(
+        &mut self,
+        env: &Env,
+        owner: Owner,
+        message: (RoomId, Seq),
+        title: &str,
+        mentions: &Mentions,
+    ) {
+        let starts_word = |(at, _): (usize, &str)| !title[..at].ends_with(|c: char| c.is_ascii_alphanumeric());
+        if *mentions != Mentions::default() && title.match_indices('@').any(starts_word) {
+            let entry = env.entry(owner, ());
+            self.inbox.title_mentions.insert_evicting(message, entry, limits::TITLE_MENTIONS_MAX);
+        }
+    }
+
+    /// Removes the items and mentions of a deleted message.
+    pub(in crate::chat) fn withdraw_items(&mut self, room: RoomId, seq: Seq) {
+        for (audience, item, _) in self.inbox.of_message(room, seq).collect::<Vec<_>>() {
+            self.withdraw_mention(audience, room, seq);
+            self.inbox.remove(audience, item);
+        }
+    }
+
+    /// Notifies accounts that the room's latest event has added them to it, if it is a private room.
+    pub(in crate::chat) fn notify_invited(
+        &mut self,
+        access: Access<'_>,
+        id: SessionId,
+        room: RoomId,
+        accounts: &[AccountId],
+    ) {
+        let room =
+            access.rooms.get(room).filter(|room| access.env.has_notifications() && room.privacy() == Privacy::Members);
+        let (Some(location), Some(sender)) = (room.map(|room| (room.id, room.position, Seq(0))), sender(access, id))
+        else {
+            return;
+        };
+        for &account in accounts.iter().filter(|account| sender.owner != Owner::Account(**account)) {
+            self.add_item(access.env, Audience::Account(account), location, sender, InboxReason::Invitation);
+        }
+    }
+
+    /// Notifies an account of a message from the cluster itself.
+    pub(in crate::chat) fn notify_account(&mut self, env: &Env, account: AccountId, location: EventLocation) {
+        let sender = Sender { owner: Owner::Account(account), author: None, quotes: None };
+        self.add_item(env, Audience::Account(account), location, sender, InboxReason::Direct);
+    }
+
+    /// Notifies the users of an escalation step, or all readers if there are none. `alert` is the message that it quotes.
+    pub(in crate::chat) fn notify_escalation(
+        &mut self,
+        access: Access<'_>,
+        alerts: &Alerts,
+        location: EventLocation,
+        (owner, alert): (Owner, Seq),
+        accounts: Option<Vec<AccountId>>,
+    ) {
+        let (room, _, seq) = location;
+        let sender = Sender { owner, author: None, quotes: Some(alert) };
+        let Some(accounts) = accounts else {
+            return self.add_item(access.env, Audience::Readers, location, sender, InboxReason::Mention);
+        };
+        for account in alerts.readers_among(access, room, &accounts) {
+            self.markers.add_mention(account, room, seq);
+            self.add_item(access.env, Audience::Account(account), location, sender, InboxReason::Escalation);
+        }
+    }
+
+    /// Tells the users on call that a session has put them there.
+    pub(in crate::chat) fn notify_on_call(
+        &mut self,
+        access: Access<'_>,
+        alerts: &Alerts,
+        id: SessionId,
+        location @ (room, _, seq): EventLocation,
+    ) {
+        let Some(sender) = sender(access, id) else { return };
+        for account in reachable(access, alerts, room, &Mentions { accounts: vec![ON_CALL], everyone: false }, sender) {
+            self.markers.add_mention(account, room, seq);
+            self.add_item(access.env, Audience::Account(account), location, sender, InboxReason::Mention);
+        }
+    }
+
+    /// Records which notifications a message ends by resolving their alert.
+    pub(in crate::chat) fn add_resolution(
+        &mut self,
+        env: &Env,
+        owner: Owner,
+        message: (RoomId, Seq),
+        notifications: Vec<Seq>,
+    ) {
+        self.inbox.add_resolved(message, env.entry(owner, notifications));
+    }
+}
+
+/// A script that posts with a user's token can mention that user.
+fn sender(access: Access<'_>, id: SessionId) -> Option<Sender> {
+    let (session, author) = access.author_in(id).ok()?;
+    let account = if let Owner::Account(account) = author.owner { Some(account) } else { None };
+    Some(Sender {
+        owner: author.owner,
+        author: account.filter(|_| !access.accounts.is_token(&session.key)),
+        quotes: None,
+    })
+}
+
+/// Returns the accounts that a message mentions and can notify.
+fn reachable(access: Access<'_>, alerts: &Alerts, room: RoomId, mentions: &Mentions, sender: Sender) -> Vec<AccountId> {
+    let mut readers = alerts.readers_among(access, room, &mentions.accounts);
+    readers.retain(|account| Some(*account) != sender.author);
+    readers
+}
