@@ -1,10 +1,10 @@
 // The entry point: connects the client to the views.
 
-import { Notifier, follow_choice, offer } from "./around/notify.js";
-import { Overview } from "./around/overview.js";
-import { Search } from "./around/search.js";
-import { draw_rooms } from "./around/sidebar.js";
-import { greet, greeted } from "./around/welcome.js";
+import { Notifier, follow_choice, offer } from "./panels/notify.js";
+import { Overview } from "./panels/overview.js";
+import { Search } from "./panels/search.js";
+import { draw_rooms } from "./panels/sidebar.js";
+import { greet, greeted } from "./panels/welcome.js";
 import { dialog } from "./base/dialog.js";
 import { at, is_busy, make } from "./base/dom.js";
 import { add_icons } from "./base/icons.js";
@@ -22,10 +22,10 @@ import { connect_controls } from "./shell/controls.js";
 import { RoomView } from "./shell/room_view.js";
 import { Router, link_to } from "./shell/router.js";
 import { Status } from "./shell/status.js";
-import { Chat } from "./talk/chat.js";
-import { logout_notice } from "./talk/login.js";
-import { unsubscribe } from "./talk/push.js";
-import { message_of } from "./talk/session.js";
+import { Chat } from "./client/chat.js";
+import { logout_notice } from "./client/login.js";
+import { unsubscribe } from "./client/push.js";
+import { message_of } from "./client/session.js";
 
 /** After a reconnect, nothing counts as read for this long, while the missed messages arrive. */
 const CATCH_UP_MS = 1500;
@@ -33,7 +33,7 @@ const CATCH_UP_MS = 1500;
 const DRAW_DELAY_MS = 100;
 const OUTBOX_TICK_MS = 500;
 
-/** @typedef {import("./talk/rooms.js").Room} Room */
+/** @typedef {import("./client/rooms.js").Room} Room */
 
 /** @type {Chat} */
 const chat = new Chat({

@@ -18,8 +18,8 @@ import {
 import { EmojiNames } from "../../src/web/messages/emoji_names.js";
 import { find_terms } from "../../src/web/search/highlight.js";
 import { parse_query } from "../../src/web/search/query.js";
-import { find_mentions } from "../../src/web/talk/mentions.js";
-import { Timeline } from "../../src/web/talk/timeline.js";
+import { find_mentions } from "../../src/web/client/mentions.js";
+import { Timeline } from "../../src/web/client/timeline.js";
 
 /** @type {(name: string) => any} */
 const load = (name) => JSON.parse(readFileSync(new URL(`../cases/${name}.json`, import.meta.url), "utf8"));

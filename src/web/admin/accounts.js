@@ -2,7 +2,7 @@
 
 import { dialog, field, form, input, labeled, select } from "../base/dialog.js";
 import { button, confirming, make } from "../base/dom.js";
-import { matching_names } from "../talk/directory.js";
+import { matching_names } from "../client/directory.js";
 import { ServerList, date, entry } from "./parts.js";
 import { key_list } from "./tokens.js";
 
@@ -15,7 +15,7 @@ export const PASSWORD_FIELD = {
   autocomplete: "new-password",
 };
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../client/chat.js").Chat} Chat */
 /** @typedef {{name: string, administrator: boolean, suspended: boolean, has_password: boolean, since: number}} Account */
 
 /**

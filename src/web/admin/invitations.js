@@ -3,11 +3,11 @@
 import { form, input, labeled } from "../base/dialog.js";
 import { make } from "../base/dom.js";
 import { random } from "../base/store.js";
-import { invitation_link } from "../talk/invitation.js";
+import { invitation_link } from "../client/invitation.js";
 import { DAY_MS, ServerList, copyable, date, entry } from "./parts.js";
 
 /**
- * @param {import("../talk/chat.js").Chat} chat
+ * @param {import("../client/chat.js").Chat} chat
  * @returns {HTMLElement}
  */
 export function invitations_section(chat) {

@@ -28,7 +28,7 @@ export class ServerList {
   #load;
 
   /**
-   * @param {import("../talk/chat.js").Chat} chat
+   * @param {import("../client/chat.js").Chat} chat
    * @param {() => Promise<HTMLElement[] | string>} load Returns the rows, or the text to show instead.
    */
   constructor(chat, load) {

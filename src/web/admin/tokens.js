@@ -6,7 +6,7 @@ import { SHARED_BASE } from "../base/site.js";
 import { random } from "../base/store.js";
 import { DAY_MS, ServerList, copyable, date, encode_token, entry } from "./parts.js";
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../client/chat.js").Chat} Chat */
 
 const ONE_ADDRESS =
   "The URL works only while its host does. Unless that is a load balancer, also give the tool the other servers’ " +

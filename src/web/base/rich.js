@@ -1,6 +1,6 @@
 // Shows plain text with its links, mentions and room names.
 
-import { mentions_of } from "../talk/mentions.js";
+import { mentions_of } from "../client/mentions.js";
 import { make } from "./dom.js";
 import { find_links } from "./links.js";
 import { BASE, local_address } from "./site.js";

@@ -9,7 +9,7 @@ import { is_fault, list, spare, warn } from "./servers.js";
 import { TIME, tracks } from "./tracks.js";
 import { Watch } from "./watch.js";
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../client/chat.js").Chat} Chat */
 
 const number = new Intl.NumberFormat("en-GB", { maximumFractionDigits: 0 });
 const failures = (/** @type {number} */ count) => `${count} server ${count === 1 ? "failure" : "failures"}`;

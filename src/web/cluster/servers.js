@@ -4,7 +4,7 @@ import { dialog } from "../base/dialog.js";
 import { make } from "../base/dom.js";
 import { always } from "../base/store.js";
 import { span } from "../base/time.js";
-import { matters, message_of } from "../talk/session.js";
+import { matters, message_of } from "../client/session.js";
 import { Failover } from "./failover.js";
 
 /** How often it asks while somebody looks. */
@@ -12,7 +12,7 @@ const EVERY = 3000;
 /** After this many timeouts, an attempt to connect has all the time that it can get. */
 const SLOW_ATTEMPTS = 3;
 
-/** @typedef {import("../talk/chat.js").Chat} Chat @typedef {"leads" | "follows" | "catches_up" | "silent"} Doing */
+/** @typedef {import("../client/chat.js").Chat} Chat @typedef {"leads" | "follows" | "catches_up" | "silent"} Doing */
 
 /** @typedef {{voters: number, needed: number, counting: string[], tolerated_failures: number}} Quorum */
 /** @typedef {{code: string, severity: "note" | "warning" | "critical", servers: string[], cause: string, remedy: string}} Problem */
@@ -120,7 +120,7 @@ export class Servers {
     if (is_untrusted) return { level: "attention", title: "This browser can’t reload the page during an outage", text: "It doesn’t trust the cluster’s certificate." };
   }
 
-  /** Describes an interruption that has ended. The browser can't tell a failed server from a failed network. @param {import("../talk/chat.js").Interruption} interruption */
+  /** Describes an interruption that has ended. The browser can't tell a failed server from a failed network. @param {import("../client/chat.js").Interruption} interruption */
   describe({ server: lost, since, was_offline }) {
     const { server } = this.chat;
     const pause = `No server responded for ${span(Date.now() - since)}.`;

@@ -1,18 +1,18 @@
 // Runs the slash commands. A command that is used wrongly throws a `CommandError` before it has any effect.
 
-import { confirm_leave } from "../around/about.js";
-import { close_alerts } from "../around/close_alerts.js";
-import { show_users } from "../around/directory.js";
-import { show_monitors } from "../around/monitors.js";
-import { browse_rooms } from "../around/room_dialogs.js";
+import { confirm_leave } from "../panels/about.js";
+import { close_alerts } from "../panels/close_alerts.js";
+import { show_users } from "../panels/directory.js";
+import { show_monitors } from "../panels/monitors.js";
+import { browse_rooms } from "../panels/room_dialogs.js";
 import { dialog } from "../base/dialog.js";
 import { at, make } from "../base/dom.js";
 import { parse_duration, parse_time } from "../base/parse_time.js";
 import { local_zone, span } from "../base/time.js";
 import { show_own_files } from "../files/own_files.js";
 import { invalid_time } from "../search/query.js";
-import { thread_of } from "../talk/operations.js";
-import { is_message } from "../talk/timeline.js";
+import { thread_of } from "../client/operations.js";
+import { is_message } from "../client/timeline.js";
 import {
   ESCALATION_HELP,
   SCHEDULE_HELP,
@@ -43,8 +43,8 @@ const HISTORY_DEFAULT = 20;
 const ROLES = ["owner", "moderator", "member", "muted", "banned"];
 const LEVELS = ["all", "mentions", "muted", "left", "default"];
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
-/** @typedef {import("../talk/rooms.js").Room} Room */
+/** @typedef {import("../client/chat.js").Chat} Chat */
+/** @typedef {import("../client/rooms.js").Room} Room */
 /** @typedef {import("./parse.js").CommandName} CommandName */
 /**
  * What commands do with the views. `print` shows a text to this user only.
@@ -86,7 +86,7 @@ const interval = (call, text) => {
 const place = ({ chat, room }, person, standing) =>
   chat.operations.submit({ place: { room: room.id, person: user_name(person), standing } });
 
-/** @type {(call: Call, parent: import("../talk/rooms.js").Item, text: string) => void} */
+/** @type {(call: Call, parent: import("../client/rooms.js").Item, text: string) => void} */
 const reply = ({ chat, room }, parent, text) =>
   chat.operations.post(room, chat.operations.reply_prefix(parent) + text, {
     reply_to: parent.reply_to ? parent.seq : thread_of(parent),
@@ -101,7 +101,7 @@ const report = async ({ chat, views }, query, format) => {
   views.print(response.code ? response.text : `${format(response)} ${no_destination_warning(response)}`.trimEnd());
 };
 
-/** The alerts as `/alerts` last numbered them. @type {import("../talk/alerts.js").Alert[]} */
+/** The alerts as `/alerts` last numbered them. @type {import("../client/alerts.js").Alert[]} */
 let numbered = [];
 
 /**

@@ -1,14 +1,14 @@
 // Finds the message or the alert that a command means.
 
-import { subject } from "../talk/alerts.js";
-import { thread_of } from "../talk/operations.js";
-import { full_text, is_message } from "../talk/timeline.js";
+import { subject } from "../client/alerts.js";
+import { thread_of } from "../client/operations.js";
+import { full_text, is_message } from "../client/timeline.js";
 import { CommandError } from "./parse.js";
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
-/** @typedef {import("../talk/rooms.js").Item} Item */
-/** @typedef {import("../talk/rooms.js").Room} Room */
-/** @typedef {import("../talk/alerts.js").Alert} Alert */
+/** @typedef {import("../client/chat.js").Chat} Chat */
+/** @typedef {import("../client/rooms.js").Item} Item */
+/** @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/alerts.js").Alert} Alert */
 
 /** @type {(text: string, words: string) => boolean} */
 const contains = (text, words) =>

@@ -16,7 +16,7 @@ export class FileChannel {
   #not_before = 0;
   #chat;
 
-  /** @param {import("../talk/chat.js").Chat} chat */
+  /** @param {import("../client/chat.js").Chat} chat */
   constructor(chat) {
     this.#chat = chat;
   }

@@ -5,7 +5,7 @@ import { dialog } from "../base/dialog.js";
 import { button, confirming, make } from "../base/dom.js";
 import { format_bytes, printable } from "./attachment.js";
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../client/chat.js").Chat} Chat */
 /** @typedef {{id: number, name: string, size: number, room: string, room_id: number, seq: number}} OwnFile */
 
 /** @type {(count: number) => string} */

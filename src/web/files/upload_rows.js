@@ -20,7 +20,7 @@ export class UploadRows {
   #actions;
 
   /**
-   * @param {import("../talk/chat.js").Chat} chat
+   * @param {import("../client/chat.js").Chat} chat
    * @param {HTMLElement} list
    * @param {Actions} actions
    */

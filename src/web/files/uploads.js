@@ -8,12 +8,12 @@ const RESERVATIONS_MAX = 3;
 const LIMIT_CODES = ["file_too_large", "file_quota_exceeded", "files_full", "too_many_uploads", "file_disk_full"];
 const UNCONFIRMED = { code: "unconfirmed", text: "This message may already have been delivered." };
 
-/** @typedef {import("../talk/session.js").Sent} Sent */
+/** @typedef {import("../client/session.js").Sent} Sent */
 /** @typedef {{code?: string, text?: string, file?: number}} Outcome */
 /** @typedef {{name: string, size: number, content: Promise<Blob>}} LocalFile */
 /**
  * `sent` counts the bytes that the server has.
- * @typedef {{room: number, text: string, reply: import("../talk/operations.js").Reply, file: LocalFile, sent: number,
+ * @typedef {{room: number, text: string, reply: import("../client/operations.js").Reply, file: LocalFile, sent: number,
  *   state: "queued" | "sending" | "posting" | "failed", failure?: Rejection, abort: AbortController}} Upload
  */
 
@@ -24,7 +24,7 @@ export class Uploads {
   #waiting = new Map();
   #chat;
 
-  /** @param {import("../talk/chat.js").Chat} chat */
+  /** @param {import("../client/chat.js").Chat} chat */
   constructor(chat) {
     this.#chat = chat;
   }
@@ -47,7 +47,7 @@ export class Uploads {
    * @param {number} room
    * @param {string} text
    * @param {LocalFile[]} files
-   * @param {import("../talk/operations.js").Reply} reply
+   * @param {import("../client/operations.js").Reply} reply
    * @returns {Promise<void>}
    */
   async send(room, text, files, reply) {

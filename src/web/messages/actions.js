@@ -3,15 +3,15 @@
 import { copy_text, make } from "../base/dom.js";
 import { icon } from "../base/icons.js";
 import { toggle_menu } from "../base/menu.js";
-import { handling_of_message } from "../talk/handling.js";
-import { thread_of } from "../talk/operations.js";
-import { full_text } from "../talk/timeline.js";
+import { handling_of_message } from "../client/handling.js";
+import { thread_of } from "../client/operations.js";
+import { full_text } from "../client/timeline.js";
 import { handling_actions } from "./alert.js";
 import { pick_emoji, pick_reminder } from "./pickers.js";
 
 /** @typedef {import("../base/menu.js").MenuItem & {id: string}} Action */
-/** @typedef {import("../talk/rooms.js").Item} Item */
-/** @typedef {import("../talk/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms.js").Item} Item */
+/** @typedef {import("../client/rooms.js").Room} Room */
 /**
  * What the actions need from the views. Only the panel has `show_in_room`.
  * @typedef {{edit: (item: Item) => void, reply: (item: Item) => void, show_thread: (seq: number) => void,
@@ -39,7 +39,7 @@ export function run_action(row, id) {
 }
 
 /**
- * @param {import("../talk/chat.js").Chat} chat
+ * @param {import("../client/chat.js").Chat} chat
  * @param {Views} views
  * @param {Room} room
  * @param {Item} item

@@ -4,7 +4,7 @@ import { button, make } from "../base/dom.js";
 import { icon } from "../base/icons.js";
 import { link, rich } from "../base/rich.js";
 import { span } from "../base/time.js";
-import { subject } from "../talk/alerts.js";
+import { subject } from "../client/alerts.js";
 import { expanded, render } from "./markup.js";
 
 /** A longer first line is cut until the user expands the alert. Beside the state, there is space for less. */
@@ -15,8 +15,8 @@ const GUARD_MS = 1000;
 const GUARDS_MAX = 1000;
 const ICONS = /** @type {const} */ ({ firing: "warning", taken: "taken", done: "check", resolved: "resolved" });
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
-/** @typedef {import("../talk/handling.js").Handling} Handling */
+/** @typedef {import("../client/chat.js").Chat} Chat */
+/** @typedef {import("../client/handling.js").Handling} Handling */
 /** @typedef {import("./actions.js").Action} Action */
 
 /** The button that each alert has last shown, and since when. @type {Map<string, {label: string, since: number}>} */

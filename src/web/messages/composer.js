@@ -6,7 +6,7 @@ import { CommandError, parse_input } from "../commands/parse.js";
 import { last_own_message } from "../commands/targets.js";
 import { Staging } from "../files/staging.js";
 import { plain_text } from "../files/text.js";
-import { load_context, load_draft, place_of, save_context, save_draft } from "../talk/drafts.js";
+import { load_context, load_draft, place_of, save_context, save_draft } from "../client/drafts.js";
 import { create_box } from "./box.js";
 import { emoji_names } from "./emoji.js";
 import { has_columns } from "./markup.js";
@@ -14,9 +14,9 @@ import { pick_emoji } from "./pickers.js";
 import { one_line } from "./rows.js";
 import { Suggestions } from "./suggestions.js";
 
-/** @typedef {import("../talk/rooms.js").Item} Item */
-/** @typedef {import("../talk/rooms.js").Room} Room */
-/** @typedef {import("../talk/drafts.js").Place} Place */
+/** @typedef {import("../client/rooms.js").Item} Item */
+/** @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/drafts.js").Place} Place */
 /**
  * The room's box has `run`, and a thread's box has `reply_details`.
  * @typedef {{sent: () => void, note: (text: string) => void,
@@ -41,7 +41,7 @@ export class Composer {
   room = null;
   /** @type {number | undefined} */
   #thread;
-  /** @type {import("../talk/drafts.js").Context} */
+  /** @type {import("../client/drafts.js").Context} */
   #context = {};
   /** The title of the room that the user is waiting for. */
   #awaited = "";
@@ -55,7 +55,7 @@ export class Composer {
   #views;
 
   /**
-   * @param {import("../talk/chat.js").Chat} chat
+   * @param {import("../client/chat.js").Chat} chat
    * @param {string} prefix Starts the ids of its elements.
    * @param {Views} views
    */
@@ -176,7 +176,7 @@ export class Composer {
 
   /**
    * Says why a message was not edited or deleted. An edit returns to the box, unless the user has typed on.
-   * @param {import("../talk/session.js").Sent} sent
+   * @param {import("../client/session.js").Sent} sent
    * @param {string} reason
    */
   on_change_refused(sent, reason) {

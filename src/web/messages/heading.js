@@ -4,7 +4,7 @@ import { avatar } from "../base/avatar.js";
 import { make } from "../base/dom.js";
 import { icon } from "../base/icons.js";
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../client/chat.js").Chat} Chat */
 
 const BOT_MARKER = " [bot]";
 

@@ -1,7 +1,7 @@
 // The messages of the room that is open. Some hundred of them have rows; which ones follows where the reader scrolls.
 
 import { at, make } from "../base/dom.js";
-import { is_mentioned } from "../talk/mentions.js";
+import { is_mentioned } from "../client/mentions.js";
 import { duration_since } from "./alert.js";
 import { day_label } from "./rows.js";
 
@@ -21,7 +21,7 @@ const CONTEXT = 48;
 /** Beyond this many events, only the user's scrolling loads more. Thousands of them can be versions of one message. */
 const FILL_EVENTS_MAX = 2000;
 
-/** @typedef {import("../talk/rooms.js").Item} Item @typedef {import("../talk/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms.js").Item} Item @typedef {import("../client/rooms.js").Room} Room */
 
 export class Messages {
   /**

@@ -3,15 +3,15 @@
 import { announce, button, copy_text, make } from "../base/dom.js";
 import { rich } from "../base/rich.js";
 import { excerpt } from "../files/attachment.js";
-import { at_names } from "../talk/operations.js";
-import { message_of } from "../talk/session.js";
+import { at_names } from "../client/operations.js";
+import { message_of } from "../client/session.js";
 import { set_actions } from "./actions.js";
 import { has_failed, pending_row } from "./heading.js";
 
 /** A message that takes this long gets a label. */
 const SENDING_AFTER_MS = 1000;
 
-/** @typedef {import("../talk/session.js").Sent} Sent */
+/** @typedef {import("../client/session.js").Sent} Sent */
 
 /** The failures that a screen reader has been told of. @type {WeakSet<Sent>} */
 const announced = new WeakSet();
@@ -24,7 +24,7 @@ export class PendingRows {
   #edit;
 
   /**
-   * @param {import("../talk/chat.js").Chat} chat
+   * @param {import("../client/chat.js").Chat} chat
    * @param {HTMLElement} list
    * @param {(sent: Sent) => boolean} edit Returns a failed message to its message box, if the box can take it.
    */

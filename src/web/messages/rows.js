@@ -6,10 +6,10 @@ import { icon } from "../base/icons.js";
 import { link, rich } from "../base/rich.js";
 import { clock, day_of, is_today, short_moment } from "../base/time.js";
 import { excerpt } from "../files/attachment.js";
-import { handling_of_message } from "../talk/handling.js";
-import { is_mentioned } from "../talk/mentions.js";
-import { thread_of } from "../talk/operations.js";
-import { full_text, is_message, replies_to } from "../talk/timeline.js";
+import { handling_of_message } from "../client/handling.js";
+import { is_mentioned } from "../client/mentions.js";
+import { thread_of } from "../client/operations.js";
+import { full_text, is_message, replies_to } from "../client/timeline.js";
 import { message_actions, set_actions, toolbar } from "./actions.js";
 import { alert_card, assignment, waiting_label } from "./alert.js";
 import { heading } from "./heading.js";
@@ -20,9 +20,9 @@ const GROUP_MS = 5 * 60_000;
 const QUOTE_LENGTH_MAX = 160;
 const THREAD_AVATARS_MAX = 3;
 
-/** @typedef {import("../talk/rooms.js").Item} Item */
-/** @typedef {import("../talk/rooms.js").Room} Room */
-/** @typedef {import("../talk/handling.js").Handling} Handling */
+/** @typedef {import("../client/rooms.js").Item} Item */
+/** @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/handling.js").Handling} Handling */
 /**
  * What a row needs from the other views.
  * @typedef {import("./actions.js").Views &
@@ -55,7 +55,7 @@ export class Rows {
   #is_panel;
 
   /**
-   * @param {import("../talk/chat.js").Chat} chat
+   * @param {import("../client/chat.js").Chat} chat
    * @param {Views} views
    * @param {boolean} [is_panel] The panel has no dividers, so each of its rows has a heading with the date.
    */

@@ -2,7 +2,7 @@
 
 import { make } from "../base/dom.js";
 import { COMMANDS, usage } from "../commands/parse.js";
-import { matching_names } from "../talk/directory.js";
+import { matching_names } from "../client/directory.js";
 import { emoji_names, load_emoji } from "./emoji.js";
 
 const SHOWN_MAX = 8;
@@ -28,7 +28,7 @@ export class Suggestions {
   #field;
 
   /**
-   * @param {import("../talk/chat.js").Chat} chat
+   * @param {import("../client/chat.js").Chat} chat
    * @param {HTMLTextAreaElement} field
    * @param {HTMLElement} list
    * @param {boolean} has_commands

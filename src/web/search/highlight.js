@@ -1,7 +1,7 @@
 // Finds the search terms in a result, to highlight them. This module has no DOM dependencies. It follows the rules by
 // which the server matches, and both pass the matches in tests/cases/searches.json.
 
-import { WORD } from "../talk/mentions.js";
+import { WORD } from "../client/mentions.js";
 
 const STARTS_WORD = new RegExp(`^${WORD}`, "u");
 const ENDS_WORD = new RegExp(`${WORD}$`, "u");

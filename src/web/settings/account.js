@@ -7,11 +7,11 @@ import { button, make } from "../base/dom.js";
 import { always } from "../base/store.js";
 import { show_own_files } from "../files/own_files.js";
 import { show_keys } from "../shell/keys.js";
-import { log_out } from "../talk/login.js";
-import { matters } from "../talk/session.js";
+import { log_out } from "../client/login.js";
+import { matters } from "../client/session.js";
 import { install_section } from "./install.js";
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../client/chat.js").Chat} Chat */
 /** @typedef {import("../base/dom.js").Part} Part */
 
 const FULL_NAME_BYTES_MAX = 96;

@@ -1,12 +1,12 @@
 // The checks that answer "will I be reached?". Each states what is known, its consequence, and a remedy.
 
-import { choose_notifications, is_possible, is_wanted } from "../around/notify.js";
+import { choose_notifications, is_possible, is_wanted } from "../panels/notify.js";
 import { BASE } from "../base/site.js";
-import { push_problem, supports_push } from "../talk/push.js";
+import { push_problem, supports_push } from "../client/push.js";
 import { show_certificate_steps } from "./certificate.js";
 import { is_this_browser } from "./destinations.js";
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../client/chat.js").Chat} Chat */
 /** @typedef {import("./destinations.js").Listing} Listing */
 /**
  * `is_passed` is undefined while the result is unknown. `actions` are by label.

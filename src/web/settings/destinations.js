@@ -7,7 +7,7 @@ import { SHARED_BASE } from "../base/site.js";
 import { moment } from "../base/time.js";
 import { DEFAULT_DESTINATION_PRIORITY } from "../commands/alert_settings.js";
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../client/chat.js").Chat} Chat */
 /**
  * @typedef {{id: number, endpoint: string | null, recipient: string, priority: number, current: boolean,
  *   expired: boolean, problem: string | null, last: {time: number} | null, testing: boolean, missed: number}} Destination

@@ -1,7 +1,7 @@
 // The section of the settings that answers "will I be reached?".
 
-import { phone_notifications } from "../around/notification_settings.js";
-import { is_wanted, show_notification } from "../around/notify.js";
+import { phone_notifications } from "../panels/notification_settings.js";
+import { is_wanted, show_notification } from "../panels/notify.js";
 import { button, is_busy, make } from "../base/dom.js";
 import { icon } from "../base/icons.js";
 import { check_devices, check_permission, check_push, check_servers } from "./checks.js";
@@ -26,7 +26,7 @@ export class NotificationChecks {
   #servers;
 
   /**
-   * @param {import("../talk/chat.js").Chat} chat
+   * @param {import("../client/chat.js").Chat} chat
    * @param {import("../cluster/servers.js").Servers} servers
    */
   constructor(chat, servers) {

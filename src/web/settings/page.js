@@ -8,7 +8,7 @@ import { BASE } from "../base/site.js";
 import { appearance_section, password_section, profile_section } from "./account.js";
 import { NotificationChecks } from "./notifications.js";
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../client/chat.js").Chat} Chat */
 /** @typedef {{title: string, needs?: "account" | "is_administrator", content: (chat: Chat) => import("../base/dom.js").Part[]}} Section */
 
 export class SettingsPage {

@@ -1,18 +1,18 @@
 // Connects the buttons of the frame, and the keys, to their actions.
 
-import { about } from "../around/about.js";
-import { pick_recipients, show_users } from "../around/directory.js";
-import { browse_rooms, new_room } from "../around/room_dialogs.js";
-import { is_listed, urgency } from "../around/sidebar.js";
-import { go_to } from "../around/switcher.js";
+import { about } from "../panels/about.js";
+import { pick_recipients, show_users } from "../panels/directory.js";
+import { browse_rooms, new_room } from "../panels/room_dialogs.js";
+import { is_listed, urgency } from "../panels/sidebar.js";
+import { go_to } from "../panels/switcher.js";
 import { at } from "../base/dom.js";
 import { toggle_menu } from "../base/menu.js";
 import { Keys, show_keys } from "./keys.js";
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../client/chat.js").Chat} Chat */
 /**
  * @typedef {{router: import("./router.js").Router, view: import("./room_view.js").RoomView,
- *   search: import("../around/search.js").Search, overview: import("../around/overview.js").Overview,
+ *   search: import("../panels/search.js").Search, overview: import("../panels/overview.js").Overview,
  *   show_pins: () => void}} Views
  */
 
@@ -34,7 +34,7 @@ export function connect_controls(chat, views) {
     search: (is_here) =>
       show_search(is_here && view.room ? `in:${view.room.name.replace(/.* .*/, '"$&"')} ` : undefined),
     next: (step) => {
-      /** @type {(room: import("../talk/rooms.js").Room) => unknown} */
+      /** @type {(room: import("../client/rooms.js").Room) => unknown} */
       const is_next = (room) =>
         is_listed(chat, room) && (step < 0 || (urgency(room) && !chat.membership.muted.has(room.id)));
       const all = [...chat.rooms.values()].filter((room) => room === view.room || is_next(room));

@@ -6,7 +6,7 @@ import { FileCard } from "../files/card.js";
 import { Rejection, check_file } from "../files/transfer.js";
 
 /**
- * @param {import("../talk/chat.js").Chat} chat
+ * @param {import("../client/chat.js").Chat} chat
  * @param {number} id
  * @returns {Promise<void>}
  */

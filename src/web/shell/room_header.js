@@ -3,9 +3,9 @@
 import { at } from "../base/dom.js";
 import { icon } from "../base/icons.js";
 import { rich } from "../base/rich.js";
-import { count_untaken } from "../talk/alerts.js";
+import { count_untaken } from "../client/alerts.js";
 
-/** @typedef {import("../talk/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms.js").Room} Room */
 
 export class RoomHeader {
   /** @type {Room | null} */
@@ -14,7 +14,7 @@ export class RoomHeader {
   #jumps = 0;
   #chat;
 
-  /** @param {import("../talk/chat.js").Chat} chat */
+  /** @param {import("../client/chat.js").Chat} chat */
   constructor(chat) {
     this.#chat = chat;
     at("topic").addEventListener("click", () => at("topic").classList.toggle("whole"));

@@ -1,21 +1,21 @@
 // The open room: its header, messages, message box and side panels.
 
-import { People } from "../around/people.js";
+import { People } from "../panels/people.js";
 import { at, is_narrow, is_touch } from "../base/dom.js";
 import { FileCards } from "../files/cards.js";
 import { listen_for_files } from "../files/drops.js";
 import { Composer } from "../messages/composer.js";
 import { Messages } from "../messages/messages.js";
 import { Rows } from "../messages/rows.js";
-import { thread_of } from "../talk/operations.js";
+import { thread_of } from "../client/operations.js";
 import { MessagePanel } from "../threads/panel.js";
 import { RepliesBar } from "../threads/replies_bar.js";
 import { RoomHeader } from "./room_header.js";
 import { link_to } from "./router.js";
 import { Unsent } from "./unsent.js";
 
-/** @typedef {import("../talk/rooms.js").Item} Item */
-/** @typedef {import("../talk/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms.js").Item} Item */
+/** @typedef {import("../client/rooms.js").Room} Room */
 
 export class RoomView {
   /** @type {Room | null} */
@@ -29,7 +29,7 @@ export class RoomView {
   #chat;
 
   /**
-   * @param {import("../talk/chat.js").Chat} chat
+   * @param {import("../client/chat.js").Chat} chat
    * @param {import("../messages/composer.js").Views["run"]} run Runs a command.
    * @param {() => void} on_panel_change
    */
@@ -199,7 +199,7 @@ export class RoomView {
 
   /**
    * @param {Room} room
-   * @param {import("../talk/rooms.js").News} news
+   * @param {import("../client/rooms.js").News} news
    * @param {Item} event
    * @param {boolean} is_new Whether the event happened after the room was loaded.
    */

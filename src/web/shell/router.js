@@ -1,16 +1,16 @@
 // Decides which view is shown, and keeps the address and the tab's title in step with it.
 
-import { count_for_you } from "../around/sidebar.js";
+import { count_for_you } from "../panels/sidebar.js";
 import { dialog } from "../base/dialog.js";
 import { at, button, decoded, is_narrow, make } from "../base/dom.js";
 import { BASE, SHARED_BASE, page_path } from "../base/site.js";
-import { count_untaken } from "../talk/alerts.js";
+import { count_untaken } from "../client/alerts.js";
 import { show_file } from "./file_link.js";
 
 const LOBBY = "lobby";
 const LIST_ADDRESS = "?view=rooms";
 
-/** @typedef {import("../talk/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms.js").Room} Room */
 /** @typedef {"rooms" | "messages" | "alerts" | "inbox" | "cluster" | "settings"} View */
 
 /** @type {(room: string, position: number) => string} */
@@ -44,7 +44,7 @@ export class Router {
   #on_change;
 
   /**
-   * @param {import("../talk/chat.js").Chat} chat
+   * @param {import("../client/chat.js").Chat} chat
    * @param {(view: View) => void} on_change
    */
   constructor(chat, on_change) {

@@ -21,7 +21,7 @@ export class Status {
   #views;
 
   /**
-   * @param {import("../talk/chat.js").Chat} chat
+   * @param {import("../client/chat.js").Chat} chat
    * @param {import("../cluster/servers.js").Servers} servers
    * @param {{show_cluster: () => void, show_notifications: () => void, open_thread: () => number | null}} views
    */

@@ -4,8 +4,8 @@ import { at } from "../base/dom.js";
 import { as_input } from "../commands/parse.js";
 import { UploadRows } from "../files/upload_rows.js";
 import { PendingRows } from "../messages/pending.js";
-import { place_of } from "../talk/drafts.js";
-import { message_of } from "../talk/session.js";
+import { place_of } from "../client/drafts.js";
+import { message_of } from "../client/session.js";
 
 /** @typedef {import("../files/uploads.js").Upload} Upload */
 /** @typedef {import("../messages/composer.js").Composer} Composer */
@@ -18,7 +18,7 @@ export class Unsent {
   #panel;
 
   /**
-   * @param {import("../talk/chat.js").Chat} chat
+   * @param {import("../client/chat.js").Chat} chat
    * @param {Composer} composer The room's message box.
    * @param {import("../threads/panel.js").MessagePanel} panel
    */
@@ -99,7 +99,7 @@ export class Unsent {
   }
 
   /**
-   * @param {import("../talk/session.js").Sent} sent A failed message that returns to its message box.
+   * @param {import("../client/session.js").Sent} sent A failed message that returns to its message box.
    * @returns {boolean} Whether the box has taken it.
    */
   #edit(sent) {

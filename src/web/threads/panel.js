@@ -4,14 +4,14 @@ import { at, is_narrow, is_touch, make, set_children } from "../base/dom.js";
 import { FileCards } from "../files/cards.js";
 import { Composer } from "../messages/composer.js";
 import { Rows } from "../messages/rows.js";
-import { thread_of } from "../talk/operations.js";
+import { thread_of } from "../client/operations.js";
 import { Selection } from "./selection.js";
 
 /** This near its end, the panel follows new replies. */
 const END = 48;
 
-/** @typedef {import("../talk/rooms.js").Item} Item */
-/** @typedef {import("../talk/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms.js").Item} Item */
+/** @typedef {import("../client/rooms.js").Room} Room */
 
 /**
  * Returns what events change about a message.
@@ -41,7 +41,7 @@ export class MessagePanel {
   #on_change;
 
   /**
-   * @param {import("../talk/chat.js").Chat} chat
+   * @param {import("../client/chat.js").Chat} chat
    * @param {Pick<import("../messages/actions.js").Views, "address" | "mark_unread"> &
    *   {note: (text: string) => void, edit_in_room: (item: Item) => void, changed: () => void}} views
    */

@@ -6,8 +6,8 @@ import { excerpt } from "../files/attachment.js";
 
 const EXCERPT_LENGTH_MAX = 160;
 
-/** @typedef {import("../talk/inbox.js").InboxItem} InboxItem */
-/** @typedef {import("../talk/rooms.js").Room} Room */
+/** @typedef {import("../client/inbox.js").InboxItem} InboxItem */
+/** @typedef {import("../client/rooms.js").Room} Room */
 
 export class RepliesBar {
   /** The items that were unread while the room was open, by id, or `null` once they are seen. @type {Map<number, InboxItem | null>} */
@@ -17,7 +17,7 @@ export class RepliesBar {
   #open;
 
   /**
-   * @param {import("../talk/chat.js").Chat} chat
+   * @param {import("../client/chat.js").Chat} chat
    * @param {(item: InboxItem) => void} open
    */
   constructor(chat, open) {

@@ -6,7 +6,7 @@ import { at, button, is_busy, make } from "../base/dom.js";
 import { short_moment } from "../base/time.js";
 import { is_bot } from "../messages/heading.js";
 
-/** @typedef {import("../talk/rooms.js").Room} Room @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../client/rooms.js").Room} Room @typedef {import("../client/chat.js").Chat} Chat */
 
 /** Programs that have said something in the last so many messages are named. */
 const RECENT = 500;

@@ -5,7 +5,7 @@ import { button, make } from "../base/dom.js";
 
 const ROWS_MAX = 100;
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../client/chat.js").Chat} Chat */
 
 /** @param {Chat} chat */
 export function new_room(chat) {
@@ -31,7 +31,7 @@ export function browse_rooms(chat) {
   const { rooms, membership, subscriptions, me } = chat;
   const filter = input({ type: "search", "data-focus": true, oninput: () => draw() });
   const [list, status] = [make("ul", { class: "listing" }), make("p", { class: "small", role: "status" })];
-  /** @type {(room: import("../talk/rooms.js").Room) => HTMLElement} */
+  /** @type {(room: import("../client/rooms.js").Room) => HTMLElement} */
   const row = (room) => {
     const has_left = membership.has_left(room.id);
     const facts = [

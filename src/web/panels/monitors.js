@@ -8,7 +8,7 @@ import { SHARED_BASE } from "../base/site.js";
 import { local_zone, moment } from "../base/time.js";
 import { SCHEDULE_HELP, format_period, parse_schedule } from "../commands/alert_settings.js";
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../client/chat.js").Chat} Chat */
 /**
  * @typedef {{room: string, room_id: number, name: string, state: "new" | "up" | "started" | "down" | "paused",
  *   every_ms: number, grace_ms: number, last_ping: number | null, deadline: number | null,

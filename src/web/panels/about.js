@@ -5,7 +5,7 @@ import { button, make } from "../base/dom.js";
 import { rich } from "../base/rich.js";
 import { room_notifications } from "./notification_settings.js";
 
-/** @typedef {import("../talk/chat.js").Chat} Chat @typedef {import("../talk/rooms.js").Room} Room */
+/** @typedef {import("../client/chat.js").Chat} Chat @typedef {import("../client/rooms.js").Room} Room */
 
 /** Leaves a room. A private one asks first, because the user can't return alone. @param {Chat} chat @param {Room} room */
 export function confirm_leave(chat, room) {

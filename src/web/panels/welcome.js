@@ -4,10 +4,10 @@ import { close, is_open, open } from "../base/dialog.js";
 import { button, make, shape } from "../base/dom.js";
 import { SHARED_BASE } from "../base/site.js";
 import { tracks } from "../cluster/tracks.js";
-import { invitation_code } from "../talk/invitation.js";
-import { authenticate, enter_as, logout_notice } from "../talk/login.js";
+import { invitation_code } from "../client/invitation.js";
+import { authenticate, enter_as, logout_notice } from "../client/login.js";
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../client/chat.js").Chat} Chat */
 
 /** @typedef {import("../cluster/servers.js").Servers} Servers */
 

@@ -7,15 +7,15 @@ import { excerpt } from "../files/attachment.js";
 import { more_button } from "../messages/actions.js";
 import { alert_card, assignment, handling_actions } from "../messages/alert.js";
 import { heading } from "../messages/heading.js";
-import { subject } from "../talk/alerts.js";
-import { handling_of_alert } from "../talk/handling.js";
+import { subject } from "../client/alerts.js";
+import { handling_of_alert } from "../client/handling.js";
 import { choose_alerts_to_close } from "./close_alerts.js";
 import { show_monitors } from "./monitors.js";
 import { alert_badge } from "./sidebar.js";
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
-/** @typedef {import("../talk/alerts.js").Alert} Alert */
-/** @typedef {import("../talk/inbox.js").InboxItem} InboxItem */
+/** @typedef {import("../client/chat.js").Chat} Chat */
+/** @typedef {import("../client/alerts.js").Alert} Alert */
+/** @typedef {import("../client/inbox.js").InboxItem} InboxItem */
 
 /** The number of alerts that get a row at first, and that "Show more" adds. */
 const ROWS_STEP = 200;
@@ -203,7 +203,7 @@ export class Overview {
 
 /**
  * @param {string} view
- * @param {import("../talk/watcher.js").Status} status
+ * @param {import("../client/watcher.js").Status} status
  * @param {string} open_view
  * @param {HTMLElement | false} counter
  */

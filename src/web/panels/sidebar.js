@@ -3,10 +3,10 @@
 import { avatar } from "../base/avatar.js";
 import { at, make, set_children } from "../base/dom.js";
 import { icon } from "../base/icons.js";
-import { count_untaken } from "../talk/alerts.js";
+import { count_untaken } from "../client/alerts.js";
 
-/** @typedef {import("../talk/rooms.js").Room} Room */
-/** @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/chat.js").Chat} Chat */
 
 /** @type {(room: Room) => number} */
 const news_for_you = (room) =>
@@ -33,7 +33,7 @@ export const is_listed = (chat, room) => !room.archived && (!chat.membership.has
 
 /**
  * Returns the number of firing alerts or, if there are none, of those that are taken.
- * @param {import("../talk/alerts.js").Alert[]} alerts
+ * @param {import("../client/alerts.js").Alert[]} alerts
  * @returns {HTMLElement | false}
  */
 export function alert_badge(alerts) {

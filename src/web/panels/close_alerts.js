@@ -6,8 +6,8 @@ import { make } from "../base/dom.js";
 /** The outbox is stored after each change, so it must stay small. */
 const BATCH = 50;
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
-/** @typedef {import("../talk/alerts.js").Alert} Alert */
+/** @typedef {import("../client/chat.js").Chat} Chat */
+/** @typedef {import("../client/alerts.js").Alert} Alert */
 
 /**
  * @param {Chat} chat

@@ -16,8 +16,8 @@ import {
   parse_on_call,
 } from "../commands/alert_settings.js";
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
-/** @typedef {import("../talk/rooms.js").Room} Room */
+/** @typedef {import("../client/chat.js").Chat} Chat */
+/** @typedef {import("../client/rooms.js").Room} Room */
 
 const LEVELS = [
   ["all", "Every message"],

@@ -4,8 +4,8 @@ import { at, button, make } from "../base/dom.js";
 import { BASE } from "../base/site.js";
 import { always } from "../base/store.js";
 import { excerpt } from "../files/attachment.js";
-import { subject } from "../talk/alerts.js";
-import { forget_destination, sync_push } from "../talk/push.js";
+import { subject } from "../client/alerts.js";
+import { forget_destination, sync_push } from "../client/push.js";
 
 /** A storm of alerts shows this many notifications in a burst. After that, each replaces the previous one. */
 const BURST = 5;
@@ -13,18 +13,18 @@ const BURST_MS = 10_000;
 /** How often a tab tells the others which room the user is watching. */
 const WATCHING_EVERY = 1000;
 
-/** @typedef {import("../talk/chat.js").Notice} Notice @typedef {import("../talk/rooms.js").Room} Room */
+/** @typedef {import("../client/chat.js").Notice} Notice @typedef {import("../client/rooms.js").Room} Room */
 
 export const is_possible = () => isSecureContext && "Notification" in window;
 export const is_wanted = () => always.get("notifies", false) && is_possible() && Notification.permission === "granted";
 
-/** Makes Web Push follow the setting, and says so if it cannot. @param {import("../talk/chat.js").Chat} chat */
+/** Makes Web Push follow the setting, and says so if it cannot. @param {import("../client/chat.js").Chat} chat */
 export async function follow_choice(chat) {
   const problem = await sync_push(chat, is_wanted());
   if (problem && is_wanted()) chat.by.note(`This browser notifies you only while this page is open: ${problem}.`);
 }
 
-/** Turns notifications on or off in this browser. @param {import("../talk/chat.js").Chat} chat @param {boolean} is_on */
+/** Turns notifications on or off in this browser. @param {import("../client/chat.js").Chat} chat @param {boolean} is_on */
 export async function choose_notifications(chat, is_on) {
   always.set("notifies", is_on && (await Notification.requestPermission()) === "granted");
   offer(chat);
@@ -32,7 +32,7 @@ export async function choose_notifications(chat, is_on) {
   await follow_choice(chat);
 }
 
-/** Offers notifications until the user has decided. @param {import("../talk/chat.js").Chat} chat */
+/** Offers notifications until the user has decided. @param {import("../client/chat.js").Chat} chat */
 export function offer(chat) {
   at("offer").hidden = !is_possible() || Notification.permission === "denied" || always.get("notifies", null) !== null;
   at("offer").replaceChildren(make("p", {}, "Get notified of alerts and mentions?"),
@@ -41,7 +41,7 @@ export function offer(chat) {
 }
 
 export class Notifier {
-  /** @param {import("../talk/chat.js").Chat} chat @param {() => Room | null} watched returns the room whose new messages the user sees */
+  /** @param {import("../client/chat.js").Chat} chat @param {() => Room | null} watched returns the room whose new messages the user sees */
   constructor(chat, watched) {
     this.chat = chat;
     this.watched = watched;

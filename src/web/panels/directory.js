@@ -3,14 +3,14 @@
 import { avatar, name_label } from "../base/avatar.js";
 import { dialog, form, input, labeled } from "../base/dialog.js";
 import { button, is_composing, make } from "../base/dom.js";
-import { at_names } from "../talk/operations.js";
+import { at_names } from "../client/operations.js";
 
 const ROWS_MAX = 100;
 /** The server's limit, without the user. */
 const RECIPIENTS_MAX = 7;
 const GUEST_TEXT = "This needs an account. You can create one in Settings.";
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../client/chat.js").Chat} Chat */
 
 /**
  * Returns a list of the accounts and the field that filters it.

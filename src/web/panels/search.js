@@ -8,7 +8,7 @@ import { plain_text_of } from "../messages/markup.js";
 import { find_terms } from "../search/highlight.js";
 import { parse_query } from "../search/query.js";
 
-/** @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../client/chat.js").Chat} Chat */
 
 /** It waits for so long whether more is typed. */
 const REST = 200;
