@@ -10,8 +10,8 @@
 
 set -euo pipefail
 export LC_ALL=C
-# shellcheck source=trial.sh
-source "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/trial.sh"
+# shellcheck source=test/trial.sh
+source "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/test/trial.sh"
 
 lines=200000 runs=5
 parse_counts 'lines runs' "$@"

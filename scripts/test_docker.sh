@@ -6,7 +6,7 @@
 # configuration, and one container per host.
 #
 # Requires root, Docker, curl, python3 and the ports of compose.yaml. To leave this machine's engine and ports alone, run
-# scripts/private_docker.sh scripts/test_docker.sh. SYNCNET_BUILDER replaces the Dockerfile's builder image.
+# scripts/test/private_docker.sh scripts/test_docker.sh. SYNCNET_BUILDER replaces the Dockerfile's builder image.
 
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.."

@@ -11,8 +11,8 @@
 # this machine's apt mirror or from MIRROR. Unoptimized programs can hash passwords too slowly for the default timeouts.
 
 set -euo pipefail
-# shellcheck source=containers.sh
-source "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/containers.sh"
+# shellcheck source=test/containers.sh
+source "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/test/containers.sh"
 
 commands_max=12
 servers=(10.0.0.1 10.0.0.2 10.0.0.3)

@@ -317,9 +317,10 @@ fn check_call(place: &str, call: &[&str]) {
 #[test]
 fn scripts_use_only_options_that_exist() {
     let mut calls = 0;
-    for script in fs::read_dir(package_dir().join("scripts")).unwrap() {
-        let path = script.unwrap().path();
+    let mut paths = vec![package_dir().join("scripts")];
+    while let Some(path) = paths.pop() {
         if path.is_dir() {
+            paths.extend(fs::read_dir(&path).unwrap().map(|entry| entry.unwrap().path()));
             continue;
         }
         let text = fs::read_to_string(&path).unwrap().replace("\\\n", " ");

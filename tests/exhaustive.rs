@@ -21,7 +21,7 @@
 //! - A leader's disk reads complete immediately. A crash keeps an arbitrary prefix of the unsynced records.
 //! - No server joins or loses its disk, and no bound in `limits` is reached.
 //!
-//! `scripts/explore.sh` searches deeper.
+//! `scripts/test/explore.sh` searches deeper.
 //!
 //! # Mutation testing
 //!
@@ -211,9 +211,9 @@ fn skipped_syncs_are_caught() {
     assert_caught(Sabotage::LyingDisks, Root::Gathered, bounds, 2_000_000, &["not durable on a majority", "votes for"]);
 }
 
-/// The entry point for `scripts/explore.sh`.
+/// The entry point for `scripts/test/explore.sh`.
 #[test]
-#[ignore = "run scripts/explore.sh"]
+#[ignore = "run scripts/test/explore.sh"]
 fn deeper() {
     let depth = env_number("SYNCNET_EXPLORE_DEPTH").expect("SYNCNET_EXPLORE_DEPTH: a number");
     let elections: &[Election] = match env_text("SYNCNET_EXPLORE_ELECTION").as_deref() {

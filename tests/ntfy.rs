@@ -1,7 +1,7 @@
 //! A differential test: sends the same requests to SyncNet and to a real ntfy server, and compares the statuses and the
 //! resulting messages. The requests are in `tests/ntfy/*.txt`, and every difference must be listed in `docs/ntfy.md`.
 //!
-//! ntfy must be in `target/foreign` (see `scripts/install_ntfy.sh`) or on the `PATH`. Without it, only SyncNet's side of
+//! ntfy must be in `target/foreign` (see `scripts/test/install_ntfy.sh`) or on the `PATH`. Without it, only SyncNet's side of
 //! the listed differences is checked.
 
 mod cases;

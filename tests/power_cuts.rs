@@ -9,7 +9,7 @@
 //! corruption. A third client uploads files. Every server must serve each acknowledged one, and must end up with a copy
 //! of each and with no other copy.
 //!
-//! `cargo test` runs a few cuts, and `scripts/power_cuts.sh` runs any number. The seed decides where a cut hits and
+//! `cargo test` runs a few cuts, and `scripts/test/power_cuts.sh` runs any number. The seed decides where a cut hits and
 //! what is lost, but process scheduling is not deterministic, so a failing seed does not always fail again.
 //!
 //! The tests were validated by deliberately introducing the bugs below. The second column gives the number of cuts it
@@ -71,9 +71,9 @@ fn power_cuts_lose_no_acknowledged_message() {
     }
 }
 
-/// Runs `SYNCNET_CUTS` power cuts. Used by `scripts/power_cuts.sh`.
+/// Runs `SYNCNET_CUTS` power cuts. Used by `scripts/test/power_cuts.sh`.
 #[test]
-#[ignore = "run scripts/power_cuts.sh"]
+#[ignore = "run scripts/test/power_cuts.sh"]
 fn many() {
     let cuts = env_number("SYNCNET_CUTS").expect("SYNCNET_CUTS: a number");
     let seed = env_number("SYNCNET_SEED").unwrap_or(1);

@@ -34,9 +34,9 @@ fn recorded(name: &str) -> PathBuf {
     package_dir().join("tests/release").join(name)
 }
 
-/// Returns the directory with the programs of the release that `scripts/upgrade.sh` is testing.
+/// Returns the directory with the programs of the release that `scripts/release/upgrade.sh` is testing.
 fn released_programs() -> PathBuf {
-    std::env::var_os("SYNCNET_RELEASE").expect("SYNCNET_RELEASE: run scripts/upgrade.sh").into()
+    std::env::var_os("SYNCNET_RELEASE").expect("SYNCNET_RELEASE: run scripts/release/upgrade.sh").into()
 }
 
 /// Returns the cluster's feature level as one server sees it, and the highest level that the server supports.

@@ -3,7 +3,7 @@
 //! acknowledged message exactly once and in order, and `syncnetctl status` must never have shown two leaders in one
 //! term.
 //!
-//! Each test injects a few kinds of faults. `scripts/torture.sh` runs all kinds for a chosen time and reports the
+//! Each test injects a few kinds of faults. `scripts/test/torture.sh` runs all kinds for a chosen time and reports the
 //! downtime that each caused. The tests need root, `ip`, `nft`, `nsenter` and loop devices. Without the necessary
 //! privileges, they print a message and are skipped. Clock skew is only tested in the simulator, because all processes
 //! here share one kernel.
@@ -144,9 +144,9 @@ fn env_number(name: &str) -> Option<u64> {
 const FAULTS_PER_CLUSTER: usize = 8;
 
 /// Injects faults for `SYNCNET_MINUTES` into clusters of `SYNCNET_SERVERS` servers, using `SYNCNET_SEED`.
-/// `SYNCNET_ONLY` filters the faults by name. Run by `scripts/torture.sh`.
+/// `SYNCNET_ONLY` filters the faults by name. Run by `scripts/test/torture.sh`.
 #[test]
-#[ignore = "run scripts/torture.sh"]
+#[ignore = "run scripts/test/torture.sh"]
 fn long() {
     let minutes = env_number("SYNCNET_MINUTES").expect("SYNCNET_MINUTES: a number");
     let (seed, servers) = (env_number("SYNCNET_SEED").unwrap_or(1), env_number("SYNCNET_SERVERS").unwrap_or(3));

@@ -1,4 +1,4 @@
-//! The driver of `scripts/age.sh`. It fills a cluster with years of history, compares sampled messages with its own record,
+//! The driver of `scripts/bench/age.sh`. It fills a cluster with years of history, compares sampled messages with its own record,
 //! and times reads. It panics at the first refusal. `docs/benchmarks.md` describes the method.
 
 mod connection;
@@ -38,7 +38,7 @@ fn parse_servers(arguments: &[&str]) -> Vec<Server> {
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     match &arguments.iter().map(String::as_str).collect::<Vec<_>>()[..] {
-        [] | [.., "--bench"] => println!("skipped: scripts/age.sh runs this benchmark"),
+        [] | [.., "--bench"] => println!("skipped: scripts/bench/age.sh runs this benchmark"),
         ["generate", file, divisor, servers @ ..] => {
             let history = generator::generate(divisor.parse().expect(USAGE), &parse_servers(servers));
             samples::save(file, &samples::select(&history));

@@ -1,4 +1,4 @@
-//! The load generator that `scripts/compare.sh` runs against Redis, InspIRCd and ntfy. Its workloads are those of
+//! The load generator that `scripts/bench/compare.sh` runs against Redis, InspIRCd and ntfy. Its workloads are those of
 //! `syncnetctl bench`, and it prints the same JSON fields. If `PEERS_CA` names a CA certificate, it uses TLS.
 
 mod connections;
@@ -26,7 +26,7 @@ const SETUP_BATCH: usize = 100;
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     if arguments.iter().any(|argument| argument == "--bench") || arguments.is_empty() {
-        println!("skipped: scripts/compare.sh runs this benchmark");
+        println!("skipped: scripts/bench/compare.sh runs this benchmark");
         return ExitCode::SUCCESS;
     }
     match run(&arguments) {

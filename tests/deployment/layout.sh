@@ -2,8 +2,8 @@
 #
 # The hosts and files of the reference deployment. Names and addresses are those of docs/three-sites.md.
 
-# shellcheck source=scripts/containers.sh
-source "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../../scripts/containers.sh"
+# shellcheck source=scripts/test/containers.sh
+source "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../../scripts/test/containers.sh"
 
 parts=$root/tests/deployment
 manual=$root/docs/three-sites.md

@@ -108,7 +108,7 @@ pub fn find_ntfy() -> Option<PathBuf> {
     };
     let found = directories.map(|directory| directory.join("ntfy")).find(can_serve);
     if found.is_none() {
-        crate::support::skip("the comparison needs ntfy: scripts/install_ntfy.sh installs it");
+        crate::support::skip("the comparison needs ntfy: scripts/test/install_ntfy.sh installs it");
     }
     found
 }

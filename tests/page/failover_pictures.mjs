@@ -1,5 +1,5 @@
 // Kills the leader during an incident, and saves pictures of the terminal chat, `syncnetctl watch` and the cluster view.
-// Run it with scripts/screenshot.sh.
+// Run it with scripts/test/screenshot.sh.
 
 import { execFileSync } from "node:child_process";
 import { dirname, join } from "node:path";

@@ -1,4 +1,4 @@
-// Plays a short on-call conversation and saves the screenshots for the documentation. Run it with scripts/screenshot.sh.
+// Plays a short on-call conversation and saves the screenshots for the documentation. Run it with scripts/test/screenshot.sh.
 
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -57,7 +57,7 @@ export async function cluster(chat = "", server = () => 'host = "127.0.0.1"', cl
   if (chat.includes("[tls]")) execFileSync(join(dirname(syncnetd), "syncnetctl"), ["cert", "--config", "cluster.toml"], { cwd: folder });
   let log = "";
   const start = (n, daemon = build) => {
-    // scripts/stalls.sh sets the wrapper.
+    // scripts/test/stalls.sh sets the wrapper.
     const [program, ...args] = [process.env.SYNCNET_SERVER_WRAPPER, daemon].filter(Boolean);
     const child = spawn(program, [...args, "--config", "cluster.toml", "--server-id", `server${n + 1}`, "--data-dir", `server${n + 1}`],
       { cwd: folder, stdio: ["ignore", "ignore", "pipe"] });
@@ -91,7 +91,7 @@ export async function cluster(chat = "", server = () => 'host = "127.0.0.1"', cl
 
 /** Returns the `syncnetd` of release 0.2.0, which it builds if necessary, or nothing without the git history. */
 export function released_build() {
-  const { status, stdout } = spawnSync("scripts/build_release.sh", ["8a66258"], { encoding: "utf8", stdio: ["ignore", "pipe", "inherit"] });
+  const { status, stdout } = spawnSync("scripts/release/build_release.sh", ["8a66258"], { encoding: "utf8", stdio: ["ignore", "pipe", "inherit"] });
   return status === 0 ? join(stdout.trim(), "syncnetd") : undefined;
 }
 

@@ -1,6 +1,6 @@
 //! Brute-force tests against a closed cluster. An unauthenticated client repeatedly guesses passwords, keys, tokens,
 //! invitations and other users' sessions, and sends unauthorized requests and invalid TLS handshakes. Every attempt
-//! must fail, and a member who is posting must be unaffected. `scripts/hostile.sh` runs 100,000 attempts of each kind.
+//! must fail, and a member who is posting must be unaffected. `scripts/test/hostile.sh` runs 100,000 attempts of each kind.
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, TcpStream};
@@ -229,9 +229,9 @@ fn brute_force_attempts_never_gain_access() {
     run_all_attempts(200);
 }
 
-/// Run by `scripts/hostile.sh`.
+/// Run by `scripts/test/hostile.sh`.
 #[test]
-#[ignore = "slow latency measurement: run scripts/hostile.sh"]
+#[ignore = "slow latency measurement: run scripts/test/hostile.sh"]
 fn a_hundred_thousand_tries_of_each_kind_gain_no_access() {
     let tries = std::env::var("SYNCNET_TRIES").map_or(100_000, |text| text.parse().expect("a number"));
     let start = Instant::now();

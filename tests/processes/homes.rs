@@ -77,7 +77,7 @@ fn metric(cluster: &Cluster, id: &str, name: &str) -> u64 {
     value.unwrap_or_else(|| panic!("no {name} in {page}"))
 }
 
-/// `scripts/bench_homes.sh` checks the length of the pauses.
+/// `scripts/bench/homes.sh` checks the length of the pauses.
 #[test]
 fn three_homes_take_writes_while_each_server_is_killed_in_turn() {
     let mut cluster = start();

@@ -1,5 +1,5 @@
 //! Runs hostile clients alongside a normal client, which must be unaffected: all its posts are acknowledged on the same
-//! connection, and the server's memory and file descriptor usage stays bounded. `scripts/hostile.sh` runs longer and
+//! connection, and the server's memory and file descriptor usage stays bounded. `scripts/test/hostile.sh` runs longer and
 //! measures acknowledgment latency.
 
 use std::io::{ErrorKind, Read, Write};
@@ -429,9 +429,9 @@ pub fn median_and_p99(mut times: Vec<Duration>) -> (Duration, Duration) {
 }
 
 /// Runs the attacks in turn for a total of `SYNCNET_HOSTILE_MINUTES`, and compares the normal client's acknowledgment
-/// latency with a baseline. Run by `scripts/hostile.sh`.
+/// latency with a baseline. Run by `scripts/test/hostile.sh`.
 #[test]
-#[ignore = "slow latency measurement: run scripts/hostile.sh"]
+#[ignore = "slow latency measurement: run scripts/test/hostile.sh"]
 fn hostile_for_long() {
     let minutes = std::env::var("SYNCNET_HOSTILE_MINUTES").map_or(5.0, |text| text.parse::<f64>().expect("a number"));
     let each = Duration::from_secs_f64(minutes * 60.0 / (ATTACKS.len() as f64 + 1.0));

@@ -150,7 +150,7 @@ fn a_mixed_list_resumes_from_every_id_on_another_server() {
 fn the_ntfy_command_follows_an_inbox_and_resumes_after_a_crash() {
     let ntfy = package_dir().join("target/foreign/ntfy/bin/ntfy");
     if !ntfy.exists() {
-        return crate::support::skip("scripts/install_ntfy.sh installs ntfy's CLI");
+        return crate::support::skip("scripts/test/install_ntfy.sh installs ntfy's CLI");
     }
     let mut cluster = Cluster::start(Options { single_server: true, ..Options::default() });
     let Account { token, topic } = new_account(&cluster, "ann");

@@ -113,7 +113,7 @@ fn token(sender: SenderIdentity, sequence: u64, secret: Option<&Secret>) -> Vec<
 fn assert_no_effect(cluster: &Cluster, warnings: &[&str], inject: impl Fn(u64)) {
     let before = term_and_leader(cluster);
     let mut normal = NormalClient::connect(cluster.servers[0].client_port, "normal");
-    // `scripts/hostile.sh` sets a higher count.
+    // `scripts/test/hostile.sh` sets a higher count.
     for round in 0..std::env::var("SYNCNET_TRIES").map_or(20, |text| text.parse().expect("a number")) {
         inject(round);
         normal.post("normal");

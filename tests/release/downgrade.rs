@@ -136,7 +136,7 @@ fn restore_for_release(cluster: &Cluster, programs: &Path) -> Cluster {
 }
 
 #[test]
-#[ignore = "run SYNCNET_FULL=1 scripts/upgrade.sh"]
+#[ignore = "run SYNCNET_FULL=1 scripts/release/upgrade.sh"]
 fn a_held_cluster_goes_back_with_nothing_lost() {
     let (pager, release) = (Receiver::start(), released_programs());
     let mut cluster =
@@ -194,7 +194,7 @@ fn await_check(cluster: &mut Cluster, code: i32, text: &str) {
 }
 
 #[test]
-#[ignore = "run SYNCNET_FULL=1 scripts/upgrade.sh"]
+#[ignore = "run SYNCNET_FULL=1 scripts/release/upgrade.sh"]
 fn after_the_hold_is_removed_the_release_halts_and_harms_nothing() {
     let (mut cluster, release) = (start_release("[log]\ncheckpoint_every = 200", ""), released_programs());
     let level = levels(&cluster, "server1").0;

@@ -1,4 +1,4 @@
-//! Writes a [`Recording`] with the programs of its release. `scripts/record_release.sh` runs this.
+//! Writes a [`Recording`] with the programs of its release. `scripts/release/record_release.sh` runs this.
 
 use std::fs;
 use std::path::Path;
@@ -20,7 +20,7 @@ const SETTINGS: &str = "[cluster]\nname = \"test\"\nsecret_file = \"cluster.secr
 #[test]
 #[ignore = "writes tests/release"]
 fn record() {
-    let (recording, programs) = Recording::selected().expect("a release from scripts/record_release.sh");
+    let (recording, programs) = Recording::selected().expect("a release from scripts/release/record_release.sh");
     let mut single = recording.single_server(&programs);
     start(&mut single);
     transcript::record(&recording.file("activity.txt"), &single);

@@ -1,5 +1,5 @@
 //! Release 8a66258 forgets old edits and versions, and then returns outdated texts. The upgrade must repair its data
-//! directory. `scripts/upgrade.sh` builds the release and sets `SYNCNET_RELEASE`.
+//! directory. `scripts/release/upgrade.sh` builds the release and sets `SYNCNET_RELEASE`.
 
 use syncnet::model::{
     AccountRequest, AdminRequest, Amendment, ErrorCode, KeySecret, MessageQuery, Notice, Operation, Outcome, Request,
@@ -137,7 +137,7 @@ fn restart(cluster: &mut Cluster) {
 }
 
 #[test]
-#[ignore = "run scripts/upgrade.sh"]
+#[ignore = "run scripts/release/upgrade.sh"]
 fn the_upgrade_repairs_reverted_edits_and_pins() {
     let is_affected = std::env::var("SYNCNET_RELEASE_COMMIT").is_ok_and(|commit| commit.starts_with("8a66258"));
     if !is_affected {

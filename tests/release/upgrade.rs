@@ -1,5 +1,5 @@
 //! Tests a rolling upgrade under load. Clients from an earlier release write and read while that release's servers are
-//! replaced one by one with the current build. `scripts/upgrade.sh` builds the release and sets `SYNCNET_RELEASE`.
+//! replaced one by one with the current build. `scripts/release/upgrade.sh` builds the release and sets `SYNCNET_RELEASE`.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -89,7 +89,7 @@ fn upgrade(release: &Path, order: [&str; 3]) {
 
 /// In the first run, the upgraded server follows an old leader. In the second run, it leads old followers.
 #[test]
-#[ignore = "run scripts/upgrade.sh"]
+#[ignore = "run scripts/release/upgrade.sh"]
 fn a_rolling_upgrade_loses_nothing() {
     let release = released_programs();
     upgrade(&release, ["server1", "server2", "server3"]);
@@ -97,7 +97,7 @@ fn a_rolling_upgrade_loses_nothing() {
 }
 
 #[test]
-#[ignore = "run scripts/upgrade.sh"]
+#[ignore = "run scripts/release/upgrade.sh"]
 fn released_clients_work_with_room_homes() {
     let release = released_programs();
     let mut cluster = Cluster::start(Options { cluster: "ordering = \"home\"", secret: true, ..Options::default() });
@@ -129,7 +129,7 @@ fn released_clients_work_with_room_homes() {
 }
 
 #[test]
-#[ignore = "run scripts/upgrade.sh"]
+#[ignore = "run scripts/release/upgrade.sh"]
 fn the_release_itself_gives_the_recorded_responses() {
     if has_level_5() {
         super::level5::verify_recordings(&released_programs());
@@ -143,7 +143,7 @@ fn the_release_itself_gives_the_recorded_responses() {
 }
 
 #[test]
-#[ignore = "run scripts/upgrade.sh"]
+#[ignore = "run scripts/release/upgrade.sh"]
 fn released_programs_give_the_recorded_output_with_current_servers() {
     let Some((recording, release)) = Recording::selected() else { return skip(NOT_RECORDED) };
     recording.check_activity(&current_build(), &release);
@@ -151,7 +151,7 @@ fn released_programs_give_the_recorded_output_with_current_servers() {
 
 /// The recorded cluster has room homes and a changed membership, and copies files between the two versions.
 #[test]
-#[ignore = "run scripts/upgrade.sh"]
+#[ignore = "run scripts/release/upgrade.sh"]
 fn a_rolling_upgrade_keeps_the_recorded_data() {
     let Some((recording, release)) = Recording::selected() else { return skip(NOT_RECORDED) };
     let _addresses = recording::reserve_addresses();

@@ -268,7 +268,7 @@ impl Cluster {
 
     /// Starts a server, appending to its log file.
     pub fn launch(&mut self, id: &str) {
-        // `scripts/stalls.sh` sets the wrapper.
+        // `scripts/test/stalls.sh` sets the wrapper.
         match std::env::var("SYNCNET_SERVER_WRAPPER") {
             Ok(wrapper) => self.launch_under(id, &[&wrapper]),
             Err(_) => self.launch_as(id, self.server_command(id)),
