@@ -10,6 +10,9 @@ use std::{env, fs, io};
 #[path = "src/protocol/http/assets/generate.rs"]
 mod web_ui;
 
+// The library's files that `web_ui` compiles expect these modules in the crate root.
+use web_ui::{types, util};
+
 const WEB: &str = "src/web";
 
 fn main() -> io::Result<()> {

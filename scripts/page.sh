@@ -2,7 +2,7 @@
 #
 # Tests the web UI: runs the cases that it shares with the Rust code, type-checks its scripts, then runs the scenarios in
 # tests/page in a real browser while servers fail. Exits with 77 (skipped) if Node.js, npm or Chromium is missing. The
-# shared cases need only Node.js. The scenario firefox says that it is skipped if Firefox is missing.
+# first two steps need no browser. The scenario firefox says that it is skipped if Firefox is missing.
 #
 # Environment:
 #   ONLY      Comma-separated names of the scenarios to run [default: all tests]
@@ -12,13 +12,12 @@ set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.."
 
 if command -v node >/dev/null; then
+    scripts/test/web_definitions.sh
     node tests/page/cases.mjs
     node tests/page/rebalance_rules.mjs
 fi
-chromium=$(command -v chromium || command -v chromium-browser || command -v google-chrome || true)
-firefox=$(command -v firefox-esr || command -v firefox || true)
-if [[ -z $chromium ]] || ! command -v node >/dev/null || ! command -v npm >/dev/null; then
-    echo "cannot run the browser tests: Node.js, npm or Chromium is not installed" >&2
+if ! command -v node >/dev/null || ! command -v npm >/dev/null; then
+    echo "cannot run the browser tests: Node.js or npm is not installed" >&2
     exit 77
 fi
 mkdir -p target/page
@@ -28,6 +27,12 @@ if ! (cd target/page && npm install --no-audit --no-fund --no-package-lock --sil
     exit 77
 fi
 node target/page/node_modules/typescript/bin/tsc --project tests/page/tsconfig.json
+chromium=$(command -v chromium || command -v chromium-browser || command -v google-chrome || true)
+firefox=$(command -v firefox-esr || command -v firefox || true)
+if [[ -z $chromium ]]; then
+    echo "cannot run the browser tests: Chromium is not installed" >&2
+    exit 77
+fi
 # Building a test also builds the programs, with the settings and features of `cargo test`, so nothing is compiled twice.
 cargo test --locked --quiet --no-run --test tidy
 node tests/page/run.mjs "$PWD/target/page/node_modules" "$PWD/target/debug/syncnetd" "$chromium" "$firefox" "${PICTURES:-}"

@@ -4,7 +4,7 @@ use serde::de::{self, Deserialize, Deserializer, Visitor};
 use std::fmt;
 
 use crate::types::Span;
-use crate::util::quantity::{duration_ms, has_unit_m, size_bytes};
+use crate::util::quantity::{DAY_MS, duration_ms, format_duration_ms, has_unit_m, size_bytes};
 
 /// A duration such as `"100ms"`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,7 +15,6 @@ pub struct Duration(pub Span);
 pub struct Size(pub u64);
 
 /// The units of the canonical form, which every release can read. The audit log contains it, so they must not change.
-const DURATION_UNITS: [(&str, u64); 5] = [("ms", 1), ("s", 1_000), ("m", 60_000), ("h", 3_600_000), ("d", 86_400_000)];
 const SIZE_UNITS: [(&str, u64); 5] = [("B", 1), ("KiB", 1 << 10), ("MiB", 1 << 20), ("GiB", 1 << 30), ("TiB", 1 << 40)];
 const DURATION_FORMAT: &str = "a quoted duration with a unit, such as \"100ms\", \"3s\", \"10m\", \"24h\" or \"90d\"";
 const SIZE_FORMAT: &str = "a quoted size with a unit, such as \"64KiB\", \"16MiB\" or \"20GiB\"";
@@ -44,12 +43,8 @@ pub(super) fn unit_hint(text: &str) -> &'static str {
 /// Formats a duration in the largest unit that represents it exactly. The inverse of [`duration`].
 pub fn format_duration(span: Span) -> String {
     let ms = span.as_ms();
-    let (unit, factor) = DURATION_UNITS
-        .into_iter()
-        .rev()
-        .find(|(_, factor)| ms >= *factor && ms.is_multiple_of(*factor))
-        .unwrap_or(("ms", 1));
-    format!("{}{unit}", ms / factor)
+    // Earlier releases cannot read weeks.
+    format_duration_ms(ms, ms.min(DAY_MS))
 }
 
 /// Formats a size in the largest binary unit that represents it exactly. The inverse of [`size`].

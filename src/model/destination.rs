@@ -6,6 +6,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::SecretString;
+use super::warnings::NO_DESTINATION;
 
 /// Everything but informational alerts, which should wake no one.
 pub(crate) const DEFAULT_DESTINATION_PRIORITY: u8 = crate::limits::QUIET_PRIORITY_MAX + 1;
@@ -160,6 +161,5 @@ pub struct DestinationList {
 /// Returns the warning about users who are escalated to or on call, and whom the cluster cannot notify by itself.
 pub(crate) fn no_destination_warning(users: &[String]) -> Option<String> {
     let verb = if users.len() == 1 { "has" } else { "have" };
-    let consequence = "no working destination, so escalations and @oncall reach them only while a client or the ntfy app is connected";
-    (!users.is_empty()).then(|| format!("{} {verb} {consequence}", users.join(", ")))
+    (!users.is_empty()).then(|| format!("{} {verb} {NO_DESTINATION}", users.join(", ")))
 }

@@ -1,8 +1,8 @@
 //! Durations as people type them, and as the history shows them.
 
-use super::inbox::format_delay;
+use super::warnings::{UNIT_M_ADVICE, UNIT_M_MEANING};
 use crate::types::Span;
-use crate::util::quantity::{has_unit_m, lenient_duration_ms};
+use crate::util::quantity::{DAY_MS, HOUR_MS, format_duration_ms, has_unit_m, lenient_duration_ms};
 
 /// Like [`Span::parse`], but reads the unit `M` as minutes. The caller shows the [`duration_warning`].
 pub(crate) fn parse_duration(text: &str) -> Option<Span> {
@@ -12,16 +12,14 @@ pub(crate) fn parse_duration(text: &str) -> Option<Span> {
 /// Returns a warning if [`parse_duration`] accepts the text, but reads its unit `M` as minutes. In systemd, `M` is a month.
 pub(crate) fn duration_warning(text: &str) -> Option<String> {
     (has_unit_m(text) && parse_duration(text).is_some())
-        .then(|| format!("the unit M in {text:?} means minutes, not months; write m for minutes, or 30d for a month"))
+        .then(|| format!("the unit M in {text:?} {UNIT_M_MEANING}; write {UNIT_M_ADVICE}"))
 }
 
 /// Formats a duration in the largest unit that divides it, and in days from two days on. The result is part of the replicated
 /// history, so it must not change.
 pub(crate) fn format_period(ms: u64) -> String {
-    const DAY_MS: u64 = 86_400_000;
     match ms {
         0 => "0s".to_string(),
-        _ if ms > DAY_MS && ms.is_multiple_of(DAY_MS) => format!("{}d", ms / DAY_MS),
-        _ => format_delay(ms),
+        _ => format_duration_ms(ms, if ms > DAY_MS { DAY_MS } else { HOUR_MS }),
     }
 }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::FileMessage;
 use super::presentation::Presentation;
 use crate::types::{Lamport, Position, RoomId, Seq};
+use crate::util::quantity::{HOUR_MS, format_duration_ms};
 
 /// Why an item is in an inbox. The order of variants is part of the checkpoint format and the native protocol.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -158,7 +159,5 @@ pub(crate) const INBOX_TOPIC_PREFIX: &str = "-inbox-";
 /// Formats an escalation delay in the largest unit that divides it. The result is part of the replicated history, so it
 /// must not change.
 pub(crate) fn format_delay(ms: u64) -> String {
-    let units = [(3_600_000, "h"), (60_000, "m"), (1_000, "s")];
-    let (size, unit) = units.into_iter().find(|(size, _)| ms.is_multiple_of(*size)).unwrap_or((1, "ms"));
-    format!("{}{unit}", ms / size)
+    format_duration_ms(ms, HOUR_MS)
 }

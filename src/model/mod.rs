@@ -62,6 +62,7 @@ mod secret_string;
 pub(crate) mod selection;
 mod settings;
 mod succession;
+mod warnings;
 
 pub use account::{
     AccountChange, AccountInfo, AccountRequest, AccountResponse, AccountRole, AdminRequest, AuthMode, BanInfo,

@@ -1,4 +1,5 @@
-// Runs the cases that the web UI shares with the Rust code, and those of its other parsers. This needs only Node.js.
+// Runs the cases that the web UI shares with the Rust code, and those of its other parsers. This needs no browser.
+// Run scripts/test/web_definitions.sh first.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -7,14 +8,7 @@ import { find_links } from "../../src/web/base/links.js";
 import { parse_time } from "../../src/web/base/parse_time.js";
 import { day_of, exactly, moment, short_moment } from "../../src/web/base/time.js";
 import * as settings from "../../src/web/commands/alert_settings.js";
-import {
-  ALIASES,
-  COMMANDS,
-  GROUPS,
-  parse_direct_message,
-  parse_input,
-  unit_warning,
-} from "../../src/web/commands/parse.js";
+import { parse_direct_message, parse_input, unit_warning } from "../../src/web/commands/parse.js";
 import { EmojiNames } from "../../src/web/messages/emoji_names.js";
 import { find_terms } from "../../src/web/search/highlight.js";
 import { parse_query } from "../../src/web/search/query.js";
@@ -113,10 +107,7 @@ assert.deepEqual(find_terms("Größe  der Straße", ["strasse", "grösse der", "
   [11, 17],
 ]);
 
-const { commands, groups, aliases, unit_warnings, direct_messages, alert_settings } = load("commands");
-assert.deepEqual(Object.keys(COMMANDS).sort(), commands.sort());
-assert.deepEqual(ALIASES, aliases);
-assert.deepEqual(GROUPS, groups);
+const { unit_warnings, direct_messages, alert_settings } = load("commands");
 for (const [line, is_warned] of Object.entries(unit_warnings)) {
   const input = parse_input(line);
   assert.equal("command" in input && unit_warning(input.command, input.rest) !== undefined, is_warned, line);

@@ -41,7 +41,8 @@ const SMALL_CRATE: &[(&str, &str)] = &[
     ("src/web/main.js", ""),
     (
         "src/protocol/http/assets/generate.rs",
-        "pub fn files<T>(_: T) -> Result<Vec<(String, Vec<u8>)>, String> { Ok(Vec::new()) }",
+        "pub mod types {} pub mod util {}
+         pub fn files<T>(_: T) -> Result<Vec<(String, Vec<u8>)>, String> { Ok(Vec::new()) }",
     ),
     (
         "bin/main.rs",

@@ -1,6 +1,21 @@
 //! The grammars of durations and sizes, for the command line, the chat, HTTP and the configuration.
 //!
-//! The web UI has the same durations, and both pass the cases in `tests/cases/times.json`.
+//! The web UI has the same durations, and both pass the cases in `tests/cases/times.json`. `build.rs` compiles this file
+//! too, so it imports nothing.
+
+pub(crate) const HOUR_MS: u64 = 3_600_000;
+pub(crate) const DAY_MS: u64 = 24 * HOUR_MS;
+
+/// The names of each unit, and its milliseconds, in ascending order. The first name is printed. The replicated history
+/// and the audit log contain it, so it must not change.
+pub(crate) const DURATION_UNITS: [(&[&str], u64); 6] = [
+    (&["ms"], 1),
+    (&["s", "sec", "secs", "second", "seconds"], 1_000),
+    (&["m", "min", "mins", "minute", "minutes"], 60_000),
+    (&["h", "hr", "hrs", "hour", "hours"], HOUR_MS),
+    (&["d", "day", "days"], DAY_MS),
+    (&["w", "week", "weeks"], 7 * DAY_MS),
+];
 
 /// How to turn a fractional result into an integer, such as [`f64::round`].
 pub(crate) type Rounding = fn(f64) -> f64;
@@ -23,6 +38,13 @@ pub(crate) fn lenient_duration_ms(text: &str, rounding: Rounding) -> Option<u64>
     exact_sum(&terms).or_else(|| approximate_sum(&terms, rounding))
 }
 
+/// Formats a duration exactly, in the largest unit of at most `unit_ms_max` that divides it.
+pub(crate) fn format_duration_ms(ms: u64, unit_ms_max: u64) -> String {
+    let unit = DURATION_UNITS.into_iter().rfind(|(_, size)| *size <= unit_ms_max && ms.is_multiple_of(*size));
+    let (names, size) = unit.unwrap_or(DURATION_UNITS[0]);
+    format!("{}{}", ms / size, names[0])
+}
+
 pub(crate) fn has_unit_m(text: &str) -> bool {
     text.split(|c: char| !c.is_alphabetic()).any(|unit| unit == "M")
 }
@@ -34,15 +56,7 @@ pub(crate) fn size_bytes(text: &str) -> Option<u64> {
 }
 
 fn duration_unit(unit: &str) -> Option<u64> {
-    Some(match unit {
-        "ms" => 1,
-        "s" | "sec" | "secs" | "second" | "seconds" => 1_000,
-        "m" | "min" | "mins" | "minute" | "minutes" => 60_000,
-        "h" | "hr" | "hrs" | "hour" | "hours" => 3_600_000,
-        "d" | "day" | "days" => 86_400_000,
-        "w" | "week" | "weeks" => 604_800_000,
-        _ => return None,
-    })
+    DURATION_UNITS.iter().find(|(names, _)| names.contains(&unit)).map(|(_, ms)| *ms)
 }
 
 /// A single letter is binary, as in `du` and systemd. `M` is absent, because a retention of `6M` may mean six months.

@@ -1,5 +1,6 @@
 // The section of the settings, and the dialog, in which administrators add and change accounts.
 
+import { LIMITS } from "../base/definitions.js";
 import { dialog, field, form, input, labeled, select } from "../base/dialog.js";
 import { button, confirming, make } from "../base/dom.js";
 import { matching_names } from "../client/directory.js";
@@ -9,8 +10,8 @@ import { key_list } from "./tokens.js";
 const ROWS_MAX = 100;
 export const PASSWORD_FIELD = {
   type: "password",
-  minlength: 8,
-  maxlength: 256,
+  minlength: LIMITS.PASSWORD_BYTES.min,
+  maxlength: LIMITS.PASSWORD_BYTES.max,
   required: true,
   autocomplete: "new-password",
 };
@@ -71,7 +72,7 @@ export function users_section(chat) {
     if (names.length > ROWS_MAX) rows.push(entry(`${names.length - ROWS_MAX} more`, ["Type a name to see others."]));
     return rows.length ? rows : "No account has this name.";
   });
-  const [name, password] = [input({ required: true, maxlength: 32 }), input(PASSWORD_FIELD)];
+  const [name, password] = [input({ required: true, maxlength: LIMITS.NAME_BYTES_MAX }), input(PASSWORD_FIELD)];
   const role = select([
     ["", "Member"],
     ["administrator", "Administrator"],

@@ -1,5 +1,6 @@
 // The section of the settings in which users connect integrations, and create and revoke their tokens.
 
+import { LIMITS } from "../base/definitions.js";
 import { form, input, labeled, select } from "../base/dialog.js";
 import { make } from "../base/dom.js";
 import { SHARED_BASE } from "../base/site.js";
@@ -121,7 +122,7 @@ export function integrations_section(chat) {
 
   const tool = select(Object.entries(INTEGRATIONS).map(([value, { title }]) => [value, title]));
   const target = select(rooms, writable.find((room) => room.is_open)?.name, { required: true });
-  const bot = input({ maxlength: 26, placeholder: "The tool’s name" });
+  const bot = input({ maxlength: LIMITS.NAME_BYTES_MAX - " [bot]".length, placeholder: "The tool’s name" });
   const webhook = make("div", { id: "webhook", role: "status" });
   const connect = form(
     [labeled("Tool", tool), labeled("Posts to", target), labeled("Bot name", bot)],
@@ -138,7 +139,7 @@ export function integrations_section(chat) {
     },
   );
 
-  const label = input({ required: true, maxlength: 64 });
+  const label = input({ required: true, maxlength: LIMITS.KEY_LABEL_BYTES_MAX });
   const [scope, room, days] = [select(SCOPES), select([["", "All rooms"], ...rooms]), select(LIFETIMES)];
   const result = make("div", { id: "token", role: "status" });
   const controls = [

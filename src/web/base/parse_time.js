@@ -1,16 +1,9 @@
 // Parses the times and durations that users type. This module has no DOM dependencies. It follows the same rules as the
 // terminal client, and both pass the cases in tests/cases/times.json.
 
+import { DURATION_UNITS, WARNINGS } from "./definitions.js";
+
 const [SECOND, MINUTE, HOUR, DAY] = [1000, 60_000, 3_600_000, 86_400_000];
-/** @type {[RegExp, number][]} */
-const UNITS = [
-  [/^ms$/, 1],
-  [/^(s|secs?|seconds?)$/, SECOND],
-  [/^(m|mins?|minutes?)$/, MINUTE],
-  [/^(h|hrs?|hours?)$/, HOUR],
-  [/^(d|days?)$/, DAY],
-  [/^(w|weeks?)$/, 7 * DAY],
-];
 const MONTHS = "january february march april may june july august september october november december".split(" ");
 const WEEKDAYS = "sunday monday tuesday wednesday thursday friday saturday".split(" ");
 const ZONE = /(?:\s*(?:utc|gmt)|(?<=[\d\s])z|(?<=:\d\d(?:\.\d+)?)\s*([+-])(\d\d):?(\d\d))$/;
@@ -31,7 +24,7 @@ export function parse_duration(text) {
   let total = 0;
   const terms = text.toLowerCase().replace(/^\s*an?\s/, "1 ");
   const rest = terms.replace(/\+?(\d+(?:\.\d*)?|\.\d+)\s*([a-z]+)/g, (part, count, unit) => {
-    const ms = UNITS.find(([pattern]) => pattern.test(unit))?.[1];
+    const ms = DURATION_UNITS.find(({ names }) => names.includes(unit))?.ms;
     total += Number(count) * (ms ?? 0);
     return ms ? "" : part;
   });
@@ -46,7 +39,7 @@ export function parse_duration(text) {
 export function duration_warning(text) {
   const duration = text.trim().replace(/\s*ago$/i, "");
   if (!duration.split(/[^a-z]/i).includes("M") || parse_duration(duration) === null) return undefined;
-  return `The unit M in “${duration}” means minutes, not months. Write m for minutes, or 30d for a month.`;
+  return `The unit M in “${duration}” ${WARNINGS.UNIT_M_MEANING}. Write ${WARNINGS.UNIT_M_ADVICE}.`;
 }
 
 /**

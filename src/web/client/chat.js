@@ -1,6 +1,7 @@
 // The client: its user, its connection, and the parts that follow the cluster at whichever server answers. Reading
 // needs only a connection. Writing also needs a session, and so a quorum.
 
+import { LIMITS } from "../base/definitions.js";
 import { BASE } from "../base/site.js";
 import { NAMESPACE, always, here, random } from "../base/store.js";
 import { as_written } from "../files/attachment.js";
@@ -84,7 +85,7 @@ export class Chat {
   has_quorum = true;
   /** A server that has just started assumes a quorum. Only a leader proves one. */
   has_leader = false;
-  text_bytes_max = 65536;
+  text_bytes_max = LIMITS.MESSAGE_BYTES_DEFAULT;
   /** The user's account, if there is one. @type {string | null} */
   account = always.get("account", null);
   is_administrator = false;

@@ -1,9 +1,10 @@
 // Follows the cluster's identity and members, and notices that its history has been replaced, for example by a restore.
 
+import { LIMITS } from "../base/definitions.js";
 import { always, here } from "../base/store.js";
 
 /** The number of rooms whose last event is remembered. The next one is checked only if the previous room is gone. */
-const MARKS_MAX = 8;
+const MARKS_MAX = LIMITS.CLIENT_HISTORY_MARKS_MAX;
 const RETRY_MS = 250;
 
 /** @typedef {{room: number, position: number, lamport: number, time: number}} Mark */

@@ -1,10 +1,9 @@
 // Requests messages that may lie outside the loaded history: pins, threads, and the messages that replies quote.
 
+import { LIMITS } from "../base/definitions.js";
 import { as_written } from "../files/attachment.js";
 import { Timeline } from "./timeline.js";
 
-/** The server's limit for one request. */
-const NUMBERS_MAX = 50;
 /** Messages that are this close to each other are completed with one page of history. */
 const PAGE_SPAN_MAX = 50;
 const PARENTS_MAX = 2000;
@@ -79,7 +78,7 @@ export class MessageLookup {
     const wanted = this.#wanted.get(room) ?? [];
     this.#wanted.delete(room);
     while (wanted.length) {
-      const numbers = wanted.splice(0, NUMBERS_MAX);
+      const numbers = wanted.splice(0, LIMITS.MESSAGES_PER_PAGE);
       const { items, error } = await this.select(room, { numbers });
       for (const seq of numbers) {
         const key = `${room}:${seq}`;

@@ -1,8 +1,10 @@
 // Finds the mentions in a text, for highlighting and for guests, who have no inbox. This module has no DOM
 // dependencies. It follows the rules of src/chat/mentions.rs, and both pass the cases in tests/cases/mentions.json.
 
+import { LIMITS } from "../base/definitions.js";
+
 /** The longest form in which a name can be typed. */
-const TYPED_NAME_MAX = 96;
+const TYPED_NAME_MAX = 3 * LIMITS.NAME_BYTES_MAX;
 /** Bounds the work for one text, like `MENTION_LOOKUPS_MAX` on the server. */
 const LOOKUPS_MAX = 512;
 

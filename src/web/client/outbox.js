@@ -2,6 +2,7 @@
 // has left there. They are sent in their own session and with their own numbers, so each is applied once, even if two
 // tabs send them.
 
+import { LIMITS } from "../base/definitions.js";
 import { always, here, random } from "../base/store.js";
 import { claim } from "./claims.js";
 import { Session, matters } from "./session.js";
@@ -13,7 +14,7 @@ const RETRY_MS = 1000;
 /** The tab's own operations wait for adopted ones, so a session that cannot be resumed must not be tried forever. */
 const FAILURES_MAX = 3;
 /** Older messages are offered instead of sent. A session that was open expires after the same time by default. */
-const AGE_MAX_MS = 24 * 3_600_000;
+const AGE_MAX_MS = LIMITS.SESSION_EXPIRY_DEFAULT;
 /** The shortest `session_expiry` that a cluster can have. */
 const EXPIRY_MIN_MS = 60_000;
 const EXPIRED = "Not sent, because it was queued for too long.";

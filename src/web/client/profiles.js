@@ -1,7 +1,7 @@
 // The full names and the presence of the users that the views show. Each is requested when it is first needed.
 
-/** The server's limit for one request. */
-const NAMES_MAX = 100;
+import { LIMITS } from "../base/definitions.js";
+
 const PROFILES_MAX = 5000;
 const REFRESH_MS = 10_000;
 /** The number of users with a visible presence, and of other users, that a refresh requests again. */
@@ -92,7 +92,7 @@ export class Profiles {
     const wanted = [...this.#wanted];
     this.#wanted.clear();
     while (wanted.length) {
-      const names = wanted.splice(0, NAMES_MAX);
+      const names = wanted.splice(0, LIMITS.PROFILES_MAX);
       const { users } = await this.#chat.ask({ type: "profiles", names });
       // A name without a profile is a guest's or a bot's.
       for (const name of names) {

@@ -1,6 +1,7 @@
 // Returns a tab to its first choice, the address that it was loaded from. Otherwise a rolling restart would leave most
 // tabs on one server. The tab keeps using its connection while a second one tests the first choice.
 
+import { LIMITS } from "../base/definitions.js";
 import { sleep } from "../base/time.js";
 import { Candidate } from "./candidate.js";
 
@@ -15,7 +16,7 @@ const CHECKS_MAX = 40;
 const CHECK_PAUSE_MS = 3000;
 /** A server is clearly slower if its round trip exceeds the current one times this factor, plus this margin. */
 const SLOWER_FACTOR = 1.25;
-const SLOWER_MARGIN_MS = 20;
+const SLOWER_MARGIN_MS = LIMITS.CLIENT_REBALANCE_TOLERANCE;
 
 /** @typedef {import("./chat.js").Chat} Chat */
 

@@ -1,9 +1,10 @@
 // Who led in the last minutes: a line for each server, and one that the lead goes along.
 
+import { LIMITS } from "../base/definitions.js";
 import { make, shape } from "../base/dom.js";
 import { clock, span } from "../base/time.js";
 
-export const TIME = 15 * 60_000;
+export const TIME = LIMITS.CLUSTER_HISTORY_SPAN;
 const ROW = 40;
 const WORDS = /** @type {Record<string, string>} */ ({ leads: "leader", follows: "follower", catches_up: "catching up", silent: "offline" });
 

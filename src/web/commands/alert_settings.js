@@ -1,11 +1,14 @@
 // Parses and formats escalation steps, users on call and monitor schedules. This module has no DOM dependencies. It
 // follows the rules of src/cli/commands/chat/alert_input.rs, and both pass the cases in tests/cases/commands.json.
 
+import { LIMITS, WARNINGS } from "../base/definitions.js";
 import { parse_duration } from "../base/parse_time.js";
 import { split_word, user_name } from "./parse.js";
 
 const [SECOND, DAY] = [1000, 86_400_000];
-const STEPS_MAX = 5;
+const STEPS_MAX = LIMITS.ESCALATION_STEPS_MAX;
+const DELAY = LIMITS.ESCALATION_DELAY_RANGE;
+const PERIOD = LIMITS.MONITOR_PERIOD_RANGE;
 /** @type {[number, string][]} */
 const UNITS = [
   [3_600_000, "h"],
@@ -14,10 +17,11 @@ const UNITS = [
 ];
 
 export const ESCALATION_HELP =
-  "Give up to five steps, each with a longer time (1s to 24h), as in: 5m ann, 15m bob, repeat 15m.";
+  `Give up to ${STEPS_MAX} steps, each with a longer time (${format_range(DELAY)}), ` +
+  "as in: 5m ann, 15m bob, repeat 15m.";
 export const SCHEDULE_HELP =
-  "Give a period from 10s to 366d, such as 24h, or a cron schedule, such as 0 3 * * 1-5 or @daily, and a grace time " +
-  "of at most 366d.";
+  `Give a period from ${format_range(PERIOD)}, such as 24h, or a cron schedule, such as 0 3 * * 1-5 or @daily, and a ` +
+  `grace time of at most ${format_period(PERIOD.max)}.`;
 
 /** @typedef {{steps: {after_ms: number, users: string[]}[], repeat_ms: number | null}} Escalation */
 /**
@@ -29,7 +33,7 @@ export const SCHEDULE_HELP =
 const words_of = (text) => text.split(/[\s,]+/).filter(Boolean);
 
 /** @type {(ms: number | null) => boolean} */
-const is_delay = (ms) => ms !== null && ms >= SECOND && ms <= DAY;
+const is_delay = (ms) => ms !== null && ms >= DELAY.min && ms <= DELAY.max;
 
 /**
  * A word that is a duration starts a step.
@@ -86,8 +90,8 @@ function split_cron(text) {
  */
 export function parse_schedule(when, grace, tz = null) {
   const [every_ms, grace_ms] = [parse_duration(when), grace ? (parse_duration(grace) ?? Infinity) : null];
-  if (Math.max(every_ms ?? 0, grace_ms ?? 0) > 366 * DAY) return null;
-  if (every_ms !== null) return every_ms >= 10 * SECOND ? { schedule: { every_ms, grace_ms } } : null;
+  if (Math.max(every_ms ?? 0, grace_ms ?? 0) > PERIOD.max) return null;
+  if (every_ms !== null) return every_ms >= PERIOD.min ? { schedule: { every_ms, grace_ms } } : null;
   const [schedule, ...extra] = split_cron(when) ?? [];
   return schedule && !extra.length ? { cron: { schedule, tz, grace_ms } } : null;
 }
@@ -124,6 +128,14 @@ export function format_period(ms) {
 }
 
 /**
+ * @param {{min: number, max: number}} range In milliseconds.
+ * @returns {string}
+ */
+export function format_range({ min, max }) {
+  return `${format_period(min)} to ${format_period(max)}`;
+}
+
+/**
  * The inverse of `parse_escalation`, except that no steps give an empty text.
  * @param {Escalation} escalation
  * @returns {string}
@@ -155,9 +167,7 @@ export const describe_on_call = (users) => (users.length ? `On call: ${users.joi
  */
 export function no_destination_warning({ no_destination: users = [] }) {
   if (!users.length) return "";
-  const consequence =
-    "no working destination, so escalations and @oncall reach them only while a client or the ntfy app is connected";
-  return `${users.join(", ")} ${users.length === 1 ? "has" : "have"} ${consequence}.`;
+  return `${users.join(", ")} ${users.length === 1 ? "has" : "have"} ${WARNINGS.NO_DESTINATION}.`;
 }
 
 /**
@@ -172,7 +182,7 @@ export function escalation_operation(room, { steps, repeat_ms }) {
 }
 
 /** Everything but informational alerts. */
-export const DEFAULT_DESTINATION_PRIORITY = 3;
+export const DEFAULT_DESTINATION_PRIORITY = LIMITS.QUIET_PRIORITY_MAX + 1;
 
 /**
  * Parses the arguments of `/destination`.

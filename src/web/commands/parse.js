@@ -1,92 +1,9 @@
-// Tells commands from messages. This module has no DOM dependencies. The commands are those of the terminal client, as
-// listed in tests/cases/commands.json.
+// Tells commands from messages. This module has no DOM dependencies.
 
-import { duration_warning } from "../base/parse_time.js";
-
-/** The arguments and the description of each command. Optional arguments are in brackets. */
-export const COMMANDS = /** @type {const} */ ({
-  create: ["ROOM", "Create a public room and open it"],
-  private: ["ROOM", "Create a private room and open it"],
-  join: ["ROOM", "Open a room, and join it if you have left it"],
-  leave: ["[ROOM]", "Leave a room"],
-  rooms: ["", "List all rooms"],
-  users: ["", "List all users"],
-  who: ["[ROOM]", "List the users in a room"],
-  whereami: ["", "Show your name, room and server"],
-  history: ["[N|#N]", "Go back N messages (default: 20), or to number N"],
-  since: ["[TIME]", "Go to the first unread message, or to a time such as 10m or 4:00"],
-  search: ["WORDS", "Search all rooms"],
-  msg: ["NAME[,NAME] [TEXT]", "Send a direct message; without TEXT, open the conversation"],
-  me: ["TEXT", "Post an action, as in “* ann is on it”"],
-  edit: ["TEXT", "Replace the text of your last message"],
-  undo: ["[WORDS]", "Delete your last message, or the one that contains WORDS"],
-  reply: ["TEXT", "Reply to the last message from another user"],
-  "reply-to": ["WORDS TEXT", "Reply to the message that contains a word, or several in quotes"],
-  thread: ["[WORDS]", "Show a message and its replies"],
-  pin: ["[WORDS]", "Pin the last message, or the one that contains WORDS"],
-  unpin: ["[WORDS]", "Unpin a message"],
-  pins: ["", "Show the room’s pinned messages"],
-  react: ["EMOJI [WORDS]", "Add or remove a reaction"],
-  remind: ["TIME [WORDS]", "Repeat a message every TIME (1m to 24h) until it is taken"],
-  upload: ["", "Choose files to attach"],
-  download: ["[WORDS]", "Save the last file, or the one whose name contains WORDS"],
-  cancel: ["", "Cancel your uploads and downloads"],
-  files: ["", "List and delete your files"],
-  alerts: ["", "List the open alerts of all rooms, with numbers"],
-  take: ["[N|WORDS]", "Take alert N, the one that contains WORDS, or the last message"],
-  ack: ["[N|WORDS]", "Same as /take"],
-  release: ["[N|WORDS]", "Make an alert untaken again"],
-  done: ["[N|WORDS]", "Mark an alert or a message as done"],
-  "done-all": ["ROOM", "Mark all open alerts of a room as done"],
-  settle: ["[N|WORDS]", "Same as /done"],
-  inbox: ["", "Open your inbox"],
-  notify: ["[all|mentions|muted|left|default]", "Show or set the room’s notification level"],
-  mute: ["", "Same as /notify muted"],
-  unmute: ["", "Same as /notify default"],
-  escalate: ["[TIME NAME...|off]", "Show or set who is notified of untaken alerts: 5m ann, 15m bob, repeat 15m"],
-  oncall: ["[NAME...|off]", "Show or set whom @oncall notifies in the room"],
-  destinations: ["", "List where your inbox is sent, with the last results"],
-  destination: ["add ENDPOINT [RECIPIENT] [priority N]|test N|remove N", "Change or test a destination"],
-  monitors: ["", "List the job monitors of all rooms"],
-  monitor: [
-    "NAME EVERY [GRACE]|CRON [ZONE] [GRACE]|pause|resume|remove",
-    "Create or change a job monitor, as in /monitor backup 24h or /monitor backup 0 3 * * 1-5",
-  ],
-  topic: ["[TEXT]", "Show or set the room’s topic"],
-  invite: ["NAME", "Add a user to the room"],
-  set: ["NAME owner|moderator|member|muted|banned", "Set a user’s role"],
-  remove: ["NAME", "Remove a user from the room"],
-  rename: ["ROOM", "Rename the room"],
-  archive: ["", "Make the room read-only"],
-  reopen: ["[WORDS]", "Reopen the done alert that contains WORDS; without WORDS, the archived room"],
-  delete: ["ROOM", "Delete the open room and all its messages"],
-  name: ["NAME", "Change your name"],
-  ping: ["", "Show the round-trip time to the server"],
-  status: ["", "Open the cluster view"],
-  help: ["[COMMAND]", "List the commands, or describe one"],
-  quit: ["", "Explain how to quit"],
-});
+import { ALIASES, COMMANDS, LIMITS } from "../base/definitions.js";
+import { duration_warning, parse_duration } from "../base/parse_time.js";
 
 /** @typedef {keyof typeof COMMANDS} CommandName */
-
-/**
- * The first command of each group in `COMMANDS`, the group's title, and an example.
- * @type {[CommandName, string, string][]}
- */
-export const GROUPS = [
-  ["create", "Rooms", "/join ops"],
-  ["history", "History", "/search disk in:ops after:2h"],
-  ["msg", "Messages", "/reply-to deploy it is done"],
-  ["upload", "Files", "/download"],
-  ["alerts", "Alerts", "/take disk"],
-  ["inbox", "Notifications", "/escalate 5m ann, 15m bob"],
-  ["monitors", "Job monitors", "/monitor backup 24h 1h"],
-  ["topic", "Room settings", "/set bob moderator"],
-  ["name", "Other", "/help remind"],
-];
-
-/** @type {Record<string, CommandName>} */
-export const ALIASES = { tell: "msg", dm: "msg", nick: "name", exit: "quit" };
 
 /** A command that cannot run. Its message is for the user. */
 export class CommandError extends Error {}
@@ -173,3 +90,24 @@ export function parse_input(input) {
  * @type {(text: string) => string}
  */
 export const as_input = (text) => text.replace(/^\//, "//");
+
+/**
+ * Parses the arguments of `/reply-to`. Phones substitute typographic quotes.
+ * @param {string} rest
+ * @returns {{words: string, text: string} | null}
+ */
+export function parse_reply_to(rest) {
+  const [, phrase, word, text] = /^(?:["“]([^"”]+)["”]|([^\s"“]\S*))\s+([^]+)$/.exec(rest) ?? [];
+  return text ? { words: phrase ?? word, text } : null;
+}
+
+/**
+ * Parses the arguments of `/remind`.
+ * @param {string} rest
+ * @returns {{every_ms: number, words: string} | null}
+ */
+export function parse_reminder(rest) {
+  const [time, words] = split_word(rest);
+  const [every_ms, { min, max }] = [parse_duration(time) ?? 0, LIMITS.REMINDER_INTERVAL_RANGE];
+  return every_ms >= min && every_ms <= max ? { every_ms, words } : null;
+}

@@ -1,5 +1,6 @@
 // Runs the slash commands. A command that is used wrongly throws a `CommandError` before it has any effect.
 
+import { COMMANDS, ESCAPE_HELP, GROUPS, HISTORY_DEFAULT, LIMITS } from "../base/definitions.js";
 import { confirm_leave } from "../panels/about.js";
 import { close_alerts } from "../panels/close_alerts.js";
 import { show_users } from "../panels/directory.js";
@@ -7,7 +8,7 @@ import { show_monitors } from "../panels/monitors.js";
 import { browse_rooms } from "../panels/room_dialogs.js";
 import { dialog } from "../base/dialog.js";
 import { at, make } from "../base/dom.js";
-import { parse_duration, parse_time } from "../base/parse_time.js";
+import { parse_time } from "../base/parse_time.js";
 import { local_zone, span } from "../base/time.js";
 import { show_own_files } from "../files/own_files.js";
 import { invalid_time } from "../search/query.js";
@@ -19,6 +20,7 @@ import {
   describe_escalation,
   describe_on_call,
   escalation_operation,
+  format_range,
   no_destination_warning,
   parse_destination,
   parse_escalation,
@@ -26,11 +28,11 @@ import {
   parse_on_call,
 } from "./alert_settings.js";
 import {
-  COMMANDS,
   CommandError,
-  GROUPS,
   command_named,
   parse_direct_message,
+  parse_reminder,
+  parse_reply_to,
   split_word,
   unit_warning,
   usage,
@@ -38,8 +40,6 @@ import {
 } from "./parse.js";
 import { describe_alert, find_alert, find_message, find_messages, find_others, last_own_message } from "./targets.js";
 
-const [MINUTE, DAY] = [60_000, 86_400_000];
-const HISTORY_DEFAULT = 20;
 const ROLES = ["owner", "moderator", "member", "muted", "banned"];
 const LEVELS = ["all", "mentions", "muted", "left", "default"];
 
@@ -75,12 +75,6 @@ const named_room = ({ chat, room, rest }) =>
 
 /** @type {(call: Call) => void} */
 const require_account = ({ chat, name }) => void (chat.account || fail(`/${name} needs an account. See Settings.`));
-
-/** @type {(call: Call, text: string) => number} */
-const interval = (call, text) => {
-  const ms = parse_duration(text) ?? 0;
-  return ms >= MINUTE && ms <= DAY ? ms : fail(`Usage: ${usage(call.name)}. TIME is 1 min to 24 h.`);
-};
 
 /** @type {(call: Call, person: string, standing: string | null) => void} */
 const place = ({ chat, room }, person, standing) =>
@@ -219,8 +213,8 @@ const MESSAGE_COMMANDS = {
   },
   reply: (call) => reply(call, find_others(call.chat, call.room, ""), call.rest),
   "reply-to": (call) => {
-    const [, phrase, word, text] = /^(?:["“]([^"”]+)["”]|([^\s"“]\S*))\s+([^]+)$/.exec(call.rest) ?? misused(call);
-    reply(call, find_message(call.room, phrase ?? word), text);
+    const { words, text } = parse_reply_to(call.rest) ?? misused(call);
+    reply(call, find_message(call.room, words), text);
   },
   thread: ({ views, room, rest }) => {
     const latest = rest ? undefined : room.items.findLast((item) => item.reply_to || room.timeline.count_replies(item));
@@ -238,8 +232,9 @@ const MESSAGE_COMMANDS = {
     chat.operations.react(find_others(chat, room, words), sign);
   },
   remind: (call) => {
-    const [time, words] = split_word(call.rest);
-    const every_ms = interval(call, time);
+    const { every_ms, words } =
+      parse_reminder(call.rest) ??
+      fail(`Usage: ${usage("remind")}. TIME is ${format_range(LIMITS.REMINDER_INTERVAL_RANGE)}.`);
     call.chat.operations.remind(find_message(call.room, words), every_ms);
   },
   search: ({ views, rest }) => views.search(rest),
@@ -317,7 +312,10 @@ const ALERT_COMMANDS = {
   },
 };
 
-/** @type {Record<CommandName, Handler>} */
+/**
+ * The type check fails if a command has no handler.
+ * @type {Record<CommandName, Handler>}
+ */
 const HANDLERS = {
   ...ROOM_COMMANDS,
   ...MESSAGE_COMMANDS,
@@ -350,10 +348,7 @@ export function run_command(call) {
 /** Lists all commands in a dialog. */
 function show_commands() {
   const names = /** @type {CommandName[]} */ (Object.keys(COMMANDS));
-  const lines = [
-    ...names.map((name) => [usage(name), COMMANDS[name][1]]),
-    ["//TEXT", "Send a message that starts with a slash"],
-  ];
+  const lines = [...names.map((name) => [usage(name), COMMANDS[name][1]]), ESCAPE_HELP];
   const sections = GROUPS.map(([first, title, example], n) => {
     const end = n + 1 < GROUPS.length ? names.indexOf(GROUPS[n + 1][0]) : lines.length;
     const rows = lines

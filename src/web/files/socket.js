@@ -1,11 +1,13 @@
 // One WebSocket for the bytes of files. It authenticates with the user's key, and closes when it is idle or stalls.
 
+import { LIMITS } from "../base/definitions.js";
+
 const CONNECT_TIMEOUT_MS = 3000;
 /** A piece of 256 KiB takes this long at 140 kbit/s. */
 const STALL_TIMEOUT_MS = 15_000;
 const IDLE_TIMEOUT_MS = 10_000;
 /** The server's limit of unanswered reads. */
-export const READS_MAX = 2;
+export const READS_MAX = LIMITS.FILE_READS_PER_CLIENT_MAX;
 const WRITE = 1;
 const DATA = 2;
 

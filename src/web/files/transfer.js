@@ -1,13 +1,14 @@
 // Sends and receives the bytes of a file. After a failure, a transfer continues where it was, at any server.
 
+import { LIMITS } from "../base/definitions.js";
 import { READS_MAX } from "./socket.js";
 
 /** The server's unit of reading. */
-const PIECE_BYTES = 256 * 1024;
+const PIECE_BYTES = LIMITS.FILE_PIECE_BYTES;
 /** Small enough for steady progress on a slow network. */
 const WRITE_BYTES = 128 * 1024;
 /** Half of the server's window. */
-const WRITES_MAX = 8;
+const WRITES_MAX = LIMITS.FILE_WINDOW_BYTES / 2 / WRITE_BYTES;
 const TRANSIENT_CODES = ["no_server", "busy", "too_fast"];
 
 /** @typedef {import("./attachment.js").Attachment} Attachment */

@@ -1,5 +1,6 @@
 // The dialogs that choose an emoji, or the interval of a reminder.
 
+import { LIMITS } from "../base/definitions.js";
 import { dialog, input, labeled } from "../base/dialog.js";
 import { button, is_composing, make } from "../base/dom.js";
 import { always } from "../base/store.js";
@@ -7,7 +8,6 @@ import { emoji_names, load_emoji } from "./emoji.js";
 
 const COMMON = "👍 👎 👀 ✅ ❌ 🔥 🚨 ⚠️ 🙏 🎉 ❤️ 😄 😅 😢 🤔 👏 🚀 🐛 🔧 ⏳ ☕ 💯 ❓ ➕".split(" ");
 const RECENT_MAX = 8;
-const REACTION_BYTES_MAX = 64;
 /** @type {[string, number][]} */
 const INTERVALS = [
   ["5 minutes", 5],
@@ -61,7 +61,7 @@ export function pick_emoji(title, use) {
     const usual = [...new Set([...recent, ...COMMON])].map((emoji) => ({ emoji }));
     const found = typed || shows_all ? emoji_names().search(typed) : usual;
     // A reaction can also be a pasted emoji, or a short word.
-    const is_usable = typed && !/\s/.test(typed) && new TextEncoder().encode(typed).length <= REACTION_BYTES_MAX;
+    const is_usable = typed && !/\s/.test(typed) && new TextEncoder().encode(typed).length <= LIMITS.REACTION_BYTES_MAX;
     results.replaceChildren(found.length ? grid(found, choose) : "");
     if (is_usable) results.append(button(`Use “${typed}”`, () => choose(typed), { class: "plain" }));
     status.textContent = found.length ? "" : emoji_names().all.length ? "No emoji has this name." : "Loading…";

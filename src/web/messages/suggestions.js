@@ -1,7 +1,8 @@
 // The list above the message box that completes `@names`, `#rooms`, `:emoji` and `/commands`. The focus stays in the box.
 
+import { COMMANDS } from "../base/definitions.js";
 import { make } from "../base/dom.js";
-import { COMMANDS, usage } from "../commands/parse.js";
+import { usage } from "../commands/parse.js";
 import { matching_names } from "../client/directory.js";
 import { emoji_names, load_emoji } from "./emoji.js";
 

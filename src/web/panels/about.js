@@ -1,5 +1,6 @@
 // What can be done with a room: its topic, its people, its name and its end.
 
+import { LIMITS } from "../base/definitions.js";
 import { dialog, field } from "../base/dialog.js";
 import { button, make } from "../base/dom.js";
 import { rich } from "../base/rich.js";
@@ -36,10 +37,10 @@ export function about(chat, room, show_pins, show_people) {
     room.topic && make("p", { class: "text", dir: "auto" }, ...rich(room.topic, "")),
     make("p", { class: "buttons" }, button("Members", then(show_people)), button("Pinned messages", then(show_pins)), chat.membership.has_left(id) ? button("Join room", then(() => chat.membership.join(room)))
       : button(room.privacy === "direct" ? "Leave conversation" : "Leave room", then(() => confirm_leave(chat, room)))),
-    room.privacy !== "direct" && room.may_write && field("Topic", "Save", { value: room.topic, maxlength: 1000 }, (text) => act({ topic: { room: id, text } })),
+    room.privacy !== "direct" && room.may_write && field("Topic", "Save", { value: room.topic, maxlength: LIMITS.TOPIC_BYTES_MAX }, (text) => act({ topic: { room: id, text } })),
     is_private && chat.moderates(room)
       && field("Add a member", "Invite", { placeholder: "Username", required: true }, (person) => act({ place: { room: id, person: person.replace(/^@/, ""), standing: "member" } })),
-    owns && room.privacy !== "direct" && field("Room name", "Rename", { value: room.name, maxlength: 64, required: true }, (name) => act({ title: { room: id, name } })),
+    owns && room.privacy !== "direct" && field("Room name", "Rename", { value: room.name, maxlength: LIMITS.ROOM_NAME_BYTES_MAX, required: true }, (name) => act({ title: { room: id, name } })),
     owns && room.privacy !== "direct" && make("p", {}, button(room.archived ? "Unarchive room" : "Archive room", () => act({ archive: { room: id, on: !room.archived } }))),
     owns && room.privacy !== "direct" && field("Delete this room and all its messages", "Delete", { placeholder: `Type ${room.name} to confirm` }, (typed) =>
       typed === room.name ? act({ remove: { room: id } }) : `Type ${room.name} to delete the room. This can’t be undone.`),

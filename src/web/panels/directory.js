@@ -1,5 +1,6 @@
 // The dialogs that list all users: the directory, and the choice of people for a direct message.
 
+import { LIMITS } from "../base/definitions.js";
 import { avatar, name_label } from "../base/avatar.js";
 import { dialog, form, input, labeled } from "../base/dialog.js";
 import { button, is_composing, make } from "../base/dom.js";
@@ -7,7 +8,7 @@ import { at_names } from "../client/operations.js";
 
 const ROWS_MAX = 100;
 /** The server's limit, without the user. */
-const RECIPIENTS_MAX = 7;
+const RECIPIENTS_MAX = LIMITS.DIRECT_PARTICIPANTS_MAX - 1;
 const GUEST_TEXT = "This needs an account. You can create one in Settings.";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */

@@ -1,5 +1,6 @@
 // The dialogs that create a room, and that list all rooms.
 
+import { LIMITS } from "../base/definitions.js";
 import { dialog, form, input, labeled, select } from "../base/dialog.js";
 import { button, make } from "../base/dom.js";
 
@@ -9,7 +10,7 @@ const ROWS_MAX = 100;
 
 /** @param {Chat} chat */
 export function new_room(chat) {
-  const name = input({ required: true, maxlength: 64, "data-focus": true });
+  const name = input({ required: true, maxlength: LIMITS.ROOM_NAME_BYTES_MAX, "data-focus": true });
   const kinds = [["public", "Public: everyone can read it"]];
   if (chat.account) kinds.push(["private", "Private: only its members can"]);
   const kind = select(kinds);

@@ -1,5 +1,6 @@
 // The first visit: a name, and with it the chat.
 
+import { LIMITS } from "../base/definitions.js";
 import { close, is_open, open } from "../base/dialog.js";
 import { button, make, shape } from "../base/dom.js";
 import { SHARED_BASE } from "../base/site.js";
@@ -33,7 +34,7 @@ export function greet(chat, servers, fault) {
   const is_open_to_all = chat.auth === "open";
   const wrong = make("p", { class: "fault", role: "alert" }, fault);
   const input = (/** @type {Record<string, any>} */ has) => /** @type {HTMLInputElement} */ (make("input", { spellcheck: "false", autocapitalize: "none", ...has }));
-  const name = input({ id: "name", autocomplete: "username", maxlength: 32, required: true, value: chat.me });
+  const name = input({ id: "name", autocomplete: "username", maxlength: LIMITS.NAME_BYTES_MAX, required: true, value: chat.me });
   const password = input({ id: "password", type: "password", autocomplete: invited ? "new-password" : "current-password", required: !is_open_to_all });
   const code = input({ id: "invitation", autocomplete: "off", value: invited });
   const enter = make("button", { class: "main" }, "Continue");

@@ -1,5 +1,6 @@
 // The sections of the settings for the user's profile, password and appearance.
 
+import { LIMITS } from "../base/definitions.js";
 import { PASSWORD_FIELD } from "../admin/accounts.js";
 import { key_list } from "../admin/tokens.js";
 import { field, input, labeled, select } from "../base/dialog.js";
@@ -14,7 +15,6 @@ import { install_section } from "./install.js";
 /** @typedef {import("../client/chat.js").Chat} Chat */
 /** @typedef {import("../base/dom.js").Part} Part */
 
-const FULL_NAME_BYTES_MAX = 96;
 const THEMES = [
   ["", "System default"],
   ["light", "Light"],
@@ -86,7 +86,7 @@ export function profile_section(chat) {
  */
 async function save_name(chat, name) {
   if (!chat.is_live) return "Not saved, because this needs a majority of the servers. Try again when they are back.";
-  if (new TextEncoder().encode(name).length > FULL_NAME_BYTES_MAX) return "This name is too long.";
+  if (new TextEncoder().encode(name).length > LIMITS.FULL_NAME_BYTES_MAX) return "This name is too long.";
   const { code, text = "" } = await chat.operations.perform({ full_name: { name } });
   if (code) return code === "bad_text" ? "A full name can’t contain @ or control characters." : text;
   chat.profiles.request([chat.me]);
@@ -103,7 +103,7 @@ function guest_profile(chat) {
     "You’re a guest, so this name only works in this browser. Set a password to use it on other devices and to join " +
     "private rooms.";
   return [
-    field("Username", "Change", { value: me, maxlength: 32, required: true }, (name) => {
+    field("Username", "Change", { value: me, maxlength: LIMITS.NAME_BYTES_MAX, required: true }, (name) => {
       if (/\s/.test(name)) return "Usernames can’t contain spaces.";
       return void (name !== me && chat.session.do({ rename: { name } }));
     }),

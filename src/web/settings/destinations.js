@@ -1,5 +1,6 @@
 // Lists and adds the destinations to which the cluster sends the user's inbox.
 
+import { LIMITS } from "../base/definitions.js";
 import { form, input, labeled, select } from "../base/dialog.js";
 import { confirming, make } from "../base/dom.js";
 import { icon } from "../base/icons.js";
@@ -83,7 +84,7 @@ export function destination_table(chat, destinations, reload) {
  */
 export function add_form(chat, endpoints, reload) {
   const choice = select(endpoints.map(({ name }) => [name, name]));
-  const recipient = input({ id: "recipient", maxlength: 256 });
+  const recipient = input({ id: "recipient", maxlength: LIMITS.RECIPIENT_BYTES_MAX });
   const [label, priority] = [labeled("", recipient), select(PRIORITIES, DEFAULT_DESTINATION_PRIORITY)];
   /** @type {() => void} */
   const adapt = () => {

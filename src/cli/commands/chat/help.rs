@@ -1,25 +1,46 @@
-//! Arranges the chat's commands in groups with examples, for `/help`.
+//! Formats the table of commands for `/help`.
 
-use super::input::HELP;
+use super::table::{COMMANDS, ESCAPE, GROUPS};
 
-/// The first command of each group in [`HELP`], the group's title, and an example. The web UI has the same groups, and both
-/// pass the cases in `tests/cases/commands.json`.
-const GROUPS: [(&str, &str, &str); 9] = [
-    ("create", "Rooms", "/join ops"),
-    ("history", "History", "/search disk in:ops after:2h"),
-    ("msg", "Messages", "/reply-to deploy it is done"),
-    ("upload", "Files", "/download"),
-    ("alerts", "Alerts", "/take disk"),
-    ("inbox", "Notifications", "/escalate 5m ann, 15m bob"),
-    ("monitors", "Job monitors", "/monitor backup 24h 1h"),
-    ("topic", "Room settings", "/set bob moderator"),
-    ("name", "Other", "/help remind"),
-];
+const DESCRIPTION_COLUMN: usize = 22;
+const LINE_BYTES_MAX: usize = 80;
+const CAPACITY: usize = (COMMANDS.len() + 1) * (LINE_BYTES_MAX + 1);
+
+const PADDED_LINES: &[u8] = &padded_lines();
+
+/// One line per command. It is formatted at compile time, because the library exports it as a constant.
+pub(super) const LINES: &str = match str::from_utf8(PADDED_LINES.trim_ascii_end()) {
+    Ok(lines) => lines,
+    Err(_) => panic!("the help is not UTF-8"),
+};
+
+/// Returns the lines, followed by spaces.
+const fn padded_lines() -> [u8; CAPACITY] {
+    let (mut text, mut start, mut index) = ([b' '; CAPACITY], 0, 0);
+    while index <= COMMANDS.len() {
+        let command = if index < COMMANDS.len() { &COMMANDS[index] } else { &ESCAPE };
+        let mut end = write_at(&mut text, start, "/");
+        end = write_at(&mut text, end, command.name);
+        end = write_at(&mut text, end + 1, command.terminal.arguments);
+        assert!(end < start + DESCRIPTION_COLUMN, "a command's arguments are too long for the help");
+        end = write_at(&mut text, start + DESCRIPTION_COLUMN, command.terminal.description);
+        assert!(end <= start + LINE_BYTES_MAX, "a command's description is too long for the help");
+        start = write_at(&mut text, end, "\n");
+        index += 1;
+    }
+    text
+}
+
+/// Copies `part` into `text`, and returns the offset of its end.
+const fn write_at(text: &mut [u8], offset: usize, part: &str) -> usize {
+    text.split_at_mut(offset).1.split_at_mut(part.len()).0.copy_from_slice(part.as_bytes());
+    offset + part.len()
+}
 
 /// Returns the output of `/help`.
 pub(super) fn grouped() -> String {
     let mut text = String::new();
-    for line in HELP.lines() {
+    for line in LINES.lines() {
         let name = line.split(' ').next().and_then(|word| word.strip_prefix('/'));
         if let Some((_, title, example)) = GROUPS.iter().find(|(first, ..)| name == Some(first)) {
             text += &format!("{}{title} (example: {example})\n", if text.is_empty() { "" } else { "\n" });
@@ -33,13 +54,6 @@ pub(super) fn grouped() -> String {
 mod tests {
     use super::super::input::{ChatInput, parse};
     use super::*;
-
-    #[test]
-    fn has_the_groups_of_the_web_ui() {
-        let cases: serde_json::Value =
-            serde_json::from_str(include_str!("../../../../tests/cases/commands.json")).unwrap();
-        assert_eq!(serde_json::json!(GROUPS), cases["groups"]);
-    }
 
     #[test]
     fn each_group_has_a_valid_example_of_one_of_its_commands() {

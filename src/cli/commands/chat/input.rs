@@ -1,6 +1,7 @@
 //! Parses a line of chat input: a message or a slash command.
 
-use super::{alert_input, paths};
+use super::table::{ALIASES, HISTORY_DEFAULT};
+use super::{alert_input, help, paths};
 use crate::cli::commands::search;
 use crate::cli::commands::time::time_warning;
 use crate::limits;
@@ -217,69 +218,8 @@ impl ChatInput {
     }
 }
 
-/// Default number of messages for `/history`.
-pub(super) const HISTORY_DEFAULT: u32 = 20;
-
 /// One line per command, in the order of `/help`.
-pub const HELP: &str = "\
-/create ROOM          Create a room and join it
-/join ROOM            Join a room, or switch to one you have joined
-/private ROOM         Create a private room, visible only to its members
-/leave [ROOM]         Leave a room
-/rooms                List rooms
-/users                List the users who have an account
-/who [ROOM]           List the users in a room
-/whereami             Show your name, room and server
-/history [N|#N]       Show the last N or those around #N; also: more, newer
-/since [TIME]         Show unread messages, or all since TIME (10m, 4:00)
-/search WORDS         Search; filter by from:ann in:ops after:10m before:02:10
-/msg NAME [TEXT]      Message ann or ann,bob; without TEXT, open the chat
-/me TEXT              Say what you are doing, as in /me restarts db1
-/edit TEXT            Edit your last message
-/undo [WORDS|#N]      Delete your last message, the one with WORDS, or number N
-/reply TEXT           Reply to the last message from another user
-/reply-to WORDS TEXT  Reply to the message matching a word or \"quoted words\"
-/thread [WORDS]       Show a message and its replies
-/pin [WORDS]          Pin the last message, or the one matching WORDS
-/unpin [WORDS]        Unpin a message
-/pins                 List the room's pinned messages
-/react EMOJI [WORDS]  Add or remove a reaction
-/remind TIME [WORDS]  Repeat a message every TIME until it is taken
-/upload PATH [TEXT]   Post a file; quote a PATH that has spaces
-/download [N] [DIR]   Save file number N, or the last one shown
-/cancel               Cancel your uploads and downloads
-/files [ACTION]       List your files; ACTION is more, or delete ID
-/alerts               List the open alerts of all rooms
-/take [N|WORDS]       Take alert N, the one matching WORDS, or the last message
-/ack [N|WORDS]        Same as /take
-/release [N|WORDS]    Release an alert, so that it is untaken again
-/done [N|WORDS]       Mark an alert or a message as done
-/settle [N|WORDS]     Same as /done
-/done-all ROOM        Mark all open alerts of a room as done
-/inbox                Show your latest mentions, direct messages and alerts
-/notify [LEVEL]       Show or set the level: all, mentions, left, muted, default
-/mute                 Same as /notify muted
-/unmute               Same as /notify default
-/escalate TIME NAME   Escalate untaken alerts: 5m ann, 15m bob, repeat 15m; off
-/oncall [NAME]        Show or set whom @oncall notifies; /oncall off clears it
-/destinations         List where your inbox is sent, with the last results
-/destination ACTION   add ENDPOINT [RECIPIENT] [priority N]; test N; remove N
-/monitors             List the job monitors of all rooms
-/monitor NAME ACTION  Expect a job by TIME or CRON; or pause, resume, remove
-/topic [TEXT]         Show or set the room's topic
-/invite NAME          Add a user to the room
-/set NAME ROLE        Set a role: owner, moderator, member, muted or banned
-/remove NAME          Remove a user from the room
-/rename ROOM          Rename the room
-/archive              Make the room read-only
-/reopen [WORDS]       Reopen the done alert with WORDS, or the archived room
-/delete ROOM          Delete the room and all its messages
-/name NAME            Change your name
-/ping                 Measure the round-trip time to the server
-/status               Show server status
-/help [COMMAND]       Show this help, or that of one command
-/quit                 Exit (or press Ctrl-D, or Ctrl-C twice)
-//TEXT                Send a message that starts with a slash";
+pub const HELP: &str = help::LINES;
 
 /// Parses one line of input.
 #[must_use]
@@ -436,8 +376,7 @@ pub(super) fn unit_warning(line: &str) -> Option<String> {
 /// Returns a command's name in lower case, and resolves the aliases that the help does not list.
 fn canonical(word: &str) -> String {
     let word = word.to_ascii_lowercase();
-    let aliases = [("tell", "msg"), ("dm", "msg"), ("nick", "name"), ("exit", "quit")];
-    aliases.into_iter().find(|(alias, _)| *alias == word).map_or(word, |(_, name)| name.to_string())
+    ALIASES.into_iter().find(|(alias, _)| *alias == word).map_or(word, |(_, name)| name.to_string())
 }
 
 /// Removes one `@` or `#` before a name. Returns `None` if there is no name.
@@ -559,12 +498,9 @@ mod tests {
     }
 
     #[test]
-    fn has_the_commands_that_it_shares_with_the_web_ui() {
-        let cases = shared_cases();
-        let listed = HELP.lines().filter_map(|line| line.split(' ').next()?.strip_prefix('/'));
-        let listed: Vec<&str> = listed.filter(|name| !name.starts_with('/')).collect();
-        assert_eq!(serde_json::json!(listed), cases["commands"]);
-        for name in listed.into_iter().chain(cases["aliases"].as_object().unwrap().keys().map(String::as_str)) {
+    fn handles_every_command_of_the_table() {
+        let names = super::super::table::COMMANDS.iter().map(|command| command.name);
+        for name in names.chain(ALIASES.map(|(alias, _)| alias)) {
             assert!(
                 !matches!(parse(&format!("/{name}")), ChatInput::Wrong(text) if text.contains("unknown")),
                 "{name}"

@@ -9,6 +9,7 @@ pub mod model;
 pub(crate) mod paste;
 mod paths;
 mod screen;
+mod table;
 pub mod terminal;
 mod transfers;
 mod wrap;

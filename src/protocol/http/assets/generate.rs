@@ -5,6 +5,13 @@ use std::path::Path;
 
 #[path = "bundle.rs"]
 mod bundle;
+#[path = "definitions.rs"]
+mod definitions;
+
+pub(crate) use definitions::{types, util};
+
+/// The module of `src/web` whose source is generated.
+const DEFINITIONS: &str = "base/definitions.js";
 
 /// The style sheets in `src/web/styles`, in the order of the cascade.
 const STYLES: [&str; 10] =
@@ -13,8 +20,9 @@ const STYLES: [&str; 10] =
 /// Returns each file, its compressed form, and the name under which it is served. `read` returns a file of `src/web`.
 pub fn files(read: &dyn Fn(&Path) -> Result<String, String>) -> Result<Vec<(String, Vec<u8>)>, String> {
     let style: Result<String, _> = STYLES.iter().map(|name| read(format!("styles/{name}.css").as_ref())).collect();
+    let module = |path: &Path| if path == Path::new(DEFINITIONS) { Ok(definitions::module()) } else { read(path) };
     let sources =
-        [("main", "js", bundle::bundle("main.js", read)?), ("style", "css", style?), ("emoji", "json", emoji())];
+        [("main", "js", bundle::bundle("main.js", &module)?), ("style", "css", style?), ("emoji", "json", emoji())];
     let mut files = Vec::new();
     for (stem, extension, text) in sources {
         let mut gzip = flate2::write::GzEncoder::new(Vec::new(), Default::default());

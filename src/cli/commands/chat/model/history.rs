@@ -1,6 +1,6 @@
 //! The chat's `/history`, which shows older messages in their current state.
 
-use super::super::input::HISTORY_DEFAULT;
+use super::super::table::HISTORY_DEFAULT;
 use super::requests::HistoryRequest;
 use super::{ChatModel, Effect, PendingRequest};
 use crate::cli::commands::timeline::Timeline;

@@ -1,0 +1,134 @@
+//! The slash commands of the terminal client and the web UI. `build.rs` compiles this file too, so it imports nothing.
+
+pub(crate) struct SlashCommand {
+    pub name: &'static str,
+    pub terminal: Usage,
+    #[allow(dead_code, reason = "only build.rs reads it")]
+    pub web_ui: Usage,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct Usage {
+    /// Optional arguments are in brackets.
+    pub arguments: &'static str,
+    pub description: &'static str,
+}
+
+const fn command(name: &'static str, arguments: &'static str, description: &'static str) -> SlashCommand {
+    let usage = Usage { arguments, description };
+    SlashCommand { name, terminal: usage, web_ui: usage }
+}
+
+impl SlashCommand {
+    /// Sets another usage for the web UI, where the command works differently or its help has more space.
+    const fn in_web_ui(self, arguments: &'static str, description: &'static str) -> SlashCommand {
+        SlashCommand { web_ui: Usage { arguments, description }, ..self }
+    }
+}
+
+/// In the order of `/help`. Both clients must handle every command.
+pub(crate) const COMMANDS: &[SlashCommand] = &[
+    command("create", "ROOM", "Create a room and join it").in_web_ui("ROOM", "Create a public room and open it"),
+    command("join", "ROOM", "Join a room, or switch to one you have joined")
+        .in_web_ui("ROOM", "Open a room, and join it if you have left it"),
+    command("private", "ROOM", "Create a private room, visible only to its members")
+        .in_web_ui("ROOM", "Create a private room and open it"),
+    command("leave", "[ROOM]", "Leave a room"),
+    command("rooms", "", "List rooms"),
+    command("users", "", "List the users who have an account").in_web_ui("", "List all users"),
+    command("who", "[ROOM]", "List the users in a room"),
+    command("whereami", "", "Show your name, room and server"),
+    command("history", "[N|#N]", "Show the last N or those around #N; also: more, newer")
+        .in_web_ui("[N|#N]", "Go back N messages (default: 20), or to number N"),
+    command("since", "[TIME]", "Show unread messages, or all since TIME (10m, 4:00)")
+        .in_web_ui("[TIME]", "Go to the first unread message, or to a time such as 10m or 4:00"),
+    command("search", "WORDS", "Search; filter by from:ann in:ops after:10m before:02:10")
+        .in_web_ui("WORDS", "Search all rooms"),
+    command("msg", "NAME [TEXT]", "Message ann or ann,bob; without TEXT, open the chat")
+        .in_web_ui("NAME[,NAME] [TEXT]", "Send a direct message; without TEXT, open the conversation"),
+    command("me", "TEXT", "Say what you are doing, as in /me restarts db1"),
+    command("edit", "TEXT", "Edit your last message"),
+    command("undo", "[WORDS|#N]", "Delete your last message, the one with WORDS, or number N")
+        .in_web_ui("[WORDS]", "Delete your last message, or the one that contains WORDS"),
+    command("reply", "TEXT", "Reply to the last message from another user"),
+    command("reply-to", "WORDS TEXT", "Reply to the message matching a word or \"quoted words\""),
+    command("thread", "[WORDS]", "Show a message and its replies"),
+    command("pin", "[WORDS]", "Pin the last message, or the one matching WORDS"),
+    command("unpin", "[WORDS]", "Unpin a message"),
+    command("pins", "", "List the room's pinned messages"),
+    command("react", "EMOJI [WORDS]", "Add or remove a reaction"),
+    command("remind", "TIME [WORDS]", "Repeat a message every TIME until it is taken")
+        .in_web_ui("TIME [WORDS]", "Repeat a message every TIME (1m to 24h) until it is taken"),
+    command("upload", "PATH [TEXT]", "Post a file; quote a PATH that has spaces")
+        .in_web_ui("", "Choose files to attach"),
+    command("download", "[N] [DIR]", "Save file number N, or the last one shown")
+        .in_web_ui("[WORDS]", "Save the last file, or the one whose name contains WORDS"),
+    command("cancel", "", "Cancel your uploads and downloads"),
+    command("files", "[ACTION]", "List your files; ACTION is more, or delete ID")
+        .in_web_ui("", "List and delete your files"),
+    command("alerts", "", "List the open alerts of all rooms")
+        .in_web_ui("", "List the open alerts of all rooms, with numbers"),
+    command("take", "[N|WORDS]", "Take alert N, the one matching WORDS, or the last message"),
+    command("ack", "[N|WORDS]", "Same as /take"),
+    command("release", "[N|WORDS]", "Release an alert, so that it is untaken again"),
+    command("done", "[N|WORDS]", "Mark an alert or a message as done"),
+    command("settle", "[N|WORDS]", "Same as /done"),
+    command("done-all", "ROOM", "Mark all open alerts of a room as done"),
+    command("inbox", "", "Show your latest mentions, direct messages and alerts").in_web_ui("", "Open your inbox"),
+    command("notify", "[LEVEL]", "Show or set the level: all, mentions, left, muted, default")
+        .in_web_ui("[all|mentions|muted|left|default]", "Show or set the room’s notification level"),
+    command("mute", "", "Same as /notify muted"),
+    command("unmute", "", "Same as /notify default"),
+    command("escalate", "TIME NAME", "Escalate untaken alerts: 5m ann, 15m bob, repeat 15m; off")
+        .in_web_ui("[TIME NAME...|off]", "Show or set who is notified of untaken alerts: 5m ann, 15m bob, repeat 15m"),
+    command("oncall", "[NAME]", "Show or set whom @oncall notifies; /oncall off clears it")
+        .in_web_ui("[NAME...|off]", "Show or set whom @oncall notifies in the room"),
+    command("destinations", "", "List where your inbox is sent, with the last results"),
+    command("destination", "ACTION", "add ENDPOINT [RECIPIENT] [priority N]; test N; remove N")
+        .in_web_ui("add ENDPOINT [RECIPIENT] [priority N]|test N|remove N", "Change or test a destination"),
+    command("monitors", "", "List the job monitors of all rooms"),
+    command("monitor", "NAME ACTION", "Expect a job by TIME or CRON; or pause, resume, remove").in_web_ui(
+        "NAME EVERY [GRACE]|CRON [ZONE] [GRACE]|pause|resume|remove",
+        "Create or change a job monitor, as in /monitor backup 24h or /monitor backup 0 3 * * 1-5",
+    ),
+    command("topic", "[TEXT]", "Show or set the room's topic"),
+    command("invite", "NAME", "Add a user to the room"),
+    command("set", "NAME ROLE", "Set a role: owner, moderator, member, muted or banned")
+        .in_web_ui("NAME owner|moderator|member|muted|banned", "Set a user’s role"),
+    command("remove", "NAME", "Remove a user from the room"),
+    command("rename", "ROOM", "Rename the room"),
+    command("archive", "", "Make the room read-only"),
+    command("reopen", "[WORDS]", "Reopen the done alert with WORDS, or the archived room")
+        .in_web_ui("[WORDS]", "Reopen the done alert that contains WORDS; without WORDS, the archived room"),
+    command("delete", "ROOM", "Delete the room and all its messages")
+        .in_web_ui("ROOM", "Delete the open room and all its messages"),
+    command("name", "NAME", "Change your name"),
+    command("ping", "", "Measure the round-trip time to the server")
+        .in_web_ui("", "Show the round-trip time to the server"),
+    command("status", "", "Show server status").in_web_ui("", "Open the cluster view"),
+    command("help", "[COMMAND]", "Show this help, or that of one command")
+        .in_web_ui("[COMMAND]", "List the commands, or describe one"),
+    command("quit", "", "Exit (or press Ctrl-D, or Ctrl-C twice)").in_web_ui("", "Explain how to quit"),
+];
+
+/// The last entry of `/help`.
+pub(crate) const ESCAPE: SlashCommand = command("/TEXT", "", "Send a message that starts with a slash");
+
+/// Names that the help does not list, each with its command.
+pub(crate) const ALIASES: [(&str, &str); 4] = [("tell", "msg"), ("dm", "msg"), ("nick", "name"), ("exit", "quit")];
+
+/// The first command of each group in [`COMMANDS`], the group's title, and an example.
+pub(crate) const GROUPS: [(&str, &str, &str); 9] = [
+    ("create", "Rooms", "/join ops"),
+    ("history", "History", "/search disk in:ops after:2h"),
+    ("msg", "Messages", "/reply-to deploy it is done"),
+    ("upload", "Files", "/download"),
+    ("alerts", "Alerts", "/take disk"),
+    ("inbox", "Notifications", "/escalate 5m ann, 15m bob"),
+    ("monitors", "Job monitors", "/monitor backup 24h 1h"),
+    ("topic", "Room settings", "/set bob moderator"),
+    ("name", "Other", "/help remind"),
+];
+
+/// Default number of messages for `/history`.
+pub(crate) const HISTORY_DEFAULT: u32 = 20;
