@@ -85,6 +85,7 @@ export class Chat {
   has_quorum = true;
   /** A server that has just started assumes a quorum. Only a leader proves one. */
   has_leader = false;
+  /** @type {number} */
   text_bytes_max = LIMITS.MESSAGE_BYTES_DEFAULT;
   /** The user's account, if there is one. @type {string | null} */
   account = always.get("account", null);

@@ -6,7 +6,7 @@ const CONNECT_TIMEOUT_MS = 3000;
 /** A piece of 256 KiB takes this long at 140 kbit/s. */
 const STALL_TIMEOUT_MS = 15_000;
 const IDLE_TIMEOUT_MS = 10_000;
-/** The server's limit of unanswered reads. */
+/** The server's limit of unanswered reads. @type {number} */
 export const READS_MAX = LIMITS.FILE_READS_PER_CLIENT_MAX;
 const WRITE = 1;
 const DATA = 2;
