@@ -104,7 +104,8 @@ impl Calendar {
     /// Parses a date, a time of day, or both.
     fn parse_words(&self, text: &str) -> Option<Range<u64>> {
         let is_iso = text.starts_with(|c: char| c.is_ascii_digit()) && text.contains('-');
-        let text = text.replace(" am", "am").replace(" pm", "pm").replace(|c| c == ',' || (is_iso && c == 't'), " ");
+        let text = text.replace(" at ", " ").replace(" am", "am").replace(" pm", "pm");
+        let text = text.replace(|c| c == ',' || (is_iso && c == 't'), " ");
         let words: Vec<&str> = text.split_whitespace().filter(|word| *word != "at").collect();
         match words.split_last().and_then(|(last, date)| Some((parse_clock(last)?, date))) {
             Some(((time, length), [])) => self.occurrence(time, length),
@@ -120,6 +121,8 @@ impl Calendar {
             (Ok(at), ..) => period(at, length),
             (_, Ok(day), _) if text.len() == "20261201".len() => self.day(day),
             (.., Ok(at)) => self.at(at, length),
+            // The parser of times would ignore an offset.
+            _ if text.contains(['+', '-']) => None,
             _ => self.occurrence(text.parse().ok()?, length),
         }
     }

@@ -35,8 +35,10 @@ pub fn parse_query(terms: &[String], clock: &LocalClock, now: Timestamp) -> Resu
             "in" => search.room = text()?,
             "after" => search.since_ms = time()?,
             "before" => search.until_ms = Some(time()?),
-            // Quotes reach this point if they were protected from the shell.
-            _ if word.starts_with(QUOTES) => search.words.extend(split(word)),
+            // Quotes reach this point if they were protected from the shell, or enclose the name of a filter.
+            _ if word.starts_with(QUOTES) => {
+                search.words.extend(split(word).iter().map(|term| term.trim_matches(QUOTES).to_string()))
+            }
             _ => search.words.push(word.clone()),
         }
     }
@@ -53,20 +55,40 @@ pub(crate) fn query_warning(terms: &[String]) -> Option<String> {
     filters.find_map(|(_, value)| time_warning(value.trim_matches(QUOTES)))
 }
 
-/// Splits a line into terms. A quoted phrase is one term.
+/// Splits a line into terms. A quoted phrase is one term, and keeps its quotes only if it would look like a filter. A quote
+/// within a word, as in `job="api"`, is part of the word.
 #[must_use]
 pub fn split(line: &str) -> Vec<String> {
-    let mut words = vec![String::new()];
-    let mut is_quoted = false;
-    for c in line.chars() {
-        match c {
-            c if QUOTES.contains(&c) => is_quoted = !is_quoted,
-            c if c.is_whitespace() && !is_quoted => words.push(String::new()),
-            c => words.last_mut().into_iter().for_each(|word| word.push(c)),
-        }
+    let (mut terms, mut rest) = (Vec::new(), line.trim_start());
+    while !rest.is_empty() {
+        let (term, tail) = first_term(rest);
+        terms.extend(Some(term).filter(|term| !term.is_empty()));
+        rest = tail.trim_start();
     }
-    words.retain(|word| !word.trim().is_empty());
-    words
+    terms
+}
+
+/// Returns the first term, which may be empty, and the text after it.
+fn first_term(text: &str) -> (String, &str) {
+    let (filter, value) = text.split_at(filter_length(text));
+    let Some(quoted) = value.strip_prefix(QUOTES) else {
+        let (word, tail) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
+        return (word.to_string(), tail);
+    };
+    let (phrase, tail) = quoted.split_once(QUOTES).unwrap_or((quoted, ""));
+    let (star, tail) = tail.split_at(usize::from(tail.starts_with('*')));
+    let term = match phrase.trim() {
+        phrase if phrase.is_empty() || !filter.is_empty() => format!("{filter}{phrase}"),
+        phrase if filter_length(phrase) > 0 => format!("\"{phrase}{star}\""),
+        phrase => format!("{phrase}{star}"),
+    };
+    (term, tail)
+}
+
+/// Returns the length of the filter name and colon at the start of a text, or 0 if there is none.
+fn filter_length(text: &str) -> usize {
+    let is_prefix = |name: &&str| text.get(..name.len()).is_some_and(|start| start.eq_ignore_ascii_case(name));
+    ["from:", "in:", "after:", "before:"].into_iter().find(is_prefix).map_or(0, str::len)
 }
 
 /// Formats a search result, preceded by a date line if its day differs from the previous result's.

@@ -9,15 +9,25 @@ const TYPED_NAME_MAX = 3 * LIMITS.NAME_BYTES_MAX;
 const LOOKUPS_MAX = 512;
 
 /** A character that continues a word. Scripts that do not separate words with spaces never do. */
-export const WORD = String.raw`(?:(?![\u0e00-\u0eff\u2e80-\u9fff\uac00-\ud7af\uf900-\ufaff\u{20000}-\u{3ffff}])[\p{Alphabetic}\p{N}\p{M}])`;
+const WORD = String.raw`(?:(?![\u0e00-\u0eff\u2e80-\u9fff\uac00-\ud7af\uf900-\ufaff\u{20000}-\u{3ffff}])[\p{Alphabetic}\p{N}\p{M}])`;
 const LINK_REST = String.raw`[^\p{White_Space}\u3000-\u303f\uff00-\uff0f\uff1a-\uff1f]*`;
 /** The start of code, a possible mention, or a link. */
 const TOKEN = new RegExp(`\`+|(?<!${WORD})@|(?<=${WORD})://${LINK_REST}|(?<!${WORD})www\\.${LINK_REST}`, "gu");
 /** `@ann-bot` and `@ann.lee` do not mention ann. */
 const CONTINUES_NAME = new RegExp(`^[-_.]?${WORD}`, "u");
 
-/** @type {(name: string) => string} */
-const fold = (name) => name.normalize("NFKC").toLowerCase().toUpperCase().toLowerCase().normalize("NFKC");
+/**
+ * Returns the form in which the server compares the names of users and rooms.
+ * @type {(name: string) => string}
+ */
+export const fold_name = (name) =>
+  /[^ -~]/.test(name) ? fold_case(name.normalize("NFKC")).normalize("NFKC") : name.toLowerCase();
+
+/**
+ * Unifies "ß" with "ss", and the two forms of sigma.
+ * @type {(text: string) => string}
+ */
+export const fold_case = (text) => text.toLowerCase().toUpperCase().toLowerCase().replaceAll("ς", "σ");
 
 /**
  * Returns the mentions of any of `names`, in order. Where several match, the longest wins. The range includes the `@`.
@@ -27,7 +37,7 @@ const fold = (name) => name.normalize("NFKC").toLowerCase().toUpperCase().toLowe
  */
 export function find_mentions(text, names) {
   if (!text.includes("@")) return [];
-  const known = new Set(names.map(fold));
+  const known = new Set(names.map(fold_name));
   const found = [];
   let lookups = LOOKUPS_MAX;
   TOKEN.lastIndex = 0;
@@ -37,7 +47,7 @@ export function find_mentions(text, names) {
     if (token[0] !== "@") continue;
     for (const end of name_ends(text, after).slice(0, lookups)) {
       lookups -= 1;
-      const name = fold(text.slice(after, end));
+      const name = fold_name(text.slice(after, end));
       if (!known.has(name)) continue;
       found.push({ name, start: token.index, end });
       TOKEN.lastIndex = end;

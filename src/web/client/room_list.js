@@ -1,5 +1,6 @@
 // The rooms that the user can read, by id. Each connection lists all of them once, and then only what has changed.
 
+import { fold_name } from "./mentions.js";
 import { Room } from "./rooms.js";
 import { message_of } from "./session.js";
 
@@ -57,7 +58,8 @@ export class RoomList extends Map {
    * @returns {Room | undefined}
    */
   named(name) {
-    return [...this.values()].find((room) => room.name.toLowerCase() === name.toLowerCase());
+    const folded = fold_name(name);
+    return [...this.values()].find((room) => fold_name(room.name) === folded);
   }
 
   /**

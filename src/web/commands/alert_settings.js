@@ -1,24 +1,19 @@
 // Parses and formats escalation steps, users on call and monitor schedules. This module has no DOM dependencies. It
 // follows the rules of src/cli/commands/chat/alert_input.rs, and both pass the cases in tests/cases/commands.json.
 
-import { LIMITS, WARNINGS } from "../base/definitions.js";
+import { DURATION_UNITS, LIMITS, WARNINGS } from "../base/definitions.js";
 import { parse_duration } from "../base/parse_time.js";
 import { split_word, user_name } from "./parse.js";
 
-const [SECOND, DAY] = [1000, 86_400_000];
+const [HOUR, DAY] = [3_600_000, 86_400_000];
 const STEPS_MAX = LIMITS.ESCALATION_STEPS_MAX;
 const DELAY = LIMITS.ESCALATION_DELAY_RANGE;
 const PERIOD = LIMITS.MONITOR_PERIOD_RANGE;
-/** @type {[number, string][]} */
-const UNITS = [
-  [3_600_000, "h"],
-  [60_000, "m"],
-  [SECOND, "s"],
-];
 
 export const ESCALATION_HELP =
-  `Give up to ${STEPS_MAX} steps, each with a longer time (${format_range(DELAY)}), ` +
-  "as in: 5m ann, 15m bob, repeat 15m.";
+  `Give up to ${STEPS_MAX} steps, each with a longer time (${format_range(DELAY)}) and up to ` +
+  `${LIMITS.ESCALATION_USERS_MAX} users, as in: 5m ann, 15m bob, repeat 15m.`;
+export const ON_CALL_HELP = `Give up to ${LIMITS.ESCALATION_USERS_MAX} users.`;
 export const SCHEDULE_HELP =
   `Give a period from ${format_range(PERIOD)}, such as 24h, or a cron schedule, such as 0 3 * * 1-5 or @daily, and a ` +
   `grace time of at most ${format_period(PERIOD.max)}.`;
@@ -34,6 +29,9 @@ const words_of = (text) => text.split(/[\s,]+/).filter(Boolean);
 
 /** @type {(ms: number | null) => boolean} */
 const is_delay = (ms) => ms !== null && ms >= DELAY.min && ms <= DELAY.max;
+
+/** @type {(users: string[]) => boolean} */
+const is_user_list = (users) => users.length > 0 && users.length <= LIMITS.ESCALATION_USERS_MAX;
 
 /**
  * A word that is a duration starts a step.
@@ -56,7 +54,8 @@ export function parse_escalation(text) {
     else return null;
   }
   const is_valid = steps.every(
-    ({ after_ms, users }, index) => is_delay(after_ms) && users.length && after_ms > (steps[index - 1]?.after_ms ?? 0),
+    ({ after_ms, users }, index) =>
+      is_delay(after_ms) && is_user_list(users) && after_ms > (steps[index - 1]?.after_ms ?? 0),
   );
   return is_valid && steps.length && steps.length <= STEPS_MAX ? escalation : null;
 }
@@ -68,7 +67,7 @@ export function parse_escalation(text) {
 export function parse_on_call(text) {
   if (text.toLowerCase() === "off") return { users: [] };
   const users = words_of(text).map(user_name);
-  return users.length ? { users } : null;
+  return is_user_list(users) ? { users } : null;
 }
 
 /**
@@ -110,8 +109,8 @@ export function parse_monitor(text, default_zone = null) {
     return change && { name, change };
   }
   const rest = typed.toLowerCase();
-  if (rest === "pause" || rest === "resume" || rest === "remove") return { name, change: rest };
   const [every = "", grace = "", ...extra] = rest.split(/\s+/).filter((word) => word !== "every" && word !== "grace");
+  if (!grace && (every === "pause" || every === "resume" || every === "remove")) return { name, change: every };
   const change = extra.length || rest.startsWith("grace") ? null : parse_schedule(every, grace);
   return change && { name, change };
 }
@@ -122,9 +121,10 @@ export function parse_monitor(text, default_zone = null) {
  * @returns {string}
  */
 export function format_period(ms) {
-  if (ms > DAY && ms % DAY === 0) return `${ms / DAY}d`;
-  const [size, unit] = UNITS.find(([size]) => ms >= size && ms % size === 0) ?? [SECOND, "s"];
-  return `${ms / size}${unit}`;
+  if (ms === 0) return "0s";
+  const largest = ms > DAY ? DAY : HOUR;
+  const unit = DURATION_UNITS.findLast((it) => it.ms <= largest && ms % it.ms === 0) ?? DURATION_UNITS[0];
+  return `${ms / unit.ms}${unit.names[0]}`;
 }
 
 /**
@@ -190,11 +190,12 @@ export const DEFAULT_DESTINATION_PRIORITY = LIMITS.QUIET_PRIORITY_MAX + 1;
  * @returns {{type: string, destination: number | object} | null} The request.
  */
 export function parse_destination(text) {
-  const [, action, id] = /^(test|remove)\s+(\d+)$/i.exec(text) ?? [];
+  const [, action, id] = /^(test|remove)\s+(\+?\d+)$/i.exec(text) ?? [];
   if (action) return { type: `${action.toLowerCase()}_destination`, destination: Number(id) };
   const [, endpoint, rest = "", given] = /^add\s+(\S+)(\s.*?)??(?:\s+priority\s+(\S+))?$/is.exec(text) ?? [];
   const [recipient, priority] = [rest.trim().replace(/\s+/g, " "), Number(given ?? DEFAULT_DESTINATION_PRIORITY)];
+  if (given && (!/^\+?\d+$/.test(given) || priority > 255)) return null;
   // A priority without its keyword must not become part of a phone number.
-  if (!endpoint || !Number.isInteger(priority) || (!given && /\s[1-5]$/.test(rest))) return null;
+  if (!endpoint || (!given && /\s[1-5]$/.test(rest))) return null;
   return { type: "add_destination", destination: { endpoint, recipient, priority } };
 }

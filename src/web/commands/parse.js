@@ -97,7 +97,7 @@ export const as_input = (text) => text.replace(/^\//, "//");
  * @returns {{words: string, text: string} | null}
  */
 export function parse_reply_to(rest) {
-  const [, phrase, word, text] = /^(?:["“]([^"”]+)["”]|([^\s"“]\S*))\s+([^]+)$/.exec(rest) ?? [];
+  const [, phrase, word, text] = /^(?:["“]([^"”]+)["”]|([^\s"“]\S*)\s)\s*(\S[^]*)$/.exec(rest) ?? [];
   return text ? { words: phrase ?? word, text } : null;
 }
 

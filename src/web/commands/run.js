@@ -16,6 +16,7 @@ import { thread_of } from "../client/operations.js";
 import { is_message } from "../client/timeline.js";
 import {
   ESCALATION_HELP,
+  ON_CALL_HELP,
   SCHEDULE_HELP,
   describe_escalation,
   describe_on_call,
@@ -294,7 +295,8 @@ const ALERT_COMMANDS = {
     const { chat, room, rest } = call;
     if (!rest)
       return report(call, { type: "alert_settings", room: room.id }, ({ on_call }) => describe_on_call(on_call));
-    return chat.operations.submit({ on_call: { room: room.id, ...(parse_on_call(rest) ?? misused(call)) } });
+    const { users } = parse_on_call(rest) ?? fail(`Usage: ${usage("oncall")}. ${ON_CALL_HELP}`);
+    return chat.operations.submit({ on_call: { room: room.id, users } });
   },
   destinations: (call) => {
     require_account(call);

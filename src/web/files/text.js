@@ -4,8 +4,8 @@
 const LINE_LENGTH_MAX = 2000;
 
 /* eslint-disable no-control-regex -- these patterns remove control characters */
-/** ANSI sequences, of which the last may be cut off: CSI (such as colors), OSC (such as links), and the short ones. */
-const ESCAPE = /\x1b(?:\[[0-?]*[ -/]*[@-~]?|\][^\x07\x1b\n]*\x07?|[ -/]*[0-~]?)/g;
+/** ANSI sequences, of which the last may be cut off: CSI (such as colors), strings (such as links), and short ones. */
+const ESCAPE = /(?:\x1b\[|\x9b)[0-?]*[ -/]*[@-~]?|\x1b(?:[\]PX^_][^\x07\x1b\x9c\n]*|[ -/]*[0-~]?)/g;
 const CONTROL = /[\x00-\x08\x0b-\x1f\x7f-\x9f]/g;
 /* eslint-enable no-control-regex */
 

@@ -7,6 +7,7 @@ import { SHARED_BASE } from "../base/site.js";
 import { random } from "../base/store.js";
 import {
   ESCALATION_HELP,
+  ON_CALL_HELP,
   describe_escalation,
   describe_on_call,
   escalation_operation,
@@ -87,7 +88,8 @@ function alert_settings(chat, room, submit) {
     });
     const users = { id: "on-call", value: settings.on_call.join(" "), placeholder: "Usernames, or empty for no one" };
     const on_call_form = field("On call (@oncall)", "Set", users, (text) => {
-      submit({ on_call: { room: room.id, users: parse_on_call(text)?.users ?? [] } });
+      const on_call = parse_on_call(text || "off");
+      return on_call ? submit({ on_call: { room: room.id, ...on_call } }) : ON_CALL_HELP;
     });
     if (chat.moderates(room)) element.append(escalation_form);
     if (room.may_write) element.append(on_call_form);

@@ -1,12 +1,16 @@
 // Finds the search terms in a result, to highlight them. This module has no DOM dependencies. It follows the rules by
 // which the server matches, and both pass the matches in tests/cases/searches.json.
 
-import { WORD } from "../client/mentions.js";
+import { fold_case } from "../client/mentions.js";
 
+/** A character that continues a word. In scripts that do not separate words with spaces, each is a word by itself. */
+const WORD = String.raw`(?![\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff\u3040-\u30ff\u3400-\u9fff\uac00-\ud7af\uf900-\ufaff\u{20000}-\u{3ffff}])[\p{Alphabetic}\p{N}]`;
+/** Accents, and the vowel points of Hebrew and Arabic. */
+const ACCENTS = /[\u0300-\u036f]|[\u0591-\u05bd]|[\u05c1-\u05c2]|[\u064b-\u0655]/g;
 const STARTS_WORD = new RegExp(`^${WORD}`, "u");
 const ENDS_WORD = new RegExp(`${WORD}$`, "u");
-/** The letters that Unicode does not decompose, and the forms of the apostrophe. @type {Record<string, string>} */
-const PLAIN = { ł: "l", ø: "o", đ: "d", ħ: "h", æ: "ae", œ: "oe", "’": "'", "‘": "'", ʼ: "'" };
+/** The letters that Unicode does not decompose. @type {Record<string, string>} */
+const PLAIN = { ł: "l", ø: "o", đ: "d", æ: "ae", œ: "oe" };
 
 /**
  * Folds case, accents, apostrophes and whitespace.
@@ -16,9 +20,12 @@ const PLAIN = { ł: "l", ø: "o", đ: "d", ħ: "h", æ: "ae", œ: "oe", "’": "
 function fold(text) {
   let [folded, offset] = ["", 0];
   const offsets = [];
-  for (const character of text) {
-    const bare = character.normalize("NFD").replace(/[\u0300-\u036f]/g, "");
-    const lower = bare.normalize("NFC").toLowerCase().toUpperCase().toLowerCase();
+  for (const [character] of text.matchAll(/\s|\S\p{M}*/gu)) {
+    const bare = character
+      .replace(/[‘’ʼ´′]/, "'")
+      .normalize("NFKD")
+      .replace(ACCENTS, "");
+    const lower = fold_case(bare).normalize("NFC");
     const part = /\s/.test(character) ? (folded.endsWith(" ") ? "" : " ") : (PLAIN[lower] ?? lower);
     folded += part;
     offsets.push(...Array(part.length).fill(offset));
@@ -37,13 +44,18 @@ export function find_terms(text, terms) {
   /** @type {[number, number][]} */
   const ranges = [];
   for (const term of terms) {
-    const is_prefix = /[^*]\*$/.test(term);
-    const wanted = fold(is_prefix ? term.slice(0, -1) : term).folded;
+    const pattern = fold(term).folded;
+    const is_prefix = /[\p{Alphabetic}\p{N}]\*$/u.test(pattern);
+    const wanted = is_prefix ? pattern.slice(0, -1) : pattern;
     for (let at = wanted ? folded.indexOf(wanted) : -1; at >= 0; at = folded.indexOf(wanted, at + 1)) {
       const end = at + wanted.length;
       const starts_inside = STARTS_WORD.test(wanted) && ENDS_WORD.test(folded.slice(Math.max(0, at - 2), at));
       const ends_inside = ENDS_WORD.test(wanted) && STARTS_WORD.test(folded.slice(end, end + 2));
-      if (!starts_inside && (is_prefix || !ends_inside)) ranges.push([offsets[at], offsets[end]]);
+      if (starts_inside || (ends_inside && !is_prefix)) continue;
+      // A prefix can end within a character that folds to several, such as "æ".
+      let after = end;
+      while (offsets[after] === offsets[end - 1]) after += 1;
+      ranges.push([offsets[at], offsets[after]]);
     }
   }
   let covered = 0;

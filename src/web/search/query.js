@@ -5,7 +5,7 @@
 import { parse_time } from "../base/parse_time.js";
 
 /** An optional filter name, and then a quoted phrase or a word. */
-const TOKEN = /(?=\S)(?:(from|in|after|before|has(?=:files?(?!\S))):)?(?:["“„]([^"“”]*)["“”]?(\*?)|(\S*))/gi;
+const TOKEN = /(?=\S)(?:(from|in|after|before|has(?=:files?(?!\S))):)?(?:["“”„]([^"“”„]*)["“”„]?(\*?)|(\S*))/gi;
 
 /** @typedef {{words: string[], user?: string, room?: string, since?: number, until?: number, has_file?: boolean}} Query */
 
@@ -18,7 +18,8 @@ export function parse_query(text, now) {
   /** @type {Query} */
   const query = { words: [] };
   for (const [, name, phrase, star, word] of text.matchAll(TOKEN)) {
-    const [filter, value] = [name?.toLowerCase(), word ?? phrase.trim()];
+    const filter = name?.toLowerCase();
+    const value = phrase?.trim() ?? (filter ? word.replace(/["“”„]+$/, "") : word);
     if (!filter) query.words.push(...(value ? [value + (star ?? "")] : []));
     else if (!value) return { error: `${filter}: needs a value, with no space before it.` };
     else if (filter === "from") query.user = value;
