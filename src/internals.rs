@@ -37,6 +37,15 @@ pub use crate::util::table_size::shrink_tables;
 
 pub const REPORT_MEMBERS_MAX: usize = limits::REPORT_MEMBERS_MAX;
 
+/// Returns the mentions of any of `names`, which must be case-folded.
+pub fn find_mentions(text: &str, names: &[&str]) -> Vec<String> {
+    crate::chat::mentions::find(text, |name| names.contains(&name))
+}
+
+pub fn format_period(ms: u64) -> String {
+    crate::model::format_period(ms)
+}
+
 /// Creates the node of a server that is started with `--join`. `told` is what a member has reported at startup.
 ///
 /// # Errors

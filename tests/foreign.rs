@@ -6,6 +6,7 @@ mod cron;
 mod delivery;
 mod prometheus;
 mod proxies;
+mod web_parsers;
 
 use std::fs;
 use std::process::Command;
