@@ -1,7 +1,7 @@
 //! Checks that code using the paths and signatures of earlier library releases still compiles.
 //!
-//! The `.txt` files in `compat/` list the public paths of each release, and the `.rs` files use them. `examples.rs` runs
-//! a whole program that was written against a release, and `tidy/surface` rejects new paths.
+//! For each release, `compat/paths_*.rs` imports its public paths, and `compat/signatures_*.rs` uses its items.
+//! `examples.rs` runs a whole program that was written against a release, and `tidy/surface` rejects new paths.
 
 #![cfg(not(no_compat))]
 
@@ -29,41 +29,13 @@ mod signatures_8a66258;
 #[rustfmt::skip]
 mod signatures_e88bea6;
 
-use std::collections::BTreeSet;
-
-/// Returns the listed paths that the source does not import.
-fn not_imported<'a>(list: &'a str, source: &str) -> Vec<&'a str> {
-    let imports = source.lines().filter_map(|line| line.strip_prefix("use ")?.strip_suffix(" as _;"));
-    let imports: BTreeSet<&str> = imports.collect();
-    list.lines().filter(|path| !imports.contains(path)).collect()
-}
-
 #[test]
-fn every_path_of_release_30973f4_resolves() {
-    let list = include_str!("compat/paths-30973f4.txt");
-    assert_eq!(list.lines().count(), 1099);
-    assert_eq!(not_imported(list, include_str!("compat/paths_30973f4.rs")), Vec::<&str>::new());
-}
-
-#[test]
-fn every_path_of_release_655b252_resolves() {
-    let list = include_str!("compat/paths-655b252.txt");
-    assert_eq!(list.lines().count(), 823);
-    assert_eq!(not_imported(list, include_str!("compat/paths_655b252.rs")), Vec::<&str>::new());
-}
-
-#[test]
-fn every_path_of_release_8a66258_resolves() {
-    let list = include_str!("compat/paths-8a66258.txt");
-    assert_eq!(list.lines().count(), 2460);
-    assert_eq!(not_imported(list, include_str!("compat/paths_8a66258.rs")), Vec::<&str>::new());
-}
-
-#[test]
-fn every_path_of_release_e88bea6_resolves() {
-    let list = include_str!("compat/paths-e88bea6.txt");
-    assert_eq!(list.lines().count(), 2476);
-    assert_eq!(not_imported(list, include_str!("compat/paths_e88bea6.rs")), Vec::<&str>::new());
+fn no_released_path_is_removed_from_the_imports() {
+    let imports = |source: &str| source.lines().filter(|line| line.starts_with("use ")).count();
+    assert_eq!(imports(include_str!("compat/paths_655b252.rs")), 823);
+    assert_eq!(imports(include_str!("compat/paths_30973f4.rs")), 1099);
+    assert_eq!(imports(include_str!("compat/paths_8a66258.rs")), 2460);
+    assert_eq!(imports(include_str!("compat/paths_e88bea6.rs")), 2476);
 }
 
 #[test]

@@ -304,10 +304,9 @@ collectPaths();
 const sorted = [...paths].sort();
 const checks = [...names.keys()].sort((a, b) => (names.get(a) < names.get(b) ? -1 : 1)).flatMap(checkItem);
 const files = {
-  [`paths-${release}.txt`]: sorted,
   [`members-${release}.txt`]: [...members].sort(),
   [`paths_${release}.rs`]: [
-    `//! Imports the paths of \`paths-${release}.txt\`.\n`,
+    `//! Imports every public path of release \`${release}\`.\n`,
     ...sorted.map((path) => `use ${path} as _;`),
   ],
   [`signatures_${release}.rs`]: [

@@ -1,4 +1,4 @@
-//! Imports the paths of `paths-30973f4.txt`.
+//! Imports every public path of release `30973f4`.
 
 use syncnet::agent as _;
 use syncnet::agent::Core as _;

@@ -1,4 +1,4 @@
-//! Imports the paths of `paths-655b252.txt`.
+//! Imports every public path of release `655b252`.
 
 use syncnet::chat as _;
 use syncnet::chat::Answer as _;

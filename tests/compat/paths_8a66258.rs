@@ -1,4 +1,4 @@
-//! Imports the paths of `paths-8a66258.txt`.
+//! Imports every public path of release `8a66258`.
 
 use syncnet::Attachment as _;
 use syncnet::Client as _;

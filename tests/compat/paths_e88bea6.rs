@@ -1,4 +1,4 @@
-//! Imports the paths of `paths-e88bea6.txt`.
+//! Imports every public path of release `e88bea6`.
 
 use syncnet::Attachment as _;
 use syncnet::Client as _;

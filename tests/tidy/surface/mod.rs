@@ -13,13 +13,19 @@ use crate::package;
 /// The module that defines the documented API. Its items may grow, and new ones may be exported at the crate root.
 const DOCUMENTED: &str = "syncnet::client::api::";
 
+/// Concatenates the files in `tests/compat` whose names start with `prefix`.
+fn recordings(prefix: &str) -> String {
+    let files =
+        fs::read_dir(package().join("tests/compat")).expect("a directory").map(|entry| entry.expect("an entry"));
+    let selected = files.filter(|file| file.file_name().to_string_lossy().starts_with(prefix));
+    selected.map(|file| fs::read_to_string(file.path()).expect("a readable file")).collect()
+}
+
 /// Returns the recorded paths and members of all releases.
 fn released() -> BTreeSet<String> {
-    let files =
-        fs::read_dir(package().join("tests/compat")).expect("a directory").map(|entry| entry.expect("an entry").path());
-    let lists = files.filter(|file| file.extension().is_some_and(|extension| extension == "txt"));
-    let text: String = lists.map(|file| fs::read_to_string(file).expect("a readable file")).collect();
-    text.lines().map(str::to_string).collect()
+    let (imports, members) = (recordings("paths_"), recordings("members-"));
+    let paths = imports.lines().filter_map(|line| line.strip_prefix("use ")?.strip_suffix(" as _;"));
+    paths.chain(members.lines()).map(str::to_string).collect()
 }
 
 static LIBRARY: LazyLock<PublicItems> = LazyLock::new(|| {
