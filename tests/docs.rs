@@ -263,8 +263,9 @@ fn the_man_page_lists_every_kind_of_message_and_record() {
     }
     for path in ["src/protocol/native/requests.rs", "src/protocol/native/responses.rs"] {
         let source = read(path);
-        let kinds =
-            source.lines().filter_map(|line| line.strip_prefix("const ")?.strip_suffix(';')?.split_once(": u8 = "));
+        let table = source.lines().skip_while(|line| *line != "frame_types! {").take_while(|line| *line != "}");
+        let rows = table.filter_map(|line| line.trim().split_once(" = "));
+        let kinds = rows.filter_map(|(name, rest)| Some((name, rest.split([' ', ';']).next()?)));
         let mut count = 0;
         for (name, number) in kinds {
             let item = format!("\n.It {number} {}\n", protocol_name(name));

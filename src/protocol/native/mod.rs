@@ -9,6 +9,7 @@
 mod accounts;
 mod connection;
 mod fields;
+mod frame_types;
 mod requests;
 mod responses;
 

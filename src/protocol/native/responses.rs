@@ -6,6 +6,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use super::fields::{FieldReader, FieldWriter};
+use super::frame_types::frame_types;
 use super::{RECORDS_VERSION, accounts};
 use crate::model::{
     Ack, AlertSettings, Amendment, Attachment, ClusterInfo, ErrorCode, EventKind, FileMessage, Hit, Hits, InboxPage,
@@ -15,48 +16,51 @@ use crate::model::{
 use crate::protocol::wire::{Error, frame};
 use crate::types::{FeatureLevel, FileId, Lamport, Position, RoomId, Seq, ServerId, Usage};
 
-const WELCOME: u8 = 0;
-const OPENED: u8 = 1;
-const OPEN_REJECTED: u8 = 2;
-const ACKS: u8 = 3;
-const RESEND: u8 = 4;
-const REDIRECT: u8 = 5;
-const QUORUM: u8 = 6;
-const ROOM: u8 = 7;
-const ROOMS: u8 = 8;
-const WHO: u8 = 9;
-const SUBSCRIBED: u8 = 10;
-const END: u8 = 11;
-const EVENT: u8 = 12;
-const STATUS: u8 = 13;
-const PONG: u8 = 14;
-const REJECTED: u8 = 15;
-const FATAL: u8 = 16;
-const GAP: u8 = 17;
-const USAGE: u8 = 18;
-const ACCOUNT: u8 = 19;
-const FOUND: u8 = 20;
-const CLUSTER_HISTORY: u8 = 21;
-const DONE: u8 = 22;
-const ALERTS: u8 = 23;
-const INBOX: u8 = 24;
-const NOTIFICATION_SETTINGS: u8 = 25;
-const CHANGED: u8 = 26;
-const UNREACHED: u8 = 27;
-const MEMBERS: u8 = 28;
-const MEMBERS_CHANGED: u8 = 29;
-const MESSAGE_LIMIT: u8 = 30;
-const BACKUP: u8 = 31;
-const CLUSTER: u8 = 32;
-const HISTORY_CHECKED: u8 = 33;
-const FILE: u8 = 34;
-const MESSAGES: u8 = 35;
-const USERS: u8 = 36;
-const ALERT_CHUNKS: u8 = 37;
-const OWN_FILES: u8 = 38;
-const ALERT_SETTINGS: u8 = 39;
-const UNMATCHED: u8 = 40;
-const TYPING: u8 = 41;
+frame_types! {
+    Response:
+    WELCOME = 0;
+    OPENED = 1 => Opened { session, last, name };
+    OPEN_REJECTED = 2;
+    ACKS = 3;
+    RESEND = 4 => Resend { from };
+    REDIRECT = 5;
+    QUORUM = 6 => Quorum { available, leader };
+    ROOM = 7;
+    ROOMS = 8;
+    WHO = 9;
+    SUBSCRIBED = 10;
+    END = 11 => End { room };
+    EVENT = 12;
+    STATUS = 13;
+    PONG = 14 => Pong { id };
+    REJECTED = 15;
+    FATAL = 16 => Fatal { text };
+    GAP = 17 => Gap { room, positions, seqs };
+    USAGE = 18;
+    ACCOUNT = 19 since 2;
+    FOUND = 20 since 2;
+    CLUSTER_HISTORY = 21 since 2 => Past { id, past };
+    DONE = 22 since 2 => Done { id };
+    ALERTS = 23 since 2;
+    INBOX = 24 since 2;
+    NOTIFICATION_SETTINGS = 25 since 2 => NotificationSettings { id, settings };
+    CHANGED = 26 since 2;
+    UNREACHED = 27 since 2 => Unreached { room, users };
+    MEMBERS = 28 since 2 => Members { id, list };
+    MEMBERS_CHANGED = 29 since 2;
+    MESSAGE_LIMIT = 30 since 2 => MessageLimit { bytes };
+    BACKUP = 31 since 2 => Backup { id, response };
+    CLUSTER = 32 since 2;
+    HISTORY_CHECKED = 33 since 2 => HistoryChecked { id, result };
+    FILE = 34 since 2 => File { id, response };
+    MESSAGES = 35 since 2;
+    USERS = 36 since 2;
+    ALERT_CHUNKS = 37 since 2 => AlertChunks { id, page };
+    OWN_FILES = 38 since 2 => OwnFiles { id, page };
+    ALERT_SETTINGS = 39 since 2;
+    UNMATCHED = 40 since 2 => Unmatched { room, mentions };
+    TYPING = 41 since 2 => Typing { room, thread, user };
+}
 
 /// A decoded server frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -107,6 +111,7 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
     frame::frame(out, |out| {
         let out = &mut FieldWriter { version, out };
         match response {
+            plain_variants!() => write_plain(response, out),
             Response::Welcome { cluster, server, servers, leader, quorum, message_bytes_max, auth } => {
                 // Encoded as version 1, because this frame tells the client the negotiated version.
                 let mut first = FieldWriter { version: 1, out: out.out };
@@ -114,7 +119,6 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
                 first.field((leader, quorum, message_bytes_max));
                 if version >= RECORDS_VERSION && auth.is_some() { out.field(auth) } else { out }
             }
-            Response::Opened { session, last, name } => out.field((OPENED, session, last, name)),
             Response::OpenRefused { code, text } => out.field((OPEN_REJECTED, known(code), text)),
             Response::Acks(acks) => {
                 out.field((ACKS, acks.len() as u64));
@@ -127,9 +131,7 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
                 out
             }
             Response::WithOwnMessages(..) => out,
-            Response::Resend { from } => out.field((RESEND, from)),
             Response::Redirect { leader } => out.field(REDIRECT).record(|out| write_address(leader, out)),
-            Response::Quorum { available, leader } => out.field((QUORUM, available, leader)),
             Response::Room { id, room: info, fresh } => {
                 out.field((ROOM, id, info.is_some()));
                 if let Some(info) = info {
@@ -151,53 +153,36 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
                     .records(&info.servers, write_value);
                 if info.pins.is_some() { out.field(info.pins) } else { out }
             }
-            Response::HistoryChecked { id, result } => out.field((HISTORY_CHECKED, id, result)),
-            Response::End { room } => out.field((END, room)),
             Response::Item(_) => out,
             Response::Status { id, row, servers, cluster } => out
                 .field((STATUS, id))
                 .record(|out| write_status(row, out))
                 .records(servers, write_address)
                 .field(cluster),
-            Response::Pong { id } => out.field((PONG, id)),
             Response::Refused { id, code, text } => out.field((REJECTED, id, known(code), text)),
-            Response::Fatal { text } => out.field((FATAL, text)),
-            Response::Gap { room, positions, seqs } => out.field((GAP, room, positions, seqs)),
             Response::Usage { id, usage } => {
                 out.field((USAGE, id, usage));
                 if version >= RECORDS_VERSION { out.field(usage.is_unoptimized) } else { out }
             }
-            Response::Past { id, past } => out.field((CLUSTER_HISTORY, id, past)),
-            Response::Members { id, list } => out.field((MEMBERS, id, list)),
             Response::MembersChanged { id, result } => out.field((MEMBERS_CHANGED, id, result)),
-            Response::Done { id } => out.field((DONE, id)),
             Response::Messages { id, page } => {
                 out.field((MESSAGES, id, page.more, page.fresh)).records(&page.events, write_nested_event);
                 if page.history.is_some() { out.field(&page.history) } else { out }
             }
-            Response::AlertChunks { id, page } => out.field((ALERT_CHUNKS, id, page)),
             Response::AlertSettings { id, settings } => {
                 let mut settings = settings.clone();
                 let schedules = Vec::from_iter(settings.monitors.iter_mut().map(|monitor| monitor.cron.take()));
                 out.field((ALERT_SETTINGS, id, settings));
                 if schedules.iter().any(Option::is_some) { out.field(schedules) } else { out }
             }
-            Response::Unmatched { room, mentions } => out.field((UNMATCHED, room, mentions)),
-            Response::Typing { room, thread, user } => out.field((TYPING, room, thread, user)),
-            Response::OwnFiles { id, page } => out.field((OWN_FILES, id, page)),
             Response::Users { id, users, more } => out.field((USERS, id, more)).records(users, write_value),
-            Response::File { id, response } => out.field((FILE, id, response)),
-            Response::Backup { id, response } => out.field((BACKUP, id, response)),
             Response::Alerts { id, alerts, more, fresh } => {
                 out.field((ALERTS, id, more, fresh)).records(alerts, write_value)
             }
             Response::Inbox { id, page } => {
                 out.field((INBOX, id, page.cursor, page.more, page.fresh)).records(&page.items, write_value)
             }
-            Response::NotificationSettings { id, settings } => out.field((NOTIFICATION_SETTINGS, id, settings)),
-            Response::MessageLimit { bytes } => out.field((MESSAGE_LIMIT, bytes)),
             Response::Changed(watched) => out.field((CHANGED, watched)),
-            Response::Unreached { room, users } => out.field((UNREACHED, room, users)),
             Response::Account { id, told } => {
                 accounts::write_response(told, out.field((ACCOUNT, id)));
                 out
@@ -291,6 +276,7 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
     let mut fields = FieldReader { version, rest: body, values_max: usize::MAX };
     let kind: u8 = fields.field()?;
     let response = match kind {
+        _ if is_too_new(kind, version) => return unknown_response(version, kind),
         WELCOME => {
             let mut fields = FieldReader { version: 1, ..fields };
             let version = fields.field()?;
@@ -301,15 +287,12 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
             let welcome = Response::Welcome { cluster, server, servers, leader, quorum, message_bytes_max, auth };
             return Ok(ResponseFrame::Welcome(version, welcome));
         }
-        OPENED => Response::Opened { session: fields.field()?, last: fields.field()?, name: fields.field()? },
         OPEN_REJECTED => Response::OpenRefused { code: fields.field()?, text: fields.field()? },
         ACKS => {
             let acks: Vec<(_, OutcomeIn)> = fields.field()?;
             Response::Acks(acks.into_iter().map(|(seq, outcome)| Ack { seq, outcome: outcome.0 }).collect())
         }
-        RESEND => Response::Resend { from: fields.field()? },
         REDIRECT => Response::Redirect { leader: fields.record(read_address)? },
-        QUORUM => Response::Quorum { available: fields.field()?, leader: fields.field()? },
         ROOM => {
             let (id, exists) = fields.field()?;
             let room = if exists { Some(fields.record(read_room)?) } else { None };
@@ -327,7 +310,7 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
             let away = if version >= RECORDS_VERSION { fields.records(FieldReader::field)? } else { Vec::new() };
             Response::Who { id, users, away }
         }
-        FOUND if version >= RECORDS_VERSION => {
+        FOUND => {
             let (id, more) = fields.field()?;
             let hits = fields.records(read_hit)?.into_iter().flatten().collect();
             Response::Found { id, hits: Hits { hits, more } }
@@ -336,15 +319,11 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
             let (id, room, exists, fresh) = fields.field()?;
             Response::Subscribed { id, room, exists, fresh }
         }
-        CLUSTER if version >= RECORDS_VERSION => {
+        CLUSTER => {
             let (id, version, applied, mark) = fields.field()?;
             let servers = fields.records(FieldReader::field)?;
             Response::Cluster(ClusterInfo { id, version, applied, mark, servers, pins: fields.field()? })
         }
-        HISTORY_CHECKED if version >= RECORDS_VERSION => {
-            Response::HistoryChecked { id: fields.field()?, result: fields.field()? }
-        }
-        END => Response::End { room: fields.field()? },
         EVENT => read_event(&mut fields)?,
         STATUS => Response::Status {
             id: fields.field()?,
@@ -352,23 +331,17 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
             servers: fields.records(read_address)?,
             cluster: fields.field()?,
         },
-        PONG => Response::Pong { id: fields.field()? },
         REJECTED => Response::Refused { id: fields.field()?, code: fields.field()?, text: fields.field()? },
-        FATAL => Response::Fatal { text: fields.field()? },
-        GAP => Response::Gap { room: fields.field()?, positions: fields.field()?, seqs: fields.field()? },
         USAGE => {
             let (id, usage) = (fields.field()?, fields.field()?);
             let is_unoptimized = version >= RECORDS_VERSION && fields.field()?;
             Response::Usage { id, usage: Usage { is_unoptimized, ..usage } }
         }
-        CLUSTER_HISTORY if version >= RECORDS_VERSION => Response::Past { id: fields.field()?, past: fields.field()? },
-        MEMBERS if version >= RECORDS_VERSION => Response::Members { id: fields.field()?, list: fields.field()? },
-        MEMBERS_CHANGED if version >= RECORDS_VERSION => {
+        MEMBERS_CHANGED => {
             let (id, result) = fields.field()?;
             Response::MembersChanged { id, result }
         }
-        DONE if version >= RECORDS_VERSION => Response::Done { id: fields.field()? },
-        MESSAGES if version >= RECORDS_VERSION => {
+        MESSAGES => {
             let (id, more, fresh) = fields.field()?;
             let events = fields.records(read_nested_event)?.into_iter().flatten().collect();
             Response::Messages {
@@ -376,52 +349,40 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
                 page: MessagePage { events, more, fresh, history: fields.field()?, ..MessagePage::default() },
             }
         }
-        ALERT_CHUNKS if version >= RECORDS_VERSION => {
-            Response::AlertChunks { id: fields.field()?, page: fields.field()? }
-        }
-        ALERT_SETTINGS if version >= RECORDS_VERSION => {
+        ALERT_SETTINGS => {
             let (id, mut settings): (_, Box<AlertSettings>) = (fields.field()?, fields.field()?);
             let schedules: Vec<_> = fields.field()?;
             settings.monitors.iter_mut().zip(schedules).for_each(|(monitor, cron)| monitor.cron = cron);
             Response::AlertSettings { id, settings }
         }
-        UNMATCHED if version >= RECORDS_VERSION => {
-            Response::Unmatched { room: fields.field()?, mentions: fields.field()? }
-        }
-        TYPING if version >= RECORDS_VERSION => {
-            Response::Typing { room: fields.field()?, thread: fields.field()?, user: fields.field()? }
-        }
-        OWN_FILES if version >= RECORDS_VERSION => Response::OwnFiles { id: fields.field()?, page: fields.field()? },
-        USERS if version >= RECORDS_VERSION => {
+        USERS => {
             let (id, more) = fields.field()?;
             Response::Users { id, users: fields.records(FieldReader::field)?, more }
         }
-        FILE if version >= RECORDS_VERSION => Response::File { id: fields.field()?, response: fields.field()? },
-        BACKUP if version >= RECORDS_VERSION => Response::Backup { id: fields.field()?, response: fields.field()? },
-        ALERTS if version >= RECORDS_VERSION => {
+        ALERTS => {
             let (id, more, fresh) = fields.field()?;
             Response::Alerts { id, alerts: fields.records(FieldReader::field)?, more, fresh }
         }
-        INBOX if version >= RECORDS_VERSION => {
+        INBOX => {
             let (id, cursor, more, fresh) = fields.field()?;
             Response::Inbox { id, page: InboxPage { items: fields.records(FieldReader::field)?, cursor, more, fresh } }
         }
-        NOTIFICATION_SETTINGS if version >= RECORDS_VERSION => {
-            Response::NotificationSettings { id: fields.field()?, settings: fields.field()? }
-        }
-        MESSAGE_LIMIT if version >= RECORDS_VERSION => Response::MessageLimit { bytes: fields.field()? },
-        CHANGED if version >= RECORDS_VERSION => Response::Changed(fields.field()?),
-        UNREACHED if version >= RECORDS_VERSION => {
-            Response::Unreached { room: fields.field()?, users: fields.field()? }
-        }
-        ACCOUNT if version >= RECORDS_VERSION => {
-            Response::Account { id: fields.field()?, told: accounts::read_response(&mut fields)? }
-        }
-        other if version >= RECORDS_VERSION => return Ok(ResponseFrame::Unknown(other)),
-        other => return Err(Error::Malformed { what: "response", why: format!("unknown type {other}") }),
+        CHANGED => Response::Changed(fields.field()?),
+        ACCOUNT => Response::Account { id: fields.field()?, told: accounts::read_response(&mut fields)? },
+        _ => match read_plain(kind, &mut fields)? {
+            Some(response) => response,
+            None => return unknown_response(version, kind),
+        },
     };
     fields.end()?;
     Ok(ResponseFrame::Answer(response))
+}
+
+fn unknown_response(version: u16, kind: u8) -> Result<ResponseFrame, Error> {
+    if version < RECORDS_VERSION {
+        return Err(Error::Malformed { what: "response", why: format!("unknown type {kind}") });
+    }
+    Ok(ResponseFrame::Unknown(kind))
 }
 
 /// Decodes a room event. An event of an unknown kind is returned as a gap that covers no messages, so the reader just
