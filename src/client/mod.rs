@@ -2,6 +2,7 @@
 //! loads the client's settings and key. It may only depend on `protocol` and lower layers.
 
 pub(crate) mod api;
+pub(crate) mod blocking;
 pub mod core;
 mod dialer;
 pub(crate) mod files;

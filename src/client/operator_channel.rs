@@ -2,15 +2,16 @@
 //! secret. It works the same with and without TLS.
 
 use std::fmt;
-use std::io::{self, ErrorKind, Read, Write};
+use std::io::{self, ErrorKind, Write};
 use std::time::Duration;
 
+use super::blocking::{BlockingConnection, ReceiveError, read_some};
 use super::reachability::describe_oversized_frame;
 use super::tcp::{TimedStream, Timeouts};
 use crate::config::Secret;
 use crate::limits;
 use crate::model::{Request, Response};
-use crate::protocol::native::{ResponseFrame, decode_response, encode_request};
+use crate::protocol::native::{ResponseFrame, decode_response};
 use crate::protocol::wire::encryption::LinkCipher;
 use crate::protocol::wire::frame::{Split, split};
 use crate::protocol::wire::operator::{self, PREAMBLE, Rejection};
@@ -96,12 +97,7 @@ impl From<io::Error> for ChannelError {
 /// An established operator channel.
 #[derive(Debug)]
 pub struct OperatorChannel {
-    socket: Socket,
-    cipher: LinkCipher,
-    /// Decrypted bytes, of which the first `consumed` have been decoded.
-    input: Vec<u8>,
-    consumed: usize,
-    version: u16,
+    connection: BlockingConnection<TimedStream>,
     welcome: Option<Response>,
 }
 
@@ -119,7 +115,7 @@ impl OperatorChannel {
     ) -> Result<OperatorChannel, ChannelError> {
         let timeouts = Timeouts { connect: timeout, ..Timeouts::adaptive(timeout) };
         let mut channel = OperatorChannel::connect_within(address, cluster, secrets, timeouts)?;
-        channel.socket.stream.timeouts.deadline = None;
+        channel.connection.stream.timeouts.deadline = None;
         Ok(channel)
     }
 
@@ -131,7 +127,7 @@ impl OperatorChannel {
         timeouts: Timeouts,
     ) -> Result<OperatorChannel, ChannelError> {
         let answer = dns::cache().resolve(address, Policy::for_server(true, None))?;
-        let connected = TimedStream::connect(&answer.addresses, timeouts).map(Socket::new).map_err(ChannelError::from);
+        let connected = TimedStream::connect(&answer.addresses, timeouts).map_err(ChannelError::from);
         let established = connected.and_then(|mut socket| Ok((handshake(&mut socket, cluster, secrets)?, socket)));
         let (cipher, socket) = established.map_err(|error| match answer.failure {
             // Whatever has that address now says nothing about the server.
@@ -139,7 +135,8 @@ impl OperatorChannel {
             None => error,
         })?;
         dns::cache().confirm(&answer);
-        let mut channel = OperatorChannel { socket, cipher, input: Vec::new(), consumed: 0, version: 1, welcome: None };
+        let mut channel =
+            OperatorChannel { connection: BlockingConnection::for_operator(socket, cipher), welcome: None };
         channel.send(&Request::Hello { agent: format!("syncnet operator {}", env!("CARGO_PKG_VERSION")) })?;
         // The server welcomes the client as a guest, and then as the operator.
         for _ in 0..2 {
@@ -159,7 +156,7 @@ impl OperatorChannel {
 
     /// Changes the timeout for later calls.
     pub fn set_timeout(&mut self, timeout: Duration) {
-        self.socket.stream.timeouts.step = timeout;
+        self.connection.stream.timeouts.step = timeout;
     }
 
     /// Sends a request.
@@ -167,14 +164,7 @@ impl OperatorChannel {
     /// # Errors
     /// Fails if the connection is lost.
     pub fn send(&mut self, request: &Request) -> Result<(), ChannelError> {
-        let (mut frame, mut records) = (Vec::new(), Vec::new());
-        encode_request(request, &mut frame);
-        let mut rest = &frame[..];
-        while !rest.is_empty() {
-            let n = self.cipher.encrypt(rest, &mut records).ok_or_else(|| io::Error::from(ErrorKind::BrokenPipe))?;
-            rest = &rest[n..];
-        }
-        Ok(self.socket.stream.write_all(&records)?)
+        Ok(self.connection.send([request])?)
     }
 
     /// Returns the next response. Skips unknown responses and unsolicited [`Response::Quorum`] notices.
@@ -183,22 +173,11 @@ impl OperatorChannel {
     /// Fails if the connection is lost or times out. A [`Response::Fatal`] becomes [`ChannelError::Closed`].
     pub fn receive(&mut self) -> Result<Response, ChannelError> {
         loop {
-            let frame = match split(&self.input[self.consumed..], limits::PEER_FRAME_BYTES_MAX) {
-                Split::Complete { body, consumed } => {
-                    self.consumed += consumed;
-                    decode_response(self.version, body).map_err(|error| ChannelError::Protocol(error.to_string()))?
-                }
-                Split::TooLong(n) => return Err(ChannelError::Protocol(format!("frame of {n} bytes"))),
-                Split::Incomplete => {
-                    self.input.drain(..std::mem::take(&mut self.consumed));
-                    let received = self.socket.read()?;
-                    self.cipher.decrypt(received, &mut self.input).map_err(ChannelError::Unreachable)?;
-                    continue;
-                }
-            };
-            if let ResponseFrame::Welcome(version, _) = frame {
-                self.version = version;
-            }
+            let frame = self.connection.receive().map_err(|error| match error {
+                ReceiveError::Io(error) => error.into(),
+                ReceiveError::TooLong(length) => ChannelError::Protocol(format!("frame of {length} bytes")),
+                ReceiveError::Malformed(error) => ChannelError::Protocol(error.to_string()),
+            })?;
             match frame.into_response() {
                 None | Some(Response::Quorum { .. }) => {}
                 Some(Response::Fatal { text }) => return Err(closed(&text)),
@@ -208,12 +187,13 @@ impl OperatorChannel {
     }
 }
 
-fn handshake(socket: &mut Socket, cluster: &str, secrets: &[Secret]) -> Result<LinkCipher, ChannelError> {
+fn handshake(socket: &mut TimedStream, cluster: &str, secrets: &[Secret]) -> Result<LinkCipher, ChannelError> {
     let (mut request, mut response) = (Vec::new(), Vec::new());
     let offers = operator::offer(cluster, secrets, &mut request);
-    socket.stream.write_all(&request)?;
+    socket.write_all(&request)?;
+    let mut buffer = [0; limits::HANDSHAKE_BYTES_MAX];
     loop {
-        response.extend_from_slice(socket.read()?);
+        response.extend_from_slice(read_some(socket, &mut buffer)?);
         if let Some(body) = handshake_response(&response)? {
             return Ok(operator::finish(offers, body)?);
         }
@@ -246,28 +226,4 @@ fn plaintext_error(body: &[u8]) -> ChannelError {
 
 fn closed(reason: &str) -> ChannelError {
     ChannelError::Closed(reason.chars().filter(|c| !c.is_control()).collect())
-}
-
-#[derive(Debug)]
-struct Socket {
-    stream: TimedStream,
-    scratch: Vec<u8>,
-}
-
-impl Socket {
-    fn new(stream: TimedStream) -> Socket {
-        Socket { stream, scratch: vec![0; 4 * limits::RECORD_BYTES_MAX] }
-    }
-
-    /// Waits for at least one byte.
-    fn read(&mut self) -> io::Result<&[u8]> {
-        loop {
-            match self.stream.read(&mut self.scratch) {
-                Ok(0) => return Err(io::Error::other("the server closed the connection")),
-                Ok(n) => return Ok(&self.scratch[..n]),
-                Err(error) if error.kind() == ErrorKind::Interrupted => {}
-                Err(error) => return Err(error),
-            }
-        }
-    }
 }

@@ -1,15 +1,13 @@
 //! Short blocking queries that find out which cluster is at an address.
 
-use std::io::{ErrorKind, Read, Write};
 use std::time::{Duration, Instant};
 
+use super::blocking::BlockingConnection;
 use super::key::Key;
 use super::resolver;
 use super::tcp::{TimedStream, Timeouts};
 use crate::limits;
 use crate::model::{AccountRequest, KeySecret, Request, Response};
-use crate::protocol::native::{ResponseFrame, decode_response, encode_request};
-use crate::protocol::wire::frame::{Split, split};
 use crate::tls::stream::MaybeTlsStream;
 use crate::tls::trust::TlsConnector;
 use crate::types::ClusterId;
@@ -56,18 +54,14 @@ fn probe_all<T: Send + 'static>(
     first.into_iter().chain(std::iter::from_fn(|| results.recv_deadline(deadline).ok())).collect()
 }
 
-struct Probe {
-    stream: MaybeTlsStream<TimedStream>,
-    input: Vec<u8>,
-    version: u16,
-}
+struct Probe(BlockingConnection<MaybeTlsStream<TimedStream>>);
 
 impl Probe {
     fn connect(address: &str, trust: &TlsConnector) -> Option<Probe> {
         let timeouts = Timeouts::adaptive(TIMEOUT);
         let answer = resolver::resolve(address, trust, timeouts.connect).ok()?;
         let socket = TimedStream::connect(&answer.addresses, timeouts).ok()?;
-        let mut probe = Probe { stream: trust.connect(socket, address).ok()?, input: Vec::new(), version: 1 };
+        let mut probe = Probe(BlockingConnection::new(trust.connect(socket, address).ok()?));
         let hello = Request::Hello { agent: format!("syncnet probe {}", env!("CARGO_PKG_VERSION")) };
         probe.ask(&hello, |it| matches!(it, Response::Welcome { .. }))?;
         if trust.is_tls() {
@@ -85,33 +79,12 @@ impl Probe {
 
     /// Returns the expected response, or a rejection.
     fn ask(&mut self, request: &Request, is_expected: impl Fn(&Response) -> bool) -> Option<Response> {
-        let mut frame = Vec::new();
-        encode_request(request, &mut frame);
-        self.stream.write_all(&frame).ok()?;
+        self.0.send([request]).ok()?;
         loop {
-            match split(&self.input, limits::CLIENT_FRAME_BYTES_MAX) {
-                Split::Incomplete => self.read()?,
-                Split::TooLong(_) => return None,
-                Split::Complete { body, consumed } => {
-                    let frame = decode_response(self.version, body).ok()?;
-                    self.input.drain(..consumed);
-                    if let ResponseFrame::Welcome(version, _) = frame {
-                        self.version = version;
-                    }
-                    let response = frame.into_response();
-                    if response.as_ref().is_some_and(|it| is_expected(it) || matches!(it, Response::Refused { .. })) {
-                        return response;
-                    }
-                }
+            let response = self.0.receive().ok()?.into_response();
+            if response.as_ref().is_some_and(|it| is_expected(it) || matches!(it, Response::Refused { .. })) {
+                return response;
             }
-        }
-    }
-
-    fn read(&mut self) -> Option<()> {
-        let mut chunk = [0; 4096];
-        match self.stream.read(&mut chunk) {
-            Ok(count) => (count > 0).then(|| self.input.extend_from_slice(&chunk[..count])),
-            Err(error) => (error.kind() == ErrorKind::Interrupted).then_some(()),
         }
     }
 }

@@ -1,19 +1,18 @@
 //! One blocking query to one server. Each query uses its own connection, which suits occasional polling.
 
 use std::fmt;
-use std::io::{ErrorKind, Read, Write};
+use std::io::{ErrorKind, Write};
 use std::net::SocketAddr;
 
+use crate::client::blocking::{BlockingConnection, ReceiveError};
 use crate::client::operator_channel::{ChannelError, OperatorChannel};
 use crate::client::operator_codec::Fallback;
 use crate::client::reachability::describe_oversized_frame;
 use crate::client::resolver;
 use crate::client::tcp::{TimedStream, Timeouts, duration};
-use crate::limits;
 use crate::model::{AuthMode, ClusterHistory, ErrorCode, KeySecret, Request, Response, ServerAddress, StatusRow};
 use crate::protocol::SERVER_FULL;
-use crate::protocol::native::{ResponseFrame, decode_response, encode_request};
-use crate::protocol::wire::frame::{Split, split};
+use crate::protocol::native::ResponseFrame;
 use crate::tls::trust::{OperatorSecrets, TlsConnector, TlsFailure};
 use crate::types::{ClusterId, FeatureLevel, Span};
 use crate::util::dns::{self, Answer, Policy};
@@ -275,77 +274,60 @@ fn exchange<T>(
     requests: Requests<'_>,
     mut pick: impl FnMut(Response) -> Option<T>,
 ) -> Result<Result<T, Denial>, QueryError> {
-    let mut stream = client.trust.connect(client.connect(&endpoint.address, sockets, timeouts)?, &endpoint.address)?;
+    let stream = client.trust.connect(client.connect(&endpoint.address, sockets, timeouts)?, &endpoint.address)?;
     let socket = stream.socket.peer;
-    let mut outgoing = Vec::new();
+    let mut connection = BlockingConnection::new(stream);
     let hello = Request::Hello { agent: format!("syncnetctl {}", env!("CARGO_PKG_VERSION")) };
     // Send the request right after the hello. There is no need to wait for the server's welcome.
-    encode_request(&hello, &mut outgoing);
-    encode_request(requests.first, &mut outgoing);
-    stream.write_all(&outgoing)?;
+    connection.send([&hello, requests.first])?;
 
-    let (mut bytes, mut version, mut is_unauthenticated, mut extra) = (Vec::new(), 1, true, requests.extra);
-    let (mut chunk, mut rejections_to_skip) = ([0; 16 * 1024], 0);
+    let identify = Request::Identify { key: client.key };
+    let (mut is_unauthenticated, mut extra, mut rejections_to_skip) = (true, requests.extra, 0);
     loop {
-        let body = match split(&bytes, limits::CLIENT_FRAME_BYTES_MAX) {
-            Split::Complete { body, consumed } => Some((decode_response(version, body), consumed)),
-            Split::Incomplete => None,
-            Split::TooLong(length) => return Err(QueryError::NotOurs(describe_oversized_frame(length))),
-        };
-        if let Some((response, consumed)) = body {
-            bytes.drain(..consumed);
-            match response.map_err(|e| QueryError::NotOurs(e.to_string()))? {
-                ResponseFrame::Welcome(chosen, welcome) => {
-                    version = chosen;
-                    outgoing.clear();
-                    let requires_auth = matches!(requests.first, Request::ChangeMembers { .. })
-                        || matches!(
-                            welcome,
-                            Response::Welcome { auth: Some(AuthMode::Accounts | AuthMode::Closed), .. }
-                        );
-                    if requires_auth && is_unauthenticated && !client.key.is_none() {
-                        if let Some(operator) = &client.trust.operator {
-                            drop(stream);
-                            return ask_as_operator((endpoint, socket), timeouts, (client, operator), requests, pick);
-                        }
-                        is_unauthenticated = false;
-                        encode_request(&Request::Identify { key: client.key }, &mut outgoing);
-                        encode_request(requests.first, &mut outgoing);
-                        rejections_to_skip = 1;
+        match connection.receive().map_err(receive_failure)? {
+            ResponseFrame::Welcome(version, welcome) => {
+                let mut outgoing = Vec::new();
+                let requires_auth = matches!(requests.first, Request::ChangeMembers { .. })
+                    || matches!(welcome, Response::Welcome { auth: Some(AuthMode::Accounts | AuthMode::Closed), .. });
+                if requires_auth && is_unauthenticated && !client.key.is_none() {
+                    if let Some(operator) = &client.trust.operator {
+                        drop(connection);
+                        return ask_as_operator((endpoint, socket), timeouts, (client, operator), requests, pick);
                     }
-                    if let Some(extra) = extra.take_if(|_| version > 1) {
-                        encode_request(extra, &mut outgoing);
-                    }
-                    stream.write_all(&outgoing)?;
-                    stream.flush()?;
+                    is_unauthenticated = false;
+                    outgoing.extend([&identify, requests.first]);
+                    rejections_to_skip = 1;
                 }
-                // A full server has room only for the operator channel.
-                ResponseFrame::Answer(Response::Fatal { text })
-                    if let Some(operator) =
-                        client.trust.operator.as_ref().filter(|_| text.starts_with(SERVER_FULL)) =>
-                {
-                    drop(stream);
-                    return ask_as_operator((endpoint, socket), timeouts, (client, operator), requests, pick);
-                }
-                // Ignore the rejection of the request that was sent before authenticating.
-                ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, .. }) if rejections_to_skip > 0 => {
-                    rejections_to_skip -= 1
-                }
-                ResponseFrame::Answer(response) => {
-                    if let Some(result) = result_of(response, &mut pick) {
-                        return result;
-                    }
-                }
-                ResponseFrame::Unknown(_) => {}
+                outgoing.extend(extra.take_if(|_| version > 1));
+                connection.send(outgoing)?;
+                connection.stream.flush()?;
             }
-            continue;
+            // A full server has room only for the operator channel.
+            ResponseFrame::Answer(Response::Fatal { text })
+                if let Some(operator) = client.trust.operator.as_ref().filter(|_| text.starts_with(SERVER_FULL)) =>
+            {
+                drop(connection);
+                return ask_as_operator((endpoint, socket), timeouts, (client, operator), requests, pick);
+            }
+            // Ignore the rejection of the request that was sent before authenticating.
+            ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, .. }) if rejections_to_skip > 0 => {
+                rejections_to_skip -= 1
+            }
+            ResponseFrame::Answer(response) => {
+                if let Some(result) = result_of(response, &mut pick) {
+                    return result;
+                }
+            }
+            ResponseFrame::Unknown(_) => {}
         }
-        match stream.read(&mut chunk) {
-            Ok(0) => return Err(QueryError::Unreachable("the server closed the connection".to_string())),
-            Ok(n) => bytes.extend(chunk.iter().take(n)),
-            Err(e) if e.kind() == ErrorKind::Interrupted => {}
-            Err(e) => return Err(e.into()),
-        }
+    }
+}
+
+fn receive_failure(error: ReceiveError) -> QueryError {
+    match error {
+        ReceiveError::Io(error) => error.into(),
+        ReceiveError::TooLong(length) => QueryError::NotOurs(describe_oversized_frame(length)),
+        ReceiveError::Malformed(error) => QueryError::NotOurs(error.to_string()),
     }
 }
 
