@@ -29,43 +29,33 @@ pub(super) fn reject_notification_query(cx: &mut Context<'_>, conn: ConnId, id: 
     true
 }
 
+/// Responds with a page of open alerts, in chunks if the client has sent the digests of those that it has.
 pub(super) fn list_alerts(
     cx: &mut Context<'_>,
     watchers: &mut Watchers,
     conn: ConnId,
     id: u64,
-    after: AlertId,
+    (after, known): (AlertId, Option<&[u64]>),
     (watch, fresh): (bool, bool),
 ) {
     if reject_notification_query(cx, conn, id) {
         return;
     }
-    let mut alerts: Vec<OpenAlert> =
-        readable_alerts(cx, conn, after).filter_map(open_alert).take(limits::ALERTS_PER_PAGE + 1).collect();
-    let more = alerts.len() > limits::ALERTS_PER_PAGE;
-    alerts.truncate(limits::ALERTS_PER_PAGE);
+    let readable = readable_alerts(cx, conn, after);
+    let response = match known {
+        Some(known) => Response::AlertChunks { id, page: AlertChunks { fresh, ..chunks(readable, known) } },
+        None => {
+            let mut alerts: Vec<OpenAlert> =
+                readable.filter_map(open_alert).take(limits::ALERTS_PER_PAGE + 1).collect();
+            let more = alerts.len() > limits::ALERTS_PER_PAGE;
+            alerts.truncate(limits::ALERTS_PER_PAGE);
+            Response::Alerts { id, alerts, more, fresh }
+        }
+    };
     if watch {
         watchers.watch(cx, conn, Watched::Alerts);
     }
-    cx.reply(conn, Response::Alerts { id, alerts, more, fresh });
-}
-
-pub(super) fn list_alert_chunks(
-    cx: &mut Context<'_>,
-    watchers: &mut Watchers,
-    conn: ConnId,
-    id: u64,
-    (after, known): (AlertId, &[u64]),
-    (watch, fresh): (bool, bool),
-) {
-    if reject_notification_query(cx, conn, id) {
-        return;
-    }
-    let page = AlertChunks { fresh, ..chunks(readable_alerts(cx, conn, after), known) };
-    if watch {
-        watchers.watch(cx, conn, Watched::Alerts);
-    }
-    cx.reply(conn, Response::AlertChunks { id, page });
+    cx.reply(conn, response);
 }
 
 /// Divides alerts into chunks, until the unknown ones fill a page. The ids decide where a chunk ends, so a change leaves

@@ -59,12 +59,8 @@ pub(super) enum FreshQuery {
     Alerts {
         id: u64,
         after: (RoomId, Seq),
-        watch: bool,
-    },
-    AlertChunks {
-        id: u64,
-        after: (RoomId, Seq),
-        known: Box<[u64]>,
+        /// The digests of the chunks that the client has, if it requests chunks instead of a list.
+        known: Option<Box<[u64]>>,
         watch: bool,
     },
     OwnFiles {
@@ -110,7 +106,6 @@ impl FreshQuery {
             | FreshQuery::CheckHistory { id, .. }
             | FreshQuery::File { id, .. }
             | FreshQuery::Alerts { id, .. }
-            | FreshQuery::AlertChunks { id, .. }
             | FreshQuery::OwnFiles { id, .. }
             | FreshQuery::AlertSettings { id, .. }
             | FreshQuery::Inbox { id, .. }

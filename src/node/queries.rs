@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use super::Node;
 use super::alert_settings::send_alert_settings;
-use super::alerts::{list_alert_chunks, list_alerts, send_notification_settings};
+use super::alerts::{list_alerts, send_notification_settings};
 use super::backup::send_backup_head;
 use super::connections::Caller;
 use super::context::context;
@@ -212,11 +212,8 @@ impl Node {
                 send_alert_settings(context!(self), conn, id, (room, after), fresh)
             }
             FreshQuery::OwnFiles { id, after } => list_own_files(context!(self), conn, id, after, fresh),
-            FreshQuery::AlertChunks { id, after, known, watch } => {
-                list_alert_chunks(context!(self), &mut self.watchers, conn, id, (after, &known), (watch, fresh))
-            }
-            FreshQuery::Alerts { id, after, watch } => {
-                list_alerts(context!(self), &mut self.watchers, conn, id, after, (watch, fresh))
+            FreshQuery::Alerts { id, after, known, watch } => {
+                list_alerts(context!(self), &mut self.watchers, conn, id, (after, known.as_deref()), (watch, fresh))
             }
             FreshQuery::Inbox { id, from, watch } => {
                 self.inboxes.start(context!(self), &mut self.watchers, conn, id, from, (watch, fresh))

@@ -174,9 +174,9 @@ impl Node {
             Request::OwnFiles { id, after } => return Some(FreshQuery::OwnFiles { id, after }),
             Request::AlertChunks { id, after, mut known, watch } => {
                 known.truncate(limits::ALERT_DIGESTS_MAX);
-                return Some(FreshQuery::AlertChunks { id, after, known: known.into(), watch });
+                return Some(FreshQuery::Alerts { id, after, known: Some(known.into()), watch });
             }
-            Request::Alerts { id, after, watch } => return Some(FreshQuery::Alerts { id, after, watch }),
+            Request::Alerts { id, after, watch } => return Some(FreshQuery::Alerts { id, after, known: None, watch }),
             Request::Inbox { id, from, watch } => return Some(FreshQuery::Inbox { id, from, watch }),
             Request::NotificationSettings { id, room } => return Some(FreshQuery::NotificationSettings { id, room }),
         }

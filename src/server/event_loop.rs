@@ -503,22 +503,16 @@ impl Server {
     /// produced output.
     fn run_local_requests(&mut self) -> bool {
         for (requester, local_request) in std::mem::take(&mut self.clients.errands) {
-            match local_request {
-                LocalRequest::Post(message) => proxy_sessions::post(
-                    &mut self.proxy_sessions,
-                    self.now.tick,
-                    requester,
-                    (*message).into(),
-                    &self.node,
-                ),
-                LocalRequest::Submit(message) => {
-                    proxy_sessions::post(&mut self.proxy_sessions, self.now.tick, requester, *message, &self.node)
-                }
+            let submission = match local_request {
+                LocalRequest::Post(message) => (*message).into(),
+                LocalRequest::Submit(submission) => *submission,
                 LocalRequest::Metrics => {
                     let page = metrics::render(self.now, &self.node, &self.disk, &self.loop_stats, &self.clients);
                     self.clients.send_metrics(requester, &page);
+                    continue;
                 }
-            }
+            };
+            proxy_sessions::post(&mut self.proxy_sessions, self.now.tick, requester, submission, &self.node);
         }
         proxy_sessions::run(&mut self.proxy_sessions, self.now, &mut self.node, &mut self.clients, &mut self.ids)
     }

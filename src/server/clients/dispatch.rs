@@ -71,6 +71,14 @@ pub(super) fn dispatch_next(
         }
     };
     let RequestGate { conn: id, node, .. } = gate;
+    let mut post = |conn: &mut Connection<TcpStream>, bytes, request| {
+        conn.input.consume(consumed);
+        if rate_limiter.charge_write(now.tick, (id, origin, node.account_on(id)), weight_of_text(bytes)).is_ok() {
+            return Dispatch::Local(request);
+        }
+        conn.queue_response(&too_fast());
+        Dispatch::Consumed { cost: 1 }
+    };
     // Only operations have to wait for space in the log. Queries and pings are served even when the log is backed up.
     let cost = match message {
         ClientMessage::Act(..) if !node.accepts_commands(id, quota.commands) => return Dispatch::Held,
@@ -106,20 +114,9 @@ pub(super) fn dispatch_next(
         ClientMessage::Post(_) | ClientMessage::Submit(_) | ClientMessage::Metrics if !has_query_budget => {
             return Dispatch::OverBudget;
         }
-        ClientMessage::Post(posting) => {
-            conn.input.consume(consumed);
-            let (writer, weight) = ((id, origin, node.account_on(id)), weight_of_text(posting.notice.text.len()));
-            return post(
-                conn,
-                rate_limiter.charge_write(now.tick, writer, weight).is_ok(),
-                LocalRequest::Post(posting),
-            );
-        }
+        ClientMessage::Post(posting) => return post(conn, posting.notice.text.len(), LocalRequest::Post(posting)),
         ClientMessage::Submit(posting) => {
-            conn.input.consume(consumed);
-            let weight = weight_of_text(posting.notice.text.len() + posting.extra_bytes());
-            let is_allowed = rate_limiter.charge_write(now.tick, (id, origin, node.account_on(id)), weight).is_ok();
-            return post(conn, is_allowed, LocalRequest::Submit(posting));
+            return post(conn, posting.notice.text.len() + posting.extra_bytes(), LocalRequest::Submit(posting));
         }
         ClientMessage::Metrics => {
             conn.input.consume(consumed);
@@ -128,13 +125,4 @@ pub(super) fn dispatch_next(
     };
     conn.input.consume(consumed);
     Dispatch::Consumed { cost: cost + parse_cost(consumed) }
-}
-
-/// Passes on a message for a proxy session, if the rate limit allows it.
-fn post(conn: &mut Connection<TcpStream>, is_allowed: bool, request: LocalRequest) -> Dispatch {
-    if is_allowed {
-        return Dispatch::Local(request);
-    }
-    conn.queue_response(&too_fast());
-    Dispatch::Consumed { cost: 1 }
 }
