@@ -1,10 +1,12 @@
 //! Private items that this repository's tests and benchmarks need. Only the unsupported `internals` feature compiles this
 //! module, and no release freezes it.
 
+use std::ffi::OsString;
 use std::sync::Arc;
 
 use crate::chat::State;
 use crate::chat::unread::inbox::Audience;
+use crate::cli::args;
 use crate::cli::commands::chat::paste::PasteFilter;
 use crate::client::core::proxy_pool::ProxyPool;
 use crate::consensus::{JoinPlan, JoinStage};
@@ -60,6 +62,20 @@ pub fn is_requesting_join(node: &Node) -> bool {
 
 pub fn accept_join(node: &mut Node, now: Now, told: (LogIndex, Membership), auth: AuthMode) {
     node.on_join_event(now, JoinEvent::Accepted(told, auth));
+}
+
+pub fn encode_websocket_event(event: &RoomEvent<'_>, out: &mut Vec<u8>) {
+    crate::protocol::websocket::responses::encode_presented(event, None, out);
+}
+
+/// Passes the arguments to the parsers of all three programs.
+pub fn any_program_accepts(arguments: &[OsString]) -> bool {
+    let accepted = [
+        args::syncnetd::parse_line(arguments.to_vec(), |_| None).is_ok(),
+        args::syncnet::parse_line(arguments.to_vec()).is_ok(),
+        args::syncnetctl::parse_invocation(arguments.to_vec()).is_ok(),
+    ];
+    accepted.contains(&true)
 }
 
 /// Returns what the line editor reads if the terminal sends `input` in reads of `read_bytes`.

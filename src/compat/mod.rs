@@ -16,6 +16,8 @@ macro_rules! released_paths {
 #[cfg(not(no_compat))]
 mod first_release;
 #[cfg(not(no_compat))]
+mod functions;
+#[cfg(not(no_compat))]
 mod methods;
 #[cfg(not(no_compat))]
 pub(crate) mod paths;

@@ -12,6 +12,7 @@ pub mod wire;
 use std::borrow::Cow;
 
 use crate::limits;
+use crate::model::presentation::Presentation;
 use crate::model::proxy::{ProxyMessage, Submission};
 use crate::model::{Request, Response, RoomEvent, SequencedOperation};
 use crate::types::Span;
@@ -41,11 +42,17 @@ impl Codec {
 
     /// Appends the encoded event to `out`, unless this kind of client does not receive such events. `room` is the
     /// room's name.
-    pub fn encode_event(self, room: &str, event: &RoomEvent<'_>, out: &mut Vec<u8>) {
+    pub(crate) fn encode_presented(
+        self,
+        room: &str,
+        event: &RoomEvent<'_>,
+        presentation: Option<&Presentation>,
+        out: &mut Vec<u8>,
+    ) {
         match self {
             Codec::Native(version) => native::encode_event(version, event, out),
-            Codec::Web(form) => form.encode_event(room, event, out),
-            Codec::WebUi => websocket::responses::encode_event(event, out),
+            Codec::Web(form) => form.encode_presented(room, event, presentation, out),
+            Codec::WebUi => websocket::responses::encode_presented(event, presentation, out),
         }
     }
 

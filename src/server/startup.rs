@@ -133,9 +133,9 @@ impl Server {
 
         let notify = Arc::new(notifier(&waker));
         let worst_loss = WorstLoss::default();
-        let workers = threads::spawn_recording(opened.log, opened.reader, notify.clone(), worst_loss.clone())
+        let workers = threads::start(opened.log, opened.reader, notify.clone(), worst_loss.clone())
             .map_err(system_error("cannot spawn log threads"))?;
-        let maintenance = maintenance_thread::spawn_recording(opened.keeper, notify.clone(), worst_loss.clone())
+        let maintenance = maintenance_thread::start(opened.keeper, notify.clone(), worst_loss.clone())
             .map_err(system_error("cannot spawn maintenance thread"))?;
         let secrets = SecretReloader::new(path, notify.clone());
         let delivery = DeliveryWorkers::new(config.delivery(), outage, notify.clone());

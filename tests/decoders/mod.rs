@@ -10,7 +10,6 @@ use std::sync::Arc;
 use sha2::{Digest, Sha256};
 use syncnet::chat::SnapshotBuilder;
 use syncnet::chat::command::Command;
-use syncnet::cli::args;
 use syncnet::cli::commands::lines::LineSplitter;
 use syncnet::client::invitation::Invitation;
 use syncnet::client::settings::{Environment, Settings};
@@ -25,7 +24,7 @@ use syncnet::protocol::native::{RequestFrame, ResponseFrame};
 use syncnet::protocol::webhooks::{self, WebhookSender};
 use syncnet::protocol::wire::frame::{Split, split};
 use syncnet::protocol::wire::{backup, checkpoint as portable, command, datagram, entry as wire_entry, operator, peer};
-use syncnet::protocol::{ClientMessage, DecodeResult, http, native, websocket};
+use syncnet::protocol::{ClientMessage, DecodeResult, http, native};
 use syncnet::storage::backup::manifest::Manifest;
 use syncnet::storage::files::{FileJob, FileReport, FileStore};
 use syncnet::storage::log::checkpoint::{self, Checkpoints};
@@ -562,13 +561,8 @@ pub fn invitation(bytes: &[u8]) -> bool {
 
 /// Parses the command lines of all programs, with one argument per input line.
 pub fn arguments(bytes: &[u8]) -> bool {
-    let words = || bytes.split(|&b| b == b'\n').map(|word| OsString::from_vec(word.to_vec()));
-    let accepted = [
-        args::syncnetd::parse(words()).is_ok(),
-        args::syncnet::parse(words()).is_ok(),
-        args::syncnetctl::parse(words()).is_ok(),
-    ];
-    accepted.contains(&true)
+    let words = Vec::from_iter(bytes.split(|&b| b == b'\n').map(|word| OsString::from_vec(word.to_vec())));
+    syncnet::internals::any_program_accepts(&words)
 }
 
 /// Parses chat commands, and splits standard input into lines.
@@ -687,6 +681,6 @@ fn markup(bytes: &[u8]) -> bool {
         what: EventKind::Message(String::from_utf8_lossy(bytes)),
     };
     let mut frame = Vec::new();
-    websocket::responses::encode_event(&event, &mut frame);
+    syncnet::internals::encode_websocket_event(&event, &mut frame);
     String::from_utf8_lossy(&frame).contains(r#""markup":["#)
 }

@@ -496,8 +496,8 @@ mod tests {
 
     #[test]
     fn parses_account_commands() {
-        let command = |line: &str| match syncnet::parse(split(line)) {
-            Ok(Parsed::Run(args)) => match args.command {
+        let command = |line: &str| match syncnet::parse_line(split(line)) {
+            Ok(Parsed::Run(parsed)) => match parsed.args.command {
                 syncnet::Command::Own(command) => Ok(command),
                 other => panic!("{line}: {other:?}"),
             },
@@ -535,8 +535,8 @@ mod tests {
 
     #[test]
     fn parses_admin_commands() {
-        let admin = |line: &str| match syncnetctl::parse(split(line)) {
-            Ok(Parsed::Run(args)) => match args.command {
+        let admin = |line: &str| match syncnetctl::parse_invocation(split(line)) {
+            Ok(Parsed::Run(parsed)) => match parsed.args.command {
                 syncnetctl::Command::Admin { admin, .. } => Ok(admin),
                 other => panic!("{line}: {other:?}"),
             },

@@ -357,12 +357,12 @@ mod tests {
     use std::ffi::OsString;
 
     use super::super::Parsed;
-    use super::super::syncnetctl::{Command, parse};
+    use super::super::syncnetctl::{Command, parse_invocation};
     use super::*;
 
     fn run(line: &str) -> Result<Bench, u8> {
-        match parse(line.split_whitespace().map(OsString::from)) {
-            Ok(Parsed::Run(args)) => match args.command {
+        match parse_invocation(line.split_whitespace().map(OsString::from)) {
+            Ok(Parsed::Run(parsed)) => match parsed.args.command {
                 Command::Bench(bench) => Ok(bench),
                 other => panic!("{other:?}"),
             },

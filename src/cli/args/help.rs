@@ -113,8 +113,8 @@ mod tests {
             let mut words =
                 parts.flat_map(|(n, part)| if n % 2 == 1 { vec![part] } else { part.split_whitespace().collect() });
             let result = match words.next() {
-                Some("syncnet") => syncnet::parse(words.map(OsString::from)).map(drop),
-                _ => syncnetctl::parse(words.map(OsString::from)).map(drop),
+                Some("syncnet") => syncnet::parse_line(words.map(OsString::from)).map(drop),
+                _ => syncnetctl::parse_invocation(words.map(OsString::from)).map(drop),
             };
             assert_eq!(result, Ok(()), "{line}");
         }

@@ -176,7 +176,7 @@ mod tests {
 
     fn parse(line: &str) -> Result<Option<RequestedChange>, String> {
         let words = ["member"].into_iter().chain(line.split_whitespace()).map(OsString::from);
-        match crate::cli::args::syncnetctl::parse(words) {
+        match crate::cli::args::syncnetctl::parse_invocation(words).map(|parsed| parsed.map(|it| it.args)) {
             Ok(Parsed::Run(Args { command: Command::Member(command), .. })) => Ok(command.change),
             Ok(other) => panic!("{line}: {other:?}"),
             Err(error) => Err(error.text),

@@ -37,10 +37,6 @@ pub(crate) struct MessageOptions {
 }
 
 impl MessageOptions {
-    pub fn replying_to(parent: Option<Seq>) -> MessageOptions {
-        MessageOptions { parent, ..MessageOptions::default() }
-    }
-
     /// Parses the options. Afterwards, the positional arguments are the room and the text.
     pub(super) fn parse(
         table: &Table,

@@ -216,6 +216,16 @@ pub enum Parsed<A> {
     Print(String),
 }
 
+#[cfg(any(test, not(no_compat)))]
+impl<A> Parsed<A> {
+    pub(crate) fn map<B>(self, convert: impl FnOnce(A) -> B) -> Parsed<B> {
+        match self {
+            Parsed::Run(args) => Parsed::Run(convert(args)),
+            Parsed::Print(text) => Parsed::Print(text),
+        }
+    }
+}
+
 /// An invalid command line. Its text is meant for stderr.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UsageError {

@@ -11,6 +11,8 @@ use crate::limits;
 use crate::model::{HistoryRange, Selection};
 use crate::types::Seq;
 
+released_paths!(cli::args::syncnet);
+
 /// `syncnet` without a subcommand: the chat.
 pub static CHAT: Table = Table {
     name: "syncnet",
@@ -242,21 +244,18 @@ pub const LAST_DEFAULT: u32 = 10;
 /// Default for `search --count`.
 pub const SEARCH_COUNT_DEFAULT: u64 = 20;
 
+/// A parsed command line.
+#[derive(Debug)]
+pub(crate) struct CommandLine {
+    pub args: Args,
+    pub message: MessageOptions,
+}
+
 /// Parses the arguments that follow the program name.
 ///
 /// # Errors
 /// Returns a usage error if they are invalid.
-pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Args>, UsageError> {
-    Ok(match parse_line(args)? {
-        Parsed::Run((args, _)) => Parsed::Run(args),
-        Parsed::Print(text) => Parsed::Print(text),
-    })
-}
-
-/// Like [`parse`], but also returns the options for which [`Args`] has no field.
-pub(crate) fn parse_line(
-    args: impl IntoIterator<Item = OsString>,
-) -> Result<Parsed<(Args, MessageOptions)>, UsageError> {
+pub(crate) fn parse_line(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<CommandLine>, UsageError> {
     let (table, line) = CHAT.scan(args, |table, word| match word {
         "send" if table == &CHAT => Some(&SEND),
         "tail" if table == &CHAT => Some(&TAIL),
@@ -295,7 +294,8 @@ pub(crate) fn parse_line(
         Command::Chat { room }
     };
     let listing = parse_listing(table, &matches, &command)?;
-    Ok(Parsed::Run((Args { common, command, files: parse_files(table, &matches)?, reply_to, listing }, message)))
+    let args = Args { common, command, files: parse_files(table, &matches)?, reply_to, listing };
+    Ok(Parsed::Run(CommandLine { args, message }))
 }
 
 fn message_number(table: &Table, matches: &Matches, name: &str) -> Result<Option<Seq>, UsageError> {
@@ -427,14 +427,14 @@ mod tests {
     use crate::types::Span;
 
     fn run(line: &str) -> Args {
-        match parse(line.split_whitespace().map(OsString::from)) {
-            Ok(Parsed::Run(args)) => args,
+        match parse_line(line.split_whitespace().map(OsString::from)) {
+            Ok(Parsed::Run(parsed)) => parsed.args,
             other => panic!("{line}: {other:?}"),
         }
     }
 
     fn usage_error(line: &str) -> String {
-        match parse(line.split_whitespace().map(OsString::from)) {
+        match parse_line(line.split_whitespace().map(OsString::from)) {
             Err(error) if error.code == 2 => error.text,
             other => panic!("{line}: {other:?}"),
         }
@@ -497,8 +497,10 @@ mod tests {
 
     #[test]
     fn text_may_start_with_a_dash() {
-        let send = |args: &[&str]| match parse(["send", "ops"].iter().chain(args).map(OsString::from)) {
-            Ok(Parsed::Run(Args { common, command: Command::Send { text, id, .. }, .. })) => (text, common.user, id),
+        let send = |args: &[&str]| match parse_line(["send", "ops"].iter().chain(args).map(OsString::from)) {
+            Ok(Parsed::Run(CommandLine {
+                args: Args { common, command: Command::Send { text, id, .. }, .. }, ..
+            })) => (text, common.user, id),
             other => panic!("{args:?}: {other:?}"),
         };
         for text in ["-uplink of site 2 is down", "- db1 is full", "-5 °C", "--- build ---", "--user=x can't log in"] {
@@ -598,7 +600,7 @@ mod tests {
         for (line, what) in
             [("--help", "syncnet tail [OPTIONS] ROOM"), ("send -h", "--no-create"), ("tail --help", "--no-follow")]
         {
-            let Ok(Parsed::Print(help)) = parse(line.split(' ').map(OsString::from)) else { panic!("{line}") };
+            let Ok(Parsed::Print(help)) = parse_line(line.split(' ').map(OsString::from)) else { panic!("{line}") };
             assert!(help.contains(what), "{help}");
         }
     }

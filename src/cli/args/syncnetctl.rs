@@ -16,6 +16,8 @@ use super::{CONFIG, Opt, Parsed, SERVER_ID, Table, UsageError};
 use crate::tls::trust::TlsMode;
 use crate::types::{LogIndex, ServerId, Span};
 
+released_paths!(cli::args::syncnetctl);
+
 /// `syncnetctl`, which requires a subcommand.
 pub static MAIN: Table = Table {
     name: "syncnetctl",
@@ -343,17 +345,6 @@ const INTERVAL_DEFAULT: Span = Span::from_ms(5_000);
 ///
 /// # Errors
 /// Returns a usage error if they are invalid.
-pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Args>, UsageError> {
-    Ok(match parse_invocation(args)? {
-        Parsed::Run(invocation) => Parsed::Run(invocation.args),
-        Parsed::Print(text) => Parsed::Print(text),
-    })
-}
-
-/// Like [`parse`], but returns all arguments.
-///
-/// # Errors
-/// Returns a usage error if they are invalid.
 pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Invocation>, UsageError> {
     let (table, line) = MAIN.scan(args, |table, word| match word {
         "status" if table == &MAIN => Some(&STATUS),
@@ -499,7 +490,7 @@ mod tests {
     use super::*;
 
     fn run(line: &str) -> Result<Parsed<Args>, UsageError> {
-        parse(line.split_whitespace().map(OsString::from))
+        Ok(parse_invocation(line.split_whitespace().map(OsString::from))?.map(|invocation| invocation.args))
     }
 
     fn args(servers: &[&str], timeout_ms: u64, command: Command) -> Result<Parsed<Args>, UsageError> {

@@ -11,6 +11,8 @@ use crate::limits;
 use crate::model::MAX_LEVEL_VARIABLE;
 use crate::types::FeatureLevel;
 
+released_paths!(cli::args::syncnetd);
+
 pub(super) const JOIN: Opt =
     Opt::value("join", "HOST[:PORT]", "Join the cluster of the member at this client address (repeatable)");
 pub(super) const REPLICA: Opt = Opt::flag("replica", "With --join: serve clients, but do not vote");
@@ -67,32 +69,8 @@ pub struct Args {
     pub log_file: Option<PathBuf>,
 }
 
-/// Parses the arguments that follow the program name, and ignores the options for joining.
-///
-/// # Errors
-/// Returns a usage error if they are invalid.
-pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Args>, UsageError> {
-    Ok(match parse_with_join(args, |_| None)? {
-        Parsed::Print(text) => Parsed::Print(text),
-        Parsed::Run((args, _)) => Parsed::Run(args),
-    })
-}
-
-/// Like [`parse`], and also returns the options for joining. `variable` looks up an environment variable.
-///
-/// # Errors
-/// Returns a usage error if the arguments or the variables are invalid.
-pub fn parse_with_join(
-    args: impl IntoIterator<Item = OsString>,
-    variable: impl Fn(&str) -> Option<OsString>,
-) -> Result<Parsed<(Args, Option<JoinOptions>)>, UsageError> {
-    Ok(match parse_all(args, variable)? {
-        Parsed::Print(text) => Parsed::Print(text),
-        Parsed::Run(CommandLine { args, join, .. }) => Parsed::Run((args, join)),
-    })
-}
-
-/// All options, including those that the released [`Args`] lacks.
+/// A parsed command line, with the options from the environment.
+#[derive(Debug)]
 pub(crate) struct CommandLine {
     pub args: Args,
     pub join: Option<JoinOptions>,
@@ -100,7 +78,8 @@ pub(crate) struct CommandLine {
     pub max_level: Option<FeatureLevel>,
 }
 
-pub(crate) fn parse_all(
+/// Parses the arguments that follow the program name. `variable` looks up an environment variable.
+pub(crate) fn parse_line(
     args: impl IntoIterator<Item = OsString>,
     variable: impl Fn(&str) -> Option<OsString>,
 ) -> Result<Parsed<CommandLine>, UsageError> {
@@ -201,7 +180,7 @@ mod tests {
     use super::*;
 
     fn run(line: &str) -> Result<Parsed<Args>, UsageError> {
-        parse(line.split_whitespace().map(OsString::from))
+        Ok(parse_line(line.split_whitespace().map(OsString::from), |_| None)?.map(|line| line.args))
     }
 
     #[test]
@@ -250,8 +229,10 @@ mod tests {
                 "SYNCNETD_REPLICA" => Some(replica.into()),
                 _ => None,
             };
-            match parse_with_join(line.split_whitespace().map(OsString::from), variable) {
-                Ok(Parsed::Run((_, join))) => Ok(join.map(|join| (join.addresses.join(" "), join.is_replica))),
+            match parse_line(line.split_whitespace().map(OsString::from), variable) {
+                Ok(Parsed::Run(CommandLine { join, .. })) => {
+                    Ok(join.map(|join| (join.addresses.join(" "), join.is_replica)))
+                }
                 other => Err(format!("{other:?}")),
             }
         };

@@ -10,6 +10,8 @@ use crate::model::{Amendment, Attachment, EventKind, InboxItem, InboxReason, Not
 use crate::types::{FileId, Lamport, Seq};
 use crate::util::json_line;
 
+released_paths!(cli::commands::json);
+
 /// The file of a message. Fields that are `None` or empty are omitted.
 #[derive(Serialize)]
 struct AttachmentJson<'a> {
@@ -36,14 +38,8 @@ impl<'a> AttachmentJson<'a> {
     }
 }
 
-/// Formats an acknowledged line of `send`.
-#[must_use]
-pub fn sent(line: u64, room: &str, seq: Seq, lamport: Lamport) -> String {
-    sent_with(line, room, (seq, lamport), None)
-}
-
-/// Like [`sent`], with the file that was uploaded.
-pub(super) fn sent_with(line: u64, room: &str, (seq, lamport): (Seq, Lamport), file: Option<&Attachment>) -> String {
+/// Formats an acknowledged line of `send`, with the file that was uploaded.
+pub(crate) fn sent_line(line: u64, room: &str, (seq, lamport): (Seq, Lamport), file: Option<&Attachment>) -> String {
     #[derive(Serialize)]
     struct Sent<'a> {
         line: u64,
@@ -69,14 +65,8 @@ pub fn rejected(line: u64, room: &str, error: &str, message: &str) -> String {
     to_json(&RejectedLine { line, room, error, message })
 }
 
-/// Formats a room event for `tail`.
-#[must_use]
-pub fn room_event(room: &str, item: &RoomEvent) -> String {
-    room_event_with(room, item, None)
-}
-
-/// Like [`room_event`], with the path at which the message's file was saved.
-pub(super) fn room_event_with(room: &str, item: &RoomEvent, path: Option<&Path>) -> String {
+/// Formats a room event for `tail`, with the path at which the message's file was saved.
+pub(crate) fn event_line(room: &str, item: &RoomEvent, path: Option<&Path>) -> String {
     format_event(room, item, path, None)
 }
 
@@ -287,26 +277,29 @@ mod tests {
 
     #[test]
     fn json_output_is_stable() {
-        assert_eq!(sent(1, "ops", Seq(12), Lamport(40)), r#"{"line":1,"room":"ops","seq":12,"lamport":40}"#);
+        assert_eq!(
+            sent_line(1, "ops", (Seq(12), Lamport(40)), None),
+            r#"{"line":1,"room":"ops","seq":12,"lamport":40}"#
+        );
         assert_eq!(
             rejected(2, "ops", "text_too_long", "too long"),
             r#"{"line":2,"room":"ops","error":"text_too_long","message":"too long"}"#
         );
         assert_eq!(
-            room_event("ops", &sample_event(EventKind::Message("a \"b\"\n\u{1b}".into()))),
+            event_line("ops", &sample_event(EventKind::Message("a \"b\"\n\u{1b}".into())), None),
             r#"{"room":"ops","seq":12,"lamport":40,"time":"2026-11-20T13:00:00.123Z","user":"ann","text":"a \"b\"\n\u001b"}"#
         );
         let notice = Notice { text: "3 of 5".into(), key: "deploy".into(), ..Notice::default() };
         assert_eq!(
-            room_event("ops", &sample_event(EventKind::Notice(notice.into()))),
+            event_line("ops", &sample_event(EventKind::Notice(notice.into())), None),
             r#"{"room":"ops","seq":12,"lamport":40,"time":"2026-11-20T13:00:00.123Z","user":"ann","text":"3 of 5","priority":3,"key":"deploy"}"#
         );
         assert_eq!(
-            room_event("ops", &sample_event(EventKind::Joined)),
+            event_line("ops", &sample_event(EventKind::Joined), None),
             r#"{"room":"ops","event":"join","user":"ann","time":"2026-11-20T13:00:00.123Z"}"#
         );
         assert_eq!(
-            room_event("ops", &sample_event(EventKind::Topic("x".into()))),
+            event_line("ops", &sample_event(EventKind::Topic("x".into())), None),
             r#"{"room":"ops","event":"topic","user":"ann","time":"2026-11-20T13:00:00.123Z","topic":"x"}"#
         );
         assert_eq!(gap("ops", Seq(1), Seq(500)), r#"{"room":"ops","gap":{"from":1,"to":500}}"#);

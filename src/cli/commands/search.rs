@@ -137,7 +137,7 @@ fn print(mut requester: Requester, search: &Search, mut output: SearchOutput) ->
         };
         for hit in hits.hits.iter().take((output.count - printed) as usize) {
             let lines = match &mut output.clock {
-                _ if output.json => vec![json::room_event(&hit.room, &hit.item)],
+                _ if output.json => vec![json::event_line(&hit.room, &hit.item, None)],
                 Some(clock) => lines(hit, clock, output.style),
                 None => vec![format!(
                     "[{}] {}",

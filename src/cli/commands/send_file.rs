@@ -16,31 +16,20 @@ use crate::client::key::idempotency_key;
 use crate::limits;
 use crate::model::{ErrorCode, Outcome};
 use crate::tls::trust::TlsConnector;
-use crate::types::{RoomId, Seq};
+use crate::types::RoomId;
 use crate::util::ends::Ends;
 use crate::util::plain_text::SEQUENCES_REMOVED;
+
+released_paths!(cli::commands::send_file);
 
 /// The name of a file from stdin.
 const STDIN_NAME: &str = "stdin";
 
 type Connection = TransferConnection<ProgressLine>;
 
-/// Posts a message with the file at `path`, or with stdin if that is `-`, and returns the exit code. It is a
-/// reply if there is a `parent`.
-#[must_use]
-pub fn run(
-    options: Options,
-    trust: TlsConnector,
-    send: &SendOptions,
-    parent: Option<Seq>,
-    path: &Path,
-    name: Option<&str>,
-) -> u8 {
-    run_with(options, trust, send, &MessageOptions::replying_to(parent), path, name).0
-}
-
-/// Returns the exit code, and the cause if it was the file that could not be read or was rejected.
-pub(super) fn run_with(
+/// Posts a message with the file at `path`, or with stdin if that is `-`. Returns the exit code, and the cause if it was
+/// the file that could not be read or was rejected.
+pub(crate) fn post_file(
     options: Options,
     trust: TlsConnector,
     send: &SendOptions,
@@ -73,7 +62,7 @@ pub(super) fn run_with(
         Ok((room, Uploaded { outcome: Outcome::Posted { room: stored_in, seq, lamport, .. }, attachment }))
             if stored_in == room =>
         {
-            let line = send.json.then(|| json::sent_with(1, &send.room, (seq, lamport), attachment.as_ref()));
+            let line = send.json.then(|| json::sent_line(1, &send.room, (seq, lamport), attachment.as_ref()));
             line.map_or(EXIT_OK, |line| print(&line))
         }
         Ok(_) => reject(send, "posted_elsewhere", (EXIT_REJECTED, POSTED_ELSEWHERE.to_string())),

@@ -30,6 +30,8 @@ use crate::model::{
 use crate::tls::trust::TlsConnector;
 use crate::types::{Position, RoomId, Seq};
 
+released_paths!(cli::commands::tail);
+
 /// Why `tail` stops.
 enum TailExit {
     Code(u8),
@@ -48,22 +50,14 @@ fn fail((code, text): Failure) -> TailExit {
     TailExit::Code(code)
 }
 
-/// Prints the room and returns the exit code.
+/// Prints the room and returns the exit code. With a `directory`, saves each message's file there before printing it.
 #[must_use]
-pub fn run(options: Options, trust: TlsConnector, tail: TailOptions) -> u8 {
-    read(options, trust, tail, None)
-}
-
-/// Like [`run`], but also saves the file of each message in `directory`, before it prints the message.
-#[must_use]
-pub fn run_with_downloads(options: Options, trust: TlsConnector, tail: TailOptions, directory: &Path) -> u8 {
-    match Downloads::start(options.clone(), trust.clone(), directory, tail.timeout) {
-        Ok(downloads) => read(options, trust, tail, Some(downloads)),
-        Err(failure) => commands::report(failure),
-    }
-}
-
-fn read(options: Options, trust: TlsConnector, tail: TailOptions, downloads: Option<Downloads>) -> u8 {
+pub(crate) fn print_room(options: Options, trust: TlsConnector, tail: TailOptions, directory: Option<&Path>) -> u8 {
+    let downloads = directory.map(|path| Downloads::start(options.clone(), trust.clone(), path, tail.timeout));
+    let downloads = match downloads.transpose() {
+        Ok(downloads) => downloads,
+        Err(failure) => return commands::report(failure),
+    };
     let late_changes = LateChanges::new(options.clone(), trust.clone(), tail.timeout);
     let (client, events) = match Client::start(options.clone(), trust.clone()) {
         Ok(started) => started,
@@ -489,7 +483,7 @@ impl TailReader {
         if self.tail.markdown {
             self.print_export(|export| export.entry(room_event, &target))?;
         } else if self.tail.json {
-            self.out.line(&json::room_event_with(&self.tail.room, room_event, path.as_deref()))?;
+            self.out.line(&json::event_line(&self.tail.room, room_event, path.as_deref()))?;
         } else {
             let (day, time) = match &mut self.tail.clock {
                 Some(clock) => clock.format(room_event.time_ms),

@@ -7,7 +7,7 @@ use std::time::Duration;
 use crate::cli::args::Parsed;
 use crate::cli::args::accounts::AccountCommand;
 use crate::cli::args::message::MessageOptions;
-use crate::cli::args::syncnet::{Args, Command, Listing, TailStart, parse_line};
+use crate::cli::args::syncnet::{Args, Command, CommandLine, Listing, TailStart, parse_line};
 use crate::cli::commands::chat::terminal;
 use crate::cli::commands::listing::{self, Format};
 use crate::cli::commands::render::Style;
@@ -32,7 +32,7 @@ pub fn main(commit: Option<&str>) -> ExitCode {
     if let Some(commit) = commit {
         build::set_commit(commit);
     }
-    let (args, message) = match parse_line(std::env::args_os().skip(1)) {
+    let CommandLine { args, message } = match parse_line(std::env::args_os().skip(1)) {
         Ok(Parsed::Run(line)) => line,
         Ok(Parsed::Print(text)) => {
             // A closed stdout is not an error.
@@ -126,10 +126,7 @@ fn run(mut args: Args, message: MessageOptions) -> u8 {
                 style,
                 timeout: context.timeout((!follow).then_some(SEND_TIMEOUT)),
             };
-            match &args.files.download {
-                Some(directory) => tail::run_with_downloads(context.options, context.trust, tail, directory),
-                None => tail::run(context.options, context.trust, tail),
-            }
+            tail::print_room(context.options, context.trust, tail, args.files.download.as_deref())
         }
     }
 }
@@ -169,7 +166,7 @@ fn run_chat(context: Context, room: Option<String>, environment: Environment) ->
     }
     let send =
         send::SendOptions { room, to: Vec::new(), text: None, id: None, replace: None, create: false, json, timeout };
-    send::run(context.options, context.trust, send)
+    send::post_messages((context.options, context.trust), send, MessageOptions::default())
 }
 
 /// Replaces a room name such as `#ops` with the name of the room that it means. The interactive chat does that itself.

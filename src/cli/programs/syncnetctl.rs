@@ -229,7 +229,7 @@ fn administer(
             Err(e) => return fail(&format!("syncnetctl: {e}"), 2),
         };
         let begin = last.map_or(tail::StartPosition::After(Seq(0)), tail::StartPosition::Last);
-        return ExitCode::from(tail::run(
+        return ExitCode::from(tail::print_room(
             options,
             trust,
             tail::TailOptions {
@@ -247,6 +247,7 @@ fn administer(
                 style: Style::new(false, None),
                 timeout: (!follow).then_some(timeout),
             },
+            None,
         ));
     }
     match accounts::administer(operator, &trust, admin, json, timeout) {

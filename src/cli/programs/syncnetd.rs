@@ -23,7 +23,7 @@ pub fn main(commit: Option<&str>) -> ExitCode {
     if let Some(commit) = commit {
         build::set_commit(commit);
     }
-    let line = match syncnetd::parse_all(std::env::args_os().skip(1), |name| std::env::var_os(name)) {
+    let line = match syncnetd::parse_line(std::env::args_os().skip(1), |name| std::env::var_os(name)) {
         Ok(Parsed::Run(line)) => line,
         Ok(Parsed::Print(text)) => {
             return exit_code(print(&text));

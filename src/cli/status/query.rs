@@ -10,6 +10,8 @@ pub use super::rows::Survey;
 use crate::model::{ClusterEvent, Request, Response, Role, StatusRow};
 use crate::types::{ServerId, Span, Usage};
 
+released_paths!(cli::status::query);
+
 /// How often to poll for the completion of a leadership transfer.
 const TRANSFER_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
@@ -21,14 +23,10 @@ pub fn query_status(address: &str, timeout: Span, client: &StatusClient) -> Resu
     query_status_at(&Endpoint::named(address), timeout, client)
 }
 
-/// Queries the resource usage of the server at `host:port`. Older servers respond with [`QueryError::Refused`].
+/// Queries the resource usage of a server. Older servers respond with [`QueryError::Refused`].
 ///
 /// # Errors
 /// Fails if the server is unreachable, times out or rejects the query.
-pub fn query_usage(address: &str, timeout: Span, client: &StatusClient) -> Result<Usage, QueryError> {
-    query_usage_at(&Endpoint::named(address), timeout, client)
-}
-
 pub(crate) fn query_usage_at(at: &Endpoint, timeout: Span, client: &StatusClient) -> Result<Usage, QueryError> {
     round_trip(at, timeout, client, &Request::Usage { id: REQUEST_ID }, |response| match response {
         Response::Usage { id: REQUEST_ID, usage } => Some(usage),

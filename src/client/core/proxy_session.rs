@@ -191,11 +191,7 @@ impl ProxySession {
     }
 
     /// Posts a message. `requester` always receives a response.
-    pub fn post(&mut self, now: Tick, requester: ConnId, message: ProxyMessage) {
-        self.post_or_submit(now, requester, message.into());
-    }
-
-    pub(super) fn post_or_submit(&mut self, now: Tick, requester: ConnId, message: Submission) {
+    pub(crate) fn post_or_submit(&mut self, now: Tick, requester: ConnId, message: Submission) {
         // An invalid operation must not create its room.
         if let Some(operation) = &message.operation
             && let Err(code) = admission::check(&mut operation.to_operation(RoomId::default()), 0)

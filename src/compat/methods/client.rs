@@ -4,7 +4,7 @@ use crate::client::core::ClientCore;
 use crate::client::core::calls::{Event, Query, Ticket};
 use crate::client::core::outbox::Outbox;
 use crate::client::core::proxy_pool::ProxyPool;
-use crate::client::core::proxy_session::ProxySession;
+use crate::client::core::proxy_session::{ProxyMessage, ProxySession};
 use crate::client::core::servers::ServerList;
 use crate::client::core::subscriptions::Subscriptions;
 use crate::client::link::{Client, ClientStopped};
@@ -35,6 +35,10 @@ impl ProxyPool {
 
 #[doc(hidden)]
 impl ProxySession {
+    pub fn post(&mut self, now: Tick, requester: ConnId, message: ProxyMessage) {
+        self.post_or_submit(now, requester, message.into())
+    }
+
     pub fn hear(&mut self, now: Tick, response: Response) {
         self.on_response(now, response)
     }

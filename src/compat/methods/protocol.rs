@@ -54,6 +54,10 @@ impl ClientProtocol {
 
 #[doc(hidden)]
 impl Codec {
+    pub fn encode_event(self, room: &str, event: &RoomEvent<'_>, out: &mut Vec<u8>) {
+        self.encode_presented(room, event, None, out)
+    }
+
     pub fn item(self, room: &str, event: &RoomEvent<'_>, out: &mut Vec<u8>) {
         self.encode_event(room, event, out)
     }
@@ -102,6 +106,10 @@ impl HttpProtocol {
 
 #[doc(hidden)]
 impl StreamFormat {
+    pub fn encode_event(self, room: &str, event: &RoomEvent<'_>, out: &mut Vec<u8>) {
+        self.encode_presented(room, event, None, out)
+    }
+
     pub fn item(self, room: &str, item: &RoomEvent<'_>, out: &mut Vec<u8>) {
         self.encode_event(room, item, out)
     }

@@ -3,7 +3,7 @@
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 
-use crate::config::Secret;
+use crate::config::{Secret, TlsConfig};
 use crate::metrics::MetricsPage;
 use crate::model::Response;
 use crate::node::{HashResult, Node};
@@ -213,6 +213,10 @@ impl PeerLink {
 
 #[doc(hidden)]
 impl Certificates {
+    pub fn load(config: &TlsConfig) -> Result<Certificates, ServerError> {
+        Self::load_for(config, Vec::new())
+    }
+
     pub fn look(&self) {
         self.request_reload()
     }

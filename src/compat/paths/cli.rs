@@ -34,3 +34,45 @@ pub mod syncnetctl {
 pub mod syncnetd {
     pub use crate::cli::args::syncnetd::{Args, TABLE, parse};
 }
+
+pub mod args {
+    pub mod syncnet {
+        pub use crate::compat::functions::parse_syncnet as parse;
+    }
+
+    pub mod syncnetctl {
+        pub use crate::compat::functions::parse_syncnetctl as parse;
+    }
+
+    pub mod syncnetd {
+        pub use crate::compat::functions::{parse_syncnetd as parse, parse_with_join};
+    }
+}
+
+pub mod commands {
+    pub mod accounts {
+        pub use crate::compat::functions::{account_request, admin_request};
+    }
+
+    pub mod json {
+        pub use crate::compat::functions::{room_event, sent};
+    }
+
+    pub mod send {
+        pub use crate::compat::functions::{send as run, send_reply as run_reply};
+    }
+
+    pub mod send_file {
+        pub use crate::compat::functions::send_file as run;
+    }
+
+    pub mod tail {
+        pub use crate::compat::functions::{tail as run, tail_with_downloads as run_with_downloads};
+    }
+}
+
+pub mod status {
+    pub mod query {
+        pub use crate::compat::functions::query_usage;
+    }
+}

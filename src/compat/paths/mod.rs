@@ -51,12 +51,40 @@ pub mod plain {
     };
 }
 
+pub mod protocol {
+    pub mod websocket {
+        pub mod responses {
+            pub use crate::compat::functions::encode_websocket_event as encode_event;
+        }
+    }
+
+    pub mod wire {
+        pub mod search {
+            pub use crate::compat::functions::terms;
+        }
+    }
+}
+
 pub mod rng {
     pub use crate::util::rng::{Rng, mix};
 }
 
 pub mod small_list {
     pub use crate::util::small_list::{SmallList, SmallQueue};
+}
+
+pub mod storage {
+    pub mod log {
+        pub mod threads {
+            pub use crate::compat::functions::spawn_log as spawn;
+        }
+    }
+
+    pub mod maintenance {
+        pub mod thread {
+            pub use crate::compat::functions::spawn_maintenance as spawn;
+        }
+    }
 }
 
 pub mod table {

@@ -3,7 +3,7 @@
 use crate::limits;
 use crate::model::RoomEvent;
 use crate::model::presentation::Presentation;
-use crate::protocol::{Codec, websocket};
+use crate::protocol::Codec;
 use crate::types::{Lamport, Position};
 
 /// An event of up to this size, such as a join or a short message, never doubles a block's buffer.
@@ -50,11 +50,7 @@ impl Block {
         reserve(&mut self.bytes, SMALL_EVENT_BYTES);
         self.starts.push(self.bytes.len());
         self.lamports.push(event.lamport);
-        match codec {
-            Codec::Web(format) => format.encode_presented(room, event, presentation, &mut self.bytes),
-            Codec::WebUi => websocket::responses::encode_presented(event, presentation, &mut self.bytes),
-            Codec::Native(_) => codec.encode_event(room, event, &mut self.bytes),
-        }
+        codec.encode_presented(room, event, presentation, &mut self.bytes);
     }
 
     /// Returns the offset of the event at `at`, or the end of the bytes for the position after the last event.

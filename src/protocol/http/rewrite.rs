@@ -177,7 +177,7 @@ mod tests {
                 user: "ann".into(),
                 what: EventKind::Notice(notice.into()),
             };
-            format.encode_event(topic, &event, &mut out);
+            format.encode_presented(topic, &event, None, &mut out);
         }
         out
     }

@@ -133,12 +133,7 @@ impl StreamFormat {
         }
     }
 
-    /// Appends an event if it is a message or an edit.
-    pub fn encode_event(self, room: &str, item: &RoomEvent<'_>, out: &mut Vec<u8>) {
-        self.encode_presented(room, item, None, out);
-    }
-
-    /// Like [`StreamFormat::encode_event`], for an event that may have a presentation. `Raw` has no place for one.
+    /// Appends an event if it is a message or an edit. `Raw` has no place for the presentation.
     pub(crate) fn encode_presented(
         self,
         room: &str,
@@ -364,7 +359,7 @@ mod tests {
             what,
         };
         let mut out = Vec::new();
-        form.encode_event("ops", &item, &mut out);
+        form.encode_presented("ops", &item, None, &mut out);
         String::from_utf8_lossy(&out).into_owned()
     }
 

@@ -18,6 +18,8 @@ use crate::protocol::websocket::frame;
 use crate::protocol::wire::peer;
 use crate::types::{ClientSeq, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
 
+released_paths!(protocol::websocket::responses);
+
 /// The protocol version. Later versions only add types and fields; existing ones keep their meaning.
 const VERSION: u8 = 1;
 
@@ -529,11 +531,6 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
 }
 
 /// Appends an event frame.
-pub fn encode_event(event: &RoomEvent<'_>, out: &mut Vec<u8>) {
-    encode_presented(event, None, out);
-}
-
-/// Like [`encode_event`], for an event that may have a presentation.
 pub(crate) fn encode_presented(event: &RoomEvent<'_>, presentation: Option<&Presentation>, out: &mut Vec<u8>) {
     frame(&WebSocketResponse::Item(event_json(event, presentation)), out);
 }

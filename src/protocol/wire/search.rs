@@ -15,6 +15,8 @@ use crate::chat::command::{Command, LeaderCommand};
 use crate::model::{Amendment, Notice, Operation, Search, SequencedOperation, bot_label};
 use crate::types::{Lamport, Part, RoomId};
 
+released_paths!(protocol::wire::search);
+
 /// The hash of a word, the start of a word, an author or a room. Collisions are possible but rare.
 pub type SearchTerm = u32;
 
@@ -157,12 +159,7 @@ impl PreparedQuery {
     }
 }
 
-/// Calls `add` for each search term in an entry. Terms may repeat.
-pub fn terms(payload: &[u8], mut add: impl FnMut(SearchTerm)) {
-    terms_by_room(payload, |_, term| add(term));
-}
-
-/// Like [`terms`], but also passes the room of each term's message.
+/// Calls `add` for each search term in an entry, with the room of its message. Terms may repeat.
 pub(crate) fn terms_by_room(payload: &[u8], mut add: impl FnMut(RoomId, SearchTerm)) {
     let Ok(commands) = parse_commands(payload) else { return };
     for (_, command) in commands.map_while(Result::ok) {
@@ -358,7 +355,7 @@ mod tests {
             let entry = entry(&[text]);
             assert_eq!(!query.find(&entry).is_empty(), is_found, "{word} in {text}");
             let mut indexed = Vec::new();
-            terms(&entry, |term| indexed.push(term));
+            terms_by_room(&entry, |_, term| indexed.push(term));
             assert!(!is_found || query.terms().iter().all(|term| indexed.contains(term)), "{word} in {text}");
         }
     }
@@ -372,7 +369,7 @@ mod tests {
             &Command::Act(SequencedOperation { head: OperationHeader::default(), user: "Ann".into(), act }),
             &mut entry,
         );
-        terms(&entry, |term| indexed.push(term));
+        terms_by_room(&entry, |_, term| indexed.push(term));
         for (word, is_found) in
             [("crash_db1 日志.tar.gz", true), ("db1", true), ("日志", true), (".gz", true), ("db", false)]
         {
@@ -393,7 +390,7 @@ mod tests {
             let query = PreparedQuery::new(&search(&[&word]), None, None);
             let entry = entry(&[&content]);
             let mut indexed = Vec::new();
-            terms(&entry, |term| indexed.push(term));
+            terms_by_room(&entry, |_, term| indexed.push(term));
             let is_found = !query.find(&entry).is_empty();
             hits += usize::from(is_found);
             assert!(!is_found || query.terms().iter().all(|term| indexed.contains(term)), "{word:?} in {content:?}");

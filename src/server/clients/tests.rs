@@ -57,7 +57,7 @@ impl TestServer {
         TestServer {
             poll: Poll::new().unwrap(),
             listener: TcpListener::bind("127.0.0.1:0").unwrap(),
-            clients: Clients::new(100, 10, Certificates::load(tls).unwrap()),
+            clients: Clients::new(100, 10, Certificates::load_for(tls, Vec::new()).unwrap()),
             timers: Timers::default(),
             ids: ConnIdAllocator::after(LAST_FIXED_TOKEN.0 as u64),
             now: Now::default(),

@@ -45,15 +45,7 @@ pub struct Certificates {
 }
 
 impl Certificates {
-    /// Loads the certificate, if one is configured, and starts watching its files.
-    ///
-    /// # Errors
-    /// Returns [`ServerError::Misconfigured`] if the certificate is unusable.
-    pub fn load(config: &TlsConfig) -> Result<Certificates, ServerError> {
-        Certificates::load_for(config, Vec::new())
-    }
-
-    /// Like [`load`](Certificates::load), and also checks that each certificate is valid for `hosts`.
+    /// Loads the certificate, if one is configured, checks that it is valid for `hosts`, and starts watching its files.
     pub(crate) fn load_for(config: &TlsConfig, hosts: Vec<String>) -> Result<Certificates, ServerError> {
         let Some(files) = config.files.clone() else {
             let encryption = TlsSettings { identity: None, plain: config.plain };

@@ -24,6 +24,8 @@ use crate::types::{AppendId, Span};
 use crate::util::machine;
 use crate::util::mailbox::{self, RecvTimeoutError};
 
+released_paths!(storage::log::threads);
+
 /// Wakes the poll loop after a response is sent.
 pub type Notify = Arc<dyn Fn() + Send + Sync>;
 
@@ -62,16 +64,8 @@ pub struct LogThreads {
     pub threads: Vec<JoinHandle<()>>,
 }
 
-/// Starts the threads.
-///
-/// # Errors
-/// Fails if a thread cannot be spawned.
-pub fn spawn<D: Disk>(log: Log<D>, reader: LogReader<D>, notify: Notify) -> io::Result<LogThreads> {
-    spawn_recording(log, reader, notify, WorstLoss::default())
-}
-
-/// Like [`spawn`], and records in `loss` whether a failure was caused by lost files.
-pub(crate) fn spawn_recording<D: Disk>(
+/// Starts the threads, which record in `loss` whether a failure was caused by lost files.
+pub(crate) fn start<D: Disk>(
     log: Log<D>,
     reader: LogReader<D>,
     notify: Notify,
@@ -333,7 +327,7 @@ mod tests {
         let notify = Arc::new(move || {
             counter.fetch_add(1, Ordering::SeqCst);
         });
-        (spawn(opened.log, opened.reader, notify).unwrap(), wakes)
+        (super::start(opened.log, opened.reader, notify, WorstLoss::default()).unwrap(), wakes)
     }
 
     fn append(id: u64, model: &mut LogModel, texts: usize) -> Append {

@@ -17,6 +17,8 @@ use crate::storage::log::threads::Notify;
 use crate::util::machine;
 use crate::util::mailbox::{self, RecvTimeoutError, TryRecvError};
 
+released_paths!(storage::maintenance::thread);
+
 /// The maintenance thread and its channels.
 #[derive(Debug)]
 pub struct MaintenanceHandle {
@@ -30,16 +32,8 @@ pub struct MaintenanceHandle {
     pub thread: JoinHandle<()>,
 }
 
-/// Starts the thread.
-///
-/// # Errors
-/// Fails if the thread cannot be spawned.
-pub fn spawn<D: Disk>(maintenance: MaintenanceWorker<D>, notify: Notify) -> io::Result<MaintenanceHandle> {
-    spawn_recording(maintenance, notify, WorstLoss::default())
-}
-
-/// Like [`spawn`], and records in `loss` whether a failure was caused by lost files.
-pub(crate) fn spawn_recording<D: Disk>(
+/// Starts the thread, which records in `loss` whether a failure was caused by lost files.
+pub(crate) fn start<D: Disk>(
     maintenance: MaintenanceWorker<D>,
     notify: Notify,
     loss: WorstLoss,

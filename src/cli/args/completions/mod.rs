@@ -129,11 +129,11 @@ mod tests {
     fn the_parsers_accept_every_suggested_value() {
         let line = |words: &[&str]| words.iter().map(Into::into).collect::<Vec<_>>();
         for word in Values::of("LEVEL").words {
-            assert!(syncnetd::parse(line(&["--log-level", word])).is_ok(), "{word}");
+            assert!(syncnetd::parse_line(line(&["--log-level", word]), |_| None).is_ok(), "{word}");
         }
         for (placeholder, option) in [("MODE", "--tls"), ("SCOPE", "--scope")] {
             for word in Values::of(placeholder).words {
-                assert!(syncnet::parse(line(&["token", "new", option, word, "label"])).is_ok(), "{word}");
+                assert!(syncnet::parse_line(line(&["token", "new", option, word, "label"])).is_ok(), "{word}");
             }
         }
     }

@@ -30,6 +30,8 @@ use crate::model::{
 };
 use crate::tls::trust::TlsConnector;
 
+released_paths!(cli::commands::accounts);
+
 const DAY_MS: u64 = 24 * 3_600_000;
 
 /// Sends one account request, failing over to other servers if necessary.
@@ -126,16 +128,7 @@ pub fn list_accounts(
 ///
 /// # Errors
 /// Fails if the name is missing or the password cannot be read.
-pub fn account_request(
-    command: AccountCommand,
-    key: KeySecret,
-    user: Option<&str>,
-    machine: &str,
-) -> Result<(AccountRequest, String), Failure> {
-    request_for(command, key, user, machine, "")
-}
-
-fn request_for(
+pub(crate) fn request_for(
     command: AccountCommand,
     key: KeySecret,
     user: Option<&str>,
@@ -212,11 +205,10 @@ fn new_token(
 ///
 /// # Errors
 /// Fails if the password cannot be read.
-pub fn admin_request(command: AdminCommand) -> Result<Option<(AccountRequest, String)>, Failure> {
-    admin_request_for(command, "")
-}
-
-fn admin_request_for(command: AdminCommand, at_cluster: &str) -> Result<Option<(AccountRequest, String)>, Failure> {
+pub(crate) fn admin_request_for(
+    command: AdminCommand,
+    at_cluster: &str,
+) -> Result<Option<(AccountRequest, String)>, Failure> {
     let get_password = |password: PasswordSource, name: &str| match password {
         PasswordSource::Asked => read_password(None, &format!("Password for {}{at_cluster}: ", sanitize(name)), true),
         PasswordSource::File(file) => read_password(Some(&file), "", false),

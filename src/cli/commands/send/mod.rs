@@ -35,21 +35,16 @@ use crate::client::core::calls::Options;
 use crate::client::key;
 use crate::model::{PingSignal, RunId};
 use crate::tls::trust::TlsConnector;
-use crate::types::{FeatureLevel, Seq};
+use crate::types::FeatureLevel;
 use crate::util::ends::Ends;
 
-/// Sends the messages and returns the exit code.
-#[must_use]
-pub fn run(options: Options, trust: TlsConnector, send: SendOptions) -> u8 {
-    run_reply(options, trust, send, None)
-}
+released_paths!(cli::commands::send);
 
-/// Like [`run`], but each message is a reply to the message with the number `parent`, if that is given.
+/// Sends the messages and returns the exit code. The caller has checked the token and resolved the room's name.
 #[must_use]
-pub fn run_reply(options: Options, trust: TlsConnector, send: SendOptions, parent: Option<Seq>) -> u8 {
-    let message = MessageOptions::replying_to(parent);
+pub(crate) fn post_messages(cluster: Cluster, send: SendOptions, message: MessageOptions) -> u8 {
     let sent = open_input(&send, &message, false)
-        .and_then(|input| Ok(LineSender::run((options, trust), send, message, &input, &catch_interrupts()?)));
+        .and_then(|input| Ok(LineSender::run(cluster, send, message, &input, &catch_interrupts()?)));
     sent.unwrap_or_else(report)
 }
 
@@ -129,7 +124,7 @@ impl SendCommand {
     /// Posts the file. If only the file is at fault, an alert is posted without it, and the command still fails.
     fn upload(self, cluster: Cluster, path: &Path) -> u8 {
         let (SendCommand { send, message, files, .. }, (options, trust)) = (self, cluster.clone());
-        let (code, cause) = send_file::run_with(options, trust, &send, &message, path, files.name.as_deref());
+        let (code, cause) = send_file::post_file(options, trust, &send, &message, path, files.name.as_deref());
         if let Some(cause) = cause.filter(|_| message.is_alert()) {
             print_error("posting the message without its file");
             let text = format!("{}\nThe file is missing: {cause}", send.text.as_deref().unwrap_or_default());

@@ -481,7 +481,7 @@ impl LineSender<'_> {
                 self.report_rejected(line, "posted_elsewhere", POSTED_ELSEWHERE);
             }
             Outcome::Posted { seq, lamport, .. } if self.send.json => {
-                let text = json::sent(line, &self.send.room, *seq, *lamport);
+                let text = json::sent_line(line, &self.send.room, (*seq, *lamport), None);
                 self.print(&text);
             }
             Outcome::Done if let Some(ping) = self.message.ping.as_ref().filter(|_| self.send.json) => {

@@ -118,7 +118,7 @@ impl ProxyFixture {
     }
 
     fn post(&mut self, text: &'static str) {
-        self.proxy.post(Tick(0), REQUESTER, message(text));
+        self.proxy.post_or_submit(Tick(0), REQUESTER, message(text).into());
         self.run(Tick(0));
     }
 

@@ -399,7 +399,8 @@ fn a_reader_that_misses_an_index_file_wakes_the_resting_worker() {
     run_scrub(&mut fixture);
     let file = crate::storage::log::index::file::file_name(fixture.log_files(".idx")[0]);
     let Fixture { disk, mut reader, worker, .. } = fixture;
-    let thread = crate::storage::maintenance::thread::spawn(worker, std::sync::Arc::new(|| {})).unwrap();
+    let thread =
+        crate::storage::maintenance::thread::start(worker, std::sync::Arc::new(|| {}), Default::default()).unwrap();
     std::thread::sleep(Duration::from_millis(200));
 
     disk.remove(&file).unwrap();
