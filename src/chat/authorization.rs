@@ -246,6 +246,7 @@ fn check_room_role(
 mod tests {
     use super::*;
     use crate::chat::accounts::Account;
+    use crate::model::Privacy;
     use crate::model::{Name, TokenScope};
     use crate::types::AccountId;
 

@@ -1,6 +1,6 @@
 //! Uses each public function, method, constant, field and variant of release `8a66258` with its released type.
 //!
-//! `scripts/record_release.sh` generated this file. It must keep compiling unchanged.
+//! `scripts/release/record_release.sh` generated this file. It must keep compiling unchanged.
 
 use syncnet as s;
 

@@ -8,7 +8,7 @@ use crate::limits;
 use crate::types::{AccountId, Lamport, RoomId, Seq};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct Editable {
+pub(in crate::chat) struct Editable {
     /// Each account's messages with their ids, oldest first. Accounts without messages have no entry.
     by_author: BTreeMap<AccountId, VecDeque<(Lamport, RecentMessage)>>,
     len: usize,

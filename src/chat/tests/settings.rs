@@ -56,7 +56,7 @@ fn only_setting_the_retention_at_level_8_confirms_it() {
         log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel(8) }));
         log.apply(&Command::Leader(LeaderCommand::RecordSettings(vec![retention].into())));
         assert_eq!(log.change(Actor::Operator, "", Change::Configure(CLOSED)).0, Ok(()));
-        assert!(build(log.state.rows()).unwrap().retention().is_unconfirmed);
+        assert!(build(log.state.rows()).unwrap().cluster().retention().is_unconfirmed);
 
         assert_eq!(log.change(Actor::Operator, "", Change::Configure(retention)), (Ok(()), 1));
         assert!(!log.state.cluster().retention().is_unconfirmed);

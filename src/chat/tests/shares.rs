@@ -147,7 +147,7 @@ fn one_network_does_not_use_up_the_accounts() {
 fn read_markers_are_shared() {
     let mut markers = read_markers::ReadMarkers::default();
     let (ann, bob) = (AccountId(1), AccountId(2));
-    let marker = |n| marker_table::Marker { room: RoomId(n), seq: Seq(1), is_evictable: true };
+    let marker = |n| crate::chat::unread::marker_table::Marker { room: RoomId(n), seq: Seq(1), is_evictable: true };
     (0..196_608).for_each(|n| markers.table.insert(bob, marker(n)));
     let new = RoomId(u64::MAX);
     assert_eq!(

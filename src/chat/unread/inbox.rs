@@ -241,7 +241,7 @@ impl Inbox {
         self.resolved.expired(trimmed.0).iter().for_each(|key| drop(self.resolved.remove(key)));
     }
 
-    pub(super) fn all(&self) -> impl Iterator<Item = (Audience, Lamport, Entry<Reference>)> {
+    pub(in crate::chat) fn all(&self) -> impl Iterator<Item = (Audience, Lamport, Entry<Reference>)> {
         let tables = self.tables.iter().enumerate();
         tables.flat_map(|(n, table)| {
             table.items.iter().map(move |((account, id), entry)| (audience_of(n, account), id, entry))

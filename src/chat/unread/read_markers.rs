@@ -147,7 +147,7 @@ impl ReadMarkers {
     }
 
     /// Returns whether an account may store a read marker in the room at feature levels 6 and 7.
-    pub(super) fn has_share(&self, account: AccountId, room: RoomId) -> bool {
+    pub(in crate::chat) fn has_share(&self, account: AccountId, room: RoomId) -> bool {
         self.of(account, room).is_some()
             || has_share(self.table.of_account(account).len(), self.table.len(), limits::READ_MARKERS_MAX)
     }

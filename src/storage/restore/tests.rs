@@ -352,5 +352,5 @@ fn delivery_is_paused_after_a_restore_from_an_earlier_feature_level() {
     old.post(1);
     old.stop();
     old.restore(("old", "new"), None).unwrap();
-    assert!(old.state.level() < FeatureLevel::DELIVERY && old.inspect("new").0.is_delivery_paused());
+    assert!(old.state.level() < FeatureLevel::DELIVERY && old.inspect("new").0.env().is_delivery_paused());
 }
