@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use std::sync::Arc;
 
 use crate::chat::State;
+use crate::chat::command::Command;
 use crate::chat::unread::inbox::Audience;
 use crate::cli::args;
 use crate::cli::commands::chat::paste::PasteFilter;
@@ -65,7 +66,7 @@ pub fn accept_join(node: &mut Node, now: Now, told: (LogIndex, Membership), auth
 }
 
 pub fn encode_websocket_event(event: &RoomEvent<'_>, out: &mut Vec<u8>) {
-    crate::protocol::websocket::responses::encode_presented(event, None, out);
+    crate::protocol::websocket::responses::encode_presented(event, Default::default(), out);
 }
 
 /// Passes the arguments to the parsers of all three programs.
@@ -200,7 +201,9 @@ pub fn single_target(message: FoundEvent) -> Box<FoundTarget> {
         versions: vec![message.seq],
         quotes: Vec::new(),
         is_partial: false,
-        message,
+        message: Some(message),
+        expired: None,
+        remnants: Vec::new(),
     })
 }
 
@@ -217,4 +220,28 @@ pub fn open_alert(state: &State, room: RoomId, first: Seq) -> Option<(Seq, Optio
         .next()
         .filter(|(id, _)| *id == (room, first))
         .map(|(_, it)| (it.seq, it.assignee.clone()))
+}
+
+/// Returns a command without the identity that feature level 9 adds to an escalation or to the post of a reminder.
+#[must_use]
+pub fn bare<'a>(command: &'a Command<'a>) -> &'a Command<'a> {
+    command.bare()
+}
+
+/// Returns whether a command has a form that records identities, which requires feature level 9.
+#[must_use]
+pub fn is_identified(command: &Command<'_>) -> bool {
+    command.identity().is_some() || matches!(command, Command::Recalled(recalled) if recalled.2.details.is_some())
+}
+
+/// Returns the identity by which a subscriber folds the event of a command.
+#[must_use]
+pub fn event_identity(command: &Command<'_>, event: &RoomEvent<'_>) -> Option<u128> {
+    event.identity(command.event_details().identity).map(|slot| slot.bits())
+}
+
+/// Returns the identity by which a client folds an event of a page.
+#[must_use]
+pub fn page_identity(page: &MessagePage, event: &RoomEvent<'_>) -> Option<u128> {
+    page.identities.of(event).map(|slot| slot.bits())
 }

@@ -17,6 +17,8 @@ mod file_samples;
 mod health_samples;
 #[path = "decoders/home_samples.rs"]
 mod home_samples;
+#[path = "decoders/identity_samples.rs"]
+mod identity_samples;
 #[path = "decoders/json.rs"]
 mod json;
 #[path = "decoders/largest_inputs.rs"]

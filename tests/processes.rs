@@ -38,6 +38,7 @@ mod local_clients;
 mod logins;
 mod malformed_input;
 mod members;
+mod message_identity;
 mod monitors;
 mod old_messages;
 mod operator_channel;

@@ -221,7 +221,7 @@ impl Server {
             ReadRequest::Links { token, query } => {
                 let result = match *query {
                     LinkQuery::Edits { .. } => LinkResult::Edits(Vec::new()),
-                    LinkQuery::Target { room, sought: Sought::Number(seq), .. } => {
+                    LinkQuery::Target { room, sought: Sought::Number(seq) | Sought::Version(seq, _), .. } => {
                         let message = self.events[&room].iter().rfind(|event| event.seq == seq);
                         LinkResult::Target(message.map(load).map(single_target))
                     }

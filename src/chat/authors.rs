@@ -17,6 +17,19 @@ pub(crate) struct Authorship {
     pub account: Option<AccountId>,
 }
 
+impl Authorship {
+    /// Returns a short form of the author for the amendment index. It is 0 for the cluster, and for an unknown author.
+    pub fn fingerprint(self) -> u64 {
+        let bits = u128::from_le_bytes(self.id.0);
+        bits as u64 ^ (bits >> 64) as u64
+    }
+
+    /// Returns whether a fingerprint may be this author's.
+    pub fn matches(self, fingerprint: u64) -> bool {
+        [0, self.fingerprint()].contains(&fingerprint)
+    }
+}
+
 /// The authors of the messages in the entries after `start`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct AuthorLog {

@@ -16,11 +16,12 @@ use super::delivery::{DeliveryCommand, DestinationChange};
 use super::files::{LeaderFileCommand, ServerFileCommand};
 use super::homes::{LeaderHomeCommand, RoomAction, ServerHomeCommand};
 use super::mentions::Mentions;
-use super::messages::recall::Recall;
+use super::messages::recall::{Identity, Recall};
 use crate::config::{Setting, SettingSet};
-use crate::model::presentation::Presentation;
+use crate::model::presentation::{EventDetails, Presentation};
 use crate::model::{
-    AccountRole, AuthMode, ErrorCode, EventKind, Notice, OperationHeader, RoomEvent, SequencedOperation,
+    AccountRole, Amendment, AuthMode, ErrorCode, EventKind, Notice, Operation, OperationHeader, RoomEvent,
+    SequencedOperation,
 };
 use crate::types::{AccountId, ClientSeq, FeatureLevel, LogIndex, Network, Position, RoomId, Seq, ServerId, SessionId};
 
@@ -349,6 +350,8 @@ pub enum LeaderCommand<'a> {
     Retention(RetentionCommand),
     /// Posts a notice that opens or closes an alert, unless that is no longer due. Requires feature level 8.
     Notice(Box<ClusterNotice>),
+    /// A `Remind` or an `Escalate`, with the identity of the message that it quotes. Requires feature level 9.
+    Quote(Box<(Command<'a>, Identity)>),
 }
 
 impl<'a> Command<'a> {
@@ -366,6 +369,40 @@ impl<'a> Command<'a> {
     /// Returns what only ntfy clients show of the message that the command posts.
     pub(crate) fn presentation(&self) -> Option<&Arc<Presentation>> {
         self.operation()?.act.presentation()
+    }
+
+    /// Returns the command without the identity that a `Quote` adds.
+    pub(crate) fn bare(&self) -> &Command<'a> {
+        if let Command::Leader(LeaderCommand::Quote(quote)) = self { &quote.0 } else { self }
+    }
+
+    /// Returns the message whose text an escalation or the post of a reminder repeats.
+    pub(crate) fn quoted(&self) -> Option<(RoomId, Seq)> {
+        match *self.bare() {
+            Command::Leader(LeaderCommand::Remind { room, seq, .. } | LeaderCommand::Escalate { room, seq, .. }) => {
+                Some((room, seq))
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns the recorded identity of the message that the command replaces, amends or quotes.
+    pub(crate) fn identity(&self) -> Option<Identity> {
+        match self {
+            Command::Recalled(recalled) => recalled.2.identity(),
+            Command::Leader(LeaderCommand::Quote(quote)) => Some(quote.1),
+            _ => None,
+        }
+    }
+
+    /// Returns what clients receive with the command's event.
+    pub(crate) fn event_details(&self) -> EventDetails<'_> {
+        let is_folded = |operation: &SequencedOperation<'_>| match &operation.act {
+            Operation::Amend { amendment, .. } => *amendment == Amendment::Deleted,
+            _ => true,
+        };
+        let identity = self.identity().filter(|_| self.operation().is_some_and(is_folded)).map(|it| it.slot);
+        EventDetails { presentation: self.presentation().map(|it| &**it), identity }
     }
 
     /// Returns the room, the author and the notice that the command posts, if any.
@@ -411,6 +448,7 @@ impl<'a> Command<'a> {
                 let SequencedOperation { head, user, act: operation } = self.operation()?;
                 (head.session, head.seq, user, operation.event_kind())
             }
+            Command::Leader(LeaderCommand::Quote(quote)) => return quote.0.event(stamp, (room, position, seq)),
             Command::Leader(LeaderCommand::Release { user, .. }) => (none.0, none.1, user, EventKind::Left),
             Command::Leader(LeaderCommand::Remind { user, text, .. }) => {
                 (none.0, none.1, user, EventKind::Message(format!("nobody sees to this yet: {text}").into()))

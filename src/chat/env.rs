@@ -93,6 +93,10 @@ impl Env {
         self.level >= FeatureLevel::AGING
     }
 
+    pub(crate) fn records_identities(&self) -> bool {
+        self.level >= FeatureLevel::IDENTITIES
+    }
+
     /// Returns the id of the room, session or account that the entry at `index` creates.
     pub(crate) fn id_at(&self, index: LogIndex) -> u64 {
         self.restores.id_at(index)

@@ -6,9 +6,10 @@
 use super::access::Access;
 use super::alerts::Alerts;
 use super::messages::Messages;
-use super::messages::recall::{Recall, Sought};
+use super::messages::recall::{Identity, Recall, Sought, Target};
+use crate::model::replacement::Slot;
 use crate::model::{Amendment, Operation, SequencedOperation};
-use crate::types::{Lamport, RoomId, Seq, SessionId};
+use crate::types::{Lamport, LogIndex, RoomId, Seq, SessionId};
 
 #[derive(Clone, Copy)]
 pub(crate) struct Readmission<'a> {
@@ -28,21 +29,61 @@ impl Readmission<'_> {
             }
             other => {
                 let ((room, key), (session, author)) = (other.replacement_key()?, self.access.author_in(id).ok()?);
-                let is_known = self.messages.versions().knows_key(
-                    room,
-                    &session.name,
-                    author.id,
-                    key,
-                    self.access.env.clock.lamport,
-                );
+                let (env, versions) = (self.access.env, self.messages.versions());
+                // An expired id starts a new message, and the table does not say whether a version has expired.
+                let depends_on_expiry = || {
+                    self.may_have_expired()
+                        && self.named_id(key).is_some()
+                        && versions.family(room, Slot::of(user, key)) != Slot::of(user, key)
+                };
+                let is_known =
+                    versions.knows_key(room, &session.name, author.id, key, env.clock.lamport) && !depends_on_expiry();
                 (!is_known).then(|| (room, Sought::Key { user: user.to_string(), key: key.to_string() }))?
             }
         };
         self.access.may_recall(operation).then_some(sought)
     }
 
+    /// Returns whether the table of versions may disagree with the log about which versions exist.
+    fn may_have_expired(self) -> bool {
+        self.access.env.records_identities() && self.access.env.trimmed > LogIndex(0)
+    }
+
+    /// Returns the id that a replacement key is, if the command must therefore record an identity.
+    fn named_id(self, key: &str) -> Option<Lamport> {
+        let env = self.access.env;
+        Lamport::from_message_id(key).filter(|id| env.records_identities() && *id <= env.clock.lamport)
+    }
+
+    /// Returns the identity that a replacement by id must record. `target` is the retained message that has the id, or else the
+    /// latest with the same key. Without one, the id starts a new message, unless an open alert holds it.
+    pub(crate) fn replaced_identity(
+        self,
+        operation: &SequencedOperation<'_>,
+        target: Option<&Target>,
+    ) -> Option<Identity> {
+        let ((room, key), user) = (operation.act.replacement_key()?, &*operation.user);
+        let (id, named, author) =
+            (self.named_id(key)?, Slot::of(user, key), self.access.authorship(operation.head.session));
+        let slot = match target {
+            Some(target) => target.family,
+            None if self.recall_needed(operation).is_none() => self.messages.versions().family(room, named),
+            None => self.alerts.identity_named(room, (user, author.id), id).unwrap_or(named),
+        };
+        Some(Identity { slot, author })
+    }
+
+    /// Returns the identity of a message if the tables have it, as they do while it has an alert or a reminder.
+    pub(crate) fn known_identity(self, message: (RoomId, Seq)) -> Option<Identity> {
+        if !self.access.env.records_identities() {
+            return None;
+        }
+        let version = self.messages.versions().get(message);
+        version.map(|it| Identity::new(it.key, it.author)).or_else(|| self.alerts.identity_of(message))
+    }
+
     fn lacks_facts(self, id: SessionId, message @ (room, seq): (RoomId, Seq), amendment: &Amendment<'_>) -> bool {
-        let is_unknown = || !self.messages.versions().knows_family(message);
+        let is_unknown = || !self.messages.versions().knows_family(message) || self.may_have_expired();
         let has_alerts = || self.alerts.table().in_room(room).next().is_some();
         let lacks_author = || self.messages.lacks_author(self.access, id, message, amendment);
         self.messages.amendable_room(self.access.rooms, message).is_ok()
@@ -50,6 +91,7 @@ impl Readmission<'_> {
                 Amendment::Reaction(..) => false,
                 // Only the log knows when a message expires.
                 Amendment::Pinned(true) => true,
+                Amendment::Text(_) | Amendment::Reminder { .. } if self.access.env.records_identities() => true,
                 Amendment::Pinned(false) | Amendment::Reminder { .. } => is_unknown(),
                 Amendment::Taken | Amendment::Released | Amendment::Settled => {
                     has_alerts()
@@ -78,17 +120,40 @@ impl Readmission<'_> {
         })
     }
 
+    /// Returns whether a command lacks the identity that it must record, or that identity may have changed since admission.
+    fn has_stale_identity(self, operation: &SequencedOperation<'_>, recall: &Recall) -> bool {
+        let env = self.access.env;
+        let has_trimmed = recall.details.is_none_or(|details| details.trimmed != env.trimmed);
+        let Operation::Amend { room, .. } = operation.act else {
+            let expected = self.replaced_identity(operation, recall.target.as_ref());
+            return recall.identity() != expected || (expected.is_some() && has_trimmed);
+        };
+        // The slot of an expired message is free, so another author may have taken it since the read.
+        let is_taken = recall.identity().zip(recall.read_at).is_some_and(|(Identity { slot, author }, (last, _))| {
+            let versions = self.messages.versions();
+            let newer = versions.in_slot(room, slot).next().filter(|seq| *seq > last);
+            newer.and_then(|seq| versions.get((room, seq))).is_some_and(|version| version.author != author.id)
+        });
+        env.records_identities() && (has_trimmed || is_taken)
+    }
+
+    #[inline]
     pub(super) fn needs_readmission(self, operation: &SequencedOperation<'_>, recall: Option<&Recall>) -> bool {
         let id = operation.head.session;
         let Some(recall) = recall else {
-            return self.access.env.recalls()
-                && (self.recall_needed(operation).is_some() || self.has_unsafe_key(operation));
+            // Fast path: a plain post depends on no earlier message.
+            return !matches!(operation.act, Operation::Post { .. })
+                && self.access.env.recalls()
+                && (self.recall_needed(operation).is_some()
+                    || self.has_unsafe_key(operation)
+                    || self.replaced_identity(operation, None).is_some());
         };
         recall.sender != self.access.authorship(id).id
+            || self.has_stale_identity(operation, recall)
             || self.recall_needed(operation).is_some_and(|(room, sought)| {
                 let Some((last, lamport)) = recall.read_at else { return true };
                 let is_newer = match sought {
-                    Sought::Number(seq) | Sought::Thread(seq) => seq > last,
+                    Sought::Number(seq) | Sought::Version(seq, _) | Sought::Thread(seq) => seq > last,
                     Sought::Key { key, .. } => Lamport::from_message_id(&key)
                         .is_some_and(|id| lamport < id && id <= self.access.env.clock.lamport),
                 };

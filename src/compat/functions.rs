@@ -113,7 +113,7 @@ pub fn query_usage(address: &str, timeout: Span, client: &StatusClient) -> Resul
 }
 
 pub fn encode_websocket_event(event: &RoomEvent<'_>, out: &mut Vec<u8>) {
-    websocket::responses::encode_presented(event, None, out);
+    websocket::responses::encode_presented(event, Default::default(), out);
 }
 
 pub fn terms(payload: &[u8], mut add: impl FnMut(SearchTerm)) {

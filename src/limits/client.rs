@@ -125,6 +125,8 @@ pub(crate) const CLIENT_TOKEN_RETRIES: [Span; 2] = [Span::from_ms(300); 2];
 pub(crate) const CLIENT_TIMELINE_MESSAGES_MAX: usize = 200;
 /// Maximum versions tracked per message. Users amend the version that they see, which is a recent one.
 pub(crate) const CLIENT_TIMELINE_VERSIONS_MAX: usize = 64;
+/// Maximum message identities that a client remembers per room, at 24 bytes each. It exceeds the events that it holds back.
+pub(crate) const CLIENT_IDENTITIES_MAX: usize = 2048;
 /// Maximum reactions tracked per message. More would not fit on its line.
 pub(crate) const CLIENT_TIMELINE_REACTIONS_MAX: usize = 16;
 /// Maximum rooms whose last event a client remembers in order to notice a restore. A reconnect checks the next one only

@@ -1,6 +1,6 @@
 //! Reduces a page of history to its messages and their current texts.
 
-use super::replacement::replaces;
+use super::replacement::{Slot, replaces};
 use super::{Amendment, EventKind, HistoryAnchor, HistoryRange, MessagePage, RoomEvent};
 use crate::types::Seq;
 
@@ -10,6 +10,7 @@ pub(crate) struct PagedMessage<'a> {
     pub replaced: Vec<&'a RoomEvent<'static>>,
     /// The last edit of the latest version.
     pub edit: Option<&'a RoomEvent<'static>>,
+    identity: Option<Slot>,
     is_deleted: bool,
 }
 
@@ -18,10 +19,14 @@ impl PagedMessage<'_> {
         self.replaced.iter().copied().chain([self.latest])
     }
 
+    fn has(&self, identity: Option<Slot>) -> bool {
+        identity.is_some() && self.identity == identity
+    }
+
     /// A key can also start a new message, as when an alert fires again. The server then leaves the earlier text.
-    fn is_continued_by(&self, later: &RoomEvent<'_>) -> bool {
+    fn is_continued_by(&self, later: &RoomEvent<'_>, identity: Option<Slot>) -> bool {
         !self.is_deleted
-            && self.versions().any(|version| replaces(later, version))
+            && (self.has(identity) || self.versions().any(|version| replaces(later, version)))
             && (self.edit.unwrap_or(self.latest).what.text() == Some("")
                 || self.latest.clone().redacted() == *self.latest)
     }
@@ -60,6 +65,7 @@ impl MessagePage {
     pub(crate) fn fold(&self) -> Vec<PagedMessage<'_>> {
         let mut messages: Vec<PagedMessage<'_>> = Vec::new();
         for event in &self.events {
+            let identity = self.identities.of(event);
             if let EventKind::Amended(seq, amendment) = &event.what {
                 let target = messages.iter_mut().rfind(|message| message.versions().any(|version| version.seq == *seq));
                 match (target, &**amendment) {
@@ -67,13 +73,22 @@ impl MessagePage {
                     (Some(message), Amendment::Deleted) => message.is_deleted = true,
                     _ => {}
                 }
+                if **amendment == Amendment::Deleted {
+                    messages.iter_mut().for_each(|message| message.is_deleted |= message.has(identity));
+                }
             } else if !event.key().is_empty()
-                && let Some(message) = messages.iter_mut().rfind(|message| message.is_continued_by(event))
+                && let Some(message) = messages.iter_mut().rfind(|message| message.is_continued_by(event, identity))
             {
                 message.replaced.push(std::mem::replace(&mut message.latest, event));
-                message.edit = None;
+                (message.edit, message.identity) = (None, identity.or(message.identity));
             } else if event.what.is_message() {
-                messages.push(PagedMessage { latest: event, replaced: Vec::new(), edit: None, is_deleted: false });
+                messages.push(PagedMessage {
+                    latest: event,
+                    replaced: Vec::new(),
+                    edit: None,
+                    identity,
+                    is_deleted: false,
+                });
             }
         }
         messages.retain(|message| !message.is_deleted);

@@ -7,6 +7,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::replacement::Slot;
 use crate::types::Seq;
 use crate::util::json_line::escaped_len;
 
@@ -23,6 +24,14 @@ pub struct Presentation {
     pub(crate) replaces_link: bool,
     /// `None` for a reply to the first message of a thread that the room's timeline shows too.
     pub(crate) thread: Option<ThreadPlace>,
+}
+
+/// What the log has about an event besides the event itself.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct EventDetails<'a> {
+    pub presentation: Option<&'a Presentation>,
+    /// The recorded identity of the message that the event replaces or deletes.
+    pub identity: Option<Slot>,
 }
 
 /// Where a reply is shown. The order of the fields is part of the log format.

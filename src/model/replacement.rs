@@ -1,7 +1,63 @@
-//! Which earlier message a replacement key names.
+//! Which messages are versions of each other.
+//!
+//! All versions of a message share one *identity*: the slot of its first version. A message with an ordinary key, or without
+//! one, implies its identity. One whose key is another's id does not, so from feature level 9 on the log records it. For
+//! older entries, clients follow the keys and ids that they have seen.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
 
 use super::RoomEvent;
+use crate::limits;
 use crate::types::Lamport;
+
+/// A hash of a user name and either a replacement key or a message id.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Slot([u8; 16]);
+
+impl Slot {
+    pub(crate) fn of(user: &str, key: &str) -> Slot {
+        let hash = Sha256::new().chain_update(user).chain_update([0]).chain_update(key).finalize();
+        Slot(std::array::from_fn(|n| hash[n]))
+    }
+
+    pub(crate) fn bits(self) -> u128 {
+        u128::from_be_bytes(self.0)
+    }
+}
+
+impl RoomEvent<'_> {
+    /// Returns the id of the earlier message that the replacement key names, if it is one.
+    pub(crate) fn named_id(&self) -> Option<Lamport> {
+        Lamport::from_message_id(self.key()).filter(|id| *id < self.lamport)
+    }
+
+    /// Returns the identity by which clients fold the event. A message without a key is always a first version, and needs none.
+    pub(crate) fn identity(&self, recorded: Option<Slot>) -> Option<Slot> {
+        let has_ordinary_key = || !self.key().is_empty() && self.named_id().is_none();
+        recorded.or_else(|| has_ordinary_key().then(|| Slot::of(&self.user, self.key())))
+    }
+}
+
+/// The identities that a server has sent along with events, by the Lamport time of the event.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Identities(pub BTreeMap<Lamport, Slot>);
+
+impl Identities {
+    /// Adds an identity from a stream, and forgets the oldest one beyond the limit.
+    pub fn remember(&mut self, event: Lamport, identity: Slot) {
+        if self.0.len() >= limits::CLIENT_IDENTITIES_MAX {
+            self.0.pop_first();
+        }
+        self.0.insert(event, identity);
+    }
+
+    pub fn of(&self, event: &RoomEvent<'_>) -> Option<Slot> {
+        event.identity(self.0.get(&event.lamport).copied())
+    }
+}
 
 /// Returns true if `later` replaces `earlier`, which must be in the same room. This requires that both have the same
 /// author, and that the key of `later` matches either the key or the ID of `earlier`.

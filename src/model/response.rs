@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::replacement::Slot;
 use super::{
     AccountResponse, AlertChunks, AlertSettings, AuthMode, BackupResponse, ChangeError, ClusterHistory, ClusterInfo,
     ErrorCode, FileResponse, HistoryCheck, Hits, InboxPage, MemberHealth, MemberList, MemberRole, MessagePage,
@@ -215,6 +216,12 @@ pub enum Response {
         room: RoomId,
         thread: Option<Seq>,
         user: String,
+    },
+    /// Precedes the `Item` with this Lamport time, and names the message that it replaces by id or deletes.
+    Identity {
+        room: RoomId,
+        event: Lamport,
+        message: Slot,
     },
     /// The response to `OwnFiles`.
     OwnFiles {

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::RoomEvent;
-use super::presentation::Presentation;
+use super::presentation::{EventDetails, Presentation};
+use super::replacement::Identities;
 use crate::types::{Position, RoomId, Seq};
 
 /// Which messages of a room to read. The order of variants is part of the native protocol, and their names are those
@@ -114,6 +115,8 @@ pub struct MessagePage {
     pub(crate) history: Option<Box<HistoryInfo>>,
     /// The presentations of `events`, unless the page is for a native client.
     pub(crate) presentations: Vec<(Position, Arc<Presentation>)>,
+    /// For a page of history, the identities that `events` do not imply.
+    pub(crate) identities: Identities,
     /// On the first page of a thread for a WebSocket client, from feature level 8 on: its
     /// first message, and whether the caller follows it.
     pub(crate) thread: Option<(Seq, bool)>,
@@ -122,6 +125,10 @@ pub struct MessagePage {
 impl MessagePage {
     pub(crate) fn presentation_at(&self, position: Position) -> Option<&Presentation> {
         self.presentations.iter().find(|(other, _)| *other == position).map(|(_, presentation)| &**presentation)
+    }
+
+    pub(crate) fn details_of(&self, event: &RoomEvent<'_>) -> EventDetails<'_> {
+        EventDetails { presentation: self.presentation_at(event.position), identity: self.identities.of(event) }
     }
 
     /// Returns each message with its current text, and the name of its last editor. Not for a page of history.

@@ -20,6 +20,7 @@ use crate::chat::{LeaderHomeCommand, OperationStatus, Reply};
 use crate::consensus::ReplicaRole;
 use crate::consensus::message::{Entry, EntryKind};
 use crate::limits;
+use crate::model::presentation::EventDetails;
 use crate::model::{
     Ack, Amendment, Name, Operation, Outcome, PersonalChange, Response, RoomEvent, RoomRole, SequencedOperation,
     UNDECODABLE_ENTRY,
@@ -200,12 +201,12 @@ impl Node {
             if self.watchers.record_change(&self.view, command, stamp, (room, position, seq))
                 && let Some(event) = event_of(&self.view, command, stamp, (room, position, seq))
             {
-                self.inboxes.cache((room, event.subject(), position), Some(&event), command.presentation());
+                self.inboxes.cache((room, event.subject(), position), Some(&event), Some(command));
             }
             if self.fanout.has_subscribers(room)
                 && let Some(event) = event_of(&self.view, command, stamp, (room, position, seq))
             {
-                self.fanout.publish_presented(&event, command.presentation().map(|it| &**it));
+                self.fanout.publish_presented(&event, command.event_details());
             }
         }
         if let Some(operation) = command.operation()
@@ -407,16 +408,16 @@ impl Node {
             return self.read_events(token, channel, from);
         }
         let decoded: Vec<_> = found.iter().map_while(command_of).collect();
-        let (events, presentations): (Vec<RoomEvent<'_>>, Vec<_>) = found
+        let (events, details): (Vec<RoomEvent<'_>>, Vec<_>) = found
             .iter()
             .zip(&decoded)
             .map_while(|(found, (stamp, command))| {
                 let event = event_of(&self.view, command, stamp, (channel.0, found.position, found.seq))?;
-                let presentation = command.presentation().map(|it| &**it);
+                let details = command.event_details();
                 Some(if self.view.state.is_redacted(command, &event) {
-                    (event.redacted(), None)
+                    (event.redacted(), EventDetails { presentation: None, ..details })
                 } else {
-                    (event, presentation)
+                    (event, details)
                 })
             })
             .unzip();
@@ -426,6 +427,6 @@ impl Node {
                 format!("room {}: cannot read the event at position {}", channel.0, start.0 + events.len() as u64),
             );
         }
-        self.fanout.complete_presented_read(token, channel, (start, before), &events, &presentations);
+        self.fanout.complete_presented_read(token, channel, (start, before), &events, &details);
     }
 }

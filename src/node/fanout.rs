@@ -24,7 +24,7 @@ use stream::{RoomStream, SliceSource};
 
 use crate::limits;
 use crate::model::RoomEvent;
-use crate::model::presentation::Presentation;
+use crate::model::presentation::EventDetails;
 use crate::protocol::Codec;
 use crate::storage::log::ReadFrom;
 use crate::types::{ConnId, Lamport, Position, RoomId, Seq};
@@ -208,15 +208,15 @@ impl Fanout {
 
     /// Appends a new event to the room's tails, and marks its subscribers as ready.
     pub fn publish(&mut self, event: &RoomEvent<'_>) {
-        self.publish_presented(event, None);
+        self.publish_presented(event, EventDetails::default());
     }
 
-    pub(super) fn publish_presented(&mut self, event: &RoomEvent<'_>, presentation: Option<&Presentation>) {
+    pub(super) fn publish_presented(&mut self, event: &RoomEvent<'_>, details: EventDetails<'_>) {
         let max_bytes = limits::TAIL_BYTES_MAX.min(limits::BLOCKS_BYTES_MAX / 2 / self.streams.len().max(1));
         for (&channel, stream) in self.streams.range_mut(channels_of(event.room)) {
             assert_eq!(stream.tail.next(), event.position, "room events must be published in order");
             let before = stream.tail.weight();
-            stream.tail.push(channel.1, &stream.name, event, presentation);
+            stream.tail.push(channel.1, &stream.name, event, details);
             if stream.tail.weight() > max_bytes {
                 // Trim to half, so that bytes are rarely moved.
                 stream.tail.trim(max_bytes / 2);
@@ -283,14 +283,14 @@ impl Fanout {
         self.complete_presented_read(token, channel, (start, before), events, &[]);
     }
 
-    /// Like [`Self::complete_read`], with the presentation of each event at the same index.
+    /// Like [`Self::complete_read`], with the details of each event at the same index.
     pub(super) fn complete_presented_read(
         &mut self,
         token: u64,
         channel: Channel,
         (start, before): (Position, Seq),
         events: &[RoomEvent<'_>],
-        presentations: &[Option<&Presentation>],
+        details: &[EventDetails<'_>],
     ) {
         self.reads_in_flight.remove(&token);
         self.blocked_reads.remove(&token);
@@ -317,7 +317,7 @@ impl Fanout {
         if !events.is_empty() {
             let mut block = Block::new(start);
             for (at, event) in events.iter().enumerate() {
-                block.push(channel.1, &stream.name, event, presentations.get(at).copied().flatten());
+                block.push(channel.1, &stream.name, event, details.get(at).copied().unwrap_or_default());
             }
             self.clock += 1;
             block.last_used = self.clock;

@@ -13,9 +13,11 @@ use super::events::{command_of, event_of};
 use super::output::PendingRead;
 use super::view::View;
 use super::watchers::Watchers;
+use crate::chat::command::Command;
 use crate::chat::unread::inbox::Reference;
 use crate::limits;
 use crate::model::presentation::Presentation;
+use crate::model::replacement::Slot;
 use crate::model::{
     ErrorCode, EventKind, FileMessage, InboxItem, InboxPage, InboxReason, Notice, Response, RoomEvent, StartAt,
     ThreadPlace, Watched,
@@ -27,7 +29,8 @@ use crate::util::truncate::shorten;
 /// The room, message and event of an item.
 type TextKey = (RoomId, Seq, Position);
 
-type Content = (RoomEvent<'static>, Option<Arc<Presentation>>);
+/// An event with its presentation and its recorded identity.
+type Content = (RoomEvent<'static>, Option<Arc<Presentation>>, Option<Slot>);
 
 fn text_key(item: &Reference) -> TextKey {
     (item.room, item.seq, item.position)
@@ -82,8 +85,8 @@ impl Inboxes {
         }
     }
 
-    pub fn cache(&mut self, key: TextKey, event: Option<&RoomEvent<'_>>, presentation: Option<&Arc<Presentation>>) {
-        let content = event.map(|event| {
+    pub fn cache(&mut self, key: TextKey, event: Option<&RoomEvent<'_>>, command: Option<&Command<'_>>) {
+        let content = event.zip(command).map(|(event, command)| {
             let notice = event.what.notice().map(Notice::by_ref).unwrap_or_default();
             let text = shorten(event.what.text().unwrap_or_default(), limits::INBOX_TEXT_BYTES_MAX).into();
             let notice = Notice { text, tags: "".into(), ..notice }.replying_to(event.reply_to());
@@ -93,7 +96,8 @@ impl Inboxes {
             } else {
                 EventKind::Notice(notice.into())
             };
-            (RoomEvent { what, user: event.user.as_ref().into(), ..*event }.into_owned(), presentation.cloned())
+            let event = RoomEvent { what, user: event.user.as_ref().into(), ..*event }.into_owned();
+            (event, command.presentation().cloned(), command.event_details().identity)
         });
         if self.cached.insert(key, content).is_none() {
             self.cache_order.push_back(key);
@@ -245,7 +249,7 @@ impl Inboxes {
             .as_ref()
             .zip(found.as_ref())
             .and_then(|((stamp, command), found)| event_of(view, command, stamp, (key.0, found.position, found.seq)));
-        self.cache(key, event.as_ref(), command.as_ref().and_then(|(_, command)| command.presentation()));
+        self.cache(key, event.as_ref(), command.as_ref().map(|(_, command)| command));
     }
 
     /// Returns an item that is due for a destination, or starts reading its text.
@@ -317,7 +321,7 @@ fn inbox_item(
     view: &View,
     (account, has_resolutions): (AccountId, bool),
     (id, item): (Lamport, &Reference),
-    (event, presentation): &Content,
+    (event, presentation, identity): &Content,
 ) -> Option<InboxItem> {
     let (notice, file) = match &event.what {
         EventKind::File(message) => {
@@ -328,7 +332,7 @@ fn inbox_item(
         other => (other.notice()?.by_ref(), None),
     };
     // The state does not list every old version of a deleted message.
-    if view.state.message_tables().is_deleted_version(event) {
+    if view.state.message_tables().is_deleted_version(event, *identity) {
         return None;
     }
     let room = view.state.room_name(Some(account), view.state.room(item.room)?).to_string();

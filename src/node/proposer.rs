@@ -95,6 +95,9 @@ impl Proposer {
                 return;
             }
             Ok(Command::Recalled(_)) if level < FeatureLevel::AGING => return,
+            Ok(Command::Recalled(recalled)) if recalled.2.details.is_some() && level < FeatureLevel::IDENTITIES => {
+                return;
+            }
             Ok(Command::Server(ServerCommand::SeenInTimeline { .. })) if level < FeatureLevel::THREADS => return,
             Ok(Command::Server(ServerCommand::Files(_))) if level < FeatureLevel::FILES => return,
             Ok(Command::Server(ServerCommand::Delivery(_))) if level < FeatureLevel::DELIVERY => return,

@@ -3,22 +3,21 @@
 //! A session's operations must reach the log in sequence, so the later ones wait too. They count against the connection's
 //! limits like all pending operations.
 
+mod targets;
+
 use std::collections::{BTreeMap, VecDeque};
 
 use super::context::Context;
-use super::events::{command_of, visible_event};
 use super::output::PendingRead;
 use super::view::View;
-use crate::chat::authors::{AuthorLog, Authorship};
-use crate::chat::command::{Command, LeaderCommand};
-use crate::chat::messages::recall::{Recall, RecalledThread, Sought, Target};
-use crate::chat::messages::replies::answered;
-use crate::chat::messages::replies::participants_named;
-use crate::chat::messages::versions::{Slot, with_author_suffix};
+use crate::chat::authors::AuthorLog;
+use crate::chat::messages::recall::{Identity, Recall, RecallDetails, RecalledThread, Sought};
+use crate::chat::messages::replies::{answered, participants_named};
+use crate::chat::messages::versions::with_author_suffix;
 use crate::limits;
 use crate::model::{Amendment, ErrorCode, Operation, OperationHeader, SequencedOperation};
-use crate::storage::log::{FoundEvent, FoundTarget, LinkQuery, LinkResult};
-use crate::types::{Blob, ConnId, Lamport, LogIndex, RoomId, Seq, SessionId, Tick};
+use crate::storage::log::{LinkQuery, LinkResult};
+use crate::types::{Blob, ConnId, Lamport, LogIndex, RoomId, Seq, Tick};
 use crate::util::marks::mark;
 
 #[derive(Clone, Debug, Default)]
@@ -50,8 +49,12 @@ pub(super) struct TargetRead {
     qualified: Option<String>,
     /// See `Recall::read_at`.
     started_at: (Seq, Lamport),
-    /// The last applied entry at that time.
+    /// The last applied entry and the last expired one at that time.
     applied: LogIndex,
+    trimmed: LogIndex,
+    /// The identity of a replacement by id if the log has no target. It is chosen first, because the alert that holds the id
+    /// can be closed by a version that the read misses.
+    fallback: Option<Identity>,
     /// The thread of a reply that also replaces a message, and so needs a second read.
     thread: Option<ThreadOf>,
     /// For a reminder, the message that its client named, if that only quotes the sought one.
@@ -62,8 +65,9 @@ pub(super) struct TargetRead {
 
 impl TargetRead {
     fn new(sought: (RoomId, Sought), thread: Option<ThreadOf>, failures: u32) -> TargetRead {
-        let (started_at, applied, result) = (Default::default(), LogIndex(0), LinkResult::Incomplete);
-        TargetRead { sought, qualified: None, started_at, applied, thread, quote: None, result, failures }
+        let (started_at, applied, trimmed, fallback, qualified, quote) = Default::default();
+        let result = LinkResult::Incomplete;
+        TargetRead { sought, qualified, started_at, applied, trimmed, fallback, thread, quote, result, failures }
     }
 
     fn retry(self) -> NotAdmitted {
@@ -126,7 +130,7 @@ impl Recalls {
             }
             if read.qualified.is_none() {
                 read.started_at = (cx.state.room(room).map_or(Seq(0), |room| room.seq), cx.state.clock().lamport);
-                read.applied = cx.state.applied();
+                (read.applied, read.trimmed) = (cx.state.applied(), cx.state.trimmed());
             }
             self.in_flight += 1;
             let tracked = if let Sought::Number(seq) = sought {
@@ -134,6 +138,11 @@ impl Recalls {
             } else {
                 Vec::new()
             };
+            if let Sought::Number(seq) = sought
+                && let Some(identity) = cx.state.readmission().known_identity((room, seq))
+            {
+                sought = Sought::Version(seq, identity);
+            }
             let query = match sought {
                 Sought::Thread(message) => LinkQuery::Thread { room, message },
                 sought => LinkQuery::Target { room, sought, authors_until: self.authors.start(), tracked },
@@ -164,45 +173,52 @@ impl Recalls {
     ) -> Result<Option<Recall>, NotAdmitted> {
         let (session, thread) = (operation.head.session, thread(view, operation, &mut read)?);
         let sender = || view.state.access().authorship(session).id;
-        let recall = |read_at, target| Recall { sender: sender(), read_at, target, thread: thread.clone().unzip().1 };
+        let rules = view.state.readmission();
+        let recall = |read_at, target, details| Recall {
+            sender: sender(),
+            read_at,
+            target,
+            thread: thread.clone().unzip().1,
+            details,
+        };
         let quote = read.as_deref().and_then(|read| move_reminder(view, &mut operation.act, read));
-        let Some(sought) = view.state.readmission().recall_needed(operation).or_else(|| reminded(view, operation))
-        else {
-            let depends_on_sender =
-                view.state.env().recalls() && (is_rewritten || view.state.readmission().has_unsafe_key(operation));
-            return Ok((depends_on_sender || thread.is_some()).then(|| recall(None, None)));
+        let Some(sought) = rules.recall_needed(operation).or_else(|| reminded(view, operation)) else {
+            let depends_on_sender = view.state.env().recalls() && (is_rewritten || rules.has_unsafe_key(operation));
+            let identity = rules.replaced_identity(operation, None);
+            let details = identity.map(|_| RecallDetails { identity, trimmed: view.state.trimmed() });
+            return Ok(
+                (depends_on_sender || thread.is_some() || details.is_some()).then(|| recall(None, None, details))
+            );
         };
         // Some rewritten keys depend on the time, so the next attempt can look for another one.
         let failures = read.as_ref().map_or(0, |read| read.failures + 1);
         let Some(mut read) = read.filter(|read| read.sought == sought) else {
-            return Err(TargetRead::new(sought, thread, failures).retry());
+            let fallback = rules.replaced_identity(operation, None);
+            return Err(TargetRead { fallback, ..TargetRead::new(sought, thread, failures) }.retry());
         };
-        let is_amendment = matches!(operation.act, Operation::Amend { .. });
-        let target = match &read.result {
-            LinkResult::Incomplete => return Err(NotAdmitted::Waits(read)),
-            LinkResult::Target(Some(found)) if !is_amendment || is_recalled(view, sought.0, &found.message) => {
-                self.target(view, sought.0, operation, found).map(Some)
-            }
-            LinkResult::ExpiredTarget(quotes) => {
-                Some(view.state.message_tables().expired_target(view.state.access(), operation, quotes))
-            }
-            LinkResult::Target(_) => Some(None),
-            _ => None,
-        };
-        let Some(target) = target else {
+        if read.result == LinkResult::Incomplete {
+            return Err(NotAdmitted::Waits(read));
+        }
+        let Some(target) = targets::target(view, &self.authors, operation, (sought.0, &read.result)) else {
             return Err(TargetRead { failures, ..*read }.retry());
         };
-        if let Operation::Amend { room, seq, amendment: Amendment::Reminder { .. } } = operation.act {
-            if target.is_none() && quote.is_none() {
-                // The message has expired, so nothing says whose deletion would have to end the reminder.
+        if let Operation::Amend { room, seq, amendment } = &operation.act {
+            if quote.is_none() && !targets::can_amend(view, (*room, *seq), amendment, (&read.result, target.is_some()))
+            {
                 return Err(ErrorCode::NoSuchMessage.into());
             }
-            if let Some(original) = quoted(&read.result) {
-                let read = TargetRead::new((room, Sought::Number(original)), None, read.failures);
-                return Err(NotAdmitted::Waits(TargetRead { quote: quote.or(Some(seq)), ..read }.into()));
+            if let (Amendment::Reminder { .. }, Some((_, original))) =
+                (amendment, targets::posting(&read.result).and_then(|it| it.quoted()))
+            {
+                let read = TargetRead::new((*room, Sought::Number(original)), None, read.failures);
+                return Err(NotAdmitted::Waits(TargetRead { quote: quote.or(Some(*seq)), ..read }.into()));
             }
+            let identity = target.as_ref().and_then(|target| targets::identity(amendment, &read.result, target));
+            let details =
+                view.state.env().records_identities().then_some(RecallDetails { identity, trimmed: read.trimmed });
+            return Ok(Some(recall(Some(read.started_at), target, details)));
         }
-        let mut recall = recall(Some(read.started_at), target);
+        let mut recall = recall(Some(read.started_at), target, None);
         if let Some(notice) = operation.act.notice_mut().filter(|_| !is_rewritten) {
             match (&recall.target, read.qualified.take()) {
                 // Another author's message may have expired since it caused the sender's key to be rewritten.
@@ -220,66 +236,12 @@ impl Recalls {
         {
             notice.key = with_author_suffix(&notice.key, recall.sender, Lamport(0)).into();
         }
+        if let Some(current) = rules.replaced_identity(operation, recall.target.as_ref()) {
+            let identity = read.fallback.filter(|_| recall.target.is_none()).or(Some(current));
+            recall.details = Some(RecallDetails { identity, trimmed: read.trimmed });
+        }
         Ok(Some(recall))
     }
-
-    /// Returns `None` if the operation depends on the author, and the author index is being rebuilt.
-    fn target(
-        &self,
-        view: &View,
-        room: RoomId,
-        operation: &SequencedOperation<'_>,
-        found: &FoundTarget,
-    ) -> Option<Target> {
-        let (state, message) = (&view.state, &found.message);
-        let (stamp, command) = command_of(message)?;
-        let event = command.event(&stamp, (room, message.position, message.seq))?;
-        let author = match event.session {
-            SessionId(0) => Some(Authorship::default()),
-            session => found.author.or_else(|| self.authors.get(session, event.lamport, message.entry.index)),
-        };
-        let is_deletion = matches!(operation.act, Operation::Amend { amendment: Amendment::Deleted, .. });
-        let versions = found.versions.iter().rev().copied();
-        let related = match is_deletion {
-            true => versions.chain(found.quotes.iter().copied()).take(limits::DELETED_TOGETHER_MAX).collect(),
-            false => versions
-                .filter(|seq| state.message_tables().is_followed((room, *seq)))
-                .take(limits::RECALLED_VERSIONS_MAX)
-                .collect(),
-        };
-        // Otherwise a token could delete any old message by first replacing it.
-        let (id, time_ms) = found.oldest.filter(|_| is_deletion).unwrap_or((event.lamport, event.time_ms));
-        let target = Target {
-            seq: event.seq,
-            id: Slot::of(&event.user, &event.id()),
-            family: found.family,
-            // The table may have forgotten the author by the time the operation is applied.
-            author: author.unwrap_or_else(|| {
-                state.message_tables().recent_authorship(state.access(), operation.head.session, (room, event.seq))
-            }),
-            time_ms: state.cluster().time_resets().ordered_time(id, time_ms),
-            latest: found.latest,
-            related,
-            is_partial: found.is_partial,
-        };
-        let needs_author = match &operation.act {
-            Operation::Amend { amendment, .. } if is_deletion || !target.has_versions() => state
-                .message_tables()
-                .lacks_author(state.access(), operation.head.session, (room, event.seq), amendment),
-            _ => true,
-        };
-        (author.is_some() || !needs_author).then_some(target)
-    }
-}
-
-/// Returns whether an amendment carries the facts about its message. For an early version of a deleted message, they are
-/// the only evidence from which the state can reject it.
-fn is_recalled(view: &View, room: RoomId, found: &FoundEvent) -> bool {
-    let is_deleted_version = || {
-        let (stamp, command) = command_of(found)?;
-        Some(view.state.message_tables().is_deleted_version(&command.event(&stamp, (room, found.position, found.seq))?))
-    };
-    visible_event(view, room, found).is_some() || is_deleted_version() == Some(true)
 }
 
 /// Returns the message on which an operation sets a reminder. Only the log knows whether it is a quote.
@@ -290,15 +252,6 @@ fn reminded(view: &View, operation: &SequencedOperation<'_>) -> Option<(RoomId, 
         && state.access().may_recall(operation)
         && state.message_tables().amendable_room(state.rooms(), (room, seq)).is_ok())
     .then_some((room, Sought::Number(seq)))
-}
-
-/// Returns the message that a found escalation or repeat of a reminder quotes.
-fn quoted(result: &LinkResult) -> Option<Seq> {
-    let LinkResult::Target(Some(found)) = result else { return None };
-    match command_of(&found.message)?.1 {
-        Command::Leader(LeaderCommand::Remind { seq, .. } | LeaderCommand::Escalate { seq, .. }) => Some(seq),
-        _ => None,
-    }
 }
 
 /// Moves a reminder from a quote to the original that `read` is for, and returns the quote. A reminder can outlast the

@@ -11,6 +11,7 @@ use super::output::PendingRead;
 use super::view::View;
 use crate::chat::messages::replies::participants_named;
 use crate::limits;
+use crate::model::replacement::Identities;
 use crate::model::{ErrorCode, HistoryAnchor, HistoryInfo, MessagePage, MessageQuery, Response, RoomEvent, Selection};
 use crate::protocol::Codec;
 use crate::storage::log::{FoundEvent, LinkQuery, LinkResult, PageEvent, Wanted};
@@ -104,17 +105,26 @@ impl Selections {
             LinkResult::Messages { messages, more } => {
                 let events = messages.iter().filter_map(|(message, edit)| with_edit(cx, room, message, edit.as_ref()));
                 let presentations = messages.iter().filter_map(|(message, _)| presentation(message)).collect();
-                MessagePage { events: events.flatten().collect(), more, fresh, history: None, presentations, thread }
+                MessagePage {
+                    events: events.flatten().collect(),
+                    more,
+                    fresh,
+                    presentations,
+                    thread,
+                    ..MessagePage::default()
+                }
             }
             LinkResult::Page { events, mut info } => {
                 let presentations = events.iter().filter_map(|event| presentation(&event.found)).collect();
-                let mut events = events.iter().filter_map(|event| page_event(cx, room, event)).collect();
+                let mut identities = Identities::default();
+                let mut events =
+                    events.iter().filter_map(|event| page_event(cx, room, event, &mut identities)).collect();
                 fit_in_frame(&mut events, &info);
                 info.replies.retain_mut(|(_, replies)| {
                     replies.retain(|seq| !cx.state.is_deleted(room, *seq));
                     !replies.is_empty()
                 });
-                MessagePage { events, more: None, fresh, history: Some(info.into()), presentations, thread }
+                MessagePage { events, more: None, fresh, history: Some(info.into()), presentations, identities, thread }
             }
             _ => return cx.reject(conn, id, ErrorCode::Busy),
         };
@@ -149,6 +159,7 @@ fn page_event(
     view: &View,
     room: RoomId,
     PageEvent { found, is_outdated, replaces }: &PageEvent,
+    identities: &mut Identities,
 ) -> Option<RoomEvent<'static>> {
     let (stamp, command) = command_of(found)?;
     let mut event = event_of(view, &command, &stamp, (room, found.position, found.seq))?;
@@ -157,6 +168,9 @@ fn page_event(
     } else if *is_outdated && event.what.text().is_some() {
         event.what.set_text(String::new());
     }
+    let recorded = command.event_details().identity;
+    let identity = if replaces.is_some() { event.identity(recorded) } else { recorded };
+    identities.0.extend(identity.map(|identity| (event.lamport, identity)));
     if let Some((notice, id)) = event.what.notice_mut().zip(*replaces) {
         notice.key = id.message_id().into();
     }

@@ -164,6 +164,6 @@ fn may_change_alerts(command: &Command<'_>) -> bool {
             !matches!(amendment, Amendment::Reaction(..) | Amendment::Pinned(_))
         }
         Some(_) => false,
-        None => matches!(command, Command::Leader(LeaderCommand::Escalate { .. } | LeaderCommand::Notice(_))),
+        None => matches!(command.bare(), Command::Leader(LeaderCommand::Escalate { .. } | LeaderCommand::Notice(_))),
     }
 }

@@ -12,7 +12,7 @@ pub mod wire;
 use std::borrow::Cow;
 
 use crate::limits;
-use crate::model::presentation::Presentation;
+use crate::model::presentation::EventDetails;
 use crate::model::proxy::{ProxyMessage, Submission};
 use crate::model::{Request, Response, RoomEvent, SequencedOperation};
 use crate::types::Span;
@@ -46,13 +46,16 @@ impl Codec {
         self,
         room: &str,
         event: &RoomEvent<'_>,
-        presentation: Option<&Presentation>,
+        details: EventDetails<'_>,
         out: &mut Vec<u8>,
     ) {
         match self {
-            Codec::Native(version) => native::encode_event(version, event, out),
-            Codec::Web(form) => form.encode_presented(room, event, presentation, out),
-            Codec::WebUi => websocket::responses::encode_presented(event, presentation, out),
+            Codec::Native(version) => {
+                native::encode_identity(version, event, details.identity, out);
+                native::encode_event(version, event, out);
+            }
+            Codec::Web(form) => form.encode_presented(room, event, details.presentation, out),
+            Codec::WebUi => websocket::responses::encode_presented(event, details, out),
         }
     }
 

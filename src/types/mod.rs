@@ -199,6 +199,8 @@ impl FeatureLevel {
     pub(crate) const TAKEOVER: FeatureLevel = FeatureLevel(9);
     /// Starting at this level, a post can carry its room's name, which is checked when it is applied.
     pub(crate) const NAMED_POSTS: FeatureLevel = FeatureLevel(9);
+    /// Starting at this level, the log records the identity of the message that a command replaces, changes or quotes.
+    pub(crate) const IDENTITIES: FeatureLevel = FeatureLevel(9);
     /// A server that supports this level accepts the reads that a backup sends ahead.
     pub(crate) const BACKUP_READ_AHEAD: FeatureLevel = FeatureLevel(9);
     /// The highest level that this program supports.

@@ -50,6 +50,7 @@ pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
         crate::bot_samples::for_decoder(decoder),
         crate::presentation_samples::for_decoder(decoder),
         crate::thread_samples::for_decoder(decoder),
+        crate::identity_samples::for_decoder(decoder),
     ]
     .concat()
 }

@@ -381,6 +381,9 @@ impl Oracle {
             }
             coverage.increment("posts with a room name");
         }
+        if syncnet::internals::is_identified(command) && self.model.level() < FeatureLevel(9) {
+            return Err(format!("entry {index} records an identity, which an older server cannot decode"));
+        }
         let keyed = match command.operation().map(|operation| syncnet::internals::unnamed(&operation.act)) {
             // These operations, and other commands such as an operator's, may repeat a text.
             Some(Operation::Report { .. } | Operation::SetEscalation { .. } | Operation::ConfigureAlerts { .. })
@@ -399,7 +402,7 @@ impl Oracle {
                 user: item.user.into_owned(),
                 kind: owned(item.what),
                 index,
-                repeats: match command {
+                repeats: match syncnet::internals::bare(command) {
                     Command::Leader(LeaderCommand::Remind { seq, .. } | LeaderCommand::Escalate { seq, .. }) => {
                         Some(*seq)
                     }

@@ -178,6 +178,7 @@ impl<'a> Access<'a> {
     }
 
     /// Gives the room in an outcome the name by which the session addresses it.
+    #[inline]
     pub(super) fn name_room(self, id: SessionId, outcome: &mut Outcome) {
         if let Outcome::Room { room, name, .. } = outcome
             && let Some(room) = self.rooms.get(*room)

@@ -11,6 +11,7 @@ use crate::util::marks::mark;
 
 impl<'a> Access<'a> {
     /// Checks that a session, which authenticates as `principal`, has the name and the permission for an operation.
+    #[inline]
     pub(in crate::chat) fn check_operation(
         self,
         (session, principal): (&Session, Principal<'_>),

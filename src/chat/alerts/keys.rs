@@ -1,14 +1,43 @@
-//! Keeps a replacement key from matching another author's message. An alert holds its key after its messages have expired.
+//! What alerts mean for replacement. An alert holds its key, its identity and some ids after its messages have expired.
 
 use super::Alerts;
 use crate::chat::access::Access;
 use crate::chat::actor::KeyId;
 use crate::chat::env::Env;
 use crate::chat::messages::Messages;
+use crate::chat::messages::recall::Identity;
 use crate::model::Name;
-use crate::types::{RoomId, SessionId};
+use crate::model::replacement::Slot;
+use crate::types::{Lamport, RoomId, Seq, SessionId};
 
 impl Alerts {
+    /// Returns the identity of an alert's first or latest message.
+    pub(in crate::chat) fn identity_of(&self, (room, seq): (RoomId, Seq)) -> Option<Identity> {
+        let alert = self.table.get(self.table.with_latest(room, seq).unwrap_or((room, seq)))?;
+        Some(Identity::new(alert.slot, alert.author?))
+    }
+
+    /// Returns the identity of the open alert that `user`, who is `author`, can name by this message id.
+    pub(in crate::chat) fn identity_named(
+        &self,
+        room: RoomId,
+        (user, author): (&str, KeyId),
+        id: Lamport,
+    ) -> Option<Slot> {
+        let mut open = self.table.open_after((room, Seq(0))).take_while(|((other, _), _)| *other == room);
+        let key = id.message_id();
+        let (_, alert) = open.find(|(_, it)| {
+            it.author == Some(author) && it.user == user && (it.details.ids.contains(&Some(id)) || it.key == key)
+        })?;
+        Some(alert.slot)
+    }
+
+    /// Returns the latest message of the alert with this identity.
+    pub(crate) fn latest_of(&self, room: RoomId, identity: Identity) -> Option<Seq> {
+        let alert = self.table.get(self.table.in_slot(room, identity.slot)?)?;
+        (alert.author == Some(identity.author.id)).then_some(alert.seq)
+    }
+
     /// Returns an author-specific replacement key to store instead of `key`, if `key` could match another author's
     /// message. Returns `None` if `key` can be stored as is.
     pub(crate) fn qualified_key(

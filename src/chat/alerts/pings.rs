@@ -6,9 +6,9 @@ use super::monitors::{Cron, Monitor, MonitorId, Transition};
 use crate::chat::access::Access;
 use crate::chat::env::Env;
 use crate::chat::messages::Messages;
-use crate::chat::messages::versions::Slot;
 use crate::chat::shares::Owner;
 use crate::limits;
+use crate::model::replacement::Slot;
 use crate::model::{CronSchedule, ErrorCode, MonitorChange, MonitorState, Name, NextRun, Outcome, Ping, format_period};
 use crate::types::{FeatureLevel, Lamport, RoomId};
 

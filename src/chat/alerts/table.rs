@@ -8,9 +8,9 @@ use serde::{Deserialize, Serialize};
 
 use super::group::{GroupDetails, GroupState};
 use crate::chat::actor::KeyId;
-use crate::chat::messages::versions::Slot;
 use crate::chat::shares::{Counts, Owner, SharedTable, has_share};
 use crate::limits;
+use crate::model::replacement::Slot;
 use crate::model::{AlertState, Notice};
 use crate::types::{Lamport, LogIndex, Position, RoomId, Seq};
 

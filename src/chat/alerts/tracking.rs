@@ -7,9 +7,9 @@ use crate::chat::actor::KeyId;
 use crate::chat::env::Env;
 use crate::chat::messages::Messages;
 use crate::chat::messages::dedup::PostedMessage;
-use crate::chat::messages::versions::Slot;
 use crate::chat::shares::Owner;
 use crate::limits;
+use crate::model::replacement::Slot;
 use crate::model::{Amendment, ErrorCode, Notice};
 use crate::types::{FeatureLevel, Lamport, LogIndex, RoomId, Seq};
 
@@ -109,7 +109,7 @@ impl Alerts {
         &self,
         env: &Env,
         messages: &Messages,
-        room: RoomId,
+        (room, seq): (RoomId, Seq),
         sender @ (user, _): (&str, KeyId),
         key: &str,
     ) -> Option<AlertId> {
@@ -117,7 +117,7 @@ impl Alerts {
             return None;
         }
         self.table.in_room(room).next()?;
-        let slot = messages.versions().family(room, Slot::of(user, key));
+        let slot = messages.identity_of_new(env, (room, seq), Slot::of(user, key));
         self.table.in_slot(room, slot).or_else(|| {
             let id = Lamport::from_message_id(key)?;
             let by_version = messages
@@ -144,7 +144,10 @@ impl Alerts {
         let (room, now, is_firing) = (posted.room, env.clock.age_ms, notice.is_firing());
         let replaced = match &update {
             Some(update) => update.linked.clone(),
-            None => self.replaced_alert(env, messages, room, (user, author), &notice.key).into_iter().collect(),
+            None => self
+                .replaced_alert(env, messages, (room, posted.seq), (user, author), &notice.key)
+                .into_iter()
+                .collect(),
         };
         let stays_done = update.as_ref().is_some_and(|update| update.stays_done);
         let if_resolved = if is_firing { Urgency::Ordinary } else { self.end_notifications(&replaced) };
@@ -156,7 +159,7 @@ impl Alerts {
         }
 
         let key = if notice.key.is_empty() { posted.lamport.message_id().into() } else { notice.key.clone() };
-        let slot = messages.versions().family(room, Slot::of(user, &key));
+        let slot = messages.identity_of_new(env, (room, posted.seq), Slot::of(user, &key));
         let was_open = previous.as_ref().is_some_and(|(_, alert)| alert.state().is_some());
         let is_worse = previous.as_ref().is_none_or(|(_, alert)| notice.priority > alert.priority)
             || update.as_ref().is_some_and(|update| update.merged.has_new_alert);

@@ -9,9 +9,9 @@ mod uploads;
 use serde::{Deserialize, Serialize};
 
 use crate::chat::actor::KeyId;
-use crate::chat::messages::versions::Slot;
 use crate::chat::shares::Owner;
 use crate::limits;
+use crate::model::replacement::Slot;
 use crate::model::{Attachment, FileContent, FileHash, FileLimits};
 use crate::types::{Boot, DirectoryId, FileId, LogIndex, Origin, RoomId, Seq, ServerId, SessionId};
 

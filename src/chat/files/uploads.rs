@@ -7,10 +7,10 @@ use crate::chat::access::{Access, Author};
 use crate::chat::actor::KeyId;
 use crate::chat::env::Env;
 use crate::chat::messages::Messages;
-use crate::chat::messages::versions::Slot;
 use crate::chat::sessions::Sessions;
 use crate::config::Setting;
 use crate::limits::FILES_PER_COMMAND_MAX;
+use crate::model::replacement::Slot;
 use crate::model::{Attachment, ErrorCode, IdempotencyKey, Outcome};
 use crate::types::{DirectoryId, FeatureLevel, FileId, LogIndex, RoomId, Seq, SessionId};
 

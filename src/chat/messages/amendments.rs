@@ -1,7 +1,6 @@
 //! Decides who may amend a message, and applies edits and deletions.
 
 use super::recall::Target;
-use super::versions::Slot;
 use super::{Messages, messages_of};
 use crate::chat::access::Access;
 use crate::chat::accounts::Principal;
@@ -12,6 +11,7 @@ use crate::chat::event_locations::EventLocation;
 use crate::chat::rooms::{Room, Rooms};
 use crate::chat::shares::{Owner, has_share};
 use crate::limits;
+use crate::model::replacement::Slot;
 use crate::model::{Amendment, ErrorCode, Operation, SequencedOperation};
 use crate::types::{AccountId, Position, RoomId, Seq, SessionId};
 
@@ -114,7 +114,13 @@ impl Messages {
         Authorship { account: access.authorship(session).account.filter(is_author), ..Authorship::default() }
     }
 
-    /// Returns the target for the deletion of an expired message. It adds `quotes` to what the tables know.
+    /// Returns when an account has posted a message, or 0 unless that was recently.
+    pub(crate) fn posted_ms(&self, account: AccountId, message: (RoomId, Seq)) -> u64 {
+        self.editable.posted_ms(account, message).unwrap_or(0)
+    }
+
+    /// Returns the target for the deletion of an expired message whose identity is unknown.
+    /// It adds `quotes` to what the tables know.
     pub(crate) fn expired_target(
         &self,
         access: Access<'_>,
@@ -129,7 +135,7 @@ impl Messages {
             id: family,
             family,
             author: Authorship::default(),
-            time_ms: self.editable.posted_ms(account, (room, seq)).unwrap_or(0),
+            time_ms: self.posted_ms(account, (room, seq)),
             // No version is newer than this, so the slot adds none of another author.
             latest: (Seq(u64::MAX), access.env.applied),
             related: quotes.iter().copied().take(limits::DELETED_TOGETHER_MAX).collect(),
@@ -180,6 +186,13 @@ impl Messages {
                 deletion.family = Some((latest, target.family));
             }
             messages.extend(target.related.iter().copied().filter(|seq| *seq <= last).chain(tracked));
+            if access.env.records_identities() {
+                // An expired version can still have a reminder, of which the log has no trace between its posts.
+                let earlier = self.versions.in_slot(room, target.family).rev().take_while(|seq| *seq < latest);
+                messages.extend(
+                    earlier.filter(|seq| is_own(seq) && !self.is_deleted(room, *seq)).take(limits::LINKED_VERSIONS_MAX),
+                );
+            }
         }
         for &seq in &messages {
             self.deleted.numbers.add(room, seq);

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use super::message_set::MessageSet;
-use super::versions::Slot;
 use crate::chat::shares::{Entry, SharedTable};
 use crate::model::RoomEvent;
+use crate::model::replacement::Slot;
 use crate::types::{RoomId, Seq};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -28,10 +28,13 @@ impl Deletions {
         self.numbers.contains(room, seq) || self.messages.get(&(room, seq)).is_some()
     }
 
-    /// Returns whether an event is an earlier version of a deleted message.
-    pub fn hides_version(&self, event: &RoomEvent<'_>) -> bool {
+    /// Returns whether an event is an earlier version of a deleted message. `recorded` is its identity, if the log has it.
+    pub fn hides_version(&self, event: &RoomEvent<'_>, recorded: Option<Slot>) -> bool {
         if !event.what.is_message() || !self.has_slots(event.room) {
             return false;
+        }
+        if let Some(identity) = recorded {
+            return self.hides_in_slot((event.room, event.seq), identity);
         }
         let is_hidden = |key: &str| self.hides_in_slot((event.room, event.seq), Slot::of(&event.user, key));
         event.what.notice().is_some_and(|notice| is_hidden(&notice.key)) || is_hidden(&event.id())

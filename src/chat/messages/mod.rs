@@ -34,7 +34,8 @@ use crate::chat::rooms::Rooms;
 use crate::chat::shares::{Owner, SharedTable};
 use crate::limits;
 use crate::model::RoomEvent;
-use crate::types::{AccountId, Lamport, LogIndex, Position, RoomId, Seq};
+use crate::model::replacement::Slot;
+use crate::types::{AccountId, Lamport, Position, RoomId, Seq};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Messages {
@@ -76,8 +77,8 @@ impl Messages {
     }
 
     /// Returns whether an event is an earlier version of a deleted message.
-    pub(crate) fn is_deleted_version(&self, event: &RoomEvent<'_>) -> bool {
-        self.deleted.hides_version(event)
+    pub(crate) fn is_deleted_version(&self, event: &RoomEvent<'_>, recorded: Option<Slot>) -> bool {
+        self.deleted.hides_version(event, recorded)
     }
 
     pub(super) fn is_outdated(&self, event: &RoomEvent<'_>) -> bool {
@@ -119,9 +120,16 @@ impl Messages {
     }
 
     /// Removes a batch of deletion, version, edit and pin records for messages that retention has removed from the log.
-    pub(super) fn prune_trimmed(&mut self, LogIndex(rank): LogIndex) {
+    pub(super) fn prune_trimmed(&mut self, env: &Env) {
+        let rank = env.trimmed.0;
         self.deleted.table().expired(rank).into_iter().for_each(|message| self.deleted.remove(message));
-        self.versions.table().expired(rank).into_iter().for_each(|message| self.versions.remove(message));
+        for message in self.versions.table().expired(rank) {
+            // A reminder outlasts its message, and its posts record the identity.
+            match env.records_identities() && self.reminders.creators.contains_key(&message) {
+                true => self.evict_version(message),
+                false => self.versions.remove(message),
+            }
+        }
         for message in self.edited.expired(rank) {
             self.edited.remove(&message);
         }

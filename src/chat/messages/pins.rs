@@ -1,12 +1,12 @@
 //! Pinned messages. The state has only their numbers; the texts are in the log.
 
 use super::recall::Target;
-use super::versions::Slot;
 use super::{Messages, messages_of};
 use crate::chat::env::Env;
 use crate::chat::shares::{Entry, Owner, has_share};
 use crate::config::Capacity;
 use crate::model::ErrorCode;
+use crate::model::replacement::Slot;
 use crate::types::{RoomId, Seq};
 
 impl Messages {

@@ -6,14 +6,16 @@ use super::Messages;
 use super::dedup::{PostedMessage, ScopedKey};
 use super::recall::Target;
 use super::recent::RecentMessage;
-use super::versions::{Slot, Tenure, Version};
+use super::versions::{Tenure, Version, unnamed_slot};
 use crate::chat::access::{Access, Author};
 use crate::chat::accounts::holder_of;
 use crate::chat::env::Env;
 use crate::chat::shares::{Entry, Owner};
 use crate::limits;
+use crate::model::replacement::Slot;
 use crate::model::{Amendment, ErrorCode, Name, Notice, Operation};
 use crate::types::{AccountId, Lamport, RoomId, Seq};
+use crate::util::marks::mark;
 
 impl Messages {
     /// Returns the message that was posted with a key. Fails if the key is new and does not fit.
@@ -47,6 +49,7 @@ impl Messages {
     }
 
     /// Records the idempotency key and the author of a new message.
+    #[inline]
     pub(in crate::chat) fn record_post(
         &mut self,
         env: &Env,
@@ -90,10 +93,13 @@ impl Messages {
         user: &str,
         author: Author,
         posted: &PostedMessage,
-        notice: &Notice<'_>,
+        (notice, recorded): (&Notice<'_>, Option<Slot>),
     ) -> [Slot; 2] {
         let (room, named, rank) = (posted.room, Slot::of(user, &notice.key), env.applied.0);
-        let key = self.versions.family(room, named);
+        if recorded == Some(named) {
+            self.versions.release_id(room, named);
+        }
+        let key = recorded.unwrap_or_else(|| self.versions.family(room, named));
         let version = |id| Version { author: author.id, key, id, is_quoted: key != named };
         let entry = |id| Entry { owner: author.owner, rank, value: version(id) };
         // A message without a replacement key is not tracked until another message replaces it by id. Start tracking it
@@ -114,6 +120,12 @@ impl Messages {
             self.move_pin(env, (room, posted.seq), key);
         }
         [named, key]
+    }
+
+    /// Returns the identity of a message that was just posted. `named` is the slot of its key or, without one, of its id.
+    pub(in crate::chat) fn identity_of_new(&self, env: &Env, message: (RoomId, Seq), named: Slot) -> Slot {
+        let version = self.versions.get(message).filter(|_| env.records_identities());
+        version.map_or_else(|| self.versions.family(message.0, named), |version| version.key)
     }
 
     pub(in crate::chat) fn compact_versions(&mut self, room: RoomId, family: Slot) {
@@ -144,20 +156,25 @@ impl Messages {
         owner: Owner,
         target: &Target,
     ) {
+        // A reminder's posts record the identity, and a first replacement may have arrived since the log was read.
+        let is_needed = |room, amendment: &Amendment<'_>| {
+            let mut versions =
+                self.versions.in_slot(room, target.family).filter_map(|seq| self.versions.get((room, seq)));
+            let is_replaced = versions.any(|it| it.author == target.author.id && it.id != target.id);
+            mark("pins that race with a first replacement", is_replaced && *amendment == Amendment::Pinned(true));
+            access.env.records_identities() && (is_replaced || matches!(amendment, Amendment::Reminder { .. }))
+        };
         let room = match operation {
             Operation::Amend { amendment: Amendment::Deleted, .. } => None,
-            Operation::Amend { .. } if !target.has_versions() => None,
+            Operation::Amend { room, amendment, .. } if !target.has_versions() && !is_needed(*room, amendment) => None,
             Operation::Amend { room, seq, .. } if self.deleted.hides_in_slot((*room, *seq), target.family) => None,
             other => other.room_id().and_then(|room| access.rooms.get(room)),
         };
         let Some((room, last)) = room.map(|room| (room.id, room.seq)) else { return };
         for &seq in target.related.iter().chain([&target.latest.0, &target.seq]).filter(|seq| **seq <= last) {
             let known = self.versions.get((room, seq)).map(|version| version.id);
-            // The ids of the other versions were not recalled, so they get slots that no key has.
-            let id = Some(target.id)
-                .filter(|_| seq == target.seq)
-                .or(known)
-                .unwrap_or_else(|| Slot::of("", &seq.to_string()));
+            // The ids of the other versions were not recalled.
+            let id = Some(target.id).filter(|_| seq == target.seq).or(known).unwrap_or_else(|| unnamed_slot(seq));
             let version = Version { author: target.author.id, key: target.family, id, is_quoted: true };
             self.versions.insert((room, seq), access.env.entry(owner, version));
         }
@@ -169,14 +186,19 @@ impl Messages {
     }
 
     /// Shrinks the table of versions to its capacity, after an operation has used them.
+    #[inline]
     pub(in crate::chat) fn evict_versions(&mut self) {
         while let Some(message) = self.versions.victim() {
-            self.versions.evict(message, self.is_followed(message));
-            // Waiting until half of them are unused spreads the cost of the scan.
-            if self.versions.followed().len() > 2 * (self.pins.len() + self.reminders.count()) {
-                let unused = self.versions.followed().map(|(message, _)| message).filter(|it| !self.is_followed(*it));
-                unused.collect::<Vec<_>>().into_iter().for_each(|message| self.versions.remove(message));
-            }
+            self.evict_version(message);
+        }
+    }
+
+    pub(super) fn evict_version(&mut self, message: (RoomId, Seq)) {
+        self.versions.evict(message, self.is_followed(message));
+        // Waiting until half of them are unused spreads the cost of the scan.
+        if self.versions.followed().len() > 2 * (self.pins.len() + self.reminders.count()) {
+            let unused = self.versions.followed().map(|(message, _)| message).filter(|it| !self.is_followed(*it));
+            unused.collect::<Vec<_>>().into_iter().for_each(|message| self.versions.remove(message));
         }
     }
 }

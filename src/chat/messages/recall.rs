@@ -3,9 +3,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::versions::Slot;
 use crate::chat::actor::KeyId;
 use crate::chat::authors::Authorship;
+use crate::model::replacement::Slot;
 use crate::types::{AccountId, Lamport, LogIndex, Seq};
 
 /// The message that an operation is about.
@@ -20,6 +20,8 @@ pub enum Sought {
     },
     /// The thread of the message that a reply answers.
     Thread(Seq),
+    /// Like `Number`, for a message whose identity the state knows. That is used if the message has expired.
+    Version(Seq, Identity),
 }
 
 /// What the admission of an operation has relied on. Its contents are not part of the library's API.
@@ -33,6 +35,39 @@ pub struct Recall {
     pub(crate) target: Option<Target>,
     /// For a reply, its thread, if that was read from the log.
     pub(crate) thread: Option<RecalledThread>,
+    /// A command that has these is of another kind in the log.
+    #[serde(skip)]
+    pub(crate) details: Option<RecallDetails>,
+}
+
+/// What feature level 9 adds for an amendment, or for a replacement by id.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct RecallDetails {
+    /// Set for a replacement, an edit, a reminder and a deletion. The edit of a quote has that of the quoted message.
+    pub identity: Option<Identity>,
+    /// The last expired entry when the log was read.
+    pub trimmed: LogIndex,
+}
+
+/// The identity of a message, with its author. A command records it because it can outlast the
+/// versions through which it would otherwise be found. Its contents are not part of the library's API.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Identity {
+    pub(crate) slot: Slot,
+    /// Once all versions have expired, another author with the same user name may use the slot.
+    pub(crate) author: Authorship,
+}
+
+impl Identity {
+    pub(in crate::chat) fn new(slot: Slot, author: KeyId) -> Identity {
+        Identity { slot, author: Authorship { id: author, account: None } }
+    }
+}
+
+impl Recall {
+    pub(crate) fn identity(&self) -> Option<Identity> {
+        self.details?.identity
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

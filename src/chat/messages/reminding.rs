@@ -15,6 +15,11 @@ impl Messages {
         self.reminders.creators.range(messages_of(room)).next().is_some()
     }
 
+    /// Returns whether a message is one of the latest posts of a reminder that is still set.
+    pub(crate) fn is_repeat(&self, (room, seq): (RoomId, Seq)) -> bool {
+        self.reminders.original_of(room, seq).is_some()
+    }
+
     /// Sets a reminder on behalf of the user with this key.
     pub(in crate::chat) fn set_reminder(
         &mut self,

@@ -31,13 +31,16 @@ impl Messages {
     }
 
     /// Returns the reply that an operation posts. Fails if its admission has relied on missing or outdated facts.
+    #[inline]
     pub(in crate::chat) fn thread_reply(
         &self,
         access: Access<'_>,
         operation: &Operation<'_>,
         recalled: Option<&RecalledThread>,
     ) -> Result<Option<ThreadReply>, ()> {
-        let Some((room, parent, place)) = answered(access, operation).and(operation.reply()) else { return Ok(None) };
+        let Some((room, parent, place)) = operation.reply().filter(|_| answered(access, operation).is_some()) else {
+            return Ok(None);
+        };
         let participants = match recalled.filter(|it| it.root == place.root && it.root <= parent) {
             Some(recalled) => {
                 let is_current = recalled.read_at >= self.threads.evicted;

@@ -19,22 +19,12 @@ use crate::chat::actor::KeyId;
 use crate::chat::shares::{Entry, Owner, SharedTable};
 use crate::limits;
 use crate::model::Name;
+use crate::model::replacement::Slot;
 use crate::types::{FeatureLevel, Lamport, LogIndex, RoomId, Seq};
 
-/// A hash of a user name and either a replacement key or a message id. Messages in the same room with the same slot
-/// replace each other.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub(crate) struct Slot([u8; 16]);
-
-impl Slot {
-    pub fn of(user: &str, key: &str) -> Slot {
-        let hash = Sha256::new().chain_update(user).chain_update([0]).chain_update(key).finalize();
-        Slot(std::array::from_fn(|n| hash[n]))
-    }
-
-    pub fn bits(self) -> u128 {
-        u128::from_be_bytes(self.0)
-    }
+/// Returns a slot that no key has, for a version whose id is unknown.
+pub(crate) fn unnamed_slot(seq: Seq) -> Slot {
+    Slot::of("", &seq.to_string())
 }
 
 /// Returns a form of `key` that is specific to an author.
@@ -269,6 +259,17 @@ impl Versions {
         self.remove((room, seq));
         self.by_slot.extend([(room, version.key, seq), (room, version.id, seq)]);
         self.followed.insert((room, seq), version);
+    }
+
+    /// Detaches an expired version from its id, which now starts another message.
+    pub fn release_id(&mut self, room: RoomId, id: Slot) {
+        let Some(seq) = self.in_slot(room, id).next_back() else { return };
+        let version = self.messages.get_mut(&(room, seq)).or_else(|| self.followed.get_mut(&(room, seq)));
+        if let Some(version) = version.filter(|version| version.key != id) {
+            version.id = unnamed_slot(seq);
+            self.by_slot.remove(&(room, id, seq));
+            self.by_slot.insert((room, version.id, seq));
+        }
     }
 
     /// Removes what is kept of a deleted room outside the table.

@@ -88,6 +88,7 @@ impl Sessions {
     }
 
     /// Records activity on a session, reacquiring its name if possible. Returns whether the session holds its name.
+    #[inline]
     pub(in crate::chat) fn touch(&mut self, env: &Env, accounts: &Accounts, id: SessionId) -> bool {
         let Some(session) = self.sessions.get(&id) else {
             return false;

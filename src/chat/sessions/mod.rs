@@ -303,6 +303,7 @@ impl Sessions {
     }
 
     /// Discards the outcomes that a client has acknowledged. Returns the status of an operation that must not be applied now.
+    #[inline]
     pub(super) fn check_sequence(&mut self, head: &OperationHeader) -> Option<OperationStatus> {
         let Some(session) = self.sessions.get_mut(&head.session) else {
             return Some(OperationStatus::Outcome(Outcome::Refused(ErrorCode::NoSuchSession)));
@@ -322,6 +323,7 @@ impl Sessions {
     }
 
     /// Stores the outcome of a session's next operation, so that a retry gets the same response.
+    #[inline]
     pub(super) fn record_outcome(&mut self, id: SessionId, outcome: Outcome) {
         if let Some(session) = self.sessions.get_mut(&id) {
             let stored_before = session.outcomes();

@@ -22,11 +22,12 @@ use crate::chat::homes::{Lease, Outcomes, Transaction};
 use crate::chat::messages::recent::RecentMessage;
 use crate::chat::messages::reminders::Creator;
 use crate::chat::messages::threads::{Choice, ThreadRole};
-use crate::chat::messages::versions::{Forgotten, Slot, Tenure, Version};
+use crate::chat::messages::versions::{Forgotten, Tenure, Version};
 use crate::chat::shares::{Entry, Owner};
 use crate::chat::unread::inbox::{Audience, Reference};
 use crate::chat::unread::own_messages::Run;
 use crate::chat::unread::thread_replies::ReplyKey;
+use crate::model::replacement::Slot;
 use crate::model::{DestinationId, FileLimits, NotificationLevel, RoomOrdering};
 use crate::types::{AccountId, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
 

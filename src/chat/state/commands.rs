@@ -94,6 +94,7 @@ impl State {
                 self.env.auth = *auth;
                 self.enforce_recorded();
             }
+            LeaderCommand::Quote(quote) => return self.dispatch(stamp, &quote.0, events),
             LeaderCommand::Remind { room, seq, user, text } => {
                 if self.messages.remind(access!(self), (*room, *seq), user, text) {
                     self.rooms.append_message(*room, events);

@@ -12,12 +12,12 @@ use crate::chat::env::Stamp;
 use crate::chat::event_locations::EventLocations;
 use crate::chat::mentions::{Mentions, mentions_in};
 use crate::chat::messages::dedup::PostedMessage;
-use crate::chat::messages::recall::Target;
+use crate::chat::messages::recall::{Recall, Target};
 use crate::chat::messages::reminders::Reminder;
-use crate::chat::messages::versions::Slot;
 use crate::chat::rooms::own_rooms::HEALTH_ROOM;
 use crate::chat::shares::Owner;
 use crate::chat::unread::notifications::Poster;
+use crate::model::replacement::Slot;
 use crate::model::{AlertChange, Amendment, Attachment, ErrorCode, IdempotencyKey, Notice, Operation, Outcome, Report};
 use crate::types::{FeatureLevel, Lamport, RoomId, Seq, SessionId};
 
@@ -28,7 +28,7 @@ impl State {
         (id, author): (SessionId, Author),
         stamp: &Stamp,
         (room, dedup): (RoomId, Option<IdempotencyKey>),
-        (operation, mentions): (&Operation<'_>, Option<&Mentions>),
+        (operation, mentions, recall): (&Operation<'_>, Option<&Mentions>, Option<&Recall>),
         events: &mut EventLocations,
     ) -> Result<Outcome, ErrorCode> {
         let session = self.sessions.get(id).ok_or(ErrorCode::NoSuchSession)?;
@@ -86,7 +86,8 @@ impl State {
             self.confirm_room(account, room);
         }
         let urgency = notice.map_or(Urgency::Ordinary, |(notice, user)| {
-            self.track_notice(&user, (Some(id), author), &posted, notice, update)
+            let recorded = recall.and_then(Recall::identity).map(|identity| identity.slot);
+            self.track_notice(&user, (Some(id), author), &posted, (notice, recorded), update)
         });
         if !self.accounts.is_unused() {
             if self.env.level >= FeatureLevel::AGING {
@@ -101,7 +102,7 @@ impl State {
         &mut self,
         (id, author): (SessionId, Author),
         stamp: &Stamp,
-        (operation, mentions): (&Operation<'_>, Option<&Mentions>),
+        (operation, mentions, recall): (&Operation<'_>, Option<&Mentions>, Option<&Recall>),
         events: &mut EventLocations,
     ) -> Result<Outcome, ErrorCode> {
         let Operation::PostFile { room, notice, attachment, dedup } = operation else {
@@ -116,7 +117,7 @@ impl State {
             return Ok(posted.outcome());
         }
         self.files.check_stored(&self.sessions, id, *room, attachment)?;
-        let outcome = self.post((id, author), stamp, (*room, *dedup), (operation, mentions), events)?;
+        let outcome = self.post((id, author), stamp, (*room, *dedup), (operation, mentions, recall), events)?;
         if let Outcome::Posted { seq, lamport, .. } = outcome {
             let own = Slot::of(&user, &lamport.message_id());
             let slots = [
@@ -124,7 +125,7 @@ impl State {
                 if notice.key.is_empty() {
                     own
                 } else {
-                    self.messages.versions().family(*room, Slot::of(&user, &notice.key))
+                    self.messages.identity_of_new(&self.env, (*room, seq), Slot::of(&user, &notice.key))
                 },
             ];
             self.files.mark_posted(&self.env, attachment, seq, author.id, slots);
@@ -143,14 +144,15 @@ impl State {
         let (user, notice, cause) = (&posted.user, posted.notice(), &posted.cause);
         let mentions = Mentions { accounts: Vec::new(), everyone: posted.mentions_everyone() };
         let posted = PostedMessage { room, seq, position, lamport: stamp.lamport, time_ms: stamp.time_ms };
-        let urgency = match (self.track_notice(user, (None, Author { id, owner }), &posted, &notice, None), cause) {
-            (_, NoticeCause::Problem(change)) if !change.recipients.inboxes => Urgency::Repeat,
-            (Urgency::Ordinary | Urgency::Repeat, NoticeCause::Problem(_)) if notice.is_firing() => {
-                self.alerts.note_notification(&self.env, (room, seq));
-                Urgency::Alert
-            }
-            (urgency, _) => urgency,
-        };
+        let urgency =
+            match (self.track_notice(user, (None, Author { id, owner }), &posted, (&notice, None), None), cause) {
+                (_, NoticeCause::Problem(change)) if !change.recipients.inboxes => Urgency::Repeat,
+                (Urgency::Ordinary | Urgency::Repeat, NoticeCause::Problem(_)) if notice.is_firing() => {
+                    self.alerts.note_notification(&self.env, (room, seq));
+                    Urgency::Alert
+                }
+                (urgency, _) => urgency,
+            };
         if !self.accounts.is_unused() {
             self.unread.notify_post(access!(self), &self.alerts, Poster::Cluster(owner), location, &mentions, &urgency);
         }
@@ -163,12 +165,12 @@ impl State {
         user: &str,
         (session, author): (Option<SessionId>, Author),
         posted: &PostedMessage,
-        notice: &Notice<'_>,
+        (notice, recorded): (&Notice<'_>, Option<Slot>),
         update: Option<GroupUpdate>,
     ) -> Urgency {
         let room = posted.room;
         if self.env.is_hardened() && !notice.key.is_empty() {
-            let [named, key] = self.messages.add_version(&self.env, user, author, posted, notice);
+            let [named, key] = self.messages.add_version(&self.env, user, author, posted, (notice, recorded));
             // Any message can be named by its id, so this would let a limited token erase all of its account's files.
             let keeps_old = self.env.recalls()
                 && Lamport::from_message_id(&notice.key).is_some()

@@ -119,7 +119,7 @@ impl State {
         self.env.applied = index;
         self.homes.end_batch();
         if self.env.trimmed > LogIndex(0) && self.env.is_hardened() {
-            self.messages.prune_trimmed(self.env.trimmed);
+            self.messages.prune_trimmed(&self.env);
             self.unread.prune_trimmed(self.env.trimmed);
         }
     }

@@ -6,7 +6,7 @@ use crate::chat::applied::{OperationStatus, Reply};
 use crate::chat::env::Stamp;
 use crate::chat::event_locations::EventLocations;
 use crate::chat::mentions::Mentions;
-use crate::chat::messages::recall::{Recall, Target};
+use crate::chat::messages::recall::Recall;
 use crate::model::{AlertChange, ErrorCode, Operation, OperationHeader, Outcome, PersonalChange, SequencedOperation};
 use crate::types::SessionId;
 
@@ -61,9 +61,11 @@ impl State {
         else {
             return OperationStatus::Gap { expected };
         };
-        let target = recall.and_then(|recall| recall.target.as_ref());
+        if let (Ok(operation), Some(Recall { target: Some(target), .. })) = (operation, recall) {
+            self.messages.restore_versions(access!(self), operation, author.owner, target);
+        }
         let result =
-            operation.and_then(|operation| self.execute(stamp, (id, author), (operation, mentions, target), events));
+            operation.and_then(|operation| self.execute(stamp, (id, author), (operation, mentions, recall), events));
         if let (Some(reply), &[location @ (room, _, seq)]) = (reply, &events[..]) {
             let followers = self.messages.add_reply(access!(self), (id, author.owner), (room, seq), reply);
             self.unread.notify_followers(access!(self), &self.messages, &self.alerts, id, location, &followers);
@@ -80,26 +82,22 @@ impl State {
         &mut self,
         stamp: &Stamp,
         (id, author): (SessionId, Author),
-        (operation, mentions, target): (&Operation<'_>, Option<&Mentions>, Option<&Target>),
+        (operation, mentions, recall): (&Operation<'_>, Option<&Mentions>, Option<&Recall>),
         events: &mut EventLocations,
     ) -> Result<Outcome, ErrorCode> {
-        if let Some(target) = target {
-            self.messages.restore_versions(access!(self), operation, author.owner, target);
-        }
         match operation {
             Operation::Post { room, dedup, .. }
             | Operation::Notify { room, dedup, .. }
             | Operation::Report { room, dedup, .. } => {
-                self.post((id, author), stamp, (*room, *dedup), (operation, mentions), events)
+                self.post((id, author), stamp, (*room, *dedup), (operation, mentions, recall), events)
             }
-            // The target's versions have been restored above, and only amendments need it further.
             Operation::Presented { post, .. } | Operation::Named { post, .. } => {
-                self.execute(stamp, (id, author), (post, mentions, None), events)
+                self.execute(stamp, (id, author), (post, mentions, recall), events)
             }
             Operation::ReserveFile { room, size, dedup } => {
                 self.files.reserve(access!(self), &self.messages, (id, author), *room, *size, *dedup)
             }
-            Operation::PostFile { .. } => self.post_file((id, author), stamp, (operation, mentions), events),
+            Operation::PostFile { .. } => self.post_file((id, author), stamp, (operation, mentions, recall), events),
             Operation::CancelFile { file } => {
                 self.files.cancel(&self.sessions, id, *file);
                 Ok(Outcome::Done)
@@ -143,7 +141,7 @@ impl State {
             Operation::Place { room, person: user, standing: role } => self.set_role(id, *room, user, *role, events),
             Operation::Change { room, change } => self.change_room(id, *room, change, events),
             Operation::Amend { room, seq, amendment } => {
-                self.amend(id, (*room, *seq), (amendment, mentions, target), events)
+                self.amend(id, (*room, *seq), (amendment, mentions, recall.and_then(|it| it.target.as_ref())), events)
             }
             Operation::Close => {
                 self.sessions.close(&mut self.rooms, id, Some(events));

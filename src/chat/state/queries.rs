@@ -10,7 +10,7 @@ use crate::chat::actor::SecretHash;
 use crate::chat::alerts::Alerts;
 use crate::chat::authors::AuthorLog;
 use crate::chat::cluster::ClusterState;
-use crate::chat::command::{Command, LeaderCommand};
+use crate::chat::command::Command;
 use crate::chat::delivery::Destinations;
 use crate::chat::env::{Env, Settings, Stamp};
 use crate::chat::event_locations::EventLocations;
@@ -172,8 +172,9 @@ impl State {
     /// text of a deleted message.
     #[must_use]
     pub fn is_redacted(&self, command: &Command<'_>, event: &RoomEvent<'_>) -> bool {
-        let reminds = matches!(command, Command::Leader(LeaderCommand::Remind { seq, .. } | LeaderCommand::Escalate { seq, .. }) if self.messages.is_deleted(event.room, *seq));
-        reminds || self.messages.is_deleted(event.room, event.subject()) || self.messages.is_deleted_version(event)
+        command.quoted().is_some_and(|(room, seq)| self.messages.is_deleted(room, seq))
+            || self.messages.is_deleted(event.room, event.subject())
+            || self.messages.is_deleted_version(event, command.event_details().identity)
     }
 
     /// Returns whether one of the latest edits has replaced the text of an event. Only the log has all edits.

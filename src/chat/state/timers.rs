@@ -45,6 +45,11 @@ impl State {
                 text: text.into(),
             },
         );
+        let identified =
+            |command: Command<'static>| match command.quoted().and_then(|it| self.readmission().known_identity(it)) {
+                Some(identity) => Command::Leader(LeaderCommand::Quote((command, identity).into())),
+                None => command,
+            };
         self.homes
             .due_aborts(age_ms)
             .map(LeaderCommand::Homes)
@@ -58,6 +63,7 @@ impl State {
             .chain(records_age.then_some(LeaderCommand::Settings(self.env.settings)))
             .take(max)
             .map(Command::Leader)
+            .map(identified)
             .collect()
     }
 

@@ -3,7 +3,7 @@
 use super::alerts::{notice, with_notifications};
 use super::*;
 use crate::chat::messages::recall::{Recall, Sought, Target};
-use crate::chat::messages::versions::Slot;
+use crate::model::replacement::Slot;
 use crate::model::{Amendment, Notice};
 use crate::protocol::wire::command;
 use crate::types::AccountId;
@@ -41,7 +41,7 @@ impl TestLog {
         });
         let read_at = self.state.room(room).map(|room| (room.seq, clock.lamport));
         let sender = self.state.access().authorship(operation.head.session).id;
-        Command::Recalled((operation, None, Recall { sender, read_at, target, thread: None }).into())
+        Command::Recalled((operation, None, Recall { sender, read_at, target, thread: None, details: None }).into())
     }
 
     /// Posts a notice as ann, and returns what a read of the log would find now.
@@ -50,7 +50,7 @@ impl TestLog {
         let (id, author) = (Slot::of("ann", &lamport.message_id()), self.state.access().authorship(ann));
         let (family, latest) = (if key.is_empty() { id } else { Slot::of("ann", key) }, (seq, self.state.applied()));
         let target = Target { seq, id, family, author, time_ms, latest, related: vec![seq], is_partial: false };
-        Recall { sender: author.id, read_at: Some((seq, lamport)), target: Some(target), thread: None }
+        Recall { sender: author.id, read_at: Some((seq, lamport)), target: Some(target), thread: None, details: None }
     }
 
     /// Returns `None` if the operation must be admitted again.
@@ -128,7 +128,8 @@ fn golden_bytes_of_a_recalled_operation() {
     let (id, author, latest) = (Slot::default(), Default::default(), (Seq(6), LogIndex(7)));
     let target =
         Target { seq: Seq(4), id, family: id, author, time_ms: 5, latest, related: vec![Seq(8)], is_partial: true };
-    let recall = Recall { sender: key(1), read_at: Some((Seq(2), Lamport(3))), target: Some(target), thread };
+    let recall =
+        Recall { sender: key(1), read_at: Some((Seq(2), Lamport(3))), target: Some(target), thread, details: None };
     let operation = SequencedOperation { head: Default::default(), user: "".into(), act: Operation::Close };
     let (sender, zeros) = ("01".repeat(16), "00".repeat(3 * 16 + 1));
     let golden = format!(

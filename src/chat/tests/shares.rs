@@ -5,6 +5,8 @@ use super::identities::hardened;
 use super::rooms::is_posted;
 use super::*;
 use crate::chat::shares::{Entry, Owner, SharedTable};
+use crate::chat::unread::marker_table::Marker;
+use crate::chat::unread::read_markers::ReadMarkers;
 use crate::model::{AccountRole, Amendment};
 use crate::types::{AccountId, Origin};
 
@@ -145,9 +147,9 @@ fn one_network_does_not_use_up_the_accounts() {
 
 #[test]
 fn read_markers_are_shared() {
-    let mut markers = read_markers::ReadMarkers::default();
+    let mut markers = ReadMarkers::default();
     let (ann, bob) = (AccountId(1), AccountId(2));
-    let marker = |n| crate::chat::unread::marker_table::Marker { room: RoomId(n), seq: Seq(1), is_evictable: true };
+    let marker = |n| Marker { room: RoomId(n), seq: Seq(1), is_evictable: true };
     (0..196_608).for_each(|n| markers.table.insert(bob, marker(n)));
     let new = RoomId(u64::MAX);
     assert_eq!(

@@ -4,7 +4,7 @@ mod counts;
 pub(crate) mod inbox;
 mod late_mentions;
 pub(crate) mod levels;
-mod marker_table;
+pub(super) mod marker_table;
 pub(super) mod notifications;
 pub(super) mod own_messages;
 pub(crate) mod read_markers;

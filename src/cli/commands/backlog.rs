@@ -4,6 +4,7 @@
 use std::collections::VecDeque;
 
 pub use super::timeline::{edit, replaces};
+use crate::model::replacement::{Identities, Slot};
 use crate::model::{Amendment, EventKind, RoomEvent};
 use crate::types::Position;
 
@@ -16,7 +17,9 @@ pub(super) const BUFFERED_MAX: usize = 1000;
 pub struct Backlog {
     /// The room's last position when reading began. Later events pass through unbuffered.
     until: Position,
-    buffered: VecDeque<RoomEvent<'static>>,
+    /// Each event with the identity of its message, if it has a key.
+    buffered: VecDeque<(RoomEvent<'static>, Option<Slot>)>,
+    pub(crate) identities: Identities,
     /// Whether to keep messages that were later replaced, so that a timeline can show both when an alert fired and when
     /// it was resolved.
     pub keeps_replaced: bool,
@@ -25,7 +28,7 @@ pub struct Backlog {
 impl Backlog {
     #[must_use]
     pub fn new(until: Position) -> Backlog {
-        Backlog { until, buffered: VecDeque::new(), keeps_replaced: false }
+        Backlog { until, buffered: VecDeque::new(), identities: Identities::default(), keeps_replaced: false }
     }
 
     /// Adds the next event and returns those that are ready to be shown.
@@ -35,40 +38,50 @@ impl Backlog {
         if is_history && self.amend(&event) {
             return if is_last { self.finish() } else { Vec::new() };
         }
-        self.buffered.retain(|earlier| self.keeps_replaced || !replaces(&event, earlier));
-        self.buffered.push_back(event);
+        let identity = self.identify(&event);
+        if identity.is_some() && !self.keeps_replaced {
+            self.buffered.retain(|(earlier, other)| {
+                earlier.user != event.user || !(*other == identity || replaces(&event, earlier))
+            });
+        }
+        self.buffered.push_back((event, identity));
         if is_last {
             return self.finish();
         }
         let surplus = self.buffered.len().saturating_sub(BUFFERED_MAX);
-        self.buffered.drain(..surplus).collect()
+        self.buffered.drain(..surplus).map(|(event, _)| event).collect()
+    }
+
+    /// Returns the identity of a message with a key. If the log has none, it is that of the message whose id the key is.
+    fn identify(&mut self, event: &RoomEvent<'_>) -> Option<Slot> {
+        if event.key().is_empty() {
+            return None;
+        }
+        let named = || self.identities.0.get(&event.named_id()?).copied();
+        let identity = self.identities.of(event).or_else(named).unwrap_or_else(|| Slot::of(&event.user, event.key()));
+        self.identities.remember(event.lamport, identity);
+        Some(identity)
     }
 
     /// Applies an edit or deletion to a buffered message. Returns false if `later` changes no buffered message.
     fn amend(&mut self, later: &RoomEvent<'static>) -> bool {
         let EventKind::Amended(seq, amendment) = &later.what else { return false };
-        let Some(at) = self.buffered.iter().position(|earlier| earlier.seq == *seq) else { return false };
-        match &**amendment {
-            Amendment::Text(text) => {
-                if let Some(message) = self.buffered.get_mut(at) {
-                    edit(message, &later.user, text);
-                }
-                true
-            }
-            Amendment::Deleted => self.buffered.remove(at).is_some(),
-            Amendment::Reaction(..)
-            | Amendment::Taken
-            | Amendment::Settled
-            | Amendment::Released
-            | Amendment::Reopened
-            | Amendment::Pinned(_)
-            | Amendment::Reminder { .. } => false,
+        if **amendment == Amendment::Deleted {
+            let (identity, count) = (self.identities.of(later), self.buffered.len());
+            self.buffered.retain(|(earlier, other)| earlier.seq != *seq && (identity.is_none() || *other != identity));
+            return self.buffered.len() < count;
         }
+        let Some((message, _)) = self.buffered.iter_mut().find(|(earlier, _)| earlier.seq == *seq) else {
+            return false;
+        };
+        let Amendment::Text(text) = &**amendment else { return false };
+        edit(message, &later.user, text);
+        true
     }
 
     /// Returns all remaining events at the end of the history.
     pub fn finish(&mut self) -> Vec<RoomEvent<'static>> {
-        std::mem::take(&mut self.buffered).into()
+        std::mem::take(&mut self.buffered).into_iter().map(|(event, _)| event).collect()
     }
 }
 

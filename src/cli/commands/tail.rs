@@ -266,6 +266,10 @@ impl TailReader {
                 self.tail.wait |= self.resume_point.is_some();
                 self.look_up_room();
             }
+            Event::Identity { event, message, .. } => {
+                self.backlog.identities.remember(event, message);
+                self.timeline.identities.remember(event, message);
+            }
             Event::Item(room_event) => self.show(|backlog| backlog.push(room_event))?,
             Event::Gap { seqs: (from, to), .. } if from <= to => {
                 self.show(Backlog::finish)?;

@@ -11,11 +11,9 @@ use crate::cli::args::syncnet::{Args, Command, CommandLine, Listing, TailStart, 
 use crate::cli::commands::chat::terminal;
 use crate::cli::commands::listing::{self, Format};
 use crate::cli::commands::render::Style;
-use crate::cli::commands::search;
-use crate::cli::commands::send;
-use crate::cli::commands::tail;
 use crate::cli::commands::time::{LocalClock, time_warning};
 use crate::cli::commands::{self, accounts, print_error};
+use crate::cli::commands::{search, send, tail};
 use crate::client::core::calls::Options;
 use crate::client::settings::{Environment, ExplicitSettings};
 use crate::client::target::Target;

@@ -361,6 +361,7 @@ impl ClientCore {
             Response::Acks(acks) => self.on_acks(now, acks),
             Response::Resend { from } => self.on_resend(now, from),
             Response::Redirect { leader } => self.redirect(now, &leader),
+            Response::Identity { room, event, message } => self.emit(Event::Identity { room, event, message }),
             Response::Item(item) => {
                 self.servers.reset_backoff();
                 self.observe_lamport(item.lamport);

@@ -55,7 +55,7 @@ impl ClientProtocol {
 #[doc(hidden)]
 impl Codec {
     pub fn encode_event(self, room: &str, event: &RoomEvent<'_>, out: &mut Vec<u8>) {
-        self.encode_presented(room, event, None, out)
+        self.encode_presented(room, event, Default::default(), out)
     }
 
     pub fn item(self, room: &str, event: &RoomEvent<'_>, out: &mut Vec<u8>) {

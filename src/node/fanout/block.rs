@@ -2,7 +2,7 @@
 
 use crate::limits;
 use crate::model::RoomEvent;
-use crate::model::presentation::Presentation;
+use crate::model::presentation::EventDetails;
 use crate::protocol::Codec;
 use crate::types::{Lamport, Position};
 
@@ -44,13 +44,13 @@ impl Block {
     }
 
     /// Encodes and appends an event. `room` is the name of its room.
-    pub fn push(&mut self, codec: Codec, room: &str, event: &RoomEvent<'_>, presentation: Option<&Presentation>) {
+    pub fn push(&mut self, codec: Codec, room: &str, event: &RoomEvent<'_>, details: EventDetails<'_>) {
         reserve(&mut self.starts, 1);
         reserve(&mut self.lamports, 1);
         reserve(&mut self.bytes, SMALL_EVENT_BYTES);
         self.starts.push(self.bytes.len());
         self.lamports.push(event.lamport);
-        codec.encode_presented(room, event, presentation, &mut self.bytes);
+        codec.encode_presented(room, event, details, &mut self.bytes);
     }
 
     /// Returns the offset of the event at `at`, or the end of the bytes for the position after the last event.

@@ -109,6 +109,6 @@ fn a_success_is_recorded_once_and_survives_a_snapshot() {
     assert!(matches!(head, Some(Ok(BackupResponse::Head { recorded, .. })) if recorded == index), "{head:?}");
     let mut builder = SnapshotBuilder::new();
     server.node.state().rows().for_each(|row| builder.push(row).unwrap());
-    let recorded = builder.finish().unwrap().cluster().last_backup();
+    let recorded = *builder.finish().unwrap().cluster().last_backup();
     assert_eq!((recorded.index, recorded.time_ms), (index, time_ms));
 }

@@ -15,6 +15,7 @@ mod responses;
 
 pub use connection::NativeProtocol;
 pub use requests::{RequestFrame, decode_request, encode_request};
+pub(crate) use responses::encode_identity;
 pub use responses::{ResponseFrame, decode_response, encode_event, encode_response};
 
 /// The supported protocol versions: (lowest, highest).

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use super::fields::{FieldReader, FieldWriter};
 use super::frame_types::frame_types;
 use super::{RECORDS_VERSION, accounts};
+use crate::model::replacement::Slot;
 use crate::model::{
     Ack, AlertSettings, Amendment, Attachment, ClusterInfo, ErrorCode, EventKind, FileMessage, Hit, Hits, InboxPage,
     MessagePage, Notice, Outcome, OwnMessages, Response, Role, RoomEvent, RoomInfo, ServerAddress, ServerHealth,
@@ -60,6 +61,7 @@ frame_types! {
     ALERT_SETTINGS = 39 since 2;
     UNMATCHED = 40 since 2 => Unmatched { room, mentions };
     TYPING = 41 since 2 => Typing { room, thread, user };
+    IDENTITY = 42 since 2 => Identity { room, event, message };
 }
 
 /// A decoded server frame.
@@ -167,7 +169,11 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
             Response::MembersChanged { id, result } => out.field((MEMBERS_CHANGED, id, result)),
             Response::Messages { id, page } => {
                 out.field((MESSAGES, id, page.more, page.fresh)).records(&page.events, write_nested_event);
-                if page.history.is_some() { out.field(&page.history) } else { out }
+                match page.history {
+                    Some(_) if page.identities.0.is_empty() => out.field(&page.history),
+                    Some(_) => out.field((&page.history, &page.identities)),
+                    None => out,
+                }
             }
             Response::AlertSettings { id, settings } => {
                 let mut settings = settings.clone();
@@ -189,6 +195,14 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
             }
         };
     });
+}
+
+/// Appends the frame that precedes an event with a recorded identity. A field of the event's own frame could not reach
+/// clients, because `RoomEvent` cannot gain one.
+pub(crate) fn encode_identity(version: u16, event: &RoomEvent<'_>, identity: Option<Slot>, out: &mut Vec<u8>) {
+    if let Some(message) = identity.filter(|_| version >= RECORDS_VERSION) {
+        encode_response(version, &Response::Identity { room: event.room, event: event.lamport, message }, out);
+    }
 }
 
 /// Appends an event frame in the given protocol version.
@@ -346,7 +360,14 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
             let events = fields.records(read_nested_event)?.into_iter().flatten().collect();
             Response::Messages {
                 id,
-                page: MessagePage { events, more, fresh, history: fields.field()?, ..MessagePage::default() },
+                page: MessagePage {
+                    events,
+                    more,
+                    fresh,
+                    history: fields.field()?,
+                    identities: fields.field()?,
+                    ..MessagePage::default()
+                },
             }
         }
         ALERT_SETTINGS => {

@@ -509,6 +509,10 @@ fn golden_bytes_of_alert_chunks_own_files_and_typing() {
         (Response::AlertChunks { id: 5, page: chunks }, "2505 010900 010102 01"),
         (Response::OwnFiles { id: 5, page: files }, "2605 01 07 0161 03 0162 0102 04 00 050608 01"),
         (Response::Typing { room: room_id, thread: None, user: "a".into() }, "29 01 00 0161"),
+        (
+            Response::Identity { room: room_id, event: Lamport(2), message: Default::default() },
+            "2a 01 02 00000000000000000000000000000000",
+        ),
     ] {
         let body = body(2, &response);
         assert_eq!(hex::encode(&body), golden.replace(' ', ""));

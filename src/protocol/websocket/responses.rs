@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::accounts::AccountResponseJson;
 use super::files::{self, AttachmentJson, PostedFileJson};
 use super::markup;
-use crate::model::presentation::Presentation;
+use crate::model::presentation::EventDetails;
 use crate::model::{
     Ack, AlertChunks, AlertSettings, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse, HistoryCheck,
     HistoryInfo, Hit, HomesJson, InboxItem, InboxPage, LinkStatus, MemberRole, Notice, NotificationSettings, OpenAlert,
@@ -367,6 +367,9 @@ struct EventJson<'a> {
     thread: Option<Seq>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     thread_only: bool,
+    /// The identity of the message that the event posts or deletes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    message: Option<String>,
     /// The sequence number of the message that this event refers to.
     #[serde(skip_serializing_if = "Option::is_none")]
     of: Option<Seq>,
@@ -446,8 +449,10 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
             WebSocketResponse::Gap { room: *room, positions: *positions, seqs: *seqs }
         }
         Response::Found { id, hits } => {
-            let found =
-                hits.hits.iter().map(|Hit { room, item: event }| HitJson { name: room, line: event_json(event, None) });
+            let found = hits.hits.iter().map(|Hit { room, item: event }| HitJson {
+                name: room,
+                line: event_json(event, EventDetails::default()),
+            });
             WebSocketResponse::Found { id: *id, hits: found.collect(), more: hits.more }
         }
         Response::Status { id, row, .. } => WebSocketResponse::Status {
@@ -483,8 +488,7 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         }
         Response::Typing { room, thread, user } => WebSocketResponse::Typing { room: *room, thread: *thread, user },
         Response::Messages { id, page } => {
-            let items =
-                page.events.iter().map(|event| event_json(event, page.presentation_at(event.position))).collect();
+            let items = page.events.iter().map(|event| event_json(event, page.details_of(event))).collect();
             WebSocketResponse::Messages {
                 id: *id,
                 items,
@@ -496,7 +500,7 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         }
         Response::Refused { id, code, text } => WebSocketResponse::Refused { id: *id, code: code.name(), text },
         Response::Fatal { text } => WebSocketResponse::Fatal { text },
-        Response::Item(event) => WebSocketResponse::Item(event_json(event, None)),
+        Response::Item(event) => WebSocketResponse::Item(event_json(event, EventDetails::default())),
         Response::Alerts { id, alerts, more, fresh } => {
             WebSocketResponse::Alerts { id: *id, alerts, more: *more, fresh: *fresh }
         }
@@ -525,14 +529,18 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
             FileResponse::Info(attachment) => WebSocketResponse::FileInfo { id, attachment: attachment.into() },
             FileResponse::Data { offset, bytes } => return files::encode_data(id, *offset, bytes, out),
         },
-        Response::End { .. } | Response::Usage { .. } | Response::Backup { .. } | Response::Redirect { .. } => return,
+        Response::Identity { .. }
+        | Response::End { .. }
+        | Response::Usage { .. }
+        | Response::Backup { .. }
+        | Response::Redirect { .. } => return,
     };
     frame(&message, out);
 }
 
 /// Appends an event frame.
-pub(crate) fn encode_presented(event: &RoomEvent<'_>, presentation: Option<&Presentation>, out: &mut Vec<u8>) {
-    frame(&WebSocketResponse::Item(event_json(event, presentation)), out);
+pub(crate) fn encode_presented(event: &RoomEvent<'_>, details: EventDetails<'_>, out: &mut Vec<u8>) {
+    frame(&WebSocketResponse::Item(event_json(event, details)), out);
 }
 
 fn frame(message: &impl Serialize, out: &mut Vec<u8>) {
@@ -593,8 +601,8 @@ fn room_json<'a>(info: &'a RoomInfo, own: &OwnMessages) -> RoomJson<'a> {
     }
 }
 
-fn event_json<'a>(event: &'a RoomEvent<'_>, presentation: Option<&Presentation>) -> EventJson<'a> {
-    let place = event.reply_to().map(|parent| ThreadPlace::of(parent, presentation));
+fn event_json<'a>(event: &'a RoomEvent<'_>, details: EventDetails<'_>) -> EventJson<'a> {
+    let place = event.reply_to().map(|parent| ThreadPlace::of(parent, details.presentation));
     let RoomEvent { room, position, seq, lamport, time_ms, session, client_seq, user, what } = event;
     let base = EventJson {
         room: *room,
@@ -612,6 +620,7 @@ fn event_json<'a>(event: &'a RoomEvent<'_>, presentation: Option<&Presentation>)
         reply_to: event.reply_to(),
         thread: place.map(|place| place.root).filter(|root| Some(*root) != event.reply_to()),
         thread_only: place.is_some_and(|place| place.is_thread_only),
+        message: event.identity(details.identity).map(|slot| format!("{:032x}", slot.bits())),
         of: None,
         person: None,
         standing: None,

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Error, decode as decode_body, decode_bounded, encode as encode_body, varint};
 use crate::chat::command::{AccountCommand, Command, LeaderCommand, OpenCommand, ServerCommand};
+use crate::chat::messages::recall::Recall;
 use crate::limits;
 use crate::model::{
     IdempotencyKey, Notice, Operation, OperationHeader, OperationKind, Ping, PingDetails, SequencedOperation,
@@ -59,6 +60,8 @@ command_kinds! {
     RAISE_MARKED = 63,
     ACCOUNT = 64,
     DETAILED_PING = 65,
+    IDENTIFIED = 66,
+    QUOTE = 67,
 }
 
 /// Encodes a command.
@@ -81,7 +84,11 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
         Command::Recalled(recalled) => {
             let mut operation = Vec::new();
             encode_operation(&recalled.0, &mut operation);
-            write_command(RECALLED, (&recalled.1, &recalled.2, Blob::new(&operation)), out);
+            let fields = (&recalled.1, &recalled.2, Blob::new(&operation));
+            match recalled.2.details {
+                None => write_command(RECALLED, fields, out),
+                Some(details) => write_command(IDENTIFIED, (details, fields), out),
+            }
         }
         Command::Open(open) => {
             let OpenCommand { name, key, secret, lamport, is_guess, origin } = open;
@@ -106,6 +113,7 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
         Command::Leader(command) => match command {
             LeaderCommand::Homes(command) => write_command(LEADER_HOMES, command, out),
             LeaderCommand::Files(command) => write_command(LEADER_FILES, command, out),
+            LeaderCommand::Quote(quote) => write_command(QUOTE, (quote.1, encode(&quote.0)), out),
             LeaderCommand::Remind { room, seq, user, text } => write_command(REMIND, (room, seq, user, text), out),
             LeaderCommand::Escalate { room, alert, seq, user, text } => {
                 write_command(ESCALATE, (room, alert, seq, user, text), out)
@@ -283,6 +291,19 @@ pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
         RECALLED => {
             let (mentions, recall, operation): (_, _, &[u8]) = read_body(body, "recalled")?;
             Command::Recalled((decode_operation(operation)?, mentions, recall).into())
+        }
+        IDENTIFIED => {
+            let (details, mentions, recall, operation): (_, _, Recall, &[u8]) = read_body(body, "identified")?;
+            Command::Recalled(
+                (decode_operation(operation)?, mentions, Recall { details: Some(details), ..recall }).into(),
+            )
+        }
+        QUOTE => {
+            let (identity, quote): (_, &[u8]) = read_body(body, "quote")?;
+            if ![REMIND, ESCALATE].contains(&split_envelope(quote)?.0) {
+                return Err(Error::Malformed { what: "quote", why: "not a reminder or an escalation".to_string() });
+            }
+            Command::Leader(LeaderCommand::Quote((decode(quote)?, identity).into()))
         }
         ADMIT => Command::Leader(LeaderCommand::Admit { auth: read_body(body, "auth")? }),
         version => return Err(Error::Upgrade { what: "command kind", version }),

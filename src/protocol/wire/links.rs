@@ -5,10 +5,10 @@ use std::ops::RangeInclusive;
 
 use super::entry::{command_at, parse_commands};
 pub(crate) use crate::chat::authors::Authorship;
+use crate::chat::command::Command;
 pub(crate) use crate::chat::command::KeyId;
-use crate::chat::command::{Command, LeaderCommand};
-pub(crate) use crate::chat::messages::recall::Sought;
-pub(crate) use crate::chat::messages::versions::Slot;
+pub(crate) use crate::chat::messages::recall::{Identity, Sought};
+pub(crate) use crate::model::replacement::Slot;
 use crate::model::{Amendment, MARKED_DONE_TAG, Notice, Operation, RoomEvent, ThreadPlace};
 use crate::types::{Lamport, Part, Position, RoomId, Seq};
 
@@ -36,8 +36,12 @@ impl Reference {
     pub fn key(user: &str, key: &str, own: Lamport) -> Reference {
         match Lamport::from_message_id(key).filter(|id| *id < own) {
             Some(id) => Reference::id(user, id),
-            None => Reference(KEY | (Slot::of(user, key).bits() >> 2)),
+            None => Reference::identity(Slot::of(user, key)),
         }
+    }
+
+    pub fn identity(slot: Slot) -> Reference {
+        Reference(KEY | (slot.bits() >> 2))
     }
 
     /// Returns the reference to another message under the same user name.
@@ -77,6 +81,12 @@ pub(crate) enum LinkKind {
     /// An escalation or a reminder's post, which repeats the text.
     Quote,
     Reopen,
+    /// The id that a version names, whose own row is under its recorded identity. This and the next kinds need feature level 9.
+    Alias,
+    /// Under an identity: the event has text that is hidden by deleting the message with the row's number.
+    Text,
+    /// Under an identity: the event deletes the message with the row's number.
+    End,
 }
 
 impl LinkKind {
@@ -84,9 +94,13 @@ impl LinkKind {
         use LinkKind::*;
         let all = [
             Version, Firing, Disputed, Edit, Delete, React, Unreact, Take, Release, Settle, Remind, Pin, Unpin, Reply,
-            Quote, Reopen,
+            Quote, Reopen, Alias, Text, End,
         ];
         all.get(usize::from(number)).copied()
+    }
+
+    pub fn is_version(self) -> bool {
+        self <= LinkKind::Disputed
     }
 
     fn of_version(notice: &Notice<'_>) -> LinkKind {
@@ -103,10 +117,11 @@ impl LinkKind {
 pub(crate) struct Link {
     pub room: RoomId,
     pub to: Reference,
-    /// The position and message number of the event itself.
+    /// The position and message number of the event itself. For `Text` and `End`, the number can be of an earlier message.
     pub position: Position,
     pub seq: Seq,
-    /// For a version, its id. For a reaction, a hash of its user and text. For a reply, a hash of its user.
+    /// For a version, its id. For a reaction, a hash of its user and text. For a reply, a hash of its user. For `Text`, the
+    /// fingerprint of the author.
     pub detail: u64,
     pub kind: LinkKind,
 }
@@ -137,15 +152,15 @@ impl Link {
     }
 }
 
-/// Returns the links of an entry's commands, without positions and numbers. A command may have been rejected.
+/// Returns the links of an entry's commands, without the positions and numbers of their events.
+/// A command may have been rejected.
 pub(crate) fn links(payload: &[u8]) -> Vec<(Part, Link)> {
     let mut links = Vec::new();
     let commands = parse_commands(payload).into_iter().flatten().map_while(Result::ok);
     for (part, (stamp, command)) in (0..).map(Part).zip(commands) {
+        links.extend(identity_links(&command).into_iter().map(|link| (part, link)));
         let mut add = |room, to, kind, detail| links.push((part, Link { room, to, kind, detail, ..Link::default() }));
-        if let Command::Leader(LeaderCommand::Remind { room, seq, .. } | LeaderCommand::Escalate { room, seq, .. }) =
-            command
-        {
+        if let Some((room, seq)) = command.quoted() {
             add(room, Reference::number(seq), LinkKind::Quote, 0);
         }
         if let Some(operation) = command.operation()
@@ -155,7 +170,11 @@ pub(crate) fn links(payload: &[u8]) -> Vec<(Part, Link)> {
             add(*room, Reference::number(*seq), kind, detail);
         } else if let Some((room, user, notice)) = command.notice() {
             if !notice.key.is_empty() {
-                let to = Reference::key(user, &notice.key, stamp.lamport);
+                let mut to = Reference::key(user, &notice.key, stamp.lamport);
+                if let Some(identity) = command.identity() {
+                    add(room, to, LinkKind::Alias, stamp.lamport.0);
+                    to = Reference::identity(identity.slot);
+                }
                 add(room, to, LinkKind::of_version(&notice), stamp.lamport.0);
             }
             if let Some(parent) = notice.reply_to() {
@@ -167,6 +186,30 @@ pub(crate) fn links(payload: &[u8]) -> Vec<(Part, Link)> {
         }
     }
     links
+}
+
+/// Returns the links by which an amendment or a quote is found after its message has expired.
+fn identity_links(command: &Command<'_>) -> Vec<Link> {
+    let Some(Identity { slot, author }) = command.identity() else { return Vec::new() };
+    let (to, detail) = (Reference::identity(slot), author.fingerprint());
+    let link = |room, seq, kind| Link { room, to, seq, kind, detail, ..Link::default() };
+    match (command.quoted(), command.operation().map(|operation| &operation.act)) {
+        // The number 0 becomes that of the quote itself.
+        (Some((room, seq)), _) => vec![link(room, seq, LinkKind::Text), link(room, Seq(0), LinkKind::Text)],
+        (_, Some(Operation::Amend { room, seq, amendment: Amendment::Deleted })) => {
+            vec![link(*room, *seq, LinkKind::End)]
+        }
+        (_, Some(Operation::Amend { room, seq, .. })) => vec![link(*room, *seq, LinkKind::Text)],
+        _ => Vec::new(),
+    }
+}
+
+/// Returns the recorded identity of the message that a command of an entry replaces, amends or quotes. The edit of a quote
+/// has none, because it records that of the quoted message.
+pub(crate) fn identity(payload: &[u8], part: Part) -> Option<Identity> {
+    let (_, command) = command_at(payload, part)?;
+    let target = if let Command::Recalled(recalled) = &command { recalled.2.target.as_ref() } else { None };
+    command.identity().filter(|identity| target.is_none_or(|target| target.family == identity.slot))
 }
 
 fn describe(user: &str, amendment: &Amendment<'_>) -> (LinkKind, u64) {

@@ -2,7 +2,7 @@
 
 use super::FoundEvent;
 use crate::model::{HistoryInfo, HistoryRange};
-use crate::protocol::wire::links::{Authorship, Slot, Sought};
+use crate::protocol::wire::links::{Authorship, Identity, Slot, Sought};
 use crate::types::{Lamport, LogIndex, Position, RoomId, Seq, SessionId};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -51,7 +51,8 @@ pub enum LinkResult {
     Edits(Vec<((RoomId, Seq), Position)>),
     Text(Option<FoundEvent>),
     Target(Option<Box<FoundTarget>>),
-    /// The target has expired, but these messages still quote it or a tracked version.
+    /// The target has expired, and its identity is unknown, but the log still has some of its text. These messages quote
+    /// it or a tracked version.
     ExpiredTarget(Vec<Seq>),
     Thread(FoundThread),
 }
@@ -74,9 +75,13 @@ pub struct PageEvent {
 }
 
 /// A message and its other versions.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct FoundTarget {
-    pub(crate) message: FoundEvent,
+    /// The sought message or, if that has expired, its latest version that has not.
+    pub(crate) message: Option<FoundEvent>,
+    /// The identity of the sought message, if it has expired.
+    pub(crate) expired: Option<Identity>,
+    /// The author of `message`.
     pub(crate) author: Option<Authorship>,
     /// The slot of the first version.
     pub(crate) family: Slot,
@@ -87,6 +92,9 @@ pub struct FoundTarget {
     pub(crate) versions: Vec<Seq>,
     /// The escalations and reminder posts that repeat their texts.
     pub(crate) quotes: Vec<Seq>,
+    /// The expired versions whose text a retained event repeats, and the quotes of those, in ascending order. Each has the
+    /// fingerprint of its author.
+    pub(crate) remnants: Vec<(Seq, u64)>,
     /// Whether older ones may be left out that have no amendments, and that `family` or the quoted message suffices to hide.
     pub(crate) is_partial: bool,
 }

@@ -11,7 +11,7 @@ const LEFT_MAX = 20;
 
 /**
  * @typedef {import("./timeline.js").Item} Item
- * @typedef {{what: "nothing" | "people" | "added" | "changed" | "older", item?: Item}} News
+ * @typedef {{what: "nothing" | "people" | "added" | "changed" | "older", item?: Item, others?: Item[]}} News
  */
 
 export class Room {

@@ -4,7 +4,7 @@
 /**
  * A room event, as the server sends it.
  * @typedef {{room: number, position: number, seq: number, lamport?: number, time: number, session: number, n: number,
- *   bot?: boolean, thread?: number, thread_only?: boolean,
+ *   bot?: boolean, thread?: number, thread_only?: boolean, message?: string,
  *   user: string, event: string, text?: string, title?: string, link?: string, tags?: string, key?: string,
  *   priority?: number, person?: string, standing?: string, on?: boolean, of?: number, reply_to?: number,
  *   markup?: import("../messages/markup.js").MarkupNode[], is_output?: boolean,
@@ -43,13 +43,14 @@ export const is_firing = (event) =>
   ((event.priority ?? DEFAULT_PRIORITY) > DEFAULT_PRIORITY || has_tag(event, "firing")) && !has_tag(event, "resolved");
 
 /**
- * Removes the amendments of messages that are not among the events. What has undone them may be missing.
+ * Removes the amendments of messages that are not among the events. What has undone them may be missing. Nothing
+ * undoes a deletion, which finds its message by identity.
  * @param {RoomEvent[]} events
  * @returns {RoomEvent[]}
  */
 export function without_orphans(events) {
   const seqs = new Set(events.map(({ seq }) => seq));
-  return events.filter(({ of }) => of === undefined || seqs.has(of));
+  return events.filter(({ of, message }) => of === undefined || message !== undefined || seqs.has(of));
 }
 
 export class Timeline {
@@ -63,6 +64,8 @@ export class Timeline {
   #by_seq = new Map();
   /** The messages, by the position of any version or amendment. @type {Map<number, Item>} */
   #by_position = new Map();
+  /** The occurrences of each message identity since its last deletion. @type {Map<string | undefined, Item[]>} */
+  #by_identity = new Map();
   /** The messages, by their author and a key or id that replaces them. @type {Map<string, Item>} */
   #by_key = new Map();
   /** The number of the last loaded message. */
@@ -75,18 +78,22 @@ export class Timeline {
   /**
    * Applies the next event.
    * @param {RoomEvent} event
-   * @returns {{what: "nothing" | "added" | "changed", item?: Item}}
+   * @returns {{what: "nothing" | "added" | "changed", item?: Item, others?: Item[]}} `others` have changed too.
    */
   append(event) {
     if (event.position >= this.end && !this.#is_affected_by(event)) return { what: "nothing" };
     this.events.push(event);
     if (event.event === "joined" || event.event === "left") return { what: "nothing" };
     if (event.of !== undefined) {
-      const item = this.#by_seq.get(event.of);
+      // A deletion has an identity, because it hides every occurrence, also if its own version has expired.
+      const covered = this.#by_identity.get(event.message) ?? [];
+      this.#by_identity.delete(event.message);
+      const item = this.#by_seq.get(event.of) ?? covered.at(-1);
       if (!item || !is_message(item)) return { what: "nothing" };
       this.#by_position.set(event.position, item);
-      amend(item, event);
-      return { what: "changed", item };
+      const others = covered.filter((other) => other !== item);
+      for (const changed of [item, ...others]) amend(changed, event);
+      return { what: "changed", item, ...(others.length ? { others } : {}) };
     }
     if (is_message(event)) return this.#post(event);
     // A deleted message keeps its number.
@@ -151,7 +158,7 @@ export class Timeline {
    */
   replay(events) {
     [this.events, this.items, this.all, this.last_seq] = [[], [], [], 0];
-    for (const index of [this.#by_seq, this.#by_position, this.#by_key]) index.clear();
+    for (const index of [this.#by_seq, this.#by_position, this.#by_identity, this.#by_key]) index.clear();
     for (const event of events) this.append(event);
   }
 
@@ -184,7 +191,8 @@ export class Timeline {
    * @param {RoomEvent} event
    * @returns {boolean} Whether it amends, replaces or replies to a loaded message.
    */
-  #is_affected_by({ of, reply_to, thread, user, key }) {
+  #is_affected_by({ of, reply_to, thread, user, key, message }) {
+    if (this.#by_identity.has(message)) return true;
     return this.#by_seq.has(of ?? thread ?? reply_to ?? 0) || (Boolean(key) && this.#by_key.has(`${user} ${key}`));
   }
 
@@ -194,7 +202,9 @@ export class Timeline {
    */
   #post(event) {
     const is_shown = event.position < this.end;
-    const found = event.key ? this.#by_key.get(`${event.user} ${event.key}`) : undefined;
+    const occurrences = this.#by_identity.get(event.message) ?? [];
+    // A first version without a key has no identity, and nor has a replacement by id from before feature level 9.
+    const found = occurrences.at(-1) ?? (event.key ? this.#by_key.get(`${event.user} ${event.key}`) : undefined);
     const earlier = found && is_message(found) ? found : undefined;
     const [fires, stays_done] = [is_firing(event), has_tag(event, "marked-done")];
     const fires_again = fires && (earlier?.state === "resolved" || (earlier?.state === "done" && !stays_done));
@@ -219,6 +229,7 @@ export class Timeline {
 
     if (is_shown) this.last_seq = event.seq;
     if (this.listed_replies.has(event.seq)) (item.listed_versions ??= []).push(event.seq);
+    if (event.message && occurrences.at(-1) !== item) this.#by_identity.set(event.message, [...occurrences, item]);
     this.#by_seq.set(event.seq, item);
     this.#by_position.set(event.position, item);
     for (const key of [event.key, String(event.lamport).padStart(12, "0")]) {

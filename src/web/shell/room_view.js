@@ -203,7 +203,7 @@ export class RoomView {
    * @param {Item} event
    * @param {boolean} is_new Whether the event happened after the room was loaded.
    */
-  on_item(room, { what, item: changed }, event, is_new) {
+  on_item(room, { what, item: changed, others = [] }, event, is_new) {
     const { messages } = this;
     if (room !== this.room) return;
     const is_seen = messages.is_reading && messages.is_following;
@@ -211,7 +211,7 @@ export class RoomView {
     if (is_new && what === "added" && !event.thread_only && event.seq === room.reading.seq + 1 && !is_seen)
       messages.mark_new();
     if (what !== "people" || room.backlog_end === event.position) messages.add();
-    if (what === "changed" && changed) messages.change(changed);
+    if (what === "changed" && changed) for (const item of [changed, ...others]) messages.change(item);
     if (what === "older") messages.older();
     if (is_new) this.panel.on_event(event);
     if (room.backlog_end === event.position && !messages.is_following) messages.extend();

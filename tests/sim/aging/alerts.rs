@@ -1,6 +1,7 @@
 //! The model of the open alerts. At its limit, a sender's new alert displaces its oldest untaken one of equal or lower
 //! priority.
 
+use super::room::{Message, Room};
 use syncnet::chat::State;
 use syncnet::internals::open_alert;
 use syncnet::model::{Amendment, EventKind, OpenAlert, RoomEvent};
@@ -21,12 +22,15 @@ struct Alert {
     assignee: Option<String>,
     /// The escalation of the current untaken period.
     escalation: Option<Seq>,
+    /// The last id that a later version has had as its key, and the last other key or else that of the first version.
+    named: String,
+    key: String,
 }
 
 impl Alert {
     /// Returns whether an event about the version `seq` reaches this alert. The key of its first message always does, and so
-    /// do retained links, and a message that names the first or the latest by id. If only another id of an expired message
-    /// connects them, servers may have forgotten it, so the replica decides.
+    /// do retained links, and a message that names the first or the latest by id. If only another id of an expired legacy
+    /// message connects them, servers may have forgotten it, so the replica decides.
     fn is_linked(&self, &Step { room, event, now, .. }: &Step<'_>, seq: Seq, replica: &State) -> bool {
         let (first, key) = (&room.messages[&self.first].event, key_of(&room.messages[&seq].event));
         let has_key = match key_of(first) {
@@ -49,6 +53,16 @@ impl Alert {
 pub struct Alerts(Vec<Alert>);
 
 impl Alerts {
+    /// Returns the first message of the alert that a new message names, even if all its messages have expired.
+    pub fn holder(&self, room: &Room, message: &Message) -> Option<Seq> {
+        let holds = |it: &&Alert| {
+            let (first, latest) = (&room.messages[&it.first], &room.messages[&it.latest]);
+            first.is_by_author_of(message)
+                && [&*first.event.id(), &latest.event.id(), &it.named, &it.key].contains(&key_of(&message.event))
+        };
+        self.0.iter().filter(|it| it.room == room.id).find(holds).map(|it| it.first)
+    }
+
     /// Returns whether the event notifies the readers of its room as an alert.
     pub fn apply(&mut self, step: &Step<'_>, replica: &State, counts: &mut Coverage) -> Result<bool, String> {
         let Step { room, event, now, .. } = *step;
@@ -75,7 +89,9 @@ impl Alerts {
                 return Ok(true);
             }
             (Some(at), Some(priority), _) => {
-                self.0[at].latest = seq;
+                let (Alert { latest, named, key, .. }, own) = (&mut self.0[at], key_of(event));
+                *latest = seq;
+                *if own.parse::<u64>().is_ok() { named } else { key } = own.to_string();
                 return Ok(std::mem::replace(&mut self.0[at].priority, priority) < priority);
             }
             (Some(at), _, None | Some(Amendment::Settled)) => drop(self.0.remove(at)),
@@ -97,7 +113,19 @@ impl Alerts {
             counts.increment("alerts displaced");
         }
         let (room, first, first_ms) = (event.room, event.seq, event.time_ms);
-        self.0.push(Alert { room, first, latest: first, first_ms, sender, priority, assignee: None, escalation: None });
+        let (named, key) = (String::new(), key_of(event).to_string());
+        self.0.push(Alert {
+            room,
+            first,
+            latest: first,
+            first_ms,
+            sender,
+            priority,
+            assignee: None,
+            escalation: None,
+            named,
+            key,
+        });
         self.0.sort_by_key(|it| (it.first_ms, it.room, it.first));
     }
 

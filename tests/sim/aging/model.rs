@@ -1,20 +1,21 @@
 //! Applies the committed log to the reference model, and decides which operations must succeed.
 //!
 //! A replica of the real state machine supplies the result and the events of each command. Its state is read only where the
-//! manual allows several outcomes: whether a deletion or an alert follows a link through an expired message, when the
-//! inbox items of a deleted message free their space, where an evicted read marker resumes, and who still follows an
-//! old thread.
+//! manual allows several outcomes: whether a deletion or an alert follows a link from before feature level 9 through an expired
+//! message, when the inbox items of a deleted message free their space, where an evicted read marker resumes, and who still
+//! follows an old thread.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use syncnet::chat::command::{Change, Command, LeaderCommand, ServerCommand, Stamp};
 use syncnet::chat::{OperationStatus, Reply, State};
 use syncnet::consensus::message::{Entry, EntryKind};
-use syncnet::internals::{PersonalChange, notified_accounts, thread_place};
+use syncnet::internals::{PersonalChange, event_identity, notified_accounts, thread_place};
 use syncnet::model::{Amendment, ErrorCode, EventKind, Operation, Outcome, RoomEvent};
 use syncnet::protocol::wire::auth::key_id;
+use syncnet::protocol::wire::command::{decode, encode};
 use syncnet::protocol::wire::entry;
-use syncnet::types::{AccountId, ClientSeq, LogIndex, RoomId, Seq, SessionId};
+use syncnet::types::{AccountId, Blob, ClientSeq, FeatureLevel, Lamport, LogIndex, RoomId, Seq, SessionId};
 
 use super::EDIT_WINDOW_MS;
 use super::alerts::Alerts;
@@ -66,6 +67,8 @@ pub struct Model {
     replica: State,
     sessions: BTreeMap<SessionId, &'static Principal>,
     closed: BTreeSet<SessionId>,
+    /// The command of each message, by its id.
+    posts: BTreeMap<Lamport, Blob>,
     /// The operations without an event that were applied. A retry has the same result and no effect.
     done: BTreeSet<(SessionId, ClientSeq)>,
     /// The index in `ACCOUNTS` of each account.
@@ -89,6 +92,7 @@ impl Model {
             replica,
             sessions,
             closed,
+            posts: BTreeMap::new(),
             done,
             accounts,
         }
@@ -198,7 +202,7 @@ impl Model {
         }
         counts.add("operations with recalled facts", u64::from(matches!(command, Command::Recalled(_))));
         for event in applied.items.iter().filter_map(|location| command.event(stamp, *location)) {
-            self.event(command, &event.into_owned(), counts)?;
+            self.event(syncnet::internals::bare(command), &event.into_owned(), counts)?;
         }
         Ok(())
     }
@@ -238,9 +242,13 @@ impl Model {
         let (now, author, seq) = (self.now(), self.sessions.get(&event.session).copied(), event.subject());
         let Some(room) = self.rooms.iter_mut().find(|room| room.id == event.room) else { return Ok(()) };
         room.events.push((now.index, event.clone()));
+        room.sent_identities.extend(event_identity(command, event).map(|identity| (event.position, identity)));
+        let is_legacy = self.replica.level() < FeatureLevel(9);
         if event.what.is_message() {
             let key = event.what.text().and_then(|text| self.sent_keys.get(text)).cloned();
             let mut message = Message::new(event, now.index, author, key);
+            message.is_legacy = is_legacy;
+            self.posts.insert(event.lamport, encode(command));
             if let Command::Leader(it @ (LeaderCommand::Remind { seq, .. } | LeaderCommand::Escalate { seq, .. })) =
                 command
             {
@@ -256,7 +264,8 @@ impl Model {
             if let Some((parent, (root, _))) = event.reply_to().zip(message.thread) {
                 counts.increment(threads::check_root(room, parent, root, now)?);
             }
-            counts.increment(room.post(message, now)?);
+            let held = self.tables.alerts.holder(room, &message);
+            counts.increment(room.post(message, now, held)?);
         } else if let Some((amendment @ (Amendment::Text(_) | Amendment::Deleted), author)) =
             amendment_of(event).zip(author)
         {
@@ -268,11 +277,18 @@ impl Model {
                 counts.add("old messages deleted", u64::from(is_old(target, self.time_ms)));
                 let deleted = room.delete(seq, now, |it| match now.has(it.index) {
                     true if it.quotes.is_some_and(|quoted| self.replica.is_deleted(event.room, quoted)) => true,
-                    true => self.replica.is_redacted(command, &it.event),
+                    true => {
+                        self.replica.is_redacted(&decode(&self.posts[&it.event.lamport]).expect("a command"), &it.event)
+                    }
                     false => self.replica.is_deleted(event.room, it.event.seq),
                 });
+                counts.add(
+                    "deletions with expired versions",
+                    u64::from(deleted.iter().any(|it| !now.has(room.messages[it].index))),
+                );
                 for (_, message) in room.messages.iter_mut().filter(|(seq, _)| deleted.contains(seq)) {
-                    message.is_unlisted = deleted.len() > self.capacity;
+                    message.is_unlisted =
+                        deleted.len() > self.capacity || !(message.is_legacy || now.has(message.index));
                 }
                 counts.increment(if deleted.len() > 1 {
                     "messages deleted with several versions"
@@ -280,6 +296,7 @@ impl Model {
                     "messages deleted"
                 });
             } else {
+                ensure!(now.has(target.index) || is_legacy, "an expired message was edited");
                 room.edit(event, now.index);
                 counts.increment("messages edited");
             }

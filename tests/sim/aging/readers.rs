@@ -83,6 +83,7 @@ impl Readers {
         let Some(query) = self.pending.get_mut(&received.conn) else { return Ok(()) };
         let kind = match &received.response {
             Response::Welcome { .. }
+            | Response::Identity { .. }
             | Response::Quorum { .. }
             | Response::Room { .. }
             | Response::Subscribed { .. } => {

@@ -19,14 +19,18 @@ pub struct Message {
     /// For a reply, the first message of its thread, and whether it stays out of the timeline.
     pub thread: Option<(Seq, bool)>,
     pub deleted_at: Option<LogIndex>,
-    /// Whether it was deleted together with more messages than a table holds.
+    /// Whether it was deleted together with more messages than a table holds, or after it had expired.
     pub is_unlisted: bool,
     /// The position of the deletion.
     deleted_event: Option<Position>,
     id: String,
     /// The replacement key as the client sent it, or `None` if a server has written the text.
     sent_key: Option<String>,
-    /// The versions that this one replaces directly, and those that replace it.
+    /// Whether one of its versions is from before feature level 9. Only then does the model tolerate a forgotten link.
+    pub is_legacy: bool,
+    /// The key of its first version or, without one, that version's id. With the author and the user name, it is the identity.
+    origin: String,
+    /// For a legacy message, the versions that it replaces directly, and those that replace it.
     links: Vec<Seq>,
     edits: Vec<(LogIndex, Position)>,
 }
@@ -38,6 +42,8 @@ pub struct Room {
     pub is_archived: bool,
     pub events: Vec<(LogIndex, RoomEvent<'static>)>,
     pub messages: BTreeMap<Seq, Message>,
+    /// The identities that clients receive with events. The model uses them only for legacy messages.
+    pub sent_identities: BTreeMap<Position, u128>,
 }
 
 /// The state that a response reflects.
@@ -63,7 +69,7 @@ impl Message {
         author: Option<&'static Principal>,
         sent_key: Option<String>,
     ) -> Message {
-        let (quotes, thread, deleted_at, is_unlisted, deleted_event, links, edits) = Default::default();
+        let (quotes, thread, deleted_at, is_unlisted, is_legacy, deleted_event, links, edits) = Default::default();
         let id = event.id();
         Message {
             event: event.clone(),
@@ -74,11 +80,18 @@ impl Message {
             deleted_at,
             is_unlisted,
             deleted_event,
+            is_legacy,
+            origin: id.clone(),
             id,
             sent_key,
             links,
             edits,
         }
+    }
+
+    /// Returns whether both messages have the same author and user name.
+    pub fn is_by_author_of(&self, other: &Message) -> bool {
+        self.event.user == other.event.user && self.author.map(Principal::author) == other.author.map(Principal::author)
     }
 
     pub fn is_post(&self) -> bool {
@@ -92,12 +105,13 @@ impl Room {
     }
 
     /// Adds a message, and checks that clients replace exactly those messages with it that its author has addressed.
-    pub fn post(&mut self, mut message: Message, now: Moment) -> Result<&'static str, String> {
+    /// `held` is the first message of the open alert that holds its key as an id.
+    pub fn post(&mut self, mut message: Message, now: Moment, held: Option<Seq>) -> Result<&'static str, String> {
         let (event, key, sent) = (&message.event, key_of(&message.event), &message.sent_key);
-        let mut kind = "messages posted";
+        let (mut kind, mut named) = ("messages posted", None);
         let earlier = self.messages.values_mut().filter(|it| it.event.user == event.user);
         for earlier in earlier.filter(|_| !key.is_empty()) {
-            let is_own = earlier.author.map(Principal::author) == message.author.map(Principal::author);
+            let is_own = earlier.is_by_author_of(&message);
             let is_addressed = is_own && (earlier.sent_key == *sent || Some(&earlier.id) == sent.as_ref());
             let replaces = key == key_of(&earlier.event) || key == earlier.id;
             if now.has(earlier.index) && earlier.deleted_at.is_none() {
@@ -105,10 +119,18 @@ impl Room {
                 ensure!(replaces || !is_addressed, "a message did not replace its earlier version; {earlier:?}");
             }
             if replaces && is_own {
+                named = now.has(earlier.index).then_some(earlier.event.seq);
+                message.is_legacy |= earlier.is_legacy;
                 earlier.links.push(event.seq);
                 message.links.push(earlier.event.seq);
                 kind = if key == earlier.id { "messages replaced by id" } else { "messages replaced" };
             }
+        }
+        if !key.is_empty() {
+            if kind == "messages replaced by id" && named.is_none() {
+                kind = "messages replaced by an expired id";
+            }
+            message.origin = named.or(held).map_or(key, |seq| &self.messages[&seq].origin).to_string();
         }
         self.messages.insert(message.event.seq, message);
         Ok(kind)
@@ -118,8 +140,8 @@ impl Room {
         self.messages.entry(edit.subject()).and_modify(|message| message.edits.push((index, edit.position)));
     }
 
-    /// Deletes a message, its versions and what quotes them, and returns their numbers. Servers may have forgotten a link
-    /// through an expired message, so `is_hidden` decides in that case.
+    /// Deletes a message, its versions and what quotes them, and returns their numbers. For a legacy message, servers
+    /// may have forgotten a link through an expired version, so `is_hidden` decides in that case.
     pub fn delete(&mut self, seq: Seq, now: Moment, is_hidden: impl Fn(&Message) -> bool) -> BTreeSet<Seq> {
         let covered = |at: Moment| {
             let mut covered = self.versions(seq, at);
@@ -130,7 +152,9 @@ impl Room {
         };
         let (certain, mut deleted) = (covered(now), covered(Moment { trimmed: LogIndex(0), ..now }));
         deleted.retain(|seq| !self.is_deleted(*seq, now));
-        deleted.retain(|seq| certain.contains(seq) || is_hidden(&self.messages[seq]));
+        if self.is_legacy(seq) {
+            deleted.retain(|seq| certain.contains(seq) || is_hidden(&self.messages[seq]));
+        }
         for (_, message) in self.messages.iter_mut().filter(|(seq, _)| deleted.contains(seq)) {
             (message.deleted_at, message.deleted_event) = (Some(now.index), Some(Position(self.events.len() as u64)));
         }
@@ -139,6 +163,13 @@ impl Room {
 
     /// Returns `seq` and its other versions, of all occurrences of an alert.
     pub fn versions(&self, seq: Seq, at: Moment) -> BTreeSet<Seq> {
+        if let Some(own) = self.messages.get(&seq).filter(|it| !it.is_legacy) {
+            let versions = self
+                .messages
+                .values()
+                .filter(|it| it.origin == own.origin && it.is_by_author_of(own) && at.has(it.index));
+            return versions.map(|it| it.event.seq).chain([seq]).collect();
+        }
         let (mut versions, mut pending) = (BTreeSet::from([seq]), vec![seq]);
         while let Some(message) = pending.pop().and_then(|seq| self.messages.get(&seq)).filter(|it| at.has(it.index)) {
             pending.extend(message.links.iter().filter(|it| at.has(self.messages[it].index) && versions.insert(**it)));
@@ -151,9 +182,18 @@ impl Room {
         self.versions(seq, Moment { trimmed: LogIndex(0), ..at })
     }
 
+    fn is_legacy(&self, seq: Seq) -> bool {
+        self.messages.get(&seq).is_some_and(|it| it.is_legacy)
+    }
+
+    /// Returns all versions of a legacy message, and none of another. The three tolerances below apply only to these.
+    fn legacy_versions(&self, seq: Seq, at: Moment) -> BTreeSet<Seq> {
+        if self.is_legacy(seq) { self.all_versions(seq, at) } else { BTreeSet::new() }
+    }
+
     /// Returns whether a version that was replaced by its id has expired. Servers may or may not still connect the others.
     pub fn has_expired_link(&self, seq: Seq, at: Moment) -> bool {
-        let versions = self.all_versions(seq, at);
+        let versions = self.legacy_versions(seq, at);
         let mut expired = versions.iter().filter_map(|seq| self.messages.get(seq)).filter(|it| it.index <= at.trimmed);
         expired.any(|it| it.links.iter().any(|later| key_of(&self.messages[later].event) == it.id))
     }
@@ -161,7 +201,7 @@ impl Room {
     /// Returns whether only expired messages connect a hidden version with its deletion. The log then no longer shows
     /// where the deleted message ends, so servers and clients may group its versions differently.
     pub fn has_expired_deletion(&self, seq: Seq, at: Moment) -> bool {
-        let versions = self.all_versions(seq, at);
+        let versions = self.legacy_versions(seq, at);
         let messages = versions.iter().filter_map(|seq| self.messages.get(seq));
         messages.filter(|it| at.has(it.index) && it.quotes.is_none()).any(|it| {
             let deletion = it.deleted_event.and_then(|position| self.event(position));
@@ -171,7 +211,7 @@ impl Room {
 
     /// Returns whether a user has unpinned a version that has expired. Servers may or may not have known its later ones.
     pub fn has_expired_unpin(&self, seq: Seq, at: Moment) -> bool {
-        let mut versions = self.all_versions(seq, at);
+        let mut versions = self.legacy_versions(seq, at);
         versions.retain(|seq| self.messages[seq].index <= at.trimmed);
         self.retained(at)
             .any(|it| amendment_of(it) == Some(&Amendment::Pinned(false)) && versions.contains(&it.subject()))
@@ -187,7 +227,12 @@ impl Room {
     }
 
     pub fn timeline(&self, at: Moment) -> Timeline<'_> {
-        Timeline::of(self.retained(at), |seq| self.is_deleted(seq, Moment { deletions: at.index, ..at }))
+        // Unlike a client, the model knows the author, and the identity of a first version.
+        let identity = |event: &RoomEvent<'_>| match self.messages.get(&event.subject())? {
+            it if it.is_legacy => self.sent_identities.get(&event.position).map(Err),
+            it => Some(Ok((&it.origin, &it.event.user, it.author.map(Principal::author)))),
+        };
+        Timeline::of(self.retained(at), identity, |seq| self.is_deleted(seq, Moment { deletions: at.index, ..at }))
     }
 
     pub fn is_deleted(&self, seq: Seq, at: Moment) -> bool {

@@ -55,14 +55,26 @@ pub fn amendment_of<'a>(event: &'a RoomEvent<'_>) -> Option<&'a Amendment<'a>> {
 
 impl<'a> Timeline<'a> {
     /// A client receives a hidden message without its priority.
-    pub fn of(
+    pub fn of<I: Ord>(
         events: impl IntoIterator<Item = &'a RoomEvent<'static>>,
+        identity: impl Fn(&RoomEvent<'_>) -> Option<I>,
         is_hidden: impl Fn(Seq) -> bool,
     ) -> Timeline<'a> {
         let mut timeline = Timeline::default();
+        let mut by_identity: BTreeMap<I, Vec<usize>> = BTreeMap::new();
         for event in events {
+            let mut unknown = Vec::new();
+            let occurrences = identity(event).map_or(&mut unknown, |it| by_identity.entry(it).or_default());
+            if amendment_of(event) == Some(&Amendment::Deleted) {
+                occurrences.drain(..).for_each(|at| timeline.shown[at].is_deleted = true);
+            }
             if event.what.is_message() {
-                timeline.post(event, alert_priority(event).is_some() && !is_hidden(event.seq));
+                timeline.post(
+                    event,
+                    occurrences.last().copied(),
+                    alert_priority(event).is_some() && !is_hidden(event.seq),
+                );
+                occurrences.push(timeline.by_seq[&event.seq]);
             } else if let Some((amendment, at)) = amendment_of(event).zip(timeline.by_seq.get(&event.subject())) {
                 timeline.shown[*at].amend(&event.user, amendment);
             }
@@ -80,10 +92,11 @@ impl<'a> Timeline<'a> {
         self.by_seq.iter().filter(|(_, at)| Some(*at) == own).map(|(seq, _)| *seq).collect()
     }
 
-    fn post(&mut self, event: &'a RoomEvent<'static>, fires: bool) {
+    fn post(&mut self, event: &'a RoomEvent<'static>, latest: Option<usize>, fires: bool) {
         let key = key_of(event).to_string();
         let has_ended = |it: &Shown<'_>| it.is_deleted || (fires && matches!(it.stage, Stage::Done | Stage::Resolved));
-        let earlier = self.by_key.get(&(&*event.user, key.clone())).copied().filter(|at| !has_ended(&self.shown[*at]));
+        let earlier =
+            latest.or(self.by_key.get(&(&*event.user, key.clone())).copied()).filter(|at| !has_ended(&self.shown[*at]));
         let at = earlier.unwrap_or(self.shown.len());
         self.shown.extend(earlier.is_none().then(Shown::default));
         let shown = &mut self.shown[at];

@@ -39,7 +39,10 @@ fn room<'a>(model: &'a Model, account: Option<usize>, rng: &mut Rng) -> &'a Room
 
 fn message<'a>(model: &Model, room: &'a Room, rng: &mut Rng, fits: impl Fn(&Message) -> bool) -> Option<&'a Message> {
     let (now, count) = (model.now(), if rng.chance(50) { 3 } else { usize::MAX });
-    let visible = room.messages.values().rev().filter(|it| now.has(it.index) && it.deleted_at.is_none() && fits(it));
+    // A client may still show a message that has expired.
+    let is_stale = now.trimmed.0 > 0 && rng.chance(15);
+    let is_shown = |it: &Message| if is_stale { !now.has(it.index) && !it.is_legacy } else { now.has(it.index) };
+    let visible = room.messages.values().rev().filter(|it| is_shown(it) && it.deleted_at.is_none() && fits(it));
     rng.pick(&visible.take(count).collect::<Vec<_>>()).copied()
 }
 

@@ -122,7 +122,7 @@ impl Checker {
             _ => None,
         };
         match (
-            command,
+            syncnet::internals::bare(command),
             command.operation().map(|operation| syncnet::internals::unnamed(&operation.act)),
             outcome,
             &event,

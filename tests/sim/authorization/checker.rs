@@ -114,7 +114,7 @@ impl Checker {
         let mut items = applied.items.iter().filter_map(|place| command.event(stamp, *place));
         let item = items.find(|item| item.subject().0 > 0);
         self.events.extend(item.clone().map(|item| (item.lamport, item.into_owned())));
-        match (command, &applied.result, &item) {
+        match (syncnet::internals::bare(command), &applied.result, &item) {
             (Command::Open(open), Reply::Opened { result: Ok(session), .. }, _) => {
                 let is_server = open.key == KeyId::PROXY;
                 let credential =

@@ -91,6 +91,7 @@ fn native_response(response: Response) -> Decoded {
             });
             (id, disclosures)
         }
+        Response::Identity { room, .. } => (0, vec![Disclosure::Room(room)]),
         Response::Typing { room, .. } => (0, vec![Disclosure::Typing(room)]),
         Response::Users { id, .. } => (id, vec![Disclosure::Users]),
         Response::Who { id, users, away } if users.len() + away.len() > 0 => (id, vec![Disclosure::Members]),

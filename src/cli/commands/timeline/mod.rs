@@ -6,9 +6,9 @@ use std::collections::VecDeque;
 
 use super::render::{self, Style};
 use crate::limits;
-use crate::model::replacement::names;
 pub use crate::model::replacement::replaces;
-use crate::model::{Amendment, EventKind, MARKED_DONE_TAG, RESOLVED_TAG, RoomEvent};
+use crate::model::replacement::{Identities, Slot, names};
+use crate::model::{Amendment, EventKind, MARKED_DONE_TAG, MessagePage, RESOLVED_TAG, RoomEvent};
 use crate::types::{Lamport, Seq};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,6 +34,7 @@ pub struct Message {
     pub reminded: Option<Seq>,
     /// The replacement key of the first version.
     key: String,
+    identity: Option<Slot>,
     /// The number and id of each version, oldest first.
     versions: Vec<(Seq, Lamport)>,
     state: State,
@@ -60,6 +61,7 @@ impl Message {
             first: event.seq,
             reminded: None,
             key: event.key().to_string(),
+            identity: event.identity(None),
             versions: Vec::new(),
             state: State::Ordinary,
             is_alert: false,
@@ -191,7 +193,10 @@ impl Message {
 
 /// A room's recent messages, in the order of their latest versions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Timeline(VecDeque<Message>);
+pub struct Timeline {
+    messages: VecDeque<Message>,
+    pub(crate) identities: Identities,
+}
 
 impl Timeline {
     /// Records the next event. If the event changes an earlier message that is still tracked, returns that message.
@@ -199,20 +204,22 @@ impl Timeline {
         self.record_within(event, limits::CLIENT_TIMELINE_MESSAGES_MAX)
     }
 
-    /// Returns the messages that some events amount to, without the deleted ones.
-    pub(crate) fn fold(events: &[RoomEvent<'static>]) -> Vec<Message> {
-        let mut timeline = Timeline::default();
-        for event in events {
+    /// Returns the messages of a page of history, without the deleted ones.
+    pub(crate) fn fold(page: &MessagePage) -> Vec<Message> {
+        let mut timeline = Timeline { identities: page.identities.clone(), ..Timeline::default() };
+        for event in &page.events {
             timeline.record_within(event, usize::MAX);
         }
-        let mut messages: Vec<Message> = timeline.0.iter().filter(|message| !message.is_deleted).cloned().collect();
+        let mut messages: Vec<Message> =
+            timeline.messages.iter().filter(|message| !message.is_deleted).cloned().collect();
         messages.iter_mut().for_each(|message| message.quote_parent(&timeline));
         messages
     }
 
     /// Tracks the latest of these messages.
     pub(crate) fn of(mut messages: Vec<Message>) -> Timeline {
-        Timeline(messages.split_off(messages.len().saturating_sub(limits::CLIENT_TIMELINE_MESSAGES_MAX)).into())
+        let latest = messages.split_off(messages.len().saturating_sub(limits::CLIENT_TIMELINE_MESSAGES_MAX));
+        Timeline { messages: latest.into(), ..Timeline::default() }
     }
 
     /// Also tracks a message that was shown by itself, such as a pin. If the timeline is full, the oldest one goes.
@@ -220,19 +227,30 @@ impl Timeline {
         if self.contains(event.seq) {
             return;
         }
-        if self.0.len() == limits::CLIENT_TIMELINE_MESSAGES_MAX {
-            self.0.pop_front();
+        if self.messages.len() == limits::CLIENT_TIMELINE_MESSAGES_MAX {
+            self.messages.pop_front();
         }
-        self.0.insert(self.0.partition_point(|message| message.item.seq < event.seq), Message::new(event));
+        self.messages
+            .insert(self.messages.partition_point(|message| message.item.seq < event.seq), Message::new(event));
     }
 
     pub(crate) fn contains(&self, seq: Seq) -> bool {
-        self.0.iter().any(|message| message.has_seq(seq))
+        self.messages.iter().any(|message| message.has_seq(seq))
     }
 
     fn record_within(&mut self, event: &RoomEvent<'static>, capacity: usize) -> Option<&Message> {
+        let identity = self.identities.of(event);
         if let EventKind::Amended(seq, amendment) = &event.what {
-            let message = self.0.iter_mut().rfind(|message| message.has_seq(*seq))?;
+            // A deletion has an identity, because it hides every occurrence, also if its own version has expired.
+            let is_covered =
+                |message: &Message| identity.is_some() && message.identity == identity && !message.is_deleted;
+            let at = self
+                .messages
+                .iter()
+                .rposition(|message| message.has_seq(*seq))
+                .or_else(|| self.messages.iter().rposition(is_covered))?;
+            self.messages.iter_mut().filter(|it| is_covered(it)).for_each(|it| it.amend(*seq, &event.user, amendment));
+            let message = self.messages.get_mut(at)?;
             message.amend(*seq, &event.user, amendment);
             return Some(message);
         }
@@ -240,31 +258,35 @@ impl Timeline {
             return None;
         }
         // If history is being replayed, drop the tracked messages from this one on. They will be recorded again.
-        while self.0.pop_back_if(|message| message.item.seq >= event.seq).is_some() {}
+        while self.messages.pop_back_if(|message| message.item.seq >= event.seq).is_some() {}
         let parent = self.describe_target(event);
-        if let Some(mut message) = self.replaced_by(event).and_then(|at| self.0.remove(at)) {
-            message.parent = parent;
+        if let Some(mut message) = self.replaced_by(event).and_then(|at| self.messages.remove(at)) {
+            (message.parent, message.identity) = (parent, identity.or(message.identity));
             message.add_version(event);
-            self.0.push_back(message);
-            return self.0.back();
+            self.messages.push_back(message);
+            return self.messages.back();
         }
-        if self.0.len() == capacity {
-            self.0.pop_front();
+        if self.messages.len() == capacity {
+            self.messages.pop_front();
         }
-        self.0.push_back(Message { parent, ..Message::new(event) });
+        self.messages.push_back(Message { parent, identity, ..Message::new(event) });
         None
     }
 
     /// Returns the index of the message of which `event` is a new version.
     fn replaced_by(&self, event: &RoomEvent<'_>) -> Option<usize> {
-        let (at, message) = self.0.iter().enumerate().rfind(|(_, message)| message.is_named_by(event))?;
-        message.is_continued_by(event).then_some(at)
+        let by_identity = self
+            .identities
+            .of(event)
+            .and_then(|it| self.messages.iter().rposition(|message| message.identity == Some(it)));
+        let at = by_identity.or_else(|| self.messages.iter().rposition(|message| message.is_named_by(event)))?;
+        self.messages.get(at)?.is_continued_by(event).then_some(at)
     }
 
     /// Returns whether an event only repeats a resolution, as the second server of an HA pair does. Must be called
     /// before [`Timeline::record`] records the event.
     pub(crate) fn repeats_resolution(&self, event: &RoomEvent<'_>) -> bool {
-        let earlier = self.replaced_by(event).and_then(|at| self.0.get(at));
+        let earlier = self.replaced_by(event).and_then(|at| self.messages.get(at));
         earlier.is_some_and(|earlier| {
             let is_tagged = event.what.notice().is_some_and(|notice| notice.has_tag(RESOLVED_TAG));
             let is_resolved = earlier.state == State::Resolved || is_tagged;
@@ -276,7 +298,7 @@ impl Timeline {
     /// event.
     pub(crate) fn taken_from(&self, event: &RoomEvent<'_>) -> Option<&str> {
         let EventKind::Amended(seq, amendment) = &event.what else { return None };
-        let message = self.0.iter().rfind(|message| message.has_seq(*seq))?;
+        let message = self.messages.iter().rfind(|message| message.has_seq(*seq))?;
         let is_takeover = **amendment == Amendment::Taken && matches!(message.state, State::Ordinary | State::Firing);
         message.assignee.as_deref().filter(|user| is_takeover && *user != event.user)
     }
@@ -290,7 +312,7 @@ impl Timeline {
             (_, Some(parent)) => (parent, false),
             _ => return String::new(),
         };
-        match self.0.iter().rfind(|message| message.has_seq(seq)) {
+        match self.messages.iter().rfind(|message| message.has_seq(seq)) {
             // Do not repeat the text of a deleted message.
             Some(message) if is_deletion => {
                 format!("a message of {}", render::sanitize(&message.item.user))
@@ -303,7 +325,10 @@ impl Timeline {
     /// Returns the messages that contain `words`, newest first.
     pub fn matching(&self, words: &str) -> impl Iterator<Item = &Message> {
         let words = words.to_lowercase();
-        self.0.iter().rev().filter(move |message| !message.is_deleted && message.text().to_lowercase().contains(&words))
+        self.messages
+            .iter()
+            .rev()
+            .filter(move |message| !message.is_deleted && message.text().to_lowercase().contains(&words))
     }
 }
 

@@ -87,9 +87,12 @@ fn passes_the_shared_cases_also_when_the_history_is_replayed() {
         let mut timeline = Timeline::default();
         for pass in ["first", "replay"] {
             for item in case["events"].as_array().unwrap() {
+                if let Some(identity) = item["message"].as_str() {
+                    timeline.identities.remember(event(item).lamport, Slot::of("", identity));
+                }
                 timeline.record(&event(item));
             }
-            let mut messages: Vec<&Message> = timeline.0.iter().collect();
+            let mut messages: Vec<&Message> = timeline.messages.iter().collect();
             messages.sort_by_key(|message| message.first);
             let messages: Value = messages.into_iter().map(to_json).collect();
             assert_eq!(messages, case["messages"], "{} ({pass})", case["name"]);

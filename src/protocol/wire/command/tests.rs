@@ -4,9 +4,11 @@ use std::borrow::Cow;
 
 use super::*;
 use crate::chat::Mentions;
+use crate::chat::authors::Authorship;
 use crate::chat::command::{
     Actor, Change, KeyId, LeaderCommand, NewKey, OpenCommand, PasswordHash, SecretHash, ServerCommand, Settings,
 };
+use crate::chat::messages::recall::{Identity, RecallDetails};
 use crate::model::{
     AccountRole, AlertGroup, Amendment, AuthMode, ErrorCode, GroupMember, IdempotencyKey, Name, NotificationLevel,
     Operation, OperationHeader, Report, RoomChange, RoomRole, Scope, SequencedOperation, TokenScope,
@@ -340,6 +342,36 @@ fn golden_bytes_of_a_named_post() {
     }
     for invalid in [named(Operation::Close), named(named(post.clone())), presented(named(post))] {
         assert!(matches!(decode(&encode(&operation_command(invalid))), Err(Error::Malformed { .. })));
+    }
+}
+
+#[test]
+fn golden_bytes_of_identities() {
+    let author = Authorship { id: KeyId([2; 16]), account: Some(AccountId(3)) };
+    let identity = Identity { slot: Default::default(), author };
+    let quote = |command| Command::Leader(LeaderCommand::Quote((command, identity).into()));
+    let remind = quote(Command::Leader(LeaderCommand::Remind {
+        room: RoomId(4),
+        seq: Seq(5),
+        user: "a".into(),
+        text: "t".into(),
+    }));
+    let details = Some(RecallDetails { identity: Some(identity), trimmed: LogIndex(6) });
+    let recall = Recall { sender: KeyId([1; 16]), read_at: None, target: None, thread: None, details };
+    let operation = SequencedOperation { head: Default::default(), user: "".into(), act: Operation::Close };
+    let [slot, sender, author] = ["00", "01", "02"].map(|byte| byte.repeat(16));
+    for (command, golden) in [
+        (remind.clone(), format!("43000100 31000000 {slot} {author} 0103 0e 2c000100 06000000 0405 0161 0174")),
+        (
+            Command::Recalled((operation, None, recall).into()),
+            format!("42000100 46000000 01 {slot} {author} 0103 06 00 {sender} 000000 0d 0800010005000000 0000000000"),
+        ),
+    ] {
+        assert_eq!(hex::encode(&*encode(&command)), golden.replace(' ', ""));
+        assert_eq!(decode(&encode(&command)), Ok(command));
+    }
+    for invalid in [remind, operation_command(Operation::Close)].map(quote) {
+        assert!(matches!(decode(&encode(&invalid)), Err(Error::Malformed { .. })));
     }
 }
 

@@ -432,6 +432,7 @@ fn command(command: &Command) -> Fields {
             LeaderCommand::AuditMembers { entry, author, text, .. } => {
                 of("audit-members").number("of", entry.0).text("user", &**author).text("text", &**text)
             }
+            LeaderCommand::Quote(quote) => self::command(&quote.0),
             LeaderCommand::Remind { room, seq, user, text } => {
                 of("remind").number("room", room.0).number("of", seq.0).text("user", &**user).text("text", &**text)
             }

@@ -65,6 +65,16 @@ impl ChatModel {
             Event::Cluster(_) => {}
             Event::Done { ticket, outcome, .. } => self.on_done(ticket, outcome),
             Event::Unknown { ticket } => self.outcome_unknown(ticket),
+            Event::Identity { room, event, message } => {
+                if let Some(room) = self.rooms.joined.get_mut(&room) {
+                    let paged = room.paged.as_mut().map(|timeline| &mut timeline.identities);
+                    for identities in
+                        [&mut room.backlog.identities, &mut room.timeline.identities].into_iter().chain(paged)
+                    {
+                        identities.remember(event, message);
+                    }
+                }
+            }
             Event::Item(item) => self.on_room_event(item),
             Event::Gap { room, seqs: (from, to), .. } if from <= to => self.on_gap(room, from, to),
             Event::SubscribeRefused { room, code: ErrorCode::NoSuchRoom | ErrorCode::NotPermitted, .. } => {

@@ -56,7 +56,7 @@ impl ChatModel {
     }
 
     pub(super) fn on_history_page(&mut self, mut request: HistoryRequest, page: &MessagePage) {
-        let mut messages = Timeline::fold(&page.events);
+        let mut messages = Timeline::fold(page);
         (request.pages, request.fresh) = (request.pages + 1, request.fresh && page.fresh);
         if let HistoryAnchor::Message(seq) = request.range.at {
             if !messages.iter().any(|message| message.item.seq == seq) {

@@ -110,7 +110,7 @@ struct Fold<'a> {
     occurrences: Vec<Occurrence>,
     /// The occurrence of each version so far.
     assigned: Vec<usize>,
-    /// The occurrence of the latest version with each key, since the last deletion.
+    /// The occurrence of the latest version with each key or identity, since the last deletion.
     by_key: BTreeMap<Reference, usize>,
     /// The number of occurrences and versions at the last deletion.
     deleted: (usize, usize),
@@ -122,20 +122,31 @@ impl Fold<'_> {
     }
 
     fn add_version(&mut self, version: Link) {
-        let named =
-            self.by_key.get(&version.to).copied().or_else(|| self.occurrence_where(version.to.as_id()?, Link::id));
+        let identity = if self.family.recorded.contains(&version.position) {
+            Reference::identity(self.family.slot)
+        } else {
+            version.to
+        };
+        let named = self
+            .by_key
+            .get(&identity)
+            .or_else(|| self.by_key.get(&version.to))
+            .copied()
+            .or_else(|| self.occurrence_where(version.to.as_id()?, Link::id));
         let at = named.filter(|at| self.occurrences[*at].is_continued_by(&version)).unwrap_or_else(|| {
             self.occurrences.push(Occurrence::default());
             self.occurrences.len() - 1
         });
         self.occurrences[at].add_version(version);
-        self.by_key.insert(version.to, at);
+        self.by_key.extend([(identity, at), (version.to, at)]);
         self.assigned.push(at);
     }
 
     fn amend(&mut self, link: Link) {
-        let Some(at) = self.occurrence_where(link.target(), |version| version.seq) else { return };
         let (first, first_version) = self.deleted;
+        // Only a deletion is found although its version has expired.
+        let current = || (link.kind == LinkKind::Delete && first < self.occurrences.len()).then_some(first);
+        let Some(at) = self.occurrence_where(link.target(), |version| version.seq).or_else(current) else { return };
         if link.kind != LinkKind::Delete || at < first {
             return self.occurrences[at].amend(link);
         }

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::rows::{Interruption, ranges};
 use crate::model::RoomEvent;
-use crate::protocol::wire::links::{self, Link, Reference};
+use crate::protocol::wire::links::{self, Identity, Link, Reference};
 use crate::storage::log::disk::Disk;
 use crate::storage::log::index::amendments::LinkRange;
 use crate::storage::log::reader::LogReader;
@@ -18,6 +18,12 @@ pub(super) struct Loaded {
     pub event: RoomEvent<'static>,
     /// What the event's presentation adds to a page for an ntfy client.
     pub extra_bytes: usize,
+}
+
+impl Loaded {
+    pub fn identity(&self) -> Option<Identity> {
+        links::identity(&self.found.entry.payload, self.found.part)
+    }
 }
 
 pub(super) struct RoomReader<'a, D: Disk> {

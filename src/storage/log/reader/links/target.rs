@@ -6,12 +6,12 @@ use super::family::{Family, family};
 use super::room::{Loaded, RoomReader};
 use super::rows::Interruption;
 use crate::limits;
-use crate::protocol::wire::links::{Authorship, Link, LinkKind, Reference, Sought};
+use crate::protocol::wire::links::{Authorship, Identity, Link, LinkKind, Reference, Slot, Sought};
 use crate::storage::log::disk::Disk;
 use crate::storage::log::index::authors::AuthorFile;
 use crate::storage::log::reader::{LogReader, ReadError};
 use crate::storage::log::{FoundTarget, LinkResult};
-use crate::types::{Lamport, LogIndex, Seq, SessionId};
+use crate::types::{Lamport, LogIndex, Position, Seq, SessionId};
 use crate::util::marks::mark;
 
 pub(super) fn find<D: Disk>(
@@ -20,16 +20,39 @@ pub(super) fn find<D: Disk>(
     authors_until: LogIndex,
     tracked: &[Seq],
 ) -> Result<LinkResult, Interruption> {
-    let message = match sought {
-        Sought::Number(seq) | Sought::Thread(seq) => room.message(*seq)?,
-        Sought::Key { user, key } => replaced_by(room, user, key)?,
+    let expired = match *sought {
+        Sought::Number(seq) if room.has_expired(seq) => recorded_identity(room, seq)?,
+        Sought::Version(seq, known) if room.has_expired(seq) => recorded_identity(room, seq)?.or(Some(known)),
+        _ => None,
     };
-    let Some(message) = message else {
-        let links = links_of_unconnected(room, tracked.iter().copied())?;
-        let (quotes, _) = quotes(room, links)?;
-        return Ok(if quotes.is_empty() { LinkResult::Target(None) } else { LinkResult::ExpiredTarget(quotes) });
+    let message = match (sought, expired) {
+        (_, Some(identity)) => latest_version(room, [Reference::identity(identity.slot)])?,
+        (Sought::Number(seq) | Sought::Thread(seq) | Sought::Version(seq, _), _) => room.message(*seq)?,
+        (Sought::Key { user, key }, _) => replaced_by(room, user, key)?,
     };
-    let Family { slot, root, mut versions, links } = family(room, &message)?;
+    let found = match message {
+        Some(message) => with_versions(room, message, authors_until, tracked)?,
+        None => {
+            let links = links_of_unconnected(room, tracked.iter().copied())?;
+            let has_text = links.iter().any(repeats_text);
+            let (quotes, _) = quotes(room, links)?;
+            let Some(Identity { slot, .. }) = expired else {
+                return Ok(if has_text { LinkResult::ExpiredTarget(quotes) } else { LinkResult::Target(None) });
+            };
+            let remnants = remnants(room, slot, room.positions.end, quotes.iter().copied())?;
+            FoundTarget { family: slot, quotes, remnants, ..FoundTarget::default() }
+        }
+    };
+    Ok(LinkResult::Target(Some(FoundTarget { expired, ..found }.into())))
+}
+
+fn with_versions<D: Disk>(
+    room: &mut RoomReader<'_, D>,
+    message: Loaded,
+    authors_until: LogIndex,
+    tracked: &[Seq],
+) -> Result<FoundTarget, Interruption> {
+    let Family { slot, root, mut versions, links, recorded } = family(room, &message)?;
     // A version that an earlier deletion has missed belongs to the deleted message, not to the one after it.
     let deletions = || links.iter().filter(|link| link.kind == LinkKind::Delete).map(|link| link.position);
     let start = deletions().rfind(|at| *at < message.event.position).unwrap_or_default();
@@ -44,25 +67,56 @@ pub(super) fn find<D: Disk>(
     let mut covered = links_of_unconnected(room, tracked.iter().copied().filter(|seq| !is_version(*seq)))?;
     covered.extend(links.into_iter().filter(|link| is_version(link.target())));
     let (mut quotes, named) = quotes(room, covered)?;
+    let remnants = remnants(room, slot, end, versions.iter().map(|version| version.seq).chain(quotes.iter().copied()))?;
     let is_partial = versions.len() + quotes.len() > limits::evicting(limits::LINKED_VERSIONS_MAX);
     if is_partial {
         let count = limits::evicting(limits::DELETED_LATEST_MAX);
         let oldest = versions.iter().rev().take(count).next_back().map_or(latest.seq, |version| version.seq);
-        versions.retain(|version| version.to != root || version.seq >= oldest || named.contains(&version.seq));
+        let has_slot = |version: &Link| version.to == root || recorded.contains(&version.position);
+        versions.retain(|version| !has_slot(version) || version.seq >= oldest || named.contains(&version.seq));
         let unlisted = quotes.len().saturating_sub(count);
         quotes.extract_if(..unlisted, |seq| !named.contains(seq)).for_each(drop);
     }
     let is_filed = message.found.entry.index <= authors_until && message.event.session != SessionId(0);
-    Ok(LinkResult::Target(Some(Box::new(FoundTarget {
+    Ok(FoundTarget {
         author: if is_filed { author(room.log, &message)? } else { None },
-        message: message.found,
+        message: Some(message.found),
+        expired: None,
         family: slot,
         latest: (latest.seq, latest.entry.index),
         oldest,
         versions: versions.iter().map(|version| version.seq).collect(),
         quotes,
+        remnants,
         is_partial,
-    }))))
+    })
+}
+
+fn repeats_text(link: &Link) -> bool {
+    matches!(link.kind, LinkKind::Edit | LinkKind::Remind | LinkKind::Quote)
+}
+
+/// Returns the identity of an expired message, if a retained edit, reminder or quote has recorded it.
+fn recorded_identity<D: Disk>(room: &mut RoomReader<'_, D>, seq: Seq) -> Result<Option<Identity>, Interruption> {
+    let links = room.links([Reference::number(seq)], LogIndex(0), usize::MAX)?;
+    let Some(latest) = links.into_iter().rfind(repeats_text) else { return Ok(None) };
+    Ok(room.event(latest.position)?.identity())
+}
+
+/// Returns the messages that a deletion must list for the text under an identity before `end`, except the `known` ones.
+fn remnants<D: Disk>(
+    room: &mut RoomReader<'_, D>,
+    identity: Slot,
+    end: Position,
+    known: impl Iterator<Item = Seq>,
+) -> Result<Vec<(Seq, u64)>, Interruption> {
+    if !room.has_expired(Seq(1)) {
+        return Ok(Vec::new());
+    }
+    let (rows, known) =
+        (room.links([Reference::identity(identity)], LogIndex(0), usize::MAX)?, BTreeSet::from_iter(known));
+    let rows = rows.iter().filter(|row| row.kind == LinkKind::Text && row.position < end && !known.contains(&row.seq));
+    Ok(BTreeSet::from_iter(rows.map(|row| (row.seq, row.detail))).into_iter().collect())
 }
 
 /// Returns the links to versions that only the state's table still connects to the target, because they or a version in
@@ -87,8 +141,16 @@ fn replaced_by<D: Disk>(room: &mut RoomReader<'_, D>, user: &str, key: &str) -> 
         return Ok(Some(message));
     }
     // The key counts as an id only in the messages after the one with that id.
-    let references = [Lamport(0), Lamport(u64::MAX)].map(|own| Reference::key(user, key, own));
-    let latest = room.links(references, LogIndex(0), usize::MAX)?.iter().map(|version| version.position).max();
+    latest_version(room, [Lamport(0), Lamport(u64::MAX)].map(|own| Reference::key(user, key, own)))
+}
+
+fn latest_version<D: Disk>(
+    room: &mut RoomReader<'_, D>,
+    references: impl IntoIterator<Item = Reference>,
+) -> Result<Option<Loaded>, Interruption> {
+    let rows = room.links(references, LogIndex(0), usize::MAX)?;
+    let latest =
+        rows.iter().filter(|row| row.kind.is_version() || row.kind == LinkKind::Alias).map(|row| row.position).max();
     latest.map(|position| room.event(position)).transpose()
 }
 

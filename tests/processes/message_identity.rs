@@ -1,0 +1,116 @@
+//! The versions of a message stay one message on every interface, also after the first has expired.
+
+use serde_json::{Value, json};
+
+use super::files_websocket::Client;
+use super::threads::{log_in, single_server, syncnet};
+use crate::support::cluster::{Cluster, Options};
+use crate::support::run::run;
+use crate::support::terminal::Terminal;
+use crate::support::wait_until;
+
+const SERVERS: [&str; 3] = ["server1", "server2", "server3"];
+const TEXTS: [&str; 6] = ["alpha", "bravo", "charlie", "delta", "echo", "foxtrot"];
+
+/// Posts as ann over HTTP, and returns the id of the message.
+fn post(cluster: &Cluster, key: &str, text: &str) -> String {
+    let head =
+        format!("POST /lobby/{key}?message=word+{text} HTTP/1.0\r\nAuthorization: Bearer {}\r\n", "1".repeat(64));
+    let response = cluster.http_request("server1", &head);
+    let body: Value = serde_json::from_str(response.split_once("\r\n\r\n").unwrap().1).unwrap();
+    body["id"].as_str().expect(&response).to_string()
+}
+
+fn texts(output: &str) -> Vec<&'static str> {
+    TEXTS.into_iter().filter(|text| output.contains(text)).collect()
+}
+
+fn page(client: &mut Client) -> Value {
+    let select = json!({"history": {"at": "end", "before": 50}});
+    client.request(&json!({"type": "messages", "id": 9, "room": 1, "select": select}), "messages")
+}
+
+/// Checks the interfaces that show the current version of each message.
+#[track_caller]
+fn assert_current(cluster: &Cluster, server: &str, expected: &[&str]) {
+    let address = cluster.address(server);
+    for options in [&["--after=0"][..], &["--last=9"], &["--after=0", "--json"], &["--export"], &["--around=4"]] {
+        let tail = syncnet(cluster, &[&["-s", &address, "tail", "--no-follow", "lobby"], options].concat()).code(0);
+        assert_eq!(texts(&tail.stdout), expected, "tail {options:?} at {server}");
+    }
+    assert_eq!(texts(&cluster.get(server, "/api/v1/messages?room=lobby&before=end")), expected, "HTTP at {server}");
+}
+
+/// Adds about half a segment to the log.
+fn fill(cluster: &Cluster) {
+    cluster.syncnet(&["-u", "ci", "send", "filler"], &format!("{}\n", "x".repeat(10_000)).repeat(50)).code(0);
+}
+
+#[test]
+fn a_replacement_of_any_version_by_id_leaves_one_message() {
+    let cluster = single_server();
+    let mut ann = log_in(&cluster, "ann", "1");
+    let ids = ["alpha", "bravo", "charlie"].map(|text| post(&cluster, "k", text));
+    post(&cluster, &ids[1], "delta");
+    assert_current(&cluster, "server1", &["delta"]);
+    assert_eq!(texts(&page(&mut ann).to_string()), ["delta"]);
+}
+
+#[test]
+fn a_deletion_hides_what_only_an_expired_version_connects() {
+    let log = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 5\nretention = \"5MiB\"";
+    let mut cluster = Cluster::start(Options { cluster: log, ..Options::default() });
+    let [_admin, mut ann, mut bob] = [("root", "9"), ("ann", "1"), ("bob", "2")].map(|it| log_in(&cluster, it.0, it.1));
+    let first = post(&cluster, "k", "alpha");
+    ann.submit(&json!({"post": {"room": 1, "text": "draft"}}));
+    (0..6).for_each(|_| fill(&cluster));
+    for (seq, text) in [(1, "word delta"), (2, "word echo")] {
+        assert_eq!(ann.submit(&json!({"edit": {"room": 1, "seq": seq, "text": text}}))["code"], Value::Null);
+    }
+    post(&cluster, &first, "bravo");
+    post(&cluster, "k", "charlie");
+    // These push the second message out of the table of ann's recent ones.
+    let mut send = cluster.command("syncnet", &["send", "filler"]);
+    send.env("SYNCNET_TOKEN", "1".repeat(64));
+    run(send, &"-\n".repeat(syncnet::limits::RECENT_MAX)).code(0);
+    let poll = |cluster: &Cluster, server| texts(&cluster.get(server, "/lobby/json?poll=1"));
+    wait_until("the first version has expired", || {
+        fill(&cluster);
+        cluster.await_applied();
+        !poll(&cluster, "server1").contains(&"alpha")
+    });
+    assert_eq!(poll(&cluster, "server1"), ["bravo", "charlie", "delta", "echo"], "a poll has every version");
+    SERVERS.into_iter().for_each(|server| assert_current(&cluster, server, &["charlie"]));
+    let page = page(&mut ann);
+    let versions = Vec::from_iter(page["items"].as_array().unwrap().iter().filter(|item| item["event"] == "notice"));
+    assert!(versions[0]["message"].is_string() && versions[0]["message"] == versions[1]["message"], "{page}");
+    let chat = Terminal::start(&cluster.command("syncnet", &["-u", "ci", "lobby"]));
+    chat.expect_text("charlie");
+    assert_eq!(texts(&chat.rows().concat()), ["charlie"]);
+
+    cluster.kill("server3");
+    cluster.await_other_leader("server3");
+    assert_eq!(ann.submit(&json!({"edit": {"room": 1, "seq": 2, "text": "late"}}))["code"], "no_such_message");
+    assert_eq!(bob.submit(&json!({"delete": {"room": 1, "seq": 2}}))["code"], "not_author");
+    for seq in [4, 2] {
+        assert_eq!(ann.submit(&json!({"delete": {"room": 1, "seq": seq}}))["code"], Value::Null);
+    }
+    post(&cluster, "k", "foxtrot");
+    chat.wait_until("only the new message is shown", |chat| texts(&chat.rows().concat()) == ["foxtrot"]);
+    cluster.launch("server3");
+    cluster.await_leader("server3");
+    cluster.await_applied();
+    for server in SERVERS {
+        assert_current(&cluster, server, &["foxtrot"]);
+        assert_eq!(poll(&cluster, server), ["foxtrot"]);
+        let mut client = Client::connect_to(&cluster, server);
+        let hits = client.request(&json!({"type": "search", "id": 3, "words": ["word"]}), "found");
+        let address = cluster.address(server);
+        let [events, markdown] = ["--events", "--markdown"].map(|format| {
+            syncnet(&cluster, &["-s", &address, "tail", "--after=0", "--no-follow", format, "lobby"]).code(0).stdout
+        });
+        for output in [hits.to_string(), self::page(&mut client).to_string(), events, markdown] {
+            assert_eq!(texts(&output), ["foxtrot"], "{output}");
+        }
+    }
+}
