@@ -281,7 +281,7 @@ fn the_man_page_lists_every_kind_of_message_and_record() {
         ("src/consensus/message.rs", "PreVoteRejection", "SERVERS"),
         ("src/consensus/message.rs", "Datagram", "DATAGRAMS"),
         ("src/storage/log/segment/record.rs", "RecordKind", "LOG"),
-        ("src/chat/snapshot/mod.rs", "SnapshotRow", "CHECKPOINTS"),
+        ("src/chat/snapshot/rows.rs", "SnapshotRow", "CHECKPOINTS"),
     ];
     let other_words = [("HasLeader", "has a leader"), ("LogBehind", "log behind"), ("TermBehind", "term behind")];
     for (path, name, heading) in named {

@@ -1,7 +1,5 @@
 //! Identifies who is behind a command.
 
-use std::hash::Hash;
-
 use serde::{Deserialize, Serialize};
 
 use crate::types::Origin;

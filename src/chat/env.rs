@@ -1,7 +1,5 @@
 //! What every part of the state reads: the clocks, the feature level and the settings.
 
-use std::hash::Hash;
-
 use serde::{Deserialize, Serialize};
 
 use super::restores::Restores;

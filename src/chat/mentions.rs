@@ -1,10 +1,10 @@
 //! Finds the mentions in a text. This runs at admission and not in `apply`, because it depends on the Unicode version.
+//! For a command without resolved mentions, `apply` has a simpler rule.
 //!
 //! A mention is `@` and a name, with a word boundary on both sides, outside code and links. The web UI highlights
 //! mentions by the same rules, and both pass the cases in `tests/cases/mentions.json`.
 
 use std::borrow::Cow;
-use std::hash::Hash;
 
 use serde::{Deserialize, Serialize};
 use unicode_normalization::char::is_combining_mark;

@@ -42,7 +42,7 @@ impl RoomEvent<'_> {
 }
 
 /// The identities that a server has sent along with events, by the Lamport time of the event.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Identities(pub BTreeMap<Lamport, Slot>);
 
 impl Identities {

@@ -163,7 +163,7 @@ fn check_words(page: &str, words: &[&str]) -> bool {
         "publish" | "fanout" | "failover" | "idle" => {
             check_call(page, &[&["syncnetctl", "bench", *first], options].concat());
         }
-        script if script.starts_with("scripts/") => {
+        script if script.starts_with("scripts/") && !std::path::Path::new(script).is_dir() => {
             let text = read(script);
             for option in options.iter().filter(|word| word.starts_with("--")) {
                 assert!(text.contains(option), "{page}: {script} has no option {option}");

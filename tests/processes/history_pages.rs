@@ -124,9 +124,12 @@ fn an_alert_that_fires_again_is_listed_beside_its_resolved_occurrence() {
     assert_eq!(field(&get(&cluster, "before=end")["messages"], "message"), json!(["up", "down again"]));
 }
 
-#[test]
-fn an_alert_that_fires_again_by_id_is_not_resolved_by_a_version_of_the_earlier_occurrence() {
-    let cluster = single_server();
+/// Fires an alert again by id, and then replaces a version of its earlier occurrence.
+/// Returns the last page of history, and the ids of the first resolution and the first version.
+fn replace_an_earlier_occurrence(level: u8) -> (Value, [String; 2]) {
+    let mut cluster = Cluster::configured(Options { single_server: true, ..Options::default() });
+    cluster.launch_under("server1", &["env", &format!("SYNCNETD_MAX_LEVEL={level}")]);
+    cluster.await_leader("server1");
     let send = |key: &str, priority, text| {
         syncnet(&cluster, &["send", "--replace", key, "--priority", priority, "lobby", text]).code(0);
         get(&cluster, "before=end&limit=1")["messages"][0]["id"].as_str().unwrap().to_string()
@@ -138,6 +141,20 @@ fn an_alert_that_fires_again_by_id_is_not_resolved_by_a_version_of_the_earlier_o
     send(&update, "3", "was up");
     let request = json!({"type": "messages", "id": 9, "room": 1, "select": {"history": {"at": "end", "before": 2}}});
     let page = log_in(&cluster, "ann", "1").request(&request, "messages");
+    (page, [resolution, first])
+}
+
+#[test]
+fn a_replacement_by_id_resolves_the_latest_occurrence() {
+    let (page, _) = replace_an_earlier_occurrence(9);
+    assert_eq!(field(&page["items"], "text"), json!(["", "was up"]));
+    assert_eq!(page["items"][0]["priority"], 5);
+    assert_eq!(page["items"][0]["message"].as_str().unwrap(), page["items"][1]["message"]);
+}
+
+#[test]
+fn at_level_8_an_alert_that_fires_again_by_id_is_not_resolved_by_a_version_of_the_earlier_occurrence() {
+    let (page, [resolution, first]) = replace_an_earlier_occurrence(8);
     assert_eq!(field(&page["items"], "text"), json!(["", "", "down again", "was up"]));
     assert_eq!(field(&page["items"], "key"), json!(["db", "db", resolution, first]));
 }

@@ -1,6 +1,7 @@
 //! The versions of a message stay one message on every interface, also after the first has expired.
 
 use serde_json::{Value, json};
+use syncnet::model::KeySecret;
 
 use super::files_websocket::Client;
 use super::threads::{log_in, single_server, syncnet};
@@ -9,13 +10,13 @@ use crate::support::run::run;
 use crate::support::terminal::Terminal;
 use crate::support::wait_until;
 
+const ANN: KeySecret = KeySecret([0x11; 32]);
 const SERVERS: [&str; 3] = ["server1", "server2", "server3"];
 const TEXTS: [&str; 6] = ["alpha", "bravo", "charlie", "delta", "echo", "foxtrot"];
 
 /// Posts as ann over HTTP, and returns the id of the message.
 fn post(cluster: &Cluster, key: &str, text: &str) -> String {
-    let head =
-        format!("POST /lobby/{key}?message=word+{text} HTTP/1.0\r\nAuthorization: Bearer {}\r\n", "1".repeat(64));
+    let head = format!("POST /lobby/{key}?message=word+{text} HTTP/1.0\r\nAuthorization: Bearer {}\r\n", ANN.token());
     let response = cluster.http_request("server1", &head);
     let body: Value = serde_json::from_str(response.split_once("\r\n\r\n").unwrap().1).unwrap();
     body["id"].as_str().expect(&response).to_string()
@@ -71,7 +72,7 @@ fn a_deletion_hides_what_only_an_expired_version_connects() {
     post(&cluster, "k", "charlie");
     // These push the second message out of the table of ann's recent ones.
     let mut send = cluster.command("syncnet", &["send", "filler"]);
-    send.env("SYNCNET_TOKEN", "1".repeat(64));
+    send.env("SYNCNET_TOKEN", ANN.token());
     run(send, &"-\n".repeat(syncnet::limits::RECENT_MAX)).code(0);
     let poll = |cluster: &Cluster, server| texts(&cluster.get(server, "/lobby/json?poll=1"));
     wait_until("the first version has expired", || {

@@ -1,6 +1,5 @@
 //! The credentials that commands carry. The order of fields is part of the log format.
 
-use std::hash::Hash;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};

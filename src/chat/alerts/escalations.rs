@@ -1,7 +1,5 @@
 //! Applies changes to a room's escalation steps and users on call, and escalates the alerts that stay untaken.
 
-use std::hash::Hash;
-
 use serde::{Deserialize, Serialize};
 
 use super::Alerts;

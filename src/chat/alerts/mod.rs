@@ -16,7 +16,6 @@ pub(crate) mod table;
 pub(super) mod tracking;
 
 use std::collections::BTreeMap;
-use std::hash::Hash;
 
 use self::cluster_notice::{ClusterNotice, NoticeCause};
 use self::escalations::EscalationPolicy;

@@ -4,8 +4,6 @@ pub(crate) mod retention;
 mod snapshot;
 pub(crate) mod time_resets;
 
-use std::hash::Hash;
-
 use serde::{Deserialize, Serialize};
 
 use self::retention::{RetentionCommand, RetentionState};

@@ -6,7 +6,6 @@ pub(crate) mod due_items;
 mod snapshot;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::hash::Hash;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};

@@ -9,7 +9,6 @@ mod snapshot;
 mod transactions;
 
 use std::collections::BTreeMap;
-use std::hash::Hash;
 
 use serde::{Deserialize, Serialize};
 

@@ -18,7 +18,6 @@ pub(super) mod threads;
 pub(crate) mod versions;
 
 use std::collections::BTreeMap;
-use std::hash::Hash;
 use std::ops::{Range, RangeInclusive};
 
 use self::dedup::IdempotencyKeys;

@@ -1,6 +1,5 @@
 //! The spelling in which a user name is shown.
 
-use std::hash::Hash;
 use std::sync::Arc;
 
 use crate::model::Name;

@@ -1,7 +1,6 @@
 //! A room's access control: visibility, archive flag and member roles.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::hash::Hash;
 
 use crate::chat::accounts::Principal;
 use crate::config::Capacity;

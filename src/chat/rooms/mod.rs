@@ -11,7 +11,6 @@ pub(super) mod room;
 pub(super) mod snapshot;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::hash::Hash;
 use std::ops::Bound;
 use std::sync::Arc;
 

@@ -1,6 +1,5 @@
 //! A single room: its counters and the users who are present in it.
 
-use std::hash::Hash;
 use std::sync::Arc;
 
 use super::display_name::DisplayName;

@@ -5,8 +5,6 @@
 //! reacquires the name if the name is still free. Otherwise all of its operations except rename and close are rejected
 //! with `NameTaken`.
 
-use std::hash::Hash;
-
 use super::Sessions;
 use crate::chat::accounts::{Accounts, Principal, holder_of};
 use crate::chat::actor::{KeyId, SecretHash};
@@ -196,7 +194,7 @@ impl Sessions {
         }
     }
 
-    /// Removes a session with its stored outcomes .
+    /// Removes a session with its stored outcomes.
     fn remove_session(&mut self, id: SessionId) {
         self.stored_outcomes -= self.remove(id).map_or(0, |session| session.outcomes());
     }

@@ -6,7 +6,6 @@ mod presence;
 pub(super) mod snapshot;
 
 use std::collections::BTreeMap;
-use std::hash::Hash;
 
 use self::names::Names;
 use crate::chat::actor::{KeyId, SecretHash};

@@ -1,7 +1,6 @@
 //! The checks that the rows of several parts share.
 
 use std::fmt;
-use std::hash::Hash;
 
 use crate::limits;
 use crate::model::Name;

@@ -1,6 +1,5 @@
 //! Snapshot records for the tables that were added in feature level 6 and later.
 
-use std::hash::Hash;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};

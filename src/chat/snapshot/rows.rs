@@ -1,6 +1,5 @@
 //! The rows of a snapshot.
 
-use std::hash::Hash;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};

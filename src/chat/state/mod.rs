@@ -28,8 +28,6 @@ pub(crate) mod snapshot;
 mod timers;
 mod usage;
 
-use std::hash::Hash;
-
 use crate::chat::accounts::Accounts;
 use crate::chat::alerts::Alerts;
 use crate::chat::applied::{OperationStatus, Reply};

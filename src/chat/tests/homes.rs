@@ -152,7 +152,7 @@ fn an_abort_is_final_and_names_the_server() {
         fixture.log.age_ms += limits::TRANSACTION_TIMEOUT.as_ms();
         fixture.log.apply_due();
         assert_eq!(outcome(&fixture.log.apply(&late_commit)), rejected(ErrorCode::Busy));
-        let transactions = &fixture.log.state.homes().transactions();
+        let transactions = fixture.log.state.homes().transactions();
         assert!(fixture.exists() && transactions.is_empty());
         assert_eq!(transactions.last_abort().map(|last| last.1), Some(Abort { server: server(blamed), cause }));
     }

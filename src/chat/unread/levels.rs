@@ -1,4 +1,4 @@
-//! The accounts' notification levels .
+//! The accounts' notification levels.
 
 use std::collections::{BTreeMap, BTreeSet};
 

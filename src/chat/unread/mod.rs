@@ -12,8 +12,6 @@ mod selection;
 mod snapshot;
 pub(super) mod thread_replies;
 
-use std::hash::Hash;
-
 use self::inbox::Inbox;
 use self::levels::NotificationTable;
 use self::read_markers::ReadMarkers;

@@ -132,7 +132,7 @@ impl HomeService {
 
 /// Returns `None` while votes are missing, or other transactions are in the way.
 fn next_phase(view: &View, &Proposal { room, action, requester, by, .. }: &Proposal) -> Option<Phase> {
-    let transactions = &view.state.homes().transactions();
+    let transactions = view.state.homes().transactions();
     if transactions.is_agreed(room, requester)
         || !view.state.homes().needs_transaction(view.state.access(), by, room, action)
     {

@@ -100,10 +100,12 @@ impl Team {
             LinkQuery::Target { room, ref sought, .. } => {
                 let found = events(room).rfind(|(event, _)| match sought {
                     links::Sought::Key { user, key } => *event.user == **user && event.key() == key.as_str(),
+                    links::Sought::Version(seq, _) => *seq == event.seq,
                     _ => *sought == links::Sought::Number(event.seq),
                 });
                 let Some((event, message)) = found else { return LinkResult::Target(None) };
-                let family = links::Slot::of(&event.user, event.key());
+                let key = if event.key().is_empty() { event.id() } else { event.key().to_string() };
+                let family = links::Slot::of(&event.user, &key);
                 let single = crate::internals::single_target(message);
                 LinkResult::Target(Some(FoundTarget { family, is_partial: true, ..*single }.into()))
             }

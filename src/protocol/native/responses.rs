@@ -8,7 +8,7 @@ use std::sync::Arc;
 use super::fields::{FieldReader, FieldWriter};
 use super::frame_types::frame_types;
 use super::{RECORDS_VERSION, accounts};
-use crate::model::replacement::Slot;
+use crate::model::replacement::{Identities, Slot};
 use crate::model::{
     Ack, AlertSettings, Amendment, Attachment, ClusterInfo, ErrorCode, EventKind, FileMessage, Hit, Hits, InboxPage,
     MessagePage, Notice, Outcome, OwnMessages, Response, Role, RoomEvent, RoomInfo, ServerAddress, ServerHealth,
@@ -171,7 +171,7 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
                 out.field((MESSAGES, id, page.more, page.fresh)).records(&page.events, write_nested_event);
                 match page.history {
                     Some(_) if page.identities.0.is_empty() => out.field(&page.history),
-                    Some(_) => out.field((&page.history, &page.identities)),
+                    Some(_) => out.field((&page.history, Vec::from_iter(&page.identities.0))),
                     None => out,
                 }
             }
@@ -365,7 +365,7 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
                     more,
                     fresh,
                     history: fields.field()?,
-                    identities: fields.field()?,
+                    identities: Identities(fields.field::<Vec<_>>()?.into_iter().collect()),
                     ..MessagePage::default()
                 },
             }

@@ -666,9 +666,15 @@ fn history_has_its_own_request_tag_and_a_trailing_response_field() {
     }
     let [first, next, anchor, oldest, latest] = [3, 6, 4, 1, 9].map(Position);
     let info = HistoryInfo { first, next, anchor, oldest, latest, replies: vec![(Seq(2), vec![Seq(5)])] };
-    for (history, trailer) in [(None, &[][..]), (Some(info.into()), &[1, 3, 6, 4, 1, 9, 1, 2, 1, 5])] {
-        let response =
-            Response::Messages { id: 1, page: MessagePage { fresh: true, history, ..MessagePage::default() } };
+    let fields = [1, 3, 6, 4, 1, 9, 1, 2, 1, 5];
+    for (history, identity, trailer) in [
+        (None, None, &[][..]),
+        (Some(info.clone().into()), None, &fields),
+        (Some(info.into()), Some((Lamport(8), Default::default())), &[&fields[..], &[1, 8], &[0; 16]].concat()),
+    ] {
+        let mut page = MessagePage { fresh: true, history, ..MessagePage::default() };
+        page.identities.0.extend(identity);
+        let response = Response::Messages { id: 1, page };
         let bytes = body(2, &response);
         assert_eq!(bytes, [&[35, 1, 0, 1, 0], trailer].concat());
         assert_eq!(decode_response(2, &bytes).unwrap(), ResponseFrame::Answer(response));
