@@ -7,19 +7,23 @@ import { act, cluster, person, text_of, until } from "./stage.mjs";
 /** @returns {Promise<void>} */
 export default async function versions() {
   const { http, post, program, end } = await cluster(
-    '[log]\nsegment_size = "1MiB"\ncheckpoint_every = 5\nretention = "5MiB"',
+    '[log]\nsegment_size = "1MiB"\ncheckpoint_every = 5\nretention = "12MiB"',
   );
+  /** @returns {unknown} */
   const fill = () => program("syncnet", ["-u", "ci", "send", "filler"], `${"x".repeat(10_000)}\n`.repeat(50));
   try {
     const mara = await person("mara", http[2], { password: PASSWORD, room: "lobby" });
     program("syncnetctl", ["user", "promote", "mara", "--config", "cluster.toml", "--timeout", "60"]);
+    /** @returns {Promise<string[]>} */
     const shown = async () => (await text_of(mara.page, "#log")).match(/alpha|bravo|charlie|delta/g) ?? [];
     const { id } = await (await post("lobby/k", "alpha")).json();
-    for (let n = 0; n < 6; n += 1) fill();
+    for (let n = 0; n < 20; n += 1) fill();
     await post(`lobby/${id}`, "bravo", { Priority: "5" });
     await post("lobby/k", "charlie");
+    // A fixed amount, because more could also expire the later versions.
+    for (let n = 0; n < 8; n += 1) fill();
     await until("the first version has expired", async () => {
-      fill();
+      await post("filler", "-");
       return !(await (await fetch(`http://127.0.0.1:${http[2]}/lobby/raw?poll=1`)).text()).includes("alpha");
     });
     await mara.page.reload();

@@ -59,29 +59,33 @@ fn a_replacement_of_any_version_by_id_leaves_one_message() {
 
 #[test]
 fn a_deletion_hides_what_only_an_expired_version_connects() {
-    let log = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 5\nretention = \"5MiB\"";
+    let log = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 5\nretention = \"12MiB\"";
     let mut cluster = Cluster::start(Options { cluster: log, ..Options::default() });
     let [_admin, mut ann, mut bob] = [("root", "9"), ("ann", "1"), ("bob", "2")].map(|it| log_in(&cluster, it.0, it.1));
     let first = post(&cluster, "k", "alpha");
     ann.submit(&json!({"post": {"room": 1, "text": "draft"}}));
-    (0..6).for_each(|_| fill(&cluster));
+    (0..20).for_each(|_| fill(&cluster));
     for (seq, text) in [(1, "word delta"), (2, "word echo")] {
         assert_eq!(ann.submit(&json!({"edit": {"room": 1, "seq": seq, "text": text}}))["code"], Value::Null);
     }
     post(&cluster, &first, "bravo");
     post(&cluster, "k", "charlie");
+    syncnet(&cluster, &["send", "--reply-to", "1", "lobby", "answer"]).code(0);
     // These push the second message out of the table of ann's recent ones.
     let mut send = cluster.command("syncnet", &["send", "filler"]);
     send.env("SYNCNET_TOKEN", ANN.token());
     run(send, &"-\n".repeat(syncnet::limits::RECENT_MAX)).code(0);
     let poll = |cluster: &Cluster, server| texts(&cluster.get(server, "/lobby/json?poll=1"));
+    // A fixed amount, because more could also expire the later versions.
+    (0..8).for_each(|_| fill(&cluster));
     wait_until("the first version has expired", || {
-        fill(&cluster);
+        cluster.syncnet(&["-u", "ci", "send", "filler"], "-\n").code(0);
         cluster.await_applied();
         !poll(&cluster, "server1").contains(&"alpha")
     });
     assert_eq!(poll(&cluster, "server1"), ["bravo", "charlie", "delta", "echo"], "a poll has every version");
     SERVERS.into_iter().for_each(|server| assert_current(&cluster, server, &["charlie"]));
+    assert!(syncnet(&cluster, &["tail", "--thread", "1", "lobby"]).code(0).stdout.contains("answer"));
     let page = page(&mut ann);
     let versions = Vec::from_iter(page["items"].as_array().unwrap().iter().filter(|item| item["event"] == "notice"));
     assert!(versions[0]["message"].is_string() && versions[0]["message"] == versions[1]["message"], "{page}");

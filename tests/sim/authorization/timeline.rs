@@ -150,7 +150,6 @@ impl Timeline {
             let is_by_lost_id = earlier.is_expired && earlier.key != message.key;
             if (earlier.is_trimmed || is_by_lost_id) && !is_own {
                 if replaces(&message.item, &earlier.item) {
-                    earlier.replaced_at.get_or_insert(message.item.position);
                     message.link(earlier, Link::Possible);
                 }
                 continue;
@@ -158,7 +157,6 @@ impl Timeline {
             if replaces(&message.item, &earlier.item) {
                 ensure!(is_own, "{:?} replaced another author's message: {earlier:?}", message.author);
                 ensure!(is_addressed, "the key {} replaced an unrelated message: {earlier:?}", message.key);
-                earlier.replaced_at.get_or_insert(message.item.position);
                 message.link(earlier, if is_by_lost_id { Link::Possible } else { Link::Certain });
                 kind = "messages replaced";
             } else if is_addressed && !is_own {
@@ -167,8 +165,13 @@ impl Timeline {
                 return Err(format!("the key {} did not replace {earlier:?}", message.key));
             }
         }
-        let (seq, text) = (message.item.seq, message.text_at(message.item.position).to_string());
+        let (seq, position) = (message.item.seq, message.item.position);
+        let text = message.text_at(position).to_string();
         self.messages.insert(seq, message);
+        // Clients show only the latest version, whichever one its key names.
+        for version in self.versions(seq, Link::Possible).range(..seq) {
+            self.messages.entry(*version).and_modify(|it| it.replaced_at = it.replaced_at.or(Some(position)));
+        }
         self.update_reminders(seq, &text);
         Ok(kind)
     }
