@@ -32,7 +32,7 @@ const SLOW_TIMING: Options = Options {
 fn the_simulated_disk_loses_only_unsynced_data() {
     let directory = TempDir::with_prefix("syncnet-disk-").expect("a temporary directory");
     let machine = Arc::new(Machine::new(1));
-    let Some(session) = mount(&machine, 0, directory.path()) else {
+    let Some(_mount) = mount(&machine, 0, directory.path()) else {
         return;
     };
     let mut outcomes = [0; 4];
@@ -70,15 +70,6 @@ fn the_simulated_disk_loses_only_unsynced_data() {
         assert!(!path.join("file.tmp").exists());
     }
     assert!(outcomes.iter().all(|&count| (5..55).contains(&count)), "{outcomes:?}");
-    // A process that another test is spawning holds copies of this test's descriptors until it has been executed.
-    wait_until("no file on the disk is open", || !is_in_use(directory.path()));
-    session.umount_and_join().expect("the mount is unused");
-}
-
-fn is_in_use(directory: &Path) -> bool {
-    let entries = |path: &Path| fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.path());
-    let mut descriptors = entries(Path::new("/proc")).flat_map(|process| entries(&process.join("fd")));
-    descriptors.any(|descriptor| fs::read_link(descriptor).is_ok_and(|file| file.starts_with(directory)))
 }
 
 /// Checks that a server whose disk fails logs the cause and exits with code 6, that the other servers keep working, and

@@ -1,7 +1,8 @@
 //! Exposes the disks through FUSE. Every file operation reaches the [`Machine`] without kernel caching.
 
 use std::ffi::OsStr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -28,18 +29,32 @@ struct FuseDisk {
 ///
 /// # Panics
 /// If mounting fails although it should be possible.
-pub fn mount(machine: &Arc<Machine>, drive: usize, path: &Path) -> Option<BackgroundSession> {
+pub fn mount(machine: &Arc<Machine>, drive: usize, path: &Path) -> Option<Mount> {
     let mounted = FuseDisk { machine: Arc::clone(machine), drive };
     let mut config = Config::default();
     config.mount_options = vec![MountOption::FSName("syncnet-test".to_owned()), MountOption::NoAtime];
     match Session::new(mounted, path, &config).and_then(Session::spawn) {
-        Ok(session) => Some(session),
+        Ok(session) => Some(Mount { path: path.to_owned(), _session: session }),
         Err(error) => {
             let reason = skip_reason();
             assert!(reason.is_some(), "mount failed although FUSE is available: {error}");
             crate::support::skip_outside_ci(&format!("{}: {error}", reason.unwrap_or_default()));
             None
         }
+    }
+}
+
+/// Unmounts its file system when dropped.
+pub struct Mount {
+    path: PathBuf,
+    _session: BackgroundSession,
+}
+
+impl Drop for Mount {
+    fn drop(&mut self) {
+        // The mount can be busy, because a process that another test is spawning holds copies of all descriptors. Without
+        // root this fails, and the session detaches the mount through `fusermount3`.
+        let _ = Command::new("umount").args(["--lazy", "--no-canonicalize"]).arg(&self.path).output();
     }
 }
 

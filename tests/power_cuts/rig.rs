@@ -6,14 +6,13 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
-use fuser::BackgroundSession;
 use rustix::process::Signal;
 use syncnet::util::rng::Rng;
 use tempfile::TempDir;
 
 use super::disk::LossStats;
 use super::machine::{CutOutcome, Fault, Machine, OperationKind, ScheduledCut};
-use super::mount::mount;
+use super::mount::{Mount, mount};
 use super::writers::{Writer, text};
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::{clone_command, run};
@@ -42,7 +41,7 @@ const UPLOAD_CUT_AFTER: Duration = Duration::from_secs(3);
 pub struct Rig {
     pub cluster: Cluster,
     pub machine: Arc<Machine>,
-    mounts: Vec<BackgroundSession>,
+    mounts: Vec<Mount>,
     /// Number of bytes of each server's log that were already scanned.
     log_offsets: [usize; 3],
     /// For each room, the last line that was verified on every server.
@@ -235,8 +234,6 @@ impl Drop for Rig {
         // A process that is blocked on its disk cannot exit.
         self.machine.fail(&[0, 1, 2]);
         self.cluster.kill_all();
-        for mount in self.mounts.drain(..) {
-            let _ = mount.umount_and_join();
-        }
+        self.mounts.clear();
     }
 }
