@@ -21,7 +21,7 @@ export default async function versions() {
     await post(`lobby/${id}`, "bravo", { Priority: "5" });
     await post("lobby/k", "charlie");
     // A fixed amount, because more could also expire the later versions.
-    for (let n = 0; n < 8; n += 1) fill();
+    for (let n = 0; n < 12; n += 1) fill();
     await until("the first version has expired", async () => {
       await post("filler", "-");
       return !(await (await fetch(`http://127.0.0.1:${http[2]}/lobby/raw?poll=1`)).text()).includes("alpha");

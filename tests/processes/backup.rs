@@ -217,7 +217,7 @@ fn a_backup_that_retention_has_overtaken_starts_a_new_base() {
         Cluster::start(single_server("[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 10\nretention = \"4MiB\""));
     create(&cluster);
     let first_segment = crate::support::data::segments(&cluster.path("server1")).remove(0);
-    (0..12).for_each(|_| post(&cluster, 10, 60_000));
+    (0..16).for_each(|_| post(&cluster, 10, 60_000));
     wait_until("retention has removed a segment", || {
         // A segment is removed only after a comparison of digests, which takes a thousand entries.
         (0..100).for_each(|_| drop(cluster.get("server1", "/ops/publish?message=x")));

@@ -1,4 +1,4 @@
-//! Retention by age on idle servers.
+//! Retention by size, and by age on idle servers.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -17,6 +17,21 @@ fn has_text(path: &Path, text: &str) -> bool {
         Ok(entries) => entries.flatten().any(|entry| has_text(&entry.path(), text)),
         Err(_) => fs::read(path).is_ok_and(|bytes| String::from_utf8_lossy(&bytes).contains(text)),
     }
+}
+
+#[test]
+fn the_configured_size_stays_readable() {
+    let log = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 5\nretention = \"4MiB\"";
+    let cluster = Cluster::start(Options { cluster: log, single_server: true, ..Options::default() });
+    let (lines, mut posted) = (format!("{}\n", "x".repeat(10_000)).repeat(25), 0);
+    wait_until("two segments have expired", || {
+        cluster.syncnet(&["send", "ops"], &lines).code(0);
+        posted += lines.len();
+        let readable = cluster.syncnet(&["tail", "--after=0", "--no-follow", "ops"], "").code(0).stdout.len();
+        // Headers and the unused ends of segments take up to 3%.
+        assert!(readable >= posted.min((4 << 20) * 97 / 100), "{readable} of {posted} bytes");
+        posted >= readable + (2 << 20)
+    });
 }
 
 #[test]

@@ -19,21 +19,15 @@ use crate::types::{GroupId, LogIndex, Lsn};
 impl<D: Disk> MaintenanceWorker<D> {
     pub(super) fn retention_status(&self) -> RetentionStatus {
         // Copy what is needed and release the lock quickly, because holding it blocks the log writer.
-        let (segments, indexed, open, first) = {
-            let index = self.shared.read();
+        let (segments, end, first) = {
+            let (index, root) = (self.shared.read(), GroupId::ROOT);
             let segments = index.segments();
-            let open = segments.iter().find(|segment| index.indexed_segment(**segment).is_none());
-            let open = open.map(|segment| segment.base);
-            let indexed = index.indexed_after(GroupId::ROOT, LogIndex(0));
-            (segments, indexed, open, index.first(GroupId::ROOT))
+            let end = index.find(root, index.last(root)).or(segments.last().map(|open| open.base)).unwrap_or(Lsn(0));
+            (Vec::from_iter(segments.into_iter().map(|it| (index.last_in(root, it), it.end()))), end, index.first(root))
         };
-        let end = segments.last().map_or(Lsn(0), |segment| segment.end());
-        // Count the bytes from the start of the segment that holds the first entry after the checkpoint to the end of
-        // the log.
+        // The configured size is a minimum, so neither the checkpoint's own segment nor preallocated space counts.
         let bytes_after = |at: LogIndex| {
-            let next = indexed.partition_point(|indexed| indexed.last <= at);
-            let from = indexed.get(next).map(|indexed| indexed.segment.base).or(open);
-            end.0 - from.unwrap_or(end).0
+            segments.iter().find(|(last, _)| *last >= at).map_or(0, |(_, from)| end.0.saturating_sub(from.0))
         };
         let checkpoints = self.checkpoints.list().iter().map(|info| RetainedCheckpoint {
             index: info.id.at.index,
