@@ -382,6 +382,11 @@ impl TerminalChat {
                 Effect::Quit(code) => return Some(code),
             }
         }
+        for (of, line) in std::mem::take(&mut self.model.redrawn) {
+            if let Some(lines) = self.screen().rewrite(of, &line) {
+                self.write(&lines);
+            }
+        }
         None
     }
 

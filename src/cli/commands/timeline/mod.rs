@@ -238,6 +238,12 @@ impl Timeline {
         self.messages.iter().any(|message| message.has_seq(seq))
     }
 
+    /// Returns the messages that a deletion has hidden: every occurrence of an alert.
+    pub(crate) fn deleted_by(&self, event: &RoomEvent<'_>) -> impl Iterator<Item = &Message> {
+        let identity = self.identities.of(event).filter(|_| !event.what.is_message());
+        self.messages.iter().filter(move |it| identity.is_some() && it.identity == identity && it.is_deleted)
+    }
+
     fn record_within(&mut self, event: &RoomEvent<'static>, capacity: usize) -> Option<&Message> {
         let identity = self.identities.of(event);
         if let EventKind::Amended(seq, amendment) = &event.what {

@@ -5,6 +5,7 @@ use std::collections::btree_map::Entry;
 use super::connection::ConnectedServer;
 use super::joined::SHOWN_AT_JOIN;
 use super::{ChatModel, Effect, JoinedRoom, PendingRequest, Skipped};
+use crate::cli::commands::timeline::Message;
 use crate::cli::commands::{self, listing, render, search};
 use crate::client::core::calls::{Call, Event, Query, Ticket};
 use crate::model::{
@@ -460,11 +461,13 @@ impl ChatModel {
         if let Some(paged) = &mut room.paged {
             paged.record(event);
         }
-        let changed = room.timeline.record(event).map(|changed| {
+        let mut new_line = |changed: &Message| {
             let (_, time) = self.clock.clone().format(changed.item.time_ms);
             let hint = self.files.hint(&changed.item, self.style);
             ((event.room, changed.first), format!("{prefix}{}{hint}", changed.line(time, self.style)))
-        });
+        };
+        let changed = room.timeline.record(event).map(&mut new_line);
+        self.redrawn.extend(room.timeline.deleted_by(event).map(new_line).filter(|it| Some(it) != changed.as_ref()));
         // Do not echo events caused by this session if the user's typed input already shows them.
         let is_typed = !matches!(
             event.what,

@@ -96,6 +96,8 @@ pub struct ChatModel {
     deferred: DeferredLines,
     connection: ChatConnection,
     effects: VecDeque<Effect>,
+    /// New lines for messages that may still be on the screen. Unlike [`Effect::Rewrite`], they have no fallback.
+    pub(super) redrawn: Vec<((RoomId, Seq), String)>,
 }
 
 impl ChatModel {
@@ -125,6 +127,7 @@ impl ChatModel {
             deferred: DeferredLines::default(),
             connection: ChatConnection::new(),
             effects: VecDeque::new(),
+            redrawn: Vec::new(),
         };
         model.effects.push_back(Effect::Call(Call::Open));
         model.join(room);
