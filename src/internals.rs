@@ -234,6 +234,12 @@ pub fn is_identified(command: &Command<'_>) -> bool {
     command.identity().is_some() || matches!(command, Command::Recalled(recalled) if recalled.2.details.is_some())
 }
 
+/// Returns whether a reply records the identity of its thread's first message.
+#[must_use]
+pub fn identifies_thread(command: &Command<'_>) -> bool {
+    command.thread_identity().is_some()
+}
+
 /// Returns the identity by which a subscriber folds the event of a command.
 #[must_use]
 pub fn event_identity(command: &Command<'_>, event: &RoomEvent<'_>) -> Option<u128> {

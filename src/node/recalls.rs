@@ -15,6 +15,7 @@ use crate::chat::messages::recall::{Identity, Recall, RecallDetails, RecalledThr
 use crate::chat::messages::replies::{answered, participants_named};
 use crate::chat::messages::versions::with_author_suffix;
 use crate::limits;
+use crate::model::replacement::Slot;
 use crate::model::{Amendment, ErrorCode, Operation, OperationHeader, SequencedOperation};
 use crate::storage::log::{LinkQuery, LinkResult};
 use crate::types::{Blob, ConnId, Lamport, LogIndex, RoomId, Seq, Tick};
@@ -29,6 +30,8 @@ pub(super) struct Recalls {
     ready: VecDeque<ConnId>,
     delayed: VecDeque<(Tick, ConnId)>,
     in_flight: usize,
+    /// The identities of the first messages of recently read threads, so that further replies need no read.
+    threads: BTreeMap<(RoomId, Seq), Option<Slot>>,
 }
 
 #[derive(Clone, Debug)]
@@ -158,7 +161,14 @@ impl Recalls {
         result: LinkResult,
     ) -> Option<(TargetRead, VecDeque<(OperationHeader, Blob)>)> {
         self.in_flight -= 1;
-        self.waiting.remove(&conn).map(|Waiting { read, operations }| (TargetRead { result, ..read }, operations))
+        let Waiting { read, operations } = self.waiting.remove(&conn)?;
+        if let LinkResult::Thread(found) = &result {
+            if self.threads.len() >= limits::evicting(limits::THREAD_MESSAGES_MAX) {
+                self.threads.clear();
+            }
+            self.threads.insert((read.sought.0, found.root), found.identity);
+        }
+        Some((TargetRead { result, ..read }, operations))
     }
 
     /// Returns what the command of an operation must carry. `is_rewritten` says whether admission has changed its
@@ -171,7 +181,14 @@ impl Recalls {
         is_rewritten: bool,
         mut read: Option<Box<TargetRead>>,
     ) -> Result<Option<Recall>, NotAdmitted> {
-        let (session, thread) = (operation.head.session, thread(view, operation, &mut read)?);
+        let (session, (thread, thread_identity)) = (operation.head.session, self.thread(view, operation, &mut read)?);
+        let details_of_post = |identity: Option<Identity>, trimmed| {
+            (identity.is_some() || thread_identity.is_some()).then_some(RecallDetails {
+                identity,
+                trimmed,
+                thread: thread_identity,
+            })
+        };
         let sender = || view.state.access().authorship(session).id;
         let rules = view.state.readmission();
         let recall = |read_at, target, details| Recall {
@@ -184,8 +201,7 @@ impl Recalls {
         let quote = read.as_deref().and_then(|read| move_reminder(view, &mut operation.act, read));
         let Some(sought) = rules.recall_needed(operation).or_else(|| reminded(view, operation)) else {
             let depends_on_sender = view.state.env().recalls() && (is_rewritten || rules.has_unsafe_key(operation));
-            let identity = rules.replaced_identity(operation, None);
-            let details = identity.map(|_| RecallDetails { identity, trimmed: view.state.trimmed() });
+            let details = details_of_post(rules.replaced_identity(operation, None), view.state.trimmed());
             return Ok(
                 (depends_on_sender || thread.is_some() || details.is_some()).then(|| recall(None, None, details))
             );
@@ -214,8 +230,11 @@ impl Recalls {
                 return Err(NotAdmitted::Waits(TargetRead { quote: quote.or(Some(*seq)), ..read }.into()));
             }
             let identity = target.as_ref().and_then(|target| targets::identity(amendment, &read.result, target));
-            let details =
-                view.state.env().records_identities().then_some(RecallDetails { identity, trimmed: read.trimmed });
+            let details = view.state.env().records_identities().then_some(RecallDetails {
+                identity,
+                trimmed: read.trimmed,
+                thread: None,
+            });
             return Ok(Some(recall(Some(read.started_at), target, details)));
         }
         let mut recall = recall(Some(read.started_at), target, None);
@@ -236,11 +255,46 @@ impl Recalls {
         {
             notice.key = with_author_suffix(&notice.key, recall.sender, Lamport(0)).into();
         }
-        if let Some(current) = rules.replaced_identity(operation, recall.target.as_ref()) {
-            let identity = read.fallback.filter(|_| recall.target.is_none()).or(Some(current));
-            recall.details = Some(RecallDetails { identity, trimmed: read.trimmed });
-        }
-        Ok(Some(recall))
+        let current = rules.replaced_identity(operation, recall.target.as_ref());
+        let identity = current.map(|current| read.fallback.filter(|_| recall.target.is_none()).unwrap_or(current));
+        Ok(Some(Recall { details: details_of_post(identity, read.trimmed), ..recall }))
+    }
+
+    /// Sets the thread of a reply. Returns its facts if they come from the log, and the identity that the reply records.
+    /// Takes `read` if that was for the thread.
+    fn thread(
+        &self,
+        view: &View,
+        operation: &mut SequencedOperation<'_>,
+        read: &mut Option<Box<TargetRead>>,
+    ) -> Result<(Option<ThreadOf>, Option<Slot>), NotAdmitted> {
+        let own = read.take_if(|read| matches!(read.sought.1, Sought::Thread(_)));
+        let answered =
+            answered(view.state.access(), &operation.act).filter(|_| view.state.access().may_recall(operation));
+        let Some((room, parent)) = answered else { return Ok((None, None)) };
+        let own = own.filter(|read| read.sought == (room, Sought::Thread(parent)));
+        let recalled = match own.as_deref() {
+            Some(TargetRead { result: LinkResult::Thread(found), applied, .. }) => {
+                let participants = participants_named(view.state.access(), &found.writers);
+                Some(((room, parent), RecalledThread { root: found.root, participants, read_at: *applied }))
+            }
+            _ => read.as_ref().and_then(|read| read.thread.clone()).filter(|(message, _)| *message == (room, parent)),
+        };
+        let root =
+            recalled.as_ref().map(|(_, it)| it.root).or_else(|| view.state.message_tables().thread_root(room, parent));
+        let identity = |root| match view.state.env().records_identities() && !view.state.is_deleted(room, root) {
+            true => self.threads.get(&(room, root)).copied(),
+            false => Some(None),
+        };
+        let Some((root, identity)) = root.zip(root.and_then(identity)) else {
+            return Err(match own {
+                Some(own) if own.result == LinkResult::Incomplete => NotAdmitted::Waits(own),
+                Some(own) => TargetRead { failures: own.failures + 1, ..*own }.retry(),
+                None => TargetRead::new((room, Sought::Thread(parent)), None, 0).retry(),
+            });
+        };
+        operation.act.place_reply(|place| place.root = root);
+        Ok((recalled, identity))
     }
 }
 
@@ -270,34 +324,4 @@ fn move_reminder(view: &View, operation: &mut Operation<'_>, read: &TargetRead) 
         *text = current.into();
     }
     Some(std::mem::replace(seq, original))
-}
-
-/// Sets the thread of a reply. Returns its facts if they come from the log, and takes `read` if that was for them.
-fn thread(
-    view: &View,
-    operation: &mut SequencedOperation<'_>,
-    read: &mut Option<Box<TargetRead>>,
-) -> Result<Option<ThreadOf>, NotAdmitted> {
-    let own = read.take_if(|read| matches!(read.sought.1, Sought::Thread(_)));
-    let answered = answered(view.state.access(), &operation.act).filter(|_| view.state.access().may_recall(operation));
-    let Some((room, parent)) = answered else { return Ok(None) };
-    let own = own.filter(|read| read.sought == (room, Sought::Thread(parent)));
-    let recalled = match own.as_deref() {
-        Some(TargetRead { result: LinkResult::Thread(found), applied, .. }) => {
-            let participants = participants_named(view.state.access(), &found.writers);
-            Some(((room, parent), RecalledThread { root: found.root, participants, read_at: *applied }))
-        }
-        _ => read.as_ref().and_then(|read| read.thread.clone()).filter(|(message, _)| *message == (room, parent)),
-    };
-    let Some(root) =
-        recalled.as_ref().map(|(_, it)| it.root).or_else(|| view.state.message_tables().thread_root(room, parent))
-    else {
-        return Err(match own {
-            Some(own) if own.result == LinkResult::Incomplete => NotAdmitted::Waits(own),
-            Some(own) => TargetRead { failures: own.failures + 1, ..*own }.retry(),
-            None => TargetRead::new((room, Sought::Thread(parent)), None, 0).retry(),
-        });
-    };
-    operation.act.place_reply(|place| place.root = root);
-    Ok(recalled)
 }

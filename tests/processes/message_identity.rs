@@ -58,6 +58,19 @@ fn a_replacement_of_any_version_by_id_leaves_one_message() {
 }
 
 #[test]
+fn the_terminal_erases_every_occurrence_of_a_deleted_alert() {
+    let cluster = single_server();
+    let mut ann = log_in(&cluster, "ann", "1");
+    for text in ["alpha&priority=5", "bravo", "charlie&priority=5"] {
+        post(&cluster, "k", text);
+    }
+    let chat = Terminal::start(&cluster.command("syncnet", &["-u", "ci", "lobby"]));
+    chat.wait_until("both occurrences are shown", |chat| texts(&chat.rows().concat()) == ["bravo", "charlie"]);
+    assert_eq!(ann.submit(&json!({"delete": {"room": 1, "seq": 3}}))["code"], Value::Null);
+    chat.wait_until("both are erased", |chat| texts(&chat.rows().concat()).is_empty());
+}
+
+#[test]
 fn a_deletion_hides_what_only_an_expired_version_connects() {
     let log = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 5\nretention = \"12MiB\"";
     let mut cluster = Cluster::start(Options { cluster: log, ..Options::default() });
@@ -77,7 +90,7 @@ fn a_deletion_hides_what_only_an_expired_version_connects() {
     run(send, &"-\n".repeat(syncnet::limits::RECENT_MAX)).code(0);
     let poll = |cluster: &Cluster, server| texts(&cluster.get(server, "/lobby/json?poll=1"));
     // A fixed amount, because more could also expire the later versions.
-    (0..8).for_each(|_| fill(&cluster));
+    (0..12).for_each(|_| fill(&cluster));
     wait_until("the first version has expired", || {
         cluster.syncnet(&["-u", "ci", "send", "filler"], "-\n").code(0);
         cluster.await_applied();
@@ -85,7 +98,10 @@ fn a_deletion_hides_what_only_an_expired_version_connects() {
     });
     assert_eq!(poll(&cluster, "server1"), ["bravo", "charlie", "delta", "echo"], "a poll has every version");
     SERVERS.into_iter().for_each(|server| assert_current(&cluster, server, &["charlie"]));
-    assert!(syncnet(&cluster, &["tail", "--thread", "1", "lobby"]).code(0).stdout.contains("answer"));
+    for version in ["1", "3", "4"] {
+        let thread = syncnet(&cluster, &["tail", "--thread", version, "lobby"]).code(0).stdout;
+        assert!(thread.contains("answer"), "the thread of {version}: {thread}");
+    }
     let page = page(&mut ann);
     let versions = Vec::from_iter(page["items"].as_array().unwrap().iter().filter(|item| item["event"] == "notice"));
     assert!(versions[0]["message"].is_string() && versions[0]["message"] == versions[1]["message"], "{page}");

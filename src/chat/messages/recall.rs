@@ -40,13 +40,15 @@ pub struct Recall {
     pub(crate) details: Option<RecallDetails>,
 }
 
-/// What feature level 9 adds for an amendment, or for a replacement by id.
+/// What feature level 9 adds for an amendment, a replacement by id or a reply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct RecallDetails {
     /// Set for a replacement, an edit, a reminder and a deletion. The edit of a quote has that of the quoted message.
     pub identity: Option<Identity>,
     /// The last expired entry when the log was read.
     pub trimmed: LogIndex,
+    /// For a reply, the identity of its thread's first message, whose later versions can outlast the one that it names.
+    pub thread: Option<Slot>,
 }
 
 /// The identity of a message, with its author. A command records it because it can outlast the

@@ -109,7 +109,9 @@ impl Team {
                 let single = crate::internals::single_target(message);
                 LinkResult::Target(Some(FoundTarget { family, is_partial: true, ..*single }.into()))
             }
-            LinkQuery::Thread { message, .. } => LinkResult::Thread(FoundThread { root: message, writers: Vec::new() }),
+            LinkQuery::Thread { message, .. } => {
+                LinkResult::Thread(FoundThread { root: message, identity: None, writers: Vec::new() })
+            }
             LinkQuery::Edits { .. } => LinkResult::Edits(Vec::new()),
             _ => panic!("{query:?}"),
         }

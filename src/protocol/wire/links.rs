@@ -179,8 +179,9 @@ pub(crate) fn links(payload: &[u8]) -> Vec<(Part, Link)> {
             }
             if let Some(parent) = notice.reply_to() {
                 let root = ThreadPlace::of(parent, command.presentation().map(|it| &**it)).root;
-                for to in [parent].into_iter().chain((root < parent).then_some(root)) {
-                    add(room, Reference::number(to), LinkKind::Reply, Slot::of(user, "").bits() as u64);
+                let numbers = [parent].into_iter().chain((root < parent).then_some(root)).map(Reference::number);
+                for to in numbers.chain(command.thread_identity().map(Reference::identity)) {
+                    add(room, to, LinkKind::Reply, Slot::of(user, "").bits() as u64);
                 }
             }
         }
@@ -233,6 +234,11 @@ fn describe(user: &str, amendment: &Amendment<'_>) -> (LinkKind, u64) {
 /// Returns the thread that a command of an entry names, if it posts a reply.
 pub(crate) fn thread_root(payload: &[u8], part: Part) -> Option<Seq> {
     command_at(payload, part)?.1.operation()?.act.reply().map(|(.., place)| place.root)
+}
+
+/// Returns the identity of `root`, if a command of an entry replies in its thread and has recorded that.
+pub(crate) fn thread_identity(payload: &[u8], part: Part, root: Seq) -> Option<Slot> {
+    command_at(payload, part)?.1.thread_identity().filter(|_| thread_root(payload, part) == Some(root))
 }
 
 /// Builds the event that a command of an entry has produced. Also returns the size of its presentation, in bytes.

@@ -61,6 +61,8 @@ pub enum LinkResult {
 pub struct FoundThread {
     /// The first version of its first message.
     pub(crate) root: Seq,
+    /// The identity of that message. Once it has expired, only the replies have it.
+    pub(crate) identity: Option<Slot>,
     /// The names that have written in it, each with the session and entry of its latest message there, oldest first.
     pub(crate) writers: Vec<(String, SessionId, LogIndex)>,
 }

@@ -263,6 +263,9 @@ impl Model {
             message.thread = command.operation().and_then(|operation| thread_place(&operation.act));
             if let Some((parent, (root, _))) = event.reply_to().zip(message.thread) {
                 counts.increment(threads::check_root(room, parent, root, now)?);
+                message.follows_versions = syncnet::internals::identifies_thread(command);
+                let is_optional = room.messages[&root].is_legacy || !room.is_visible(root, now);
+                ensure!(message.follows_versions || is_optional, "a reply has not recorded the identity of its thread");
             }
             let held = self.tables.alerts.holder(room, &message);
             counts.increment(room.post(message, now, held)?);

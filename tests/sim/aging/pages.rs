@@ -69,7 +69,7 @@ pub fn compare(room: &Room, range: &HistoryRange, page: &MessagePage, at: Moment
         let mut replies: Vec<_> = listed.flat_map(|(_, replies)| replies).copied().collect();
         replies.sort_unstable();
         replies.dedup();
-        let expected = room.replies(&versions, at);
+        let expected = room.replies(&versions, at, &replies);
         ensure!(replies == expected, "the replies to {seq} differ from the model: {replies:?} instead of {expected:?}");
     }
     Ok(if page.events.iter().all(|event| is_inside(&event)) {

@@ -82,7 +82,8 @@ fn selection(model: &Model, query: &MessageQuery, page: &MessagePage, at: Moment
             let mut versions = room.timeline(at).versions(*parent);
             let ends = versions.last().copied().into_iter().chain([*parent]);
             versions.push(*parent);
-            ("threads read", ends.chain(room.replies(&versions, at)).collect())
+            let listed = Vec::from_iter(page.events.iter().map(RoomEvent::subject));
+            ("threads read", ends.chain(room.replies(&versions, at, &listed)).collect())
         }
         _ => {
             let mut pinned = room.pinned(at, |index| model.moment(index).trimmed);

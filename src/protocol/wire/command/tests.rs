@@ -356,7 +356,7 @@ fn golden_bytes_of_identities() {
         user: "a".into(),
         text: "t".into(),
     }));
-    let details = Some(RecallDetails { identity: Some(identity), trimmed: LogIndex(6) });
+    let details = Some(RecallDetails { identity: Some(identity), trimmed: LogIndex(6), thread: Some(identity.slot) });
     let recall = Recall { sender: KeyId([1; 16]), read_at: None, target: None, thread: None, details };
     let operation = SequencedOperation { head: Default::default(), user: "".into(), act: Operation::Close };
     let [slot, sender, author] = ["00", "01", "02"].map(|byte| byte.repeat(16));
@@ -364,7 +364,9 @@ fn golden_bytes_of_identities() {
         (remind.clone(), format!("43000100 31000000 {slot} {author} 0103 0e 2c000100 06000000 0405 0161 0174")),
         (
             Command::Recalled((operation, None, recall).into()),
-            format!("42000100 46000000 01 {slot} {author} 0103 06 00 {sender} 000000 0d 0800010005000000 0000000000"),
+            format!(
+                "42000100 57000000 01 {slot} {author} 0103 06 01 {slot} 00 {sender} 000000 0d 0800010005000000 0000000000"
+            ),
         ),
     ] {
         assert_eq!(hex::encode(&*encode(&command)), golden.replace(' ', ""));

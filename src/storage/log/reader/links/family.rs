@@ -21,6 +21,8 @@ pub(super) struct Family {
     /// The versions, and their amendments, replies and quotes. Both are in order of position.
     pub versions: Vec<Link>,
     pub links: Vec<Link>,
+    /// The replies that name only expired versions, in order of position.
+    pub orphans: Vec<Link>,
     /// The positions of the versions that have recorded their identity.
     pub recorded: BTreeSet<Position>,
 }
@@ -113,10 +115,14 @@ impl Chains {
         let ends = rows
             .iter()
             .filter(|row| row.kind == LinkKind::End && versions.first().is_some_and(|first| row.seq < first.seq));
-        let links = ends
+        let links: Vec<Link> = ends
             .map(|end| Link { to: Reference::number(end.seq), seq: Seq(0), kind: LinkKind::Delete, ..*end })
             .collect();
-        Family { slot, root: to, versions, links, recorded }
+        // A message that starts after a deletion does not continue the expired versions.
+        let is_new = unkeyed.is_some()
+            || links.first().zip(versions.first()).is_some_and(|(end, first)| end.position < first.position);
+        let orphans = rows.iter().filter(|row| row.kind == LinkKind::Reply && !is_new).copied().collect();
+        Family { slot, root: to, versions, links, orphans, recorded }
     }
 }
 
@@ -150,6 +156,9 @@ pub(super) fn families<D: Disk>(
     for family in &mut families {
         family.links.extend(family.versions.iter().flat_map(|version| with_reference(&links, number(version))));
         family.links.sort_by_key(|link| link.position);
+        family
+            .orphans
+            .retain(|reply| family.links.binary_search_by_key(&reply.position, |link| link.position).is_err());
     }
     Ok(families)
 }

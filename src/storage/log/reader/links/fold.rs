@@ -23,7 +23,7 @@ enum Status {
 pub(super) struct Occurrence {
     /// In order of position.
     pub versions: Vec<Link>,
-    pub replies: Vec<Seq>,
+    pub replies: Vec<Link>,
     /// The amendments, and the versions that have changed the status, in order of position.
     changes: Vec<Link>,
     status: Status,
@@ -59,7 +59,7 @@ impl Occurrence {
     fn amend(&mut self, link: Link) {
         let is_closed = self.is_alert && matches!(self.status, Status::Done | Status::Resolved);
         match link.kind {
-            LinkKind::Reply => return self.replies.push(link.seq),
+            LinkKind::Reply => return self.replies.push(link),
             LinkKind::Quote => return,
             _ if self.status == Status::Deleted => return,
             LinkKind::Reopen if self.status != Status::Resolved => self.status = Status::Firing,
@@ -151,8 +151,9 @@ impl Fold<'_> {
             return self.occurrences[at].amend(link);
         }
         // A deletion hides the whole family so far, and hidden versions do not fire, so they become one message.
-        let mut replies: Vec<Seq> = self.occurrences.drain(first..).flat_map(|occurrence| occurrence.replies).collect();
-        replies.sort_unstable();
+        let mut replies: Vec<Link> =
+            self.occurrences.drain(first..).flat_map(|occurrence| occurrence.replies).collect();
+        replies.sort_by_key(|reply| reply.seq);
         let versions = self.family.versions[first_version..self.assigned.len()].to_vec();
         self.occurrences.push(Occurrence {
             versions,
@@ -178,5 +179,9 @@ pub(super) fn occurrences(family: &Family) -> Vec<Occurrence> {
         fold.add_version(*version);
     }
     links.for_each(|link| fold.amend(link));
+    if let Some(oldest) = fold.occurrences.first_mut() {
+        oldest.replies.extend(&family.orphans);
+        oldest.replies.sort_by_key(|reply| reply.seq);
+    }
     fold.occurrences
 }

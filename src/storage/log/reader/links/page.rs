@@ -95,8 +95,8 @@ fn complete<D: Disk>(
             continue;
         };
         add_occurrence(&mut plan, &range, occurrence, &reused);
-        replies
-            .extend(occurrence.replies.rchunks(limits::HISTORY_REPLIES_MAX).next().map(|it| (first.seq, it.to_vec())));
+        let latest = occurrence.replies.rchunks(limits::HISTORY_REPLIES_MAX).next();
+        replies.extend(latest.map(|it| (first.seq, Vec::from_iter(it.iter().map(|reply| reply.seq)))));
     }
     replies.sort_unstable();
 

@@ -52,7 +52,7 @@ fn with_versions<D: Disk>(
     authors_until: LogIndex,
     tracked: &[Seq],
 ) -> Result<FoundTarget, Interruption> {
-    let Family { slot, root, mut versions, links, recorded } = family(room, &message)?;
+    let Family { slot, root, mut versions, links, recorded, .. } = family(room, &message)?;
     // A version that an earlier deletion has missed belongs to the deleted message, not to the one after it.
     let deletions = || links.iter().filter(|link| link.kind == LinkKind::Delete).map(|link| link.position);
     let start = deletions().rfind(|at| *at < message.event.position).unwrap_or_default();
