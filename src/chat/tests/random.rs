@@ -342,7 +342,7 @@ fn random_histories_are_deterministic_gapless_and_exactly_once() {
                 let is_message = is_audit_room
                     || (is_reset && *seq != Seq(0))
                     || matches!(
-                        command,
+                        command.bare(),
                         Command::Act(SequencedOperation {
                             act: Operation::Post { .. }
                                 | Operation::Notify { .. }
