@@ -142,10 +142,4 @@ impl IdempotencyKeys {
     pub fn len(&self) -> usize {
         self.posted.len()
     }
-
-    /// Returns whether there are no keys.
-    #[must_use]
-    pub fn is_empty(&self) -> bool {
-        self.posted.is_empty()
-    }
 }

@@ -99,10 +99,4 @@ impl Names {
     pub fn len(&self) -> usize {
         self.held.len()
     }
-
-    /// Returns whether no name is in use.
-    #[must_use]
-    pub fn is_empty(&self) -> bool {
-        self.held.is_empty()
-    }
 }

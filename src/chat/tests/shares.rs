@@ -64,7 +64,10 @@ fn many_floods_together_evict_only_their_own_messages() {
     let mut editable = crate::chat::messages::editable::Editable::default();
     for n in 0..=2 * limits::EDITABLE_MAX as u64 {
         let author = AccountId(if n == 0 { 0 } else { 1 + n % 40 });
-        editable.push(Lamport(n), recent::RecentMessage { room: LOBBY, seq: Seq(n), author, time_ms: 1 });
+        editable.push(
+            Lamport(n),
+            crate::chat::messages::recent::RecentMessage { room: LOBBY, seq: Seq(n), author, time_ms: 1 },
+        );
         assert!(editable.len() <= limits::EDITABLE_MAX);
     }
     assert_eq!(editable.posted_ms(AccountId(0), (LOBBY, Seq(0))), Some(1));

@@ -4,6 +4,7 @@ use crate::chat::accounts::bans::{Ban, Bans};
 use crate::chat::accounts::{Accounts, Principal};
 use crate::chat::authorization::Permission;
 use crate::chat::command::{AccountCommand, Actor, Command, KeyId, Stamp};
+use crate::chat::messages::dedup::IdempotencyKeys;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::groups::Group;
 use crate::chat::sessions::Sessions;
@@ -159,6 +160,12 @@ impl Group {
 
 #[doc(hidden)]
 impl Names {
+    /// Returns whether no name is in use.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.len() == 0
+    }
+
     pub fn hand_over(&mut self, folded: &str, holder: KeyId) {
         self.transfer(folded, holder)
     }
@@ -207,5 +214,13 @@ impl Sessions {
 
     pub fn nameless_by_silence(&self) -> impl Iterator<Item = (u64, SessionId)> {
         self.nameless_by_idle_time()
+    }
+}
+
+impl IdempotencyKeys {
+    /// Returns whether there are no keys.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.len() == 0
     }
 }
