@@ -234,10 +234,21 @@ pub fn is_identified(command: &Command<'_>) -> bool {
     command.identity().is_some() || matches!(command, Command::Recalled(recalled) if recalled.2.details.is_some())
 }
 
-/// Returns whether a reply records the identity of its thread's first message.
+/// Returns the root of the thread that admission has read from the log, and the last applied entry at that time.
 #[must_use]
-pub fn identifies_thread(command: &Command<'_>) -> bool {
-    command.thread_identity().is_some()
+pub fn recalled_thread(command: &Command<'_>) -> Option<(Seq, LogIndex)> {
+    let Command::Recalled(recalled) = command else { return None };
+    recalled.2.thread.as_ref().map(|thread| (thread.root, thread.read_at))
+}
+
+/// Returns the latest version of a thread's first message, whether it is an alert, and whether more can follow.
+#[must_use]
+pub fn thread_span(state: &State, root: (RoomId, Seq)) -> Option<(Seq, bool, bool)> {
+    state.message_tables().thread_spans().get(state.env(), root).map(|it| (it.latest.0, it.is_alert, it.is_open))
+}
+
+pub fn counted_trim(node: &Node) -> LogIndex {
+    node.counted_trim()
 }
 
 /// Returns the identity by which a subscriber folds the event of a command.

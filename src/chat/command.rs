@@ -19,7 +19,6 @@ use super::mentions::Mentions;
 use super::messages::recall::{Identity, Recall};
 use crate::config::{Setting, SettingSet};
 use crate::model::presentation::{EventDetails, Presentation};
-use crate::model::replacement::Slot;
 use crate::model::{
     AccountRole, Amendment, AuthMode, ErrorCode, EventKind, Notice, Operation, OperationHeader, RoomEvent,
     SequencedOperation,
@@ -394,11 +393,6 @@ impl<'a> Command<'a> {
             Command::Leader(LeaderCommand::Quote(quote)) => Some(quote.1),
             _ => None,
         }
-    }
-
-    /// For a reply, returns the recorded identity of its thread's first message.
-    pub(crate) fn thread_identity(&self) -> Option<Slot> {
-        if let Command::Recalled(recalled) = self { recalled.2.details?.thread } else { None }
     }
 
     /// Returns what clients receive with the command's event.

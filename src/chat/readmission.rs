@@ -7,6 +7,7 @@ use super::access::Access;
 use super::alerts::Alerts;
 use super::messages::Messages;
 use super::messages::recall::{Identity, Recall, Sought, Target};
+use super::messages::replies::named_thread;
 use crate::model::replacement::Slot;
 use crate::model::{Amendment, Operation, SequencedOperation};
 use crate::types::{Lamport, LogIndex, RoomId, Seq, SessionId};
@@ -137,6 +138,21 @@ impl Readmission<'_> {
         env.records_identities() && (has_trimmed || is_taken)
     }
 
+    /// Returns whether a choice to follow names a message that is not known to be the root of its thread.
+    fn lacks_root(self, operation: &Operation<'_>) -> bool {
+        matches!(operation, Operation::Personal { .. })
+            && named_thread(self.access, operation)
+                .is_some_and(|root| self.messages.thread_spans().get(self.access.env, root).is_none())
+    }
+
+    /// Returns whether the thread has started under another root since admission, which a trim in between can cause.
+    fn has_stale_root(self, operation: &Operation<'_>, recall: &Recall) -> bool {
+        let Some(((root, span), message)) = recall.span().zip(named_thread(self.access, operation)) else {
+            return false;
+        };
+        self.messages.thread_spans().root(self.access.env, message, root, Some(span)) != root
+    }
+
     #[inline]
     pub(super) fn needs_readmission(self, operation: &SequencedOperation<'_>, recall: Option<&Recall>) -> bool {
         let id = operation.head.session;
@@ -146,10 +162,12 @@ impl Readmission<'_> {
                 && self.access.env.recalls()
                 && (self.recall_needed(operation).is_some()
                     || self.has_unsafe_key(operation)
+                    || self.lacks_root(&operation.act)
                     || self.replaced_identity(operation, None).is_some());
         };
         recall.sender != self.access.authorship(id).id
             || self.has_stale_identity(operation, recall)
+            || self.has_stale_root(&operation.act, recall)
             || self.recall_needed(operation).is_some_and(|(room, sought)| {
                 let Some((last, lamport)) = recall.read_at else { return true };
                 let is_newer = match sought {

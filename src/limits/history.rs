@@ -30,6 +30,10 @@ pub(crate) const RECALLED_VERSIONS_MAX: usize = 16;
 pub(crate) const RECALLS_MAX: usize = 8;
 /// Delay before such a read is repeated because an index or an entry is being restored.
 pub(crate) const RECALL_RETRY_INTERVAL: Span = Span::from_ms(100);
+/// The number of rooms whose expired messages one read counts, so that other reads do not wait for all rooms.
+pub(crate) const EXPIRED_ROOMS_PER_READ: usize = 256;
+/// The shortest time after which such a read is repeated if it has failed.
+pub(crate) const EXPIRED_ROOMS_RETRY_INTERVAL: Span = Span::from_ms(1_000);
 /// Attempts before the operation is rejected as busy. Its session's later operations wait meanwhile.
 pub(crate) const RECALL_ATTEMPTS: u32 = 15;
 /// Deleted messages per snapshot record, at up to 9 bytes each.

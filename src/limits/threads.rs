@@ -11,6 +11,9 @@ pub(crate) const THREAD_MESSAGES_MAX: usize = 32_768;
 /// Maximum stored choices to follow or unfollow a thread, at about 200 bytes each. The account with the most loses its
 /// oldest.
 pub(crate) const THREAD_CHOICES_MAX: usize = 131_072;
+/// Maximum threads that stay with their message when its first version expires, at about 300 bytes each. Those of messages
+/// that were never replaced are evicted first, down to an eighth of the table.
+pub(crate) const THREAD_SPANS_MAX: usize = 65_536;
 /// Maximum pairs of account and reply that are read separately from their room, at about 200 bytes each. The account with
 /// the most loses its oldest, which then follows the read marker.
 pub(crate) const THREAD_REPLIES_MAX: usize = 32_768;

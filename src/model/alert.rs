@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Notice;
+use super::{Notice, RoomEvent};
 use crate::types::{Position, RoomId, Seq};
 
 /// The tags that set the state of an alert.
@@ -10,6 +10,13 @@ pub(crate) const FIRING_TAG: &str = "firing";
 pub(crate) const RESOLVED_TAG: &str = "resolved";
 /// The server adds this tag to a firing notice if a user has marked its alerts as done and none of them is new.
 pub(crate) const MARKED_DONE_TAG: &str = "marked-done";
+
+impl RoomEvent<'_> {
+    /// Returns whether a message ends an alert, even if the versions that fired have expired or are not loaded.
+    pub(crate) fn is_resolution(&self) -> bool {
+        self.what.notice().is_some_and(|notice| notice.has_tag(RESOLVED_TAG))
+    }
+}
 
 impl Notice<'_> {
     pub(crate) fn has_tag(&self, tag: &str) -> bool {

@@ -313,6 +313,7 @@ impl Node {
             | PendingRead::Search(_)
             | PendingRead::Inbox(_)
             | PendingRead::Delivery(_)
+            | PendingRead::Expired
             | PendingRead::Recall(_) => self.on_links_read(reading, LinkResult::Unavailable),
             // Stop retrying once no subscriber is waiting, because the entries may stay unreadable forever.
             PendingRead::Items(fanout_token, channel, _) if !self.fanout.mark_blocked(fanout_token, channel) => {}

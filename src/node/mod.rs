@@ -554,8 +554,16 @@ impl Node {
         self.continuity.advance(context!(self));
         self.files.advance(context!(self));
         self.recalls.advance(context!(self));
+        if let Some(query) = self.view.expired.next_read(self.view.now.tick, &self.view.state) {
+            self.output.read_links(PendingRead::Expired, query);
+        }
         self.delivery.advance(context!(self), &mut self.inboxes, &self.presence);
         self.inboxes.advance(context!(self), &mut self.watchers) || self.members.has_work()
+    }
+
+    /// Returns the trim point that the unread counts reflect.
+    pub(crate) fn counted_trim(&self) -> LogIndex {
+        self.view.expired.trimmed()
     }
 
     fn update_quorum(&mut self) {
@@ -631,6 +639,7 @@ impl Node {
                 self.inboxes.on_delivery_read(&self.view, key, result);
                 self.delivery.on_text();
             }
+            PendingRead::Expired => self.view.expired.on_read(self.view.now.tick, result),
             PendingRead::Recall(conn) => self.resume_operations(conn, result),
             _ => panic!("log reader response does not match its request: {result:?}"),
         }

@@ -46,6 +46,8 @@ pub(super) enum PendingRead {
     Delivery((RoomId, Seq, Position)),
     /// The message that an operation of this connection is about.
     Recall(ConnId),
+    /// The last expired message of some rooms.
+    Expired,
     /// An event whose fingerprint clients have asked about.
     Check(EventKey),
     /// Entries for the backup that the client of this connection makes.
@@ -180,15 +182,7 @@ fn own_messages(view: &View, conn: ConnId, response: &Response) -> OwnMessages {
     };
     let codec = view.connections.get(conn).and_then(|connection| connection.codec);
     let account = view.account_on(conn).filter(|_| matches!(codec, Some(Codec::Native(2..) | Codec::WebUi)));
-    let own = |room| {
-        Some((
-            room,
-            view.state
-                .unread()
-                .counts(view.state.env(), view.state.message_tables(), account?, view.state.room(room)?)
-                .uncounted,
-        ))
-    };
+    let own = |room| Some((room, view.unread_counts(account?, view.state.room(room)?).uncounted));
     rooms
         .iter()
         // The web UI also needs to know which replies in threads it has not read.

@@ -12,10 +12,10 @@ use super::output::PendingRead;
 use super::view::View;
 use crate::chat::authors::AuthorLog;
 use crate::chat::messages::recall::{Identity, Recall, RecallDetails, RecalledThread, Sought};
-use crate::chat::messages::replies::{answered, participants_named};
+use crate::chat::messages::replies::{named_thread, participants_named};
+use crate::chat::messages::thread_spans::ThreadSpan;
 use crate::chat::messages::versions::with_author_suffix;
 use crate::limits;
-use crate::model::replacement::Slot;
 use crate::model::{Amendment, ErrorCode, Operation, OperationHeader, SequencedOperation};
 use crate::storage::log::{LinkQuery, LinkResult};
 use crate::types::{Blob, ConnId, Lamport, LogIndex, RoomId, Seq, Tick};
@@ -30,8 +30,6 @@ pub(super) struct Recalls {
     ready: VecDeque<ConnId>,
     delayed: VecDeque<(Tick, ConnId)>,
     in_flight: usize,
-    /// The identities of the first messages of recently read threads, so that further replies need no read.
-    threads: BTreeMap<(RoomId, Seq), Option<Slot>>,
 }
 
 #[derive(Clone, Debug)]
@@ -41,8 +39,8 @@ struct Waiting {
     operations: VecDeque<(OperationHeader, Blob)>,
 }
 
-/// The message that a reply answers, and its thread.
-type ThreadOf = ((RoomId, Seq), RecalledThread);
+/// The message that is answered or followed, its thread, and the span that the command records.
+type ThreadOf = ((RoomId, Seq), RecalledThread, Option<ThreadSpan>);
 
 /// A read for one operation.
 #[derive(Clone, Debug)]
@@ -147,7 +145,7 @@ impl Recalls {
                 sought = Sought::Version(seq, identity);
             }
             let query = match sought {
-                Sought::Thread(message) => LinkQuery::Thread { room, message },
+                Sought::Thread(message) => LinkQuery::Thread { room, message, continued: cx.continued_threads(room) },
                 sought => LinkQuery::Target { room, sought, authors_until: self.authors.start(), tracked },
             };
             cx.output.read_links(PendingRead::Recall(conn), query);
@@ -162,12 +160,6 @@ impl Recalls {
     ) -> Option<(TargetRead, VecDeque<(OperationHeader, Blob)>)> {
         self.in_flight -= 1;
         let Waiting { read, operations } = self.waiting.remove(&conn)?;
-        if let LinkResult::Thread(found) = &result {
-            if self.threads.len() >= limits::evicting(limits::THREAD_MESSAGES_MAX) {
-                self.threads.clear();
-            }
-            self.threads.insert((read.sought.0, found.root), found.identity);
-        }
         Some((TargetRead { result, ..read }, operations))
     }
 
@@ -181,13 +173,10 @@ impl Recalls {
         is_rewritten: bool,
         mut read: Option<Box<TargetRead>>,
     ) -> Result<Option<Recall>, NotAdmitted> {
-        let (session, (thread, thread_identity)) = (operation.head.session, self.thread(view, operation, &mut read)?);
+        let (session, thread) = (operation.head.session, find_thread(view, operation, &mut read)?);
+        let span = thread.as_ref().and_then(|(.., span)| *span);
         let details_of_post = |identity: Option<Identity>, trimmed| {
-            (identity.is_some() || thread_identity.is_some()).then_some(RecallDetails {
-                identity,
-                trimmed,
-                thread: thread_identity,
-            })
+            (identity.is_some() || span.is_some()).then_some(RecallDetails { identity, trimmed, span })
         };
         let sender = || view.state.access().authorship(session).id;
         let rules = view.state.readmission();
@@ -195,7 +184,7 @@ impl Recalls {
             sender: sender(),
             read_at,
             target,
-            thread: thread.clone().unzip().1,
+            thread: thread.clone().map(|(_, thread, _)| thread),
             details,
         };
         let quote = read.as_deref().and_then(|read| move_reminder(view, &mut operation.act, read));
@@ -233,7 +222,7 @@ impl Recalls {
             let details = view.state.env().records_identities().then_some(RecallDetails {
                 identity,
                 trimmed: read.trimmed,
-                thread: None,
+                span: None,
             });
             return Ok(Some(recall(Some(read.started_at), target, details)));
         }
@@ -259,43 +248,41 @@ impl Recalls {
         let identity = current.map(|current| read.fallback.filter(|_| recall.target.is_none()).unwrap_or(current));
         Ok(Some(Recall { details: details_of_post(identity, read.trimmed), ..recall }))
     }
+}
 
-    /// Sets the thread of a reply. Returns its facts if they come from the log, and the identity that the reply records.
-    /// Takes `read` if that was for the thread.
-    fn thread(
-        &self,
-        view: &View,
-        operation: &mut SequencedOperation<'_>,
-        read: &mut Option<Box<TargetRead>>,
-    ) -> Result<(Option<ThreadOf>, Option<Slot>), NotAdmitted> {
-        let own = read.take_if(|read| matches!(read.sought.1, Sought::Thread(_)));
-        let answered =
-            answered(view.state.access(), &operation.act).filter(|_| view.state.access().may_recall(operation));
-        let Some((room, parent)) = answered else { return Ok((None, None)) };
-        let own = own.filter(|read| read.sought == (room, Sought::Thread(parent)));
-        let recalled = match own.as_deref() {
-            Some(TargetRead { result: LinkResult::Thread(found), applied, .. }) => {
-                let participants = participants_named(view.state.access(), &found.writers);
-                Some(((room, parent), RecalledThread { root: found.root, participants, read_at: *applied }))
-            }
-            _ => read.as_ref().and_then(|read| read.thread.clone()).filter(|(message, _)| *message == (room, parent)),
-        };
-        let root =
-            recalled.as_ref().map(|(_, it)| it.root).or_else(|| view.state.message_tables().thread_root(room, parent));
-        let identity = |root| match view.state.env().records_identities() && !view.state.is_deleted(room, root) {
-            true => self.threads.get(&(room, root)).copied(),
-            false => Some(None),
-        };
-        let Some((root, identity)) = root.zip(root.and_then(identity)) else {
-            return Err(match own {
-                Some(own) if own.result == LinkResult::Incomplete => NotAdmitted::Waits(own),
-                Some(own) => TargetRead { failures: own.failures + 1, ..*own }.retry(),
-                None => TargetRead::new((room, Sought::Thread(parent)), None, 0).retry(),
-            });
-        };
-        operation.act.place_reply(|place| place.root = root);
-        Ok((recalled, identity))
-    }
+/// Sets the thread of a reply. Returns the facts about an answered or followed thread if they come from the log. Takes
+/// `read` if that was for the thread.
+fn find_thread(
+    view: &View,
+    operation: &mut SequencedOperation<'_>,
+    read: &mut Option<Box<TargetRead>>,
+) -> Result<Option<ThreadOf>, NotAdmitted> {
+    let (access, env, tables) = (view.state.access(), view.state.env(), view.state.message_tables());
+    let own = read.take_if(|read| matches!(read.sought.1, Sought::Thread(_)));
+    let named = named_thread(access, &operation.act).filter(|_| access.may_recall(operation));
+    let Some(message @ (room, seq)) = named else { return Ok(None) };
+    let own = own.filter(|read| read.sought == (room, Sought::Thread(seq)));
+    let recalled = match own.as_deref() {
+        Some(TargetRead { result: LinkResult::Thread(found), applied, .. }) => {
+            let root = tables.thread_spans().root(env, message, found.first, found.span);
+            let span = found.span.filter(|_| env.records_identities() && root == found.first);
+            let participants = participants_named(access, &found.writers);
+            Some((message, RecalledThread { root, participants, read_at: *applied }, span))
+        }
+        _ => read.as_ref().and_then(|read| read.thread.clone()).filter(|(other, ..)| *other == message),
+    };
+    let cached = if operation.act.reply().is_some() { tables.thread_root(room, seq) } else { Some(seq) };
+    let cached =
+        cached.filter(|root| !env.records_identities() || tables.thread_spans().get(env, (room, *root)).is_some());
+    let Some(root) = recalled.as_ref().map(|(_, it, _)| it.root).or(cached) else {
+        return Err(match own {
+            Some(own) if own.result == LinkResult::Incomplete => NotAdmitted::Waits(own),
+            Some(own) => TargetRead { failures: own.failures + 1, ..*own }.retry(),
+            None => TargetRead::new((room, Sought::Thread(seq)), None, 0).retry(),
+        });
+    };
+    operation.act.place_reply(|place| place.root = root);
+    Ok(recalled)
 }
 
 /// Returns the message on which an operation sets a reminder. Only the log knows whether it is a quote.

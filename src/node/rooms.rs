@@ -79,9 +79,7 @@ pub(super) fn look_up(view: &View, conn: ConnId, folded: &str) -> Result<Option<
 /// Returns a room's information as the connection's user sees it.
 pub(super) fn room_info(view: &View, conn: ConnId, room: &Room) -> RoomInfo {
     let (account_id, group) = (view.account_on(conn), room.group.as_deref());
-    let unread = account_id
-        .map(|account| view.state.unread().counts(view.state.env(), view.state.message_tables(), account, room))
-        .unwrap_or_default();
+    let unread = account_id.map(|account| view.unread_counts(account, room)).unwrap_or_default();
     RoomInfo {
         room: room.id,
         name: view.state.room_name(account_id, room).to_string(),

@@ -59,9 +59,11 @@ impl Selections {
         let is_first_read = after == Seq(0) && active.thread.is_none();
         let lacks_thread = is_first_read && is_websocket(cx, conn) && cx.state.level() >= FeatureLevel::THREADS;
         let query = match selection {
-            Selection::Thread(message) if lacks_thread => LinkQuery::Thread { room, message },
+            Selection::Thread(message) if lacks_thread => {
+                LinkQuery::Thread { room, message, continued: cx.continued_threads(room) }
+            }
             Selection::Numbers(numbers) => messages(Wanted::Numbers(numbers)),
-            Selection::Thread(parent) => messages(Wanted::Thread(parent)),
+            Selection::Thread(parent) => messages(Wanted::Thread(parent, cx.continued_threads(room))),
             // A pin from before feature level 8 can be on a version that has expired.
             Selection::Pinned => messages(Wanted::LatestVersions(
                 cx.state
@@ -76,7 +78,7 @@ impl Selections {
                     *time_ms = resets.start_time(*time_ms, cx.now.wall_ms);
                     misdated = resets.last_before(*time_ms);
                 }
-                LinkQuery::Page { room, range, misdated }
+                LinkQuery::Page { room, range, misdated, continued: cx.continued_threads(room) }
             }
         };
         cx.output.read_links(PendingRead::Selection(conn), query);
@@ -97,9 +99,11 @@ impl Selections {
             _ if active.trimmed < cx.state.trimmed() => return self.read(cx, conn, active),
             LinkResult::Thread(found) => {
                 let participants = participants_named(cx.state.access(), &found.writers);
-                let follows =
-                    |account| cx.state.message_tables().follows_thread(account, (room, found.root), &participants);
-                let thread = Some((found.root, cx.account_on(conn).is_some_and(follows)));
+                let tables = cx.state.message_tables();
+                let root = tables.thread_spans().root(cx.state.env(), (room, Seq(u64::MAX)), found.first, found.span);
+                let follows = |account| tables.follows_thread(account, (room, root), &participants);
+                // A client cannot show an expired root, and a later version leads to the same thread.
+                let thread = Some((root.max(found.first), cx.account_on(conn).is_some_and(follows)));
                 return self.read(cx, conn, ActiveSelection { thread, ..active });
             }
             LinkResult::Messages { messages, more } => {

@@ -5,7 +5,7 @@ pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
     let samples = match decoder {
         "command" => vec![
             format!(
-                "42000100 57000000 01 {hash} {hash} 0103 06 01 {hash} 00 {hash} 000000 0d 0800010005000000 0000000000"
+                "42000100 5c000000 01 {hash} {hash} 0103 06 01 {hash} 0708090100 00 {hash} 000000 0d 0800010005000000 0000000000"
             ),
             format!("43000100 31000000 {hash} {hash} 0103 0e 2c000100 06000000 0405 0161 0174"),
         ],

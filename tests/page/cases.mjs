@@ -53,6 +53,22 @@ for (const { name, events, messages: expected } of timelines) {
   }
 }
 
+// Message 1 has expired, and 5 is a later version of it.
+const continued = new Timeline();
+for (const fields of [
+  { seq: 4, reply_to: 1 },
+  { seq: 5 },
+  { seq: 6, reply_to: 5, thread: 1 },
+  { seq: 7, reply_to: 6, thread: 1 },
+]) {
+  continued.append({ ...timelines[0].events[1], position: fields.seq, ...fields });
+}
+assert.equal(continued.get(5)?.replies?.length, 2, "the replies of a thread whose first version has expired");
+continued.continue_thread(1, 5);
+assert.equal(continued.get(1)?.replies?.length, 3);
+continued.prepend([]);
+assert.equal(continued.get(1)?.replies?.length, 3);
+
 const emoji = new EmojiNames([
   ["🎉", "party popper", "tada"],
   ["👍", "thumbs up", "+1", "thumbsup"],

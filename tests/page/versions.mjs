@@ -12,30 +12,40 @@ export default async function versions() {
   /** @returns {unknown} */
   const fill = () => program("syncnet", ["-u", "ci", "send", "filler"], `${"x".repeat(10_000)}\n`.repeat(50));
   try {
-    const mara = await person("mara", http[2], { password: PASSWORD, room: "lobby" });
-    program("syncnetctl", ["user", "promote", "mara", "--config", "cluster.toml", "--timeout", "60"]);
-    /** @returns {Promise<string[]>} */
-    const shown = async () => (await text_of(mara.page, "#log")).match(/alpha|bravo|charlie|delta/g) ?? [];
     const { id } = await (await post("lobby/k", "alpha")).json();
     for (let n = 0; n < 20; n += 1) fill();
     await post(`lobby/${id}`, "bravo", { Priority: "5" });
     await post("lobby/k", "charlie");
+    program("syncnet", ["-u", "ci", "send", "--reply-to", "1", "lobby", "early answer"]);
     // A fixed amount, because more could also expire the later versions.
     for (let n = 0; n < 12; n += 1) fill();
     await until("the first version has expired", async () => {
       await post("filler", "-");
       return !(await (await fetch(`http://127.0.0.1:${http[2]}/lobby/raw?poll=1`)).text()).includes("alpha");
     });
+    // A browser that was here earlier would still have a copy of that version.
+    const mara = await person("mara", http[2], { password: PASSWORD, room: "lobby" });
+    program("syncnetctl", ["user", "promote", "mara", "--config", "cluster.toml", "--timeout", "60"]);
     await mara.page.reload();
+    /** @returns {Promise<string[]>} Each text once, because a reply quotes its message. */
+    const shown = async () => [...new Set((await text_of(mara.page, "#log")).match(/alpha|bravo|charlie|delta/g))];
     await mara.shows("#log", /charlie/);
     assert.deepEqual(await shown(), ["charlie"]);
+    await mara.shows("#log", /1 reply/);
+    await mara.opens_thread("charlie");
+    await mara.says("late answer", "#thread-text");
+    await mara.shows("#panel", /charlie.*early answer.*late answer/s);
+    await mara.shows("#log", /2 replies/);
 
+    await mara.says("/escalate 1s mara");
+    await mara.shows("#log", /escalat/i);
     await post(`lobby/${id}`, "delta", { Priority: "5" });
     await mara.shows("#log", /delta/);
     assert.deepEqual(await shown(), ["charlie", "delta"], "an alert that fires again is a new occurrence");
+    await mara.shows("#log > li:last-child", /@mara.*delta/s);
     await mara.pictured("versions");
-    await act(mara.page.locator("#log > li", { hasText: "delta" }), "Delete");
-    await until("both occurrences are deleted", async () => (await shown()).length === 0);
+    await act(mara.page.locator("#log > li", { hasText: "delta" }).first(), "Delete");
+    await until("both occurrences and the escalation are deleted", async () => (await shown()).length === 0);
     await mara.page.reload();
     await mara.sees("Message deleted");
     assert.deepEqual(await shown(), []);

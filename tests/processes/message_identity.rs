@@ -1,5 +1,6 @@
 //! The versions of a message stay one message on every interface, also after the first has expired.
 
+use super::thread_followers::inbox;
 use serde_json::{Value, json};
 use syncnet::model::KeySecret;
 
@@ -12,6 +13,7 @@ use crate::support::wait_until;
 
 const ANN: KeySecret = KeySecret([0x11; 32]);
 const SERVERS: [&str; 3] = ["server1", "server2", "server3"];
+const RETENTION: &str = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 5\nretention = \"12MiB\"";
 const TEXTS: [&str; 6] = ["alpha", "bravo", "charlie", "delta", "echo", "foxtrot"];
 
 /// Posts as ann over HTTP, and returns the id of the message.
@@ -47,6 +49,17 @@ fn fill(cluster: &Cluster) {
     cluster.syncnet(&["-u", "ci", "send", "filler"], &format!("{}\n", "x".repeat(10_000)).repeat(50)).code(0);
 }
 
+/// Expires what was posted 20 fills ago.
+fn expire_alpha(cluster: &Cluster) {
+    // A fixed amount, because more could also expire the later versions.
+    (0..12).for_each(|_| fill(cluster));
+    wait_until("the first version has expired", || {
+        cluster.syncnet(&["-u", "ci", "send", "filler"], "-\n").code(0);
+        cluster.await_applied();
+        !cluster.get("server1", "/lobby/json?poll=1").contains("alpha")
+    });
+}
+
 #[test]
 fn a_replacement_of_any_version_by_id_leaves_one_message() {
     let cluster = single_server();
@@ -72,8 +85,7 @@ fn the_terminal_erases_every_occurrence_of_a_deleted_alert() {
 
 #[test]
 fn a_deletion_hides_what_only_an_expired_version_connects() {
-    let log = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 5\nretention = \"12MiB\"";
-    let mut cluster = Cluster::start(Options { cluster: log, ..Options::default() });
+    let mut cluster = Cluster::start(Options { cluster: RETENTION, ..Options::default() });
     let [_admin, mut ann, mut bob] = [("root", "9"), ("ann", "1"), ("bob", "2")].map(|it| log_in(&cluster, it.0, it.1));
     let first = post(&cluster, "k", "alpha");
     ann.submit(&json!({"post": {"room": 1, "text": "draft"}}));
@@ -89,13 +101,7 @@ fn a_deletion_hides_what_only_an_expired_version_connects() {
     send.env("SYNCNET_TOKEN", ANN.token());
     run(send, &"-\n".repeat(syncnet::limits::RECENT_MAX)).code(0);
     let poll = |cluster: &Cluster, server| texts(&cluster.get(server, "/lobby/json?poll=1"));
-    // A fixed amount, because more could also expire the later versions.
-    (0..12).for_each(|_| fill(&cluster));
-    wait_until("the first version has expired", || {
-        cluster.syncnet(&["-u", "ci", "send", "filler"], "-\n").code(0);
-        cluster.await_applied();
-        !poll(&cluster, "server1").contains(&"alpha")
-    });
+    expire_alpha(&cluster);
     assert_eq!(poll(&cluster, "server1"), ["bravo", "charlie", "delta", "echo"], "a poll has every version");
     SERVERS.into_iter().for_each(|server| assert_current(&cluster, server, &["charlie"]));
     for version in ["1", "3", "4"] {
@@ -133,5 +139,57 @@ fn a_deletion_hides_what_only_an_expired_version_connects() {
         for output in [hits.to_string(), self::page(&mut client).to_string(), events, markdown] {
             assert_eq!(texts(&output), ["foxtrot"], "{output}");
         }
+    }
+}
+
+#[test]
+fn threads_and_unread_counts_outlast_the_first_versions() {
+    let cluster = Cluster::start(Options { cluster: RETENTION, ..Options::default() });
+    let [mut ann, mut bob] = [("ann", "1"), ("bob", "2")].map(|it| log_in(&cluster, it.0, it.1));
+    post(&cluster, "status", "alpha+@bob");
+    post(&cluster, "disk", "alpha&priority=5");
+    bob.submit(&json!({"follow": {"room": 1, "thread": 1, "on": true}}));
+    bob.submit(&json!({"mark_unread": {"room": 1, "seq": 1}}));
+    (0..20).for_each(|_| fill(&cluster));
+    post(&cluster, "status", "bravo");
+    syncnet(&cluster, &["send", "--reply-to", "2", "lobby", "charlie"]).code(0);
+    assert_eq!(ann.submit(&json!({"settle": {"room": 1, "seq": 2}}))["code"], Value::Null);
+    post(&cluster, "disk", "delta&priority=5");
+    expire_alpha(&cluster);
+
+    syncnet(&cluster, &["send", "--reply-to", "3", "lobby", "echo"]).code(0);
+    cluster.await_applied();
+
+    let thread = |seq| texts(&syncnet(&cluster, &["tail", "--thread", seq, "lobby"]).code(0).stdout);
+
+    let page = bob.request(&json!({"type": "messages", "id": 9, "room": 1, "select": {"thread": 3}}), "messages");
+    assert_eq!(page["thread"], json!({"root": 3, "following": true}));
+    assert_eq!(texts(&inbox(&mut bob).to_string()), ["delta", "echo"]);
+    assert_eq!([thread("1"), thread("3")], [["bravo", "echo"]; 2]);
+    assert_eq!([thread("2"), thread("5")], [["charlie"], ["delta"]], "the next incident has a thread of its own");
+    wait_until("only the remaining messages are unread", || {
+        let lobby = &bob.request(&json!({"type": "rooms", "id": 4}), "rooms")["rooms"][0];
+        [&lobby["read"], &lobby["unread"], &lobby["mentions"]] == [0, 4, 0]
+    });
+}
+
+#[test]
+fn a_resolution_stays_apart_from_the_next_incident_when_its_alert_has_expired() {
+    let cluster = Cluster::start(Options { cluster: RETENTION, ..Options::default() });
+    let mut ann = log_in(&cluster, "ann", "1");
+    let reply = |parent, text| syncnet(&cluster, &["send", "--reply-to", parent, "lobby", text]).code(0);
+    post(&cluster, "k", "alpha&priority=5");
+    (0..20).for_each(|_| fill(&cluster));
+    reply("1", "bravo");
+    post(&cluster, "k", "charlie&tags=resolved");
+    reply("3", "delta");
+    post(&cluster, "k", "echo&priority=5");
+    reply("5", "foxtrot");
+    assert_eq!(page(&mut ann)["history"]["replies"], json!([[1, [2, 4]], [5, [6]]]));
+    expire_alpha(&cluster);
+    assert_eq!(page(&mut ann)["history"]["replies"], json!([[3, [2, 4]], [5, [6]]]));
+    for (seq, expected) in [("3", &TEXTS[1..4]), ("5", &TEXTS[4..])] {
+        let thread = syncnet(&cluster, &["tail", "--thread", seq, "lobby"]).code(0);
+        assert_eq!((&texts(&thread.stdout)[..], &*thread.stderr), (expected, ""));
     }
 }

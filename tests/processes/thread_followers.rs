@@ -8,7 +8,7 @@ use crate::support::run::run;
 use crate::support::terminal::Terminal;
 use crate::support::wait_until;
 
-fn inbox(client: &mut Client) -> Value {
+pub(super) fn inbox(client: &mut Client) -> Value {
     let page = client.request(&json!({"type": "inbox", "id": 5, "from": {"after": 0}}), "inbox");
     field(&page["items"], "text")
 }

@@ -37,6 +37,7 @@ impl SequenceChecker {
                 Operation::ConfigureAlerts { change, .. } => {
                     matches!(**change, AlertChange::Monitor(_, MonitorChange::Resume) | AlertChange::ResumeMonitor(..))
                 }
+                Operation::Personal { change } => matches!(**change, syncnet::internals::PersonalChange::Follow { .. }),
                 other => matches!(other, Operation::Amend { .. }),
             });
         let is_gap = matches!(applied.result, Reply::Act { seq, fate: OperationStatus::Gap { expected }, .. } if seq == expected);

@@ -56,6 +56,11 @@ impl Alerts {
         self.table.get(id).map(|alert| (id, alert))
     }
 
+    /// Returns the first message of the alert whose latest message this is.
+    pub(in crate::chat) fn start_of(&self, room: RoomId, latest: Seq) -> Option<Seq> {
+        self.table.with_latest(room, latest).map(|(_, first)| first)
+    }
+
     fn alert_with_version(&self, env: &Env, messages: &Messages, room: RoomId, seq: Seq) -> Option<AlertId> {
         if self.table.get((room, seq)).is_some() {
             return Some((room, seq));

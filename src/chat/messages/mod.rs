@@ -14,6 +14,7 @@ pub(crate) mod reminders;
 mod reminding;
 pub(crate) mod replies;
 mod snapshot;
+pub(crate) mod thread_spans;
 pub(super) mod threads;
 pub(crate) mod versions;
 
@@ -104,11 +105,12 @@ impl Messages {
     }
 
     /// Returns the name, size and capacity of the tables that evict old entries.
-    pub(super) fn cache_usage(&self) -> [(&'static str, usize, usize); 4] {
+    pub(super) fn cache_usage(&self) -> [(&'static str, usize, usize); 5] {
         [
             ("editable_messages", self.editable.len(), limits::EDITABLE_MAX),
             ("edits", self.edited.len(), limits::EDITED_MAX),
             ("message_versions", self.versions.table().len(), limits::VERSIONS_MAX),
+            ("thread_spans", self.threads.spans.table().len(), limits::THREAD_SPANS_MAX),
             ("author_names", self.versions.tenures.len(), limits::AUTHOR_NAMES_MAX),
         ]
     }
@@ -118,7 +120,7 @@ impl Messages {
         self.editable.times_mut()
     }
 
-    /// Removes a batch of deletion, version, edit and pin records for messages that retention has removed from the log.
+    /// Removes a batch of deletion, version, edit, pin and thread records for messages that retention has removed from the log.
     pub(super) fn prune_trimmed(&mut self, env: &Env) {
         let rank = env.trimmed.0;
         self.deleted.table().expired(rank).into_iter().for_each(|message| self.deleted.remove(message));
@@ -129,6 +131,7 @@ impl Messages {
                 false => self.versions.remove(message),
             }
         }
+        self.threads.spans.table().expired(rank).into_iter().for_each(|root| self.threads.spans.remove(root));
         for message in self.edited.expired(rank) {
             self.edited.remove(&message);
         }
@@ -144,6 +147,9 @@ impl Messages {
         self.threads.thread_only.forget_room(room);
         self.reminders.cancel_all(room);
         let all = || messages_of(room);
+        Vec::from_iter(self.threads.spans.table().keys(all()))
+            .into_iter()
+            .for_each(|root| self.threads.spans.remove(root));
         let messages = self.deleted.table().keys(all()).chain(self.versions.table().keys(all()));
         for message in messages.chain(self.edited.keys(all())).chain(self.pins.keys(all())).collect::<Vec<_>>() {
             self.deleted.remove(message);

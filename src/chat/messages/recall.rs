@@ -3,6 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::thread_spans::ThreadSpan;
 use crate::chat::actor::KeyId;
 use crate::chat::authors::Authorship;
 use crate::model::replacement::Slot;
@@ -18,7 +19,7 @@ pub enum Sought {
         user: String,
         key: String,
     },
-    /// The thread of the message that a reply answers.
+    /// The thread of the message that is answered or followed.
     Thread(Seq),
     /// Like `Number`, for a message whose identity the state knows. That is used if the message has expired.
     Version(Seq, Identity),
@@ -33,22 +34,22 @@ pub struct Recall {
     pub(crate) read_at: Option<(Seq, Lamport)>,
     /// `None` if there is no such message, or it has expired.
     pub(crate) target: Option<Target>,
-    /// For a reply, its thread, if that was read from the log.
+    /// For a reply or a choice to follow, its thread, if that was read from the log.
     pub(crate) thread: Option<RecalledThread>,
     /// A command that has these is of another kind in the log.
     #[serde(skip)]
     pub(crate) details: Option<RecallDetails>,
 }
 
-/// What feature level 9 adds for an amendment, a replacement by id or a reply.
+/// What feature level 9 adds for an amendment, a replacement by id or a thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct RecallDetails {
     /// Set for a replacement, an edit, a reminder and a deletion. The edit of a quote has that of the quoted message.
     pub identity: Option<Identity>,
     /// The last expired entry when the log was read.
     pub trimmed: LogIndex,
-    /// For a reply, the identity of its thread's first message, whose later versions can outlast the one that it names.
-    pub thread: Option<Slot>,
+    /// The versions of the first message of [`Recall::thread`], if its root has not expired.
+    pub span: Option<ThreadSpan>,
 }
 
 /// The identity of a message, with its author. A command records it because it can outlast the
@@ -69,6 +70,11 @@ impl Identity {
 impl Recall {
     pub(crate) fn identity(&self) -> Option<Identity> {
         self.details?.identity
+    }
+
+    /// Returns the root of the thread, with the span that starts there.
+    pub(crate) fn span(&self) -> Option<(Seq, ThreadSpan)> {
+        Some((self.thread.as_ref()?.root, self.details?.span?))
     }
 }
 

@@ -8,7 +8,7 @@ use crate::chat::admission::fold_user;
 use crate::chat::env::Env;
 use crate::chat::shares::Owner;
 use crate::limits;
-use crate::model::{ErrorCode, Operation, ThreadPlace};
+use crate::model::{ErrorCode, Operation, PersonalChange, ThreadPlace};
 use crate::types::{AccountId, FeatureLevel, LogIndex, RoomId, Seq, SessionId};
 
 /// A reply that is being applied.
@@ -96,9 +96,16 @@ impl Messages {
 }
 
 /// Returns the room and the answered message if an operation posts a reply to a message that exists.
-pub(crate) fn answered(access: Access<'_>, operation: &Operation<'_>) -> Option<(RoomId, Seq)> {
+fn answered(access: Access<'_>, operation: &Operation<'_>) -> Option<(RoomId, Seq)> {
     let (room, parent, _) = operation.reply().filter(|_| access.env.level >= FeatureLevel::THREADS)?;
     (parent <= access.rooms.get(room)?.seq).then_some((room, parent))
+}
+
+/// Returns the message whose thread admission must find: one that is answered or, from feature level 9 on, followed.
+pub(crate) fn named_thread(access: Access<'_>, operation: &Operation<'_>) -> Option<(RoomId, Seq)> {
+    let Operation::Personal { change } = operation else { return answered(access, operation) };
+    let PersonalChange::Follow { room, thread, .. } = **change else { return None };
+    (access.env.records_identities() && access.rooms.check_message(room, thread).is_ok()).then_some((room, thread))
 }
 
 /// Returns the accounts behind the names that have written in a thread, each with the given session and entry.

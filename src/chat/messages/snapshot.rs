@@ -129,6 +129,9 @@ impl Messages {
         out.pairs(in_chunks(&threads.thread_only), |room, numbers| {
             Record::Thread(ThreadRecord::ThreadOnly(room, numbers))
         });
+        out.pairs(threads.spans.table().iter(), |root, it| {
+            Record::Thread(ThreadRecord::Span(root, it.owner, it.value))
+        });
         out.large(messages(true).map(|record| vec![record]));
     }
 
@@ -142,6 +145,9 @@ impl Messages {
                 (!is_full).then(|| threads.insert(message, entry))
             }
             ThreadRecord::Choice(choice, rank) => (rank <= access.env.applied.0).then(|| threads.choose(choice, rank)),
+            ThreadRecord::Span(root, owner, span) => (access.env.records_identities()
+                && access.rooms.has_reached(root))
+            .then(|| threads.spans.insert(root, owner, span)),
             ThreadRecord::ThreadOnly(room, numbers) => {
                 let last = access.rooms.get(room)?.seq;
                 let is_valid = numbers.iter().all(|seq| *seq <= last && !self.deleted.numbers.contains(room, *seq));

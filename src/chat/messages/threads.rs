@@ -6,6 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::message_set::MessageSet;
+use super::thread_spans::ThreadSpans;
 use crate::chat::shares::{Entry, Owner, SharedTable};
 use crate::limits;
 use crate::types::{AccountId, LogIndex, RoomId, Seq};
@@ -28,6 +29,7 @@ pub(super) struct Threads {
     /// The last entry that has changed an evicted thread. An earlier read of the log may have missed a participant.
     pub evicted: LogIndex,
     pub choices: SharedTable<Choice, ()>,
+    pub spans: ThreadSpans,
     /// The replies that stay out of their room's timeline, except those that were deleted.
     pub thread_only: MessageSet,
 }

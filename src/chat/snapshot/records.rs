@@ -20,6 +20,7 @@ use crate::chat::files::{FileRecord, Receiver};
 use crate::chat::homes::{Lease, Outcomes, Transaction};
 use crate::chat::messages::recent::RecentMessage;
 use crate::chat::messages::reminders::Creator;
+use crate::chat::messages::thread_spans::ThreadSpan;
 use crate::chat::messages::threads::{Choice, ThreadRole};
 use crate::chat::messages::versions::{Forgotten, Tenure, Version};
 use crate::chat::shares::{Entry, Owner};
@@ -188,6 +189,8 @@ pub(in crate::chat) enum ThreadRecord {
     Message((RoomId, Seq), Entry<ThreadRole>),
     Choice(Choice, u64),
     ThreadOnly(RoomId, Vec<Seq>),
+    /// Requires feature level 9.
+    Span((RoomId, Seq), Owner, ThreadSpan),
 }
 
 /// The order of variants and fields is part of the checkpoint format.

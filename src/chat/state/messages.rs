@@ -159,7 +159,7 @@ impl State {
         self.messages.evict_versions();
     }
 
-    /// Updates the versions, files and alerts for a notice that was just posted.
+    /// Updates the versions, files, alerts and threads for a notice that was just posted.
     fn track_notice(
         &mut self,
         user: &str,
@@ -168,7 +168,7 @@ impl State {
         (notice, recorded): (&Notice<'_>, Option<Slot>),
         update: Option<GroupUpdate>,
     ) -> Urgency {
-        let room = posted.room;
+        let (room, mut identity) = (posted.room, None);
         if self.env.is_hardened() && !notice.key.is_empty() {
             let [named, key] = self.messages.add_version(&self.env, user, author, posted, (notice, recorded));
             // Any message can be named by its id, so this would let a limited token erase all of its account's files.
@@ -177,9 +177,14 @@ impl State {
                 && session.is_some_and(|session| self.access().is_limited_token(session, room));
             self.files.remove_replaced_files(&self.env, &self.messages, author, posted, [named, key], keeps_old);
             self.messages.compact_versions(room, key);
+            identity = Some(key);
         }
         let urgency =
             self.alerts.track(&self.env, &self.messages, (user, author.id, author.owner), posted, notice, update);
+        if let Some(identity) = identity {
+            let (version, alert_start) = (((room, posted.seq), author.owner), |seq| self.alerts.start_of(room, seq));
+            self.messages.extend_thread_span(&self.env, version, (identity, notice), alert_start);
+        }
         if let Urgency::Resolution(_, notifications) = &urgency {
             self.unread.add_resolution(&self.env, author.owner, (room, posted.seq), notifications.clone());
         }

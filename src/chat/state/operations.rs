@@ -7,6 +7,7 @@ use crate::chat::env::Stamp;
 use crate::chat::event_locations::EventLocations;
 use crate::chat::mentions::Mentions;
 use crate::chat::messages::recall::Recall;
+use crate::chat::messages::replies::named_thread;
 use crate::model::{AlertChange, ErrorCode, Operation, OperationHeader, Outcome, PersonalChange, SequencedOperation};
 use crate::types::SessionId;
 
@@ -70,6 +71,12 @@ impl State {
             let followers = self.messages.add_reply(access!(self), (id, author.owner), (room, seq), reply);
             self.unread.notify_followers(access!(self), &self.messages, &self.alerts, id, location, &followers);
         }
+        if let (Some((root, span)), Ok(operation), Ok(_)) = (recall.and_then(Recall::span), operation, &result)
+            && let Some((room, _)) = named_thread(self.access(), operation).filter(|(_, named)| root <= *named)
+        {
+            let alert_start = |seq| self.alerts.start_of(room, seq);
+            self.messages.add_thread_span(&self.env, ((room, root), author.owner), span, alert_start);
+        }
         self.messages.evict_versions();
         let mut outcome = result.unwrap_or_else(Outcome::Refused);
         self.access().name_room(id, &mut outcome);
@@ -117,7 +124,7 @@ impl State {
             Operation::ConfigureAlerts { room, change } => {
                 self.configure_alerts((id, author.owner), *room, change, events)
             }
-            Operation::Personal { change } => self.change_personal(id, change),
+            Operation::Personal { change } => self.change_personal(id, change, recall),
             Operation::Ping { room, ping } => {
                 self.alerts.ping(access!(self), &self.messages, author.owner, *room, ping)
             }
@@ -151,12 +158,18 @@ impl State {
         }
     }
 
-    fn change_personal(&mut self, id: SessionId, change: &PersonalChange) -> Result<Outcome, ErrorCode> {
+    fn change_personal(
+        &mut self,
+        id: SessionId,
+        change: &PersonalChange,
+        recall: Option<&Recall>,
+    ) -> Result<Outcome, ErrorCode> {
         let account = self.access().account_of(id)?;
         match *change {
             PersonalChange::Follow { room, thread, is_on } => {
                 self.rooms.check_message(room, thread)?;
-                self.messages.follow_thread(&self.env, account, (room, thread), is_on)?;
+                let root = recall.and_then(|recall| recall.thread.as_ref()).map_or(thread, |it| it.root);
+                self.messages.follow_thread(&self.env, account, (room, root), is_on)?;
             }
             PersonalChange::MarkUnread { room, seq } => {
                 self.rooms.check_message(room, seq)?;

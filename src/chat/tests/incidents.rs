@@ -117,7 +117,8 @@ fn users_are_warned_if_an_alert_may_have_fired_again_with_its_old_start_time() {
                     log.state.env(),
                     log.state.message_tables(),
                     log.account("bob").id,
-                    log.state.room(LOBBY).unwrap()
+                    log.state.room(LOBBY).unwrap(),
+                    Seq(0)
                 )
                 .mentions,
             1

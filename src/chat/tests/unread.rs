@@ -28,6 +28,7 @@ fn unread(log: &TestLog, user: &str, room: RoomId) -> (u64, u64) {
         log.state.message_tables(),
         log.account(user).id,
         log.state.room(room).unwrap(),
+        Seq(0),
     );
     (unread.messages, unread.mentions)
 }

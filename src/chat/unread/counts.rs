@@ -19,20 +19,30 @@ pub(crate) struct UnreadCounts {
     /// The messages of other users.
     pub messages: u64,
     pub mentions: u64,
-    /// The account's own messages, the deleted ones, and the replies that stay in their threads.
+    /// The account's own messages, the deleted and expired ones, and the replies that stay in their threads.
     pub uncounted: u64,
 }
 
 impl Unread {
-    pub(crate) fn counts(&self, env: &Env, messages: &Messages, account: AccountId, room: &Room) -> UnreadCounts {
+    /// Counts what follows an account's read marker and the room's last `expired` message.
+    pub(crate) fn counts(
+        &self,
+        env: &Env,
+        messages: &Messages,
+        account: AccountId,
+        room: &Room,
+        expired: Seq,
+    ) -> UnreadCounts {
         let marker = self.markers.last_read(account, room.id);
         // A public room has unread messages only for users who have read it before.
         let read = marker.unwrap_or(if room.privacy() == Privacy::Everybody { room.seq } else { Seq(0) });
         let skipped = |range| messages.count_hidden(room.id, range);
-        let uncounted =
-            self.markers.own.after(account, (room.id, read), skipped) + skipped(read.next().0..room.seq.next().0);
-        let of_everyone = self.inbox.mentions_of_everyone(account, room.id, marker.unwrap_or_default());
-        let mentions = self.markers.mentions(account, room.id)
+        let start = read.max(expired.min(room.seq));
+        let uncounted = (start.0 - read.0)
+            + self.markers.own.after(account, (room.id, start), skipped)
+            + skipped(start.next().0..room.seq.next().0);
+        let of_everyone = self.inbox.mentions_of_everyone(account, room.id, marker.unwrap_or_default().max(expired));
+        let mentions = self.markers.unread_mentions(account, room.id).filter(|seq| *seq > expired).count()
             + of_everyone.filter(|index| env.existed_at(account, *index)).count();
         UnreadCounts { messages: room.seq.0 - read.0 - uncounted, mentions: mentions as u64, uncounted }
     }

@@ -1,6 +1,6 @@
 //! What each account has read and is notified of: read markers, mentions, inboxes and notification levels.
 
-mod counts;
+pub(crate) mod counts;
 pub(crate) mod inbox;
 mod late_mentions;
 pub(crate) mod levels;

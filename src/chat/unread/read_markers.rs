@@ -43,9 +43,12 @@ impl ReadMarkers {
     /// Returns the number of unread messages in a room that mention an account.
     #[must_use]
     pub fn mentions(&self, account_id: AccountId, room: RoomId) -> usize {
-        let after = self.of(account_id, room).unwrap_or_default();
-        self.mentions_in(account_id, room).filter(|seq| *seq > after).count()
-            + self.late_mentions_in(account_id, room).count()
+        self.unread_mentions(account_id, room).count()
+    }
+
+    pub(super) fn unread_mentions(&self, account: AccountId, room: RoomId) -> impl Iterator<Item = Seq> {
+        let after = self.of(account, room).unwrap_or_default();
+        self.mentions_in(account, room).filter(move |seq| *seq > after).chain(self.late_mentions_in(account, room))
     }
 
     /// Returns the messages that an account had read before an edit made them mention it.

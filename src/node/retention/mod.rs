@@ -6,6 +6,7 @@
 //! - `leader`: the commands that are due. `problems`: what is overdue.
 
 pub(super) mod erasure;
+pub(super) mod expired;
 pub(super) mod leader;
 pub(super) mod policy;
 pub(super) mod problems;

@@ -7,6 +7,7 @@ mod trims;
 
 use super::*;
 use crate::chat::command::PasswordHash;
+use crate::chat::messages::thread_spans::ThreadSpan;
 use crate::model::{
     AccountRequest, Amendment, InboxItem, InboxPage, InboxReason, KeySecret, KeySpec, Notice, NotificationLevel,
     RoomRole, SecretString, Watched,
@@ -110,7 +111,12 @@ impl Team {
                 LinkResult::Target(Some(FoundTarget { family, is_partial: true, ..*single }.into()))
             }
             LinkQuery::Thread { message, .. } => {
-                LinkResult::Thread(FoundThread { root: message, identity: None, writers: Vec::new() })
+                let span = ThreadSpan {
+                    latest: (message, LogIndex(u64::MAX)),
+                    first: LogIndex(u64::MAX),
+                    ..ThreadSpan::default()
+                };
+                LinkResult::Thread(FoundThread { first: message, span: Some(span), writers: Vec::new() })
             }
             LinkQuery::Edits { .. } => LinkResult::Edits(Vec::new()),
             _ => panic!("{query:?}"),

@@ -6,6 +6,7 @@ mod availability;
 mod certainty;
 mod feature_levels;
 mod members;
+mod messages;
 
 pub(super) use availability::{APPLY_STALL_TIMEOUT, QuorumContact};
 
@@ -15,6 +16,7 @@ use super::apply_progress::ApplyProgress;
 use super::confusables::Confusables;
 use super::connections::Connections;
 use super::peers::Announcements;
+use super::retention::expired::ExpiredMessages;
 use super::retention::survey::LogSurvey;
 use crate::chat::State;
 use crate::config::{Config, Setting, SettingSet};
@@ -44,6 +46,7 @@ pub(super) struct View {
     /// The retained log range and checkpoints.
     pub holdings: RetentionStatus,
     pub survey: LogSurvey,
+    pub expired: ExpiredMessages,
     pub apply_progress: ApplyProgress,
     pub auth_policy: auth_mode::AuthPolicy,
     pub contact: QuorumContact,
@@ -85,6 +88,7 @@ impl View {
             peers: Announcements::default(),
             holdings: RetentionStatus::default(),
             survey: LogSurvey::default(),
+            expired: ExpiredMessages::default(),
             apply_progress: ApplyProgress::default(),
             auth_policy: auth_mode::AuthPolicy::default(),
             unavailable_since: Some(now.tick),

@@ -8,6 +8,7 @@ pub(crate) use crate::chat::authors::Authorship;
 use crate::chat::command::Command;
 pub(crate) use crate::chat::command::KeyId;
 pub(crate) use crate::chat::messages::recall::{Identity, Sought};
+pub(crate) use crate::chat::messages::thread_spans::{ContinuedThread, ThreadSpan};
 pub(crate) use crate::model::replacement::Slot;
 use crate::model::{Amendment, MARKED_DONE_TAG, Notice, Operation, RoomEvent, ThreadPlace};
 use crate::types::{Lamport, Part, Position, RoomId, Seq};
@@ -179,9 +180,8 @@ pub(crate) fn links(payload: &[u8]) -> Vec<(Part, Link)> {
             }
             if let Some(parent) = notice.reply_to() {
                 let root = ThreadPlace::of(parent, command.presentation().map(|it| &**it)).root;
-                let numbers = [parent].into_iter().chain((root < parent).then_some(root)).map(Reference::number);
-                for to in numbers.chain(command.thread_identity().map(Reference::identity)) {
-                    add(room, to, LinkKind::Reply, Slot::of(user, "").bits() as u64);
+                for to in [parent].into_iter().chain((root < parent).then_some(root)) {
+                    add(room, Reference::number(to), LinkKind::Reply, Slot::of(user, "").bits() as u64);
                 }
             }
         }
@@ -234,11 +234,6 @@ fn describe(user: &str, amendment: &Amendment<'_>) -> (LinkKind, u64) {
 /// Returns the thread that a command of an entry names, if it posts a reply.
 pub(crate) fn thread_root(payload: &[u8], part: Part) -> Option<Seq> {
     command_at(payload, part)?.1.operation()?.act.reply().map(|(.., place)| place.root)
-}
-
-/// Returns the identity of `root`, if a command of an entry replies in its thread and has recorded that.
-pub(crate) fn thread_identity(payload: &[u8], part: Part, root: Seq) -> Option<Slot> {
-    command_at(payload, part)?.1.thread_identity().filter(|_| thread_root(payload, part) == Some(root))
 }
 
 /// Builds the event that a command of an entry has produced. Also returns the size of its presentation, in bytes.

@@ -2,7 +2,7 @@
 
 use super::FoundEvent;
 use crate::model::{HistoryInfo, HistoryRange};
-use crate::protocol::wire::links::{Authorship, Identity, Slot, Sought};
+use crate::protocol::wire::links::{Authorship, ContinuedThread, Identity, Slot, Sought, ThreadSpan};
 use crate::types::{Lamport, LogIndex, Position, RoomId, Seq, SessionId};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -11,7 +11,7 @@ pub enum LinkQuery {
     /// One page of the wanted messages with a number above `after`.
     Messages { room: RoomId, wanted: Wanted, after: Seq },
     /// An anchor by time lies after `misdated`, where the time of the log was set back.
-    Page { room: RoomId, range: HistoryRange, misdated: Lamport },
+    Page { room: RoomId, range: HistoryRange, misdated: Lamport, continued: Vec<ContinuedThread> },
     /// The latest edits of these messages in the entries from `since` on.
     Edits { messages: Vec<(RoomId, Seq)>, since: LogIndex },
     /// The event at a position or, if its text is outdated, the latest edit.
@@ -20,7 +20,9 @@ pub enum LinkQuery {
     /// `tracked` has its versions in the state's table, which can outlast them in the log.
     Target { room: RoomId, sought: Sought, authors_until: LogIndex, tracked: Vec<Seq> },
     /// The thread that a message starts or belongs to.
-    Thread { room: RoomId, message: Seq },
+    Thread { room: RoomId, message: Seq, continued: Vec<ContinuedThread> },
+    /// The last expired message of each room.
+    Expired { rooms: Vec<RoomId> },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -28,7 +30,7 @@ pub enum LinkQuery {
 pub enum Wanted {
     Numbers(Vec<Seq>),
     LatestVersions(Vec<Seq>),
-    Thread(Seq),
+    Thread(Seq, Vec<ContinuedThread>),
 }
 
 /// The result of a [`LinkQuery`]. Expired events are left out, but deleted ones are not.
@@ -55,14 +57,15 @@ pub enum LinkResult {
     /// it or a tracked version.
     ExpiredTarget(Vec<Seq>),
     Thread(FoundThread),
+    Expired(Vec<(RoomId, Seq)>),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct FoundThread {
-    /// The first version of its first message.
-    pub(crate) root: Seq,
-    /// The identity of that message. Once it has expired, only the replies have it.
-    pub(crate) identity: Option<Slot>,
+    /// The oldest remaining version of its first message or, without one, its root.
+    pub(crate) first: Seq,
+    /// The remaining versions.
+    pub(crate) span: Option<ThreadSpan>,
     /// The names that have written in it, each with the session and entry of its latest message there, oldest first.
     pub(crate) writers: Vec<(String, SessionId, LogIndex)>,
 }

@@ -1,12 +1,14 @@
 // Requests messages that may lie outside the loaded history: pins, threads, and the messages that replies quote.
 
+import { sleep } from "../base/time.js";
 import { LIMITS } from "../base/definitions.js";
 import { as_written } from "../files/attachment.js";
-import { Timeline } from "./timeline.js";
+import { is_message, Timeline } from "./timeline.js";
 
 /** Messages that are this close to each other are completed with one page of history. */
 const PAGE_SPAN_MAX = 50;
 const PARENTS_MAX = 2000;
+const DELETIONS_BATCH_MS = 200;
 const RETRY_MS = 5000;
 const BUSY_RETRY_MS = 250;
 const BUSY_ATTEMPTS = 4;
@@ -21,6 +23,9 @@ export class MessageLookup {
   #wanted = new Map();
   /** The last request. The server answers one at a time. @type {Promise<unknown>} */
   #last = Promise.resolve();
+  #is_placing = false;
+  /** The rooms whose quotes are about to be checked. @type {Set<number>} */
+  #with_deletions = new Set();
   #chat;
 
   /** @param {import("./chat.js").Chat} chat */
@@ -65,9 +70,51 @@ export class MessageLookup {
     return "loading";
   }
 
+  /**
+   * Asks which messages have the threads whose first version is not loaded, or has expired.
+   * @param {number} room
+   * @returns {Promise<void>}
+   */
+  async place_strays(room) {
+    const timeline = this.#chat.rooms.get(room)?.timeline;
+    if (!timeline || this.#is_placing) return;
+    this.#is_placing = true;
+    for (const root of timeline.strays.keys()) {
+      if (timeline.later_versions.has(root)) continue;
+      const { items, error } = await this.select(room, { thread: root });
+      timeline.continue_thread(root, items.findLast((item) => !item.reply_to)?.seq ?? 0);
+      if (error) setTimeout(() => timeline.later_versions.delete(root), RETRY_MS);
+      else if (timeline.get(root)) this.#chat.by.counts();
+    }
+    this.#is_placing = false;
+  }
+
   /** @param {Item} event */
   on_event({ event, room, of }) {
     if (event === "edited" || event === "deleted") this.#parents.delete(`${room}:${of}`);
+    if (event === "deleted") this.#hide_deleted_quotes(room);
+  }
+
+  /**
+   * Asks which escalations and reminders a deletion has covered. They repeat the text, but do not name its message.
+   * @param {number} id
+   * @returns {Promise<void>}
+   */
+  async #hide_deleted_quotes(id) {
+    if (this.#with_deletions.has(id)) return;
+    this.#with_deletions.add(id);
+    await sleep(DELETIONS_BATCH_MS);
+    this.#with_deletions.delete(id);
+    const room = this.#chat.rooms.get(id);
+    const quotes = room?.timeline.events.filter((it) => is_message(it) && !it.session && !it.key) ?? [];
+    while (room && quotes.length) {
+      const batch = quotes.splice(0, LIMITS.MESSAGES_PER_PAGE);
+      const { items, error } = await this.select(id, { numbers: batch.map(({ seq }) => seq) });
+      if (error) return void setTimeout(() => this.#hide_deleted_quotes(id), RETRY_MS);
+      for (const quote of batch.filter(({ seq }) => !items.some((item) => item.seq === seq))) {
+        this.#chat.by.item(room, { what: "changed", item: room.timeline.hide(quote) }, quote);
+      }
+    }
   }
 
   /**

@@ -74,6 +74,10 @@ export class Timeline {
   end = Infinity;
   /** The replies that the server has listed, by the number of their parent. @type {Map<number, number[]>} */
   listed_replies = new Map();
+  /** The replies whose thread starts with a version that is not loaded, by its number. @type {Map<number, Item[]>} */
+  strays = new Map();
+  /** For such a version, a later one. It is 0 if the server has none. @type {Map<number, number>} */
+  later_versions = new Map();
 
   /**
    * Applies the next event.
@@ -108,7 +112,20 @@ export class Timeline {
    * @returns {Item | undefined}
    */
   get(seq) {
-    return this.#by_seq.get(seq);
+    return this.#by_seq.get(seq) ?? this.#by_seq.get(this.later_versions.get(seq) ?? 0);
+  }
+
+  /**
+   * Records that a thread belongs to the message that has a later version.
+   * @param {number} root
+   * @param {number} later
+   */
+  continue_thread(root, later) {
+    this.later_versions.set(root, later);
+    const [item, strays] = [this.#by_seq.get(later), this.strays.get(root)];
+    if (!item || !strays) return;
+    item.replies = [...(item.replies ?? []), ...strays].sort((a, b) => a.position - b.position);
+    this.strays.delete(root);
   }
 
   /**
@@ -145,6 +162,17 @@ export class Timeline {
   }
 
   /**
+   * Removes the text of a message that was deleted without an event of its own.
+   * @param {RoomEvent} posted One of `events`.
+   * @returns {Item | undefined} What has shown it.
+   */
+  hide(posted) {
+    const item = this.#by_seq.get(posted.seq);
+    for (const copy of item ? [item, posted] : [posted]) amend(copy, { ...posted, event: "deleted" });
+    return item;
+  }
+
+  /**
    * Adds older history. Later events may refer to it, so all of them are applied again.
    * @param {RoomEvent[]} older
    */
@@ -159,7 +187,12 @@ export class Timeline {
   replay(events) {
     [this.events, this.items, this.all, this.last_seq] = [[], [], [], 0];
     for (const index of [this.#by_seq, this.#by_position, this.#by_identity, this.#by_key]) index.clear();
+    this.strays.clear();
     for (const event of events) this.append(event);
+    for (const [root, later] of this.later_versions) {
+      if (this.#by_seq.has(later)) this.continue_thread(root, later);
+      else if (!this.strays.has(root)) this.later_versions.delete(root);
+    }
   }
 
   /**
@@ -192,8 +225,8 @@ export class Timeline {
    * @returns {boolean} Whether it amends, replaces or replies to a loaded message.
    */
   #is_affected_by({ of, reply_to, thread, user, key, message }) {
-    if (this.#by_identity.has(message)) return true;
-    return this.#by_seq.has(of ?? thread ?? reply_to ?? 0) || (Boolean(key) && this.#by_key.has(`${user} ${key}`));
+    if (this.#by_identity.has(message) || this.#by_seq.has(reply_to ?? 0)) return true;
+    return this.#by_seq.has(of ?? thread ?? 0) || (Boolean(key) && this.#by_key.has(`${user} ${key}`));
   }
 
   /**
@@ -207,7 +240,9 @@ export class Timeline {
     const found = occurrences.at(-1) ?? (event.key ? this.#by_key.get(`${event.user} ${event.key}`) : undefined);
     const earlier = found && is_message(found) ? found : undefined;
     const [fires, stays_done] = [is_firing(event), has_tag(event, "marked-done")];
-    const fires_again = fires && (earlier?.state === "resolved" || (earlier?.state === "done" && !stays_done));
+    // The tag counts too, because the versions that fired may have expired, or not be loaded.
+    const is_resolved = earlier && (earlier.state === "resolved" || has_tag(earlier, "resolved"));
+    const fires_again = fires && (is_resolved || (earlier?.state === "done" && !stays_done));
     /** @type {Item} */
     const item = earlier && !fires_again ? earlier : { ...event, first_seq: event.seq, state: "none" };
     if (item === earlier) {
@@ -219,10 +254,14 @@ export class Timeline {
       if (is_shown) this.all.push(item);
       if (is_shown && !item.thread_only) this.items.push(item);
       const parent = this.#by_seq.get(event.reply_to ?? 0);
+      // The version that names the thread may have expired. The parent then leads to a later one.
+      if (parent && !this.#by_seq.has(item.thread ?? 0)) delete item.thread;
       // Below feature level 8, a reply to a reply does not name its thread.
       if (parent?.reply_to) item.thread ??= parent.thread ?? parent.reply_to;
-      const root = this.#by_seq.get(item.thread ?? 0) ?? parent;
+      const named = item.thread ?? item.reply_to ?? 0;
+      const root = this.get(named);
       if (root) (root.replies ??= []).push(item);
+      else if (named) this.strays.set(named, [...(this.strays.get(named) ?? []), item]);
     }
     if (fires) Object.assign(item, { is_alert: true, is_disputed: stays_done, state: stays_done ? "done" : "firing" });
     else if (item.is_alert) item.state = "resolved";

@@ -164,7 +164,8 @@ export class Rows {
    *   The summary of the item's thread. The details cover only the loaded replies.
    */
   #thread(item) {
-    const { rooms, profiles } = this.#chat;
+    const { rooms, profiles, lookup } = this.#chat;
+    if (item.key) lookup.place_strays(item.room);
     const count = this.#is_panel || item.reply_to ? 0 : (rooms.get(item.room)?.timeline.count_replies(item) ?? 0);
     if (!count) return undefined;
     const replies = replies_to(item);

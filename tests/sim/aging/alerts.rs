@@ -63,6 +63,11 @@ impl Alerts {
         self.0.iter().filter(|it| it.room == room.id).find(holds).map(|it| it.first)
     }
 
+    /// Returns whether a message is the latest of an open alert, but not its first.
+    pub fn is_updated_by(&self, event: &RoomEvent<'_>) -> bool {
+        self.0.iter().any(|it| (it.room, it.latest) == (event.room, event.seq) && it.first < it.latest)
+    }
+
     /// Returns whether the event notifies the readers of its room as an alert.
     pub fn apply(&mut self, step: &Step<'_>, replica: &State, counts: &mut Coverage) -> Result<bool, String> {
         let Step { room, event, now, .. } = *step;

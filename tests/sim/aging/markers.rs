@@ -7,6 +7,7 @@ use syncnet::types::{LogIndex, RoomId, Seq};
 
 use super::model::{Model, Step};
 use super::principals::{ACCOUNTS, Kind};
+use super::readers::Query;
 use super::room::{Moment, Room};
 use crate::sim::coverage::Coverage;
 
@@ -100,7 +101,7 @@ impl Markers {
     pub fn compare(
         &self,
         model: &Model,
-        account: usize,
+        &Query { account, counted_trim, .. }: &Query,
         rooms: &[RoomInfo],
         at: Moment,
     ) -> Result<&'static str, String> {
@@ -112,10 +113,12 @@ impl Markers {
             let is_shown = |seq: &Seq| !matches!(room.messages[seq].thread, Some((_, true)));
             let later = || (read.0 + 1..=last.0).map(Seq).filter(|seq| !own.contains(seq) && is_shown(seq));
             let inexact = own.iter().filter(|seq| **seq > read).skip(EXACT_OWN_MESSAGES_MAX);
-            let expected = later().filter(|seq| !room.is_deleted(*seq, at)).count() as u64;
-            // A message that is hidden through its key or through the message that it quotes still counts.
-            let unlisted = later().filter(|seq| room.is_deleted(*seq, at) && room.messages[seq].is_unlisted);
-            let slack = (unlisted.count() + inexact.count()) as u64;
+            let is_unread = |seq: &Seq| room.is_visible(*seq, at);
+            let expected = later().filter(is_unread).count() as u64;
+            // A message that is hidden only through its key still counts, and so does one whose expiry the server has yet to read.
+            let others = later().filter(|seq| !is_unread(seq)).map(|seq| &room.messages[&seq]);
+            let others = others.filter(|it| it.index > counted_trim && (it.is_unlisted || !at.has(it.index)));
+            let slack = (others.count() + inexact.count()) as u64;
             let is_right = (expected..=expected + slack).contains(&actual);
             ensure!(
                 is_right,

@@ -5,7 +5,7 @@
 //! |---|---|
 //! | `principals`, `workload` | who the users are, and what they send |
 //! | `writers`, `readers` | send operations until they are acknowledged, and queries once |
-//! | `model`, `room`, `timeline` | follow the committed log: permissions, versions and deletions, what a client shows |
+//! | `model`, `room`, `spans`, `timeline` | follow the committed log: permissions, versions and deletions, what a client shows |
 //! | `alerts`, `inboxes`, `keys`, `markers`, `threads` | the tables whose eviction users can see |
 //! | `reads`, `pages` | compare responses with the model |
 
@@ -20,11 +20,13 @@ mod readers;
 mod reads;
 mod replies;
 mod room;
+mod spans;
 mod threads;
 mod timeline;
 mod workload;
 mod writers;
 
+use syncnet::internals::counted_trim;
 use syncnet::model::Request;
 use syncnet::types::{LogIndex, Seq, Span};
 use syncnet::util::rng::Rng;
@@ -110,6 +112,7 @@ impl Aging {
         }
         self.settle(world)?;
         self.read_all_rooms(world)?;
+        self.await_expired_counts(world)?;
         world.coverage.increment("worlds");
         Ok(())
     }
@@ -126,6 +129,16 @@ impl Aging {
                 ensure!(world.now < deadline, "a read marker was not stored in room {room}");
                 self.step(world, 50)?;
             }
+        }
+        Ok(())
+    }
+
+    /// Checks that every server stops counting the expired messages as unread.
+    fn await_expired_counts(&mut self, world: &mut World) -> Result<(), String> {
+        let (trimmed, deadline) = (self.model.now().trimmed, world.now.after(SETTLE_TIMEOUT));
+        while world.servers.iter().filter_map(|server| server.node()).any(|node| counted_trim(node) < trimmed) {
+            ensure!(world.now < deadline, "a server has not counted the expired messages");
+            self.step(world, 50)?;
         }
         Ok(())
     }

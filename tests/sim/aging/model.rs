@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use syncnet::chat::command::{Change, Command, LeaderCommand, ServerCommand, Stamp};
 use syncnet::chat::{OperationStatus, Reply, State};
 use syncnet::consensus::message::{Entry, EntryKind};
-use syncnet::internals::{PersonalChange, event_identity, notified_accounts, thread_place};
+use syncnet::internals::{PersonalChange, event_identity, notified_accounts, recalled_thread, thread_place};
 use syncnet::model::{Amendment, ErrorCode, EventKind, Operation, Outcome, RoomEvent};
 use syncnet::protocol::wire::auth::key_id;
 use syncnet::protocol::wire::command::{decode, encode};
@@ -25,6 +25,7 @@ use super::markers::Markers;
 use super::principals::{ACCOUNTS, PRINCIPALS, Principal};
 use super::replies::Replies;
 use super::room::{Message, Moment, Room};
+use super::spans::Spans;
 use super::threads::{self, Threads};
 use super::timeline::amendment_of;
 use crate::sim::coverage::Coverage;
@@ -37,6 +38,7 @@ pub struct Tables {
     pub keys: Keys,
     pub markers: Markers,
     pub replies: Replies,
+    pub spans: Spans,
     threads: Threads,
     trimmed: LogIndex,
 }
@@ -188,7 +190,7 @@ impl Model {
             (_, Reply::Act { session, seq, fate: OperationStatus::Outcome(outcome) }) => {
                 match (command.operation().map(|it| &it.act), outcome) {
                     (Some(Operation::Personal { change }), Outcome::Done) if self.done.insert((*session, *seq)) => {
-                        self.change_personal(self.sessions[session], change, counts);
+                        self.change_personal(self.sessions[session], (change, command), counts)?;
                     }
                     (Some(Operation::Close), _) => self.closed.extend([*session]),
                     (operation, &Outcome::Room { room: id, .. }) if !applied.items.is_empty() => {
@@ -202,7 +204,11 @@ impl Model {
         }
         counts.add("operations with recalled facts", u64::from(matches!(command, Command::Recalled(_))));
         for event in applied.items.iter().filter_map(|location| command.event(stamp, *location)) {
+            let room = event.room;
             self.event(syncnet::internals::bare(command), &event.into_owned(), counts)?;
+            if let Some((root, _)) = command.operation().and_then(|operation| thread_place(&operation.act)) {
+                self.start_thread(command, (room, root), counts)?;
+            }
         }
         Ok(())
     }
@@ -213,11 +219,21 @@ impl Model {
         self.tables.inboxes.mark_read(key.0, key.1, marker);
     }
 
-    fn change_personal(&mut self, principal: &Principal, change: &PersonalChange, counts: &mut Coverage) {
+    fn change_personal(
+        &mut self,
+        principal: &Principal,
+        (change, command): (&PersonalChange, &Command<'_>),
+        counts: &mut Coverage,
+    ) -> Result<(), String> {
         let account = principal.account.expect("an account");
         match *change {
             PersonalChange::Follow { room, thread, is_on } => {
-                self.tables.threads.choose((room, thread, is_on, account), self.index, self.capacity);
+                let root = recalled_thread(command).map_or(thread, |(root, _)| root);
+                if recalled_thread(command).is_some() {
+                    threads::check_root(self.room(room), thread, root, self.now())?;
+                }
+                self.start_thread(command, (room, root), counts)?;
+                self.tables.threads.choose((room, root, is_on, account), self.index, self.capacity);
                 counts.increment("threads followed or unfollowed");
             }
             PersonalChange::MarkUnread { room, seq } => {
@@ -231,6 +247,20 @@ impl Model {
             }
             _ => {}
         }
+        Ok(())
+    }
+
+    fn start_thread(
+        &mut self,
+        command: &Command<'_>,
+        (id, root): (RoomId, Seq),
+        counts: &mut Coverage,
+    ) -> Result<(), String> {
+        let now = self.now();
+        let read = recalled_thread(command).map_or(now, |(_, index)| self.moment(index));
+        let room = self.rooms.iter().find(|room| room.id == id).ok_or("a thread in an unknown room")?;
+        counts.increment(self.tables.spans.start(room, root, (read, now), &self.replica)?);
+        Ok(())
     }
 
     fn event(
@@ -263,9 +293,6 @@ impl Model {
             message.thread = command.operation().and_then(|operation| thread_place(&operation.act));
             if let Some((parent, (root, _))) = event.reply_to().zip(message.thread) {
                 counts.increment(threads::check_root(room, parent, root, now)?);
-                message.follows_versions = syncnet::internals::identifies_thread(command);
-                let is_optional = room.messages[&root].is_legacy || !room.is_visible(root, now);
-                ensure!(message.follows_versions || is_optional, "a reply has not recorded the identity of its thread");
             }
             let held = self.tables.alerts.holder(room, &message);
             counts.increment(room.post(message, now, held)?);
@@ -290,8 +317,7 @@ impl Model {
                     u64::from(deleted.iter().any(|it| !now.has(room.messages[it].index))),
                 );
                 for (_, message) in room.messages.iter_mut().filter(|(seq, _)| deleted.contains(seq)) {
-                    message.is_unlisted =
-                        deleted.len() > self.capacity || !(message.is_legacy || now.has(message.index));
+                    message.is_unlisted = deleted.len() > self.capacity;
                 }
                 counts.increment(if deleted.len() > 1 {
                     "messages deleted with several versions"
@@ -310,8 +336,11 @@ impl Model {
         let alert = room.messages.get(&seq).and_then(|it| it.quotes).filter(|_| is_escalation);
         let Some(sender) = author.or_else(|| room.messages[&alert?].author) else { return Ok(()) };
         let step = Step { room, event, sender, is_escalation, now, capacity: self.capacity };
-        let Tables { alerts, inboxes, markers, replies, threads, .. } = &mut self.tables;
+        let Tables { alerts, inboxes, markers, replies, spans, threads, .. } = &mut self.tables;
         let is_alert = alerts.apply(&step, &self.replica, counts)?;
+        if event.what.is_message() {
+            spans.post(&step, alerts.is_updated_by(event), &self.replica);
+        }
         inboxes.items.retain(|item| !self.replica.is_deleted(item.room, item.seq));
         let notified = Vec::from_iter(notified_accounts(&self.replica, event).iter().map(|id| self.accounts[id]));
         let followers = threads.apply(&step, &notified, counts);

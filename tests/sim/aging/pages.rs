@@ -7,6 +7,7 @@ use syncnet::types::{Position, Seq};
 
 use super::reads::summary;
 use super::room::{Moment, Room};
+use super::spans::Spans;
 use super::timeline::{Timeline, key_of};
 
 pub fn without_text(event: &RoomEvent<'static>) -> RoomEvent<'static> {
@@ -24,7 +25,12 @@ pub fn without_text(event: &RoomEvent<'static>) -> RoomEvent<'static> {
     event
 }
 
-pub fn compare(room: &Room, range: &HistoryRange, page: &MessagePage, at: Moment) -> Result<&'static str, String> {
+pub fn compare(
+    (room, spans): (&Room, &Spans),
+    range: &HistoryRange,
+    page: &MessagePage,
+    at: Moment,
+) -> Result<&'static str, String> {
     let info = syncnet::internals::history_info(page).ok_or("a page of history has no extent")?;
     check_extent(room, range, info, at)?;
     let is_inside = |event: &&RoomEvent<'_>| (info.first..info.next).contains(&event.position);
@@ -68,8 +74,8 @@ pub fn compare(room: &Room, range: &HistoryRange, page: &MessagePage, at: Moment
         let listed = info.replies.iter().filter(|(parent, _)| versions.contains(parent));
         let mut replies: Vec<_> = listed.flat_map(|(_, replies)| replies).copied().collect();
         replies.sort_unstable();
-        replies.dedup();
-        let expected = room.replies(&versions, at, &replies);
+
+        let expected = room.replies(&[spans.expired_roots(room, versions.last(), at), versions].concat(), at);
         ensure!(replies == expected, "the replies to {seq} differ from the model: {replies:?} instead of {expected:?}");
     }
     Ok(if page.events.iter().all(|event| is_inside(&event)) {

@@ -22,6 +22,8 @@ pub struct Query {
     pub request: Request,
     /// The server's applied position when the request was sent.
     pub sent_at: LogIndex,
+    /// The trim point that its unread counts reflected then. They follow a trim after a read of the index.
+    pub counted_trim: LogIndex,
 }
 
 #[derive(Debug, Default)]
@@ -57,7 +59,8 @@ impl Readers {
         if let Request::Seen { .. } | Request::SeenInTimeline { .. } = request {
             connection.close(world);
         } else {
-            self.pending.insert(connection.id, Query { connection, account, request, sent_at });
+            let counted_trim = world.servers[server].node().map(syncnet::internals::counted_trim).unwrap_or_default();
+            self.pending.insert(connection.id, Query { connection, account, request, sent_at, counted_trim });
         }
     }
 

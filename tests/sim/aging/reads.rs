@@ -47,7 +47,7 @@ fn compare(
         (_, Response::Inbox { page, .. }) => model.tables(at).inboxes.compare(model, query.account, page, (at, last)),
         (_, Response::Alerts { alerts, .. }) => model.tables(at).alerts.compare(model, query.account, alerts),
         (_, Response::WithOwnMessages(response, _)) => compare(model, query, response, (at, last)),
-        (_, Response::Rooms { rooms, .. }) => model.tables(at).markers.compare(model, query.account, rooms, at),
+        (_, Response::Rooms { rooms, .. }) => model.tables(at).markers.compare(model, query, rooms, at),
         (_, Response::Account { told: AccountResponse::Keys(keys), .. }) => model.tables(at).keys.compare(keys),
         (_, Response::Account { .. }) => Ok("logins acknowledged"),
         (Request::Open { .. }, _) => Ok("login keys presented"),
@@ -71,19 +71,19 @@ fn require_equal(subject: &str, actual: &[RoomEvent<'static>], expected: &[RoomE
 }
 
 fn selection(model: &Model, query: &MessageQuery, page: &MessagePage, at: Moment) -> Result<&'static str, String> {
-    let room = model.room(query.room);
+    let (room, spans) = (model.room(query.room), &model.tables(at).spans);
     let (kind, numbers): (_, BTreeSet<_>) = match &query.selection {
-        Selection::History(range) => return pages::compare(room, range, page, at),
+        Selection::History(range) => return pages::compare((room, spans), range, page, at),
         Selection::Numbers(numbers) => ("messages read by number", numbers.iter().copied().collect()),
         Selection::Thread(parent) if room.has_expired_deletion(*parent, at) => {
             ("threads of deleted messages read", page.events.iter().map(RoomEvent::subject).collect())
         }
         Selection::Thread(parent) => {
-            let mut versions = room.timeline(at).versions(*parent);
+            let mut versions = spans.versions(room, *parent, at);
             let ends = versions.last().copied().into_iter().chain([*parent]);
+            versions.extend(spans.expired_roots(room, versions.last(), at));
             versions.push(*parent);
-            let listed = Vec::from_iter(page.events.iter().map(RoomEvent::subject));
-            ("threads read", ends.chain(room.replies(&versions, at, &listed)).collect())
+            ("threads read", ends.chain(room.replies(&versions, at)).collect())
         }
         _ => {
             let mut pinned = room.pinned(at, |index| model.moment(index).trimmed);

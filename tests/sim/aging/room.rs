@@ -18,10 +18,9 @@ pub struct Message {
     pub quotes: Option<Seq>,
     /// For a reply, the first message of its thread, and whether it stays out of the timeline.
     pub thread: Option<(Seq, bool)>,
-    /// Whether the reply stays with the later versions of that message when it expires.
-    pub follows_versions: bool,
+
     pub deleted_at: Option<LogIndex>,
-    /// Whether it was deleted together with more messages than a table holds, or after it had expired.
+    /// Whether it was deleted together with more messages than a table holds.
     pub is_unlisted: bool,
     /// The position of the deletion.
     deleted_event: Option<Position>,
@@ -79,7 +78,7 @@ impl Message {
             author,
             quotes,
             thread,
-            follows_versions: false,
+
             deleted_at,
             is_unlisted,
             deleted_event,
@@ -95,10 +94,6 @@ impl Message {
     /// Returns whether both messages have the same author and user name.
     pub fn is_by_author_of(&self, other: &Message) -> bool {
         self.event.user == other.event.user && self.author.map(Principal::author) == other.author.map(Principal::author)
-    }
-
-    pub fn has_identity_of(&self, other: &Message) -> bool {
-        self.origin == other.origin && self.event.user == other.event.user
     }
 
     pub fn is_post(&self) -> bool {
@@ -277,33 +272,10 @@ impl Room {
         pinned
     }
 
-    /// Returns the version under which a reply is shown once those that it names have expired: the oldest remaining one,
-    /// unless that follows a deletion.
-    fn successor(&self, reply: &Message, at: Moment) -> Option<Seq> {
-        let root = &self.messages[&reply.thread.filter(|_| reply.follows_versions)?.0];
-        let is_version = |it: &Message| it.has_identity_of(root);
-        let parent = &self.messages[&reply.event.reply_to()?];
-        if [root, parent].into_iter().any(|it| at.has(it.index) && is_version(it)) {
-            return None;
-        }
-        let mut events =
-            self.retained(at).filter(|it| it.what.is_message() || amendment_of(it) == Some(&Amendment::Deleted));
-        events.find(|it| is_version(&self.messages[&it.subject()])).filter(|it| it.what.is_message()).map(|it| it.seq)
-    }
-
-    /// `listed` decides about a reply that only the expired link of a legacy message connects.
-    pub fn replies(&self, versions: &[Seq], at: Moment, listed: &[Seq]) -> Vec<Seq> {
+    pub fn replies(&self, versions: &[Seq], at: Moment) -> Vec<Seq> {
         let replies = self.retained(at).filter(|it| it.reply_to().is_some()).filter(|event| {
-            let reply = &self.messages[&event.seq];
-            let root = reply.thread.map(|(root, _)| root);
-            let is_among = |seq: Option<Seq>| seq.is_some_and(|seq| versions.contains(&seq));
-            let follows = || match root.filter(|root| reply.follows_versions && self.has_expired_link(*root, at)) {
-                Some(root) => {
-                    listed.contains(&event.seq) && self.all_versions(root, at).iter().any(|it| versions.contains(it))
-                }
-                None => is_among(self.successor(reply, at)),
-            };
-            is_among(event.reply_to()) || is_among(root) || follows()
+            let root = self.messages[&event.seq].thread.map(|(root, _)| root);
+            [event.reply_to(), root].iter().flatten().any(|seq| versions.contains(seq))
         });
         replies.map(|reply| reply.seq).filter(|seq| !self.is_deleted(*seq, at)).collect()
     }

@@ -69,9 +69,8 @@ impl Threads {
         let is_member = |it: &Message| it.event.seq == root || it.thread.is_some_and(|(other, _)| other == root);
         let is_related = |it: &&Message| {
             let named = [Some(it.event.seq), it.event.reply_to(), it.thread.map(|(root, _)| root)];
-            let follows =
-                |(other, _)| it.follows_versions && room.messages[&other].has_identity_of(&room.messages[&root]);
-            named.into_iter().flatten().any(|seq| versions.contains(&seq)) || it.thread.is_some_and(follows)
+
+            named.into_iter().flatten().any(|seq| versions.contains(&seq))
         };
         let mut followers = Vec::new();
         for message in room.messages.values().filter(is_related) {

@@ -29,6 +29,8 @@ pub struct Shown<'a> {
     pub stage: Stage,
     pub assignee: Option<&'a str>,
     pub is_deleted: bool,
+    /// Whether the latest version is tagged as resolved.
+    pub is_resolution: bool,
 }
 
 #[derive(Default)]
@@ -47,6 +49,10 @@ pub fn key_of<'a>(event: &'a RoomEvent<'_>) -> &'a str {
 /// Returns the priority of a message that is a firing alert.
 pub fn alert_priority(event: &RoomEvent<'_>) -> Option<u8> {
     if let EventKind::Notice(notice) = &event.what { Some(notice.priority).filter(|it| *it > 3) } else { None }
+}
+
+pub fn is_resolution(event: &RoomEvent<'_>) -> bool {
+    matches!(&event.what, EventKind::Notice(notice) if notice.tags == "resolved")
 }
 
 pub fn amendment_of<'a>(event: &'a RoomEvent<'_>) -> Option<&'a Amendment<'a>> {
@@ -94,13 +100,16 @@ impl<'a> Timeline<'a> {
 
     fn post(&mut self, event: &'a RoomEvent<'static>, latest: Option<usize>, fires: bool) {
         let key = key_of(event).to_string();
-        let has_ended = |it: &Shown<'_>| it.is_deleted || (fires && matches!(it.stage, Stage::Done | Stage::Resolved));
+        let has_ended = |it: &Shown<'_>| {
+            it.is_deleted || (fires && (it.is_resolution || matches!(it.stage, Stage::Done | Stage::Resolved)))
+        };
         let earlier =
             latest.or(self.by_key.get(&(&*event.user, key.clone())).copied()).filter(|at| !has_ended(&self.shown[*at]));
         let at = earlier.unwrap_or(self.shown.len());
         self.shown.extend(earlier.is_none().then(Shown::default));
         let shown = &mut self.shown[at];
         (shown.latest, shown.text, shown.editor) = (event.seq, event.what.text().unwrap_or_default(), None);
+        shown.is_resolution = is_resolution(event);
         if fires {
             (shown.is_alert, shown.stage) = (true, Stage::Firing);
         } else if shown.is_alert {

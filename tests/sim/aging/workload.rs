@@ -77,7 +77,10 @@ fn personal_change(model: &Model, principal: &Principal, rng: &mut Rng) -> Optio
         return Some(PersonalChange::ReadReplies { room, replies: vec![seq] });
     }
     let room = room(model, principal.account, rng);
-    let (thread, _) = message(model, room, rng, |it| it.thread.is_some())?.thread?;
+    let reply = message(model, room, rng, |it| it.thread.is_some())?;
+    // From feature level 9 on, any message names its thread, even if that has no replies yet.
+    let is_any = !reply.is_legacy && model.now().trimmed.0 > 0 && rng.chance(50);
+    let thread = if is_any { message(model, room, rng, |_| true)?.event.seq } else { reply.thread?.0 };
     Some(match rng.chance(70) {
         true => PersonalChange::Follow { room: room.id, thread, is_on: rng.chance(40) },
         false => PersonalChange::MarkUnread { room: room.id, seq: message(model, room, rng, |_| true)?.event.seq },
@@ -107,6 +110,9 @@ fn message_operation(model: &Model, principal: &Principal, text: String, rng: &m
     let notify = |notice: Notice<'static>| Operation::Notify { room: room.id, notice: notice.into(), dedup: None };
     let amendment = match roll {
         ..12 => return notify(notice),
+        12..16 if notice.priority == 3 => {
+            return notify(Notice { key: pick(rng, &KEYS).into(), tags: "resolved".into(), ..notice });
+        }
         12..25 => return notify(Notice { key: pick(rng, &KEYS).into(), ..notice }),
         25..33 => return notify(Notice { key: target.id().into(), ..notice }),
         33..40 => {

@@ -173,7 +173,7 @@ fn list_messages(
     // A replaced message is listed under the number of its latest version.
     if let Selection::Thread(seq) = *selection
         && all.fresh
-        && all.events.first().is_none_or(|first| first.seq != seq && first.reply_to().is_some())
+        && all.messages().all(|(message, _)| message.seq != seq && message.reply_to().is_some())
     {
         print_error(&missing_message(seq));
     }
@@ -234,7 +234,8 @@ pub(super) fn room_line(info: &RoomInfo) -> String {
     let unread = match info.unread {
         (0, 0) => String::new(),
         (0, mentions) => format!("({mentions} mentioning you) "),
-        _ => format!("({} unread) ", format_unread(info)),
+        (all, 0) => format!("({all} unread) "),
+        (all, mentions) => format!("({all} unread, {mentions} mentioning you) "),
     };
     let (name, topic) = (render::padded(&render::sanitize(&info.name), 20), render::sanitize(&info.topic));
     format!("{name} {:>4} online {:>7} messages  {unread}{kind}{topic}", info.members, info.seq).trim_end().to_string()

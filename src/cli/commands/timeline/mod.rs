@@ -8,7 +8,7 @@ use super::render::{self, Style};
 use crate::limits;
 pub use crate::model::replacement::replaces;
 use crate::model::replacement::{Identities, Slot, names};
-use crate::model::{Amendment, EventKind, MARKED_DONE_TAG, MessagePage, RESOLVED_TAG, RoomEvent};
+use crate::model::{Amendment, EventKind, MARKED_DONE_TAG, MessagePage, RoomEvent};
 use crate::types::{Lamport, Seq};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -136,7 +136,8 @@ impl Message {
 
     /// Returns whether `later`, which names this message, is a version of it rather than a new message.
     fn is_continued_by(&self, later: &RoomEvent<'_>) -> bool {
-        let is_closed = matches!(self.state, State::Done | State::Disputed | State::Resolved);
+        let is_closed =
+            matches!(self.state, State::Done | State::Disputed | State::Resolved) || self.item.is_resolution();
         let fires = later.what.notice().is_some_and(|notice| notice.is_firing() && !notice.has_tag(MARKED_DONE_TAG));
         !(self.is_deleted || is_closed && fires)
     }
@@ -294,7 +295,7 @@ impl Timeline {
     pub(crate) fn repeats_resolution(&self, event: &RoomEvent<'_>) -> bool {
         let earlier = self.replaced_by(event).and_then(|at| self.messages.get(at));
         earlier.is_some_and(|earlier| {
-            let is_tagged = event.what.notice().is_some_and(|notice| notice.has_tag(RESOLVED_TAG));
+            let is_tagged = event.is_resolution();
             let is_resolved = earlier.state == State::Resolved || is_tagged;
             is_resolved && earlier.item.seq < event.seq && earlier.item.what == event.what
         })

@@ -356,7 +356,15 @@ fn golden_bytes_of_identities() {
         user: "a".into(),
         text: "t".into(),
     }));
-    let details = Some(RecallDetails { identity: Some(identity), trimmed: LogIndex(6), thread: Some(identity.slot) });
+    let (first, latest) = (LogIndex(7), (Seq(8), LogIndex(9)));
+    let span = Some(crate::protocol::wire::links::ThreadSpan {
+        identity: identity.slot,
+        first,
+        latest,
+        is_alert: true,
+        is_open: false,
+    });
+    let details = Some(RecallDetails { identity: Some(identity), trimmed: LogIndex(6), span });
     let recall = Recall { sender: KeyId([1; 16]), read_at: None, target: None, thread: None, details };
     let operation = SequencedOperation { head: Default::default(), user: "".into(), act: Operation::Close };
     let [slot, sender, author] = ["00", "01", "02"].map(|byte| byte.repeat(16));
@@ -365,7 +373,7 @@ fn golden_bytes_of_identities() {
         (
             Command::Recalled((operation, None, recall).into()),
             format!(
-                "42000100 57000000 01 {slot} {author} 0103 06 01 {slot} 00 {sender} 000000 0d 0800010005000000 0000000000"
+                "42000100 5c000000 01 {slot} {author} 0103 06 01 {slot} 0708090100 00 {sender} 000000 0d 0800010005000000 0000000000"
             ),
         ),
     ] {

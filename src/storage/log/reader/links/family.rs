@@ -21,10 +21,10 @@ pub(super) struct Family {
     /// The versions, and their amendments, replies and quotes. Both are in order of position.
     pub versions: Vec<Link>,
     pub links: Vec<Link>,
-    /// The replies that name only expired versions, in order of position.
-    pub orphans: Vec<Link>,
     /// The positions of the versions that have recorded their identity.
     pub recorded: BTreeSet<Position>,
+    /// The positions of the versions that only their tag shows to be a resolution, and that precede a firing one.
+    pub resolutions: BTreeSet<Position>,
 }
 
 /// The start of a family.
@@ -115,14 +115,10 @@ impl Chains {
         let ends = rows
             .iter()
             .filter(|row| row.kind == LinkKind::End && versions.first().is_some_and(|first| row.seq < first.seq));
-        let links: Vec<Link> = ends
+        let links = ends
             .map(|end| Link { to: Reference::number(end.seq), seq: Seq(0), kind: LinkKind::Delete, ..*end })
             .collect();
-        // A message that starts after a deletion does not continue the expired versions.
-        let is_new = unkeyed.is_some()
-            || links.first().zip(versions.first()).is_some_and(|(end, first)| end.position < first.position);
-        let orphans = rows.iter().filter(|row| row.kind == LinkKind::Reply && !is_new).copied().collect();
-        Family { slot, root: to, versions, links, orphans, recorded }
+        Family { slot, root: to, versions, links, recorded, resolutions: BTreeSet::new() }
     }
 }
 
@@ -156,11 +152,30 @@ pub(super) fn families<D: Disk>(
     for family in &mut families {
         family.links.extend(family.versions.iter().flat_map(|version| with_reference(&links, number(version))));
         family.links.sort_by_key(|link| link.position);
-        family
-            .orphans
-            .retain(|reply| family.links.binary_search_by_key(&reply.position, |link| link.position).is_err());
+        family.resolutions = resolutions(room, family)?;
     }
     Ok(families)
+}
+
+pub(super) fn starts_to_fire(pair: &[Link]) -> bool {
+    matches!(pair, [Link { kind: LinkKind::Version, .. }, Link { kind: LinkKind::Firing, .. }])
+}
+
+/// The index has no tags, so this reads the versions after which a message fires for the first time since its last deletion.
+fn resolutions<D: Disk>(room: &mut RoomReader<'_, D>, family: &Family) -> Result<BTreeSet<Position>, Interruption> {
+    let mut deletions = family.links.iter().filter(|link| link.kind == LinkKind::Delete).peekable();
+    let (mut found, mut has_fired) = (BTreeSet::new(), false);
+    for pair in family.versions.windows(2) {
+        let Link { position, kind, .. } = pair[0];
+        while deletions.next_if(|deletion| deletion.position < position).is_some() {
+            has_fired = false;
+        }
+        has_fired |= kind != LinkKind::Version;
+        if !has_fired && starts_to_fire(pair) && room.event(position)?.event.is_resolution() {
+            found.insert(position);
+        }
+    }
+    Ok(found)
 }
 
 pub(super) fn family<D: Disk>(room: &mut RoomReader<'_, D>, message: &Loaded) -> Result<Family, Interruption> {

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::family::Family;
+use super::family::{Family, starts_to_fire};
 use crate::limits;
 use crate::protocol::wire::links::{Link, LinkKind, Reference};
 use crate::types::Seq;
@@ -27,7 +27,7 @@ pub(super) struct Occurrence {
     /// The amendments, and the versions that have changed the status, in order of position.
     changes: Vec<Link>,
     status: Status,
-    is_alert: bool,
+    pub is_alert: bool,
 }
 
 impl Occurrence {
@@ -39,8 +39,14 @@ impl Occurrence {
         self.changes.iter().filter(|link| link.kind == LinkKind::Edit)
     }
 
-    fn is_continued_by(&self, version: &Link) -> bool {
-        let is_closed = matches!(self.status, Status::Done | Status::Disputed | Status::Resolved);
+    /// Returns the last version before an ordinary message became an alert.
+    fn before_firing(&self) -> Option<&Link> {
+        self.versions.windows(2).find(|pair| self.is_alert && starts_to_fire(pair))?.first()
+    }
+
+    fn is_continued_by(&self, version: &Link, family: &Family) -> bool {
+        let is_closed = matches!(self.status, Status::Done | Status::Disputed | Status::Resolved)
+            || self.versions.last().is_some_and(|last| family.resolutions.contains(&last.position));
         self.status != Status::Deleted && !(is_closed && version.kind == LinkKind::Firing)
     }
 
@@ -59,6 +65,8 @@ impl Occurrence {
     fn amend(&mut self, link: Link) {
         let is_closed = self.is_alert && matches!(self.status, Status::Done | Status::Resolved);
         match link.kind {
+            // A reply can name two versions.
+            LinkKind::Reply if self.replies.last().is_some_and(|last| last.seq == link.seq) => return,
             LinkKind::Reply => return self.replies.push(link),
             LinkKind::Quote => return,
             _ if self.status == Status::Deleted => return,
@@ -80,6 +88,7 @@ impl Occurrence {
         let all = |kinds: &'static [LinkKind]| self.changes.iter().filter(move |link| kinds.contains(&link.kind));
         let latest = self.versions.last().copied().unwrap_or_default();
         let mut events = vec![latest];
+        events.extend(self.before_firing());
         events.extend(all(&[Edit]).next_back().filter(|edit| edit.position > latest.position));
         events.extend(
             [all(&[Delete]), all(&[Remind]), all(&[Pin, Unpin])].into_iter().filter_map(|mut it| it.next_back()),
@@ -133,7 +142,7 @@ impl Fold<'_> {
             .or_else(|| self.by_key.get(&version.to))
             .copied()
             .or_else(|| self.occurrence_where(version.to.as_id()?, Link::id));
-        let at = named.filter(|at| self.occurrences[*at].is_continued_by(&version)).unwrap_or_else(|| {
+        let at = named.filter(|at| self.occurrences[*at].is_continued_by(&version, self.family)).unwrap_or_else(|| {
             self.occurrences.push(Occurrence::default());
             self.occurrences.len() - 1
         });
@@ -179,9 +188,6 @@ pub(super) fn occurrences(family: &Family) -> Vec<Occurrence> {
         fold.add_version(*version);
     }
     links.for_each(|link| fold.amend(link));
-    if let Some(oldest) = fold.occurrences.first_mut() {
-        oldest.replies.extend(&family.orphans);
-        oldest.replies.sort_by_key(|reply| reply.seq);
-    }
+
     fold.occurrences
 }

@@ -18,7 +18,7 @@ pub(super) fn select<D: Disk>(
 ) -> Result<LinkResult, Interruption> {
     let numbers = match wanted {
         Wanted::Numbers(numbers) => numbers.clone(),
-        Wanted::Thread(parent) => thread::messages(room, *parent)?,
+        Wanted::Thread(parent, continued) => thread::messages(room, *parent, continued)?,
         Wanted::LatestVersions(numbers) => {
             let messages = load(room, numbers.iter().copied())?;
             latest_versions(room, &Vec::from_iter(&messages))?

@@ -32,15 +32,19 @@ fn try_answer<D: Disk>(reader: &mut LogReader<D>, query: &LinkQuery) -> Result<L
         LinkQuery::Messages { room, wanted, after } => {
             messages::select(&mut RoomReader::new(reader, *room)?, wanted, *after)
         }
-        LinkQuery::Page { room, range, misdated } => {
-            page::read(&mut RoomReader::new(reader, *room)?, *range, *misdated)
+        LinkQuery::Page { room, range, misdated, continued } => {
+            page::read(&mut RoomReader::new(reader, *room)?, *range, *misdated, continued)
         }
         LinkQuery::Edits { messages, since } => {
             Ok(LinkResult::Edits(reader.latest_edits(messages.iter().copied(), *since)?.into_iter().collect()))
         }
         LinkQuery::Text { room, position } => messages::current_text(&mut RoomReader::new(reader, *room)?, *position),
-        LinkQuery::Thread { room, message } => {
-            thread::find(&mut RoomReader::new(reader, *room)?, *message).map(LinkResult::Thread)
+        LinkQuery::Expired { rooms } => {
+            let last = |&room| RoomReader::new(reader, room).map(|it| (room, it.last_expired()));
+            rooms.iter().map(last).collect::<Result<_, _>>().map(LinkResult::Expired)
+        }
+        LinkQuery::Thread { room, message, continued } => {
+            thread::find(&mut RoomReader::new(reader, *room)?, *message, continued).map(LinkResult::Thread)
         }
         LinkQuery::Target { room, sought, authors_until, tracked } => {
             target::find(&mut RoomReader::new(reader, *room)?, sought, *authors_until, tracked)

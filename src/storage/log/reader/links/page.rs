@@ -7,9 +7,10 @@ use super::family::families;
 use super::fold::{Occurrence, occurrences};
 use super::room::{Loaded, RoomReader};
 use super::rows::Interruption;
+use super::thread::add_continued_replies;
 use crate::limits;
 use crate::model::{HistoryAnchor, HistoryInfo, HistoryRange};
-use crate::protocol::wire::links::{Link, LinkKind};
+use crate::protocol::wire::links::{ContinuedThread, Link, LinkKind};
 use crate::storage::log::disk::Disk;
 use crate::storage::log::{LinkResult, PageEvent, ReadFrom};
 use crate::types::{Lamport, Position, Seq};
@@ -18,6 +19,7 @@ pub(super) fn read<D: Disk>(
     room: &mut RoomReader<'_, D>,
     range: HistoryRange,
     misdated: Lamport,
+    continued: &[ContinuedThread],
 ) -> Result<LinkResult, Interruption> {
     let anchor = match range.at {
         HistoryAnchor::End => room.positions.end,
@@ -27,7 +29,7 @@ pub(super) fn read<D: Disk>(
     };
     let mut events = around(room, anchor, range)?;
     loop {
-        match complete(room, anchor, &events) {
+        match complete(room, anchor, &events, continued) {
             Err(Interruption::TooLarge) if events.len() > 1 => events.truncate(events.len() / 2),
             result => return result,
         }
@@ -72,6 +74,7 @@ fn complete<D: Disk>(
     room: &mut RoomReader<'_, D>,
     anchor: Position,
     inside: &[Loaded],
+    continued: &[ContinuedThread],
 ) -> Result<LinkResult, Interruption> {
     let by_position: BTreeMap<Position, &Loaded> = inside.iter().map(|it| (it.event.position, it)).collect();
     let first = by_position.keys().next().copied().unwrap_or(anchor);
@@ -90,11 +93,12 @@ fn complete<D: Disk>(
     let mut replies = Vec::new();
     let all = Vec::from_iter(families(room, &messages)?.iter().flat_map(occurrences));
     let reused = all.iter().filter_map(|occurrence| occurrence.versions.first()?.to.as_id()).collect();
-    for occurrence in &all {
-        let Some(first) = occurrence.versions.iter().find(|version| range.contains(&version.position)) else {
+    for mut occurrence in all {
+        let Some(&first) = occurrence.versions.iter().find(|version| range.contains(&version.position)) else {
             continue;
         };
-        add_occurrence(&mut plan, &range, occurrence, &reused);
+        add_occurrence(&mut plan, &range, &occurrence, &reused);
+        add_continued_replies(room, &mut occurrence, continued)?;
         let latest = occurrence.replies.rchunks(limits::HISTORY_REPLIES_MAX).next();
         replies.extend(latest.map(|it| (first.seq, Vec::from_iter(it.iter().map(|reply| reply.seq)))));
     }

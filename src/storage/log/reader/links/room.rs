@@ -61,6 +61,10 @@ impl<'a, D: Disk> RoomReader<'a, D> {
         Ok(Loaded { found, event, extra_bytes })
     }
 
+    pub fn last_expired(&self) -> Seq {
+        self.numbers.start.previous()
+    }
+
     pub fn has_expired(&self, seq: Seq) -> bool {
         seq < self.numbers.start
     }

@@ -196,8 +196,7 @@ impl<D: Disk> LogReader<D> {
                 }
                 // A rejected command has no event, and only an earlier message can be replied to.
                 let event = events.iter().find(|event| (event.index, event.part) == (entry.index, part));
-                let names_parent = link.kind == LinkKind::Reply && !link.to.is_key();
-                if let Some(event) = event.filter(|event| !names_parent || link.target() < event.seq) {
+                if let Some(event) = event.filter(|event| link.kind != LinkKind::Reply || link.target() < event.seq) {
                     let seq = if link.seq == Seq(0) { event.seq } else { link.seq };
                     scan.links.insert(Link { position: event.position, seq, ..link });
                 }

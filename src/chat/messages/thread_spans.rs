@@ -1,0 +1,170 @@
+//! Keeps a thread with its message after the first version has expired.
+//!
+//! Replies and choices name a thread by the number of that version, its *root*. The log cannot tell which of the remaining
+//! versions continue an expired one, so from feature level 9 on, this table follows each thread to its latest version.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Messages, messages_of};
+use crate::chat::env::Env;
+use crate::chat::shares::{Entry, Owner, SharedTable};
+use crate::limits;
+use crate::model::replacement::Slot;
+use crate::model::{Notice, RESOLVED_TAG};
+use crate::types::{LogIndex, RoomId, Seq};
+use crate::util::marks::mark;
+
+/// The versions that share a thread. The order of fields is part of the log and checkpoint formats.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct ThreadSpan {
+    pub identity: Slot,
+    /// The entry of the root.
+    pub first: LogIndex,
+    /// The latest version and its entry. The span is forgotten when that expires.
+    pub latest: (Seq, LogIndex),
+    /// Whether one of the versions has fired, or is tagged as resolved.
+    pub is_alert: bool,
+    /// False once the identity has passed to a new message.
+    pub is_open: bool,
+}
+
+/// A thread whose root has expired, although a later version has not. Its contents are not part of the library's API.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct ContinuedThread {
+    pub(crate) root: Seq,
+    pub(crate) latest: Seq,
+    pub(crate) is_open: bool,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct ThreadSpans {
+    /// By root. An entry has no owner until its message is replaced, and is evicted first.
+    table: SharedTable<(RoomId, Seq), ThreadSpan>,
+    by_identity: BTreeSet<(RoomId, Slot, Seq)>,
+}
+
+impl ThreadSpans {
+    pub(super) fn table(&self) -> &SharedTable<(RoomId, Seq), ThreadSpan> {
+        &self.table
+    }
+
+    pub fn get(&self, env: &Env, root: (RoomId, Seq)) -> Option<ThreadSpan> {
+        self.table.get(&root).copied().filter(|span| span.latest.1 > env.trimmed)
+    }
+
+    pub fn continued(&self, env: &Env, room: RoomId) -> Vec<ContinuedThread> {
+        let spans = self.table.range(messages_of(room)).map(|((_, root), entry)| (*root, entry.value));
+        let expired = spans.take_while(|(_, span)| span.first <= env.trimmed);
+        expired.map(|(root, span)| ContinuedThread { root, latest: span.latest.0, is_open: span.is_open }).collect()
+    }
+
+    /// Returns the root of the thread of `message`, given the first version and the span that the log still has.
+    pub fn root(&self, env: &Env, (room, message): (RoomId, Seq), first: Seq, logged: Option<ThreadSpan>) -> Seq {
+        let known = logged.and_then(|logged| {
+            let (root, span) = self.until(room, logged.identity, message.min(logged.latest.0)).next()?;
+            (span.latest >= logged.latest && (root >= first || span.first <= env.trimmed)).then_some(root)
+        });
+        known.unwrap_or(first.min(message))
+    }
+
+    /// Returns the threads of an identity with a root up to `last`, newest first.
+    fn until(&self, room: RoomId, identity: Slot, last: Seq) -> impl Iterator<Item = (Seq, ThreadSpan)> {
+        let roots = self.by_identity.range((room, identity, Seq(0))..=(room, identity, last)).rev();
+        roots.filter_map(move |&(.., root)| Some((root, *self.table.get(&(room, root))?)))
+    }
+
+    pub(super) fn insert(&mut self, key @ (room, root): (RoomId, Seq), owner: Owner, span: ThreadSpan) {
+        self.remove(key);
+        let (latest, LogIndex(rank)) = span.latest;
+        self.table.insert(key, Entry { owner: if latest > root { owner } else { Owner::Unknown }, rank, value: span });
+        self.by_identity.insert((room, span.identity, root));
+        if let Some(victim) =
+            self.table.victim_preferring_unowned(limits::THREAD_SPANS_MAX, limits::THREAD_SPANS_MAX / 8)
+        {
+            self.remove(victim);
+        }
+    }
+
+    pub(super) fn remove(&mut self, key @ (room, root): (RoomId, Seq)) {
+        if let Some(span) = self.table.remove(&key) {
+            self.by_identity.remove(&(room, span.identity, root));
+        }
+    }
+}
+
+impl Messages {
+    pub(crate) fn thread_spans(&self) -> &ThreadSpans {
+        &self.threads.spans
+    }
+
+    /// Starts to follow a span that was read from the log. `alert_start` returns the first message of the alert whose
+    /// latest message it is given.
+    pub(in crate::chat) fn add_thread_span(
+        &mut self,
+        env: &Env,
+        (key @ (room, _), owner): ((RoomId, Seq), Owner),
+        mut span: ThreadSpan,
+        alert_start: impl FnOnce(Seq) -> Option<Seq>,
+    ) {
+        if self.threads.spans.get(env, key).is_some() || span.latest.1 <= env.trimmed {
+            return;
+        }
+        // Versions may have been posted since the read. Another read could lose that race again, and hold up the reply.
+        let (read, identity) = (span.latest.0, span.identity);
+        let newer = || self.versions.in_slot(room, identity).take_while(|seq| *seq > read);
+        if let Some(newest) = newer().next().filter(|_| span.is_open && !self.is_deleted(room, read)) {
+            mark("threads that start during a replacement", true);
+            let start = alert_start(newest);
+            let end = start.filter(|start| span.is_alert && *start > read);
+            let latest = newer().find(|seq| end.is_none_or(|end| *seq < end));
+            let posted = |seq| self.versions.table().entry(&(room, seq)).map_or(env.applied, |it| LogIndex(it.rank));
+            span.latest = latest.map_or(span.latest, |seq| (seq, posted(seq)));
+            (span.is_alert, span.is_open) = (span.is_alert || start.is_some(), end.is_none());
+        }
+        self.threads.spans.insert(key, owner, span);
+    }
+
+    /// Extends the thread of a message to its new version. That starts another thread instead if the message was deleted
+    /// or has expired, or if it opens the alert anew.
+    pub(in crate::chat) fn extend_thread_span(
+        &mut self,
+        env: &Env,
+        ((room, seq), owner): ((RoomId, Seq), Owner),
+        (identity, notice): (Slot, &Notice<'_>),
+        alert_start: impl Fn(Seq) -> Option<Seq>,
+    ) {
+        let open = self.threads.spans.until(room, identity, seq).take_while(|(_, span)| span.is_open);
+        for (root, mut span) in Vec::from_iter(open) {
+            let fires_anew = span.is_alert && notice.is_firing() && alert_start(seq).is_none_or(|start| start == seq);
+            span.is_open = !fires_anew && span.latest.1 > env.trimmed && !self.is_deleted(room, span.latest.0);
+            if span.is_open {
+                span.latest = (seq, env.applied);
+                span.is_alert |= notice.is_firing() || notice.has_tag(RESOLVED_TAG);
+            }
+            self.threads.spans.insert((room, root), owner, span);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::types::AccountId;
+
+    #[test]
+    fn other_threads_and_users_do_not_evict_the_thread_of_a_replaced_message() {
+        let (mut spans, room, max) = (ThreadSpans::default(), RoomId(1), limits::THREAD_SPANS_MAX as u64);
+        let mut add = |account, root, latest| {
+            let span = ThreadSpan { latest: (Seq(latest), LogIndex(latest)), ..ThreadSpan::default() };
+            spans.insert((room, Seq(root)), Owner::Account(AccountId(account)), span);
+        };
+        add(1, 1, 2);
+        (3..max + 9).for_each(|root| add(1, root, root));
+        (2 * max..3 * max).for_each(|root| add(2, root, root + 1));
+        add(1, 4 * max, 4 * max);
+        assert!([1, 4 * max].iter().all(|root| spans.table.get(&(room, Seq(*root))).is_some()));
+        assert_eq!([spans.table.len(), spans.by_identity.len()], [limits::THREAD_SPANS_MAX; 2]);
+    }
+}

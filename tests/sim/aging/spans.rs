@@ -1,0 +1,94 @@
+//! The model of which versions of a message share its thread, whichever of them have expired.
+
+use std::collections::BTreeMap;
+
+use syncnet::chat::State;
+use syncnet::internals::thread_span;
+use syncnet::types::{LogIndex, RoomId, Seq};
+
+use super::model::Step;
+use super::room::{Moment, Room};
+use super::timeline::{alert_priority, is_resolution};
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+struct Span {
+    latest: Seq,
+    is_alert: bool,
+    is_open: bool,
+}
+
+/// By the root of each thread that was answered or followed at feature level 9.
+#[derive(Clone, Default)]
+pub struct Spans(BTreeMap<(RoomId, Seq), Span>);
+
+fn replicated(replica: &State, room: &Room, root: Seq) -> Option<Span> {
+    thread_span(replica, (room.id, root)).map(|(latest, is_alert, is_open)| Span { latest, is_alert, is_open })
+}
+
+impl Spans {
+    /// Returns the expired roots whose threads continue in the message that has this latest version.
+    pub fn expired_roots(&self, room: &Room, latest: Option<&Seq>, at: Moment) -> Vec<Seq> {
+        let spans = self.0.iter().filter(|((id, _), span)| *id == room.id && Some(&span.latest) == latest);
+        spans.map(|((_, root), _)| *root).filter(|root| !at.has(room.messages[root].index)).collect()
+    }
+
+    /// Returns the remaining versions of the message whose thread `parent` names.
+    pub fn versions(&self, room: &Room, parent: Seq, at: Moment) -> Vec<Seq> {
+        let timeline = room.timeline(at);
+        let continued = self.0.get(&(room.id, parent)).map(|span| timeline.versions(span.latest));
+        let continued = continued.filter(|it| self.expired_roots(room, it.last(), at).contains(&parent));
+        continued.unwrap_or_else(|| timeline.versions(parent))
+    }
+
+    /// Applies a reply or a choice to follow, whose server has seen the room as of `read`. If the message has changed or
+    /// lost a version since then, the replica decides how far the thread reaches.
+    pub fn start(
+        &mut self,
+        room: &Room,
+        root: Seq,
+        (read, now): (Moment, Moment),
+        replica: &State,
+    ) -> Result<&'static str, String> {
+        if self.0.get(&(room.id, root)).is_some_and(|span| now.has(room.messages[&span.latest].index)) {
+            return Ok(if now.has(room.messages[&root].index) {
+                "threads continued"
+            } else {
+                "threads continued without their root"
+            });
+        }
+        let all = room.all_versions(root, now);
+        let is_stable = |index: LogIndex| read.has(index) == now.has(index);
+        let is_exact = room.is_visible(root, now)
+            && all.iter().map(|seq| &room.messages[seq]).all(|it| !it.is_legacy && is_stable(it.index));
+        let mut span = replicated(replica, room, root);
+        if is_exact {
+            let timeline = room.timeline(now);
+            let shown = timeline.get(root).ok_or("a visible message is not shown")?;
+            let earlier = self.expired_roots(room, Some(&shown.latest), now);
+            ensure!(earlier.is_empty(), "message {root} has a second thread beside {earlier:?}");
+            span = Some(Span {
+                latest: shown.latest,
+                is_alert: shown.is_alert || shown.is_resolution,
+                is_open: all.last() == Some(&shown.latest),
+            });
+        }
+        let is_own = |span: Span| room.all_versions(span.latest, now).contains(&root);
+        ensure!(span.is_none_or(is_own), "the thread of {root} reaches another message: {span:?}");
+        self.0.extend(span.map(|span| ((room.id, root), span)));
+        Ok(if is_exact { "threads started" } else { "threads started on a changing message" })
+    }
+
+    /// Applies a message. `updates_alert` says whether it is a later version of an open alert.
+    pub fn post(&mut self, &Step { room, event, now, .. }: &Step<'_>, updates_alert: bool, replica: &State) {
+        let (versions, fires) = (room.all_versions(event.seq, now), alert_priority(event).is_some());
+        let own = self.0.iter_mut().filter(|((id, _), span)| *id == room.id && versions.contains(&span.latest));
+        for ((_, root), span) in own {
+            span.is_open &= room.is_visible(span.latest, now) && (updates_alert || !(fires && span.is_alert));
+            if room.has_expired_link(event.seq, now) {
+                *span = replicated(replica, room, *root).unwrap_or(*span);
+            } else if span.is_open {
+                (span.latest, span.is_alert) = (event.seq, span.is_alert || fires || is_resolution(event));
+            }
+        }
+    }
+}
