@@ -25,10 +25,12 @@ fn thread_request() -> Input {
     Input::Client(ANN, Request::Messages { id: 1, query: MessageQuery::new(RoomId::LOBBY, Selection::Thread(Seq(1))) })
 }
 
-/// Removes all effects, and returns the token of the read among them.
+/// Removes all effects, and returns the token of the read of messages among them.
 fn take_read(server: &mut TestNode) -> Option<u64> {
     server.effects.drain(..).find_map(|effect| match effect {
-        Effect::Read(ReadRequest::Links { token, .. }) => Some(token),
+        Effect::Read(ReadRequest::Links { token, query }) if matches!(*query, LinkQuery::Messages { .. }) => {
+            Some(token)
+        }
         _ => None,
     })
 }
@@ -38,8 +40,9 @@ fn the_log_reader_learns_of_a_trim_before_a_read_of_the_same_iteration() {
     let (mut server, trim) = with_pending_trim();
     server.node.step(server.now(), Input::Persisted(trim));
     server.step(thread_request());
+    // The second read counts the expired messages.
     server.effects.retain(|effect| matches!(effect, Effect::Trim(_) | Effect::Read(_)));
-    assert!(matches!(server.effects[..], [Effect::Trim(_), Effect::Read(_)]), "{:?}", server.effects);
+    assert!(matches!(server.effects[..], [Effect::Trim(_), Effect::Read(_), Effect::Read(_)]), "{:?}", server.effects);
 }
 
 #[test]
