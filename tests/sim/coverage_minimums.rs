@@ -287,6 +287,7 @@ const AUTHORIZATION: &[(&str, u64)] = &[
     ("deleted texts hidden", 77_000),
     ("direct messages created", 960),
     ("elections", 5_300),
+    ("endpoint tests permitted", 1_000),
     ("escalation items read", 6_000),
     ("escalation settings read", 6_500),
     ("escalations set", 2_700),

@@ -13,7 +13,7 @@ use syncnet::types::{ClientSeq, Lamport, RoomId, SessionId};
 
 use super::file_workload::FIRST_FILE_REQUEST;
 use super::files::FileDisclosure;
-use super::members::MemberResponse;
+use super::members::{ENDPOINT_TEST_ID, MemberResponse};
 use super::notifications;
 use super::reads::Disclosure;
 use super::timeline::DELETED;
@@ -117,6 +117,9 @@ fn native_response(response: Response) -> Decoded {
                 _ => FileDisclosure::Progress,
             })],
         ),
+        Response::Refused { id: id @ ENDPOINT_TEST_ID, code: ErrorCode::BadDestination, .. } => {
+            (id, vec![Disclosure::Membership(MemberResponse::Result(id))])
+        }
         Response::Refused { id, code, text } if id >= FIRST_FILE_REQUEST => {
             (id, vec![Disclosure::File(FileDisclosure::Rejected { code: code.name().to_string(), text })])
         }

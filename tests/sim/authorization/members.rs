@@ -1,5 +1,6 @@
 //! Membership requests in the model. Changes need an administrator or the operator, and a join needs proof of the cluster
 //! secret. The requested changes have no effect, but only a client that is permitted to make them may learn that.
+//! The test of an endpoint needs the same permission as a change, and names an endpoint that does not exist.
 
 use syncnet::config::ServerConfig;
 use syncnet::model::{AuthMode, MemberAddress, MemberChange, Request};
@@ -14,6 +15,7 @@ use super::reads::Read;
 const LIST_ID: u64 = 200_001;
 const CHANGE_ID: u64 = 200_002;
 const JOIN_ID: u64 = 200_003;
+pub const ENDPOINT_TEST_ID: u64 = 200_004;
 
 #[derive(Clone, Copy, Debug)]
 pub enum MemberResponse {
@@ -38,6 +40,10 @@ pub fn request(rng: &mut Rng, member: &ServerConfig) -> (u64, Request) {
     (id, Request::ChangeMembers { id, base: LogIndex(0), change: change.into() })
 }
 
+pub fn endpoint_test() -> Request {
+    Request::TestEndpoint { id: ENDPOINT_TEST_ID, name: "unknown".into(), recipient: String::new() }
+}
+
 pub fn check(checker: &Checker, response: MemberResponse, read: &Read) -> Result<&'static str, String> {
     // A change is authorized before it is passed to the leader, so any state since the request was sent may have done so.
     let sent = read.requests.iter().map(|(sent, _)| *sent).min().unwrap_or(read.applied.0).min(read.applied.0);
@@ -52,11 +58,11 @@ pub fn check(checker: &Checker, response: MemberResponse, read: &Read) -> Result
             }),
         ),
         MemberResponse::Result(JOIN_ID) => ("joins permitted", credentials().any(|it| it == Credential::SecretProof)),
-        MemberResponse::Result(_) => (
-            "member changes permitted",
+        MemberResponse::Result(id) => (
+            if id == ENDPOINT_TEST_ID { "endpoint tests permitted" } else { "member changes permitted" },
             models.any(|model| credentials().any(|it| model.permits(it, Permission::Administer, context))),
         ),
     };
-    ensure!(is_permitted, "unauthorized membership request");
+    ensure!(is_permitted, "unauthorized request about the cluster");
     Ok(kind)
 }

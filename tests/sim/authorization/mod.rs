@@ -190,6 +190,9 @@ fn step(world: &mut World, rng: &mut Rng) -> Option<()> {
         if rng.chance(if client.sender.credentials.contains(&Credential::Operator) { 25 } else { 5 }) {
             let (id, request) = members::request(rng, &world.plan.config.servers[0]);
             client.query(id, request, &mut checker.requests);
+            if world.plan.seed.is_multiple_of(5) {
+                client.query(members::ENDPOINT_TEST_ID, members::endpoint_test(), &mut checker.requests);
+            }
         }
         let (key, sender) = (client.key, client.sender.clone());
         post_behind_change(world, at, key, sender);
