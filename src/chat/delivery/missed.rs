@@ -73,21 +73,29 @@ impl Destinations {
         let evicted = self.evicted_deadlines.iter().filter(|(_, at_ms)| **at_ms <= age_ms).map(|(room, _)| *room);
         BTreeSet::from_iter(due.chain(evicted)).into_iter().map(move |room| {
             let until_ms = age_ms.saturating_add(limits::MISSED_PAGE_BATCH.as_ms());
-            let alerts = match self.overdue(room, until_ms).count() {
-                ..2 => "an alert".to_string(),
-                count => format!("{count} alerts"),
-            };
-            // It quotes no alert, because that text could be neither edited nor deleted here.
             ClusterNotice {
                 room,
                 cause: NoticeCause::MissedPages { until_ms },
                 user: AUTHOR.to_string(),
                 key: String::new(),
-                title: format!("NOT PAGED: {alerts}"),
+                title: format!("NOT PAGED: {}", self.describe(inputs, room, until_ms)),
                 text: format!("@all {}", self.explain(inputs, room, until_ms)),
                 is_firing: false,
             }
         })
+    }
+
+    /// Names the senders of the overdue alerts. It quotes none, because that text could be neither edited nor deleted here.
+    fn describe(&self, inputs: PageInputs<'_>, room: RoomId, until_ms: u64) -> String {
+        let alerts = Vec::from_iter(self.overdue(room, until_ms).map(|((id, _), _)| inputs.alerts.table().get(id)));
+        let subject = if alerts.len() < 2 { "an alert".to_string() } else { format!("{} alerts", alerts.len()) };
+        // The sender of an alert that did not fit into the list is unknown.
+        let senders: Option<BTreeSet<_>> = alerts.into_iter().map(|alert| Some(alert?.user.as_str())).collect();
+        match Vec::from_iter(senders.unwrap_or_default())[..] {
+            [sender] => format!("{subject} from {sender}"),
+            [first, second] => format!("{subject} from {first} and {second}"),
+            _ => subject,
+        }
     }
 
     fn explain(&self, PageInputs { access, alerts, .. }: PageInputs<'_>, room: RoomId, until_ms: u64) -> String {
@@ -100,7 +108,8 @@ impl Destinations {
         } else if !names.is_empty() {
             &format!("No destination of {names} has accepted the page.")
         } else if alerts.has_duties(room) {
-            "No one who can read this room is on call, and no reader's destination has accepted the page."
+            "No one who can read this room is on call, and no reader's destination has accepted the page. A moderator can \
+             put a user on call with `/oncall NAME`."
         } else {
             "No reader's destination has accepted the page. If the room has lost its last destination and needs none, a \
              moderator can end these notices with `/escalate off`."

@@ -121,7 +121,9 @@ fn a_room_that_has_lost_its_last_destination_is_told_until_a_moderator_accepts_t
     log.change(Actor::Operator, "bob", Change::Delete { account: log.account("bob").id }).0.unwrap();
     [(room, "a"), (room, "b"), (unrelated, "c")].into_iter().for_each(|(room, key)| log.alert_in(ann, room, key));
     assert_eq!(log.notices_after(DEADLINE_MS - 10_000), [""; 0]);
-    assert!(matches!(&log.notices_after(10_000)[..], [text] if text.starts_with("NOT PAGED: 2 alerts: @all ")));
+    assert!(
+        matches!(&log.notices_after(10_000)[..], [text] if text.starts_with("NOT PAGED: 2 alerts from ann: @all "))
+    );
     log.perform(ann, escalation(room, &[]));
     log.alert_in(ann, room, "d");
     assert_eq!(log.notices_after(DEADLINE_MS), [""; 0]);
