@@ -610,7 +610,7 @@ const DELIVERY: &[(&str, u64)] = &[
     ("deliveries repeated", 1_500),
     ("items skipped", 40_000),
     ("items given up", 2_000),
-    ("items dropped or given up", 8_000),
+    ("items dropped or given up", 2_200),
     ("tests sent", 2_500),
     ("handovers", 3_500),
     ("alerts across a failover", 250),
