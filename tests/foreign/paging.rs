@@ -71,6 +71,7 @@ fn each_preset_pages_for_a_long_alert_and_ends_the_page_where_it_can() {
     wait_until("the mock listens", || TcpStream::connect(("127.0.0.1", port)).is_ok());
     let team = Team::new(start_server(&url));
     for (name, _, recipient) in SERVICES {
+        let recipient = recipient.replace("+1202555", "+1 (202) 555-");
         team.attach("ann", &json!({"endpoint": name, "recipient": recipient, "duty": true}));
     }
     team.ctl("ann", "oncall set ops ann");
@@ -100,6 +101,7 @@ fn each_preset_pages_for_a_long_alert_and_ends_the_page_where_it_can() {
     await_pages(&url, [&["resolved critical"; 14].join(", "), "cancelled 2", "sent", "sent"]);
 
     for (name, _, recipient) in SERVICES {
+        let recipient = recipient.replace("+1202555", "+1-202-555.");
         assert_eq!(
             ctl(&team.cluster, &format!("test-endpoint {name} {recipient}")).code(0).lines(),
             ["server1: accepted"]

@@ -98,6 +98,16 @@ impl Endpoint {
         self.templates().any(|template| template.uses(placeholder))
     }
 
+    /// Removes the separators from a phone number, because the presets' services expect E.164.
+    pub(crate) fn normalize_recipient(&self, recipient: &str) -> String {
+        let is_part_of_number = |c: char| c.is_ascii_digit() || c.is_whitespace() || "-./()".contains(c);
+        match recipient.strip_prefix('+').filter(|it| self.has_preset && it.chars().all(is_part_of_number)) {
+            // The trunk prefix in "+44 (0)20" is not dialed from abroad.
+            Some(number) => format!("+{}", number.replace("(0)", "").replace(|c: char| !c.is_ascii_digit(), "")),
+            None => recipient.to_string(),
+        }
+    }
+
     fn has_events(&self) -> bool {
         self.on_taken.is_some() || self.on_resolved.is_some()
     }

@@ -49,7 +49,8 @@ fn address(config: &DeliveryConfig, (name, recipient): (&str, &str)) -> Result<A
         }
         name => name,
     };
-    let missing = || format!("it has no endpoint {name:?}; add it to the server's file, and reload");
+    let missing =
+        || format!("it has no endpoint {name:?}; add it to its file and reload, or see its log for a rejected reload");
     let endpoint = config.endpoint(&name).ok_or_else(missing)?;
     let recipient = match recipient.trim() {
         "" if config.outage_endpoint.as_ref() == Some(&name) => config.outage_recipient.clone(),
@@ -57,7 +58,7 @@ fn address(config: &DeliveryConfig, (name, recipient): (&str, &str)) -> Result<A
         long if long.len() > limits::RECIPIENT_BYTES_MAX => {
             return Err(format!("the recipient is longer than {} bytes", limits::RECIPIENT_BYTES_MAX));
         }
-        recipient => recipient.to_string(),
+        recipient => endpoint.normalize_recipient(recipient),
     };
     Ok(match endpoint.kind {
         DestinationKind::NtfyRelay => Address::NtfyRelay { endpoint: name, topic_url: recipient },

@@ -113,9 +113,9 @@ fn check_endpoint(view: &View, account: AccountId, name: &str, recipient: &str) 
     let endpoint = view.config.delivery().endpoint(&name).filter(|it| is_open_to(view, it, account));
     let endpoint = endpoint.ok_or_else(|| {
         let name = shorten(&name, limits::DESTINATION_NAME_BYTES_MAX);
-        format!("no endpoint {name:?} is open to your account; an operator can add you to its users")
+        format!("no endpoint {name:?} is open to your account; /destinations lists yours, and an operator can add more")
     })?;
-    let mut recipient = repair_line(recipient).into_owned();
+    let mut recipient = endpoint.normalize_recipient(&repair_line(recipient));
     if recipient.is_empty() && needs_recipient(endpoint) {
         let what =
             if endpoint.kind == DestinationKind::NtfyRelay { "the server's URL as in the app" } else { "a recipient" };
@@ -124,10 +124,12 @@ fn check_endpoint(view: &View, account: AccountId, name: &str, recipient: &str) 
     if recipient.len() > limits::RECIPIENT_BYTES_MAX {
         return Err(format!("the recipient is longer than {} bytes", limits::RECIPIENT_BYTES_MAX));
     }
-    // Only a phone number has spaces, so a further word is a mistyped option.
-    let has_word = recipient.split_once(' ').is_some_and(|(_, rest)| rest.contains(char::is_alphabetic));
-    if endpoint.has_preset && (has_word || recipient.contains(['"', '\''])) {
-        return Err(format!("{name} takes one recipient without quotes; the options are `duty` and `priority N`"));
+    // A further word is probably a mistyped option.
+    if endpoint.has_preset && recipient.contains([' ', '"', '\'']) {
+        return Err(format!(
+            "{name} takes one recipient without quotes, and a phone number starts with +; the options are `duty` and \
+             `priority N`"
+        ));
     }
     if endpoint.kind == DestinationKind::NtfyRelay {
         // The app hashes the URL as it was typed, so it is not normalized.
