@@ -79,14 +79,13 @@ pub(in crate::node) fn has_unreported_misses(view: &View) -> bool {
     view.state.destinations().last_missed().0 > reported.unwrap_or_default()
 }
 
-/// Names no room, because it may be private.
+/// Names no room, because it may be private, and no number, which would be out of date in the health alert.
 fn missed_pages(view: &View) -> Option<Problem> {
     let (table, is_unreported) = (view.state.destinations(), has_unreported_misses(view));
-    let cause = match table.pages().missed().len() {
-        0 if !is_unreported => return None,
-        ..2 => "the page for an unanswered alert has reached no one who is responsible".to_string(),
-        count => format!("the pages for {count} unanswered alerts have reached no one who is responsible"),
-    };
+    if table.pages().missed().len() == 0 && !is_unreported {
+        return None;
+    }
+    let cause = "the page for at least one unanswered alert has reached no one who is responsible".to_string();
     // An administrator cannot take an alert in another user's private room.
     let is_public = |((room, _), _)| view.state.room(room).is_some_and(|room| room.privacy() == Privacy::Everybody);
     let is_recent = view.now.wall_ms.abs_diff(table.last_missed().1) < limits::PRIVATE_MISS_WARNING.as_ms();
