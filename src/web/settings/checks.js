@@ -136,7 +136,10 @@ export function check_devices(listing) {
     };
   }
   const devices = `your ${others.length === 1 ? "other device" : `${others.length} other devices`}`;
-  const title = `${working} of ${others.length === 1 ? "1 other device" : devices} ${working === 1 ? "receives" : "receive"} push`;
+  // An endpoint is no device, and its recipient may be wrong until something was sent.
+  const title = others.some(({ endpoint }) => endpoint)
+    ? `Other destinations: ${others.length}, of which ${others.length - working || "none"} failed`
+    : `${working} of ${others.length === 1 ? "1 other device" : devices} ${working === 1 ? "receives" : "receive"} push`;
   const remedy = others.some(({ endpoint, problem }) => endpoint && problem)
     ? "Check the recipient of the failing destination, or ask your administrator to test its endpoint."
     : "Open SyncNet on the failing device and turn on push again, or remove it.";
