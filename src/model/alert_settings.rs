@@ -11,7 +11,7 @@ use super::inbox::{Escalation, format_delay};
 use super::monitor::{MonitorChange, MonitorInfo};
 use super::name::Name;
 use super::schedule::{CronSchedule, NextRun};
-use super::warnings::ON_CALL_SHADOWED;
+use super::warnings::{NO_ONE_ON_CALL, ON_CALL_SHADOWED};
 use crate::types::{FeatureLevel, RoomId};
 
 /// Stands for the users on call in a mention or an escalation step, unless an account has this name.
@@ -64,6 +64,11 @@ impl AlertChange {
             AlertChange::MonitorCron { next, .. } => *next,
             AlertChange::ResumeMonitor(_, next) => Some(*next),
         }
+    }
+
+    /// Returns a consequence that the author of the change may not expect.
+    pub(crate) fn warning(&self) -> Option<&'static str> {
+        matches!(self, AlertChange::OnCall(users) if users.is_empty()).then_some(NO_ONE_ON_CALL)
     }
 
     /// Returns the message that the change posts. It is part of the replicated history, so it must not change.

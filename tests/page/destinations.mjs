@@ -56,6 +56,8 @@ export default async function destinations() {
         return status.test(await page.textContent("#destinations"));
       });
 
+    await mara.says("/oncall off");
+    await shows("#log", /reaches no duty destination/);
     await mara.says("/oncall mara");
     await shows("#log", /mara has no working destination/);
     await page.click("#offer button");

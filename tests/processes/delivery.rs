@@ -182,6 +182,7 @@ fn the_terminal_manages_destinations_and_a_message_that_is_read_there_is_not_sen
     let mut chat = Terminal::start(&command);
     chat.expect_text("hello");
     for (line, response) in [
+        ("/oncall off", "warning: no one is on call"),
         ("/oncall ann", "warning: ann has no working destination"),
         ("/destinations", "endpoints for /destination add: pager"),
         ("/destination add pager +1 555 priority 4", "1  pager (+1 555), priority 4 and up: nothing sent yet"),

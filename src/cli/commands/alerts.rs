@@ -228,6 +228,7 @@ impl AlertClient {
             self.settings(Some(room.room))
                 .unwrap_or_default()
                 .warnings()
+                .chain(change.warning().map(str::to_string))
                 .for_each(|text| print_error(&format!("warning: {}", sanitize(&text))));
         }
         // The change is stored, whatever the other responses were.

@@ -1,5 +1,6 @@
 // Turns what the user wants into operations, and handles their outcomes. Buttons and commands share this.
 
+import { WARNINGS } from "../base/definitions.js";
 import { no_destination_warning } from "../commands/alert_settings.js";
 import { as_input } from "../commands/parse.js";
 import { excerpt } from "../files/attachment.js";
@@ -84,11 +85,12 @@ export class Operations {
   }
 
   /**
-   * Warns if an operation has named users to escalate to or to be on call, whom the cluster cannot notify by itself.
+   * Warns if an operation has taken everyone off call, or has named users whom the cluster cannot notify by itself.
    * @param {any} act
    * @returns {Promise<void>}
    */
   async #check_destinations({ escalation, escalation_steps, on_call }) {
+    if (on_call?.users.length === 0) return this.#chat.by.note(`Warning: ${WARNINGS.NO_ONE_ON_CALL}.`, true);
     const room = (escalation ?? escalation_steps ?? on_call)?.room;
     const warning = room && no_destination_warning(await this.#chat.ask({ type: "alert_settings", room }));
     if (warning) this.#chat.by.note(warning, true);

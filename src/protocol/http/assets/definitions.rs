@@ -134,7 +134,10 @@ pub(crate) fn module() -> String {
         ("HISTORY_DEFAULT", table::HISTORY_DEFAULT.literal()),
         ("DURATION_UNITS", format!("[{}]", units.join(", "))),
         ("LIMITS", exported_limits()),
-        ("WARNINGS", constants!(warnings, NO_DESTINATION, ON_CALL_SHADOWED, UNIT_M_ADVICE, UNIT_M_MEANING)),
+        (
+            "WARNINGS",
+            constants!(warnings, NO_DESTINATION, NO_ONE_ON_CALL, ON_CALL_SHADOWED, UNIT_M_ADVICE, UNIT_M_MEANING),
+        ),
     ];
     exports.map(|(name, value)| format!("export const {name} = {value};\n")).concat()
 }

@@ -70,6 +70,9 @@ impl ChatModel {
 
     pub(super) fn on_configured(&mut self, room: RoomId, confirmation: &str, change: &AlertChange) {
         self.note(confirmation);
+        if let Some(warning) = change.warning() {
+            self.note(&format!("warning: {warning}"));
+        }
         if matches!(change, AlertChange::Escalation { .. } | AlertChange::OnCall(_)) {
             self.query_alert_settings(Some(room), NotificationCommand::CheckDestinations);
         }
