@@ -125,7 +125,7 @@ fn syncnetctl_manages_alerts_monitors_and_on_call_through_a_failover() {
     ] {
         assert!(ctl(line).code(code).stderr.contains(cause), "{line}");
     }
-    assert!(ctl("oncall clear ops").code(0).stderr.contains("reaches no duty destination"));
+    ctl("oncall clear ops").code(0);
     assert_eq!(ctl("oncall list").code(0).stdout, "");
     assert!(sh(&cluster, "syncnet -u guest alerts </dev/null").stderr.contains("syncnetctl"));
     cluster.kill("server2");

@@ -228,7 +228,6 @@ impl AlertClient {
             self.settings(Some(room.room))
                 .unwrap_or_default()
                 .warnings()
-                .chain(change.warning().map(str::to_string))
                 .for_each(|text| print_error(&format!("warning: {}", sanitize(&text))));
         }
         // The change is stored, whatever the other responses were.
