@@ -108,8 +108,8 @@ impl Destinations {
         } else if !names.is_empty() {
             &format!("No destination of {names} has accepted the page.")
         } else if alerts.has_duties(room) {
-            "No one who can read this room is on call, and no reader's destination has accepted the page. A moderator can \
-             put a user on call with `/oncall NAME`."
+            "No one who can read this room is on call, and no reader's destination has accepted the page. Put a user \
+             on call with `/oncall NAME`."
         } else {
             "No reader's destination has accepted the page. If the room has lost its last destination and needs none, a \
              moderator can end these notices with `/escalate off`."
