@@ -210,6 +210,32 @@ fn an_administrator_tests_an_endpoint_from_every_server_even_without_a_quorum() 
 }
 
 #[test]
+#[ignore = "full tier: a storm is summarized after a minute"]
+fn a_storm_of_pages_or_mentions_is_still_summarized_after_a_failover() {
+    let receiver = Receiver::start();
+    let cluster = Cluster::configured(Options { secret: true, ..Options::default() });
+    let mut team = Team::new(launch(cluster, &open_endpoint("pager", &receiver)));
+    team.attach("bob", &json!({"endpoint": "pager"}));
+    let post = |team: &Team, number: usize| {
+        team.alert(&format!("disk{number}?priority=4"), "full");
+        team.call("ann", "POST /ops", "@bob look");
+    };
+    for number in 1..=10 {
+        post(&team, number);
+        wait_until("both have arrived", || receiver.all().len() == 2 * number);
+    }
+    // The sender records its results once a second.
+    sleep(Duration::from_secs(3));
+    team.cluster.kill("server3");
+    team.cluster.await_other_leader("server3");
+    (11..=13).for_each(|number| post(&team, number));
+    sleep(Duration::from_secs(55));
+    wait_until("the summaries have arrived", || receiver.all().len() >= 22);
+    let types = Vec::from_iter(receiver.all()[20..].iter().map(|it| it.json()["type"].clone()));
+    assert_eq!(types, ["summary", "summary"]);
+}
+
+#[test]
 #[ignore = "full tier: a missed page is reported after two minutes"]
 fn a_missed_page_is_reported_to_the_room_the_administrators_and_the_operator_once() {
     let [pager, outage] = [Receiver::start(), Receiver::start()];

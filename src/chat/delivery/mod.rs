@@ -11,6 +11,7 @@ pub(crate) mod pages;
 pub(crate) mod receipts;
 pub(crate) mod slots;
 mod snapshot;
+pub(crate) mod storm;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

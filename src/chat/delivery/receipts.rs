@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::calls::PageInputs;
 use super::pages::{Page, PageId, Readers};
 use super::slots::SlotSet;
+use super::storm::StormLimit;
 use super::{Destination, Destinations};
 use crate::chat::unread::inbox::Reference;
 use crate::limits;
@@ -27,6 +28,9 @@ pub struct PageProgress {
     /// Every call and change of phase up to this id was accepted, or not due.
     pub(crate) cursor: Lamport,
     pub(crate) service: ServiceState,
+    pub(crate) page_storm: StormLimit,
+    /// That of the inbox items, which the released format of their progress cannot hold.
+    pub(crate) item_storm: StormLimit,
 }
 
 /// The higher value is the later one.
@@ -42,6 +46,13 @@ pub(crate) struct ServiceState {
 impl PageProgress {
     pub(crate) fn merge(&mut self, other: PageProgress) {
         (self.cursor, self.service) = (self.cursor.max(other.cursor), self.service.max(other.service));
+        self.page_storm = self.page_storm.max(other.page_storm);
+        self.item_storm = self.item_storm.max(other.item_storm);
+    }
+
+    /// Returns whether this has the result of a request that `other` lacks.
+    pub(crate) fn has_later_result(self, other: PageProgress) -> bool {
+        self.service > other.service || self.page_storm > other.page_storm || self.item_storm > other.item_storm
     }
 }
 

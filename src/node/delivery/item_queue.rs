@@ -1,8 +1,9 @@
 //! The inbox items after a destination's cursor. They are sent in order, and given up if they keep failing.
 
-use super::pacing::{Backoff, StormLimit};
+use super::backoff::Backoff;
 use super::request::{Draft, Offer, Precedence, Recipient, Request, Sources, TextWait};
 use crate::chat::delivery::due_items::{Backlog, DueItem, backlog};
+use crate::chat::delivery::storm::StormLimit;
 use crate::chat::delivery::{Destination, Progress};
 use crate::limits;
 use crate::model::{DeliveryError, InboxItem, Incident, Subject};
@@ -15,14 +16,19 @@ use crate::types::{Lamport, Now};
 #[derive(Clone, Debug, Default)]
 pub(super) struct ItemQueue {
     pub backoff: Backoff,
-    pub storm: StormLimit,
     text_wait: TextWait,
 }
 
 impl ItemQueue {
-    pub fn has_work(&self, view: &View, destination: &Destination, progress: &Progress, latest: Lamport) -> bool {
+    pub fn has_work(
+        &self,
+        view: &View,
+        destination: &Destination,
+        (progress, storm): (&Progress, &StormLimit),
+        latest: Lamport,
+    ) -> bool {
         let has_dropped = || view.state.destinations().last_dropped_item(view.state.unread(), destination, progress);
-        let is_ready = self.backoff.retry_at() <= view.now.tick && !self.storm.holds(view.now.tick);
+        let is_ready = self.backoff.retry_at() <= view.now.tick && !storm.holds(view.now);
         is_ready && (progress.cursor < latest || has_dropped().is_some())
     }
 
@@ -31,7 +37,8 @@ impl ItemQueue {
         &mut self,
         cx: &mut Context<'_>,
         Recipient { destination, rules, .. }: Recipient<'_>,
-        (progress, has_page): (&mut Progress, bool),
+        (progress, storm): (&mut Progress, &StormLimit),
+        has_page: bool,
         sources: &mut Sources<'_>,
     ) -> Option<Offer> {
         // How many of the dropped items were due is unknown.
@@ -52,7 +59,7 @@ impl ItemQueue {
                 return None;
             }
             let precedence = if self.backoff.count > 0 { Precedence::FailedItem } else { Precedence::New };
-            let is_summary = rules.summarizes && self.storm.summarizes(cx.now.tick, backlog.items.len());
+            let is_summary = rules.summarizes && storm.summarizes(cx.now, backlog.items.len());
             let count = if is_summary { backlog.items.len() } else { 1 };
             let urgency = |it: &DueItem| (it.priority, it.is_alert, it.reference.routing.passes_mute);
             let at = (0..count).max_by_key(|at| urgency(&backlog.items[*at]))?;

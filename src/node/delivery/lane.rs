@@ -2,8 +2,8 @@
 //! flight.
 
 use super::address::notification;
+use super::backoff::Backoff;
 use super::item_queue::ItemQueue;
-use super::pacing::Backoff;
 use super::page_queue::PageQueue;
 use super::receipts::{PageEvent, Receipts};
 use super::request::{Draft, Offer, Precedence, Recipient, Request, Sources, rules_of};
@@ -47,7 +47,7 @@ impl Lane {
     pub fn has_work(&mut self, view: &View, destination: &Destination, latest: Lamport) -> bool {
         self.merge(view.now, destination);
         let is_queued = || {
-            self.items.has_work(view, destination, &self.progress, latest)
+            self.items.has_work(view, destination, (&self.progress, &self.pages.progress.item_storm), latest)
                 || self.pages.has_work(view, rules_of(view, destination))
         };
         let is_idle = self.in_flight.is_none() && !self.progress.status.is_expired;
@@ -117,9 +117,11 @@ impl Lane {
         let has_pages = self.pages.has_work(cx, recipient.rules);
         let page = has_pages.then(|| self.pages.offer(cx, to, self.failures, sources)).flatten();
         let has_call = page.as_ref().is_some_and(|offer| offer.precedence != Precedence::End);
-        let has_items = self.items.has_work(cx, recipient.destination, &self.progress, sources.latest);
-        let item =
-            has_items.then(|| self.items.offer(cx, recipient, (&mut self.progress, has_call), sources)).flatten();
+        let storm = &self.pages.progress.item_storm;
+        let has_items = self.items.has_work(cx, recipient.destination, (&self.progress, storm), sources.latest);
+        let item = has_items
+            .then(|| self.items.offer(cx, recipient, (&mut self.progress, storm), has_call, sources))
+            .flatten();
         let keeps_order = self.failures.count == 0 || recipient.rules.is_ordered;
         page.into_iter().chain(item).min_by_key(|offer| match offer.precedence {
             Precedence::FailedPage | Precedence::FailedItem if keeps_order => (Precedence::New, offer.first),
@@ -218,7 +220,7 @@ impl Lane {
             Request::Items { items, end, is_urgent } => {
                 self.items.finish(now, &mut self.progress, (&items, end, is_urgent), result);
                 if is_limited {
-                    self.items.storm.count(now.tick);
+                    self.pages.progress.item_storm.count(now);
                 }
             }
             Request::Calls { calls, shown } => {
@@ -229,7 +231,7 @@ impl Lane {
                     }
                 }
                 if is_limited {
-                    self.pages.storm.count(now.tick);
+                    self.pages.progress.page_storm.count(now);
                 }
             }
             Request::End(event) if result.is_err() => self.pages.fail(now.tick, event, false),

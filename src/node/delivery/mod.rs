@@ -5,6 +5,7 @@
 //! progress in the log. Whatever it has not recorded, the next sender repeats with the same id.
 
 mod address;
+mod backoff;
 mod due_pages;
 mod endpoint_test;
 mod health;
@@ -12,7 +13,6 @@ mod item_queue;
 mod lane;
 mod listing;
 mod operator;
-mod pacing;
 mod page_queue;
 mod receipts;
 mod recorder;

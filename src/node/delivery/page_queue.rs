@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::backoff::Backoff;
 use super::due_pages::{DueCall, DuePages};
-use super::pacing::{Backoff, StormLimit};
 use super::receipts::PageEvent;
 use super::request::{Draft, Offer, Precedence, Recipient, Request, Sources, TextWait};
 use crate::chat::delivery::due_items::DueItem;
@@ -16,7 +16,7 @@ use crate::model::{DestinationId, InboxItem, Incident, Subject};
 use crate::node::context::Context;
 use crate::node::inbox::{ItemText, item_without_text};
 use crate::node::view::View;
-use crate::types::{AccountId, Lamport, Tick};
+use crate::types::{AccountId, Lamport, Now, Tick};
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Retry {
@@ -29,7 +29,6 @@ struct Retry {
 pub(super) struct PageQueue {
     /// The recorded progress, and what this server has added to it.
     pub progress: PageProgress,
-    pub storm: StormLimit,
     /// What has failed at this server. `None` stands for the end of the summary.
     retries: BTreeMap<Option<PageEvent>, Retry>,
     /// The latest change that was examined, and when to look again even without another.
@@ -41,7 +40,7 @@ impl PageQueue {
     pub fn has_work(&self, view: &View, rules: EndpointRules) -> bool {
         let ((change, again_at), now) = (self.examined, view.now.tick);
         let is_due = change != view.state.destinations().pages().last_change() || again_at.is_some_and(|at| at <= now);
-        is_due && (rules.gets_taken || rules.gets_resolved || !self.storm.holds(now))
+        is_due && (rules.gets_taken || rules.gets_resolved || !self.progress.page_storm.holds(view.now))
     }
 
     /// Returns whether a time has come, and makes the queue be examined again then.
@@ -91,7 +90,7 @@ impl PageQueue {
         self.progress.cursor = self.progress.cursor.max(due.oldest.map_or(latest, Lamport::previous));
         self.examined = (latest, due.has_unrecorded.then(|| now.after(limits::DELIVERY_RECORD_INTERVAL)));
 
-        let Some((precedence, calls)) = self.next_calls(now, recipient.rules, failures, &due.calls) else {
+        let Some((precedence, calls)) = self.next_calls(cx.now, recipient.rules, failures, &due.calls) else {
             self.text_wait = TextWait::default();
             let end = self.next_end(now, failures, &due)?;
             return Some(Offer {
@@ -110,12 +109,13 @@ impl PageQueue {
     /// Returns the calls for one request: new ones, or else those whose retry has waited longest.
     fn next_calls(
         &mut self,
-        now: Tick,
+        time: Now,
         rules: EndpointRules,
         failures: Backoff,
         due: &[DueCall],
     ) -> Option<(Precedence, Vec<DueCall>)> {
-        if due.is_empty() || self.storm.next_summary(now).is_some_and(|at| at > now && !self.is_reached(now, at)) {
+        let (now, storm) = (time.tick, self.progress.page_storm);
+        if due.is_empty() || storm.next_summary(time).is_some_and(|at| at > now && !self.is_reached(now, at)) {
             return None;
         }
         let has_failed =
@@ -131,8 +131,8 @@ impl PageQueue {
         };
         self.wake();
         // A storm allows one request a minute, so that must stand for everything.
-        let all = if self.storm.next_summary(now).is_some() || failures.count == 0 { due.to_vec() } else { all };
-        Some((precedence, if rules.summarizes && self.storm.summarizes(now, all.len()) { all } else { vec![next] }))
+        let all = if storm.next_summary(time).is_some() || failures.count == 0 { due.to_vec() } else { all };
+        Some((precedence, if rules.summarizes && storm.summarizes(time, all.len()) { all } else { vec![next] }))
     }
 
     /// Returns the next end, with whether it is a take.

@@ -54,7 +54,7 @@ impl Recorder {
         self.has_results = record(cx, lanes, |own, recorded| {
             own.status > recorded.status || own.missed > recorded.missed || own.tested > recorded.tested
         });
-        self.has_results |= record_pages(cx, lanes, |own, recorded| own.service > recorded.service);
+        self.has_results |= record_pages(cx, lanes, PageProgress::has_later_result);
         for receipts in self.receipts.unrecorded(cx.state.destinations()).chunks(limits::RECEIPTS_PER_COMMAND) {
             self.has_results = true;
             propose(cx, DeliveryCommand::Receipts(receipts.to_vec()));

@@ -28,8 +28,8 @@ pub struct Services {
     open: BTreeMap<(u64, String), (Option<Round>, bool)>,
     /// When each destination's latest `Retry-After` starts and ends.
     throttled: BTreeMap<u64, (Tick, Tick)>,
-    /// When each destination has accepted pages from each server.
-    accepted: BTreeMap<(u64, usize), Vec<Tick>>,
+    /// When each destination has accepted pages.
+    accepted: BTreeMap<u64, Vec<Tick>>,
 }
 
 impl Services {
@@ -106,7 +106,7 @@ impl Services {
             self.throttled.insert(id, (sent.at, sent.at.after(delay)));
             counts.increment("requests throttled");
         }
-        let times = self.accepted.entry((id, sent.server)).or_default();
+        let times = self.accepted.entry(id).or_default();
         times.retain(|at| sent.at.since(*at) < Span::from_ms(120_000));
         times.extend(
             (summarizes && sent.is_accepted() && !sent.notification.incident.alerts.is_empty()).then_some(sent.at),
