@@ -11,7 +11,8 @@ impl Destinations {
     pub(in crate::chat) fn write_snapshot<'a>(&'a self, out: &mut SnapshotWriter<'a>) {
         out.unless_default(self.shared.clone(), Record::Delivery);
         out.large(self.all().map(|(id, destination)| {
-            let paging = (!self.by_slot.is_empty()).then(|| PagingRecord::Destination(id, destination.paging).into());
+            let paging =
+                (!self.by_slot.is_empty()).then(|| PagingRecord::Destination(id, destination.paging.into()).into());
             let released = Destination { paging: Default::default(), ..destination.clone() };
             [Record::Destination(id, released.into())].into_iter().chain(paging).collect()
         }));
@@ -46,7 +47,7 @@ impl Destinations {
     fn restore_paging(&mut self, access: Access<'_>, record: PagingRecord) -> Option<()> {
         match record {
             PagingRecord::Destination(id, paging) => {
-                self.get_mut(id).filter(|_| usize::from(paging.slot) < limits::DESTINATIONS_MAX)?.paging = paging;
+                self.get_mut(id).filter(|_| usize::from(paging.slot) < limits::DESTINATIONS_MAX)?.paging = *paging;
                 self.by_slot.insert(paging.slot, id).is_none().then_some(())
             }
             PagingRecord::Page(id, page) => {

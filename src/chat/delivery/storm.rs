@@ -20,24 +20,31 @@ impl StormLimit {
         (self.accepted, self.times_ms[0]) = (self.accepted.saturating_add(1), now.wall_ms);
     }
 
+    fn recent_requests(&self, now: Now) -> usize {
+        let times_ms = (0..self.accepted).zip(self.times_ms).map(|(_, time_ms)| time_ms);
+        times_ms.filter(|time_ms| now.wall_ms.abs_diff(*time_ms) < limits::STORM_WINDOW.as_ms()).count()
+    }
+
     /// During a storm, returns when the next summary may be sent.
     pub fn next_summary(&self, now: Now) -> Option<Tick> {
-        let [newest_ms, .., oldest_ms] = self.times_ms;
-        let is_storm = self.accepted >= limits::STORM_REQUESTS as u64
-            && now.wall_ms.abs_diff(oldest_ms) < limits::STORM_WINDOW.as_ms();
         // A time in the future comes from a different clock, and must not delay a page.
-        let elapsed_ms = now.wall_ms.checked_sub(newest_ms).unwrap_or(u64::MAX);
+        let elapsed_ms = now.wall_ms.checked_sub(self.times_ms[0]).unwrap_or(u64::MAX);
         let wait = Span::from_ms(limits::STORM_SUMMARY_INTERVAL.as_ms().saturating_sub(elapsed_ms));
-        is_storm.then(|| now.tick.after(wait))
+        (self.recent_requests(now) == limits::STORM_REQUESTS).then(|| now.tick.after(wait))
     }
 
     pub fn holds(&self, now: Now) -> bool {
         self.next_summary(now).is_some_and(|at| now.tick < at)
     }
 
+    /// Returns whether a pause follows the next request, which must therefore stand for everything that is due.
+    pub fn is_last_request(&self, now: Now) -> bool {
+        self.recent_requests(now) + 1 >= limits::STORM_REQUESTS
+    }
+
     /// Returns whether this many due notifications are sent as one.
     pub fn summarizes(&self, now: Now, due: usize) -> bool {
-        due > limits::DELIVERY_BACKLOG_MAX || self.next_summary(now).is_some()
+        due > limits::DELIVERY_BACKLOG_MAX || self.is_last_request(now)
     }
 }
 

@@ -196,7 +196,7 @@ impl Record {
 /// The order of variants and fields is part of the checkpoint format.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(in crate::chat) enum PagingRecord {
-    Destination(DestinationId, DestinationPaging),
+    Destination(DestinationId, Box<DestinationPaging>),
     Page(PageId, Box<Page>),
     EvictedDeadline(RoomId, u64),
     LastMissed((Lamport, u64)),

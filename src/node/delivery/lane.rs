@@ -65,8 +65,9 @@ impl Lane {
         }
         let service = destination.paging.progress.service;
         if service > self.pages.progress.service {
-            // The clocks of the servers may differ.
-            let left_ms = service.pause.map(|(end_ms, length_ms)| end_ms.saturating_sub(now.wall_ms).min(length_ms));
+            // This server's clock may be ahead of the cluster's, and the previous sender's behind.
+            let now_ms = now.wall_ms.saturating_sub(2 * limits::CLOCK_TOLERANCE.as_ms());
+            let left_ms = service.pause.map(|(end_ms, length_ms)| end_ms.saturating_sub(now_ms).min(length_ms));
             self.paused_until = now.tick.after(Span::from_ms(left_ms.unwrap_or(0)));
             self.pages.wake();
         }

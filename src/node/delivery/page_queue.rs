@@ -130,8 +130,7 @@ impl PageQueue {
             (_, retry) => (Precedence::FailedPage, retry?, failed),
         };
         self.wake();
-        // A storm allows one request a minute, so that must stand for everything.
-        let all = if storm.next_summary(time).is_some() || failures.count == 0 { due.to_vec() } else { all };
+        let all = if storm.is_last_request(time) || failures.count == 0 { due.to_vec() } else { all };
         Some((precedence, if rules.summarizes && storm.summarizes(time, all.len()) { all } else { vec![next] }))
     }
 

@@ -13,7 +13,7 @@ use crate::sim::delivery::receivers::Sent;
 
 /// Ten pages, and then one summary a minute.
 const PAGES_PER_TWO_MINUTES_MAX: usize = 13;
-/// Another server may have started a request before it learns of a `Retry-After`, and the servers' clocks differ.
+/// Another server may have started a request before it learns of a `Retry-After`.
 const THROTTLE_SLACK: Span = Span::from_ms(3_000);
 
 /// An alert, and the first call of one of its rounds.
