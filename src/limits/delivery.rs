@@ -82,6 +82,7 @@ pub(crate) const PAGED_USERS_SHOWN_MAX: usize = 8;
 pub(crate) const RECEIPTS_PER_COMMAND: usize = 64;
 
 /// After this many accepted requests within [`STORM_WINDOW`], a destination gets only summaries. Pages and chat count separately.
+/// It is part of the log and checkpoint formats.
 pub(crate) const STORM_REQUESTS: usize = 10;
 pub(crate) const STORM_WINDOW: Span = Span::from_ms(300_000);
 pub(crate) const STORM_SUMMARY_INTERVAL: Span = Span::from_ms(60_000);
