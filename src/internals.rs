@@ -25,11 +25,16 @@ pub use crate::chat::alerts::cluster_notice::ClusterNotice;
 pub use crate::chat::cluster::retention::RetentionCommand;
 pub use crate::chat::delivery::{DeliveryCommand, DestinationChange, Progress};
 pub use crate::chat::messages::recall::Sought;
+pub use crate::chat::ownership::OwnershipChange;
 pub use crate::model::alert_settings::{AlertChange, AlertSettings};
 pub use crate::model::destination::{DestinationId, DestinationList, DestinationRequest, PushSubscription, Target};
 pub use crate::model::monitor::{MonitorChange, MonitorState, Ping, PingSignal, RunId};
 pub use crate::model::notification::{
     Address, DeliveryError, DeliveryJob, DeliveryReport, Notification, Subject, VapidKey,
+};
+pub use crate::model::ownership::{
+    Departure, Dependent, DependentEffect, DependentKind, IntegrationToken, OwnershipRequest, OwnershipResponse,
+    PlannedChange, TokenState,
 };
 pub use crate::model::personal::PersonalChange;
 pub use crate::model::schedule::{CronSchedule, NextRun};

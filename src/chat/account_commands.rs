@@ -5,7 +5,10 @@ use super::accounts::{Accounts, Principal};
 use super::actor::Actor;
 use super::authorization::{Permission, authorize};
 use super::command::{AccountCommand, Change};
+use super::delivery::{DestinationChange, Destinations};
 use super::homes::routing::authorize_room_action;
+use super::ownership::OwnershipChange;
+use super::ownership::dependents::Cause;
 use crate::model::{AccountRole, AuthMode, ErrorCode};
 use crate::types::{AccountId, FeatureLevel};
 
@@ -36,6 +39,12 @@ pub(super) fn authorize_account_command(access: Access<'_>, command: &AccountCom
             || (access.env.is_hardened() && matches!(principal, Principal::Account(own, _) if own.id == account))
     };
     match &command.change {
+        change
+            if admin_check.is_ok() && user_changed_by(change).is_some_and(|it| access.accounts.is_integration(it)) =>
+        {
+            Err(ErrorCode::NotForIntegrations)
+        }
+        Change::Ownership(change) => authorize_ownership(access, command.by, change),
         Change::Register { rank, key, invitation, .. } => {
             if admin_check.is_ok() {
                 return Ok(());
@@ -83,16 +92,86 @@ pub(super) fn authorize_account_command(access: Access<'_>, command: &AccountCom
     }
 }
 
-/// Returns the account whose password the command resets, unless that is the caller's own.
-pub(super) fn account_reset_by(access: Access<'_>, command: &AccountCommand<'_>) -> Option<AccountId> {
-    let (Change::Password { account, .. }
-    | Change::ResetPassword { account, .. }
-    | Change::PasswordAndRevoke { account, .. }) = command.change
-    else {
-        return None;
-    };
-    let is_own = access.accounts.principal_of_actor(access.env, command.by).account_id() == Some(account);
-    (access.env.level >= FeatureLevel::ISSUERS && !is_own).then_some(account)
+fn authorize_ownership(
+    Access { env, accounts, .. }: Access<'_>,
+    by: Actor,
+    change: &OwnershipChange,
+) -> Result<(), ErrorCode> {
+    let principal = accounts.principal_of_actor(env, by);
+    let uses_token = matches!(by, Actor::Key(key) if accounts.is_token(&key));
+    match *change {
+        _ if !env.has_ownership() => Err(ErrorCode::NotYet),
+        OwnershipChange::UseResetLink { account, code, .. } => {
+            accounts.check_reset_link(account, code, env.clock.time_ms)
+        }
+        // The holder of a token could otherwise lock the user out, or obtain a login.
+        OwnershipChange::EndOtherAccess { account } if uses_token || principal.account_id() != Some(account) => {
+            Err(ErrorCode::NotPermitted)
+        }
+        OwnershipChange::ResetLink { account, .. } if uses_token && principal.account_id() == Some(account) => {
+            Err(ErrorCode::NotPermitted)
+        }
+        OwnershipChange::EndOtherAccess { .. } => authorize(env.auth, principal, Permission::ManageOwnAccount),
+        _ => authorize(env.auth, principal, Permission::Administer),
+    }
+}
+
+/// Returns the account to which a change gives something that only a person can have.
+fn user_changed_by(change: &Change) -> Option<AccountId> {
+    match *change {
+        Change::AddKey { account, .. }
+        | Change::AddBot { account, .. }
+        | Change::Password { account, .. }
+        | Change::ResetPassword { account, .. }
+        | Change::PasswordAndRevoke { account, .. }
+        | Change::Rank { account, .. }
+        | Change::Ownership(OwnershipChange::ResetLink { account, .. }) => Some(account),
+        _ => None,
+    }
+}
+
+/// Returns the account whose notices get the command's audit entry if it is applied.
+pub(super) fn account_notified_by(
+    access: Access<'_>,
+    destinations: &Destinations,
+    command: &AccountCommand<'_>,
+) -> Option<AccountId> {
+    let own = access.accounts.principal_of_actor(access.env, command.by).account_id();
+    match command.change {
+        Change::Password { account, .. }
+        | Change::ResetPassword { account, .. }
+        | Change::PasswordAndRevoke { account, .. } => {
+            (access.env.level >= FeatureLevel::ISSUERS && own != Some(account)).then_some(account)
+        }
+        Change::Ownership(
+            OwnershipChange::ResetLink { account, code: Some(_) }
+            | OwnershipChange::UseResetLink { account, .. }
+            | OwnershipChange::RemoveDestination { account, .. },
+        ) => Some(account),
+        Change::Destination(DestinationChange::Add(ref target, _) | DestinationChange::AddForDuty(ref target, _)) => {
+            own.filter(|own| access.env.has_ownership() && destinations.of(*own).all(|(_, old)| old.target != *target))
+        }
+        _ => None,
+    }
+}
+
+/// Returns the account that loses some of its access if the command is applied, and how.
+pub(super) fn access_ended_by(accounts: &Accounts, command: &AccountCommand<'_>) -> Option<(AccountId, Cause)> {
+    Some(match (&command.change, command.by) {
+        (&Change::Suspend { account, is_suspended: true }, _) => (account, Cause::Suspend { revokes: false }),
+        (&Change::Delete { account }, _) => (account, Cause::Delete),
+        (&Change::PasswordAndRevoke { account, .. }, _) => (account, Cause::RevokeAll),
+        (Change::RemoveKeys { account, keys } | Change::RevokeKeys { account, keys }, _) => {
+            (*account, Cause::Revoke(accounts.with_derived(*account, keys.clone())))
+        }
+        (&Change::Ownership(OwnershipChange::Offboard { account, revoke_keys, .. }), _) => {
+            (account, Cause::Suspend { revokes: revoke_keys })
+        }
+        (&Change::Ownership(OwnershipChange::EndOtherAccess { account }), Actor::Key(own)) => {
+            (account, Cause::RevokeOthers(own))
+        }
+        _ => return None,
+    })
 }
 
 /// Returns the administrator who will lose the role, or all keys, if the change is applied.
@@ -100,6 +179,7 @@ pub(super) fn administrator_removed_by(accounts: &Accounts, change: &Change) -> 
     let (Change::Rank { account, rank: AccountRole::Member }
     | Change::Suspend { account, is_suspended: true }
     | Change::Delete { account }
+    | Change::Ownership(OwnershipChange::Offboard { account, .. })
     | Change::PasswordAndRevoke { account, .. }) = change
     else {
         return None;

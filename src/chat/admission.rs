@@ -10,7 +10,7 @@ use unicode_normalization::char::is_combining_mark;
 use crate::limits;
 use crate::model::{
     AlertChange, Amendment, ErrorCode, MonitorChange, Name, Notice, Operation, PersonalChange, Ping, PingDetails,
-    PingSignal, Report, RoomChange,
+    PingSignal, Report, RoomChange, bot_label, bot_name,
 };
 use crate::util::file_name::safe_file_name;
 
@@ -99,7 +99,7 @@ pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<boo
             }
             Ok(is_changed)
         }
-        Operation::Place { person: user, .. } => fold_user(&user.shown).map(|folded| fold(user, folded)),
+        Operation::Place { person: user, .. } => fold_author(&user.shown).map(|folded| fold(user, folded)),
         Operation::Change { change: RoomChange::Name(name), .. } => {
             fold_room(&name.shown).map(|folded| fold(name, folded))
         }
@@ -172,6 +172,13 @@ pub(crate) fn check_alert_change(change: &mut AlertChange) -> Result<(), ErrorCo
             (*name, *schedule) = (fold_monitor(&name.shown)?, schedule.checked().map_err(|error| error.code)?);
             check_schedule(None, *grace_ms)
         }
+        AlertChange::MonitorSenders(_, users) if users.len() > limits::MONITOR_SENDERS_MAX => {
+            Err(ErrorCode::TooManySenders)
+        }
+        AlertChange::MonitorSenders(name, users) => {
+            *name = fold_monitor(&name.shown)?;
+            users.iter_mut().try_for_each(|user| fold_author(&user.shown).map(|folded| *user = folded))
+        }
         // Only a server may compute the next run.
         AlertChange::ResumeMonitor(..) => Err(ErrorCode::Malformed),
     }
@@ -225,6 +232,18 @@ pub fn fold_room(text: &str) -> Result<Name, ErrorCode> {
 /// [`ErrorCode::BadName`] if the name is invalid.
 pub fn fold_user(text: &str) -> Result<Name, ErrorCode> {
     fold(text, limits::NAME_BYTES_MAX).ok_or(ErrorCode::BadName)
+}
+
+/// Like [`fold_user`], but also accepts the name of a bot.
+pub(crate) fn fold_author(text: &str) -> Result<Name, ErrorCode> {
+    bot_label(text).map_or_else(|| fold_user(text), fold_bot)
+}
+
+/// Returns the name of the bot with this label, whose words are joined with dashes.
+pub(crate) fn fold_bot(label: &str) -> Result<Name, ErrorCode> {
+    // A longer label cannot fit, even if each word has one letter.
+    let name = bot_name(&fold_user(&Vec::from_iter(label.split_whitespace().take(limits::NAME_BYTES_MAX)).join("-"))?);
+    if name.shown.len().max(name.folded.len()) <= limits::NAME_BYTES_MAX { Ok(name) } else { Err(ErrorCode::BadName) }
 }
 
 /// Validates a message text of at most `bytes_max` bytes.

@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::alerts::announcements::ANNOUNCER;
 use super::alerts::cluster_notice::ClusterNotice;
 use super::cluster::retention::RetentionCommand;
 use super::delivery::{DeliveryCommand, DestinationChange};
@@ -17,6 +18,7 @@ use super::files::{LeaderFileCommand, ServerFileCommand};
 use super::homes::{LeaderHomeCommand, RoomAction, ServerHomeCommand};
 use super::mentions::Mentions;
 use super::messages::recall::{Identity, Recall};
+use super::ownership::OwnershipChange;
 use crate::config::{Setting, SettingSet};
 use crate::model::presentation::{EventDetails, Presentation};
 use crate::model::{
@@ -171,6 +173,8 @@ pub enum Change {
         generation: u32,
         hash: Option<PasswordHash>,
     },
+    /// Requires feature level 9.
+    Ownership(OwnershipChange),
 }
 
 impl AccountCommand<'_> {
@@ -178,6 +182,7 @@ impl AccountCommand<'_> {
     pub(crate) fn level(&self) -> FeatureLevel {
         match self.change {
             Change::ResetPassword { .. } => FeatureLevel::CHECKED_RESETS,
+            Change::Ownership(_) => FeatureLevel::OWNERSHIP,
             Change::ResetTime { .. } => FeatureLevel::TIME_RESET,
             Change::RevokeKeys { .. } => FeatureLevel::AUDITED_KEYS,
             Change::AddBot { .. } => FeatureLevel::BOTS,
@@ -261,6 +266,7 @@ impl AccountCommand<'_> {
             Change::Unban { network } => format!("let {network} in again"),
             Change::ResetTime { .. } => "set the cluster's time back to the servers' clocks".to_string(),
             Change::Destination(change) => change.audit_text(),
+            Change::Ownership(change) => change.audit_text(name),
             Change::Configure(setting) => format!("set {} to {setting}", setting.key()),
             Change::Room(_, RoomAction::Move(to)) => format!("moved the room {name} to {to}"),
             Change::Room(_, RoomAction::Delete) => format!("deleted the room {name}"),
@@ -307,6 +313,8 @@ pub enum ServerCommand {
     Delivery(DeliveryCommand),
     /// Like `Seen`, but the replies that stay in their threads remain unread. Requires feature level 8.
     SeenInTimeline { marks: Vec<(AccountId, RoomId, Seq)> },
+    /// Records that a client has used a disabled token. Requires feature level 9.
+    TokenRejected(KeyId),
 }
 
 /// A command that only the leader submits.
@@ -353,6 +361,9 @@ pub enum LeaderCommand<'a> {
     Notice(Box<ClusterNotice>),
     /// A `Remind` or an `Escalate`, with the identity of the message that it quotes. Requires feature level 9.
     Quote(Box<(Command<'a>, Identity)>),
+    /// Releases an alert if its assignee cannot read the room. `alert` and `seq` are its first and its latest message. Requires
+    /// feature level 9.
+    ReleaseAlert { room: RoomId, alert: Seq, seq: Seq },
 }
 
 impl<'a> Command<'a> {
@@ -431,6 +442,7 @@ impl<'a> Command<'a> {
                 | ServerCommand::Seen { .. }
                 | ServerCommand::SeenInTimeline { .. }
                 | ServerCommand::BackedUp { .. }
+                | ServerCommand::TokenRejected(_)
                 | ServerCommand::Files(_)
                 | ServerCommand::Delivery(_)
                 | ServerCommand::Homes(_),
@@ -462,6 +474,9 @@ impl<'a> Command<'a> {
             ) => (none.0, none.1, user, EventKind::Message(text.as_ref().into())),
             Command::Leader(LeaderCommand::Notice(posted)) => {
                 (none.0, none.1, &posted.user, EventKind::Notice(posted.notice().into()))
+            }
+            Command::Leader(LeaderCommand::ReleaseAlert { seq, .. }) => {
+                (none.0, none.1, ANNOUNCER, EventKind::Amended(*seq, Amendment::Released.into()))
             }
             // An account command produces a message in the audit log or in account notices, and elsewhere a leave event.
             Command::Account(command) if seq != Seq(0) => {

@@ -91,6 +91,10 @@ impl Env {
         self.level >= FeatureLevel::PAGING
     }
 
+    pub(crate) fn has_ownership(&self) -> bool {
+        self.level >= FeatureLevel::OWNERSHIP
+    }
+
     pub(crate) fn recalls(&self) -> bool {
         self.level >= FeatureLevel::AGING
     }

@@ -7,7 +7,10 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::{Deserialize, Serialize};
 
-use super::{DestinationList, DestinationRequest, RoomHome, RoomRequest, SecretString, SettingInfo};
+use super::{
+    DestinationList, DestinationRequest, OwnershipRequest, OwnershipResponse, RoomHome, RoomRequest, SecretString,
+    SettingInfo,
+};
 use crate::types::Network;
 
 /// The authentication mode: what clients without an account (guests) may do. Ordered from least to most strict.
@@ -169,11 +172,16 @@ pub enum AccountRequest {
     KeyDetails { name: String },
     /// Lists, changes or tests the caller's destinations. Requires feature level 8.
     Destinations(DestinationRequest),
+    /// Requires feature level 9.
+    Ownership(OwnershipRequest),
 }
 
 impl AccountRequest {
     /// Returns whether the request changes the replicated state.
     pub(crate) fn is_change(&self) -> bool {
+        if let AccountRequest::Ownership(request) = self {
+            return !request.is_query();
+        }
         !matches!(
             self,
             AccountRequest::Whoami
@@ -282,6 +290,7 @@ pub enum AccountResponse {
     /// Each invitation, with the name of its issuer if that was recorded.
     InvitationDetails(Vec<(InvitationInfo, Option<String>)>),
     Destinations(Box<DestinationList>),
+    Ownership(Box<OwnershipResponse>),
 }
 
 /// An account as shown to its owner and to administrators. For an operator, who has the cluster secret but no account,

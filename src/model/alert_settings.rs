@@ -39,6 +39,8 @@ pub enum AlertChange {
     },
     /// What admission substitutes for `MonitorChange::Resume` if the monitor has a cron schedule. Requires feature level 9.
     ResumeMonitor(Name, NextRun),
+    /// Limits the pings of a monitor to these users and bots. No names allow all. Requires feature level 9.
+    MonitorSenders(Name, Vec<Name>),
 }
 
 impl AlertChange {
@@ -55,12 +57,16 @@ impl AlertChange {
                 FeatureLevel::ALERTING
             }
             AlertChange::MonitorCron { .. } | AlertChange::ResumeMonitor(..) => FeatureLevel::SCHEDULES,
+            AlertChange::MonitorSenders(..) => FeatureLevel::OWNERSHIP,
         }
     }
 
     pub(crate) fn next_run(&self) -> Option<NextRun> {
         match self {
-            AlertChange::Escalation { .. } | AlertChange::OnCall(_) | AlertChange::Monitor(..) => None,
+            AlertChange::Escalation { .. }
+            | AlertChange::OnCall(_)
+            | AlertChange::Monitor(..)
+            | AlertChange::MonitorSenders(..) => None,
             AlertChange::MonitorCron { next, .. } => *next,
             AlertChange::ResumeMonitor(_, next) => Some(*next),
         }
@@ -94,6 +100,12 @@ impl AlertChange {
                 format!("set the monitor {} to expect a ping on the schedule {schedule}", name.shown)
             }
             AlertChange::ResumeMonitor(name, _) => AlertChange::Monitor(name.clone(), MonitorChange::Resume).text(),
+            AlertChange::MonitorSenders(name, users) if users.is_empty() => {
+                format!("let all who can post here ping the monitor {}", name.shown)
+            }
+            AlertChange::MonitorSenders(name, users) => {
+                format!("let only {} ping the monitor {}", list(users), name.shown)
+            }
         }
     }
 
@@ -107,7 +119,9 @@ impl AlertChange {
                 let users = steps.iter().flat_map(|(_, users)| users).map(|user| &*user.shown);
                 users.filter(|user| !user.eq_ignore_ascii_case(ON_CALL_NAME)).collect()
             }
-            AlertChange::OnCall(users) => users.iter().map(|user| &*user.shown).collect(),
+            AlertChange::OnCall(users) | AlertChange::MonitorSenders(_, users) => {
+                users.iter().map(|user| &*user.shown).collect()
+            }
             AlertChange::Monitor(..) | AlertChange::MonitorCron { .. } | AlertChange::ResumeMonitor(..) => {
                 BTreeSet::new()
             }
@@ -120,6 +134,7 @@ impl AlertChange {
         match self {
             AlertChange::Escalation { steps, .. } => steps.iter().map(|(_, users)| bytes(users)).sum(),
             AlertChange::OnCall(users) => bytes(users),
+            AlertChange::MonitorSenders(name, users) => name.shown.len() + bytes(users),
             AlertChange::Monitor(name, _) | AlertChange::ResumeMonitor(name, _) => name.shown.len(),
             AlertChange::MonitorCron { name, schedule, .. } => name.shown.len() + schedule.text_bytes(),
         }
@@ -128,6 +143,9 @@ impl AlertChange {
 
 /// Describes escalation steps, as in `to ann after 5m, then to bob after 15m, and again every 15m`.
 pub(crate) fn describe_steps(steps: impl Iterator<Item = (u64, String)>, repeat_ms: Option<u64>) -> String {
+    // The users of a step may have been deleted.
+    let steps =
+        steps.map(|(after_ms, users)| (after_ms, if users.is_empty() { "everyone in the room".into() } else { users }));
     let steps: Vec<_> = steps.map(|(after_ms, users)| format!("to {users} after {}", format_delay(after_ms))).collect();
     let repeat = repeat_ms.map(|every_ms| format!(", and again every {}", format_delay(every_ms)));
     steps.join(", then ") + &repeat.unwrap_or_default()

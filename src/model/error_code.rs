@@ -272,6 +272,27 @@ error_codes! {
          run at least every 4 years, and cannot be combined with a period";
     /// The time zone of a schedule is not in the server's database.
     UnknownTimeZone = 75, "unknown_time_zone", "unknown time zone; give a name such as Europe/Berlin or UTC";
+    /// No team integration or personal bot has that name.
+    NoSuchIntegration = 76, "no_such_integration", "no such integration; `syncnetctl integration list` has their names";
+    /// The cluster or the integration has the maximum number of team tokens.
+    IntegrationsFull = 77, "integrations_full",
+        "the limit is 2048 team tokens in all, and by default 64 per integration; revoke one that is no longer used";
+    /// The request needs a team integration.
+    PersonalBot = 78, "personal_bot",
+        "that bot belongs to a user, and has their rooms and roles; an administrator can adopt it for the team";
+    /// The request needs the account of a person.
+    NotForIntegrations = 79, "not_for_integrations",
+        "a team integration can only post: it cannot have a password, a login or a role above member";
+    /// The user that the request names is suspended.
+    InactiveUser = 80, "inactive_user", "that user is suspended or about to be; choose another, or restore them first";
+    /// The reset link is unknown, used or expired.
+    BadResetLink = 81, "bad_reset_link",
+        "this reset link was used, replaced or withdrawn, or has expired; ask an administrator for a new one";
+    /// The monitor has a list of senders, which the caller is not on.
+    NotSender = 82, "not_sender",
+        "this monitor accepts pings only from its senders; a member can change them with `/monitor NAME senders`";
+    /// The monitor would have too many senders.
+    TooManySenders = 83, "too_many_senders", "a monitor can be limited to at most 8 senders; list fewer";
 }
 
 impl From<ErrorCode> for u32 {

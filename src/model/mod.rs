@@ -45,6 +45,7 @@ mod notice;
 pub(crate) mod notification;
 mod operation;
 mod own_files;
+pub(crate) mod ownership;
 pub(crate) mod personal;
 pub(crate) mod presentation;
 mod problem;
@@ -108,6 +109,10 @@ pub(crate) use notification::{
 pub use operation::{IdempotencyKey, Operation, OperationHeader, SequencedOperation};
 pub(crate) use operation::{OperationKind, RoomUse, Weight};
 pub(crate) use own_files::{FileCursor, OwnFile, OwnFiles};
+pub(crate) use ownership::{
+    Departure, Dependent, DependentEffect, DependentKind, IntegrationToken, OwnershipRequest, OwnershipResponse,
+    PlannedChange, TokenState,
+};
 pub(crate) use personal::PersonalChange;
 pub(crate) use presentation::ThreadPlace;
 pub(crate) use problem::{

@@ -185,6 +185,12 @@ pub struct MonitorInfo {
     /// The native protocol sends this after the list, where older clients ignore it.
     #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
     pub cron: Option<CronInfo>,
+    /// Who sent the last ping. The native protocol sends this and `senders` at the end of the response.
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    pub last_sender: Option<String>,
+    /// The only users and bots that may ping, if there are any.
+    #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]
+    pub senders: Vec<String>,
 }
 
 /// The cron schedule in the list of monitors. The field names are those of the JSON APIs, and the order of the fields is part

@@ -158,4 +158,7 @@ pub struct UserInfo {
     /// The native protocol does not carry it.
     #[serde(skip)]
     pub(crate) full_name: Option<Arc<str>>,
+    /// For a personal bot, its owner. The native protocol does not carry it.
+    #[serde(skip)]
+    pub(crate) owner: Option<Arc<str>>,
 }

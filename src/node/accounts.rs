@@ -3,11 +3,15 @@
 //! idempotent. The handlers for the individual requests are in `handlers`.
 
 mod bots;
+mod dependents;
 mod destinations;
 mod handlers;
+mod integrations;
 mod listings;
+mod ownership;
 mod passwords;
 mod rate_limits;
+mod rejected_tokens;
 mod rooms;
 mod tickets;
 
@@ -18,21 +22,24 @@ use super::connections::Caller;
 use super::context::Context;
 use super::homes::abort_message;
 use super::view::View;
-use crate::chat::Requester;
 use crate::chat::accounts::Principal;
 use crate::chat::authorization::Permission;
 use crate::chat::command::{AccountCommand, Actor, Change};
 use crate::chat::delivery::DestinationChange;
+use crate::chat::{OwnershipChange, Requester};
 use crate::limits;
 use crate::model::{
-    AccountChange, AccountRequest, AccountResponse, AdminRequest, DestinationRequest, ErrorCode, Name, Response,
-    SecretString,
+    AccountChange, AccountRequest, AccountResponse, AdminRequest, DestinationRequest, ErrorCode, Name,
+    OwnershipRequest, Response, SecretString,
 };
 use crate::types::{ConnId, FeatureLevel, Origin, Span, Tick};
 use crate::util::rng::Rng;
 use handlers::check_invitation;
 use passwords::{AfterHash, HashJobs};
 use rate_limits::{Budget, RateLimits};
+use rejected_tokens::RejectedTokens;
+
+pub(super) use integrations::integration_problems;
 
 /// How long to wait for a change to be applied before proposing it again.
 const RETRY_INTERVAL: Span = Span::from_ms(1_000);
@@ -53,6 +60,21 @@ impl AccountCaller {
     fn command(self, by: Actor, author: &str, name: &str, change: Change) -> AccountCommand<'static> {
         let (author, name) = (author.to_string().into(), name.to_string().into());
         AccountCommand { ticket: self.ticket, by, author, name, change }
+    }
+}
+
+/// A rejection, with a message that may say more than its code.
+struct Rejection(ErrorCode, String);
+
+impl From<ErrorCode> for Rejection {
+    fn from(code: ErrorCode) -> Rejection {
+        Rejection(code, code.to_string())
+    }
+}
+
+impl Rejection {
+    fn send(self, cx: &mut Context<'_>, AccountCaller { conn, id, .. }: AccountCaller) {
+        cx.reply(conn, Response::Refused { id, code: self.0, text: self.1 });
     }
 }
 
@@ -88,7 +110,15 @@ impl PendingChange {
         let AccountCaller { conn, id, .. } = self.requester;
         match result {
             Ok(()) => cx.reply(conn, Response::Account { id, told: AccountResponse::Done }),
-            Err(code) if matches!(self.command.change, Change::AddBot { .. }) => bots::reject(cx, self.requester, code),
+            Err(code) if matches!(self.command.change, Change::AddBot { .. }) => {
+                bots::explain(code).send(cx, self.requester)
+            }
+            Err(code @ ErrorCode::NotPermitted)
+                if matches!(self.command.change, Change::Ownership(OwnershipChange::AddIntegration { .. })) =>
+            {
+                let text = "only a moderator can add an integration to a private room; create it without that room, and ask one to invite it";
+                Rejection(code, text.to_string()).send(cx, self.requester)
+            }
             Err(code) => reject_change(cx, self.requester, code),
         }
     }
@@ -97,13 +127,14 @@ impl PendingChange {
 /// Returns true for a list that waits for the latest state, but is still answered without a quorum.
 fn is_listing(request: &AccountRequest) -> bool {
     use AdminRequest::{Accounts, Bans, InvitationDetails, Invitations};
-    matches!(
-        request,
-        AccountRequest::Keys { .. }
-            | AccountRequest::KeyDetails { .. }
-            | AccountRequest::Destinations(DestinationRequest::List)
-            | AccountRequest::Administer(Accounts { .. } | Invitations | InvitationDetails | Bans)
-    )
+    matches!(request, AccountRequest::Ownership(request) if request.is_query())
+        || matches!(
+            request,
+            AccountRequest::Keys { .. }
+                | AccountRequest::KeyDetails { .. }
+                | AccountRequest::Destinations(DestinationRequest::List)
+                | AccountRequest::Administer(Accounts { .. } | Invitations | InvitationDetails | Bans)
+        )
 }
 
 /// Returns true if the key may come from a login that this server has not applied yet, or if the state may show its
@@ -123,6 +154,7 @@ pub(super) struct AccountService {
     /// The commands that the node has yet to route. It takes them after each call that can add one.
     proposals: Vec<AccountCommand<'static>>,
     limits: RateLimits,
+    pub rejected_tokens: RejectedTokens,
 }
 
 impl AccountService {
@@ -135,6 +167,7 @@ impl AccountService {
             last_change,
             proposals: Vec::new(),
             limits: RateLimits::new(),
+            rejected_tokens: RejectedTokens::default(),
         }
     }
 
@@ -147,7 +180,11 @@ impl AccountService {
     }
 
     pub fn deadline(&self) -> Option<Tick> {
-        self.pending_changes.values().map(|pending| pending.retry_at.min(pending.expires_at)).min()
+        self.pending_changes
+            .values()
+            .map(|pending| pending.retry_at.min(pending.expires_at))
+            .chain(self.rejected_tokens.deadline())
+            .min()
     }
 
     pub fn take_proposals(&mut self) -> Vec<AccountCommand<'static>> {
@@ -226,6 +263,7 @@ impl AccountService {
             }
             AccountRequest::RemoveKey { .. }
             | AccountRequest::Rooms(_)
+            | AccountRequest::Ownership(_)
             | AccountRequest::Administer(
                 AdminRequest::Change { .. }
                 | AdminRequest::Uninvite { .. }
@@ -255,7 +293,10 @@ impl AccountService {
     ) {
         // Revoke a key even if the up-to-date read failed. Otherwise the holder of a leaked token could delay its
         // revocation by using up the account's share of read slots.
-        let is_urgent = matches!(request, AccountRequest::RemoveKey { .. }) && cx.is_serving();
+        let is_urgent = matches!(
+            request,
+            AccountRequest::RemoveKey { .. } | AccountRequest::Ownership(OwnershipRequest::EndOtherAccess)
+        ) && cx.is_serving();
         // The connection may have switched identity while the request was waiting. The request must not run with the
         // permissions of the new identity.
         let is_same_sender = sender == credential_of(cx, requester.conn)
@@ -327,6 +368,7 @@ impl AccountService {
                 if let Change::Register { password: hash, .. }
                 | Change::Password { hash, .. }
                 | Change::ResetPassword { hash, .. }
+                | Change::Ownership(OwnershipChange::UseResetLink { hash, .. })
                 | Change::PasswordAndRevoke { hash, .. } = &mut command.change
                 {
                     *hash = hash_result.made;
@@ -383,9 +425,10 @@ impl AccountService {
                 let account = accounts.key(&key).ok_or(ErrorCode::LoginNeeded)?.account;
                 Some(if accounts.is_token(&key) { Budget::Tokens(account) } else { Budget::LoginKeys(account) })
             }
-            (Actor::Anonymous | Actor::Network(_) | Actor::Invited, Change::AddKey { account, .. }) => {
-                Some(Budget::Logins(*account))
-            }
+            (
+                Actor::Anonymous | Actor::Network(_) | Actor::Invited,
+                Change::AddKey { account, .. } | Change::Ownership(OwnershipChange::UseResetLink { account, .. }),
+            ) => Some(Budget::Logins(*account)),
             (Actor::Anonymous | Actor::Network(_) | Actor::Invited, change) => {
                 let is_invited = matches!(change, Change::Register { invitation: Some(_), .. });
                 Some(Budget::Registrations { origin: requester.origin, is_invited })

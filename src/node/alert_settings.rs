@@ -68,6 +68,8 @@ fn monitors_after(
             every_ms: monitor.every_ms,
             grace_ms: monitor.grace_ms,
             last_ping: monitor.last_ping_ms,
+            last_sender: monitor.senders().last().map(ToString::to_string),
+            senders: monitor.senders().allowed.iter().map(|sender| sender.name.to_string()).collect(),
             deadline: monitor.deadline().map(|at| clock.time_ms.saturating_add(at.saturating_sub(clock.age_ms))),
             cron: monitor.cron().map(|cron| CronInfo {
                 schedule: cron.schedule.expression.clone(),

@@ -22,8 +22,8 @@ use crate::consensus::message::{Entry, EntryKind};
 use crate::limits;
 use crate::model::presentation::EventDetails;
 use crate::model::{
-    Ack, Amendment, Name, Operation, Outcome, PersonalChange, Response, RoomEvent, RoomRole, SequencedOperation,
-    UNDECODABLE_ENTRY,
+    Ack, Amendment, ErrorCode, Name, Operation, Outcome, PersonalChange, Response, RoomEvent, RoomRole,
+    SequencedOperation, UNDECODABLE_ENTRY,
 };
 use crate::protocol::Codec;
 use crate::protocol::wire::{Error, entry};
@@ -265,10 +265,9 @@ impl Node {
                         Change::Room(room, _) => drop(self.view.apply_progress.access_changes.rooms.insert(room)),
                         _ => self.view.apply_progress.access_changes.accounts = true,
                     }
-                    if let Change::Password { account, .. } | Change::ResetPassword { account, .. } = command.change
-                        && let Some(room) = self.view.state.rooms().notices_of(self.view.state.accounts(), account)
-                        && room.0 == self.view.state.env().id_at(index)
-                    {
+                    // The only private room that an account change creates has the account's notices.
+                    let room = RoomId(self.view.state.env().id_at(index));
+                    if let Some(account) = self.view.state.room(room).and_then(|room| room.private_members().next()) {
                         self.view.apply_progress.access_changes.invitations.entry(account).or_default().insert(room);
                     }
                 }
@@ -300,6 +299,12 @@ impl Node {
                             explain_file_limit(context!(self), conn, operation, &outcome);
                         }
                         explain_abort(context!(self), conn, session, seq);
+                        if let Outcome::Refused(ErrorCode::Suspended | ErrorCode::LoginNeeded) = outcome
+                            && let Some(session) = self.view.state.session(session)
+                        {
+                            self.accounts.rejected_tokens.check(&self.view, session.key);
+                            self.housekeeping.request();
+                        }
                         self.view.connections.applied(self.view.now.tick, conn, seq);
                         self.acks.entry(conn).or_default().push(Ack { seq, outcome });
                     }

@@ -2,11 +2,12 @@
 //! proposed. The replicated state machine cannot do this check, because the Unicode tables differ between releases.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use crate::chat::State;
 use crate::chat::command::{Change, Command};
 use crate::chat::mentions::GroupMention;
-use crate::model::{ErrorCode, Name, Operation, Privacy, RoomChange, SequencedOperation};
+use crate::chat::{OwnershipChange, State};
+use crate::model::{ErrorCode, Name, Operation, Privacy, RoomChange, SequencedOperation, bot_label};
 use crate::protocol::webhooks::WebhookSender;
 use crate::types::{AccountId, RoomId};
 
@@ -18,6 +19,11 @@ fn skeletons(name: &Name) -> BTreeSet<String> {
         skeleton.trim_matches([':', '@', '*', '+', '<', '>', '.', ',']).to_string()
     };
     BTreeSet::from([skeleton(&name.shown), skeleton(&name.folded)])
+}
+
+fn label_skeletons(bot: &Name) -> impl Iterator<Item = String> + use<> {
+    let [shown, folded] = [&bot.shown, &bot.folded].map(|name| bot_label(name).unwrap_or(name));
+    skeletons(&Name::new(shown, folded)).into_iter()
 }
 
 /// An index of names by skeleton. Ids are log indexes, so any id above `newest` has not been indexed yet.
@@ -51,12 +57,19 @@ pub(super) struct Confusables {
     accounts: SkeletonIndex,
     /// Contains only public rooms, because a rejection must not reveal that a private room exists.
     rooms: SkeletonIndex,
+    /// The skeletons of the bots' labels, each with the bot's case-folded name. Some of those bots may no longer exist.
+    bots: BTreeSet<(String, Arc<str>)>,
+    /// The size at which those are removed.
+    bots_max: usize,
 }
 
 impl Confusables {
     pub fn of(state: &State) -> Confusables {
         let mut index = Confusables::default();
         index.add_new(state);
+        let accounts = state.accounts();
+        let bots = accounts.bot_tokens(None).map(|(_, name)| name).chain(accounts.integrations().map(|it| &it.name));
+        bots.for_each(|name| index.add_bot(state, name));
         index
     }
 
@@ -71,6 +84,11 @@ impl Confusables {
                     self.rooms.set(room.0, None);
                     self.add_new(state);
                 }
+                Change::AddBot { ref name, .. }
+                | Change::Ownership(OwnershipChange::AddIntegration { ref name, .. }) => {
+                    self.add_bot(state, name);
+                    self.add_new(state);
+                }
                 _ => self.add_new(state),
             },
             Command::Act(SequencedOperation { act: Operation::Create { .. }, .. }) => self.add_new(state),
@@ -81,6 +99,25 @@ impl Confusables {
             }
             _ => {}
         }
+    }
+
+    fn add_bot(&mut self, state: &State, name: &Name) {
+        if self.bots.len() >= self.bots_max {
+            self.bots.retain(|(_, folded)| state.accounts().bot_named(folded).is_some());
+            self.bots_max = 2 * self.bots.len();
+        }
+        self.bots.extend(label_skeletons(name).map(|skeleton| (skeleton, name.folded.clone())));
+    }
+
+    /// Checks the name of a new bot, which may resemble only the other bots of its owner. `None` stands for the team.
+    pub fn check_bot(&self, state: &State, name: &Name, owner: Option<AccountId>) -> Result<(), ErrorCode> {
+        let with = |skeleton: String| {
+            self.bots.range((skeleton.clone(), Arc::default())..).take_while(move |it| it.0 == skeleton)
+        };
+        let mut holders =
+            label_skeletons(name).flat_map(with).filter_map(|(_, folded)| state.accounts().bot_named(folded));
+        let is_allowed = holders.all(|(holder, _)| owner.map_or(holder.is_integration(), |owner| owner == holder.id));
+        if is_allowed { Ok(()) } else { Err(ErrorCode::ConfusableName) }
     }
 
     fn add_new(&mut self, state: &State) {
@@ -114,7 +151,8 @@ impl Confusables {
         let own = skeletons(name);
         let mut reserved =
             WebhookSender::ALL.map(WebhookSender::name).into_iter().chain([crate::protocol::http::AUTHOR]);
-        let is_reserved = reserved.any(|reserved| !skeletons(&reserved.into()).is_disjoint(&own));
+        let is_reserved = reserved.any(|reserved| !skeletons(&reserved.into()).is_disjoint(&own))
+            || own.iter().any(|it| it.ends_with("[bot]"));
         // Clients start event lines with `*` and print a colon after a name, so a name must not imitate either.
         let is_misleading = own.contains("") || name.folded.ends_with(':');
         if state.accounts().named(&name.folded).is_none() && (is_misleading || (is_reserved && !by_administrator)) {

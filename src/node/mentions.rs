@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 
 use super::context::Context;
+use super::departures::departure_from;
 use super::presence::Presence;
 use super::view::View;
 use crate::chat::Room;
 use crate::chat::authorization::{Permission, authorize};
 use crate::chat::mentions::{self, GroupMention, Mentions, ON_CALL};
 use crate::limits;
-use crate::model::{Operation, Privacy, Response, RoomRole, SequencedOperation};
+use crate::model::{Operation, Privacy, Response, SequencedOperation};
 use crate::protocol::Codec;
 use crate::types::{AccountId, ConnId};
 
@@ -28,7 +29,8 @@ pub(super) fn resolve_mentions(
     let (room, texts) = operation.act.mentioning_texts()?;
     // The room is unknown if this server lags behind. `apply` checks who can read it in any case.
     let room = cx.state.room(room);
-    let (has_mentions, departed) = (texts.iter().any(|text| text.contains('@')), room.and_then(departed_recipients));
+    let has_mentions = texts.iter().any(|text| text.contains('@'));
+    let departed = room.and_then(|room| departure_from(cx, room)).filter(|departure| departure.alone);
     if !has_mentions && departed.is_none() {
         return None;
     }
@@ -60,17 +62,16 @@ pub(super) fn resolve_mentions(
 
     let codec = cx.connections.get(conn).and_then(|connection| connection.codec);
     if let (Some(room), Some(Codec::Native(2..) | Codec::WebUi)) = (writable, codec) {
-        let departed = departed.into_iter().flatten().filter_map(|id| accounts.get(id));
-        let departed = departed.filter(|account| !names.contains(&*account.name.folded));
-        let named = names
-            .iter()
-            .filter(|name| group_of(name).is_none())
-            .filter_map(|name| accounts.named(name))
-            .chain(departed);
+        let named = names.iter().filter(|name| group_of(name).is_none()).filter_map(|name| accounts.named(name));
         // A bot may not learn who can read the room.
         let may_know = authorize(cx.auth(), principal, Permission::Write(room.into())).is_ok();
         let unreached = named.filter(|account| may_know && !cx.state.access().can_read(account.id, room));
-        let (room, users) = (room.id, Vec::from_iter(unreached.map(|account| account.name.shown.to_string())));
+        let (room, mut users) = (room.id, Vec::from_iter(unreached.map(|account| account.name.shown.to_string())));
+        for user in departed.into_iter().filter(|_| may_know).flat_map(|departure| departure.users) {
+            if !users.contains(&user) {
+                users.push(user);
+            }
+        }
         unmatched.retain(|name| may_know || group_of(name) == Some(GroupMention::OnCall));
         if !users.is_empty() {
             cx.reply(conn, Response::Unreached { room, users });
@@ -106,16 +107,11 @@ fn add_group(
         GroupMention::Here | GroupMention::All => {
             resolved.everyone = true;
             match room.filter(|room| room.privacy() != Privacy::Everybody) {
-                Some(room) => room.private_members().any(|member| is_other(&member)),
-                None => view.state.accounts().count() > usize::from(writer.is_some()),
+                Some(room) => room
+                    .private_members()
+                    .any(|member| is_other(&member) && !view.state.accounts().is_integration(member)),
+                None => view.state.accounts().after("").any(|it| !it.is_integration() && is_other(&it.id)),
             }
         }
     }
-}
-
-/// Returns the users who have left a direct conversation, if only one user remains in it.
-fn departed_recipients(room: &Room) -> Option<Vec<AccountId>> {
-    let group = room.group.as_deref().filter(|_| room.privacy() == Privacy::Direct)?;
-    let departed: Vec<_> = group.roles().filter(|(_, role)| *role == RoomRole::Banned).map(|(id, _)| id).collect();
-    (group.roles().count() == departed.len() + 1).then_some(departed)
 }

@@ -121,6 +121,7 @@ impl Node {
         problems.extend(self.joining.problems(&self.view));
         problems.extend(displacement_note(&self.view));
         problems.extend(self.delivery.problems(&self.view));
+        problems.extend(super::accounts::integration_problems(&self.view));
         problems.extend(super::files::quota_problem(&self.view.state));
         problems
     }

@@ -56,6 +56,7 @@ mod context;
 mod continuity;
 mod counters;
 mod delivery;
+mod departures;
 mod driver;
 mod events;
 mod fairness;
@@ -446,6 +447,7 @@ impl Node {
             self.handle_subscribe(conn, id, room, from, StopAt::Forever);
         }
         self.accounts.retry_changes(context!(self));
+        self.accounts.rejected_tokens.report(context!(self));
         self.route_account_changes();
         self.maintenance.retry_failed_reads(context!(self));
         self.retry_due();

@@ -10,10 +10,10 @@ use super::context::Context;
 use super::view::View;
 use crate::chat::Room;
 use crate::chat::accounts::Account;
-use crate::chat::admission::fold_user;
+use crate::chat::admission::{fold_bot, fold_user};
 use crate::chat::authorization::Permission;
 use crate::limits;
-use crate::model::{Name, NotificationLevel, Privacy, Response, UserInfo};
+use crate::model::{Name, NotificationLevel, Privacy, Response, UserInfo, bot_label};
 use crate::protocol::Codec;
 use crate::protocol::wire::peer::PeerMessage;
 use crate::types::{AccountId, ConnId, FeatureLevel, RoomId, ServerId, SessionId, Tick};
@@ -186,7 +186,14 @@ impl Presence {
             return cx.reject(conn, id, code);
         }
         let accounts = names.iter().filter_map(|name| cx.state.accounts().named(&fold_user(name).ok()?.folded));
-        let users = self.describe(cx, accounts).collect();
+        let bots =
+            names.iter().filter_map(|name| cx.state.accounts().bot_named(&fold_bot(bot_label(name)?).ok()?.folded));
+        let bots = bots.map(|(account, name)| UserInfo {
+            name: name.shown.to_string(),
+            owner: (!account.is_integration()).then(|| account.name.shown.clone()),
+            ..UserInfo::default()
+        });
+        let users = self.describe(cx, accounts).chain(bots).collect();
         cx.reply(conn, Response::Users { id, users, more: false });
     }
 
@@ -196,6 +203,7 @@ impl Presence {
             name: name.shown.to_string(),
             online: is_connected(&name.folded),
             full_name: view.state.accounts().full_name(*id).cloned(),
+            owner: None,
         })
     }
 
@@ -204,7 +212,7 @@ impl Presence {
         if let Err(code) = cx.authorize(conn, Permission::ManageOwnAccount) {
             return cx.reject(conn, id, code);
         }
-        let accounts = cx.state.accounts().after(after).filter(|it| !it.is_suspended);
+        let accounts = cx.state.accounts().after(after).filter(|it| !it.is_suspended && !it.is_integration());
         let mut users: Vec<UserInfo> = self.describe(cx, accounts).take(limits::ACCOUNTS_PER_PAGE + 1).collect();
         let more = users.len() > limits::ACCOUNTS_PER_PAGE;
         users.truncate(limits::ACCOUNTS_PER_PAGE);

@@ -26,6 +26,9 @@ fn immediate_read(request: &Request) -> Option<u64> {
         | Request::Profiles { id, .. }
         | Request::File { id, .. }
         | Request::CheckHistory { id, .. } => Some(*id),
+        Request::Account { id, ask, .. } if matches!(&**ask, AccountRequest::Ownership(it) if it.is_query()) => {
+            Some(*id)
+        }
         Request::Account { id, ask: request, .. }
             if matches!(
                 **request,
@@ -240,6 +243,7 @@ impl Node {
             return self.welcome(conn);
         }
         let id = auth::key_id(&key.0);
+        self.accounts.rejected_tokens.check(&self.view, id);
         // Without accounts the key makes no difference.
         let is_plain = self.view.state.accounts().is_unused() && self.view.auth() == AuthMode::Open;
         if is_plain || self.view.state.accounts().key(&id).is_some() {

@@ -48,6 +48,10 @@ impl Node {
             Ok(name) => {
                 // Proxy sessions without a user's key get a key id that no client can present.
                 let key = if is_proxy && key == [0; 32] { KeyId::PROXY } else { auth::key_id(&key) };
+                // A proxy session may reopen without a request.
+                if !is_proxy {
+                    self.accounts.rejected_tokens.check(&self.view, key);
+                }
                 let secret = auth::secret_hash(&secret);
                 let open = OpenCommand { name, key, secret, lamport, is_guess, origin };
                 // A server that has not applied the feature level yet would open the session without its origin.

@@ -173,6 +173,11 @@ fn may_change_alerts(command: &Command<'_>) -> bool {
         }
         Some(Operation::ConfigureAlerts { .. }) => true,
         Some(_) => false,
-        None => matches!(command.bare(), Command::Leader(LeaderCommand::Escalate { .. } | LeaderCommand::Notice(_))),
+        None => matches!(
+            command.bare(),
+            Command::Leader(
+                LeaderCommand::Escalate { .. } | LeaderCommand::Notice(_) | LeaderCommand::ReleaseAlert { .. }
+            )
+        ),
     }
 }

@@ -203,6 +203,8 @@ impl FeatureLevel {
     pub(crate) const IDENTITIES: FeatureLevel = FeatureLevel(9);
     /// Starting at this level, pages follow from the open alerts, and a room is told if no one accepts them.
     pub(crate) const PAGING: FeatureLevel = FeatureLevel(9);
+    /// Starting at this level, integrations can belong to the team, and what depends on a user is handed over.
+    pub(crate) const OWNERSHIP: FeatureLevel = FeatureLevel(9);
     /// A server that supports this level accepts the reads that a backup sends ahead.
     pub(crate) const BACKUP_READ_AHEAD: FeatureLevel = FeatureLevel(9);
     /// The highest level that this program supports.

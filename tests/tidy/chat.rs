@@ -26,6 +26,7 @@ const ORDER: &[&str] = &[
     "alerts",
     "unread",
     "delivery",
+    "ownership",
     "readmission",
     "command",
     "account_commands",

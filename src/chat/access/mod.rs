@@ -2,7 +2,6 @@
 
 mod operations;
 
-use crate::chat::accounts::bots::author_id;
 use crate::chat::accounts::{Accounts, Principal, holder_of};
 use crate::chat::actor::KeyId;
 use crate::chat::authorization::{Permission, RoomRef, authorize};
@@ -25,11 +24,11 @@ pub(super) struct Author {
 }
 
 impl Author {
-    pub fn of(principal: Principal<'_>, session: &Session) -> Author {
+    pub fn of(accounts: &Accounts, principal: Principal<'_>, session: &Session) -> Author {
         let owner = principal.owner(&session.key, session.origin);
         let id = match principal {
             Principal::Account(account, _) => holder_of(account.id),
-            Principal::Bot(account, _) => author_id(account.id, &session.name),
+            Principal::Bot(account, _) => accounts.bot_author(account.id, &session.name),
             _ => session.key,
         };
         Author { id, owner }
@@ -63,7 +62,7 @@ impl<'a> Access<'a> {
 
     pub(super) fn author_in(self, id: SessionId) -> Result<(&'a Session, Author), ErrorCode> {
         let session = self.sessions.get(id).ok_or(ErrorCode::NoSuchSession)?;
-        Ok((session, Author::of(self.accounts.principal(&session.key, self.env.clock.time_ms), session)))
+        Ok((session, Author::of(self.accounts, self.accounts.principal(&session.key, self.env.clock.time_ms), session)))
     }
 
     pub(crate) fn authorship(self, session: SessionId) -> Authorship {
@@ -80,10 +79,14 @@ impl<'a> Access<'a> {
             .filter(|_| self.sessions.get(session).is_some_and(|it| !is_bot(&it.name.shown)))
     }
 
-    /// Returns whether an account may read a room with its login key.
+    /// Returns whether an account may read a room with its login key. A team integration has none.
     pub(crate) fn can_read(self, account: AccountId, room: &Room) -> bool {
         let scope = TokenScope::default();
-        let principal = self.accounts.get(account).map(|account| Principal::Account(account, &scope));
+        let principal = self
+            .accounts
+            .get(account)
+            .filter(|it| !it.is_integration())
+            .map(|account| Principal::Account(account, &scope));
         principal.is_some_and(|principal| authorize(self.env.auth, principal, Permission::Read(room.into())).is_ok())
     }
 
@@ -120,10 +123,12 @@ impl<'a> Access<'a> {
     pub(crate) fn room_for_bot(self, token: &KeyId, folded: &str, now_ms: u64) -> Result<Option<RoomId>, ErrorCode> {
         let bot = self.accounts.principal(token, now_ms);
         let check = |room| authorize(self.env.auth, bot, Permission::Post(room));
-        let found = self
-            .rooms
-            .renamed_room(self.env, self.accounts, token, folded)
-            .map_or_else(|| self.rooms.resolve(bot, folded), |it| Ok(Some(it)));
+        let renamed = self.rooms.renamed_room(self.env, self.accounts, token, folded);
+        let mut found = renamed.map_or_else(|| self.rooms.resolve(bot, folded), |it| Ok(Some(it)));
+        // An integration cannot resolve an ambiguous name, and the error would reveal a private room to its administrators.
+        if self.accounts.team_token(token).is_some() {
+            found = Ok(self.rooms.pinned_as(self.accounts, token, folded).or(found.ok().flatten()));
+        }
         if let Ok(Some(room)) = found {
             match check(room.into()) {
                 Err(ErrorCode::NotPermitted) => {}

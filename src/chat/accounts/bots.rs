@@ -2,6 +2,7 @@
 //! token can resolve the alerts of its predecessor.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
 use std::sync::Arc;
 
 use sha2::{Digest, Sha256};
@@ -11,7 +12,7 @@ use crate::model::Name;
 use crate::types::AccountId;
 
 /// Returns the pseudo key id that identifies a bot as the author of messages, files and alerts.
-pub(in crate::chat) fn author_id(account: AccountId, name: &Name) -> KeyId {
+pub(super) fn author_id(account: AccountId, name: &Name) -> KeyId {
     let hash = Sha256::new()
         .chain_update(b"syncnet bot")
         .chain_update(account.0.to_le_bytes())
@@ -51,5 +52,11 @@ impl Bots {
 
     pub fn iter(&self) -> impl Iterator<Item = (KeyId, Name)> {
         self.by_key.iter().map(|(key, name)| (*key, name.clone()))
+    }
+
+    pub fn after(&self, key: Option<KeyId>) -> impl Iterator<Item = (KeyId, &Name)> {
+        self.by_key
+            .range((key.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded))
+            .map(|(key, name)| (*key, name))
     }
 }

@@ -78,6 +78,7 @@ impl Accounts {
         account: AccountId,
         hash: &Option<PasswordHash>,
     ) -> Result<bool, ErrorCode> {
+        self.reset_links.remove(&account);
         let account = self.get_mut(account).ok_or(ErrorCode::NoSuchAccount)?;
         // Every hash has its own salt, so an identical hash means that this is a retry.
         let is_new = account.password != *hash;

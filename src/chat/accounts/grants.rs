@@ -101,4 +101,9 @@ impl Grants {
         }
         self.unpinned.remove(&(name.clone(), key));
     }
+
+    /// Makes a token independent of the token that issued it, and returns that.
+    pub fn take_issuer(&mut self, key: &KeyId) -> Option<KeyId> {
+        self.by_key.get_mut(key)?.issuer.take()
+    }
 }

@@ -13,19 +13,11 @@ impl Accounts {
         env: &Env,
         by: Actor,
         code: KeyId,
-        mut invitation: Invitation,
+        invitation: Invitation,
     ) -> Result<bool, ErrorCode> {
         let has_issuers = env.level >= FeatureLevel::ISSUERS;
-        let mut issuer = Issuer::Operator;
-        if let Actor::Key(id) = by
-            && let Some(key) = self.key(&id).filter(|_| has_issuers)
-        {
-            issuer = Issuer::Account(key.account, id);
-            if key.expires_ms != 0 {
-                invitation.expires_ms = invitation.expires_ms.min(key.expires_ms);
-            }
-        }
-        let is_new = self.invite(code, invitation, env.clock.time_ms)?;
+        let (issuer, expires_ms) = self.issue(if has_issuers { by } else { Actor::Operator }, invitation.expires_ms);
+        let is_new = self.invite(code, Invitation { expires_ms, ..invitation }, env.clock.time_ms)?;
         if is_new && has_issuers {
             self.issuers.insert(code, issuer);
         }
@@ -38,13 +30,27 @@ impl Accounts {
             return;
         }
         let has_ended = |code: &KeyId| match self.issuer(code) {
-            Some(Issuer::Operator) => false,
-            Some(Issuer::Account(account, key)) => former == Some(account) || self.is_revoked(&key),
+            Some(issuer) => self.has_lapsed(issuer, former),
             // Any administrator may have created it.
             None => former.is_some(),
         };
         for code in self.invitations().map(|(code, _)| *code).filter(has_ended).collect::<Vec<_>>() {
             self.uninvite(&code);
         }
+    }
+
+    /// Returns the issuer of an invitation or a reset link, and its expiry, which is no later than that of the issuer's key.
+    pub(super) fn issue(&self, by: Actor, expires_ms: u64) -> (Issuer, u64) {
+        match by {
+            Actor::Key(id) if let Some(key) = self.key(&id) => {
+                (Issuer::Account(key.account, id), if key.is_expired(expires_ms) { key.expires_ms } else { expires_ms })
+            }
+            _ => (Issuer::Operator, expires_ms),
+        }
+    }
+
+    /// Returns whether an issuer is the former administrator, or has used a key that is now revoked.
+    pub(super) fn has_lapsed(&self, issuer: Issuer, former: Option<AccountId>) -> bool {
+        matches!(issuer, Issuer::Account(account, key) if former == Some(account) || self.is_revoked(&key))
     }
 }

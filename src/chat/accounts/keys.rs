@@ -90,12 +90,12 @@ impl Accounts {
         if env.level < FeatureLevel::BOTS {
             return Err(ErrorCode::NotYet);
         }
-        let sibling = self.bots.token_of(&name.folded);
-        if sibling.and_then(|id| self.key(&id)).is_some_and(|other| other.account != account) {
+        let sibling = self.bot_named(&name.folded);
+        if sibling.is_some_and(|(other, _)| other.id != account) {
             return Err(ErrorCode::NameOwned);
         }
         // Clients match replacements by the exact spelling.
-        let name = sibling.and_then(|id| self.bot(&id)).unwrap_or(name).clone();
+        let name = sibling.map_or(name, |(_, name)| name).clone();
         if let Some(old) = self.key(&key.id) {
             let is_same = self.bot(&key.id) == Some(&name) && old.reach == key.reach;
             return if is_same { Ok(None) } else { Err(ErrorCode::HasAccount) };

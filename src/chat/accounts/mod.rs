@@ -1,12 +1,15 @@
 //! Accounts, their keys and invitations, and the lookup from a key to its [`Principal`].
 
 pub(crate) mod bans;
-pub(super) mod bots;
+mod bots;
 mod changes;
 pub(crate) mod credentials;
+pub(super) mod disabled_tokens;
 pub(super) mod grants;
+pub(super) mod integrations;
 mod invitations;
 pub(super) mod keys;
+pub(super) mod reset_links;
 mod snapshot;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -17,7 +20,10 @@ use serde::{Deserialize, Serialize};
 use self::bans::Bans;
 use self::bots::Bots;
 use self::credentials::{NewKey, PasswordHash};
+use self::disabled_tokens::DisabledToken;
 use self::grants::{Grant, Grants};
+use self::integrations::TeamToken;
+use self::reset_links::ResetLink;
 use crate::chat::actor::{Actor, KeyId};
 use crate::chat::env::Env;
 use crate::chat::shares::{Ledger, Owner, SharedTable, with_reserve};
@@ -84,7 +90,7 @@ pub struct Invitation {
     pub expires_ms: u64,
 }
 
-/// Who created an invitation. The order of variants is part of the checkpoint format.
+/// Who created an invitation or a reset link. The order of variants is part of the checkpoint format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Issuer {
     Operator,
@@ -129,6 +135,11 @@ pub struct Accounts {
     by_account: BTreeSet<(AccountId, KeyId)>,
     grants: Grants,
     bots: Bots,
+    team_tokens: BTreeMap<KeyId, TeamToken>,
+    /// For each team integration that was adopted, the account that it belonged to. That may have been deleted.
+    former_owners: BTreeMap<AccountId, AccountId>,
+    disabled: SharedTable<KeyId, DisabledToken>,
+    reset_links: BTreeMap<AccountId, ResetLink>,
     /// Keys that were removed from an account. In each entry, `owner` is that account and `rank` is the log index at
     /// which the key was removed.
     former_keys: SharedTable<KeyId, FormerKey>,
@@ -260,6 +271,7 @@ impl Accounts {
             self.by_name.remove(&account.name.folded);
             self.owners.release(id);
             self.full_names.remove(&id);
+            self.former_owners.remove(&id);
             let keys: Vec<KeyId> = self.keys_of(id).map(|(key, _)| *key).collect();
             keys.iter().for_each(|key| self.remove_key(key));
         }
@@ -320,6 +332,7 @@ impl Accounts {
             self.by_account.remove(&(key.account, *id));
             self.grants.remove(*id);
             self.bots.remove(*id);
+            self.team_tokens.remove(id);
         }
     }
 
@@ -347,7 +360,7 @@ impl Accounts {
     }
 
     /// Returns `keys` plus all tokens of the account that were derived from them, directly or indirectly.
-    pub(super) fn with_derived(&self, account: AccountId, mut keys: Vec<KeyId>) -> Vec<KeyId> {
+    pub(crate) fn with_derived(&self, account: AccountId, mut keys: Vec<KeyId>) -> Vec<KeyId> {
         let mut next = 0;
         while let Some(&issuer) = keys.get(next) {
             for (id, _) in self.keys_of(account) {

@@ -26,6 +26,10 @@ impl Accounts {
         out.pairs(self.former_keys.iter(), Record::FormerKey);
         out.map(&self.issuers, Record::Issuer);
         out.map(&self.full_names, Record::FullName);
+        out.map(&self.team_tokens, Record::TeamToken);
+        out.map(&self.former_owners, Record::FormerOwner);
+        out.pairs(self.disabled.iter(), Record::DisabledToken);
+        out.map(&self.reset_links, Record::ResetLink);
     }
 
     pub(in crate::chat) fn restore_row(&mut self, env: &Env, row: SnapshotRow) -> Result<(), SnapshotError> {
@@ -68,6 +72,29 @@ impl Accounts {
                 let is_valid =
                     env.level >= FeatureLevel::THREADS && (1..=limits::FULL_NAME_BYTES_MAX).contains(&name.len());
                 (is_valid && self.full_names.insert(self.get(account)?.id, name).is_none()).then_some(())
+            }
+            _ if !env.has_ownership() => None,
+            Record::TeamToken(id, token) => {
+                let is_valid = self.bot(&id).is_some()
+                    && self.is_integration(self.key(&id)?.account)
+                    && self.team_tokens.len() < limits::TEAM_TOKENS_MAX
+                    && token.recipient.iter().all(|(_, name)| name.len() <= limits::NAME_BYTES_MAX);
+                (is_valid && self.team_tokens.insert(id, token).is_none()).then_some(())
+            }
+            Record::FormerOwner(account, owner) => {
+                (self.is_integration(account) && self.former_owners.insert(account, owner).is_none()).then_some(())
+            }
+            Record::DisabledToken(id, entry) => {
+                let fits = entry
+                    .value
+                    .owner
+                    .iter()
+                    .chain([&entry.value.name])
+                    .all(|name| name.len() <= limits::KEY_LABEL_BYTES_MAX);
+                fits.then(|| self.disabled.insert_evicting(id, entry, limits::DISABLED_TOKENS_MAX))
+            }
+            Record::ResetLink(account, link) => {
+                (self.is_active_user(account) && self.reset_links.insert(account, link).is_none()).then_some(())
             }
             _ => None,
         }

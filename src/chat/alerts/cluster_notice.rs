@@ -1,12 +1,13 @@
-//! The notices that the leader posts in order to open or close an alert, or to warn of one.
+//! The notices that the leader posts in order to open or close an alert, to warn of one, or to announce a change.
 
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use super::health::{PAGE_MISSED, ProblemChange};
+use crate::chat::mentions::Mentions;
 use crate::model::{FIRING_TAG, Notice, RESOLVED_TAG, Severity};
-use crate::types::{Lamport, RoomId, Seq};
+use crate::types::{AccountId, Lamport, RoomId, Seq};
 
 /// A notice from the cluster itself. The order of the fields is part of the log format.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -35,13 +36,40 @@ pub(crate) enum NoticeCause {
     Problem(ProblemChange),
     /// No one has accepted the room's pages that have a deadline up to this log age. Requires feature level 9.
     MissedPages { until_ms: u64 },
+    /// Like `Monitor`, with the account that has pinged it, which may delete the notice. Requires feature level 9, as do the rest.
+    PingedMonitor(Arc<str>, Lamport, AccountId),
+    /// The pings up to this Lamport time have changed a monitor's schedule.
+    Schedule(Arc<str>, Lamport),
+    /// What the account change with this Lamport time means for the room.
+    Announcement(Lamport, Mentions),
 }
 
 impl ClusterNotice {
+    /// Creates a notice that has only a text.
+    pub(super) fn plain(room: RoomId, cause: NoticeCause, user: &str, text: String) -> ClusterNotice {
+        ClusterNotice {
+            room,
+            cause,
+            user: user.to_string(),
+            key: String::new(),
+            title: String::new(),
+            text,
+            is_firing: false,
+        }
+    }
+
+    /// Returns the account that counts as its author.
+    pub(crate) fn account(&self) -> Option<AccountId> {
+        if let NoticeCause::PingedMonitor(.., account) = self.cause { Some(account) } else { None }
+    }
+
     /// Returns the notice as clients see it. It is part of the replicated history, so it must not change.
     pub(crate) fn notice(&self) -> Notice<'_> {
         let (tags, priority) = match self.cause {
-            NoticeCause::PossibleRefire { .. } | NoticeCause::MissedPages { .. } => ("", Notice::DEFAULT_PRIORITY),
+            NoticeCause::PossibleRefire { .. }
+            | NoticeCause::MissedPages { .. }
+            | NoticeCause::Schedule(..)
+            | NoticeCause::Announcement(..) => ("", Notice::DEFAULT_PRIORITY),
             NoticeCause::Problem(ProblemChange { severity: Severity::Critical, .. }) if self.is_firing => {
                 (FIRING_TAG, 5)
             }
@@ -53,8 +81,14 @@ impl ClusterNotice {
         Notice { title, text, link: "".into(), tags: tags.into(), key, priority }
     }
 
-    pub(in crate::chat) fn mentions_everyone(&self) -> bool {
-        matches!(self.cause, NoticeCause::PossibleRefire { notifies: true, .. } | NoticeCause::MissedPages { .. })
+    pub(in crate::chat) fn mentions(&self) -> Mentions {
+        match &self.cause {
+            NoticeCause::Announcement(_, mentions) => mentions.clone(),
+            NoticeCause::PossibleRefire { notifies: true, .. } | NoticeCause::MissedPages { .. } => {
+                Mentions { accounts: Vec::new(), everyone: true }
+            }
+            _ => Mentions::default(),
+        }
     }
 
     /// Returns whether it tells a room or the administrators that pages were missed.

@@ -99,6 +99,7 @@ impl Alerts {
             AlertChange::Monitor(name, change) => {
                 self.change_monitor(access, messages, owner, (room, name), *change, None)?
             }
+            AlertChange::MonitorSenders(name, users) => self.set_senders(access, owner, (room, name), users)?,
             AlertChange::ResumeMonitor(name, next) => {
                 self.change_monitor(access, messages, owner, (room, name), MonitorChange::Resume, Some(*next))?
             }
@@ -125,7 +126,17 @@ impl Alerts {
         access.account_of(id)?;
         access.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
         let resolved = steps.iter().map(|(after_ms, users)| Ok((*after_ms, readers_named(access, room, users, true)?)));
-        let steps: Vec<_> = resolved.collect::<Result<_, ErrorCode>>()?;
+        self.store_escalation(access.env, room, resolved.collect::<Result<_, ErrorCode>>()?, repeat_ms);
+        Ok(())
+    }
+
+    pub(super) fn store_escalation(
+        &mut self,
+        env: &Env,
+        room: RoomId,
+        steps: Vec<(u64, Vec<AccountId>)>,
+        repeat_ms: Option<u64>,
+    ) {
         // A step that has notified its users stays done only if neither it nor an earlier one has changed.
         let old = self.escalation(room).map_or(&[][..], |policy| &policy.steps);
         if old != steps {
@@ -139,8 +150,7 @@ impl Alerts {
         } else {
             self.policies.insert(room, EscalationPolicy { steps, repeat_ms });
         }
-        self.reschedule_escalations(access.env, room);
-        Ok(())
+        self.reschedule_escalations(env, room);
     }
 
     pub(in crate::chat) fn reschedule_all(&mut self, env: &Env) {

@@ -1,6 +1,8 @@
 //! Alerts, and what opens and escalates them: webhook reports, job monitors, the cluster's problems and who is on call.
 
+pub(super) mod announcements;
 pub(crate) mod cluster_notice;
+mod departures;
 pub(super) mod escalations;
 pub(super) mod group;
 pub(crate) mod health;
@@ -13,17 +15,19 @@ mod pings;
 mod problems;
 mod refires;
 pub(super) mod reports;
+mod senders;
 mod snapshot;
 pub(crate) mod table;
 pub(super) mod tracking;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use self::announcements::Announcement;
 use self::cluster_notice::{ClusterNotice, NoticeCause};
 use self::escalations::EscalationPolicy;
 use self::health::HealthAlerts;
 use self::monitors::Monitors;
-use self::table::AlertTable;
+use self::table::{AlertId, AlertTable};
 use crate::chat::access::Access;
 use crate::chat::actor::KeyId;
 use crate::chat::authors::Authorship;
@@ -31,7 +35,7 @@ use crate::chat::env::{Env, Stamp};
 use crate::chat::messages::Messages;
 use crate::chat::shares::Owner;
 use crate::limits;
-use crate::types::{AccountId, LogIndex, RoomId};
+use crate::types::{AccountId, Lamport, LogIndex, RoomId};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Alerts {
@@ -40,6 +44,9 @@ pub(crate) struct Alerts {
     health: HealthAlerts,
     policies: BTreeMap<RoomId, EscalationPolicy>,
     users_on_call: BTreeMap<RoomId, Vec<AccountId>>,
+    /// The open alerts whose assignee cannot read their room. It follows from the other tables, so no checkpoint has it.
+    abandoned: BTreeSet<AlertId>,
+    announcements: BTreeMap<(RoomId, Lamport), Announcement>,
 }
 
 impl Alerts {
@@ -57,15 +64,20 @@ impl Alerts {
 
     /// Returns the notices that the leader must post at the log age `age_ms`.
     pub(super) fn due_notices(&self, env: &Env, age_ms: u64) -> impl Iterator<Item = ClusterNotice> {
-        self.due_monitor_notices(env, age_ms).chain(self.superseded_notices()).chain(self.due_refire_warnings(age_ms))
+        self.due_monitor_notices(env, age_ms)
+            .chain(self.superseded_notices())
+            .chain(self.due_refire_warnings(age_ms))
+            .chain(self.due_announcements())
     }
 
-    /// Returns the log age of the next escalation or notice.
+    /// Returns the log age of the next escalation, release or notice.
     pub(super) fn next_due(&self) -> Option<u64> {
         [
             self.table.escalations().next().map(|(at_ms, _)| at_ms),
             self.monitors.timers().next().map(|(at_ms, _)| *at_ms),
             self.table.superseded().next().map(|_| 0),
+            self.abandoned.first().map(|_| 0),
+            self.announcements.first_key_value().map(|_| 0),
             self.table.possible_refires().next().map(|(at_ms, _)| at_ms),
         ]
         .into_iter()
@@ -83,12 +95,16 @@ impl Alerts {
         // The log has no author for a message without a session, and these alerts count against no one.
         let cluster = (Authorship::default().id, Owner::Unknown);
         match &notice.cause {
-            NoticeCause::Monitor(name, cause) => {
+            NoticeCause::Monitor(name, cause) | NoticeCause::PingedMonitor(name, cause, _) => {
                 self.accept_monitor_notice(access.env, (notice.room, name.clone()), *cause, notice).then_some(cluster)
             }
             NoticeCause::Problem(change) => self.accept_problem(access, stamp, *change, notice).then_some(cluster),
             NoticeCause::PossibleRefire { first, .. } => self.accept_refire_warning(access.env, (notice.room, *first)),
             NoticeCause::Superseded(first) => self.remove_superseded((notice.room, *first)),
+            NoticeCause::Schedule(name, until) => {
+                self.accept_schedule_notice(access.env, &(notice.room, name.clone()), *until).then_some(cluster)
+            }
+            NoticeCause::Announcement(id, _) => self.announcements.remove(&(notice.room, *id)).map(|_| cluster),
             // The pages decide on it.
             NoticeCause::MissedPages { .. } => None,
         }
@@ -96,7 +112,11 @@ impl Alerts {
 
     /// Returns the owner of the monitor that a notice is about. Its inbox items count against them, unlike its alert.
     pub(super) fn monitor_owner(&self, env: &Env, notice: &ClusterNotice) -> Option<Owner> {
-        let NoticeCause::Monitor(name, _) = &notice.cause else { return None };
+        let (NoticeCause::Monitor(name, _) | NoticeCause::PingedMonitor(name, ..) | NoticeCause::Schedule(name, _)) =
+            &notice.cause
+        else {
+            return None;
+        };
         self.monitors.get(&(notice.room, name.clone())).map(|monitor| monitor.owner).filter(|_| env.has_paging())
     }
 
@@ -108,11 +128,13 @@ impl Alerts {
     pub(super) fn archive_room(&mut self, room: RoomId) {
         self.table.forget_room(room);
         self.monitors.pause_room(room);
+        self.announcements.retain(|id, _| id.0 != room);
     }
 
     pub(super) fn forget_room(&mut self, room: RoomId) {
         self.table.forget_room(room);
         self.monitors.forget_room(room);
+        self.announcements.retain(|id, _| id.0 != room);
         self.policies.remove(&room);
         self.users_on_call.remove(&room);
     }

@@ -8,10 +8,11 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::senders::Senders;
 use crate::chat::env::Stamp;
 use crate::chat::shares::{Counts, Owner, has_share};
 use crate::limits;
-use crate::model::{CronSchedule, MonitorState, NextRun, Ping, PingSignal, RunId};
+use crate::model::{CronSchedule, MonitorState, NextRun, Ping, PingSignal, RunId, format_period};
 use crate::types::{Lamport, RoomId};
 
 /// A monitor's room and case-folded name.
@@ -60,6 +61,7 @@ pub(in crate::chat) struct MonitorDetails {
     cron: Option<Box<Cron>>,
     /// The unfinished runs that have an id, oldest first, each with the log age of its start.
     runs: Vec<(RunId, u64)>,
+    pub(super) senders: Senders,
 }
 
 /// A cron schedule and the run that is expected next. The order of the fields is part of the checkpoint format.
@@ -94,6 +96,18 @@ impl Monitor {
         self.details.cron.as_deref()
     }
 
+    pub fn senders(&self) -> &Senders {
+        &self.details.senders
+    }
+
+    pub(super) fn describe_schedule(&self) -> String {
+        let grace = format_period(self.grace_ms);
+        match self.cron() {
+            Some(cron) => format!("schedule: {}, grace time: {grace}", cron.schedule),
+            None => format!("period: {}, grace time: {grace}", format_period(self.every_ms)),
+        }
+    }
+
     /// Returns the log age at which the job is late.
     pub fn deadline(&self) -> Option<u64> {
         let next_run = self.armed.age_ms.saturating_add(self.cron().map_or(self.every_ms, |cron| cron.wait_ms));
@@ -105,6 +119,11 @@ impl Monitor {
 
     /// Returns the log age at which the leader must post a notice.
     fn due_at(&self) -> Option<u64> {
+        self.alert_due_at().into_iter().chain(self.senders().schedule_due_at()).min()
+    }
+
+    /// Returns the log age at which the leader must open or resolve the alert.
+    pub(super) fn alert_due_at(&self) -> Option<u64> {
         if self.pending.is_empty() { self.deadline() } else { Some(0) }
     }
 
@@ -206,7 +225,8 @@ impl Monitor {
 
     pub(super) fn remove(&mut self, now: Stamp) {
         self.end_outage(Transition::Removed, now);
-        (self.state, self.is_removed, self.details) = (MonitorState::Paused, true, MonitorDetails::default());
+        (self.state, self.is_removed) = (MonitorState::Paused, true);
+        (self.details.cron, self.details.runs, self.details.senders.changers) = Default::default();
     }
 
     pub(super) fn begin_outage(&mut self) {
@@ -226,6 +246,7 @@ impl Monitor {
             && self.pending.len() <= 2 * limits::MONITOR_PENDING_OUTAGES_MAX + 1
             && self.pending.iter().all(|(_, transition)| fits(transition))
             && !(self.is_removed && self.pending.is_empty())
+            && self.senders().is_valid()
             && self.details.runs.len() <= limits::MONITOR_RUNS_MAX
             && self.cron().is_none_or(|cron| cron.schedule.fits())
     }
@@ -278,8 +299,9 @@ impl Monitors {
     /// Adds a monitor. One that it replaces passes on what the room has not been told.
     pub(super) fn insert(&mut self, id: MonitorId, mut monitor: Monitor) {
         if let Some(removed) = self.remove(&id) {
-            monitor.pending = removed.pending;
+            (monitor.pending, monitor.details.senders.pending) = (removed.pending, removed.details.senders.pending);
         }
+        monitor.details.senders.pending.retain(|(ping, _)| monitor.pending.iter().any(|(other, _)| other == ping));
         if !monitor.is_removed || !monitor.pending.is_empty() {
             self.timers.extend(monitor.due_at().map(|at| (at, id.clone())));
             self.counts.add(monitor.owner, 1);
@@ -312,7 +334,8 @@ impl Monitors {
     pub(super) fn pause_room(&mut self, room: RoomId) {
         for id in self.in_room(room) {
             self.update(&id, |monitor| {
-                (monitor.state, monitor.pending, monitor.has_outage) = (MonitorState::Paused, Vec::new(), false)
+                (monitor.state, monitor.pending, monitor.has_outage) = (MonitorState::Paused, Vec::new(), false);
+                monitor.details.senders.changers.clear();
             });
         }
     }

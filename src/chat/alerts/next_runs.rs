@@ -31,7 +31,10 @@ impl Alerts {
             Operation::ConfigureAlerts { room, change } => match &**change {
                 AlertChange::MonitorCron { schedule, .. } => return Some(schedule),
                 AlertChange::Monitor(name, MonitorChange::Resume) | AlertChange::ResumeMonitor(name, _) => (room, name),
-                AlertChange::Monitor(..) | AlertChange::Escalation { .. } | AlertChange::OnCall(_) => return None,
+                AlertChange::Monitor(..)
+                | AlertChange::Escalation { .. }
+                | AlertChange::OnCall(_)
+                | AlertChange::MonitorSenders(..) => return None,
             },
             _ => return None,
         };

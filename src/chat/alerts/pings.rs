@@ -3,6 +3,7 @@
 use super::Alerts;
 use super::cluster_notice::{ClusterNotice, NoticeCause};
 use super::monitors::{Cron, Monitor, MonitorId, Transition};
+use super::senders::PingSender;
 use crate::chat::access::Access;
 use crate::chat::env::Env;
 use crate::chat::messages::Messages;
@@ -10,7 +11,7 @@ use crate::chat::shares::Owner;
 use crate::limits;
 use crate::model::replacement::Slot;
 use crate::model::{CronSchedule, ErrorCode, MonitorChange, MonitorState, Name, NextRun, Outcome, Ping, format_period};
-use crate::types::{FeatureLevel, Lamport, RoomId};
+use crate::types::{FeatureLevel, Lamport, RoomId, SessionId};
 
 /// The author of the monitors' alerts. No user or bot can have this name, so no one can replace their messages.
 const MONITOR_USER: &str = "job monitor";
@@ -49,21 +50,32 @@ impl Alerts {
         &mut self,
         access: Access<'_>,
         messages: &Messages,
-        owner: Owner,
+        (session, owner): (SessionId, Owner),
         room: RoomId,
         ping: &Ping,
     ) -> Result<Outcome, ErrorCode> {
         if ping.level() > access.env.level.max(FeatureLevel::ALERTING) {
             return Err(ErrorCode::NotYet);
         }
+        let sender = access.env.has_ownership().then(|| PingSender::of(access, session)).transpose()?;
+        let is_new = !self.monitors.exists(&(room, ping.monitor.folded.clone()));
         let id = self.find_monitor(access, owner, (room, &ping.monitor), ping.period_ms())?;
+        if self.monitors.get(&id).zip(sender.as_ref()).is_some_and(|(monitor, it)| !monitor.senders().allows(it)) {
+            return Err(ErrorCode::NotSender);
+        }
+        let schedule_of = |it: &Monitor| (it.every_ms, it.grace_ms, it.cron().map(|cron| cron.schedule.clone()));
         let (has_open_alert, now) = (self.has_open_alert(messages, &id), access.env.clock);
         self.monitors.update(&id, |monitor| {
+            let before = schedule_of(monitor);
             match ping.details.schedule.as_ref().zip(ping.details.next) {
                 Some(cron) => monitor.set_cron(cron, ping.grace_ms, now),
                 None => monitor.set_period(ping.every_ms, ping.grace_ms, now),
             }
             monitor.ping(ping, has_open_alert, now);
+            if let Some(sender) = sender {
+                let changes_schedule = !is_new && schedule_of(monitor) != before;
+                monitor.details.senders.record(now.lamport, sender, changes_schedule);
+            }
         });
         Ok(Outcome::Done)
     }
@@ -103,26 +115,39 @@ impl Alerts {
         Ok(())
     }
 
+    pub(super) fn set_senders(
+        &mut self,
+        access: Access<'_>,
+        owner: Owner,
+        monitor: (RoomId, &Name),
+        users: &[Name],
+    ) -> Result<(), ErrorCode> {
+        if !access.env.has_ownership() {
+            return Err(ErrorCode::NotYet);
+        }
+        let id = self.find_monitor(access, owner, monitor, None)?;
+        let allowed = users.iter().map(|user| PingSender::named(access.accounts, user)).collect::<Result<_, _>>()?;
+        self.monitors.update(&id, |monitor| monitor.details.senders.allowed = allowed);
+        Ok(())
+    }
+
     /// Returns the monitors' notices that are due at the log age `age_ms`.
     pub(super) fn due_monitor_notices(&self, env: &Env, age_ms: u64) -> impl Iterator<Item = ClusterNotice> {
         let due = self.monitors.timers().take_while(move |(at, _)| *at <= age_ms);
-        due.filter_map(|(_, id @ (room, folded))| {
-            let monitor = self.monitors.get(id)?;
-            let (cause, is_firing) = next_cause(monitor);
-            let (what, text) = match monitor.pending.first() {
-                Some((_, transition)) => describe(transition),
-                None => describe_lateness(env, monitor),
-            };
-            Some(ClusterNotice {
-                room: *room,
-                cause: NoticeCause::Monitor(folded.clone(), cause),
-                user: MONITOR_USER.to_string(),
-                key: alert_key(folded),
-                title: format!("{}: {} {what}", if is_firing { "FIRING" } else { "RESOLVED" }, monitor.name),
-                text,
-                is_firing,
-            })
+        due.filter_map(move |(_, id)| match self.monitors.get(id)? {
+            monitor if monitor.alert_due_at().is_some_and(|at| at <= age_ms) => Some(alert_notice(env, id, monitor)),
+            monitor => schedule_notice(id, monitor),
         })
+    }
+
+    /// Accepts the notice of a changed schedule if that is due.
+    pub(super) fn accept_schedule_notice(&mut self, env: &Env, id: &MonitorId, until: Lamport) -> bool {
+        let due_at = self.monitors.get(id).and_then(|monitor| monitor.senders().schedule_due_at());
+        let is_due = due_at.is_some_and(|at| at <= env.clock.age_ms);
+        if is_due {
+            self.monitors.update(id, |monitor| monitor.details.senders.record_schedule_notice(until, env.clock.age_ms));
+        }
+        is_due
     }
 
     /// Accepts a monitor's notice if it is still the next one. A ping that precedes it in the log cancels a late notice.
@@ -134,7 +159,7 @@ impl Alerts {
         notice: &ClusterNotice,
     ) -> bool {
         let Some(monitor) = self.monitors.get(&id) else { return false };
-        let is_due = !monitor.pending.is_empty() || monitor.deadline().is_some_and(|at| at <= env.clock.age_ms);
+        let is_due = monitor.alert_due_at().is_some_and(|at| at <= env.clock.age_ms);
         if !is_due || next_cause(monitor) != (cause, notice.is_firing) {
             return false;
         }
@@ -146,20 +171,47 @@ impl Alerts {
     }
 }
 
+fn alert_notice(env: &Env, (room, folded): &MonitorId, monitor: &Monitor) -> ClusterNotice {
+    let (cause, is_firing) = next_cause(monitor);
+    let sender = monitor.senders().of_ping(cause);
+    let (what, text) = match monitor.pending.first() {
+        Some((_, transition)) => describe(transition, sender),
+        None => describe_lateness(env, monitor),
+    };
+    ClusterNotice {
+        room: *room,
+        // Clients show only the latest version, so the sender must be able to delete their output through that.
+        cause: match sender.or(monitor.senders().last()).and_then(|sender| sender.author.account) {
+            Some(account) => NoticeCause::PingedMonitor(folded.clone(), cause, account),
+            None => NoticeCause::Monitor(folded.clone(), cause),
+        },
+        user: MONITOR_USER.to_string(),
+        key: alert_key(folded),
+        title: format!("{}: {} {what}", if is_firing { "FIRING" } else { "RESOLVED" }, monitor.name),
+        text,
+        is_firing,
+    }
+}
+
+fn schedule_notice((room, folded): &MonitorId, monitor: &Monitor) -> Option<ClusterNotice> {
+    let changers = &monitor.senders().changers;
+    let names = Vec::from_iter(changers.iter().map(|(_, sender)| sender.to_string())).join(" and ");
+    let text = format!("{names} changed the monitor {} with a ping ({}).", monitor.name, monitor.describe_schedule());
+    Some(ClusterNotice::plain(*room, NoticeCause::Schedule(folded.clone(), changers.last()?.0), MONITOR_USER, text))
+}
+
 fn describe_lateness(env: &Env, monitor: &Monitor) -> (&'static str, String) {
-    let (every, grace, armed) = (format_period(monitor.every_ms), format_period(monitor.grace_ms), monitor.armed);
+    let (expected, grace, armed) = (monitor.describe_schedule(), format_period(monitor.grace_ms), monitor.armed);
     let (what, mut text) = match (monitor.state, monitor.cron()) {
         (MonitorState::Started, _) => {
             ("has not finished", format!("The job has started, but did not end in time (grace time: {grace})."))
         }
         (_, Some(Cron { schedule, next_run_ms, .. })) => {
             let time = schedule.format_time(*next_run_ms).map(|time| format!(" of {time}")).unwrap_or_default();
-            ("has not reported", format!("The run{time} is overdue (schedule: {schedule}, grace time: {grace})."))
+            ("has not reported", format!("The run{time} is overdue ({expected})."))
         }
-        (MonitorState::New, _) => {
-            ("has not reported", format!("No ping has arrived (period: {every}, grace time: {grace})."))
-        }
-        _ => ("has not reported", format!("The next ping is overdue (period: {every}, grace time: {grace}).")),
+        (MonitorState::New, _) => ("has not reported", format!("No ping has arrived ({expected}).")),
+        _ => ("has not reported", format!("The next ping is overdue ({expected}).")),
     };
     // The log age stands still without a leader.
     let elapsed = env.clock.time_ms.saturating_sub(armed.time_ms);
@@ -169,6 +221,7 @@ fn describe_lateness(env: &Env, monitor: &Monitor) -> (&'static str, String) {
         text +=
             &format!(" The cluster was unavailable for up to {lost} in that time, so it may have rejected the ping.");
     }
+    text.extend(monitor.senders().last().map(|sender| format!(" Last pinged by {sender}.")));
     (what, text)
 }
 
@@ -181,14 +234,19 @@ fn next_cause(monitor: &Monitor) -> (Lamport, bool) {
 }
 
 /// Returns the end of a notice's title, and its text.
-fn describe(transition: &Transition) -> (&'static str, String) {
+fn describe(transition: &Transition, sender: Option<&PingSender>) -> (&'static str, String) {
+    // The sender precedes the output, which could name another.
+    let by = sender.map(|sender| format!(" Pinged by {sender}.")).unwrap_or_default();
     match transition {
         Transition::Failed { exit_code, output } => {
-            let status = exit_code.map(|code| format!("The job exited with {code}."));
-            let lines: Vec<_> = status.iter().chain([output]).filter(|line| !line.is_empty()).cloned().collect();
-            ("has failed", if lines.is_empty() { "The job reported a failure.".into() } else { lines.join("\n") })
+            let status = match exit_code {
+                Some(code) => format!("The job exited with {code}.{by}"),
+                None if by.is_empty() && !output.is_empty() => return ("has failed", output.clone()),
+                None => format!("The job reported a failure.{by}"),
+            };
+            ("has failed", if output.is_empty() { status } else { format!("{status}\n{output}") })
         }
-        Transition::Recovered => ("has recovered", "The job reported a success.".into()),
+        Transition::Recovered => ("has recovered", format!("The job reported a success.{by}")),
         Transition::Paused => ("is paused", "The monitor was paused. The job has not recovered.".into()),
         Transition::Removed => ("is no longer monitored", "The monitor was removed. The job has not recovered.".into()),
     }

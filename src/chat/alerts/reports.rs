@@ -9,7 +9,6 @@ use super::cluster_notice::{ClusterNotice, NoticeCause};
 use super::group::{GroupState, Merged};
 use super::table::{Alert, AlertId, Status};
 use crate::chat::access::Access;
-use crate::chat::accounts::bots::author_id;
 use crate::chat::actor::KeyId;
 use crate::chat::env::Env;
 use crate::chat::messages::Messages;
@@ -48,8 +47,7 @@ impl GroupUpdate {
 
 impl Alerts {
     fn plan(&self, access: Access<'_>, session: &Session, room: RoomId, report: &AlertGroup) -> GroupUpdate {
-        let bot = access.accounts.bot(&session.key).zip(access.accounts.key(&session.key));
-        let sender = bot.map_or(session.key, |(name, token)| author_id(token.account, name));
+        let sender = access.accounts.author_of_token(&session.key).map_or(session.key, |(author, _)| author);
         let group = Slot::of(&hex::encode(sender.0), &report.group.to_string());
         let sites = || self.table.in_group(room, group);
         let matching = |is_match: &dyn Fn(&GroupState) -> bool| {

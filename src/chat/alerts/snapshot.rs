@@ -20,6 +20,7 @@ impl Alerts {
             _ => Record::EscalationSteps(*room, policy.clone()),
         }));
         out.map(&self.users_on_call, Record::OnCall);
+        out.map(&self.announcements, Record::Announcement);
         out.large(self.table.all().map(|(id, alert)| {
             let source = (alert.index > LogIndex(0)).then_some(Record::AlertSource(id, alert.index, alert.author));
             let mut alert = Alert { index: LogIndex(0), author: None, ..alert.clone() };
@@ -93,6 +94,11 @@ impl Alerts {
             Record::HealthAlert(key, alert) => {
                 let is_new = access.env.level >= FeatureLevel::HEALTH_ALERTS && self.health.get(&key).is_none();
                 (is_new && self.health.insert(&key, *alert, access.env.clock.age_ms)).then_some(())
+            }
+            Record::Announcement(id, it) => {
+                let fits = it.text.len() <= limits::ANNOUNCEMENT_BYTES_MAX && it.mentions.accounts.len() <= 1;
+                (fits && access.env.has_ownership() && access.rooms.has_reached((id.0, Seq(0))))
+                    .then(|| self.queue_announcement(id, it))
             }
             _ => None,
         }

@@ -114,4 +114,10 @@ impl Messages {
             self.reminders.cancel(room, seq);
         }
     }
+
+    /// Returns the room of each reminder that an account has set, and the token that it used.
+    pub(in crate::chat) fn reminders_of(&self, account: AccountId) -> impl Iterator<Item = (RoomId, Option<KeyId>)> {
+        let own = self.reminders.creators.iter().filter(move |(_, creator)| creator.owner == Owner::Account(account));
+        own.map(|((room, _), creator)| (*room, creator.token))
+    }
 }

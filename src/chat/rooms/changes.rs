@@ -186,6 +186,9 @@ impl Rooms {
         if !is_permitted || (privacy == Privacy::Direct && !leaves) {
             return Err(ErrorCode::NotPermitted);
         }
+        if role > Some(RoomRole::Member) && accounts.is_integration(user) {
+            return Err(ErrorCode::NotForIntegrations);
+        }
         // In a public room, the member role is the same as having no role.
         let role = role.filter(|role| privacy != Privacy::Everybody || *role != RoomRole::Member);
         // Record a participant who leaves a direct message as banned instead of removing them, so that the conversation
@@ -229,14 +232,17 @@ impl Rooms {
         group.and_then(|group| group.role(user)).map_or(is_private(group), |role| role == RoomRole::Banned)
     }
 
-    /// Gives a private room a new owner if it has lost its owner. Returns false if it has no members left.
-    pub(in crate::chat) fn appoint_owner(&mut self, env: &Env, id: RoomId) -> bool {
+    /// Gives a private room a new owner if it has lost its owner. Returns false if no person is left in it.
+    pub(in crate::chat) fn appoint_owner(&mut self, env: &Env, accounts: &Accounts, id: RoomId) -> bool {
         let group = self.get(id).and_then(|room| room.group.as_deref());
         let Some(group) = group.filter(|_| is_private(group)) else { return true };
         // Direct messages must not get an owner, because an owner could edit the other participants' messages.
         let needs_owner = group.privacy == Privacy::Members || !env.is_hardened();
-        let next_owner = group.roles().max_by_key(|(user, role)| (*role, std::cmp::Reverse(*user)));
-        let Some((next_owner, role)) = next_owner.filter(|(_, role)| *role > RoomRole::Banned) else { return false };
+        let members = group.roles().filter(|(user, role)| *role > RoomRole::Banned && !accounts.is_integration(*user));
+        let is_preferred =
+            |user, role| role == RoomRole::Owner || (env.has_ownership() && accounts.is_active_user(user));
+        let next_owner = members.max_by_key(|&(user, role)| (is_preferred(user, role), role, std::cmp::Reverse(user)));
+        let Some((next_owner, role)) = next_owner else { return false };
         if role < RoomRole::Owner && needs_owner {
             // Cannot fail: the account is already a member.
             let _ = self.set_role(id, next_owner, Some(RoomRole::Owner));

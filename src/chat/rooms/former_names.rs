@@ -8,7 +8,7 @@ use crate::chat::actor::KeyId;
 use crate::chat::env::Env;
 use crate::limits;
 use crate::model::Privacy;
-use crate::types::{FeatureLevel, RoomId};
+use crate::types::{AccountId, FeatureLevel, RoomId};
 
 impl Rooms {
     /// Records the current name of a room that is about to be renamed.
@@ -63,5 +63,30 @@ impl Rooms {
         rooms()
             .find(|(issued, room)| if is_issued { ***issued == *folded } else { self.had_name(room.id, folded) })
             .map(|(_, room)| room)
+    }
+
+    /// Returns the room that a token was issued for under this name, if it still has the name.
+    pub(in crate::chat) fn pinned_as(&self, accounts: &Accounts, token: &KeyId, folded: &str) -> Option<&Room> {
+        let (_, pin) = accounts
+            .key(token)?
+            .reach
+            .rooms
+            .iter()
+            .zip(accounts.pins(token))
+            .find(|(issued, _)| ***issued == *folded)?;
+        self.get(pin?).filter(|room| *room.name.folded == *folded)
+    }
+
+    /// Blocks for `heir` the names that mean or meant a private room to `owner`, so that the posts of an adopted bot cannot end up
+    /// in another room. A name is released when `heir` joins its room.
+    pub(in crate::chat) fn reserve_names(&mut self, owner: AccountId, heir: AccountId) {
+        let current = self.private_rooms_of(owner).filter(|room| room.privacy() == Privacy::Members);
+        let current = current.flat_map(|room| [room.name.folded.clone(), room.numbered_name().into()]);
+        let former = self.private.former.keys((owner, Arc::default())..).take_while(|(other, _)| *other == owner);
+        for name in Vec::from_iter(current.chain(former.map(|(_, name)| name))) {
+            if let Some(room) = self.private_meanings(owner, &name).last() {
+                self.private.retire(heir, name, room, !self.is_unconfirmed(owner, room));
+            }
+        }
     }
 }

@@ -4,9 +4,13 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::chat::accounts::disabled_tokens::DisabledToken;
 use crate::chat::accounts::grants::Grant;
+use crate::chat::accounts::integrations::TeamToken;
+use crate::chat::accounts::reset_links::ResetLink;
 use crate::chat::accounts::{FormerKey, Issuer};
 use crate::chat::actor::KeyId;
+use crate::chat::alerts::announcements::Announcement;
 use crate::chat::alerts::escalations::EscalationPolicy;
 use crate::chat::alerts::group::GroupDetails;
 use crate::chat::alerts::health::HealthAlert;
@@ -107,6 +111,11 @@ pub(in crate::chat) enum Record {
     RoutedInboxItem(Audience, Lamport, Box<(Entry<Reference>, Routing)>),
     Paging(PagingRecord),
     ForwardedName(Arc<str>, RoomId),
+    TeamToken(KeyId, TeamToken),
+    FormerOwner(AccountId, AccountId),
+    DisabledToken(KeyId, Entry<DisabledToken>),
+    ResetLink(AccountId, ResetLink),
+    Announcement((RoomId, Lamport), Announcement),
 }
 
 /// The part of the state that writes and validates a record.
@@ -189,6 +198,10 @@ impl Record {
             Record::HealthAlert(..) => (57, Part::Alerts),
             Record::Paging(..) => (58, Part::Delivery),
             Record::ForwardedName(..) => (59, Part::Rooms),
+            Record::TeamToken(..) | Record::FormerOwner(..) | Record::DisabledToken(..) | Record::ResetLink(..) => {
+                (60, Part::Accounts)
+            }
+            Record::Announcement(..) => (61, Part::Alerts),
         }
     }
 }

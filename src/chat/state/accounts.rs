@@ -1,7 +1,9 @@
 //! Applies changes to accounts and keys, with what they mean for sessions, rooms and destinations.
 
 use super::State;
-use crate::chat::account_commands::{account_reset_by, administrator_removed_by, authorize_account_command};
+use crate::chat::account_commands::{
+    access_ended_by, account_notified_by, administrator_removed_by, authorize_account_command,
+};
 use crate::chat::accounts::credentials::NewKey;
 use crate::chat::accounts::keys::is_login;
 use crate::chat::accounts::{Account, FormerKey, Invitation};
@@ -9,6 +11,7 @@ use crate::chat::actor::{Actor, KeyId};
 use crate::chat::applied::Reply;
 use crate::chat::command::{AccountCommand, Change};
 use crate::chat::event_locations::EventLocations;
+use crate::chat::ownership::dependents::Dependents;
 use crate::chat::rooms::own_rooms::AUDIT_ROOM;
 use crate::chat::sessions::Session;
 use crate::config::Capacity;
@@ -20,14 +23,17 @@ impl State {
         if let Some(result) = self.accounts.outcome_of(command.ticket) {
             return Reply::Account { ticket: command.ticket, result };
         }
-        let (former, reset) =
-            (administrator_removed_by(&self.accounts, &command.change), account_reset_by(access!(self), command));
-        let changed =
-            authorize_account_command(access!(self), command).and_then(|()| self.apply_account_change(command, events));
+        let former = administrator_removed_by(&self.accounts, &command.change);
+        let notified = account_notified_by(access!(self), &self.destinations, command);
+        let changed = authorize_account_command(access!(self), command)
+            .and_then(|()| self.change_with_dependents(command, events));
         if changed == Ok(true) && (self.env.is_hardened() || command.is_audited()) {
             self.append_audit_entry(events);
             self.accounts.end_invitations(&self.env, former);
-            if let Some(account) = reset
+            self.accounts.end_reset_links(&self.env, former);
+            self.accounts.expose_team_tokens();
+            self.accounts.forget_working_tokens(&self.env);
+            if let Some(account) = notified
                 && let Some(room) = self
                     .rooms
                     .notices_of(&self.accounts, account)
@@ -37,14 +43,45 @@ impl State {
                 self.unread.notify_account(&self.env, account, location);
             }
         }
+        if let Change::Suspend { .. } | Change::Delete { .. } | Change::Rank { .. } | Change::Ownership(_) =
+            command.change
+        {
+            self.alerts.review_assignees(access!(self), None);
+        }
         events.sort();
         let result = changed.map(|_| ());
         self.accounts.record_result(command.ticket, result, self.env.clock.age_ms);
         Reply::Account { ticket: command.ticket, result }
     }
 
+    /// Applies an authorized change, and then what it means for the dependents of the account.
+    fn change_with_dependents(
+        &mut self,
+        command: &AccountCommand<'_>,
+        events: &mut EventLocations,
+    ) -> Result<bool, ErrorCode> {
+        let ended = access_ended_by(&self.accounts, command).filter(|_| self.env.has_ownership());
+        let Some((account, cause)) = ended.and_then(|(id, cause)| Some((self.accounts.get(id)?, cause))) else {
+            return self.apply_account_change(command, events);
+        };
+        let is_voluntary = self.accounts.principal_of_actor(&self.env, command.by).account_id() == Some(account.id);
+        let dependents =
+            Dependents::of((access!(self), &self.messages, &self.alerts, &self.destinations), account, cause);
+        dependents.ended_keys().for_each(|key| self.accounts.note_disabled(&self.env, key, is_voluntary));
+        let is_changed = self.apply_account_change(command, events)?;
+        // Those that remain belong to the team.
+        for key in dependents.ended_keys() {
+            if let Some(integration) = self.accounts.key(&key).map(|key| key.account) {
+                self.remove_keys(integration, &[key], FormerKey::RevokedLogin, events)?;
+            }
+        }
+        let change = if let Change::Ownership(change) = &command.change { Some(change) } else { None };
+        transfer!(self).hand_over(&dependents, change, is_voluntary);
+        Ok(is_changed)
+    }
+
     /// Applies an authorized change. Returns whether there is anything to audit.
-    fn apply_account_change(
+    pub(super) fn apply_account_change(
         &mut self,
         command: &AccountCommand<'_>,
         events: &mut EventLocations,
@@ -64,7 +101,14 @@ impl State {
                 self.register(account, command.by, key.as_ref(), invitation.as_ref(), events)
             }
             Change::AddKey { account, key, .. } => self.add_key(*account, key, command.by, events),
-            Change::AddBot { account, key, name } => self.add_bot(*account, (key, name), command.by, events),
+            Change::AddBot { account, key, name } => {
+                let Some(name) = self.accounts.name_new_bot(&self.env, *account, key, name)? else { return Ok(false) };
+                self.add_key(*account, key, command.by, events)?;
+                // The key may have had sessions as a guest.
+                self.close_sessions(|session| session.key == key.id, None);
+                self.accounts.set_bot(key.id, name);
+                Ok(true)
+            }
             Change::RemoveKeys { account, keys } | Change::RevokeKeys { account, keys } => {
                 self.remove_keys(*account, keys, FormerKey::RevokedLogin, events)
             }
@@ -78,7 +122,7 @@ impl State {
             Change::PasswordAndRevoke { account, hash } => {
                 self.accounts.set_password(*account, hash)?;
                 self.messages.cancel_reminders_of(*account);
-                self.revoke_keys(*account, events).map(|()| true)
+                self.revoke_keys(*account, None, events).map(|()| true)
             }
             Change::Rank { account, rank } => self.accounts.set_rank(*account, *rank),
             Change::Suspend { account, is_suspended } => {
@@ -103,6 +147,7 @@ impl State {
                 Actor::Key(key) => self.destinations.change(access!(self), key, change),
                 _ => Err(ErrorCode::LoginNeeded),
             },
+            Change::Ownership(change) => self.change_ownership(command, change, events),
             Change::Room(room, action) => self.apply_room_action(command.by, *room, *action),
         }
     }
@@ -192,22 +237,6 @@ impl State {
         Ok(is_changed)
     }
 
-    /// Adds a token of scope `post`. Returns false if it exists already.
-    fn add_bot(
-        &mut self,
-        account: AccountId,
-        (key, name): (&NewKey, &Name),
-        actor: Actor,
-        events: &mut EventLocations,
-    ) -> Result<bool, ErrorCode> {
-        let Some(name) = self.accounts.name_new_bot(&self.env, account, key, name)? else { return Ok(false) };
-        self.add_key(account, key, actor, events)?;
-        // The key may have had sessions as a guest.
-        self.close_sessions(|session| session.key == key.id, None);
-        self.accounts.set_bot(key.id, name);
-        Ok(true)
-    }
-
     /// Records a key as a token, unless it is an unrestricted login key. Also pins the room names in its scope to the
     /// matching rooms, if they exist.
     pub(super) fn restrict_key(&mut self, id: KeyId, issuer: Option<KeyId>) {
@@ -222,7 +251,7 @@ impl State {
 
     /// Removes `keys` from an account, along with the tokens derived from them. Returns false if none of the keys
     /// belongs to the account.
-    fn remove_keys(
+    pub(super) fn remove_keys(
         &mut self,
         account: AccountId,
         keys: &[KeyId],
@@ -239,11 +268,16 @@ impl State {
         Ok(!revoked.is_empty())
     }
 
-    /// Revokes all keys of an account, including logged-out keys, and removes its destinations.
-    pub(super) fn revoke_keys(&mut self, account: AccountId, events: &mut EventLocations) -> Result<(), ErrorCode> {
+    /// Revokes all keys of an account, including logged-out keys, and removes its destinations. Spares one login and its own.
+    pub(super) fn revoke_keys(
+        &mut self,
+        account: AccountId,
+        spared: Option<KeyId>,
+        events: &mut EventLocations,
+    ) -> Result<(), ErrorCode> {
         self.accounts.revoke_logged_out(account);
-        self.destinations.retain(&self.env, account, |_| false);
-        let keys = self.accounts.keys_of(account).map(|(key, _)| *key);
+        self.destinations.retain(&self.env, account, |destination| spared.is_some() && destination.key == spared);
+        let keys = self.accounts.keys_of(account).map(|(key, _)| *key).filter(|key| Some(*key) != spared);
         self.remove_keys(account, &keys.collect::<Vec<_>>(), FormerKey::RevokedLogin, events).map(drop)
     }
 

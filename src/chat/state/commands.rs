@@ -38,6 +38,7 @@ impl State {
                     }
                 }
             }
+            ServerCommand::TokenRejected(key) => self.accounts.record_rejection(&self.env, *key),
             ServerCommand::BackedUp { index } => self.cluster.record_backup(&self.env, *index),
             ServerCommand::Seen { marks } | ServerCommand::SeenInTimeline { marks } => {
                 let skips_replies = matches!(command, ServerCommand::SeenInTimeline { .. });
@@ -103,6 +104,11 @@ impl State {
             LeaderCommand::Escalate { room, alert, seq, user, text } => {
                 let (user, text) = (user.to_string(), text.to_string());
                 self.escalate(&Escalation { alert: (*room, *alert), seq: *seq, user, text }, events);
+            }
+            LeaderCommand::ReleaseAlert { room, alert, .. } => {
+                if self.alerts.release_abandoned(&self.env, (*room, *alert)) {
+                    self.rooms.announce(*room, events);
+                }
             }
             LeaderCommand::Notice(notice) => self.post_cluster_notice(stamp, notice, events),
             LeaderCommand::Restored { first_id, revokes_credentials, .. } => {
@@ -175,6 +181,7 @@ impl State {
         }
         self.cluster.record_time_reset(&self.env, to_ms);
         self.alerts.cap_times(to_ms);
+        self.accounts.clear_reset_links();
         let times = self.accounts.times_mut().chain(self.messages.times_mut()).chain(self.destinations.times_mut());
         times
             .chain(self.homes.times_mut())
@@ -197,6 +204,7 @@ impl State {
         }
         if !self.env.has_paging() && level >= FeatureLevel::PAGING {
             self.alerts.start_paging(access!(self));
+            self.alerts.review_assignees(access!(self), None);
             self.destinations.start_paging(&self.env);
         }
         let starts_alerting = !self.env.has_alerting() && level >= FeatureLevel::ALERTING;
@@ -224,11 +232,12 @@ impl State {
         // A client's sequence numbers may be ahead of its restored session, which would then report a gap forever.
         self.close_sessions(|_| true, None);
         self.files.forget_holders();
+        self.accounts.clear_reset_links();
         if revokes {
             for id in self.accounts.all().map(|account| account.id).collect::<Vec<AccountId>>() {
                 // Both fail only for an unknown account.
                 let _ = self.accounts.set_password(id, &None);
-                let _ = self.revoke_keys(id, events);
+                let _ = self.revoke_keys(id, None, events);
             }
             for code in self.accounts.invitations().map(|(code, _)| *code).collect::<Vec<_>>() {
                 self.accounts.uninvite(&code);

@@ -148,8 +148,9 @@ impl State {
             _ => self.alerts.accept_notice(access!(self), stamp, posted),
         };
         let Some((id, owner)) = accepted else { return };
-        let poster = match posted.reports_missed_pages() {
-            true => Poster::MissedPages(owner),
+        let mentions = posted.mentions();
+        let poster = match posted.reports_missed_pages() || !mentions.accounts.is_empty() {
+            true => Poster::Urgent(owner),
             false => Poster::Cluster(monitor_owner.unwrap_or(owner)),
         };
         if let NoticeCause::Problem(_) = posted.cause {
@@ -158,7 +159,6 @@ impl State {
         let Some(location @ (room, position, seq)) = self.rooms.append_message(posted.room, events) else { return };
         self.rooms.note_post(&self.env, room);
         let (user, notice, cause) = (&posted.user, posted.notice(), &posted.cause);
-        let mentions = Mentions { accounts: Vec::new(), everyone: posted.mentions_everyone() };
         let posted = PostedMessage { room, seq, position, lamport: stamp.lamport, time_ms: stamp.time_ms };
         let urgency =
             match (self.track_notice(user, (None, Author { id, owner }), &posted, (&notice, None), None), cause) {

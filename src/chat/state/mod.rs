@@ -29,11 +29,25 @@ macro_rules! page_inputs {
     };
 }
 
+/// Borrows the parts in which something can pass to another owner.
+macro_rules! transfer {
+    ($state:expr) => {
+        $crate::chat::ownership::Transfer {
+            env: &$state.env,
+            accounts: &mut $state.accounts,
+            rooms: &mut $state.rooms,
+            sessions: &mut $state.sessions,
+            alerts: &mut $state.alerts,
+        }
+    };
+}
+
 mod accounts;
 mod commands;
 mod messages;
 mod notifications;
 mod operations;
+mod ownership;
 mod queries;
 mod rooms;
 pub(crate) mod snapshot;
@@ -157,6 +171,7 @@ impl State {
             self.destinations.note_dropped(item);
         }
         while let Some((alert, event)) = self.alerts.take_event() {
+            self.alerts.review_alert(access!(self), alert);
             self.destinations.follow(page_inputs!(self), alert, event);
         }
         if self.files.len() > 0 {

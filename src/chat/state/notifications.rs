@@ -22,7 +22,7 @@ impl State {
         }
 
         // The notice about missed pages passes the administrators' mutes.
-        let readers = if let Poster::MissedPages(_) = poster { Readers::All } else { Readers::Unmuted };
+        let readers = if let Poster::Urgent(_) = poster { Readers::All } else { Readers::Unmuted };
         let call = Call::new(&self.env, (self.env.clock.lamport, item), priority, (responsible, readers));
         self.destinations.call(page_inputs!(self), (id, owner), call);
     }

@@ -47,7 +47,7 @@ impl State {
         }
         let Some(session) = self.sessions.get(id) else { return OperationStatus::Forgotten };
         let principal = self.accounts.principal(&session.key, self.env.clock.time_ms);
-        let author = Author::of(principal, session);
+        let author = Author::of(&self.accounts, principal, session);
         let (mentions, recall) = admitted.map_or((None, None), |(_, mentions, recall)| (mentions, recall));
         let operation =
             admitted.and_then(|(it, ..)| self.access().check_operation((session, principal), it).map(|()| &it.act));
@@ -126,7 +126,7 @@ impl State {
             }
             Operation::Personal { change } => self.change_personal(id, change, recall),
             Operation::Ping { room, ping } => {
-                self.alerts.ping(access!(self), &self.messages, author.owner, *room, ping)
+                self.alerts.ping(access!(self), &self.messages, (id, author.owner), *room, ping)
             }
             Operation::Create { room, or_find } => self.create(id, room, *or_find, events),
             Operation::Join { room } => {

@@ -65,7 +65,9 @@ impl State {
         if name.is_none()
             && let Some(existing) = self.rooms.reopen_direct(&self.env, &room_name, &group)
         {
-            return Ok(room_outcome(existing, false));
+            let (room, outcome) = (existing.id, room_outcome(existing, false));
+            self.alerts.review_assignees(access!(self), Some(room));
+            return Ok(outcome);
         }
         let members: Vec<_> = group.roles().map(|(account, _)| account).collect();
         let outcome = self.create_room(id, &room_name, group, events)?;
@@ -99,7 +101,9 @@ impl State {
         events: &mut EventLocations,
     ) -> Result<Outcome, ErrorCode> {
         let own = self.access().account_of(id)?;
-        let user = self.accounts.named(&user.folded).ok_or(ErrorCode::NoSuchAccount)?.id;
+        let is_bot = self.env.has_ownership() && self.accounts.bot_named(&user.folded).is_some();
+        let missing = if is_bot { ErrorCode::PersonalBot } else { ErrorCode::NoSuchAccount };
+        let user = self.accounts.named(&user.folded).ok_or(missing)?.id;
         let (target_role, role) = self.rooms.check_role_change(
             &self.env,
             &self.accounts,
@@ -122,9 +126,15 @@ impl State {
             self.destinations.lose_reader(&self.env, user, Some(room));
         }
         self.after_role_change(room, user);
+        self.alerts.review_assignees(access!(self), Some(room));
+        // An integration cannot confirm an invitation, and has no inbox.
+        let is_integration = self.accounts.is_integration(user);
+        if is_integration {
+            self.rooms.confirm(user, room);
+        }
         self.pin_tokens(room);
         self.rooms.announce(room, events);
-        if is_invitation {
+        if is_invitation && !is_integration {
             self.unread.notify_invited(access!(self), id, room, &[user]);
         }
         Ok(Outcome::Done)
@@ -144,7 +154,7 @@ impl State {
                 }
             });
         }
-        if !self.rooms.appoint_owner(&self.env, id) {
+        if !self.rooms.appoint_owner(&self.env, &self.accounts, id) {
             self.remove_room(id);
         }
     }

@@ -104,6 +104,7 @@ impl SnapshotBuilder {
         state.rooms.finish_restore(&state.env, &self.rooms, self.message_count)?;
         state.sessions.finish_restore(&self.sessions)?;
         state.messages.finish_restore(&state.env);
+        state.alerts.review_assignees(access!(state), None);
         if let Some(room) = state.rooms.named(AUDIT_ROOM) {
             state.accounts.audit_room_or(room.id);
         }

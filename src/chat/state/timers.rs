@@ -61,6 +61,11 @@ impl State {
             .chain(reminders)
             .chain(escalations)
             .chain(notices.map(|notice| LeaderCommand::Notice(notice.into())))
+            .chain(self.alerts.due_releases().map(|((room, alert), seq)| LeaderCommand::ReleaseAlert {
+                room,
+                alert,
+                seq,
+            }))
             .chain(records_age.then_some(LeaderCommand::Settings(self.env.settings)))
             .take(max)
             .map(Command::Leader)

@@ -254,7 +254,7 @@ impl Unread {
 
     /// Notifies an account of a message from the cluster itself.
     pub(in crate::chat) fn notify_account(&mut self, env: &Env, account: AccountId, location: EventLocation) {
-        let sender = Sender::cluster(Owner::Account(account));
+        let sender = Sender::cluster(Owner::Account(account)).passing_mute();
         self.add_item(env, Audience::Account(account), location, sender, InboxReason::Direct);
     }
 

@@ -14,8 +14,8 @@ pub(in crate::chat) enum Poster {
     Session(SessionId),
     /// The leader, on the quota of this owner.
     Cluster(Owner),
-    /// The same, for a notice that pages were missed.
-    MissedPages(Owner),
+    /// The same, for a notice that passes a mute: pages were missed, or a user has a new duty.
+    Urgent(Owner),
 }
 
 #[derive(Clone, Copy)]
@@ -37,7 +37,7 @@ impl Sender {
         match poster {
             Poster::Session(id) => sender(access, id),
             Poster::Cluster(owner) => Some(Sender::cluster(owner)),
-            Poster::MissedPages(owner) => Some(Sender::cluster(owner).passing_mute()),
+            Poster::Urgent(owner) => Some(Sender::cluster(owner).passing_mute()),
         }
     }
 

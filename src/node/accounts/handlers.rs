@@ -1,7 +1,7 @@
 //! Handlers for account requests. Each either responds immediately or proposes a change to the log.
 
 use super::passwords::AfterHash;
-use super::{AccountCaller, AccountService, bots, listings};
+use super::{AccountCaller, AccountService, bots, listings, ownership};
 use crate::chat::accounts::bans::Ban;
 use crate::chat::accounts::{Account, AccountKey, Principal};
 use crate::chat::admission;
@@ -98,12 +98,8 @@ impl AccountService {
             }
             AccountRequest::RemoveKey { name, which } => {
                 let account = account_of(cx, conn, &name)?;
-                let is_selected = |(id, key): &(&KeyId, &AccountKey)| id.short() == which || *key.label == *which;
-                let keys: Vec<KeyId> = accounts.keys_of(account.id).filter(is_selected).map(|(id, _)| *id).collect();
+                let keys = selected_keys(cx, account.id, &which)?;
                 let (account, name) = (account.id, account.name.shown.to_string());
-                if keys.is_empty() {
-                    return Err(ErrorCode::NoSuchKey);
-                }
                 let (by, author) = author(cx, conn);
                 let change = if cx.account_on(conn) != Some(account) && cx.state.level() >= FeatureLevel::AUDITED_KEYS {
                     Change::RevokeKeys { account, keys }
@@ -113,6 +109,10 @@ impl AccountService {
                 self.propose_change(cx, requester, by, &author, &name, change)?;
             }
             AccountRequest::Destinations(request) => return self.handle_destination_request(cx, requester, request),
+            AccountRequest::Ownership(request) => match self.handle_ownership_request(cx, requester, request) {
+                Ok(response) => return Ok(response),
+                Err(rejection) => rejection.send(cx, requester),
+            },
             AccountRequest::Rooms(request) => return self.handle_room_request(cx, requester, request),
             AccountRequest::Administer(request) => {
                 cx.authorize(conn, Permission::Administer)?;
@@ -136,6 +136,7 @@ impl AccountService {
                 let after = admission::fold_user(&after).map_or(after, |name| name.folded.to_string());
                 let mut page: Vec<AccountInfo> = accounts
                     .after(&after)
+                    .filter(|account| !account.is_integration())
                     .take(limits::ACCOUNTS_PER_PAGE + 1)
                     .map(|account| account_info(cx, account))
                     .collect();
@@ -218,11 +219,11 @@ impl AccountService {
         key.reach.scope = Scope::Write;
         let ((account, _), (by, author), key) =
             (own_account(cx, requester.conn)?, author(cx, requester.conn), new_key(key)?);
-        match bots::name_for(cx, &key.label) {
+        match bots::name_for(cx, Some(account), &key.label) {
             Ok(name) => {
                 self.propose_change(cx, requester, by, &author, &author, Change::AddBot { account, key, name })?
             }
-            Err(code) => bots::reject(cx, requester, code),
+            Err(rejection) => rejection.send(cx, requester),
         }
         Ok(())
     }
@@ -382,15 +383,22 @@ pub(super) fn own_account(view: &View, conn: ConnId) -> Result<(AccountId, Strin
 
 /// Returns the named account, or the caller's own if the name is empty. Only administrators may access other
 /// accounts.
-fn account_of<'a>(view: &'a View, conn: ConnId, name: &str) -> Result<&'a Account, ErrorCode> {
+pub(super) fn account_of<'a>(view: &'a View, conn: ConnId, name: &str) -> Result<&'a Account, ErrorCode> {
     if let Principal::Account(account, _) = view.principal_of(conn)
         && (name.is_empty() || admission::fold_user(name).is_ok_and(|name| name.folded == account.name.folded))
     {
         return view.authorize(conn, Permission::ManageOwnAccount).map(|()| account);
     }
     view.authorize(conn, Permission::Administer)?;
-    let name = admission::fold_user(name).map_err(|_| ErrorCode::NoSuchAccount)?;
+    let name = admission::fold_author(name).map_err(|_| ErrorCode::NoSuchAccount)?;
     view.state.accounts().named(&name.folded).ok_or(ErrorCode::NoSuchAccount)
+}
+
+/// Returns the keys of an account that have this id or label. Fails if there is none.
+pub(super) fn selected_keys(view: &View, account: AccountId, which: &str) -> Result<Vec<KeyId>, ErrorCode> {
+    let is_selected = |(id, key): &(&KeyId, &AccountKey)| id.short() == which || *key.label == *which;
+    let keys = Vec::from_iter(view.state.accounts().keys_of(account).filter(is_selected).map(|(id, _)| *id));
+    if keys.is_empty() { Err(ErrorCode::NoSuchKey) } else { Ok(keys) }
 }
 
 fn account_info(view: &View, account: &Account) -> AccountInfo {
@@ -447,18 +455,19 @@ pub(super) fn validate_request(request: &AccountRequest) -> Result<(), ErrorCode
             | AdminRequest::ResetTime { .. },
         ) => 0,
         AccountRequest::Destinations(request) if request.text_bytes() <= limits::PUSH_URL_BYTES_MAX => 0,
+        AccountRequest::Ownership(request) => return ownership::check_size(request),
         AccountRequest::Destinations(_) => return Err(ErrorCode::BadDestination),
         AccountRequest::AddKey(key) | AccountRequest::AddBot(key) => return new_key(key.clone()).map(drop),
     };
     if bytes <= limits::PASSWORD_BYTES.1 { Ok(()) } else { Err(ErrorCode::TextTooLong) }
 }
 
-fn check_password(password: &SecretString) -> Result<(), ErrorCode> {
+pub(super) fn check_password(password: &SecretString) -> Result<(), ErrorCode> {
     let (min, max) = limits::PASSWORD_BYTES;
     if (min..=max).contains(&password.0.len()) { Ok(()) } else { Err(ErrorCode::BadPassword) }
 }
 
-fn new_key(offer: KeySpec) -> Result<NewKey, ErrorCode> {
+pub(super) fn new_key(offer: KeySpec) -> Result<NewKey, ErrorCode> {
     let KeySpec { secret, label, mut reach, expires_ms } = offer;
     let is_single_line = !label.is_empty() && !label.chars().any(char::is_control);
     let is_too_long = label.len() > limits::KEY_LABEL_BYTES_MAX || reach.rooms.len() > limits::ROOMS_PER_KEY_MAX;

@@ -3,7 +3,7 @@
 use crate::chat::accounts::Issuer;
 use crate::model::{InvitationInfo, KeyInfo};
 use crate::node::view::View;
-use crate::types::{AccountId, ConnId};
+use crate::types::{AccountId, ConnId, RoomId};
 
 /// Lists an account's keys, each with the name of its bot.
 pub(super) fn keys(view: &View, conn: ConnId, account: AccountId) -> impl Iterator<Item = (KeyInfo, Option<String>)> {
@@ -41,4 +41,16 @@ pub(super) fn invitations(view: &View) -> impl Iterator<Item = (InvitationInfo, 
         });
         (InvitationInfo { id: code.short(), uses: invitation.uses, expires_ms: invitation.expires_ms }, issuer)
     })
+}
+
+/// Returns the names of those rooms that the caller may read, and the number of the others.
+pub(super) fn room_names(view: &View, conn: ConnId, rooms: impl Iterator<Item = RoomId>) -> (Vec<String>, u32) {
+    let (account, is_readable, mut names, mut hidden) = (view.account_on(conn), view.read_filter(conn), Vec::new(), 0);
+    for id in rooms {
+        match view.state.room(id).filter(|room| is_readable(room)) {
+            Some(room) => names.push(view.state.room_name(account, room).to_string()),
+            None => hidden += 1,
+        }
+    }
+    (names, hidden)
 }

@@ -3,7 +3,7 @@
 use sha2::{Digest, Sha256};
 
 use crate::chat::command::KeyId;
-use crate::model::{AccountChange, AccountRequest, AdminRequest, RoomRequest};
+use crate::model::{AccountChange, AccountRequest, AdminRequest, OwnershipRequest, RoomRequest};
 use crate::node::connections::Caller;
 use crate::protocol::wire::{self, auth};
 
@@ -16,6 +16,7 @@ pub(super) fn ticket(retry_key: u64, sender: Option<Caller>, request: &AccountRe
         (AccountRequest::Login { key, .. } | AccountRequest::Register { key, .. }, _) => {
             (auth::key_id(&key.secret.0), false)
         }
+        (AccountRequest::Ownership(OwnershipRequest::UseResetLink { .. }), _) => (KeyId::default(), false),
         (_, Some(Caller::Key(key))) => (key, false),
         (_, Some(Caller::Operator | Caller::OperatorChannel)) => (KeyId::default(), true),
         (_, None) => (KeyId::default(), false),
@@ -39,11 +40,11 @@ fn operation(request: &AccountRequest) -> String {
         | AccountRequest::Rooms(RoomRequest::List { .. }) => "query".to_string(),
         AccountRequest::Rooms(RoomRequest::Move { room, to }) => format!("move-room {to} {room}"),
         AccountRequest::Rooms(RoomRequest::Delete { room }) => format!("delete-room {room}"),
-        AccountRequest::Destinations(request) => {
-            let mut bytes = Vec::new();
-            wire::encode(request, &mut bytes);
-            format!("destination {}", hex::encode(Sha256::digest(bytes)))
+        AccountRequest::Destinations(request) => format!("destination {}", digest(request)),
+        AccountRequest::Ownership(OwnershipRequest::UseResetLink { name, code, .. }) => {
+            format!("use-reset-link {} {name}", number(auth::invitation_id(&code.0)))
         }
+        AccountRequest::Ownership(request) => format!("ownership {}", digest(request)),
         AccountRequest::Login { name, .. } => format!("login {name}"),
         AccountRequest::Register { name, .. } => format!("register {name}"),
         AccountRequest::Logout => "logout".to_string(),
@@ -73,4 +74,10 @@ fn operation(request: &AccountRequest) -> String {
             AdminRequest::Configure { key, value, .. } => format!("configure {key} {value}"),
         },
     }
+}
+
+fn digest(request: &impl serde::Serialize) -> String {
+    let mut bytes = Vec::new();
+    wire::encode(request, &mut bytes);
+    hex::encode(Sha256::digest(bytes))
 }

@@ -1,7 +1,7 @@
 //! Turns what the log reader has found about a message into the facts that a command carries.
 
 use crate::chat::authors::{AuthorLog, Authorship};
-use crate::chat::command::Command;
+use crate::chat::command::{Command, LeaderCommand};
 use crate::chat::messages::recall::{Identity, Target};
 use crate::chat::messages::versions::unnamed_slot;
 use crate::limits;
@@ -32,6 +32,9 @@ pub(super) fn target(
     };
     let author = found.message.as_ref().and_then(|message| {
         let (stamp, command) = command_of(message)?;
+        if let Command::Leader(LeaderCommand::Notice(notice)) = &command {
+            return Some(Authorship { account: notice.account(), ..Authorship::default() });
+        }
         let Some(head) = command.head() else { return Some(Authorship::default()) };
         found.author.or_else(|| authors.get(head.session, stamp.lamport, message.entry.index))
     });

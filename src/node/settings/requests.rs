@@ -95,7 +95,9 @@ fn logged_config(view: &View) -> Config {
 
 fn consequences(view: &View, setting: Setting, config: &Config) -> Vec<String> {
     match setting {
-        Setting::Auth(auth) if auth != AuthMode::Open && view.state.accounts().count() == 0 => {
+        Setting::Auth(auth)
+            if auth != AuthMode::Open && view.state.accounts().after("").all(|it| it.is_integration()) =>
+        {
             vec!["there are no accounts, so no user can post; run `syncnetctl user add --admin NAME`".to_string()]
         }
         Setting::Retention(Retention::Age(_)) => {

@@ -47,7 +47,11 @@ impl HttpError {
             | ErrorCode::FileUnavailable
             | ErrorCode::NotYet => 503,
             ErrorCode::LoginNeeded => 401,
-            ErrorCode::NotPermitted | ErrorCode::Suspended | ErrorCode::Muted | ErrorCode::Archived => 403,
+            ErrorCode::NotPermitted
+            | ErrorCode::Suspended
+            | ErrorCode::Muted
+            | ErrorCode::Archived
+            | ErrorCode::NotSender => 403,
             ErrorCode::TextTooLong | ErrorCode::FileTooLarge | ErrorCode::FileQuotaExceeded | ErrorCode::FilesFull => {
                 413
             }

@@ -26,6 +26,7 @@ pub(super) fn write_request(request: &AccountRequest, out: &mut FieldWriter<'_>)
         AccountRequest::AddBot(key) => out.field(21u8).record(|out| write_offer(key, out)),
         AccountRequest::RemoveKey { name, which } => out.field((7u8, name, which)),
         AccountRequest::Destinations(request) => out.field((22u8, request)),
+        AccountRequest::Ownership(request) => out.field((23u8, request)),
         AccountRequest::Rooms(request) => out.field((19u8, request)),
         AccountRequest::Administer(request) => {
             write_admin_request(request, out);
@@ -84,6 +85,7 @@ pub(super) fn read_request(fields: &mut FieldReader<'_>) -> Result<AccountReques
         7 => AccountRequest::RemoveKey { name: fields.field()?, which: fields.field()? },
         19 => AccountRequest::Rooms(fields.field()?),
         22 => AccountRequest::Destinations(fields.field()?),
+        23 => AccountRequest::Ownership(fields.field()?),
         other => AccountRequest::Administer(read_admin_request(other, fields)?),
     })
 }
@@ -135,6 +137,7 @@ pub(super) fn write_response(response: &AccountResponse, out: &mut FieldWriter<'
             out.field(setting);
         }),
         AccountResponse::Rooms(all, more) => out.field((7u8, all, more)),
+        AccountResponse::Ownership(response) => out.field((11u8, response)),
         AccountResponse::Destinations(list) => {
             let mut list = list.clone();
             let duty = Vec::from_iter(list.destinations.iter_mut().map(|it| std::mem::take(&mut it.duty)));
@@ -168,6 +171,7 @@ pub(super) fn read_response(fields: &mut FieldReader<'_>) -> Result<AccountRespo
             list.destinations.iter_mut().zip(fields.field::<Vec<_>>()?).for_each(|(it, duty)| it.duty = duty);
             AccountResponse::Destinations(list)
         }
+        11 => AccountResponse::Ownership(fields.field()?),
         other => return Err(unknown_tag("response", other)),
     })
 }

@@ -179,11 +179,16 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
                 let mut settings = settings.clone();
                 let schedules = Vec::from_iter(settings.monitors.iter_mut().map(|monitor| monitor.cron.take()));
                 let shadowed = std::mem::take(&mut settings.shadowed);
+                let senders =
+                    settings.monitors.iter_mut().map(|it| (it.last_sender.take(), std::mem::take(&mut it.senders)));
+                let senders = Vec::from_iter(senders);
+                let has_tail = shadowed || senders.iter().any(|it| *it != Default::default());
                 out.field((ALERT_SETTINGS, id, settings));
-                if shadowed || schedules.iter().any(Option::is_some) {
-                    out.field(schedules);
+                if has_tail {
+                    out.field((schedules, shadowed)).unless_default(&senders)
+                } else {
+                    out.unless_default(&schedules)
                 }
-                if shadowed { out.field(shadowed) } else { out }
             }
             Response::Users { id, users, more } => out.field((USERS, id, more)).records(users, write_value),
             Response::Alerts { id, alerts, more, fresh } => {
@@ -388,6 +393,8 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
             let schedules: Vec<_> = fields.field()?;
             settings.monitors.iter_mut().zip(schedules).for_each(|(monitor, cron)| monitor.cron = cron);
             settings.shadowed = fields.field()?;
+            let senders: Vec<_> = fields.field()?;
+            settings.monitors.iter_mut().zip(senders).for_each(|(it, senders)| (it.last_sender, it.senders) = senders);
             Response::AlertSettings { id, settings }
         }
         USERS => {

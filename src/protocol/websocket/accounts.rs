@@ -5,8 +5,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::model::{
-    AccountChange, AccountInfo, AccountResponse, AccountRole, DestinationList, InvitationInfo, KeyInfo, POST_SCOPE,
-    Scope, SecretString,
+    AccountChange, AccountInfo, AccountResponse, AccountRole, DestinationList, InvitationInfo, KeyInfo,
+    OwnershipResponse, POST_SCOPE, Scope, SecretString,
 };
 
 #[derive(Deserialize)]
@@ -15,6 +15,7 @@ pub(super) enum ChangeJson {
     Administrator(bool),
     Suspended(bool),
     Password(SecretString),
+    PasswordOnly(SecretString),
     Deleted,
 }
 
@@ -24,6 +25,7 @@ impl From<ChangeJson> for AccountChange {
             ChangeJson::Administrator(is_administrator) => AccountChange::Rank(role(is_administrator)),
             ChangeJson::Suspended(is_suspended) => AccountChange::Suspended(is_suspended),
             ChangeJson::Password(password) => AccountChange::PasswordAndRevoke(password),
+            ChangeJson::PasswordOnly(password) => AccountChange::Password(password),
             ChangeJson::Deleted => AccountChange::Deleted,
         }
     }
@@ -63,6 +65,11 @@ pub(super) enum AccountResponseJson<'a> {
         id: u64,
         #[serde(flatten)]
         list: &'a DestinationList,
+    },
+    Ownership {
+        id: u64,
+        #[serde(flatten)]
+        response: &'a OwnershipResponse,
     },
 }
 
@@ -133,6 +140,7 @@ impl<'a> AccountResponseJson<'a> {
                 AccountResponseJson::Invitations { id, invitations: all.collect() }
             }
             AccountResponse::Destinations(list) => AccountResponseJson::Destinations { id, list },
+            AccountResponse::Ownership(response) => AccountResponseJson::Ownership { id, response },
             // This protocol has no request that lists bans, settings or homes.
             AccountResponse::Done
             | AccountResponse::Bans(_)

@@ -159,6 +159,7 @@ pub(super) enum WebSocketOperation {
 pub(super) enum MonitorChangeJson {
     Schedule { every_ms: u64, grace_ms: Option<u64> },
     Cron { schedule: String, tz: Option<String>, grace_ms: Option<u64> },
+    Senders(Vec<String>),
     Pause,
     Resume,
     Remove,
@@ -171,6 +172,12 @@ impl MonitorChangeJson {
                 return AlertChange::cron(monitor, CronSchedule::new(&schedule, &tz.unwrap_or_default()), grace_ms);
             }
             MonitorChangeJson::Schedule { every_ms, grace_ms } => MonitorChange::Schedule { every_ms, grace_ms },
+            MonitorChangeJson::Senders(users) => {
+                return AlertChange::MonitorSenders(
+                    monitor.into(),
+                    users.iter().map(|it| it.as_str().into()).collect(),
+                );
+            }
             MonitorChangeJson::Pause => MonitorChange::Pause,
             MonitorChangeJson::Resume => MonitorChange::Resume,
             MonitorChangeJson::Remove => MonitorChange::Remove,

@@ -11,8 +11,8 @@ use super::operations::WebSocketOperation;
 use crate::limits;
 use crate::model::{
     AccountRequest, AdminRequest, DestinationId, DestinationRequest, EventMark, FileCursor, FileRequest, KeySecret,
-    KeySpec, MessageQuery, MonitorCursor, NewDestination, OperationHeader, POST_SCOPE, Request, Scope, Search,
-    SecretString, Selection, SequencedOperation, StartAt, StopAt, TokenScope,
+    KeySpec, MessageQuery, MonitorCursor, NewDestination, OperationHeader, OwnershipRequest, POST_SCOPE, Request,
+    Scope, Search, SecretString, Selection, SequencedOperation, StartAt, StopAt, TokenScope,
 };
 use crate::protocol::ClientMessage;
 use crate::protocol::json::{Document, nodes_at_most};
@@ -119,6 +119,12 @@ enum WebSocketRequest {
         id: u64,
         once: u64,
         invitation: String,
+    },
+    Ownership {
+        id: u64,
+        #[serde(default)]
+        once: u64,
+        request: OwnershipRequest,
     },
     OwnFiles {
         id: u64,
@@ -373,6 +379,7 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
         WebSocketRequest::RevokeInvitation { id, once, invitation } => {
             administer(id, once, AdminRequest::Uninvite { which: invitation })
         }
+        WebSocketRequest::Ownership { id, once, request } => account(id, once, AccountRequest::Ownership(request)),
         WebSocketRequest::Users { id, after } => Request::Users { id, after },
         WebSocketRequest::Profiles { id, names } => Request::Profiles { id, names },
         WebSocketRequest::Typing { room, thread } => Request::Typing { room, thread },

@@ -248,6 +248,10 @@ struct UserJson<'a> {
     user: &'a UserInfo,
     #[serde(skip_serializing_if = "Option::is_none")]
     full_name: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    owner: Option<&'a str>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    team: bool,
 }
 
 #[derive(Serialize)]
@@ -487,7 +491,15 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         Response::AlertChunks { id, page } => WebSocketResponse::AlertChunks { id: *id, page },
         Response::OwnFiles { id, page } => WebSocketResponse::OwnFiles { id: *id, page },
         Response::Users { id, users, more } => {
-            let users = users.iter().map(|user| UserJson { user, full_name: user.full_name.as_deref() }).collect();
+            let users = users
+                .iter()
+                .map(|user| UserJson {
+                    user,
+                    full_name: user.full_name.as_deref(),
+                    owner: user.owner.as_deref(),
+                    team: is_bot(&user.name) && user.owner.is_none(),
+                })
+                .collect();
             WebSocketResponse::Users { id: *id, users, more: *more }
         }
         Response::Typing { room, thread, user } => WebSocketResponse::Typing { room: *room, thread: *thread, user },

@@ -62,6 +62,8 @@ command_kinds! {
     DETAILED_PING = 65,
     IDENTIFIED = 66,
     QUOTE = 67,
+    TOKEN_REJECTED = 68,
+    RELEASE_ALERT = 69,
 }
 
 /// Encodes a command.
@@ -106,6 +108,7 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
         Command::Server(ServerCommand::Touch { server, sessions }) => write_command(TOUCH, (server, sessions), out),
         Command::Server(ServerCommand::Seen { marks }) => write_command(SEEN, marks, out),
         Command::Server(ServerCommand::SeenInTimeline { marks }) => write_command(SEEN_IN_TIMELINE, marks, out),
+        Command::Server(ServerCommand::TokenRejected(key)) => write_command(TOKEN_REJECTED, key, out),
         Command::Server(ServerCommand::BackedUp { index }) => write_command(BACKED_UP, index, out),
         Command::Server(ServerCommand::Files(command)) => write_command(SERVER_FILES, command, out),
         Command::Server(ServerCommand::Homes(command)) => write_command(SERVER_HOMES, command, out),
@@ -130,6 +133,7 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
             LeaderCommand::Settings(settings) => write_command(SETTINGS, settings, out),
             LeaderCommand::RecordSettings(settings) => write_command(RECORD_SETTINGS, settings, out),
             LeaderCommand::Retention(command) => write_command(RETENTION, command, out),
+            LeaderCommand::ReleaseAlert { room, alert, seq } => write_command(RELEASE_ALERT, (room, alert, seq), out),
             LeaderCommand::Notice(notice) => write_command(NOTICE, notice, out),
             LeaderCommand::Trim { index } => write_command(TRIM, index, out),
             // Releases up to 0.3.0 apply `RAISE` with any level, and would continue under their old rules.
@@ -270,6 +274,11 @@ pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
         REMIND => {
             let (room, seq, user, text): (_, _, &str, &str) = read_body(body, "remind")?;
             Command::Leader(LeaderCommand::Remind { room, seq, user: user.into(), text: text.into() })
+        }
+        TOKEN_REJECTED => Command::Server(ServerCommand::TokenRejected(read_body(body, "rejected token")?)),
+        RELEASE_ALERT => {
+            let (room, alert, seq) = read_body(body, "alert release")?;
+            Command::Leader(LeaderCommand::ReleaseAlert { room, alert, seq })
         }
         ESCALATE => {
             let (room, alert, seq, user, text): (_, _, _, &str, &str) = read_body(body, "escalate")?;

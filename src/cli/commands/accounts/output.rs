@@ -31,6 +31,7 @@ pub fn format_response(response: &AccountResponse, summary: &str, json: bool) ->
         AccountResponse::Bans(infos) => bans(infos, json),
         // Only the chat requests these.
         AccountResponse::Destinations(_) => Vec::new(),
+        AccountResponse::Ownership(_) => Vec::new(),
         AccountResponse::Rooms(all, _) => rooms::format_all(all, json),
         AccountResponse::Settings(infos) => settings::format_all(infos, json),
     }

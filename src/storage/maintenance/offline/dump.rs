@@ -398,6 +398,7 @@ fn command(command: &Command) -> Fields {
             DeliveryCommand::Rewind(cursors) => of("delivery_rewind").number("destinations", cursors.len() as u64),
             DeliveryCommand::ProblemsReported(until) => of("problems_reported").number("until", until.0),
         },
+        Command::Server(ServerCommand::TokenRejected(key)) => of("token_rejected").text("key", key.short()),
         Command::Server(ServerCommand::BackedUp { index }) => of("backed_up").number("until", index.0),
         Command::Server(seen @ (ServerCommand::Seen { marks } | ServerCommand::SeenInTimeline { marks })) => {
             let mark = |(member, room, seq): &(AccountId, RoomId, Seq)| {
@@ -440,6 +441,9 @@ fn command(command: &Command) -> Fields {
             }
             LeaderCommand::Escalate { room, seq, user, text, .. } => {
                 of("escalate").number("room", room.0).number("of", seq.0).text("user", &**user).text("text", &**text)
+            }
+            LeaderCommand::ReleaseAlert { room, seq, .. } => {
+                of("release-alert").number("room", room.0).number("of", seq.0)
             }
             LeaderCommand::Notice(notice) => of("cluster-notice")
                 .number("room", notice.room.0)

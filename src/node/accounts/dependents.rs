@@ -1,0 +1,116 @@
+//! Describes an account's dependents. It names only the rooms that the caller may read, and a recipient only to its owner.
+
+use super::handlers::selected_keys;
+use super::listings::room_names;
+use crate::chat::accounts::Account;
+use crate::chat::ownership::dependents::{Cause, Dependents, Entry, Subject};
+use crate::limits;
+use crate::model::{Dependent, DependentEffect, DependentKind, ErrorCode, OwnershipResponse, PlannedChange, Target};
+use crate::node::view::View;
+use crate::types::ConnId;
+
+pub(super) fn list(
+    view: &View,
+    conn: ConnId,
+    account: &Account,
+    change: PlannedChange,
+) -> Result<OwnershipResponse, ErrorCode> {
+    let (state, is_own) = (&view.state, view.account_on(conn) == Some(account.id));
+    let cause = match change {
+        PlannedChange::None => Cause::None,
+        PlannedChange::Suspend => Cause::Suspend { revokes: false },
+        PlannedChange::SuspendAndRevoke => Cause::Suspend { revokes: true },
+        PlannedChange::Delete => Cause::Delete,
+        PlannedChange::RevokeAll => Cause::RevokeAll,
+        PlannedChange::EndOtherAccess => {
+            let login = view.key_of(conn).filter(|key| is_own && !state.accounts().is_token(key));
+            Cause::RevokeOthers(login.ok_or(ErrorCode::NotPermitted)?)
+        }
+        PlannedChange::RevokeKey(which) => {
+            Cause::Revoke(state.accounts().with_derived(account.id, selected_keys(view, account.id, &which)?))
+        }
+    };
+    let all =
+        Dependents::of((state.access(), state.message_tables(), state.alerts(), state.destinations()), account, cause)
+            .entries;
+    let entries = all.iter().take(limits::OWNERSHIP_ENTRIES_MAX).map(|(&(kind, subject, effect), entry)| {
+        let (mut rooms, private_rooms) = room_names(view, conn, entry.rooms.iter().copied());
+        let others = rooms.split_off(rooms.len().min(limits::DEPENDENT_ROOMS_MAX)).len();
+        let counted = [(others, "other room"), (private_rooms as usize, "private room")];
+        let counted = counted.into_iter().filter(|(number, _)| *number > 0).map(|(number, noun)| count(number, noun));
+        let places = Vec::from_iter(rooms.iter().cloned().chain(counted));
+        let (id, what) = describe(view, (kind, subject), entry, is_own);
+        let link = if kind == DependentKind::OwnedRooms { "of" } else { "in" };
+        let subject = match &places[..] {
+            [] => what,
+            [only] => format!("{what} {link} {only}"),
+            [first @ .., last] => format!("{what} {link} {} and {last}", first.join(", ")),
+        };
+        Dependent { kind, effect, id, rooms, private_rooms, subject, consequence: consequence(kind, effect).into() }
+    });
+    Ok(OwnershipResponse::Dependents {
+        omitted: all.len().saturating_sub(entries.len()) as u32,
+        entries: entries.collect(),
+    })
+}
+
+fn count(number: usize, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
+/// Returns the id of an entry, and what it is.
+fn describe(view: &View, (kind, subject): (DependentKind, Subject), entry: &Entry, is_own: bool) -> (String, String) {
+    let bot = entry.bot.as_ref().map_or("", |name| &name.shown);
+    let (id, label) = match subject {
+        Subject::All => Default::default(),
+        Subject::Key(_) if kind == DependentKind::Bot => (bot.to_string(), None),
+        Subject::Key(id) => (id.short(), view.state.accounts().key(&id).map(|key| key.label.to_string())),
+        Subject::Destination(id) => {
+            let label = view.state.destinations().get(id).map(|destination| match &destination.target {
+                Target::Endpoint { name, recipient } if is_own && !recipient.is_empty() => {
+                    format!("{name}: {recipient}")
+                }
+                Target::Endpoint { name, .. } => name.clone(),
+                Target::Push(push) => format!("Web Push: {}", push.label),
+            });
+            (id.to_string(), label)
+        }
+    };
+    let label = label.unwrap_or_default();
+    let what = match kind {
+        DependentKind::OnCall => "on call".into(),
+        DependentKind::Escalation => "escalation steps".into(),
+        DependentKind::TakenAlerts => count(entry.count, "taken alert"),
+        DependentKind::OwnedRooms => "the only owner".into(),
+        DependentKind::Destination => format!("the destination {id} ({label})"),
+        DependentKind::Logins => count(entry.count, "login"),
+        DependentKind::Invitations => count(entry.count, "open invitation"),
+        DependentKind::ResetLink => "a password reset link".into(),
+        DependentKind::IssuedResetLinks => count(entry.count, "reset link") + " for others",
+        DependentKind::Reminders => count(entry.count, "reminder"),
+        DependentKind::Bot => format!("{} of the personal bot {bot}", count(entry.count, "token")),
+        DependentKind::TeamToken => format!("the token {id} of the team integration {bot}"),
+        DependentKind::Token => format!("the token {id} ({label})"),
+    };
+    (id, what)
+}
+
+/// Returns a text that is as true in a preview as after the change.
+fn consequence(kind: DependentKind, effect: DependentEffect) -> &'static str {
+    use DependentKind::{Bot, Destination, Escalation, Logins, OnCall, OwnedRooms, TeamToken, Token};
+    match (effect, kind) {
+        (DependentEffect::Kept, _) => "",
+        (DependentEffect::Disabled, OnCall | Escalation) => "skipped",
+        (DependentEffect::Disabled, OwnedRooms) => "left without an active owner",
+        (DependentEffect::Disabled, Bot) => "disabled, so its posts are rejected",
+        (DependentEffect::Disabled, _) => "disabled",
+        (DependentEffect::Ended, OwnedRooms) => "a private room passes to another member, or is deleted if it has none",
+        (DependentEffect::Ended, OnCall | Escalation | Destination) => "removed",
+        (DependentEffect::Ended, Bot | TeamToken) => "revoked, so its posts are rejected",
+        (DependentEffect::Ended, Logins | Token) => "revoked",
+        (DependentEffect::Ended, _) => "ended",
+        (DependentEffect::Exposed, _) => "keeps posting, but its secret may have been copied; rotate it",
+        (DependentEffect::Released, _) => "released",
+        (DependentEffect::Unreachable, _) => "no destination is left to receive pages",
+    }
+}
