@@ -25,6 +25,8 @@ mod json;
 mod largest_inputs;
 #[path = "decoders/message_samples.rs"]
 mod message_samples;
+#[path = "decoders/ownership_samples.rs"]
+mod ownership_samples;
 #[path = "decoders/presentation_samples.rs"]
 mod presentation_samples;
 #[path = "decoders/samples.rs"]

@@ -40,6 +40,7 @@ mod malformed_input;
 mod members;
 mod message_identity;
 mod monitors;
+mod offboarding;
 mod old_messages;
 mod operator_channel;
 mod operator_credentials;

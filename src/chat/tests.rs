@@ -13,6 +13,7 @@ mod incidents;
 mod integrations;
 mod monitors;
 mod outsiders;
+mod ownership;
 mod paging;
 mod pins;
 mod random;

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use super::bot::split_names;
 use super::destination::no_destination_warning;
 use super::duration::format_period;
 use super::error_code::ErrorCode;
@@ -48,6 +49,16 @@ impl AlertChange {
     #[must_use]
     pub fn cron(monitor: &str, schedule: CronSchedule, grace_ms: Option<u64>) -> AlertChange {
         AlertChange::MonitorCron { name: monitor.into(), schedule, grace_ms, next: None }
+    }
+
+    /// Returns the change for a typed list of a monitor's senders, or for `all`. Returns `None` if the list is empty.
+    pub(crate) fn senders(monitor: &str, list: &str) -> Option<AlertChange> {
+        let senders = match &split_names(list)[..] {
+            [] => return None,
+            [all] if all.eq_ignore_ascii_case("all") => Vec::new(),
+            names => names.iter().map(|name| name.strip_prefix('@').unwrap_or(name).into()).collect(),
+        };
+        Some(AlertChange::MonitorSenders(monitor.into(), senders))
     }
 
     /// Returns the feature level that the cluster needs for this change. A server of a lower level cannot decode it.

@@ -24,3 +24,15 @@ pub(crate) fn bot_label(user: &str) -> Option<&str> {
 pub(crate) fn is_bot(user: &str) -> bool {
     bot_label(user).is_some()
 }
+
+/// Splits typed text at whitespace and commas. A bot's marker stays with the word before it.
+pub(crate) fn split_names(text: &str) -> Vec<String> {
+    let mut words = Vec::<String>::new();
+    for word in text.split(|c: char| c.is_whitespace() || c == ',').filter(|word| !word.is_empty()) {
+        match words.last_mut().filter(|_| word == MARKER.trim_start()) {
+            Some(label) => label.push_str(MARKER),
+            None => words.push(word.to_string()),
+        }
+    }
+    words
+}

@@ -260,7 +260,7 @@ error_codes! {
     /// Too many users would be on call.
     TooManyOnCall = 70, "too_many_on_call", "at most 16 users can be on call in a room; list fewer";
     /// The caller has no destination with that id.
-    NoSuchDestination = 71, "no_such_destination", "you have no destination with that number";
+    NoSuchDestination = 71, "no_such_destination", "the account has no destination with that number";
     /// The destination is malformed, or the configuration does not allow it.
     BadDestination = 72, "bad_destination", "invalid destination: a text is too long, or the priority is not 1 to 5";
     /// The caller or the cluster has the maximum number of destinations.

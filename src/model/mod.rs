@@ -73,7 +73,7 @@ pub(crate) use alert::{AlertChunks, FIRING_TAG, MARKED_DONE_TAG, PageResult, Pag
 pub use alert::{AlertState, OpenAlert};
 pub(crate) use alert_settings::{AlertChange, AlertSettings, MonitorCursor, ON_CALL_NAME, describe_steps};
 pub use backup::{BackupHead, BackupRequest, BackupResponse};
-pub(crate) use bot::{POST_SCOPE, bot_label, bot_name, is_bot};
+pub(crate) use bot::{POST_SCOPE, bot_label, bot_name, is_bot, split_names};
 pub(crate) use continuity::KeyPins;
 pub use continuity::{ClusterInfo, EventMark, EventTime, HistoryCheck, ServerInfo};
 pub(crate) use destination::{

@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::SecretString;
+use super::{SecretString, is_bot};
 use crate::types::RoomId;
 
 /// `name` is the name of an account, and `bot` that of an integration, with or without its marker. A `token` is chosen by the
@@ -191,6 +191,12 @@ pub struct IntegrationToken {
     pub recipient: Option<String>,
     /// When a request was first rejected, unless an administrator has dismissed that.
     pub rejected: Option<u64>,
+}
+
+impl IntegrationToken {
+    pub(crate) fn is_adoptable(&self) -> bool {
+        self.owner.is_some() && is_bot(&self.name) && matches!(self.state, TokenState::Active | TokenState::Suspended)
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -215,6 +215,10 @@ impl Node {
         self.view.account_on(conn)
     }
 
+    pub(crate) fn token_lineage(&self, conn: ConnId) -> Option<u64> {
+        self.view.state.accounts().lineage(&self.view.key_of(conn)?)
+    }
+
     /// Returns whether a connection authenticates with a token of scope `read`.
     pub(crate) fn is_read_only(&self, conn: ConnId) -> bool {
         matches!(self.view.principal_of(conn), Principal::Account(_, token) if token.scope == Scope::Read)

@@ -48,6 +48,7 @@ pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
         crate::alert_samples::for_decoder(decoder),
         crate::delivery_samples::for_decoder(decoder),
         crate::bot_samples::for_decoder(decoder),
+        crate::ownership_samples::for_decoder(decoder),
         crate::presentation_samples::for_decoder(decoder),
         crate::thread_samples::for_decoder(decoder),
         crate::identity_samples::for_decoder(decoder),

@@ -31,7 +31,7 @@ impl Team {
         Team { cluster, accounts: accounts.into() }
     }
 
-    fn call(&self, user: &str, request: &str, body: &str) -> String {
+    pub fn call(&self, user: &str, request: &str, body: &str) -> String {
         let (status, body) = call(&self.cluster, &self.accounts[user].token, request, body);
         assert_eq!(status, 200, "{request}: {body}");
         body
@@ -53,7 +53,7 @@ impl Team {
     }
 
     /// Types a line in `ops`, and waits for its response.
-    fn chat(&self, user: &str, line: &str, response: &str) -> Terminal {
+    pub fn chat(&self, user: &str, line: &str, response: &str) -> Terminal {
         let mut command = self.cluster.command("syncnet", &["ops"]);
         command.env("SYNCNET_KEY_FILE", self.cluster.path(user)).env("SYNCNET_USER", user);
         let mut terminal = Terminal::start(&command);
@@ -69,12 +69,12 @@ impl Team {
     }
 }
 
-fn open_endpoint(name: &str, receiver: &Receiver) -> String {
+pub fn open_endpoint(name: &str, receiver: &Receiver) -> String {
     endpoint(name, &receiver.url).replace("'Ann'", "'*'")
 }
 
 /// Returns the account, type and text of each accepted request.
-fn accepted(receiver: &Receiver) -> Vec<String> {
+pub fn accepted(receiver: &Receiver) -> Vec<String> {
     let bodies = receiver.all().into_iter().filter(|it| it.status == 200).map(|it| it.json());
     bodies
         .map(|it| format!("{} {} {}", it["data"]["account"], it["type"], it["data"]["text"]).replace('"', ""))

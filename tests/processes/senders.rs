@@ -73,7 +73,7 @@ impl Responder {
         responder
     }
 
-    fn request(&mut self, request: &Value, response_type: &str) -> Value {
+    pub fn request(&mut self, request: &Value, response_type: &str) -> Value {
         self.socket.send(request.to_string().into()).unwrap();
         let frames = std::iter::repeat_with(|| read_message(&mut self.socket).unwrap().into_data());
         let mut responses = frames.filter_map(|frame| serde_json::from_slice::<Value>(&frame).ok());

@@ -71,9 +71,23 @@ impl Accounts {
         })
     }
 
+    /// Returns the error for a name that no account has.
+    pub(crate) fn why_missing(&self, env: &Env, name: &Name) -> ErrorCode {
+        if env.has_ownership() && self.bot_named(&name.folded).is_some() {
+            ErrorCode::PersonalBot
+        } else {
+            ErrorCode::NoSuchAccount
+        }
+    }
+
     /// Returns the tokens of scope `post` with an id above `after`, in order.
     pub(crate) fn bot_tokens(&self, after: Option<KeyId>) -> impl Iterator<Item = (KeyId, &Name)> {
         self.bots.after(after)
+    }
+
+    /// Returns a number that a bot's token shares only with its replacements by rotation. A token from before feature level 9 has none.
+    pub(crate) fn lineage(&self, id: &KeyId) -> Option<u64> {
+        self.lineages.get(id).copied()
     }
 
     pub(crate) fn team_token(&self, id: &KeyId) -> Option<&TeamToken> {
@@ -139,7 +153,7 @@ impl Accounts {
         };
         self.add_key(account, new, env.clock.time_ms)?;
         self.grants.insert(new.id, Grant::new(None, &new.reach));
-        self.bots.insert(new.id, name);
+        self.set_bot(env, new.id, name);
         let key = if let Actor::Key(key) = by { Some(key) } else { None };
         let recipient = key.and_then(|key| self.get(self.key(&key)?.account)).map(|it| (it.id, it.name.shown.clone()));
         self.team_tokens.insert(new.id, TeamToken { recipient, key, ..TeamToken::default() });
@@ -160,6 +174,7 @@ impl Accounts {
         let (name, grant) = (name.clone(), grant.clone());
         let account = self.add_team_token(env, by, &name, &new)?;
         self.grants.insert(id, grant);
+        self.lineages.extend(self.lineage(&old).map(|lineage| (id, lineage)));
         let end_ms = env.clock.time_ms.saturating_add(overlap_ms).max(1);
         self.keys.get_mut(&old).filter(|key| !key.is_expired(end_ms)).into_iter().for_each(|it| it.expires_ms = end_ms);
         self.team_tokens.entry(old).and_modify(|token| token.is_rotated = true);

@@ -103,7 +103,8 @@ impl Accounts {
         Ok(Some(name))
     }
 
-    pub(in crate::chat) fn set_bot(&mut self, token: KeyId, name: Name) {
+    pub(in crate::chat) fn set_bot(&mut self, env: &Env, token: KeyId, name: Name) {
+        self.lineages.extend(env.has_ownership().then(|| (token, env.new_id())));
         self.bots.insert(token, name);
     }
 

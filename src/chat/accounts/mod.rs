@@ -136,6 +136,8 @@ pub struct Accounts {
     grants: Grants,
     bots: Bots,
     team_tokens: BTreeMap<KeyId, TeamToken>,
+    /// See [`Accounts::lineage`].
+    lineages: BTreeMap<KeyId, u64>,
     /// For each team integration that was adopted, the account that it belonged to. That may have been deleted.
     former_owners: BTreeMap<AccountId, AccountId>,
     disabled: SharedTable<KeyId, DisabledToken>,
@@ -333,6 +335,7 @@ impl Accounts {
             self.grants.remove(*id);
             self.bots.remove(*id);
             self.team_tokens.remove(id);
+            self.lineages.remove(id);
         }
     }
 

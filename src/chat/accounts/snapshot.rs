@@ -30,6 +30,7 @@ impl Accounts {
         out.map(&self.former_owners, Record::FormerOwner);
         out.pairs(self.disabled.iter(), Record::DisabledToken);
         out.map(&self.reset_links, Record::ResetLink);
+        out.map(&self.lineages, Record::Lineage);
     }
 
     pub(in crate::chat) fn restore_row(&mut self, env: &Env, row: SnapshotRow) -> Result<(), SnapshotError> {
@@ -80,6 +81,9 @@ impl Accounts {
                     && self.team_tokens.len() < limits::TEAM_TOKENS_MAX
                     && token.recipient.iter().all(|(_, name)| name.len() <= limits::NAME_BYTES_MAX);
                 (is_valid && self.team_tokens.insert(id, token).is_none()).then_some(())
+            }
+            Record::Lineage(id, lineage) => {
+                (self.bot(&id).is_some() && self.lineages.insert(id, lineage).is_none()).then_some(())
             }
             Record::FormerOwner(account, owner) => {
                 (self.is_integration(account) && self.former_owners.insert(account, owner).is_none()).then_some(())

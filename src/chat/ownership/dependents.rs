@@ -159,7 +159,8 @@ impl Dependents {
         }
         for (user, link) in accounts.reset_links(now_ms) {
             if user == account {
-                self.add(DependentKind::ResetLink, Subject::All, self.cause.on_issued(None));
+                let effect = self.cause.on_issued(None).max(self.cause.on_issued(key_of(link.issuer)));
+                self.add(DependentKind::ResetLink, Subject::All, effect);
             } else if let key @ Some(_) = key_of(link.issuer) {
                 self.add(DependentKind::IssuedResetLinks, Subject::All, self.cause.on_issued(key));
             }

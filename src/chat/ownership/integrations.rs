@@ -99,7 +99,7 @@ impl Transfer<'_> {
 
     fn join(&mut self, room: RoomId, (account, role): (AccountId, RoomRole), cause: String) {
         if self.rooms.set_role(room, account, Some(role)).is_ok() {
-            self.rooms.confirm(account, room);
+            self.rooms.confirm_integration(account, room);
             let text = format!("{cause} It can post in this room, but not read it. Administrators manage its token.");
             self.alerts.announce(access!(self), room, Announcement { text, ..Announcement::default() });
         }

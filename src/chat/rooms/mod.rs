@@ -331,6 +331,11 @@ impl Rooms {
             && self.private.unconfirmed.remove(&(account, id))
     }
 
+    /// Confirms a room for a team integration, even if a later room shares its name. An integration cannot choose between them.
+    pub(super) fn confirm_integration(&mut self, account: AccountId, id: RoomId) {
+        self.private.unconfirmed.remove(&(account, id));
+    }
+
     /// Makes the plain name of room `id` refer to that room for `account`. Called when the account explicitly chooses
     /// the name, by creating or renaming a room.
     pub(super) fn claim_name(&mut self, account: AccountId, id: RoomId) {

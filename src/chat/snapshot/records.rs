@@ -116,6 +116,7 @@ pub(in crate::chat) enum Record {
     DisabledToken(KeyId, Entry<DisabledToken>),
     ResetLink(AccountId, ResetLink),
     Announcement((RoomId, Lamport), Announcement),
+    Lineage(KeyId, u64),
 }
 
 /// The part of the state that writes and validates a record.
@@ -198,9 +199,11 @@ impl Record {
             Record::HealthAlert(..) => (57, Part::Alerts),
             Record::Paging(..) => (58, Part::Delivery),
             Record::ForwardedName(..) => (59, Part::Rooms),
-            Record::TeamToken(..) | Record::FormerOwner(..) | Record::DisabledToken(..) | Record::ResetLink(..) => {
-                (60, Part::Accounts)
-            }
+            Record::TeamToken(..)
+            | Record::FormerOwner(..)
+            | Record::DisabledToken(..)
+            | Record::ResetLink(..)
+            | Record::Lineage(..) => (60, Part::Accounts),
             Record::Announcement(..) => (61, Part::Alerts),
         }
     }

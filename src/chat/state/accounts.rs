@@ -106,7 +106,7 @@ impl State {
                 self.add_key(*account, key, command.by, events)?;
                 // The key may have had sessions as a guest.
                 self.close_sessions(|session| session.key == key.id, None);
-                self.accounts.set_bot(key.id, name);
+                self.accounts.set_bot(&self.env, key.id, name);
                 Ok(true)
             }
             Change::RemoveKeys { account, keys } | Change::RevokeKeys { account, keys } => {

@@ -101,9 +101,7 @@ impl State {
         events: &mut EventLocations,
     ) -> Result<Outcome, ErrorCode> {
         let own = self.access().account_of(id)?;
-        let is_bot = self.env.has_ownership() && self.accounts.bot_named(&user.folded).is_some();
-        let missing = if is_bot { ErrorCode::PersonalBot } else { ErrorCode::NoSuchAccount };
-        let user = self.accounts.named(&user.folded).ok_or(missing)?.id;
+        let user = self.accounts.named(&user.folded).ok_or_else(|| self.accounts.why_missing(&self.env, user))?.id;
         let (target_role, role) = self.rooms.check_role_change(
             &self.env,
             &self.accounts,
@@ -130,7 +128,7 @@ impl State {
         // An integration cannot confirm an invitation, and has no inbox.
         let is_integration = self.accounts.is_integration(user);
         if is_integration {
-            self.rooms.confirm(user, room);
+            self.rooms.confirm_integration(user, room);
         }
         self.pin_tokens(room);
         self.rooms.announce(room, events);

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use super::ownership::{self, DELETE, INTEGRATION, OwnershipCommand, SUSPEND};
 use super::{CLIENT_NOTES, CLIENT_OPTIONS, CONFIG, Matches, Opt, Table, UsageError, bench};
 use crate::model::{AccountRole, POST_SCOPE, Scope};
 use crate::types::Network;
@@ -13,7 +14,7 @@ const PASSWORD_FILE: Opt = Opt::value(
 );
 /// The largest value accepted for `--days` (100 years).
 const DAYS_MAX: u64 = 36_500;
-const AS_JSON: Opt = Opt::flag("json", "Print one JSON object per line");
+pub(super) const AS_JSON: Opt = Opt::flag("json", "Print one JSON object per line");
 
 /// `syncnet login`.
 pub static LOGIN: Table = Table {
@@ -54,11 +55,14 @@ pub static PASSWORD: Table = Table {
     summary: "Change your account's password",
     usage: &["[OPTIONS]"],
     options: &[
-        &[Opt::value(
-            "password-file",
-            "FILE",
-            "Read old and new password from FILE, one per line; - for stdin [default: prompt]",
-        )],
+        &[
+            Opt::value(
+                "password-file",
+                "FILE",
+                "Read old and new password from FILE, one per line; - for stdin [default: prompt]",
+            ),
+            Opt::flag("end-other-access", "Also end your other logins and their destinations, and all tokens"),
+        ],
         CLIENT_OPTIONS,
     ],
     subcommands: &[],
@@ -138,6 +142,7 @@ pub enum AccountCommand {
     ListClusters,
     SelectCluster(String),
     ForgetCluster(String),
+    PasswordAndEndAccess { password: Option<PathBuf> },
 }
 
 /// Returns the table of the `syncnet` account subcommand named `word` under `table`, if there is one.
@@ -177,6 +182,8 @@ pub(super) fn parse_account(table: &Table, found: &Matches) -> Result<Option<Acc
         }
     } else if table == &LOGOUT {
         AccountCommand::Logout
+    } else if table == &PASSWORD && found.flag("end-other-access") {
+        AccountCommand::PasswordAndEndAccess { password }
     } else if table == &PASSWORD {
         AccountCommand::Password { password }
     } else if table == &TOKEN_NEW {
@@ -218,10 +225,14 @@ pub(super) fn parse_account(table: &Table, found: &Matches) -> Result<Option<Acc
 pub static USER: Table = Table {
     name: "syncnetctl user",
     summary: "Manage user accounts",
-    usage: &["list|add|suspend|restore|promote|demote|password|delete [OPTIONS] [NAME]"],
+    usage: &[
+        "list|show|add|suspend|restore|promote|demote|password|delete [OPTIONS] [NAME]",
+        "detach [OPTIONS] NAME NUMBER",
+    ],
     options: &[&[AS_JSON, CONFIG], bench::COMMON],
     subcommands: &[
         ("list", "List all accounts"),
+        ("show", "List what acts for an account or depends on it"),
         ("add", "Create an account"),
         ("suspend", "Block an account until it is restored"),
         ("restore", "Lift a suspension"),
@@ -229,6 +240,7 @@ pub static USER: Table = Table {
         ("demote", "Make an administrator a regular member"),
         ("password", "Set an account's password"),
         ("delete", "Delete an account and release its name"),
+        ("detach", "Remove one of an account's destinations"),
     ],
     notes: "Requires an administrator account or read access to the cluster secret.",
     misuse: 2,
@@ -254,7 +266,13 @@ pub static USER_PASSWORD: Table = Table {
     summary: "Set an account's password; its keys stay valid unless you revoke them",
     usage: &["[OPTIONS] NAME"],
     options: &[
-        &[Opt::flag("revoke-keys", "Also revoke the account's login keys and tokens"), PASSWORD_FILE, AS_JSON, CONFIG],
+        &[
+            Opt::flag("revoke-keys", "Also revoke the account's login keys and tokens"),
+            Opt::flag("link", "Print a single-use link with which the user sets the password"),
+            PASSWORD_FILE,
+            AS_JSON,
+            CONFIG,
+        ],
         bench::COMMON,
     ],
     subcommands: &[],
@@ -382,6 +400,7 @@ pub enum AdminCommand {
     Audit { last: Option<u32>, follow: bool },
     AllKeys,
     PasswordAndRevoke { name: String, password: PasswordSource },
+    Ownership(OwnershipCommand),
 }
 
 /// Where to read a password from.
@@ -408,6 +427,9 @@ pub(super) fn admin_table(table: &Table, word: &str) -> Option<&'static Table> {
         ("syncnetctl", "token") => Some(&KEYS),
         ("syncnetctl", "ban") => Some(&BAN),
         ("syncnetctl", "audit") => Some(&AUDIT),
+        ("syncnetctl", "integration") => Some(&INTEGRATION),
+        ("syncnetctl user", "suspend") => Some(&SUSPEND),
+        ("syncnetctl user", "delete") => Some(&DELETE),
         ("syncnetctl user", "add") => Some(&USER_ADD),
         ("syncnetctl user", "password") => Some(&USER_PASSWORD),
         ("syncnetctl invite", "new") => Some(&INVITE_NEW),
@@ -419,8 +441,10 @@ pub(super) fn admin_table(table: &Table, word: &str) -> Option<&'static Table> {
 
 /// Parses an administration command. Returns `None` if `table` is for another command.
 pub(super) fn parse_admin(table: &Table, matches: &mut Matches) -> Result<Option<AdminCommand>, UsageError> {
-    let is_group = [&USER, &INVITE, &KEYS, &BAN].contains(&table);
-    if !is_group && ![&USER_ADD, &USER_PASSWORD, &INVITE_NEW, &KEYS_LIST, &BAN_ADD, &AUDIT].contains(&table) {
+    let is_group = [&USER, &INVITE, &KEYS, &BAN, &INTEGRATION].contains(&table);
+    if !is_group
+        && ![&USER_ADD, &USER_PASSWORD, &SUSPEND, &DELETE, &INVITE_NEW, &KEYS_LIST, &BAN_ADD, &AUDIT].contains(&table)
+    {
         return Ok(None);
     }
     let mut rest = table.positionals(matches)?.into_iter();
@@ -444,6 +468,29 @@ pub(super) fn parse_admin(table: &Table, matches: &mut Matches) -> Result<Option
         ("syncnetctl user add", _) => {
             let rank = if matches.flag("admin") { AccountRole::Administrator } else { AccountRole::Member };
             AdminCommand::Add { name: word("NAME")?, rank, password }
+        }
+        ("syncnetctl user password", _) if matches.flag("link") && password != PasswordSource::Asked => {
+            return Err(table.usage_error("use only one of --link and --password-file"));
+        }
+        ("syncnetctl user password", _) if matches.flag("link") => {
+            AdminCommand::Ownership(OwnershipCommand::ResetLink {
+                name: word("NAME")?,
+                revokes_keys: matches.flag("revoke-keys"),
+            })
+        }
+        ("syncnetctl user suspend" | "syncnetctl user delete", _) => {
+            ownership::offboarding(table, matches, word("NAME")?)?
+        }
+        ("syncnetctl user", "show") => AdminCommand::Ownership(OwnershipCommand::Show { name: word("NAME")? }),
+        ("syncnetctl user", "detach") => {
+            let (name, number) = (word("NAME")?, word("NUMBER")?);
+            let destination = number.parse().map_err(|_| {
+                table.usage_error(format!("{number:?} is not a number; `user show` lists the destinations"))
+            })?;
+            AdminCommand::Ownership(OwnershipCommand::RemoveDestination { name, destination })
+        }
+        ("syncnetctl integration", verb) if let Some(command) = ownership::integration(verb, matches, &mut word)? => {
+            command
         }
         ("syncnetctl user password", _) if matches.flag("revoke-keys") => {
             AdminCommand::PasswordAndRevoke { name: word("NAME")?, password }

@@ -30,7 +30,11 @@ pub(super) static ALERT: Table = Table {
 pub(super) static MONITOR: Table = Table {
     name: "syncnetctl monitor",
     summary: "List or change job monitors",
-    usage: &["list [OPTIONS] [ROOM]", "set|pause|resume|remove [OPTIONS] ROOM NAME"],
+    usage: &[
+        "list [OPTIONS] [ROOM]",
+        "set|pause|resume|remove [OPTIONS] ROOM NAME",
+        "senders [OPTIONS] ROOM NAME USER...|all",
+    ],
     options: &[
         &[
             Opt::value("every", "DURATION", "For set: the period of the job, such as 24h"),
@@ -46,6 +50,7 @@ pub(super) static MONITOR: Table = Table {
         ("pause", "Expect no ping until the next one arrives"),
         ("resume", "Expect a ping again"),
         ("remove", "Remove a monitor"),
+        ("senders", "Accept pings only from these users and bots, or from all"),
     ],
     ..ALERT
 };
@@ -115,6 +120,10 @@ pub(super) fn parse(table: &Table, matches: &mut Matches) -> Result<Option<Alert
         "take" => AlertAction::Amend(next("NUMBER or KEY")?, Amendment::Taken),
         "release" => AlertAction::Amend(next("NUMBER or KEY")?, Amendment::Released),
         "done" => AlertAction::Amend(next("NUMBER or KEY")?, Amendment::Settled),
+        "senders" => {
+            let change = AlertChange::senders(&next("NAME")?, &Vec::from_iter(words.by_ref()).join(" "));
+            AlertAction::Configure(change.ok_or_else(|| table.usage_error("USER is missing; all allows every sender"))?)
+        }
         "pause" => monitor(next("NAME")?, MonitorChange::Pause),
         "resume" => monitor(next("NAME")?, MonitorChange::Resume),
         "remove" => monitor(next("NAME")?, MonitorChange::Remove),

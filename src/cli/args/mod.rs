@@ -11,6 +11,7 @@ mod help;
 mod job;
 pub mod member;
 pub(crate) mod message;
+pub(crate) mod ownership;
 pub(crate) mod ping;
 pub mod restore;
 pub(crate) mod retirement;
@@ -159,6 +160,9 @@ pub static PROGRAMS: [&[&Table]; 3] = [
         &accounts::USER,
         &accounts::USER_ADD,
         &accounts::USER_PASSWORD,
+        &ownership::SUSPEND,
+        &ownership::DELETE,
+        &ownership::INTEGRATION,
         &accounts::INVITE,
         &accounts::INVITE_NEW,
         &accounts::BAN,

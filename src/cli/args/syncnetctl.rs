@@ -36,6 +36,7 @@ pub static MAIN: Table = Table {
         ("test-endpoint", "Send a test to an endpoint from every server"),
         ("user", "Manage user accounts"),
         ("invite", "Manage invitations for new accounts"),
+        ("integration", "Manage the tools that post for the team"),
         ("token", "Manage an account's login keys and tokens"),
         ("ban", "Block connections from IP addresses or networks"),
         ("audit", "Show the audit log"),

@@ -220,7 +220,11 @@ impl AlertClient {
 
     fn configure(&mut self, room: &RoomInfo, change: AlertChange) -> Result<Vec<String>, Failure> {
         check_alert_change(&mut change.clone()).map_err(|code| (EXIT_USAGE, code.to_string()))?;
-        let command = if matches!(change, AlertChange::MonitorCron { .. }) { "--schedule" } else { "syncnetctl" };
+        let command = match change {
+            AlertChange::MonitorCron { .. } => "--schedule",
+            AlertChange::MonitorSenders(..) => "monitor senders",
+            _ => "syncnetctl",
+        };
         self.requester.require_level(change.level(), command)?;
         let operation = Operation::ConfigureAlerts { room: room.room, change: change.clone().into() };
         self.submit(operation, |code| change.rejection(code))?;

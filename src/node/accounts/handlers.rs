@@ -391,7 +391,8 @@ pub(super) fn account_of<'a>(view: &'a View, conn: ConnId, name: &str) -> Result
     }
     view.authorize(conn, Permission::Administer)?;
     let name = admission::fold_author(name).map_err(|_| ErrorCode::NoSuchAccount)?;
-    view.state.accounts().named(&name.folded).ok_or(ErrorCode::NoSuchAccount)
+    let accounts = view.state.accounts();
+    accounts.named(&name.folded).ok_or_else(|| accounts.why_missing(view.state.env(), &name))
 }
 
 /// Returns the keys of an account that have this id or label. Fails if there is none.

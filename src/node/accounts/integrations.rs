@@ -71,7 +71,7 @@ fn describe(view: &View, conn: ConnId, id: &KeyId) -> IntegrationToken {
 
 /// Returns the problems of integrations. Every user can see them, so they name none.
 pub(in crate::node) fn integration_problems(view: &View) -> impl Iterator<Item = Problem> {
-    const LIST: &str = "open Integrations in the settings, or run `syncnetctl integration list`";
+    const LIST: &str = "open All integrations in the settings, or run `syncnetctl integration list`";
     let accounts = view.state.accounts();
     let severities =
         accounts.rejected_tokens().map(|(_, it)| if it.is_voluntary { Severity::Note } else { Severity::Warning });

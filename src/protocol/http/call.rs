@@ -21,6 +21,8 @@ pub(super) struct Call<'a> {
     /// The client's account key and account name. Both are empty if the client is not using an account.
     pub key: KeySecret,
     pub account: &'a str,
+    /// Identifies the key across rotations.
+    pub lineage: Option<u64>,
     /// The client's network.
     pub origin: Origin,
 }
@@ -42,11 +44,13 @@ impl Call<'_> {
         if let Credential::ClusterToken(id) = self.credential { id.origin() } else { self.origin }
     }
 
-    /// Returns a secret that is the same for all requests with this credential, or nothing if there is none.
+    /// Returns a text that is the same for all requests with this credential, or nothing if there is none.
     pub fn sender_id(&self) -> String {
         match self.credential {
             Credential::ClusterToken(id) => id.origin().0.to_string(),
-            Credential::Key => hex::encode(self.key.0),
+            Credential::Key => {
+                self.lineage.map_or_else(|| hex::encode(self.key.0), |lineage| format!("lineage {lineage}"))
+            }
             Credential::None | Credential::UnverifiedSignature => String::new(),
         }
     }

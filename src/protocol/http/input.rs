@@ -33,6 +33,7 @@ impl HttpProtocol {
             // The last message of this stage follows the node's acceptance of the key.
             if let HttpStage::Authenticating(authenticating) = &mut self.stage {
                 authenticating.is_read_only = gate.is_read_only();
+                self.lineage = gate.token_lineage();
             }
             if self.outgoing.is_empty() {
                 // Free the queue's memory, because thousands of subscriptions may stay open for days.
@@ -174,6 +175,11 @@ impl HttpProtocol {
         out: &mut Vec<u8>,
     ) -> Result<HttpStage, HttpError> {
         let (access, credential, origin) = (&*self.access, self.credential, self.origin);
-        serve(&Call { request, responder, access, credential, key, account, origin }, route, &mut self.outgoing, out)
+        serve(
+            &Call { request, responder, access, credential, key, lineage: self.lineage, account, origin },
+            route,
+            &mut self.outgoing,
+            out,
+        )
     }
 }

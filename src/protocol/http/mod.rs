@@ -143,6 +143,8 @@ pub struct HttpProtocol {
     auth: AuthMode,
     /// The credential that authorized the current request.
     credential: Credential,
+    /// The lineage of the account key, if the credential is one.
+    lineage: Option<u64>,
     /// Whether the node may still associate this connection with the identity from an earlier request.
     is_known_to_node: bool,
     parser: HttpParser,
@@ -198,6 +200,7 @@ impl HttpProtocol {
             origin,
             auth,
             credential: Credential::None,
+            lineage: None,
             is_known_to_node: false,
             parser,
             stage,

@@ -44,6 +44,11 @@ pub(crate) trait Gate {
         false
     }
 
+    /// Returns what identifies the connection's token across rotations, if anything does.
+    fn token_lineage(&self) -> Option<u64> {
+        None
+    }
+
     /// Returns why the server cannot tell yet what guests may do.
     fn provisional_reason(&self) -> Option<&'static str> {
         None

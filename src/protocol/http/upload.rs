@@ -135,7 +135,7 @@ impl HttpProtocol {
             self.credential = Credential::ClusterToken(id);
         }
         let (responder, credential, key) = (upload.responder, self.credential, upload.key);
-        let call = Call { request, responder, access, credential, key, account: "", origin };
+        let call = Call { request, responder, access, credential, key, lineage: self.lineage, account: "", origin };
         call.post_webhook((upload.sender, &upload.room), reader.finish(), &mut self.outgoing, out)
     }
 }

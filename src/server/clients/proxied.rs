@@ -95,6 +95,10 @@ impl Gate for RequestGate<'_> {
         self.node.stores_presentations()
     }
 
+    fn token_lineage(&self) -> Option<u64> {
+        self.node.token_lineage(self.conn)
+    }
+
     fn is_read_only(&self) -> bool {
         self.node.is_read_only(self.conn)
     }

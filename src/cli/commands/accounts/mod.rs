@@ -2,10 +2,13 @@
 
 mod administration;
 mod clusters;
+mod connection;
+mod dependents;
 mod invitation;
 mod login;
 mod output;
 mod own;
+mod ownership;
 
 pub use administration::administer;
 pub use output::format_response;
@@ -157,7 +160,7 @@ pub(crate) fn request_for(
             }
         }
         AccountCommand::Logout => (AccountRequest::Logout, "logged out".to_string()),
-        AccountCommand::Password { password } => {
+        AccountCommand::Password { password } | AccountCommand::PasswordAndEndAccess { password } => {
             let [old, new] = match password {
                 Some(file) => {
                     let text = read_password_file(&file)?;
@@ -201,7 +204,7 @@ fn new_token(
 }
 
 /// Builds the request for an administration command, and the text to print on success. Returns `None` for commands that
-/// are not a single request: `Audit`, which reads the audit log like a room, and `AllKeys` (see [`administer`]).
+/// are not a single request: `Audit`, which reads the audit log like a room, `AllKeys` and `Ownership` (see [`administer`]).
 ///
 /// # Errors
 /// Fails if the password cannot be read.
@@ -260,7 +263,7 @@ pub(crate) fn admin_request_for(
         AdminCommand::Revoke { name, which } => {
             return Ok(Some((AccountRequest::RemoveKey { name, which }, "revoked".to_string())));
         }
-        AdminCommand::Audit { .. } | AdminCommand::AllKeys => return Ok(None),
+        AdminCommand::Audit { .. } | AdminCommand::AllKeys | AdminCommand::Ownership(_) => return Ok(None),
     };
     Ok(Some((AccountRequest::Administer(request), summary)))
 }

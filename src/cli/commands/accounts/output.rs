@@ -6,7 +6,9 @@ use crate::cli::commands::json::to_json;
 use crate::cli::commands::render::{columns, sanitize};
 use crate::cli::commands::time::rfc3339;
 use crate::cli::commands::{rooms, settings};
-use crate::model::{AccountInfo, AccountResponse, BanInfo, InvitationInfo, KeyInfo, POST_SCOPE};
+use crate::model::{
+    AccountInfo, AccountResponse, BanInfo, IntegrationToken, InvitationInfo, KeyInfo, POST_SCOPE, TokenState, bot_label,
+};
 
 /// A key, and the user name of its bot if it has one.
 pub(super) type KeyDetails = (KeyInfo, Option<String>);
@@ -29,9 +31,8 @@ pub fn format_response(response: &AccountResponse, summary: &str, json: bool) ->
         AccountResponse::Invitations(infos) => invitations(&without_details(infos), json),
         AccountResponse::InvitationDetails(infos) => invitations(infos, json),
         AccountResponse::Bans(infos) => bans(infos, json),
-        // Only the chat requests these.
-        AccountResponse::Destinations(_) => Vec::new(),
-        AccountResponse::Ownership(_) => Vec::new(),
+        // The commands that request these format them.
+        AccountResponse::Destinations(_) | AccountResponse::Ownership(_) => Vec::new(),
         AccountResponse::Rooms(all, _) => rooms::format_all(all, json),
         AccountResponse::Settings(infos) => settings::format_all(infos, json),
     }
@@ -168,6 +169,37 @@ fn invitations(infos: &[(InvitationInfo, Option<String>)], json: bool) -> Vec<St
         [info.id.clone(), info.uses.to_string(), day(info.expires_ms), sanitize(issuer.as_deref().unwrap_or("-"))]
     };
     table(["ID", "USES", "EXPIRES", "ISSUER"], infos.iter().map(row))
+}
+
+pub(super) fn integrations(tokens: &[IntegrationToken], json: bool) -> Vec<String> {
+    if json {
+        return tokens.iter().map(to_json).collect();
+    }
+    let minute =
+        |ms: Option<u64>| ms.map_or_else(|| "-".to_string(), |ms| rfc3339(ms).chars().take(16).chain(['Z']).collect());
+    let row = |token: &IntegrationToken| {
+        let state = match token.state {
+            TokenState::Active => "active",
+            TokenState::Exposed => &format!("exposed ({})", token.recipient.as_deref().unwrap_or_default()),
+            TokenState::Rotated => "rotated",
+            TokenState::Suspended => "suspended",
+            TokenState::Expired => "expired",
+            TokenState::Revoked if token.key.is_empty() => "no token",
+            TokenState::Revoked => "revoked",
+        };
+        let private = (token.private_rooms > 0).then(|| format!("{} private", token.private_rooms));
+        let rooms = match Vec::from_iter(token.rooms.iter().cloned().chain(private)).join(",") {
+            _ if token.state == TokenState::Revoked || token.key.is_empty() => "-".to_string(),
+            rooms if rooms.is_empty() => "all".to_string(),
+            rooms => rooms,
+        };
+        let (name, owner) =
+            (bot_label(&token.name).unwrap_or(&token.name), token.owner.as_deref().unwrap_or("the team"));
+        let [used, expires, rejected] = [token.used, token.expires, token.rejected].map(minute);
+        [name, if token.key.is_empty() { "-" } else { &token.key }, owner, state, &rooms, &used, &expires, &rejected]
+            .map(sanitize)
+    };
+    table(["NAME", "ID", "OWNER", "STATE", "ROOMS", "USED", "EXPIRES", "REJECTED"], tokens.iter().map(row))
 }
 
 fn bans(infos: &[BanInfo], json: bool) -> Vec<String> {

@@ -2,16 +2,17 @@
 
 use std::time::Duration;
 
+use super::dependents::Report;
 use super::login::{log_in, options, target_of_login, usage};
 use super::{at_cluster, clusters, format_response, request_for, unexpected, with_details};
 use crate::cli::args::accounts::AccountCommand;
 use crate::cli::commands::render::sanitize;
 use crate::cli::commands::requester::{Failure, Requester};
-use crate::cli::commands::{EXIT_AUTH, print_error, remembering};
+use crate::cli::commands::{EXIT_AUTH, EXIT_REJECTED, print_error, remembering};
 use crate::client::core::calls::{Event, Query};
 use crate::client::settings::{Environment, ExplicitSettings};
 use crate::client::target::Target;
-use crate::model::{AccountRequest, AccountResponse, KeySecret};
+use crate::model::{AccountRequest, AccountResponse, KeySecret, OwnershipRequest};
 use crate::tls::trust::TlsConnector;
 use crate::types::FeatureLevel;
 
@@ -40,7 +41,8 @@ pub fn run_own(
     let has_token = target.settings.token.is_some();
     let user = target.settings.user.as_deref().filter(|name| !name.is_empty());
     let machine = crate::util::machine::hostname();
-    let (request, summary) = request_for(command, KeySecret::default(), user, &machine, &at_cluster(&target))?;
+    let ends_access = matches!(command, AccountCommand::PasswordAndEndAccess { .. });
+    let (request, mut summary) = request_for(command, KeySecret::default(), user, &machine, &at_cluster(&target))?;
     let is_login = matches!(request, AccountRequest::Login { .. } | AccountRequest::Register { .. });
     if has_token && (is_login || request == AccountRequest::Logout) {
         print_error(match environment.token {
@@ -51,6 +53,10 @@ pub fn run_own(
     let response = match &request {
         AccountRequest::Login { name, .. } | AccountRequest::Register { name, .. } => {
             log_in(target, &trust, (name, &request), environment, timeout).map(|()| AccountResponse::Done)?
+        }
+        _ if ends_access => {
+            summary = "password changed; all other logins, tokens and destinations have ended".to_string();
+            change_password_and_end_access(&mut Requester::start(options(&target)?, trust, timeout)?, request)?
         }
         _ => send(&target, trust, request, timeout)?,
     };
@@ -73,9 +79,14 @@ fn send(
     if let AccountRequest::RemoveKey { which, .. } = &request {
         warn_if_several(&mut cluster, which)?;
     }
+    let report = Report::before(&mut cluster, &request)?;
     let Event::Account { told: response, .. } = cluster.query(Query::Account(with_details(request.clone())))? else {
         return Err(unexpected());
     };
+    report.print();
+    if matches!(request, AccountRequest::Password { .. }) && !report.entries.is_empty() {
+        print_error("if another person may have known the password, run `syncnet password --end-other-access`");
+    }
     let remembered = match &request {
         AccountRequest::AddKey(token) | AccountRequest::AddBot(token) => {
             token.reach.rooms.iter().for_each(|room| warn_if_missing(&mut cluster, room));
@@ -86,6 +97,30 @@ fn send(
     };
     remembered.unwrap_or_else(|warning| print_error(&warning));
     Ok(response)
+}
+
+/// Changes the password, and then ends all other access, so that no one can log in again in between.
+fn change_password_and_end_access(
+    cluster: &mut Requester,
+    request: AccountRequest,
+) -> Result<AccountResponse, Failure> {
+    if cluster
+        .require_level(FeatureLevel::OWNERSHIP, "--end-other-access")?
+        .is_some_and(|level| level < FeatureLevel::OWNERSHIP)
+    {
+        return Err((
+            EXIT_REJECTED,
+            "--end-other-access needs all servers to be upgraded; nothing was changed".to_string(),
+        ));
+    }
+    let end = AccountRequest::Ownership(OwnershipRequest::EndOtherAccess);
+    let report = Report::before(cluster, &end)?;
+    cluster.query(Query::Account(request))?;
+    cluster.query(Query::Account(end)).map_err(|(code, text)| {
+        (code, format!("the password is changed, but other access may not have ended: {text}"))
+    })?;
+    report.print();
+    Ok(AccountResponse::Done)
 }
 
 /// Tells the user if revoking a label also revokes, for example, the token's replacement.

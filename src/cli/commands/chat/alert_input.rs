@@ -4,16 +4,12 @@
 use crate::chat::admission::check_alert_change;
 use crate::model::{
     AlertChange, CronSchedule, DEFAULT_DESTINATION_PRIORITY, DestinationId, DestinationRequest, MonitorChange, Name,
-    Target, parse_duration,
+    Target, parse_duration, split_names,
 };
 
 const ESCALATE_USAGE: &str = "usage: /escalate TIME NAME..., with up to five steps and a repeat, as in 5m ann, 15m bob, repeat 15m; or /escalate off";
 const MONITOR_USAGE: &str = "usage: /monitor NAME EVERY [GRACE], as in /monitor backup 24h 1h; or NAME CRON [ZONE] [GRACE], as in \
-     /monitor backup 0 3 * * 1-5; or NAME pause|resume|remove";
-
-fn words(arguments: &str) -> impl Iterator<Item = &str> {
-    arguments.split(|c: char| c.is_whitespace() || c == ',').filter(|word| !word.is_empty())
-}
+     /monitor backup 0 3 * * 1-5; or NAME pause|resume|remove; or NAME senders USER...|all";
 
 fn user(word: &str) -> Name {
     word.strip_prefix('@').unwrap_or(word).into()
@@ -34,7 +30,8 @@ pub(super) fn escalation(arguments: &str) -> Result<AlertChange, String> {
     if arguments.eq_ignore_ascii_case("off") {
         return Ok(AlertChange::Escalation { steps, repeat_ms });
     }
-    let mut words = words(arguments);
+    let words = split_names(arguments);
+    let mut words = words.iter().map(String::as_str);
     while let Some(word) = words.next() {
         if word.eq_ignore_ascii_case("repeat") {
             repeat_ms =
@@ -55,7 +52,7 @@ pub(super) fn on_call(arguments: &str) -> Result<AlertChange, String> {
     if arguments.eq_ignore_ascii_case("off") {
         return Ok(AlertChange::OnCall(Vec::new()));
     }
-    let users: Vec<Name> = words(arguments).map(user).collect();
+    let users: Vec<Name> = split_names(arguments).iter().map(|word| user(word)).collect();
     if users.is_empty() {
         Err("usage: /oncall NAME..., or /oncall off".to_string())
     } else {
@@ -65,6 +62,11 @@ pub(super) fn on_call(arguments: &str) -> Result<AlertChange, String> {
 
 pub(super) fn monitor(arguments: &str) -> Result<AlertChange, String> {
     let (name, rest) = arguments.split_once(char::is_whitespace).ok_or(MONITOR_USAGE)?;
+    if let Some((word, list)) = rest.trim_start().split_once(char::is_whitespace)
+        && word.eq_ignore_ascii_case("senders")
+    {
+        return checked(AlertChange::senders(name, list).ok_or(MONITOR_USAGE)?);
+    }
     let words =
         Vec::from_iter(rest.split(|c: char| c.is_whitespace() || "\"'`".contains(c)).filter(|it| !it.is_empty()));
     let fields = if words.first().is_some_and(|word| word.starts_with('@')) { 1 } else { 5 };
@@ -180,6 +182,9 @@ mod tests {
                     let tz = Some(schedule.zone).filter(|zone| !zone.is_empty());
                     let cron = json!({"schedule": schedule.expression, "tz": tz, "grace_ms": grace_ms});
                     json!({"name": &*name.shown, "change": {"cron": cron}})
+                }
+                Ok(AlertChange::MonitorSenders(name, users)) => {
+                    json!({"name": &*name.shown, "change": {"senders": names(&users)}})
                 }
                 Ok(AlertChange::ResumeMonitor(..)) | Err(_) => Value::Null,
             };

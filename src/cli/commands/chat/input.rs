@@ -6,7 +6,8 @@ use crate::cli::commands::search;
 use crate::cli::commands::time::time_warning;
 use crate::limits;
 use crate::model::{
-    AlertChange, Amendment, DestinationRequest, NotificationLevel, RoomRole, duration_warning, parse_duration,
+    AlertChange, Amendment, DestinationRequest, NotificationLevel, RoomRole, bot_label, duration_warning,
+    parse_duration,
 };
 use crate::types::{Seq, Span};
 use crate::util::plain_text::is_blank;
@@ -221,6 +222,14 @@ impl ChatInput {
 /// One line per command, in the order of `/help`.
 pub const HELP: &str = help::LINES;
 
+/// Parses the arguments of `/set`. Only a bot's name has two words.
+fn user_and_role(arguments: &str) -> Option<(String, RoomRole)> {
+    let (user, role) = arguments.rsplit_once(char::is_whitespace)?;
+    let user = without_sign(user.trim_end(), '@')
+        .filter(|user| !bot_label(user).unwrap_or(user).contains(char::is_whitespace));
+    user.zip(RoomRole::from_name(role))
+}
+
 /// Parses one line of input.
 #[must_use]
 pub fn parse(line: &str) -> ChatInput {
@@ -259,7 +268,7 @@ pub fn parse(line: &str) -> ChatInput {
         },
         "invite" => user.map_or_else(|| usage("NAME"), |name| ChatInput::Place(name, Some(RoomRole::Member))),
         "remove" => user.map_or_else(|| usage("NAME"), |name| ChatInput::Place(name, None)),
-        "set" => match without_sign(first, '@').zip(RoomRole::from_name(more)) {
+        "set" => match user_and_role(rest) {
             Some((user, role)) => ChatInput::Place(user, Some(role)),
             None => usage("NAME owner|moderator|member|muted|banned"),
         },

@@ -88,7 +88,7 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
         .in_web_ui("add ENDPOINT [RECIPIENT] [duty] [priority N]|test N|remove N", "Change or test a destination"),
     command("monitors", "", "List the job monitors of all rooms"),
     command("monitor", "NAME ACTION", "Expect a job by TIME or CRON; or pause, resume, remove").in_web_ui(
-        "NAME EVERY [GRACE]|CRON [ZONE] [GRACE]|pause|resume|remove",
+        "NAME EVERY [GRACE]|CRON [ZONE] [GRACE]|pause|resume|remove|senders USER...",
         "Create or change a job monitor, as in /monitor backup 24h or /monitor backup 0 3 * * 1-5",
     ),
     command("topic", "[TEXT]", "Show or set the room's topic"),

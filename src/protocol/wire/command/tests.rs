@@ -247,6 +247,7 @@ fn golden_bytes_of_changes_from_level_8() {
         (Change::ResetTime { to_ms: 9 }, "0f09"),
         (revoke, "100900"),
         (bot, "110901010101010101010101010101010101016102000001420162"),
+        (Change::Ownership(crate::chat::OwnershipChange::ResetLink { account: AccountId(9), code: None }), "14070900"),
         (setting, "0d1101"),
         (Change::ResetPassword { account: AccountId(9), generation: 2, hash: None }, "13090200"),
     ] {
@@ -416,6 +417,16 @@ fn golden_bytes_of_alerting() {
         (configure(AlertChange::Monitor(name("J"), MonitorChange::Remove)), 30, "START 02 014a016a 03"),
         (operation_command(Operation::Amend { room, seq: Seq(7), amendment: Amendment::Reopened }), 13, "START 07 08"),
         (notice(NoticeCause::Monitor("j".into(), Lamport(5))), 60, "01 00 016a 05 0175 016b 0154 0174 01"),
+        (
+            notice(NoticeCause::PingedMonitor("j".into(), Lamport(5), AccountId(9))),
+            60,
+            "01 05 016a 05 09 0175 016b 0154 0174 01",
+        ),
+        (notice(NoticeCause::Schedule("j".into(), Lamport(5))), 60, "01 06 016a 05 0175 016b 0154 0174 01"),
+        (notice(NoticeCause::Announcement(Lamport(5), Default::default())), 60, "01 07 05 0000 0175 016b 0154 0174 01"),
+        (configure(AlertChange::MonitorSenders(name("J"), vec![name("J")])), 30, "START 05 014a016a 01014a016a"),
+        (Command::Server(ServerCommand::TokenRejected(KeyId([1; 16]))), 68, "01010101010101010101010101010101"),
+        (Command::Leader(LeaderCommand::ReleaseAlert { room, alert: Seq(5), seq: Seq(7) }), 69, "01 05 07"),
         (notice(NoticeCause::Superseded(Seq(5))), 60, "01 01 05 0175 016b 0154 0174 01"),
         (
             notice(NoticeCause::PossibleRefire { first: Seq(5), notifies: true }),

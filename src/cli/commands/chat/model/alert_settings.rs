@@ -101,6 +101,14 @@ impl ChatModel {
         for line in columns(&rows).0 {
             self.print(format!("  {line}"));
         }
+        for monitor in settings.monitors.iter().filter(|monitor| !monitor.senders.is_empty()) {
+            self.note(&sanitize(&format!(
+                "only {} may ping {} in {}",
+                monitor.senders.join(", "),
+                monitor.name,
+                monitor.room
+            )));
+        }
         if !settings.fresh {
             self.note("no quorum; the list of monitors may be out of date");
         }

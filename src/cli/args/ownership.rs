@@ -1,0 +1,159 @@
+//! Command-line parsing for `syncnetctl integration`, and for the handover options of `syncnetctl user`.
+
+use super::accounts::{AS_JSON, AdminCommand};
+use super::{CONFIG, Matches, Opt, Table, UsageError, bench};
+use crate::model::{Name, bot_label, bot_name};
+use crate::util::quantity::{DAY_MS, duration_ms};
+
+const HANDOVER: &[Opt] = &[
+    Opt::flag("keep-bots", "Adopt the account's bots for the team, so that they keep posting"),
+    Opt::value("successor", "NAME", "Give NAME the account's duties (implies --pass-rooms)"),
+    Opt::flag("pass-rooms", "Pass the rooms that only this account owns to another member"),
+    Opt::flag("revoke-keys", "Revoke its keys, and the team tokens that it has received"),
+    Opt::flag("dry-run", "Only list what would stop or be handed over"),
+];
+
+pub(super) static SUSPEND: Table = Table {
+    name: "syncnetctl user suspend",
+    summary: "Block an account until it is restored, and list what stops",
+    usage: &["[OPTIONS] NAME"],
+    options: &[HANDOVER, &[AS_JSON, CONFIG], bench::COMMON],
+    subcommands: &[],
+    notes: "The options also work on an account that is already suspended.",
+    misuse: 2,
+};
+
+pub(super) static DELETE: Table = Table {
+    name: "syncnetctl user delete",
+    summary: "Delete an account, release its name, and list what stops",
+    ..SUSPEND
+};
+
+pub(super) static INTEGRATION: Table = Table {
+    name: "syncnetctl integration",
+    summary: "Manage the tools that post for the team",
+    usage: &[
+        "list [OPTIONS]",
+        "add|adopt|suspend|restore|delete [OPTIONS] NAME",
+        "rotate [OPTIONS] NAME [ID]",
+        "revoke [OPTIONS] NAME ID",
+        "dismiss [OPTIONS] ID",
+    ],
+    options: &[
+        &[
+            Opt::value("room", "ROOM", "For add: restrict the token to ROOM (repeatable)"),
+            Opt::value("overlap", "DURATION", "For rotate: how long the old token still works [default: 24h]"),
+            AS_JSON,
+            CONFIG,
+        ],
+        bench::COMMON,
+    ],
+    subcommands: &[
+        ("list", "List team integrations, personal bots and rejected tokens"),
+        ("add", "Create a team integration or another token, and print it once"),
+        ("adopt", "Make a personal bot a team integration, keeping its tokens"),
+        ("rotate", "Replace a token, and print the new one once"),
+        ("revoke", "Revoke a token immediately"),
+        ("dismiss", "Stop reporting that a disabled token is still used"),
+        ("suspend", "Reject an integration's posts until it is restored"),
+        ("restore", "Lift a suspension"),
+        ("delete", "Delete a team integration and its tokens"),
+    ],
+    notes: "Requires an administrator account or read access to the cluster secret.",
+    misuse: 2,
+};
+
+/// A command that needs feature level 9.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum OwnershipCommand {
+    Show { name: String },
+    Offboard { name: String, deletes: bool, handover: Handover },
+    ResetLink { name: String, revokes_keys: bool },
+    RemoveDestination { name: String, destination: u64 },
+    Integrations,
+    AddIntegration { bot: String, rooms: Vec<String> },
+    Adopt { bot: String },
+    Rotate { bot: String, key: Option<String>, overlap_ms: u64 },
+    Dismiss { key: String },
+}
+
+impl OwnershipCommand {
+    /// Returns the part of the command line that an older server does not support.
+    pub(crate) fn name(&self) -> &'static str {
+        match self {
+            OwnershipCommand::Show { .. } => "syncnetctl user show",
+            OwnershipCommand::Offboard { .. } => "--keep-bots, --successor, --pass-rooms, --revoke-keys or --dry-run",
+            OwnershipCommand::ResetLink { .. } => "--link",
+            OwnershipCommand::RemoveDestination { .. } => "syncnetctl user detach",
+            _ => "syncnetctl integration",
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Handover {
+    pub keeps_bots: bool,
+    pub successor: Option<String>,
+    pub passes_rooms: bool,
+    pub revokes_keys: bool,
+    pub is_dry_run: bool,
+}
+
+/// Parses `user suspend` or `user delete`.
+pub(super) fn offboarding(table: &Table, matches: &Matches, name: String) -> Result<AdminCommand, UsageError> {
+    let handover = Handover {
+        keeps_bots: matches.flag("keep-bots"),
+        successor: table.option_text(matches, "successor")?,
+        passes_rooms: matches.flag("pass-rooms") || matches.flag("successor"),
+        revokes_keys: matches.flag("revoke-keys"),
+        is_dry_run: matches.flag("dry-run"),
+    };
+    Ok(match table == &DELETE {
+        deletes if handover != Handover::default() => {
+            AdminCommand::Ownership(OwnershipCommand::Offboard { name, deletes, handover })
+        }
+        true => AdminCommand::Delete { name },
+        false => AdminCommand::Suspend { name, is_suspended: true },
+    })
+}
+
+/// Parses a subcommand of `integration`. Returns `None` if there is none of that name.
+pub(super) fn integration(
+    verb: &str,
+    matches: &Matches,
+    mut word: impl FnMut(&str) -> Result<String, UsageError>,
+) -> Result<Option<AdminCommand>, UsageError> {
+    let table = &INTEGRATION;
+    for (option, only) in [("room", "add"), ("overlap", "rotate")] {
+        if matches.flag(option) && verb != only {
+            return Err(table.usage_error(format!("--{option} applies only to {only}")));
+        }
+    }
+    let mut bot = || word("NAME").map(|it| bot_name(&Name::from(bot_label(&it).unwrap_or(&it))).shown.to_string());
+    Ok(Some(AdminCommand::Ownership(match verb {
+        "list" => OwnershipCommand::Integrations,
+        "add" => {
+            let rooms = matches.all("room").map(|value| table.text("room", value)).collect::<Result<_, _>>()?;
+            OwnershipCommand::AddIntegration { bot: bot()?, rooms }
+        }
+        "adopt" => OwnershipCommand::Adopt { bot: bot()? },
+        "rotate" => {
+            let parse = |text: String| {
+                let ms = duration_ms(&text, f64::trunc).or((text.trim() == "0").then_some(0));
+                ms.ok_or_else(|| table.usage_error(format!("--overlap {text:?} must be a duration such as 24h, or 0")))
+            };
+            let overlap_ms = table.option_text(matches, "overlap")?.map_or(Ok(DAY_MS), parse)?;
+            OwnershipCommand::Rotate { bot: bot()?, key: word("ID").ok(), overlap_ms }
+        }
+        "dismiss" => OwnershipCommand::Dismiss { key: word("ID")? },
+        // A team integration is an account.
+        "revoke" => return Ok(Some(AdminCommand::Revoke { name: bot()?, which: word("ID")? })),
+        "suspend" | "restore" => {
+            return Ok(Some(AdminCommand::Suspend { name: bot()?, is_suspended: verb == "suspend" }));
+        }
+        "delete" => return Ok(Some(AdminCommand::Delete { name: bot()? })),
+        _ => return Ok(None),
+    })))
+}

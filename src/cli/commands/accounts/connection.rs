@@ -1,0 +1,97 @@
+//! Sends the requests of an administrator, each with its own timeout.
+
+use std::time::Duration;
+
+use super::dependents::Report;
+use super::output::{KeyDetails, without_details};
+use super::{unexpected, with_details};
+use crate::cli::commands::rejection_code;
+use crate::cli::commands::render::sanitize;
+use crate::cli::commands::requester::{Failure, Requester};
+use crate::client::core::calls::{Event, Query};
+use crate::model::{
+    AccountRequest, AccountResponse, AdminRequest, ErrorCode, IntegrationToken, OwnershipRequest, OwnershipResponse,
+};
+
+type Rejection = (ErrorCode, String);
+
+fn failure((code, text): Rejection) -> Failure {
+    (rejection_code(code), text)
+}
+
+/// Converts a rejection to a failure. If `user add` finds that the account exists, the server's message, which is aimed
+/// at end users, is replaced with advice for administrators.
+fn explain(request: &AccountRequest, (code, mut text): Rejection) -> Failure {
+    if let (AccountRequest::Administer(AdminRequest::Add { name, .. }), ErrorCode::NameOwned) = (request, code) {
+        let name = sanitize(name);
+        text = format!(
+            "the account {name} already exists and was not changed. Check who owns it first. To take it over, run \
+             `syncnetctl user password --revoke-keys {name}`. To make it an administrator, run \
+             `syncnetctl user promote {name}`"
+        );
+    }
+    failure((code, text))
+}
+
+pub(super) struct AdminConnection {
+    pub requester: Requester,
+    pub timeout: Duration,
+}
+
+impl AdminConnection {
+    pub fn query(&mut self, query: Query) -> Result<Result<Event, Rejection>, Failure> {
+        self.requester.reset_timeout(self.timeout);
+        self.requester.try_query(query)
+    }
+
+    fn request(&mut self, request: AccountRequest) -> Result<Result<AccountResponse, Rejection>, Failure> {
+        match self.query(Query::Account(with_details(request)))? {
+            Ok(Event::Account { told, .. }) => Ok(Ok(told)),
+            Ok(_) => Err(unexpected()),
+            Err(rejection) => Ok(Err(rejection)),
+        }
+    }
+
+    /// Returns an account's keys. Returns an empty list if the account has been deleted in the meantime.
+    pub fn keys(&mut self, name: &str) -> Result<Vec<KeyDetails>, Failure> {
+        match self.request(AccountRequest::Keys { name: name.to_string() })? {
+            Ok(AccountResponse::Keys(keys)) => Ok(without_details(&keys)),
+            Ok(AccountResponse::KeyDetails(keys)) => Ok(keys),
+            Ok(_) => Err(unexpected()),
+            Err((ErrorCode::NoSuchAccount, _)) => Ok(Vec::new()),
+            Err(rejection) => Err(failure(rejection)),
+        }
+    }
+
+    pub fn send(&mut self, request: AccountRequest) -> Result<AccountResponse, Failure> {
+        self.request(request.clone())?.map_err(|rejection| explain(&request, rejection))
+    }
+
+    /// Like `send`, and prints what the request means for the account's dependents.
+    pub fn send_reporting(&mut self, request: AccountRequest) -> Result<AccountResponse, Failure> {
+        self.requester.reset_timeout(self.timeout);
+        let report = Report::before(&mut self.requester, &request)?;
+        self.send(request).inspect(|_| report.print())
+    }
+
+    pub fn ownership(&mut self, request: OwnershipRequest) -> Result<AccountResponse, Failure> {
+        self.send(AccountRequest::Ownership(request))
+    }
+
+    /// Returns the tokens of all integrations, by name.
+    pub fn integrations(&mut self) -> Result<Vec<IntegrationToken>, Failure> {
+        let (mut all, mut after) = (Vec::new(), None);
+        loop {
+            let AccountResponse::Ownership(page) = self.ownership(OwnershipRequest::Integrations { after })? else {
+                return Err(unexpected());
+            };
+            let OwnershipResponse::Integrations { tokens, more } = *page else { return Err(unexpected()) };
+            all.extend(tokens);
+            if more.is_none() {
+                all.sort_by_cached_key(|it| (it.name.to_lowercase(), it.expires));
+                return Ok(all);
+            }
+            after = more;
+        }
+    }
+}

@@ -1,0 +1,110 @@
+//! Tells the user what an account command has stopped, or has left in place. That goes to stderr, which scripts do not parse.
+
+use crate::cli::commands::print_error;
+use crate::cli::commands::render::sanitize;
+use crate::cli::commands::requester::{Failure, Requester};
+use crate::client::core::calls::{Event, Query};
+use crate::model::{
+    AccountChange, AccountRequest, AccountResponse, AdminRequest, Dependent, DependentEffect, DependentKind,
+    OwnershipRequest, OwnershipResponse, PlannedChange,
+};
+use crate::types::FeatureLevel;
+
+#[derive(Default)]
+pub(super) struct Report {
+    pub entries: Vec<Dependent>,
+    pub omitted: u32,
+}
+
+impl Report {
+    pub fn of(response: &AccountResponse) -> Report {
+        match response {
+            AccountResponse::Ownership(response)
+                if let OwnershipResponse::Dependents { entries, omitted } = &**response =>
+            {
+                Report { entries: entries.clone(), omitted: *omitted }
+            }
+            _ => Report::default(),
+        }
+    }
+
+    /// Asks what a request will do. If the cluster cannot tell, the report is empty, and the request is sent all the same.
+    pub fn before(cluster: &mut Requester, request: &AccountRequest) -> Result<Report, Failure> {
+        let Some((name, change)) = planned_change(request) else { return Ok(Report::default()) };
+        if !has_ownership(cluster)? {
+            return Ok(Report::default());
+        }
+        let query = AccountRequest::Ownership(OwnershipRequest::Dependents { name: name.to_string(), change });
+        let Ok(Event::Account { told, .. }) = cluster.try_query(Query::Account(query))? else {
+            return Ok(Report::default());
+        };
+        let mut report = Report::of(&told);
+        match request {
+            AccountRequest::Keys { .. } => {
+                report.entries.retain(|it| it.kind == DependentKind::Destination);
+                report.omitted = 0;
+            }
+            // The user has named that key.
+            AccountRequest::RemoveKey { .. } if report.entries.len() == 1 => report.entries.clear(),
+            // A new password leaves duties alone, and ends the reset link.
+            _ => report.entries.retain(|it| {
+                it.effect != DependentEffect::Kept
+                    || (it.kind >= DependentKind::Destination && it.kind != DependentKind::ResetLink)
+            }),
+        }
+        Ok(report)
+    }
+
+    pub fn lines(&self) -> Vec<String> {
+        let lines = self.entries.iter().map(|Dependent { subject, consequence, .. }| {
+            sanitize(&if consequence.is_empty() { subject.clone() } else { format!("{subject}: {consequence}") })
+        });
+        lines.chain((self.omitted > 0).then(|| format!("and {} more", self.omitted))).collect()
+    }
+
+    pub fn print(&self) {
+        let Some(first) = self.entries.first() else { return };
+        let heading = if first.effect == DependentEffect::Kept { "the account also has" } else { "this affects" };
+        print_error(&format!("{heading}:\n  {}", self.lines().join("\n  ")));
+        let is_disabled =
+            |kind| self.entries.iter().any(|it| (it.kind, it.effect) == (kind, DependentEffect::Disabled));
+        let has_duties =
+            [DependentKind::OnCall, DependentKind::Escalation, DependentKind::OwnedRooms].into_iter().any(is_disabled);
+        let options =
+            [is_disabled(DependentKind::Bot).then_some("--keep-bots"), has_duties.then_some("--successor NAME")];
+        let options = Vec::from_iter(options.into_iter().flatten());
+        if !options.is_empty() {
+            print_error(&format!("to hand over, run the command again with {}", options.join(" ")));
+        }
+        if self.entries.iter().any(|it| it.effect == DependentEffect::Exposed) {
+            print_error(
+                "`syncnetctl check` warns until each team token is replaced with `syncnetctl integration rotate`",
+            );
+        }
+    }
+}
+
+pub(super) fn has_ownership(cluster: &mut Requester) -> Result<bool, Failure> {
+    Ok(
+        matches!(cluster.try_query(Query::Status)?, Ok(Event::Status { row, .. }) if row.level >= FeatureLevel::OWNERSHIP),
+    )
+}
+
+/// Returns the account that a request is about, which is empty for the caller's, and what happens to it.
+fn planned_change(request: &AccountRequest) -> Option<(&str, PlannedChange)> {
+    Some(match request {
+        AccountRequest::Keys { name } => (name, PlannedChange::None),
+        AccountRequest::Password { .. } => ("", PlannedChange::None),
+        AccountRequest::RemoveKey { name, which } => (name, PlannedChange::RevokeKey(which.clone())),
+        AccountRequest::Ownership(OwnershipRequest::EndOtherAccess) => ("", PlannedChange::EndOtherAccess),
+        AccountRequest::Ownership(OwnershipRequest::ResetLink { name, .. }) => (name, PlannedChange::None),
+        AccountRequest::Administer(AdminRequest::Change { name, change }) => match change {
+            AccountChange::Suspended(true) => (name, PlannedChange::Suspend),
+            AccountChange::Deleted => (name, PlannedChange::Delete),
+            AccountChange::Password(_) => (name, PlannedChange::None),
+            AccountChange::PasswordAndRevoke(_) => (name, PlannedChange::RevokeAll),
+            AccountChange::Suspended(false) | AccountChange::Rank(_) => return None,
+        },
+        _ => return None,
+    })
+}
