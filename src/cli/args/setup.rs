@@ -22,6 +22,7 @@ pub static INIT: Table = Table {
         Opt::value("listen", "ADDRESS", "IP address to bind [default: HOST if it is an address, else all addresses]"),
         Opt::value("port", "PORT", "Client port; HTTP, heartbeats and peers use PORT+10, +20 and +30 [default: 8000]"),
         Opt::value("http-port", "PORT", "HTTP port, such as 443 [default: the client port + 10]"),
+        Opt::value("web-push", "CONTACT", "Enable Web Push, with an email address or HTTPS URL for the push services"),
         Opt::flag("multicast", "Send heartbeats by IPv4 multicast; all hosts must be on one network that delivers it"),
     ]],
     subcommands: &[],
@@ -102,6 +103,8 @@ pub struct InitOptions {
     /// Whether heartbeats use multicast.
     pub(crate) multicast: bool,
     pub(crate) http_port: Option<u16>,
+    /// The value of `[delivery] web_push`.
+    pub(crate) web_push: Option<String>,
 }
 
 impl InitOptions {
@@ -119,6 +122,7 @@ impl InitOptions {
             port: 8000,
             multicast: false,
             http_port: None,
+            web_push: None,
         }
     }
 }
@@ -195,6 +199,7 @@ fn parse_init(matches: &mut Matches) -> Result<InitOptions, UsageError> {
     options.name = text("name")?.unwrap_or(options.name);
     options.multicast = matches.flag("multicast");
     options.public_url = text("public-url")?;
+    options.web_push = text("web-push")?;
     for name in matches.all("cert-name") {
         options.extra_names.push(INIT.text("cert-name", name)?);
     }

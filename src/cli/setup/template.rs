@@ -41,6 +41,9 @@ pub(super) fn render(options: &InitOptions) -> Result<String, String> {
         text += &format!("public_url = {}\n", quote(url));
     }
     text += "\n[health]\nnotify = true                   # lasting problems notify the administrators and outage_endpoint\n";
+    if let Some(contact) = &options.web_push {
+        text += &format!("\n[delivery]\nweb_push = {}\n", quote(contact));
+    }
     if options.multicast {
         if let Some(host) = hosts.iter().find(|host| host.contains(':')) {
             return Err(format!("--multicast needs IPv4, but {host} is an IPv6 address; omit it to use unicast"));
@@ -105,6 +108,17 @@ mod tests {
         let config = config(&options("10.0.0.1 10.0.0.2 10.0.0.3")).unwrap();
         assert_eq!((config.chat.auth, config.multicast, config.http.remote_page), (AuthMode::Closed, None, true));
         assert!(config.tls.files.is_some());
+    }
+
+    #[test]
+    fn web_push_is_enabled_only_with_a_valid_contact() {
+        let contact = |given: Option<&str>| {
+            let config = config(&InitOptions { web_push: given.map(str::to_string), ..options("a") });
+            config.map(|config| config.delivery().web_push.clone())
+        };
+        assert_eq!(contact(None), Ok(None));
+        assert_eq!(contact(Some("ops@example.org")), Ok(Some("mailto:ops@example.org".to_string())));
+        assert!(contact(Some("10.0.0.1")).unwrap_err().contains("email address or HTTPS URL"));
     }
 
     #[test]
