@@ -6,6 +6,7 @@ mod accounts;
 pub(crate) mod files;
 pub(crate) mod frame;
 mod markup;
+mod members;
 mod operations;
 pub mod requests;
 pub mod responses;

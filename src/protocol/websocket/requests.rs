@@ -7,6 +7,7 @@ use serde::Deserialize;
 
 use super::WebSocketState;
 use super::accounts::{self, ChangeJson};
+use super::members::MemberChangeJson;
 use super::operations::WebSocketOperation;
 use crate::limits;
 use crate::model::{
@@ -17,7 +18,7 @@ use crate::model::{
 use crate::protocol::ClientMessage;
 use crate::protocol::json::{Document, nodes_at_most};
 use crate::protocol::wire::command;
-use crate::types::{ClientSeq, FileId, Lamport, Position, RoomId, Seq, ServerId, SessionId};
+use crate::types::{ClientSeq, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
 
 /// A client request, tagged by `type`.
 #[derive(Deserialize)]
@@ -222,6 +223,14 @@ enum WebSocketRequest {
     HandOver {
         id: u64,
         to: ServerId,
+    },
+    Members {
+        id: u64,
+    },
+    ChangeMembers {
+        id: u64,
+        base: LogIndex,
+        change: MemberChangeJson,
     },
     Ping {
         id: u64,
@@ -428,6 +437,10 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
         WebSocketRequest::Status { id } => Request::Status { id },
         WebSocketRequest::Past { id, since } => Request::Past { id, since_ms: since },
         WebSocketRequest::HandOver { id, to } => Request::HandOver { id, to },
+        WebSocketRequest::Members { id } => Request::Members { id },
+        WebSocketRequest::ChangeMembers { id, base, change } => {
+            Request::ChangeMembers { id, base, change: Box::new(change.into()) }
+        }
         WebSocketRequest::Ping { id } => Request::Ping { id },
         WebSocketRequest::AlertSettings { id, room, after } => Request::AlertSettings { id, room, after },
         WebSocketRequest::Destinations { id } => destinations(id, 0, DestinationRequest::List),

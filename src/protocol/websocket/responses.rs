@@ -7,6 +7,7 @@ use serde::Serialize;
 use super::accounts::AccountResponseJson;
 use super::files::{self, AttachmentJson, PostedFileJson};
 use super::markup;
+use super::members::MembersResponseJson;
 use crate::model::presentation::EventDetails;
 use crate::model::{
     Ack, AlertChunks, AlertSettings, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse, HistoryCheck,
@@ -484,7 +485,10 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
             members: row.health.membership.roles.iter().map(|&(id, role)| MemberJson { id, role }).collect(),
         },
         Response::Past { id, past } => WebSocketResponse::Past { id: *id, past },
-        Response::Members { .. } | Response::MembersChanged { .. } => return,
+        Response::Members { id, list } => return frame(&MembersResponseJson::new(*id, Ok(list)), out),
+        Response::MembersChanged { id, result } => {
+            return frame(&MembersResponseJson::new(*id, result.as_deref()), out);
+        }
         Response::Done { id } => WebSocketResponse::Done { id: *id },
         Response::Pong { id } => WebSocketResponse::Pong { id: *id },
         Response::Account { id, told } => return frame(&AccountResponseJson::new(*id, told), out),

@@ -103,6 +103,7 @@ fn exported_limits() -> String {
         FILE_WINDOW_BYTES,
         FULL_NAME_BYTES_MAX,
         KEY_LABEL_BYTES_MAX,
+        MEMBER_CHANGE_PATIENCE,
         MESSAGES_PER_PAGE,
         MESSAGE_BYTES_DEFAULT,
         MONITOR_PERIOD_RANGE,
