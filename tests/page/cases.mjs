@@ -139,8 +139,15 @@ const parsers = {
 for (const [input, expected] of alert_settings) {
   const [, command, rest] = /^\/(\S+) (.*)$/.exec(input) ?? [];
   assert.deepEqual(parsers[command](rest), expected, input);
-  if (expected?.steps?.length)
-    assert.deepEqual(settings.parse_escalation(settings.format_escalation(expected)), expected, input);
+}
+for (const [names, senders] of [
+  ["@ann, ci [bot] bob", ["ann", "ci [bot]", "bob"]],
+  ["a b c d e", ["a", "b", "c", "d", "e"]],
+  ["ALL", []],
+  ["@all", ["all"]],
+  [",", undefined],
+]) {
+  assert.deepEqual(settings.parse_monitor(`backup senders ${names}`)?.change.senders, senders, names);
 }
 for (const [input, expected] of [
   ["hello /join", { text: "hello /join" }],

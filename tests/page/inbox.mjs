@@ -73,9 +73,13 @@ export default async function inbox() {
     // A muted room notifies only of an escalation.
     await page.click("#title");
     await page.selectOption("#level", "muted");
-    await page.fill("#escalation", "1s @mara");
+    await page.getByText("Add a step").click();
+    await page.getByLabel("Step 1: after").fill("1s");
+    await page.getByLabel("Step 1: notify").fill("@mara");
     await mara.pictured("room-dialog");
-    await page.click("form:has(#escalation) button");
+    await page.getByText("Save escalation").click();
+    await mara.shows("#paging-summary", /^Saved/);
+    await page.keyboard.press("Escape");
     await mara.shows("#log > li:last-child", /escalat/i);
     await mara.attention("hidden");
     await post("deploys", "@mara the deploy failed", { Priority: "high" });

@@ -1,7 +1,8 @@
-// Shows a user as initials on a color, and a bot as an icon.
+// Shows a user as initials on a color, and a bot or the cluster as an icon.
 
 import { make } from "./dom.js";
 import { icon } from "./icons.js";
+import { is_bot, is_system } from "./names.js";
 
 const COLORS = 8;
 const graphemes = new Intl.Segmenter();
@@ -15,29 +16,20 @@ const initial = (word) => graphemes.segment(word.toUpperCase()).containing(0)?.s
 
 /**
  * @param {string} user
- * @param {{full_name?: string, is_bot?: boolean, is_small?: boolean, online?: boolean}} details Without `online`, the
+ * @param {{full_name?: string, is_small?: boolean, online?: boolean}} details Without `online`, the
  *   presence is unknown and not shown.
  * @returns {HTMLElement}
  */
-export function avatar(user, { full_name, is_bot, is_small, online } = {}) {
+export function avatar(user, { full_name, is_small, online } = {}) {
+  const is_program = is_bot(user) || is_system(user);
   const words = (full_name || user).split(" ");
   const initials = initial(words[0]) + (is_small || words.length < 2 ? "" : initial(words[words.length - 1]));
-  const kind = ["avatar", is_bot ? "bot" : `color${fnv1a(user) % COLORS}`, is_small && "mini"].filter(Boolean);
+  const kind = ["avatar", is_program ? "bot" : `color${fnv1a(user) % COLORS}`, is_small && "mini"].filter(Boolean);
   // The style sheet shows the initials, so that they are not part of copied text.
   return make(
     "span",
-    { class: kind.join(" "), "data-initials": is_bot ? null : initials, "aria-hidden": "true" },
-    is_bot && icon("bot"),
+    { class: kind.join(" "), "data-initials": is_program ? null : initials, "aria-hidden": "true" },
+    is_program && icon(is_bot(user) ? "bot" : "server"),
     online !== undefined && make("span", { class: online ? "dot" : "dot away" }),
   );
-}
-
-/**
- * @param {string} user
- * @param {string} [full_name]
- * @returns {HTMLElement} The names that follow an avatar in a list of users.
- */
-export function name_label(user, full_name) {
-  const names = [make("bdi", {}, full_name ?? user), full_name && make("bdi", { class: "small" }, ` @${user}`)];
-  return make("span", { class: "label" }, ...names);
 }

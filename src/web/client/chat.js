@@ -2,6 +2,7 @@
 // needs only a connection. Writing also needs a session, and so a quorum.
 
 import { LIMITS } from "../base/definitions.js";
+import { MONITOR_USER } from "../base/names.js";
 import { BASE } from "../base/site.js";
 import { NAMESPACE, always, here, random } from "../base/store.js";
 import { as_written } from "../files/attachment.js";
@@ -9,6 +10,7 @@ import { FileChannel } from "../files/channel.js";
 import { Uploads } from "../files/uploads.js";
 import { OpenAlerts } from "./alerts.js";
 import { Continuity } from "./continuity.js";
+import { Departures } from "./departures.js";
 import { Directory } from "./directory.js";
 import { History } from "./history.js";
 import { Link } from "./link.js";
@@ -39,6 +41,7 @@ const RELEASED = new Set(
 
 /** Those that need a server that supports feature level 8, and that are sent without asking first. */
 const LEVEL_8 = new Set(["profiles", "typing", "watch_typing", "follow", "mark_unread", "full_name"]);
+const LEVEL_9 = new Set(["ownership", "members", "change_members"]);
 
 /** @typedef {import("./rooms.js").Item} Item */
 /** @typedef {import("./rooms.js").Room} Room */
@@ -124,6 +127,7 @@ export class Chat {
     this.operations = new Operations(this);
     this.directory = new Directory(this);
     this.profiles = new Profiles(this);
+    this.departures = new Departures(this);
     this.typing = new Typing(this);
     this.lookup = new MessageLookup(this);
     this.alerts = new OpenAlerts(
@@ -211,7 +215,8 @@ export class Chat {
    */
   supports(request) {
     const kind = request.type ?? Object.keys(request)[0];
-    if (request.monitor?.change.cron) return this.#server_level >= 9;
+    const { cron, senders } = request.monitor?.change ?? {};
+    if (cron || senders || LEVEL_9.has(kind)) return this.#server_level >= 9;
     return LEVEL_8.has(kind) ? this.#server_level >= 8 : !this.continuity.is_server_outdated || RELEASED.has(kind);
   }
 
@@ -257,7 +262,9 @@ export class Chat {
    * @returns {boolean} Whether the user's account wrote it. Only the server knows whether it can still be edited.
    */
   is_author(item) {
-    return this.account !== null && item.user === this.me;
+    // A notice names the user who caused it.
+    const is_notice = !item.session && this.rooms.get(item.room)?.is_account_notices;
+    return this.account !== null && item.user === this.me && !is_notice;
   }
 
   /**
@@ -266,7 +273,9 @@ export class Chat {
    * @returns {boolean}
    */
   may_delete(item, room) {
-    return !room.is_cluster_room && (this.is_author(item) || this.bots.includes(item.user) || this.moderates(room));
+    // Only the server knows whose ping has opened a monitor's alert.
+    const may_be_own = this.bots.includes(item.user) || (this.account !== null && item.user === MONITOR_USER);
+    return !room.is_cluster_room && (this.is_author(item) || may_be_own || this.moderates(room));
   }
 
   /** @param {{user?: string}[]} keys The account's logins and tokens. */
@@ -320,6 +329,7 @@ export class Chat {
       this.uploads.remove(() => true),
     );
     this.session.abandon();
+    this.departures.reset();
     for (const part of [this.rooms, this.subscriptions, this.membership, this.lookup, this.unread, this.continuity]) {
       part.reset();
     }
@@ -386,10 +396,8 @@ export class Chat {
     else if (type === "changed") this.#refresh(message.watched);
     else if (type === "typing") this.typing.on_signal(message);
     else if (type === "fatal") this.last_words = message.text;
-    else if (type === "unreached") {
-      const room = this.rooms.get(message.room)?.title(this.me) ?? "the room";
-      this.#warn(`Not notified, because they can’t read ${room}: ${message.users.join(", ")}.`);
-    } else if (type === "unmatched") this.#warn(`No one was notified by @${message.mentions.join(", @")}.`);
+    else if (type === "unreached") this.#warn(this.departures.on_unreached(message));
+    else if (type === "unmatched") this.#warn(`No one was notified by @${message.mentions.join(", @")}.`);
     else if (type === "refused") this.on_refused(message);
   }
 
@@ -458,6 +466,7 @@ export class Chat {
     this.#refresh("inbox");
     this.membership.refresh();
     this.profiles.refresh();
+    this.departures.refresh();
     this.by.counts();
     this.by.account();
     const { keys } = await this.ask({ type: "keys" });

@@ -12,7 +12,7 @@ export class Membership {
   /** The public rooms that the user has left. @type {Set<number>} */
   #left = new Set(always.get("left", []));
   /** The rooms that the account has muted. @type {Set<number>} */
-  muted = new Set();
+  #muted = new Set();
   /** Counts the user's changes, so that a list that was requested before one is ignored. */
   #changes = 0;
   /** The rooms that the session has joined, starting with the least recently opened. @type {Set<number>} */
@@ -37,10 +37,18 @@ export class Membership {
     return this.#left.has(room);
   }
 
+  /**
+   * @param {Room} room
+   * @returns {boolean} Never true for account notices, which an intruder could have muted.
+   */
+  is_muted(room) {
+    return this.#muted.has(room.id) && !room.is_account_notices;
+  }
+
   /** Forgets the rooms, because the history has changed. */
   reset() {
     this.#entered.clear();
-    this.muted.clear();
+    this.#muted.clear();
     this.#store([]);
   }
 
@@ -53,7 +61,7 @@ export class Membership {
     if (!levels || changes !== this.#changes) return;
     /** @type {(wanted: string) => number[]} */
     const rooms_at = (wanted) => levels.filter(([, level]) => level === wanted).map(([room]) => room);
-    this.muted = new Set(rooms_at("muted"));
+    this.#muted = new Set(rooms_at("muted"));
     this.#store(rooms_at("left"));
   }
 
@@ -98,8 +106,8 @@ export class Membership {
   set_level(room, level) {
     const had_left = this.has_left(room.id);
     this.#changes += 1;
-    if (level === "muted") this.muted.add(room.id);
-    else this.muted.delete(room.id);
+    if (level === "muted") this.#muted.add(room.id);
+    else this.#muted.delete(room.id);
     this.#store(level === "left" ? [...this.#left, room.id] : [...this.#left].filter((id) => id !== room.id));
     if (this.#chat.account) this.#chat.session.do({ notification_level: { room: room.id, level } });
     if (had_left) this.enter(room);

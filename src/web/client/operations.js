@@ -34,7 +34,7 @@ const NEWEST = ["reopen", "escalation_steps", "on_call", "monitor"];
  * @param {{code?: string, text?: string}} outcome
  * @returns {string}
  */
-function describe_rejection({ escalation, escalation_steps, on_call }, { code, text = "" }) {
+export function describe_rejection({ escalation, escalation_steps, on_call }, { code, text = "" }) {
   /** @type {{users: string[]}[] | undefined} */
   const steps = escalation ? [escalation] : escalation_steps?.steps;
   if (steps && code === "not_permitted") return "Only the room’s moderators can change its escalation.";
@@ -111,9 +111,10 @@ export class Operations {
    * @returns {Promise<{code?: string, text?: string}>}
    */
   async perform_if_supported(act) {
+    const unavailable = "This is unavailable until all servers are upgraded.";
+    if (!this.#chat.supports(act)) return { code: "not_yet", text: unavailable };
     const { code, text } = await this.#chat.ask({ type: "alert_settings", after: [Number.MAX_SAFE_INTEGER, ""] });
-    if (code)
-      return { code, text: code === "malformed" ? "This is unavailable until all servers are upgraded." : text };
+    if (code) return { code, text: code === "malformed" ? unavailable : text };
     const outcome = this.perform(act);
     this.#chat.by.sent();
     return outcome;

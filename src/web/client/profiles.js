@@ -1,6 +1,7 @@
-// The full names and the presence of the users that the views show. Each is requested when it is first needed.
+// The full names and presence of users, and the owners of bots. Each is requested when a view first needs it.
 
 import { LIMITS } from "../base/definitions.js";
+import { is_bot, name_label } from "../base/names.js";
 
 const PROFILES_MAX = 5000;
 const REFRESH_MS = 10_000;
@@ -9,7 +10,7 @@ const REFRESHED = { present: 20, others: 5 };
 /** An older presence counts as unknown. */
 const PRESENCE_AGE_MAX_MS = 60_000;
 
-/** @typedef {{full_name?: string, online?: boolean, is_account?: boolean}} Profile */
+/** @typedef {import("../base/names.js").Identity & {online?: boolean, is_account?: boolean}} Profile */
 
 export class Profiles {
   /** By user name, the least recently requested first. @type {Map<string, Profile & {at: number}>} */
@@ -32,8 +33,8 @@ export class Profiles {
    */
   get(user) {
     if (!this.#known.has(user)) this.request([user]);
-    const { full_name, is_account } = this.#known.get(user) ?? {};
-    return { full_name, is_account };
+    const { full_name, owner, team, is_account } = this.#known.get(user) ?? {};
+    return { full_name, owner, team, is_account };
   }
 
   /**
@@ -47,8 +48,13 @@ export class Profiles {
     return { ...this.get(user), online: is_known ? online : undefined };
   }
 
-  /** @type {(user: string) => string} */
-  name_of = (user) => this.get(user).full_name || user;
+  /**
+   * @param {string} user
+   * @returns {HTMLElement} The name to show. It changes when the result of `get` does.
+   */
+  label(user) {
+    return name_label(user, this.get(user));
+  }
 
   /** Requests the profiles that are the oldest. */
   refresh() {
@@ -68,11 +74,11 @@ export class Profiles {
     }
   }
 
-  /** @param {{name: string, full_name?: string, online: boolean}[]} users Entries of the directory. */
+  /** @param {(Profile & {name: string})[]} users Entries of the directory. */
   update(users) {
     const has_quorum = this.#chat.is_live;
-    for (const { name, full_name, online } of users) {
-      this.#store(name, { full_name, online, is_account: true, at: has_quorum ? Date.now() : 0 });
+    for (const { name, ...profile } of users) {
+      this.#store(name, { ...profile, is_account: !is_bot(name), at: has_quorum ? Date.now() : 0 });
     }
     this.#chat.by.counts();
   }
@@ -94,7 +100,7 @@ export class Profiles {
     while (wanted.length) {
       const names = wanted.splice(0, LIMITS.PROFILES_MAX);
       const { users } = await this.#chat.ask({ type: "profiles", names });
-      // A name without a profile is a guest's or a bot's.
+      // A name without a profile is a guest's, or no longer exists.
       for (const name of names) {
         if (users) this.#store(name, { at: Date.now() });
         else if (!this.#known.get(name)?.at) this.#known.delete(name);

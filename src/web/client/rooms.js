@@ -130,6 +130,16 @@ export class Room {
     return this.name.startsWith("/");
   }
 
+  /** Whether it is the conversation in which the cluster reports changes to the user's account. @returns {boolean} */
+  get is_account_notices() {
+    return this.participants.includes("account notices");
+  }
+
+  /** Whether it is a direct conversation with other users. @returns {boolean} */
+  get has_partners() {
+    return this.participants.length > 1 && !this.is_account_notices;
+  }
+
   get may_handle_alerts() {
     return this.may_write || this.name === "/health";
   }

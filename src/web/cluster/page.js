@@ -3,6 +3,7 @@
 import { at, button, is_busy, make, shape } from "../base/dom.js";
 import { exactly } from "../base/time.js";
 import { homes_section } from "./homes.js";
+import { Members } from "./members.js";
 import { merge_problems, problems_section } from "./problems.js";
 import { round_trips_section } from "./round_trips.js";
 import { is_fault, list, spare, warn } from "./servers.js";
@@ -26,7 +27,10 @@ export class Cluster {
     // What can be chosen stays while the rest is drawn anew.
     this.heading = make("div", {});
     this.hands = make("div", { class: "hand-over" });
-    this.body = make("div", {});
+    this.state = make("div", {});
+    this.members = new Members(chat);
+    this.details = make("div", {});
+    this.body = make("div", {}, this.state, this.members.element, this.details);
     at("cluster").append(make("div", { class: "top" }, this.heading, this.hands), this.body);
     this.offered = "";
     this.is_due = false;
@@ -78,9 +82,11 @@ export class Cluster {
   draw() {
     const { watch, servers, said, past, leader, away, behind } = this.look();
     this.offer(watch, leader);
+    this.members.refresh();
     if (!past) {
       this.heading.replaceChildren(make("h1", {}, "Can’t reach any server"), make("p", { class: "why" }, "Check your network connection. Retrying…"));
-      return this.body.replaceChildren();
+      this.members.element.hidden = true;
+      return [this.state, this.details].forEach((part) => part.replaceChildren());
     }
     const warnings = [...new Set(said.flatMap((one) => one.status.warnings ?? []))];
     const problems = merge_problems(said.map((one) => one.status));
@@ -92,11 +98,13 @@ export class Cluster {
       ["Users", number.format(sum((one) => one.past.people))], ["Messages per second", rate(sum((one) => last(one).messages_a_minute))],
     ];
     this.heading.replaceChildren(make("h1", {}, title), make("p", { class: "why" }, why + warn(warnings.filter((text) => !problems.some(({ cause }) => cause === text)))));
-    this.body.replaceChildren(
+    this.state.replaceChildren(
       make("dl", { class: "figures" }, ...figures.map(([name, figure]) => make("div", {}, make("dt", {}, name), make("dd", {}, figure)))),
       ...problems_section(problems),
       make("h2", {}, "Leadership in the last 15 minutes"), tracks(past, servers, this.chat.server, this.chat.link.roles),
       make("h2", {}, "Servers"), table(watch, servers, commit, this.chat.link.roles),
+    );
+    this.details.replaceChildren(
       ...round_trips_section(servers, said.map((one) => one.status)),
       ...homes_section(said.map((one) => one.status)),
       make("h2", {}, "Events"),

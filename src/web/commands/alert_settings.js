@@ -3,7 +3,7 @@
 
 import { DURATION_UNITS, LIMITS, WARNINGS } from "../base/definitions.js";
 import { parse_duration } from "../base/parse_time.js";
-import { split_word, user_name } from "./parse.js";
+import { join_bot_names, split_word, user_name } from "./parse.js";
 
 const [HOUR, DAY] = [3_600_000, 86_400_000];
 const STEPS_MAX = LIMITS.ESCALATION_STEPS_MAX;
@@ -21,11 +21,20 @@ export const SCHEDULE_HELP =
 /** @typedef {{steps: {after_ms: number, users: string[]}[], repeat_ms: number | null}} Escalation */
 /**
  * @typedef {"pause" | "resume" | "remove" | {schedule: {every_ms: number, grace_ms: number | null}}
- *   | {cron: {schedule: string, tz: string | null, grace_ms: number | null}}} MonitorChange
+ *   | {cron: {schedule: string, tz: string | null, grace_ms: number | null}} | {senders: string[]}} MonitorChange
  */
 
 /** @type {(text: string) => string[]} */
-const words_of = (text) => text.split(/[\s,]+/).filter(Boolean);
+const words_of = (text) => join_bot_names(text.split(/[\s,]+/).filter(Boolean));
+
+/** @type {(text: string) => string[]} */
+export const parse_users = (text) => words_of(text).map(user_name);
+
+/**
+ * Parses who may ping a monitor. An empty list allows everyone.
+ * @type {(text: string) => string[]}
+ */
+export const parse_senders = (text) => (text.trim().toLowerCase() === "all" ? [] : parse_users(text));
 
 /** @type {(ms: number | null) => boolean} */
 const is_delay = (ms) => ms !== null && ms >= DELAY.min && ms <= DELAY.max;
@@ -53,11 +62,22 @@ export function parse_escalation(text) {
     else if (steps.length && word.toLowerCase() !== "repeat") steps[steps.length - 1].users.push(user_name(word));
     else return null;
   }
-  const is_valid = steps.every(
-    ({ after_ms, users }, index) =>
-      is_delay(after_ms) && is_user_list(users) && after_ms > (steps[index - 1]?.after_ms ?? 0),
-  );
-  return is_valid && steps.length && steps.length <= STEPS_MAX ? escalation : null;
+  return steps.length && steps.length <= STEPS_MAX && !escalation_problem(escalation) ? escalation : null;
+}
+
+/**
+ * @param {Escalation} escalation
+ * @returns {string} What is wrong with its times or users, or an empty string.
+ */
+export function escalation_problem({ steps, repeat_ms }) {
+  const time = `a time from ${format_range(DELAY)}, such as 15m`;
+  for (const [index, { after_ms, users }] of steps.entries()) {
+    const step = `Step ${index + 1}`;
+    if (!is_delay(after_ms)) return `${step} needs ${time}.`;
+    if (index && after_ms <= steps[index - 1].after_ms) return `${step} must come later than step ${index}.`;
+    if (!is_user_list(users)) return `${step} needs 1 to ${LIMITS.ESCALATION_USERS_MAX} users.`;
+  }
+  return repeat_ms === null || is_delay(repeat_ms) ? "" : `To repeat the last step, give ${time}.`;
 }
 
 /**
@@ -66,7 +86,7 @@ export function parse_escalation(text) {
  */
 export function parse_on_call(text) {
   if (text.toLowerCase() === "off") return { users: [] };
-  const users = words_of(text).map(user_name);
+  const users = parse_users(text);
   return is_user_list(users) ? { users } : null;
 }
 
@@ -102,6 +122,9 @@ export function parse_schedule(when, grace, tz = null) {
  */
 export function parse_monitor(text, default_zone = null) {
   const [name, typed] = split_word(text);
+  const [keyword, names] = split_word(typed);
+  if (keyword.toLowerCase() === "senders")
+    return words_of(names).length ? { name, change: { senders: parse_senders(names) } } : null;
   const [schedule, ...options] = split_cron(typed) ?? [];
   if (schedule) {
     const found = /^(?:(?!grace\b)(\p{L}\S*) )?(?:(?:grace )?(\S+) )?$/iu.exec(options.map((it) => `${it} `).join(""));
@@ -136,24 +159,14 @@ export function format_range({ min, max }) {
 }
 
 /**
- * The inverse of `parse_escalation`, except that no steps give an empty text.
- * @param {Escalation} escalation
- * @returns {string}
- */
-export function format_escalation({ steps, repeat_ms }) {
-  /** @type {(user: string) => string} */
-  const escape = (user) => (parse_duration(user) !== null || /^(@|repeat$)/i.test(user) ? `@${user}` : user);
-  const parts = steps.map(({ after_ms, users }) => [format_period(after_ms), ...users.map(escape)].join(" "));
-  return [...parts, ...(repeat_ms ? [`repeat ${format_period(repeat_ms)}`] : [])].join(", ");
-}
-
-/**
  * @param {Escalation} escalation
  * @returns {string}
  */
 export function describe_escalation({ steps, repeat_ms }) {
   if (!steps.length) return "Untaken alerts are not escalated.";
-  const parts = steps.map(({ after_ms, users }) => `to ${users.join(", ")} after ${format_period(after_ms)}`);
+  const parts = steps.map(
+    ({ after_ms, users }) => `to ${users.join(", ") || "everyone in the room"} after ${format_period(after_ms)}`,
+  );
   const repeat = repeat_ms ? `, and again every ${format_period(repeat_ms)}` : "";
   return `Untaken alerts are escalated ${parts.join(", then ")}${repeat}.`;
 }

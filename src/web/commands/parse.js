@@ -54,6 +54,16 @@ export function unit_warning(name, rest) {
 export const user_name = (name) => name.replace(/^@/, "");
 
 /**
+ * Joins each word `[bot]` with the name before it.
+ * @type {(words: string[]) => string[]}
+ */
+export const join_bot_names = (words) =>
+  words
+    .join(" ")
+    .split(/ (?!\[bot\](?: |$))/)
+    .filter(Boolean);
+
+/**
  * Parses the arguments of `/msg`. Fails if a space next to a comma, or between two mentions, makes it unclear where the
  * names end.
  * @param {string} rest

@@ -1,7 +1,7 @@
 // Runs the slash commands. A command that is used wrongly throws a `CommandError` before it has any effect.
 
 import { COMMANDS, ESCAPE_HELP, GROUPS, HISTORY_DEFAULT, LIMITS } from "../base/definitions.js";
-import { confirm_leave } from "../panels/about.js";
+import { ARCHIVE_EFFECT, DELETE_EFFECT, confirm_leave } from "../panels/about.js";
 import { describe_pages } from "../client/alerts.js";
 import { close_alerts } from "../panels/close_alerts.js";
 import { show_users } from "../panels/directory.js";
@@ -32,6 +32,7 @@ import {
 import {
   CommandError,
   command_named,
+  join_bot_names,
   parse_direct_message,
   parse_reminder,
   parse_reply_to,
@@ -70,6 +71,12 @@ const one_word = (call) => (/\s/.test(call.rest) ? misused(call) : call.rest);
 
 /** @type {(call: Call) => string} */
 const new_room_name = (call) => one_word(call).replace(/^#(?=.)/, "");
+
+/** @type {(call: Call, count: number) => string[]} */
+const arguments_of = (call, count) => {
+  const words = join_bot_names(call.rest.split(/\s+/));
+  return words.length === count ? words : misused(call);
+};
 
 /** @type {(call: Call) => Room} */
 const named_room = ({ chat, room, rest }) =>
@@ -151,14 +158,17 @@ const ROOM_COMMANDS = {
     ),
   topic: ({ chat, views, room, rest }) =>
     rest ? chat.operations.submit({ topic: { room: room.id, text: rest } }) : views.print(room.topic || "No topic."),
-  invite: (call) => place(call, one_word(call), "member"),
-  remove: (call) => place(call, one_word(call), null),
+  invite: (call) => place(call, arguments_of(call, 1)[0], "member"),
+  remove: (call) => place(call, arguments_of(call, 1)[0], null),
   set: (call) => {
-    const [person, role] = split_word(call.rest);
+    const [person, role] = arguments_of(call, 2);
     place(call, person, ROLES.includes(role.toLowerCase()) ? role.toLowerCase() : misused(call));
   },
   rename: (call) => call.chat.operations.submit({ title: { room: call.room.id, name: new_room_name(call) } }),
-  archive: ({ chat, room }) => chat.operations.submit({ archive: { room: room.id, on: true } }),
+  archive: async ({ chat, views, room }) => {
+    const { code, text = "" } = await chat.operations.perform({ archive: { room: room.id, on: true } });
+    views.print(code ? text : `${room.name} is archived. ${ARCHIVE_EFFECT}`);
+  },
   reopen: ({ chat, room, rest }) => {
     const is_room = !rest || chat.rooms.typed(rest) === room;
     if (is_room) return chat.operations.submit({ archive: { room: room.id, on: false } });
@@ -168,7 +178,7 @@ const ROOM_COMMANDS = {
   delete: ({ chat, room, rest }) =>
     chat.rooms.typed(rest) === room
       ? chat.operations.submit({ remove: { room: room.id } })
-      : fail(`You are in ${room.name}. Type /delete ${room.name} to delete it and all its messages.`),
+      : fail(`You are in ${room.name}. Type /delete ${room.name} to delete it and all its messages. ${DELETE_EFFECT}`),
   history: (call) => {
     const { chat, room, rest } = call;
     if (/^#[1-9]\d{0,14}$/.test(rest)) {

@@ -2,6 +2,7 @@
 
 import { button, make } from "../base/dom.js";
 import { icon } from "../base/icons.js";
+import { phrase } from "../base/names.js";
 import { link, rich } from "../base/rich.js";
 import { span } from "../base/time.js";
 import { describe_pages, subject } from "../client/alerts.js";
@@ -32,11 +33,11 @@ const state_of = ({ state, assignee, paging }) =>
 /**
  * @param {Chat} chat
  * @param {Handling} handling
- * @returns {string}
+ * @returns {HTMLElement | string}
  */
 export function assignment(chat, { state, assignee }) {
-  const by = assignee ? ` by ${chat.profiles.name_of(assignee)}` : "";
-  return state === "done" ? `Marked done${by}` : by && `Taken${by}`;
+  if (!assignee) return state === "done" ? "Marked done" : "";
+  return phrase(state === "done" ? "Marked done by " : "Taken by ", chat.profiles.label(assignee));
 }
 
 /**
@@ -97,7 +98,7 @@ function describe_state(chat, handling) {
   switch (state_of(handling)) {
     case "firing":
       if (handling.paging?.worsened)
-        return [strong(`Worse since ${chat.profiles.name_of(handling.assignee ?? "")} took it`)];
+        return [strong(phrase("Worse since ", chat.profiles.label(handling.assignee ?? ""), " took it"))];
       return [strong("Firing for ", age)];
     case "taken":
       return [strong(assignment(chat, handling)), make("span", {}, "Open for ", age)];

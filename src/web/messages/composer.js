@@ -1,6 +1,7 @@
 // A message box. It is never disabled, and keeps the draft, the reply and the edit of each room or thread.
 
 import { at, button, is_composing, is_touch, make } from "../base/dom.js";
+import { phrase } from "../base/names.js";
 import { direction } from "../base/rich.js";
 import { CommandError, parse_input } from "../commands/parse.js";
 import { last_own_message } from "../commands/targets.js";
@@ -204,7 +205,7 @@ export class Composer {
     const { room, text } = this;
     const { edit, reply } = this.#context;
     const replying = reply && [
-      make("b", {}, "Reply to ", make("bdi", {}, this.#chat.profiles.name_of(reply.user))),
+      make("b", {}, phrase("Reply to ", this.#chat.profiles.label(reply.user))),
       " ",
       make("bdi", {}, reply.excerpt),
     ];
@@ -213,7 +214,9 @@ export class Composer {
     const is_read_only = room?.archived || room?.is_cluster_room;
     text.placeholder = is_read_only
       ? `${room.label(this.#chat.me)} is ${room.archived ? "archived and " : ""}read-only`
-      : invitation;
+      : room && this.#chat.departures.of(room)?.alone
+        ? "No one else reads this"
+        : invitation;
     text.ariaLabel = room ? `${text.placeholder}, ${room.audience}` : text.placeholder;
     text.dir = direction(text.value);
     text.style.setProperty("height", "auto");

@@ -6,25 +6,16 @@ import { icon } from "../base/icons.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
 
-const BOT_MARKER = " [bot]";
-
-/** @type {(user: string) => boolean} */
-export const is_bot = (user) => user.endsWith(BOT_MARKER);
-
 /**
- * Returns the avatar and the heading of a message. A full name never appears without the user name.
+ * Returns the avatar and the heading of a message.
  * @param {Chat} chat
  * @param {string} user
  * @param {...import("../base/dom.js").Part} rest What follows the name.
  * @returns {HTMLElement[]}
  */
 export function heading(chat, user, ...rest) {
-  const bot = is_bot(user) ? user.slice(0, -BOT_MARKER.length) : "";
-  const { full_name } = bot ? {} : chat.profiles.get(user);
-  const name = make("bdi", { class: "author" }, bot || full_name || user);
-  const mark = bot ? make("span", { class: "badge" }, "Bot") : full_name && make("bdi", { class: "small" }, `@${user}`);
-  const parts = [name, mark, ...rest].flatMap((part) => (part ? [part, " "] : []));
-  return [avatar(user, { full_name, is_bot: bot !== "" }), make("div", { class: "heading" }, ...parts)];
+  const parts = [chat.profiles.label(user), ...rest].flatMap((part) => (part ? [part, " "] : []));
+  return [avatar(user, chat.profiles.get(user)), make("div", { class: "heading" }, ...parts)];
 }
 
 /** @typedef {"" | "Sending" | "Queued" | "Not sent" | "Unconfirmed"} PendingState */

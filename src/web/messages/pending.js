@@ -41,7 +41,7 @@ export class PendingRows {
    */
   draw(shown, is_thread) {
     const { me, profiles, link } = this.#chat;
-    const author = [me, profiles.name_of(me), link.is_up];
+    const author = [me, profiles.get(me).full_name, link.is_up];
     const drawn = JSON.stringify(shown.map((sent) => [author, sent.at, sent.n, this.#state(sent)]));
     if (drawn === this.#drawn) return false;
     this.#drawn = drawn;

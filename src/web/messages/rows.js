@@ -73,9 +73,10 @@ export class Rows {
   signature(item) {
     const chat = this.#chat;
     const handling = handling_of_message(chat, item);
-    const names = [item.user, handling.assignee].map((user) => user && !item.bot && chat.profiles.name_of(user));
-    const progress = [assignment(chat, handling), handling.is_waiting && waiting_label(chat)];
-    return JSON.stringify([handling, progress, names, this.#quoted(item), this.#thread(item)]);
+    const quoted = this.#quoted(item);
+    const profiles = [item.user, handling.assignee, quoted?.author].map((user) => user && chat.profiles.get(user));
+    const progress = handling.is_waiting && waiting_label(chat);
+    return JSON.stringify([handling, progress, profiles, quoted, this.#thread(item)]);
   }
 
   /**
@@ -130,7 +131,10 @@ export class Rows {
     }
     const quoted = this.#quoted(item);
     if (quoted) {
-      const parts = [quoted.author && make("b", {}, make("bdi", {}, quoted.author), " "), make("bdi", {}, quoted.text)];
+      const parts = [
+        quoted.author && make("b", {}, this.#chat.profiles.label(quoted.author), " "),
+        make("bdi", {}, quoted.text),
+      ];
       const opens = {
         type: "button",
         title: "Show the thread",
@@ -151,17 +155,17 @@ export class Rows {
    * @returns {{author?: string, text: string} | undefined} The message that a reply answers, unless the panel starts with it.
    */
   #quoted({ room, reply_to, thread, event }) {
-    const { lookup, profiles } = this.#chat;
+    const { lookup } = this.#chat;
     if (!reply_to || event === "removed" || (this.#is_panel && !thread)) return undefined;
     const parent = lookup.parent(room, reply_to);
     if (parent === "loading") return { text: "Reply to an earlier message" };
     if (parent === "gone") return { text: "Reply to a message that is no longer available" };
-    return { author: profiles.name_of(parent.user), text: one_line(parent) };
+    return { author: parent.user, text: one_line(parent) };
   }
 
   /**
    * @param {Item} item
-   * @returns {{count: number, users: {user: string, full_name?: string, is_bot?: boolean}[], last?: number} | undefined}
+   * @returns {{count: number, users: {user: string, full_name?: string}[], last?: number} | undefined}
    *   The summary of the item's thread. The details cover only the loaded replies.
    */
   #thread(item) {
@@ -170,8 +174,8 @@ export class Rows {
     const count = this.#is_panel || item.reply_to ? 0 : (rooms.get(item.room)?.timeline.count_replies(item) ?? 0);
     if (!count) return undefined;
     const replies = replies_to(item);
-    const writers = [...new Map(replies.map((reply) => [reply.user, reply.bot]))].slice(0, THREAD_AVATARS_MAX);
-    const users = writers.map(([user, is_bot]) => ({ user, is_bot, ...(is_bot ? {} : profiles.get(user)) }));
+    const writers = [...new Set(replies.map((reply) => reply.user))].slice(0, THREAD_AVATARS_MAX);
+    const users = writers.map((user) => ({ user, ...profiles.get(user) }));
     return { count, users, last: replies.length === count ? replies.at(-1)?.time : undefined };
   }
 
@@ -209,8 +213,8 @@ export class Rows {
       this.#is_panel && item.reply_to && !item.thread_only && "Also in the room",
       item.pin && `Pinned by ${item.pin.user}`,
       item.reminder && `${item.reminder.user} set a reminder`,
-    ].filter(Boolean);
-    return facts.length ? [...parts, make("span", { class: "small", dir: "auto" }, facts.join(" · "))] : parts;
+    ].flatMap((fact) => (fact ? [" · ", fact] : []));
+    return facts.length ? [...parts, make("span", { class: "small", dir: "auto" }, ...facts.slice(1))] : parts;
   }
 }
 

@@ -1,7 +1,7 @@
 // The dialogs that list all users: the directory, and the choice of people for a direct message.
 
 import { LIMITS } from "../base/definitions.js";
-import { avatar, name_label } from "../base/avatar.js";
+import { avatar } from "../base/avatar.js";
 import { dialog, form, input, labeled } from "../base/dialog.js";
 import { button, is_composing, make } from "../base/dom.js";
 import { at_names } from "../client/operations.js";
@@ -37,7 +37,7 @@ function user_list(chat, row) {
       const remark = name === chat.account ? "you" : online ? "online" : "";
       const label = [
         avatar(name, { full_name, online, is_small: true }),
-        name_label(name, full_name),
+        make("span", { class: "label" }, chat.profiles.label(name)),
         make("span", { class: "small" }, remark),
       ];
       return make("li", {}, ...row(name, label));

@@ -1,20 +1,21 @@
 // Lists the job monitors of all rooms, and creates, pauses and removes them.
 
-import { copyable, entry } from "../admin/parts.js";
+import { entry } from "../admin/parts.js";
 import { dialog, form, input, labeled, select } from "../base/dialog.js";
 import { button, confirming, make } from "../base/dom.js";
 import { duration_warning } from "../base/parse_time.js";
-import { SHARED_BASE } from "../base/site.js";
 import { local_zone, moment } from "../base/time.js";
 import { SCHEDULE_HELP, format_period, parse_schedule } from "../commands/alert_settings.js";
+import { monitor_setup } from "./monitor_setup.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
 /**
  * @typedef {{room: string, room_id: number, name: string, state: "new" | "up" | "started" | "down" | "paused",
  *   every_ms: number, grace_ms: number, last_ping: number | null, deadline: number | null,
- *   cron?: {schedule: string, tz: string, next_run: number | null}}} Monitor
+ *   last_sender?: string, senders?: string[], cron?: {schedule: string, tz: string, next_run: number | null}}} Monitor
  */
 /** @typedef {(room: number, name: string, change: import("../commands/alert_settings.js").MonitorChange) => Promise<string>} Change */
+/** @typedef {import("./ping_commands.js").Target} Target */
 
 const REFRESH_MS = 5000;
 
@@ -25,6 +26,7 @@ export function show_monitors(chat) {
   const status = make("p", { role: "status" }, "Loading…");
   const fault = make("p", { class: "fault", role: "alert" });
   const list = make("ul", { class: "listing", id: "monitors", tabindex: -1 });
+  const setup = make("div", { id: "monitor-setup", tabindex: -1 });
 
   /** @type {Change} */
   const change = async (room, name, change) => {
@@ -33,15 +35,28 @@ export function show_monitors(chat) {
     return code ? text : "";
   };
 
+  /** @type {(room: number, name: string) => Monitor | undefined} */
+  const find = (room, name) => shown.find((it) => it.room_id === room && it.name.toLowerCase() === name.toLowerCase());
+  /** @type {(monitor: Target) => void} */
+  const set_up = (monitor) => {
+    const { room_id, name } = monitor;
+    /** @type {() => string[]} */
+    const current = () => find(room_id, name)?.senders ?? [];
+    setup.replaceChildren(...monitor_setup(chat, monitor, current, (senders) => change(room_id, name, { senders })));
+    setup.focus();
+  };
+
   /** @type {(monitor: Monitor) => HTMLElement} */
   const row_of = (monitor) => {
     /** @type {(action: "pause" | "resume" | "remove") => Promise<void>} */
     const act = async (action) => {
       list.focus({ preventScroll: true });
       fault.textContent = await change(monitor.room_id, monitor.name, action);
+      if (action === "remove") setup.replaceChildren();
     };
     const is_paused = monitor.state === "paused";
     const actions = [
+      button("Set up", () => set_up(monitor), { class: "plain", "aria-label": `Set up ${monitor.name}` }),
       button(is_paused ? "Resume" : "Pause", () => act(is_paused ? "resume" : "pause"), { class: "plain" }),
       confirming("Remove", () => act("remove"), { class: "plain" }),
     ];
@@ -70,10 +85,7 @@ export function show_monitors(chat) {
   };
 
   const about = make("p", { class: "small" }, "A monitor opens an alert when its job fails or stops sending pings.");
-  /** @type {(room: number, name: string) => boolean} */
-  const exists = (room, name) =>
-    shown.some((it) => it.room_id === room && it.name.toLowerCase() === name.toLowerCase());
-  dialog("Job monitors", about, status, fault, list, ...creation_form(chat, change, exists));
+  dialog("Job monitors", about, status, fault, list, setup, ...creation_form(chat, change, find, set_up));
   /** @type {() => Promise<void>} */
   const refresh = async () => {
     if (!list.isConnected) return;
@@ -88,12 +100,13 @@ export function show_monitors(chat) {
  * @param {Monitor} monitor
  * @returns {string[]}
  */
-function facts_of({ room, every_ms, grace_ms, last_ping, deadline, cron }) {
+function facts_of({ room, every_ms, grace_ms, last_ping, last_sender, senders, deadline, cron }) {
   const when = cron ? `${cron.schedule} in ${cron.tz}` : `every ${format_period(every_ms)}`;
   return [
     room,
     `${when}, grace ${format_period(grace_ms)}`,
-    last_ping ? `last ping ${moment(last_ping)}` : "no ping yet",
+    last_ping ? `last ping ${moment(last_ping)}${last_sender ? ` from ${last_sender}` : ""}` : "no ping yet",
+    senders?.length ? `accepts only ${senders.join(", ")}` : "",
     cron?.next_run ? `next run ${moment(cron.next_run)}` : "",
     deadline ? `alert ${moment(deadline)}` : "",
   ];
@@ -102,10 +115,11 @@ function facts_of({ room, every_ms, grace_ms, last_ping, deadline, cron }) {
 /**
  * @param {Chat} chat
  * @param {Change} change
- * @param {(room: number, name: string) => boolean} exists
+ * @param {(room: number, name: string) => Monitor | undefined} find
+ * @param {(monitor: Target) => void} set_up
  * @returns {HTMLElement[]}
  */
-function creation_form(chat, change, exists) {
+function creation_form(chat, change, find, set_up) {
   const rooms = [...chat.rooms.values()].filter((room) => room.may_write && room.privacy !== "direct");
   if (!rooms.length) return [];
   const choice = select(
@@ -116,25 +130,19 @@ function creation_form(chat, change, exists) {
   const every = input({ id: "monitor-every", required: true, placeholder: "24h, or 0 3 * * 1-5" });
   const zone = input({ id: "monitor-zone", value: local_zone(), placeholder: "UTC" });
   const grace = input({ id: "monitor-grace", placeholder: "Optional" });
-  const address = make("p", { class: "small", role: "status" });
+  const warning = make("p", { class: "small", role: "status" });
   let confirmed = "";
   /** @type {() => Promise<string>} */
   const create = async () => {
     const [room, job] = [rooms[Number(choice.value)], name.value.trim()];
     const schedule = parse_schedule(every.value, grace.value.trim(), zone.value.trim() || null);
-    if (schedule && exists(room.id, job) && confirmed !== `${room.id}/${job}`) {
+    if (schedule && find(room.id, job) && confirmed !== `${room.id}/${job}`) {
       confirmed = `${room.id}/${job}`;
       return `${job} already exists in ${room.name}. Select Create again to change its schedule.`;
     }
     const error = schedule ? await change(room.id, job, schedule) : SCHEDULE_HELP;
-    const url = `${SHARED_BASE}api/v1/ping/${encodeURIComponent(room.name)}/${encodeURIComponent(job)}`;
-    const warning = duration_warning(every.value) ?? duration_warning(grace.value) ?? "";
-    if (!error)
-      address.replaceChildren(
-        warning && `${warning} `,
-        "After each run, request this URL with a token: ",
-        ...copyable(url).flatMap((part) => [part, " "]),
-      );
+    warning.textContent = error ? "" : (duration_warning(every.value) ?? duration_warning(grace.value) ?? "");
+    if (!error) set_up(find(room.id, job) ?? { room: room.name, room_id: room.id, name: job });
     return error;
   };
   const controls = [
@@ -144,5 +152,5 @@ function creation_form(chat, change, exists) {
     labeled("Time zone of the schedule", zone),
     labeled("Grace time", grace),
   ];
-  return [make("h3", {}, "New monitor"), form(controls, "Create", create), address];
+  return [warning, make("h3", {}, "New monitor"), form(controls, "Create", create)];
 }

@@ -1,21 +1,11 @@
 // The dialog sections for a room's notification level, escalation and users on call, and for notifications on a phone.
 
 import { copyable, encode_token } from "../admin/parts.js";
-import { field, select } from "../base/dialog.js";
+import { select } from "../base/dialog.js";
 import { button, make } from "../base/dom.js";
 import { SHARED_BASE } from "../base/site.js";
 import { random } from "../base/store.js";
-import {
-  ESCALATION_HELP,
-  ON_CALL_HELP,
-  describe_escalation,
-  describe_on_call,
-  escalation_operation,
-  format_escalation,
-  no_destination_warning,
-  parse_escalation,
-  parse_on_call,
-} from "../commands/alert_settings.js";
+import { paging_settings } from "./escalation.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
 /** @typedef {import("../client/rooms.js").Room} Room */
@@ -46,10 +36,9 @@ function section(chat, title, room, content) {
 /**
  * @param {Chat} chat
  * @param {Room} room
- * @param {(operation: object) => void} submit Submits an operation and closes the dialog.
  * @returns {HTMLElement}
  */
-export function room_notifications(chat, room, submit) {
+export function room_notifications(chat, room) {
   return section(chat, "Notifications", room.id, ({ levels }) => {
     const default_level = room.privacy === "direct" ? "all" : "mentions";
     const current = new Map(levels).get(room.id) ?? default_level;
@@ -60,41 +49,9 @@ export function room_notifications(chat, room, submit) {
     });
     return [
       make("p", { class: "line" }, make("label", { for: "level" }, "Notify me about"), choice),
-      room.privacy !== "direct" && alert_settings(chat, room, submit),
+      room.privacy !== "direct" && paging_settings(chat, room),
     ];
   });
-}
-
-/**
- * Returns an element that is filled when the server has sent the room's escalation and users on call.
- * @param {Chat} chat
- * @param {Room} room
- * @param {(operation: object) => void} submit
- * @returns {HTMLElement}
- */
-function alert_settings(chat, room, submit) {
-  const element = make("div", {});
-  chat.ask({ type: "alert_settings", room: room.id }).then((settings) => {
-    if (settings.code) return element.append(make("p", { class: "fault" }, settings.text));
-    element.append(
-      make("p", { class: "small" }, `${describe_escalation(settings)} ${describe_on_call(settings.on_call)}`),
-    );
-    const warning = no_destination_warning(settings);
-    if (warning) element.append(make("p", { class: "small fault" }, warning));
-    const steps = { id: "escalation", value: format_escalation(settings), placeholder: "5m ann, 15m bob, repeat 15m" };
-    const escalation_form = field("Escalate untaken alerts (empty to turn off)", "Set", steps, (text) => {
-      const escalation = parse_escalation(text || "off");
-      return escalation ? submit(escalation_operation(room.id, escalation)) : ESCALATION_HELP;
-    });
-    const users = { id: "on-call", value: settings.on_call.join(" "), placeholder: "Usernames, or empty for no one" };
-    const on_call_form = field("On call (@oncall)", "Set", users, (text) => {
-      const on_call = parse_on_call(text || "off");
-      return on_call ? submit({ on_call: { room: room.id, ...on_call } }) : ON_CALL_HELP;
-    });
-    if (chat.moderates(room)) element.append(escalation_form);
-    if (room.may_write) element.append(on_call_form);
-  });
-  return element;
 }
 
 /**

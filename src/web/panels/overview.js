@@ -5,7 +5,7 @@ import { rich } from "../base/rich.js";
 import { moment } from "../base/time.js";
 import { excerpt } from "../files/attachment.js";
 import { more_button } from "../messages/actions.js";
-import { alert_card, assignment, handling_actions } from "../messages/alert.js";
+import { alert_card, handling_actions } from "../messages/alert.js";
 import { heading } from "../messages/heading.js";
 import { subject } from "../client/alerts.js";
 import { handling_of_alert } from "../client/handling.js";
@@ -93,10 +93,8 @@ export class Overview {
       is_alerts
         ? alerts.all.slice(0, this.#rows_max).map((alert) => {
             const handling = handling_of_alert(this.chat, alert);
-            return [
-              [alert, handling, assignment(this.chat, handling), this.chat.is_live],
-              () => this.#alert_row(alert),
-            ];
+            const profiles = [alert.user, alert.assignee].map((user) => user && this.chat.profiles.get(user));
+            return [[alert, handling, profiles, this.chat.is_live], () => this.#alert_row(alert)];
           })
         : inbox.items
             .toReversed()

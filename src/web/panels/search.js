@@ -98,7 +98,6 @@ export class Search {
     const [first = 0] = find_terms(own, words)[0] ?? [];
     const shown = first > EXCERPT_LENGTH - LEAD ? `…${own.slice(first - LEAD)}` : own;
     const text = [hit.title, excerpt({ text: shown, attachment: hit.attachment && { ...hit.attachment, text: shown } }, EXCERPT_LENGTH)].filter(Boolean).join(": ");
-    const { full_name } = this.chat.profiles.get(hit.user);
     const go = () => {
       const room = this.chat.rooms.discover({ room: hit.name, room_id: hit.room });
       // On a phone it lies over the messages.
@@ -107,7 +106,7 @@ export class Search {
     };
     return make("li", {}, make("button", { type: "button", class: "hit", tabindex: -1, onclick: go },
       make("span", { class: "small" }, make("span", { dir: "auto" }, this.chat.rooms.get(hit.room)?.title(this.chat.me) ?? hit.name), make("time", {}, moment(hit.time))),
-      make("span", { dir: "auto" }, make("b", {}, full_name || hit.user), full_name && make("span", { class: "small" }, ` @${hit.user}`), " ", ...marked(text, find_terms(text, words)))));
+      make("span", { dir: "auto" }, make("b", {}, this.chat.profiles.label(hit.user)), " ", ...marked(text, find_terms(text, words)))));
   }
 
   /** @param {number} index */

@@ -23,7 +23,7 @@ export const urgency = (room) => (news_for_you(room) ? 2 : room.unread ? 1 : 0);
  * @returns {number} How many unread messages are for the user.
  */
 export const count_for_you = ({ rooms, membership }) =>
-  [...rooms.values()].reduce((sum, room) => sum + (membership.muted.has(room.id) ? 0 : news_for_you(room)), 0);
+  [...rooms.values()].reduce((sum, room) => sum + (membership.is_muted(room) ? 0 : news_for_you(room)), 0);
 
 /**
  * Returns whether the sidebar lists a room. One that the user has left appears only for a mention.
@@ -50,13 +50,20 @@ export function alert_badge(alerts) {
 const rows = new WeakMap();
 const collator = new Intl.Collator();
 
+/**
+ * Returns whether a room is shown with another user's profile. The name of one who is gone may be another user's by now.
+ * @type {(chat: Chat, room: Room) => boolean}
+ */
+const is_with_one_user = (chat, room) =>
+  room.has_partners && room.participants.length === 2 && !chat.departures.of(room);
+
 /** @type {(chat: Chat, room: Room) => string} */
-const label_of = ({ profiles, me }, room) =>
+const label_of = ({ me }, room) =>
   room.privacy !== "direct"
     ? room.title(me)
     : room.partners(me)[0] === me
       ? "Notes to self"
-      : room.partners(me).map(profiles.name_of).join(", ");
+      : room.partners(me).join(", ");
 
 /**
  * @param {Chat} chat
@@ -65,9 +72,12 @@ const label_of = ({ profiles, me }, room) =>
 export function draw_rooms(chat, current) {
   const focused = document.activeElement?.getAttribute("data-room");
   const listed = [...chat.rooms.values()].filter((room) => is_listed(chat, room));
-  const entries = listed.map((room) => ({ room, label: label_of(chat, room) }));
+  const entries = listed.map((room) => {
+    const label = label_of(chat, room);
+    return { room, label, order: (is_with_one_user(chat, room) && chat.profiles.get(label).full_name) || label };
+  });
   entries.sort(
-    (a, b) => Number(a.room.is_cluster_room) - Number(b.room.is_cluster_room) || collator.compare(a.label, b.label),
+    (a, b) => Number(a.room.is_cluster_room) - Number(b.room.is_cluster_room) || collator.compare(a.order, b.order),
   );
   for (const [id, is_direct] of Object.entries({ "room-list": false, "direct-list": true })) {
     const own = entries.filter(({ room }) => (room.privacy === "direct") === is_direct);
@@ -84,7 +94,7 @@ export function draw_rooms(chat, current) {
 /** @param {Chat} chat */
 function draw_user({ me, profiles, is_live }) {
   const { full_name } = profiles.get(me);
-  at("me").textContent = full_name ?? me;
+  at("me").replaceChildren(profiles.label(me));
   at("my-avatar").replaceChildren(avatar(me, { full_name, online: is_live || undefined }));
 }
 
@@ -97,8 +107,9 @@ function draw_user({ me, profiles, is_live }) {
  */
 function row(chat, room, label, is_current) {
   const [alerts, partners] = [chat.alerts.in_room(room.id), room.partners(chat.me)];
-  const profile = partners.length === 1 ? chat.profiles.with_presence(partners[0]) : {};
-  const is_muted = chat.membership.muted.has(room.id);
+  const is_abandoned = chat.departures.of(room)?.alone;
+  const profile = partners.length === 1 && !is_abandoned ? chat.profiles.with_presence(partners[0]) : {};
+  const is_muted = chat.membership.is_muted(room);
   const [unread, mine] = is_muted ? [0, 0] : [room.unread, news_for_you(room)];
   const state = [
     label,
@@ -108,6 +119,8 @@ function row(chat, room, label, is_current) {
     unread,
     mine,
     profile.online,
+    profile.full_name,
+    is_abandoned,
     alerts.length,
     count_untaken(alerts),
   ];
@@ -121,6 +134,7 @@ function row(chat, room, label, is_current) {
     is_direct && room.title(chat.me),
     room.privacy === "members" && "private",
     is_muted && "muted",
+    is_abandoned && "no one else reads this",
     unread && `${unread} unread`,
     is_mentioned && `${room.mentions} ${room.mentions === 1 ? "mention" : "mentions"}`,
     !is_muted && room.replies && `${room.replies} in threads`,
@@ -135,10 +149,17 @@ function row(chat, room, label, is_current) {
     title: is_direct ? room.title(chat.me) : null,
     onclick: () => chat.subscriptions.open(room),
   };
-  const symbol = !is_direct ? (room.privacy === "members" ? "lock" : "room") : partners.length > 1 && "people";
+  const symbol = !is_direct
+    ? room.privacy === "members"
+      ? "lock"
+      : "room"
+    : room.is_account_notices
+      ? "bell"
+      : partners.length > 1 && "people";
   const content = [
     symbol ? icon(symbol) : avatar(partners[0], { ...profile, is_small: true }),
-    make("span", { class: "label", dir: "auto" }, label),
+    make("span", { class: "label", dir: "auto" }, is_with_one_user(chat, room) ? chat.profiles.label(label) : label),
+    is_abandoned && make("span", { class: "badge" }, "Gone"),
     make("span", { class: "unseen" }, ...facts.map((fact) => (fact ? `, ${fact}` : ""))),
     alert_badge(alerts),
     counter !== 0 && make("span", { class: mine ? "counter you" : "counter", "aria-hidden": "true" }, String(counter)),

@@ -127,8 +127,10 @@ function find(chat, search, typed) {
   const matching = [...rooms.values()]
     .filter(
       (room) =>
-        [room.title(me), ...room.partners(me).map(chat.profiles.name_of)].join(" ").toLowerCase().includes(wanted) &&
-        !(typed[0] === "#" && room.privacy === "direct"),
+        [room.title(me), ...room.partners(me).map((user) => chat.profiles.get(user).full_name)]
+          .join(" ")
+          .toLowerCase()
+          .includes(wanted) && !(typed[0] === "#" && room.privacy === "direct"),
     )
     .sort(
       (a, b) =>

@@ -9,8 +9,8 @@ import { is_this_browser } from "./destinations.js";
 /** @typedef {import("../client/chat.js").Chat} Chat */
 /** @typedef {import("./destinations.js").Listing} Listing */
 /**
- * `is_passed` is undefined while the result is unknown. `actions` are by label.
- * @typedef {{is_passed?: boolean, title: string, text: string, remedy?: string,
+ * `is_passed` is undefined while the result is unknown. `lines` are configuration to copy. `actions` are by label.
+ * @typedef {{is_passed?: boolean, title: string, text: string, remedy?: string, lines?: string,
  *   actions?: Record<string, () => unknown>}} Check
  */
 
@@ -102,6 +102,12 @@ export function check_push(chat, listing, is_untrusted) {
   if (!chat.account) return off("It needs an account, which you can create under Profile.");
   if (typeof listing === "string") return { title: "Push on this device", text: listing };
   const own = listing.destinations.find(is_this_browser);
+  if (!listing.push_key && chat.is_administrator) {
+    const remedy =
+      "Add these lines to /etc/syncnet/cluster.toml on every server, with a contact address for the push services. " +
+      "If it has a [delivery] table, add only the key. Then run “sudo systemctl reload syncnetd”.";
+    return { ...off("Web Push is off on this cluster."), remedy, lines: '[delivery]\nweb_push = "ops@example.org"' };
+  }
   if (!listing.push_key) return off("Web Push is off on this cluster. Ask your administrator.");
   if (is_untrusted) return off("It needs a trusted certificate first.");
   if (!supports_push())
@@ -117,9 +123,10 @@ export function check_push(chat, listing, is_untrusted) {
 
 /**
  * @param {Listing | string} listing
+ * @param {boolean} is_administrator
  * @returns {Check}
  */
-export function check_devices(listing) {
+export function check_devices(listing, is_administrator) {
   if (typeof listing === "string") return { title: "Other devices", text: listing };
   const others = listing.destinations.filter((it) => !is_this_browser(it));
   const working = others.filter(({ problem }) => !problem).length;
@@ -132,7 +139,7 @@ export function check_devices(listing) {
         ? "Open SyncNet on your phone, and turn on push there."
         : listing.endpoints.length
           ? "Add a destination below."
-          : "Ask your administrator to enable Web Push, or set up the ntfy app below.",
+          : `${is_administrator ? "Enable" : "Ask your administrator to enable"} Web Push, or set up the ntfy app below.`,
     };
   }
   const devices = `your ${others.length === 1 ? "other device" : `${others.length} other devices`}`;

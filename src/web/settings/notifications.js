@@ -4,6 +4,7 @@ import { phone_notifications } from "../panels/notification_settings.js";
 import { is_wanted, show_notification } from "../panels/notify.js";
 import { button, is_busy, make } from "../base/dom.js";
 import { icon } from "../base/icons.js";
+import { snippet } from "../base/snippet.js";
 import { check_devices, check_permission, check_push, check_servers } from "./checks.js";
 import { add_form, destination_table, is_this_browser } from "./destinations.js";
 
@@ -81,7 +82,7 @@ export class NotificationChecks {
       check_permission(chat),
       check_push(chat, listing, failover.is_untrusted),
     ];
-    if (chat.account) checks.push(check_devices(listing));
+    if (chat.account) checks.push(check_devices(listing, chat.is_administrator));
     const drawn = JSON.stringify([checks, listing, [...failover.servers]]);
     if (drawn === this.#drawn || is_busy()) return;
     this.#drawn = drawn;
@@ -129,7 +130,7 @@ export class NotificationChecks {
    * @param {HTMLElement} [details]
    * @returns {HTMLElement}
    */
-  #row({ is_passed, title, text, remedy, actions = {} }, is_tinted, details) {
+  #row({ is_passed, title, text, remedy, lines, actions = {} }, is_tinted, details) {
     const buttons = Object.entries(actions).map(([label, run], n, all) =>
       button(label, async () => void (await run(), this.load()), {
         class: !n && all.length > 1 ? "button primary" : "button",
@@ -147,6 +148,7 @@ export class NotificationChecks {
       text && make("p", {}, text),
       details,
       remedy && make("p", { class: "remedy" }, remedy),
+      lines && snippet("Lines to add", lines),
       remedy && buttons.length > 0 && make("p", { class: "buttons" }, ...buttons),
     ];
     const attributes = { class: `check ${kind}${is_tinted ? " tinted" : ""}` };

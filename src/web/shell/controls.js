@@ -36,7 +36,7 @@ export function connect_controls(chat, views) {
     next: (step) => {
       /** @type {(room: import("../client/rooms.js").Room) => unknown} */
       const is_next = (room) =>
-        is_listed(chat, room) && (step < 0 || (urgency(room) && !chat.membership.muted.has(room.id)));
+        is_listed(chat, room) && (step < 0 || (urgency(room) && !chat.membership.is_muted(room)));
       const all = [...chat.rooms.values()].filter((room) => room === view.room || is_next(room));
       const next = all[(all.findIndex((room) => room === view.room) + step + all.length) % all.length];
       if (next && next !== view.room) chat.subscriptions.open(next);

@@ -1,9 +1,10 @@
-// The header of the open room: its name, topic and alerts.
+// The header of the open room: its name, topic and alerts, and the remarks above its message box.
 
 import { at } from "../base/dom.js";
 import { icon } from "../base/icons.js";
 import { rich } from "../base/rich.js";
 import { count_untaken } from "../client/alerts.js";
+import { describe_departed } from "../client/departures.js";
 
 /** @typedef {import("../client/rooms.js").Room} Room */
 
@@ -24,12 +25,14 @@ export class RoomHeader {
 
   /** @param {Room} room While another one is being created, that one is named instead. */
   draw(room) {
-    const { alerts, membership, operations, profiles, me } = this.#chat;
+    const { alerts, departures, membership, operations, profiles, me } = this.#chat;
     const { opening } = operations;
     const open = opening ? [] : alerts.in_room(room.id);
     const [firing, is_direct] = [count_untaken(open), room.privacy === "direct"];
-    const full_names = room.partners(me).flatMap((user) => profiles.get(user).full_name ?? []);
-    const partners = room.participants.length === 1 ? "Notes to self" : full_names.join(", ");
+    const departure = opening ? undefined : departures.of(room);
+    // The title has the username. That of a group may be truncated, so a group shows no full names.
+    const { full_name = "" } = room.participants.length === 2 && !departure ? profiles.get(room.partners(me)[0]) : {};
+    const partners = room.participants.length === 1 ? "Notes to self" : full_name;
     const topic = opening ? "" : is_direct ? partners : room.topic;
     if (room !== this.#room) at("topic").className = "";
     this.#room = room;
@@ -42,6 +45,11 @@ export class RoomHeader {
       at(`${kind}-count`).textContent = `${count} ${kind}`;
     }
     at("left").hidden = !membership.has_left(room.id);
+    at("notices-help").hidden = opening !== null || !room.is_account_notices;
+    at("gone").hidden = !departure?.alone;
+    at("departed").hidden = !departure;
+    at("departed-title").textContent = `${departure?.alone ? "No one else" : "Not everyone"} reads this conversation`;
+    at("departed-text").textContent = departure ? describe_departed(departure.users) : "";
   }
 
   /** @param {boolean} is_firing Whether to show the untaken alerts in turn, or the others. */

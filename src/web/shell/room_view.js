@@ -22,7 +22,8 @@ export class RoomView {
   room = null;
   /** The notes that wait for a room to be open and loaded. @type {[string, boolean][]} */
   #notes = [];
-  #was_archived = false;
+  /** What the placeholders of the message boxes were last drawn for. */
+  #box_state = "";
   /** Whether the user has last pointed at the panel, or moved the focus there. */
   #is_panel_active = false;
   #header;
@@ -127,6 +128,7 @@ export class RoomView {
     if (this.room !== room) {
       this.room?.leave();
       this.replies.enter(room);
+      if (room.has_partners) this.#chat.departures.refresh();
     }
     if (this.room !== room || is_narrow()) this.panel.close();
     this.room = room;
@@ -208,6 +210,9 @@ export class RoomView {
     if (room !== this.room) return;
     const is_seen = messages.is_reading && messages.is_following;
     if (what === "people" || event.event === "placed") this.people.change(room);
+    const { departures } = this.#chat;
+    const is_back = departures.of(room)?.users.includes(event.user);
+    if (is_new && room.has_partners && (is_back || event.event === "placed")) departures.refresh();
     if (is_new && what === "added" && !event.thread_only && event.seq === room.reading.seq + 1 && !is_seen)
       messages.mark_new();
     if (what !== "people" || room.backlog_end === event.position) messages.add();
@@ -251,8 +256,10 @@ export class RoomView {
     messages.refresh();
     messages.bar();
     this.#draw_panel();
-    if (this.#was_archived !== room.archived) this.composer.draw();
-    this.#was_archived = room.archived;
+    const box_state = `${room.archived} ${chat.departures.of(room)?.alone}`;
+    if (this.#box_state !== box_state) for (const { composer } of [this, this.panel]) composer.draw();
+    this.#box_state = box_state;
+    this.people.on_profiles();
   }
 
   /** Shows the messages and uploads that are not stored yet. */

@@ -50,10 +50,9 @@ export class Status {
       typing: typing.users_in(null),
       "thread-typing": thread ? typing.users_in(thread) : [],
     })) {
-      const names = users.length > 2 ? "Several people" : users.map(profiles.name_of).join(" and ");
-      const text = users.length
-        ? [make("b", {}, make("bdi", {}, names)), users.length > 1 ? " are typing…" : " is typing…"]
-        : [];
+      const several = users.length > 2 ? "Several people" : users.join(" and ");
+      const names = users.length === 1 ? profiles.label(users[0]) : make("bdi", {}, several);
+      const text = users.length ? [make("b", {}, names), users.length > 1 ? " are typing…" : " is typing…"] : [];
       at(id).replaceChildren(...text);
     }
   }

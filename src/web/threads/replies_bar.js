@@ -42,7 +42,7 @@ export class RepliesBar {
    * @param {number | null} open_thread
    */
   draw(room, open_thread) {
-    const { inbox, unread } = this.#chat;
+    const { inbox, unread, profiles } = this.#chat;
     const unseen = [...this.#items.values()].flatMap((item) => {
       const loaded = item && room.timeline.get(item.seq);
       const current = item?.in_thread && inbox.items.find(({ id }) => id === item.id);
@@ -54,8 +54,7 @@ export class RepliesBar {
       return item && !is_seen ? [item] : [];
     });
     const latest = unseen.at(-1);
-    const name = latest ? this.#chat.profiles.name_of(latest.user) : "";
-    const drawn = JSON.stringify([latest?.id, unseen.length, name]);
+    const drawn = JSON.stringify([latest?.id, unseen.length, latest && profiles.get(latest.user)]);
     if (drawn === this.#drawn) return;
     this.#drawn = drawn;
     at("replies").hidden = !latest;
@@ -66,7 +65,10 @@ export class RepliesBar {
       unread.read_replies(room, (item) => unseen.some(({ id }) => id === item.id));
       this.draw(room, open_thread);
     };
-    const text = [make("b", {}, make("bdi", {}, name), " replied in a thread: "), excerpt(latest, EXCERPT_LENGTH_MAX)];
+    const text = [
+      make("b", {}, profiles.label(latest.user), " replied in a thread: "),
+      excerpt(latest, EXCERPT_LENGTH_MAX),
+    ];
     at("replies").replaceChildren(
       icon("reply"),
       make("span", { class: "label" }, ...text),

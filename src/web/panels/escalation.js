@@ -1,0 +1,124 @@
+// The forms for a room's users on call and its escalation steps.
+
+import { LIMITS } from "../base/definitions.js";
+import { field, form, input, labeled } from "../base/dialog.js";
+import { button, make } from "../base/dom.js";
+import { duration_warning, parse_duration } from "../base/parse_time.js";
+import { describe_rejection } from "../client/operations.js";
+import {
+  ON_CALL_HELP,
+  describe_escalation,
+  describe_on_call,
+  escalation_operation,
+  escalation_problem,
+  format_period,
+  no_destination_warning,
+  parse_on_call,
+  parse_users,
+} from "../commands/alert_settings.js";
+import { waiting_label } from "../messages/alert.js";
+
+/** A new step is proposed this long after the previous one. */
+const STEP_DISTANCE_MS = 5 * 60_000;
+
+/** @typedef {import("../commands/alert_settings.js").Escalation} Escalation */
+
+/**
+ * Returns an element that is filled when the server has sent the settings. A rejected change stays in its form.
+ * @param {import("../client/chat.js").Chat} chat
+ * @param {import("../client/rooms.js").Room} room
+ * @returns {HTMLElement}
+ */
+export function paging_settings(chat, room) {
+  const summary = make("p", { id: "paging-summary", class: "small", role: "status" });
+  const element = make("div", {}, make("h3", {}, "On call and escalation"), summary);
+
+  /** @type {(prefix?: string) => Promise<any>} */
+  const load = async (prefix = "") => {
+    const settings = await chat.ask({ type: "alert_settings", room: room.id });
+    const text = settings.code ? "" : `${describe_escalation(settings)} ${describe_on_call(settings.on_call)} `;
+    const warning = settings.code ? settings.text : no_destination_warning(settings);
+    summary.replaceChildren(make("b", {}, prefix), text, make("span", { class: "fault" }, warning));
+    return settings;
+  };
+  /** @type {(operation: object) => Promise<string>} */
+  const save = async (operation) => {
+    summary.firstElementChild?.replaceChildren(`${waiting_label(chat)} `);
+    const outcome = await chat.operations.perform_if_supported(operation);
+    await load(outcome.code ? "" : "Saved. ");
+    if (!outcome.code) summary.scrollIntoView({ block: "nearest" });
+    return outcome.code ? describe_rejection(operation, outcome) : "";
+  };
+
+  load().then((settings) => {
+    if (settings.code) return;
+    const users = { id: "on-call", value: settings.on_call.join(" "), placeholder: "Usernames, or empty for no one" };
+    const on_call_form = field("On call (@oncall)", "Set", { ...users, autocapitalize: "none" }, (text) => {
+      const on_call = parse_on_call(text || "off");
+      return on_call ? save({ on_call: { room: room.id, ...on_call } }) : ON_CALL_HELP;
+    });
+    if (room.may_write) element.append(on_call_form);
+    if (chat.moderates(room)) element.append(steps_form(settings, (it) => save(escalation_operation(room.id, it))));
+  });
+  return element;
+}
+
+/**
+ * @param {Escalation} current
+ * @param {(escalation: Escalation) => Promise<string>} save Returns the error, if there is one.
+ * @returns {HTMLElement}
+ */
+function steps_form(current, save) {
+  /** @type {(step: Escalation["steps"][0]) => {delay: HTMLInputElement, users: HTMLInputElement}} */
+  const controls_of = ({ after_ms, users }) => ({
+    delay: input({ value: format_period(after_ms) }),
+    users: input({ value: users.join(" "), placeholder: "Usernames, or oncall" }),
+  });
+  /** @type {(control: HTMLInputElement) => number} */
+  const duration_in = (control) => parse_duration(control.value.trim()) ?? 0;
+  const rows = current.steps.map(controls_of);
+  const list = make("div", {});
+  const repeat = input({ value: current.repeat_ms && format_period(current.repeat_ms), placeholder: "Never" });
+  const repeat_label = labeled("Repeat the last step every", repeat);
+
+  /** @type {() => void} */
+  const add_step = () => {
+    const last = rows.at(-1);
+    const after_ms = (last ? duration_in(last.delay) : 0) + STEP_DISTANCE_MS;
+    rows.push(controls_of({ after_ms, users: last ? [] : ["oncall"] }));
+    draw();
+    rows.at(-1)?.delay.focus();
+  };
+  /** @type {(index: number) => void} */
+  const remove_step = (index) => {
+    rows.splice(index, 1);
+    draw();
+    add.focus();
+  };
+  const add = button("Add a step", add_step, { class: "button" });
+  /** @type {() => void} */
+  const draw = () => {
+    const steps = rows.map(({ delay, users }, index) =>
+      make(
+        "div",
+        { class: "escalation-step" },
+        labeled(`Step ${index + 1}: after`, delay),
+        labeled(`Step ${index + 1}: notify`, users),
+        button("Remove", () => remove_step(index), { class: "plain", "aria-label": `Remove step ${index + 1}` }),
+      ),
+    );
+    list.replaceChildren(...steps, add);
+    add.hidden = rows.length >= LIMITS.ESCALATION_STEPS_MAX;
+    repeat_label.hidden = !rows.length;
+  };
+  draw();
+
+  const about =
+    "Each step notifies more users while no one has taken an alert. Its time counts from the alert’s start.";
+  return form([make("p", { class: "small" }, about), list, repeat_label], "Save escalation", async () => {
+    const steps = rows.map(({ delay, users }) => ({ after_ms: duration_in(delay), users: parse_users(users.value) }));
+    const escalation = { steps, repeat_ms: steps.length && repeat.value.trim() ? duration_in(repeat) : null };
+    const warnings = [...rows.map(({ delay }) => delay), repeat].map(({ value }) => duration_warning(value));
+    return escalation_problem(escalation) || (await save(escalation)) || warnings.find(Boolean);
+  });
+}
