@@ -17,6 +17,15 @@ export async function audit(page, screen) {
   assert.deepEqual(told, [], `${screen}: ${told.join("\n")}`);
 }
 
+/** Checks it at the width of a desktop and of a phone. */
+export async function audit_widths(page, screen) {
+  const size = page.viewportSize();
+  await audit(page, screen);
+  await page.setViewportSize({ width: 390, height: 844 });
+  await audit(page, `${screen}-phone`);
+  await page.setViewportSize(size);
+}
+
 export default async function access() {
   const { http, post, program, running, end } = await cluster();
   try {

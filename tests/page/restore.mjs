@@ -14,7 +14,7 @@ const IDS = ["server1", "server2", "server3"];
  * @param {string} folder
  * @returns {Promise<import("node:child_process").ChildProcess>}
  */
-async function start_replica(folder) {
+export async function start_replica(folder) {
   const shared = readFileSync(join(folder, "cluster.toml"), "utf8");
   const ports = await free_ports(4);
   const lines = ["client", "http", "heartbeat", "peer"].map((name, index) => `${name}_port = ${ports[index]}\n`);

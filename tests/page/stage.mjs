@@ -163,6 +163,7 @@ export async function person(name, place, { room = "ops", password = "", init, u
       await act(page.locator("#log > li", { hasText: text }).first(), "Reply");
       await page.waitForSelector("#thread-text");
     },
+    presses: (name) => page.getByRole("button", { name, exact: true }).click(),
     /** Opens a section of the settings. */
     settings: async (section = "Profile") => {
       await page.click("#settings");

@@ -36,6 +36,33 @@ export function perform({ page }, port, acts) {
   );
 }
 
+/**
+ * Sends a request on a separate connection of a logged-in user.
+ * @param {any} user
+ * @param {number} port
+ * @param {object} query
+ * @returns {Promise<any>} The response.
+ */
+export function request({ page }, port, query) {
+  return page.evaluate(
+    ([url, query]) =>
+      new Promise((done, fail) => {
+        const socket = new WebSocket(url);
+        const identify = { type: "identify", key: JSON.parse(localStorage["syncnet.key"]) };
+        const unsent = [identify, { id: 1, once: Date.now(), ...query }];
+        socket.addEventListener("close", () => fail(new Error("disconnected")));
+        socket.addEventListener("message", ({ data }) => {
+          const message = JSON.parse(data);
+          if (message.type === "welcome") socket.send(JSON.stringify(unsent.shift()));
+          if (!("id" in message)) return;
+          done(message);
+          socket.close();
+        });
+      }),
+    [`ws://127.0.0.1:${port}/api/v1/chat`, query],
+  );
+}
+
 /** Runs in a page, and counts the room events and the room objects that it receives in `window.received`. */
 export function count_received() {
   window.received = { events: 0, rooms: 0, lists: 0 };
