@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { audit_widths } from "./access.mjs";
 import { PASSWORD } from "./attention.mjs";
 import { start_replica } from "./restore.mjs";
-import { cluster, person } from "./stage.mjs";
+import { cluster, person, until } from "./stage.mjs";
 import { request } from "./traffic.mjs";
 
 /** @returns {Promise<void>} */
@@ -13,6 +13,9 @@ export default async function members() {
   const { http, clients, folder, program, running, end } = await cluster();
   try {
     program("syncnetctl", ["user", "add", "mara", "--admin", "--config", "cluster.toml"]);
+    // An open page would reload to learn the new address.
+    running.push(await start_replica(folder));
+    await until("server4 has joined", async () => (await (await fetch(`http://127.0.0.1:${http[2]}/metrics`)).text()).includes('role="replica"} 1'));
     const mara = await person("mara", http[2], { password: PASSWORD });
     const jonas = await person("jonas", http[1], { password: PASSWORD });
     const { page, presses, shows } = mara;
@@ -33,7 +36,6 @@ export default async function members() {
     await jonas.context.close();
 
     await page.click("#to-cluster");
-    running.push(await start_replica(folder));
     await shows("#members", /server4replica · [\d.:]+Promote/);
     running[0].kill("SIGKILL");
     await shows("#members", /server1voter · \S+ · not reachable/);
