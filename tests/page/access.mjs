@@ -88,7 +88,7 @@ export default async function access() {
     await page.keyboard.press("Escape");
     assert.equal(await page.evaluate(() => document.activeElement.id), "text");
 
-    for (const section of ["Profile", "Notifications", "Appearance", "Password", "Integrations", "Invitations", "Users"]) {
+    for (const section of ["Profile", "Notifications", "Appearance", "Password", "Integrations and", "Invitations", "Users"]) {
       await mara.settings(section);
       await check(`settings-${section.toLowerCase()}`);
     }

@@ -52,7 +52,7 @@ export default async function departures() {
       await page.evaluate(() => (window.notifications = []));
       const destination = { endpoint: "iphone", recipient, priority: 5 };
       assert.equal((await request(mara, http[0], { type: "add_destination", destination })).text, undefined);
-      await mara.is_notified("Account notice: ");
+      await mara.is_notified("Account notice from mara: ");
       await mara.shows("#direct-list .new", /account notices.*1 unread/);
       await mara.goes("@account notices");
       await mara.shows("#direct-list .new", /^$/);

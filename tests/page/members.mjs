@@ -15,7 +15,9 @@ export default async function members() {
     program("syncnetctl", ["user", "add", "mara", "--admin", "--config", "cluster.toml"]);
     // An open page would reload to learn the new address.
     running.push(await start_replica(folder));
-    await until("server4 has joined", async () => (await (await fetch(`http://127.0.0.1:${http[2]}/metrics`)).text()).includes('role="replica"} 1'));
+    await until("server4 has joined", async () =>
+      (await (await fetch(`http://127.0.0.1:${http[2]}/metrics`)).text()).includes('role="replica"} 1'),
+    );
     const mara = await person("mara", http[2], { password: PASSWORD });
     const jonas = await person("jonas", http[1], { password: PASSWORD });
     const { page, presses, shows } = mara;

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { copyFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { audit_widths } from "./access.mjs";
 import { PASSWORD } from "./attention.mjs";
@@ -14,13 +14,14 @@ const ROOM = "ann's$(false);é";
 /** @returns {Promise<void>} */
 export default async function ping_commands() {
   const { http, folder, program, running, end } = await cluster(
-    '[tls]\ncertificate_file = "server.crt"\nkey_file = "server.key"',
+    '[tls]\ncertificate_file = "tls/server.crt"\nkey_file = "tls/server.key"',
   );
   try {
     program("syncnetctl", ["user", "add", "mara", "--admin", "--config", "cluster.toml"]);
     const [url, options] = [`https://127.0.0.1:${http[1]}/`, { password: PASSWORD, room: ROOM }];
     const mara = await person("mara", url, options);
     const jonas = await person("jonas", url, options);
+    copyFileSync(join(folder, "tls/ca.crt"), join(folder, "ca.crt"));
     writeFileSync(join(folder, "your-job"), "#!/bin/sh\necho ran\nexit $CODE\n", { mode: 0o755 });
     /** @type {(command: string, code: number, output?: string) => void} */
     const run = (command, code, output = "ran\n") => {

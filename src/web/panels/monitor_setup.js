@@ -77,7 +77,7 @@ function command_step(chat, monitor) {
   const notes = [
     "Both try every server, and the job runs even if all are down.",
     needs_ca() &&
-      "For curl, copy the cluster’s ca.crt to the home directory. With a public certificate, omit --cacert.",
+      "For curl, copy the cluster’s ca.crt to the home directory. Behind a proxy with another certificate, omit --cacert.",
     curl.includes("%") && "In a crontab, write each % as \\%.",
   ];
   return make(

@@ -69,7 +69,7 @@ export class Notifier {
     const { reason, user, position, alert } = notice;
     const place = room.title(this.chat.me);
     const title = reason === "alert" ? `${subject(notice) || "Alert"} (${place})` : reason === "escalation" ? `Untaken alert (${place})`
-      : room.is_account_notices ? "Account notice" : place === `@${user}` ? user : `${user} in ${place}`;
+      : room.is_account_notices ? `Account notice from ${user}` : place === `@${user}` ? user : `${user} in ${place}`;
     if (Date.now() - this.burst.began > BURST_MS) this.burst = { began: Date.now(), count: 0 };
     const is_storm = (reason === "alert" || reason === "message") && (this.burst.count += 1) > BURST;
     // All tabs and Web Push use the same tag, so the browser shows it once.

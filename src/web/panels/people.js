@@ -65,7 +65,7 @@ export class People {
     const absent = [...new Set([...away, ...left])].filter((name) => !here.includes(name));
     const names = (this.chat.directory.in_room = [...here, ...absent]);
     // A user's own tokens post under the user's name.
-    const programs = new Set(room.items.slice(-RECENT).filter(({ event, user }) => event === "notice" && !names.includes(user) && !is_system(user)).map(({ user }) => user));
+    const programs = new Set(room.items.slice(-RECENT).filter(({ event, user }) => (event === "notice" || is_bot(user)) && !names.includes(user) && !is_system(user)).map(({ user }) => user));
     for (const name of [...this.listed.here, ...this.listed.away]) if (is_bot(name)) programs.add(name);
     const part = (/** @type {string} */ title, /** @type {string[]} */ names, /** @type {string} */ dot) => (names.length ? [
       make("h3", {}, `${title} (${names.length})`),
