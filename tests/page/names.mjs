@@ -104,7 +104,7 @@ async function check_bots(bob, eve, http, post) {
   await bob.says("/private plans");
   await bob.presses("Add a team integration");
   await bob.says("deploy", "dialog input");
-  await bob.shows("dialog .fault", /personal/);
+  await bob.shows("dialog .fault", /belongs to a user/);
   await bob.says("ci", "dialog input");
   await page.click('[data-user="ci [bot]"]');
   await bob.presses("Remove from room");
