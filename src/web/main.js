@@ -1,5 +1,6 @@
 // The entry point: connects the client to the views.
 
+import { draw_checklist_links } from "./admin/checklist.js";
 import { Notifier, follow_choice, offer } from "./panels/notify.js";
 import { Overview } from "./panels/overview.js";
 import { Search } from "./panels/search.js";
@@ -204,6 +205,7 @@ function draw_soon() {
     if (is_busy()) return draw_soon();
     if (router.view === "settings") settings.draw(router.section);
     draw_rooms(chat, at("chat").hidden ? null : view.room);
+    draw_checklist_links(chat);
     overview.draw();
     router.update_title();
     notifier.share_watching();
@@ -259,9 +261,9 @@ link_rooms((name) => chat.rooms.typed(name)?.name);
 add_icons();
 apply_theme();
 draw_rooms(chat, null);
-router.start();
 // The login form repeats this, but needs a server.
 if (logout_notice()) dialog("Logged out", make("p", {}, logout_notice()));
+router.start();
 setInterval(() => chat.outbox.all.length && draw_outbox(), OUTBOX_TICK_MS);
 // Queued messages are stored, but they are sent only while a tab is open.
 addEventListener("beforeunload", (event) => {

@@ -1,20 +1,14 @@
 // The section of the settings, and the dialog, in which administrators add and change accounts.
 
 import { LIMITS } from "../base/definitions.js";
-import { dialog, field, form, input, labeled, select } from "../base/dialog.js";
+import { dialog, form, input, labeled, select } from "../base/dialog.js";
 import { button, confirming, make } from "../base/dom.js";
-import { matching_names } from "../client/directory.js";
-import { ServerList, date, entry } from "./parts.js";
-import { key_list } from "./tokens.js";
+import { access_list } from "./access.js";
+import { offboard } from "./offboarding.js";
+import { PASSWORD_FIELD, ServerList, date, entry } from "./parts.js";
+import { reset_password } from "./password_reset.js";
 
 const ROWS_MAX = 100;
-export const PASSWORD_FIELD = {
-  type: "password",
-  minlength: LIMITS.PASSWORD_BYTES.min,
-  maxlength: LIMITS.PASSWORD_BYTES.max,
-  required: true,
-  autocomplete: "new-password",
-};
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
 /** @typedef {{name: string, administrator: boolean, suspended: boolean, has_password: boolean, since: number}} Account */
@@ -23,7 +17,7 @@ export const PASSWORD_FIELD = {
  * @param {Chat} chat
  * @returns {Promise<Account[] | string>} All accounts, or an error message.
  */
-async function load_accounts(chat) {
+export async function load_accounts(chat) {
   /** @type {Account[]} */
   const accounts = [];
   for (let more = true; more;) {
@@ -48,6 +42,8 @@ const facts = ({ administrator, suspended, has_password, since }) => [
  * @returns {HTMLElement[]}
  */
 export function users_section(chat) {
+  // The directory has the full names.
+  chat.directory.refresh();
   let loaded = load_accounts(chat);
   /** @type {() => Promise<void>} */
   const reload = () => {
@@ -59,14 +55,14 @@ export function users_section(chat) {
     const accounts = await loaded;
     if (typeof accounts === "string") return accounts;
     const by_name = new Map(accounts.map((account) => [account.name, account]));
-    const names = matching_names([...by_name.keys()], filter.value.trim().replace(/^@/, ""));
+    const names = chat.directory.matching([...by_name.keys()], filter.value.trim().replace(/^@/, ""));
     const rows = names.slice(0, ROWS_MAX).map((name) => {
       const account = /** @type {Account} */ (by_name.get(name));
       const attributes = { class: "plain", "aria-label": `Manage ${name}` };
       return entry(
         name,
         facts(account),
-        button("Manage", () => manage_account(chat, account, reload), attributes),
+        button("Manage", () => manage_account(chat, account, accounts, reload), attributes),
       );
     });
     if (names.length > ROWS_MAX) rows.push(entry(`${names.length - ROWS_MAX} more`, ["Type a name to see others."]));
@@ -95,21 +91,20 @@ export function users_section(chat) {
 /**
  * @param {Chat} chat
  * @param {Account} account
+ * @param {Account[]} accounts
  * @param {() => void} on_change
  */
-function manage_account(chat, account, on_change) {
+function manage_account(chat, account, accounts, on_change) {
   const { name, administrator, suspended } = account;
   const status = make("p", { class: "fault", role: "alert" });
-  /** @type {(change: object | string) => Promise<string | undefined>} */
-  const apply = async (change) => {
-    const error = await chat.change({ type: "change_account", name, change });
-    if (!error && status.isConnected) box.close();
-    if (!error) on_change();
-    return error;
-  };
   /** @type {(label: string, change: object) => HTMLElement} */
   const action = (label, change) =>
-    confirming(label, async () => void (status.textContent = (await apply(change)) ?? ""));
+    confirming(label, async () => {
+      const error = await chat.change({ type: "change_account", name, change });
+      status.textContent = error ?? "";
+      if (!error && status.isConnected) box.close();
+      if (!error) on_change();
+    });
   const box = dialog(
     name,
     make("p", { class: "small" }, facts(account).filter(Boolean).join(" · ")),
@@ -117,16 +112,19 @@ function manage_account(chat, account, on_change) {
       "p",
       { class: "buttons" },
       action(administrator ? "Demote to member" : "Promote to administrator", { administrator: !administrator }),
-      action(suspended ? "Reactivate" : "Suspend", { suspended: !suspended }),
+      button("Reset password", () => reset_password(chat, account, on_change)),
+    ),
+    make(
+      "p",
+      { class: "buttons" },
+      suspended && action("Reactivate", { suspended: false }),
+      button(suspended ? "Hand over" : "Suspend", () =>
+        offboard(chat, account, { deletes: false, accounts, on_change }),
+      ),
+      button("Delete", () => offboard(chat, account, { deletes: true, accounts, on_change })),
     ),
     status,
-    field("New password, which also revokes all logins and tokens", "Reset", PASSWORD_FIELD, (password) =>
-      apply({ password }),
-    ),
-    field("Delete this account", "Delete", { placeholder: `Type ${name} to confirm` }, (typed) =>
-      typed === name ? apply("deleted") : `Type ${name} to delete the account. This can’t be undone.`,
-    ),
-    make("h3", {}, "Logins and tokens"),
-    key_list(chat, name).element,
+    make("h3", {}, "Logins, tokens and destinations"),
+    access_list(chat, name).element,
   );
 }

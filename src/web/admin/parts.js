@@ -1,8 +1,48 @@
-// What the lists of accounts, invitations and tokens share.
+// What the lists and forms of accounts, invitations and tokens share.
 
+import { LIMITS } from "../base/definitions.js";
+import { input } from "../base/dialog.js";
 import { confirming, copier, make } from "../base/dom.js";
+import { BASE } from "../base/site.js";
 
 export const DAY_MS = 86_400_000;
+export const PASSWORD_FIELD = {
+  type: "password",
+  minlength: LIMITS.PASSWORD_BYTES.min,
+  maxlength: LIMITS.PASSWORD_BYTES.max,
+  required: true,
+  autocomplete: "new-password",
+};
+
+/** @type {(request: object | string) => object} */
+export const ownership = (request) => ({ type: "ownership", request });
+
+/**
+ * @param {import("../client/chat.js").Chat} chat
+ * @returns {Promise<boolean>} Whether the cluster's feature level is too low for `ownership` requests.
+ */
+export async function lacks_ownership(chat) {
+  return (await chat.ask(ownership("departures"))).code === "not_yet";
+}
+
+/** @type {(count: number, noun: string) => string} */
+export const counted = (count, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;
+
+/** @type {(label: string, section: string, attributes?: object) => HTMLElement} */
+export const settings_link = (label, section, attributes = {}) =>
+  make("a", { href: `${BASE}?view=settings&section=${section}`, "data-route": true, ...attributes }, label);
+
+/**
+ * @param {string} label
+ * @param {string} hint
+ * @param {boolean} [checked]
+ * @returns {{box: HTMLInputElement, element: HTMLElement}}
+ */
+export function checkbox(label, hint, checked = false) {
+  const box = input({ type: "checkbox", autocomplete: null, checked });
+  const text = make("span", {}, label, " ", make("span", { class: "small" }, hint));
+  return { box, element: make("div", { class: "option" }, make("label", {}, box, text)) };
+}
 
 /** @type {(text: string) => HTMLElement[]} */
 export const copyable = (text) => [make("code", {}, text), copier("Copy", text, { class: "plain" })];

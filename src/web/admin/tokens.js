@@ -5,7 +5,9 @@ import { form, input, labeled, select } from "../base/dialog.js";
 import { make } from "../base/dom.js";
 import { SHARED_BASE } from "../base/site.js";
 import { random } from "../base/store.js";
-import { DAY_MS, ServerList, copyable, date, encode_token, entry } from "./parts.js";
+import { SCOPES, key_list } from "./access.js";
+import { BOT_LABEL_BYTES_MAX, create_bot_token, create_named_bot_token } from "./bot_token.js";
+import { DAY_MS, copyable, encode_token } from "./parts.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
 
@@ -55,12 +57,6 @@ const INTEGRATIONS = {
     advice: "The URL contains the token.",
   },
 };
-const SCOPES = [
-  ["post", "Post only, as a bot"],
-  ["write", "Read and post"],
-  ["read", "Read only"],
-  ["all", "Everything that you can do"],
-];
 const LIFETIMES = [
   [0, "Never"],
   [7, "In 7 days"],
@@ -69,30 +65,18 @@ const LIFETIMES = [
 ];
 
 /**
- * Lists the logins and tokens of an account.
- * @param {Chat} chat
- * @param {string} [name] Another account than the user's.
- * @returns {ServerList}
+ * @param {HTMLElement} place
+ * @param {Record<string, string>} values A new token, and what goes with it.
+ * @param {...string} remarks
  */
-export function key_list(chat, name) {
-  /** @type {ServerList} */
-  const list = new ServerList(chat, async () => {
-    const { keys, text } = await chat.ask({ type: "keys", name });
-    if (keys && !name) chat.set_keys(keys);
-    if (!keys?.length) return text ?? "None.";
-    return keys.map((/** @type {any} */ { id, label, scope, rooms, since, used, until, current }) => {
-      const facts = [
-        current && "This browser",
-        SCOPES.find(([value]) => value === scope)?.[1].replace(" that you can do", "") ?? scope,
-        rooms.length && `only in ${rooms.join(", ")}`,
-        since && `created ${date(since)}`,
-        used && `last used ${date(used)}`,
-        until && `${until > Date.now() ? "expires" : "expired"} ${date(until)}`,
-      ];
-      return entry(label || id, facts, !current && list.action("Revoke", { type: "revoke_key", name, key: id }));
-    });
-  });
-  return list;
+function show_token(place, values, ...remarks) {
+  const terms = Object.entries(values).flatMap(([term, text]) => [
+    make("dt", {}, term),
+    make("dd", {}, ...copyable(text)),
+  ]);
+  const notes = ["The token is shown only once.", ...remarks].map((text) => make("p", { class: "small" }, text));
+  place.replaceChildren(make("dl", { class: "subscription" }, ...terms), ...notes);
+  place.scrollIntoView({ block: "nearest" });
 }
 
 /**
@@ -103,39 +87,31 @@ export function integrations_section(chat) {
   const list = key_list(chat);
   const writable = [...chat.rooms.values()].filter((room) => room.privacy !== "direct" && room.may_write);
   const rooms = writable.map(({ name }) => [name, name]).sort(([a], [b]) => a.localeCompare(b));
-  /**
-   * Creates a token, and shows it in `place`.
-   * @type {(place: HTMLElement, settings: object, url?: (token: string) => string, advice?: string) => Promise<string | void>}
-   */
-  const create = async (place, settings, url, advice = "") => {
-    const key = random(32);
-    const error = await chat.change({ type: "add_token", key, ...settings });
-    if (error) return error;
-    const token = encode_token(key);
-    const lines = [...(url ? [["URL", url(token)]] : []), ["Token", token]];
-    const terms = lines.flatMap(([term, text]) => [make("dt", {}, term), make("dd", {}, ...copyable(text))]);
-    const remark = make("p", { class: "small" }, `${advice} The token is shown only once.`.trim());
-    place.replaceChildren(make("dl", { class: "subscription" }, ...terms), remark);
-    place.scrollIntoView({ block: "nearest" });
-    return list.reload();
-  };
 
   const tool = select(Object.entries(INTEGRATIONS).map(([value, { title }]) => [value, title]));
   const target = select(rooms, writable.find((room) => room.is_open)?.name, { required: true });
-  const bot = input({ maxlength: LIMITS.NAME_BYTES_MAX - " [bot]".length, placeholder: "The tool’s name" });
+  const bot = input({ maxlength: BOT_LABEL_BYTES_MAX, placeholder: "The tool’s name" });
   const webhook = make("div", { id: "webhook", role: "status" });
   const connect = form(
     [labeled("Tool", tool), labeled("Posts to", target), labeled("Bot name", bot)],
     "Create webhook URL",
-    () => {
-      const [{ url, advice }, room] = [INTEGRATIONS[tool.value], target.value];
-      const settings = { label: bot.value.trim() || tool.value, scope: "post", rooms: [room] };
-      return create(
+    async () => {
+      const [{ url, advice }, room, name] = [INTEGRATIONS[tool.value], target.value, bot.value.trim()];
+      const created = await (name
+        ? create_named_bot_token(chat, name, room)
+        : create_bot_token(chat, tool.value, room));
+      if ("error" in created) return created.error;
+      const { token, label, is_team } = created;
+      const owner = is_team
+        ? `${label} belongs to the team, and is listed under All integrations.`
+        : `${label} is your personal bot. It stops with your account, unless an administrator adopts it.`;
+      show_token(
         webhook,
-        settings,
-        (token) => url(encodeURIComponent(room), token),
-        `${advice ?? ""} ${ONE_ADDRESS}`,
+        { URL: url(encodeURIComponent(room), token), Token: token },
+        `${advice} ${ONE_ADDRESS}`,
+        owner,
       );
+      return list.reload();
     },
   );
 
@@ -148,14 +124,14 @@ export function integrations_section(chat) {
     labeled("Rooms", room),
     labeled("Expires", days),
   ];
-  const add = form(controls, "Create token", () => {
+  const add = form(controls, "Create token", async () => {
     const until = Number(days.value) ? Date.now() + Number(days.value) * DAY_MS : undefined;
-    return create(result, {
-      label: label.value.trim(),
-      scope: scope.value,
-      rooms: room.value ? [room.value] : [],
-      until,
-    });
+    const key = random(32);
+    const settings = { label: label.value.trim(), scope: scope.value, rooms: room.value ? [room.value] : [], until };
+    const error = await chat.change({ type: "add_token", key, ...settings });
+    if (error) return error;
+    show_token(result, { Token: encode_token(key) });
+    return list.reload();
   });
 
   const authorship = "The tool posts under its own name, marked as a bot. It can’t read anything.";

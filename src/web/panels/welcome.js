@@ -7,6 +7,7 @@ import { SHARED_BASE } from "../base/site.js";
 import { tracks } from "../cluster/tracks.js";
 import { invitation_code } from "../client/invitation.js";
 import { authenticate, enter_as, logout_notice } from "../client/login.js";
+import { is_resetting } from "./new_password.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
 
@@ -25,6 +26,7 @@ function live(chat, servers) {
 
 /** @param {Chat} chat @param {Servers} servers @param {string} fault */
 export function greet(chat, servers, fault) {
+  if (is_resetting()) return;
   if (is_open("welcome")) {
     // Whoever is typing goes on, at another server.
     if (fault) /** @type {HTMLElement} */ (document.querySelector(".welcome .fault")).textContent = fault;
@@ -84,6 +86,8 @@ export function greet(chat, servers, fault) {
       invitation.hidden = false;
       code.focus();
     }), " or open the invite link."),
+    !invited && make("h2", {}, "Forgot your password?"),
+    !invited && make("p", {}, "Ask an administrator for a reset link."),
     ...(invited && location.hash.includes("&pin=") ? [make("h2", {}, "Did you see a certificate warning?"),
       make("p", {}, "Ask your administrator for browser-ca.crt and import it. Without it, this browser can’t fail over.")] : []));
   const mark = shape("svg", { class: "mark", viewBox: "0 0 24 24", "aria-hidden": "true" }, shape("path", { d: "M2 5h10M7 12h10M12 19h10" }));
@@ -94,4 +98,4 @@ export function greet(chat, servers, fault) {
   if (fault) wrong.textContent = fault;
 }
 
-export const greeted = () => close("welcome");
+export const greeted = () => !is_resetting() && close("welcome");

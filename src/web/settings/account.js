@@ -1,9 +1,8 @@
-// The sections of the settings for the user's profile, password and appearance.
+// The sections of the settings for the user's profile and appearance.
 
 import { LIMITS } from "../base/definitions.js";
-import { PASSWORD_FIELD } from "../admin/accounts.js";
-import { key_list } from "../admin/tokens.js";
-import { field, input, labeled, select } from "../base/dialog.js";
+import { PASSWORD_FIELD } from "../admin/parts.js";
+import { field, select } from "../base/dialog.js";
 import { button, make } from "../base/dom.js";
 import { always } from "../base/store.js";
 import { show_own_files } from "../files/own_files.js";
@@ -114,22 +113,5 @@ function guest_profile(chat) {
       if (!fault) location.reload();
       return fault;
     }),
-  ];
-}
-
-/**
- * @param {Chat} chat
- * @returns {Part[]}
- */
-export function password_section(chat) {
-  const old = input({ type: "password", autocomplete: "current-password" });
-  return [
-    make("div", { class: "field-form" }, labeled("Current password", old)),
-    field("New password", "Change", PASSWORD_FIELD, async (password) => {
-      const error = await chat.change({ type: "password", old: old.value, new: password });
-      return error ?? confirmation("Password changed.");
-    }),
-    make("h3", {}, "Your logins and tokens"),
-    key_list(chat).element,
   ];
 }

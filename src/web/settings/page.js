@@ -1,12 +1,15 @@
 // The settings: one page, with an address for each section.
 
 import { users_section } from "../admin/accounts.js";
+import { checklist_section } from "../admin/checklist.js";
+import { all_integrations_section } from "../admin/integrations.js";
 import { invitations_section } from "../admin/invitations.js";
 import { integrations_section } from "../admin/tokens.js";
 import { at, make } from "../base/dom.js";
 import { BASE } from "../base/site.js";
-import { appearance_section, password_section, profile_section } from "./account.js";
+import { appearance_section, profile_section } from "./account.js";
 import { NotificationChecks } from "./notifications.js";
+import { password_section } from "./password.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
 /** @typedef {{title: string, needs?: "account" | "is_administrator", content: (chat: Chat) => import("../base/dom.js").Part[]}} Section */
@@ -32,8 +35,10 @@ export class SettingsPage {
       appearance: { title: "Appearance", content: appearance_section },
       password: { title: "Password and logins", needs: "account", content: password_section },
       integrations: { title: "Integrations and tokens", needs: "account", content: integrations_section },
+      setup: { title: "Setup checklist", needs: "is_administrator", content: checklist_section },
       invitations: { title: "Invitations", needs: "is_administrator", content: () => [invitations_section(chat)] },
       users: { title: "Users", needs: "is_administrator", content: users_section },
+      "all-integrations": { title: "All integrations", needs: "is_administrator", content: all_integrations_section },
     };
   }
 
