@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { audit } from "./access.mjs";
 import { PASSWORD } from "./attention.mjs";
 import { cluster, person, text_of, until } from "./stage.mjs";
+import { confirm, manage, press } from "./team.mjs";
 
 /** @typedef {Awaited<ReturnType<typeof person>>} User */
 
@@ -26,12 +27,6 @@ const TOOLS = {
   ntfy: [basic, "ntfy"],
 };
 
-/** @type {(scope: any, name: string) => Promise<void>} */
-const confirm = async (scope, name) => {
-  await scope.getByRole("button", { name, exact: true }).click();
-  await scope.getByRole("button", { name: `Confirm ${name.toLowerCase()}` }).click();
-};
-
 /** @param {User} ann */
 async function tokens(ann) {
   const { page } = ann;
@@ -40,7 +35,7 @@ async function tokens(ann) {
   for (const [tool, [headers, body]] of Object.entries(TOOLS)) {
     await page.getByLabel("Tool").selectOption(tool);
     await page.click("text=Create webhook URL");
-    await ann.shows(".listing", new RegExp(`${tool}Post only, as a bot · only in ops`));
+    await ann.shows("#webhook", new RegExp(`${tool} belongs to the team`));
     [url, token] = await page.locator("#webhook code").allTextContents();
     const type = tool === "ntfy" ? "text/plain" : "application/json";
     const response = await fetch(url, { method: "POST", headers: { "Content-Type": type, ...headers(token) }, body });
@@ -51,10 +46,12 @@ async function tokens(ann) {
   /** @type {(address: string) => Promise<number>} */
   const post = async (address) => (await fetch(address, { method: "POST", headers: basic(token), body: "no" })).status;
   assert.equal(await post(url.replace(/ops$/, "lobby")), 403);
-  await confirm(page.locator(".listing li", { hasText: "ntfyPost" }), "Revoke");
-  await page.locator(".listing li", { hasText: "ntfyPost" }).waitFor({ state: "detached" });
+  await manage(ann, "ntfy [bot]", "only in ops");
+  await confirm(page, "Revoke");
+  await ann.shows(".listing", /ntfy \[bot\]No token/);
   assert.equal(await post(url), 401);
 
+  await ann.settings("Integrations and tokens");
   await page.getByLabel("Label").fill("reader");
   await page.getByLabel("Access").selectOption("read");
   await page.getByLabel("Expires").selectOption("7");
@@ -63,6 +60,9 @@ async function tokens(ann) {
   token = await page.textContent("#token code");
   assert.match(await (await fetch(`${url}/raw?poll=1`, { headers: basic(token) })).text(), /ntfy/);
   assert.equal(await post(url), 403);
+  await confirm(page.locator(".listing > li", { hasText: "readerRead" }), "Revoke");
+  await ann.shows(".listing b", /^browser$/);
+  assert.equal(await post(url), 401);
   await page.keyboard.press("Escape");
 }
 
@@ -89,14 +89,15 @@ async function users(ann, port) {
   const bob = await person("bob", port, { password: PASSWORD });
   await bob.page.click("#settings");
   await bob.shows("#settings-nav", /Integrations and tokens$/);
-  for (const [action, result] of [
-    ["Promote to administrator", /bobAdministrator/],
-    ["Suspend", /suspended/],
-    ["Reactivate", /bobAdministrator · since/],
+  for (const [action, confirmation, result] of [
+    ["Promote to administrator", "Confirm promote to administrator", /bobAdministrator/],
+    ["Suspend", "Suspend bob", /suspended.*bob is suspended/s],
+    ["Reactivate", "Confirm reactivate", /bobAdministrator · since/],
   ]) {
-    await page.getByLabel("Manage bob").click();
-    await confirm(page, action);
-    await ann.shows(".listing", result);
+    await manage(ann, "bob");
+    await press(page, action);
+    await press(page, confirmation);
+    await ann.shows(".listing, dialog h2", result);
   }
   // The suspension may have logged out the first browser.
   await bob.context.close();
@@ -104,13 +105,18 @@ async function users(ann, port) {
   await page.getByLabel("Manage bob").click();
   await ann.shows("dialog .listing", /^browser/);
   await audit(page, "account");
+  await press(page, "Reset password");
+  await page.getByLabel("Revoke all logins").check();
   await page.getByLabel("New password").fill("another password");
   await page.keyboard.press("Enter");
   await reactivated.page.waitForSelector("dialog.welcome[open]");
   await page.getByLabel("Manage bob").click();
+  await press(page, "Delete");
   await page.getByPlaceholder("Type bob to confirm").fill("bob");
   await page.keyboard.press("Enter");
   await ann.shows(".listing b", /^ann$/);
+  await ann.shows("dialog", /bob is deleted/);
+  await press(page, "Close");
   await page.keyboard.press("Escape");
 }
 
