@@ -24,6 +24,11 @@ const commands = {
     await page.keyboard.press("Enter");
     await page.waitForSelector("dialog.welcome[open]", { state: "hidden" });
   },
+  click: async (...selectors) => {
+    for (const selector of selectors) await page.click(selector);
+  },
+  fill: (label, text) => page.getByLabel(label).fill(text),
+  select: (label, option) => page.getByLabel(label).selectOption(option),
   text: async (selector) => (await page.locator(selector).allTextContents()).join("\n"),
   screenshot: (path) => page.screenshot({ path }),
 };

@@ -12,7 +12,7 @@ script=$root/scripts/deployment.sh
 lanes=(
     'round-trips slow-client download far-sites lossy-sites far-leader'
     'catch-up upload flapping-leader mtu-black-hole spread distant-operator'
-    'dead-server'
+    'dead-server offboarding'
     'renewal expiry hung-server cut-off-server'
     'no-fault rolling-restart large-incident'
     'dns-silent dns-nxdomain dns-half-dead'
