@@ -64,6 +64,7 @@ export async function offboard(chat, { name, suspended }, { deletes, accounts, o
     "div",
     { class: "stack", onchange: update },
     bots.length > 0 && keep.element,
+    typeof listed === "string" && !is_outdated && make("p", { class: "warn" }, `Their bots can’t be kept: ${listed}`),
     ...(can_hand_over ? [labeled("Successor", successor), pass.element, revoke.element] : []),
   );
   const controls = [choices, preview.element, deletes && labeled("Account to delete", confirmation)];
