@@ -109,7 +109,7 @@ export async function connect_tool({ page, settings }, tool = "alertmanager") {
 export async function create_token({ page, settings }, scope) {
   await settings("Integrations and tokens");
   await page.getByLabel("Label").fill(scope);
-  await page.getByLabel("Access").selectOption(scope);
+  await page.getByRole("combobox", { name: "Access" }).selectOption(scope);
   await press(page, "Create token");
   return page.textContent("#token code");
 }
