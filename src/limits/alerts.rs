@@ -103,7 +103,7 @@ pub(crate) const MONITOR_OUTAGE_NOTED: Span = Span::from_ms(30_000);
 pub(crate) const PING_DEFERRAL: Span = Span::from_ms(100);
 /// This many pings are proposed without waiting for more.
 pub(crate) const DEFERRED_PINGS_MAX: usize = 16;
-/// Maximum monitors per response, at up to 750 bytes each.
+/// Maximum monitors per response, at up to 850 bytes each.
 pub(crate) const MONITORS_PER_PAGE: usize = 256;
 
 /// Maximum accounts that one message mentions by name or with `@here`. Their ids must fit into the log entry beside the

@@ -69,7 +69,12 @@ fn monitors_after(
             grace_ms: monitor.grace_ms,
             last_ping: monitor.last_ping_ms,
             last_sender: monitor.senders().last().map(ToString::to_string),
-            senders: monitor.senders().allowed.iter().map(|sender| sender.name.to_string()).collect(),
+            senders: monitor
+                .senders()
+                .allowed
+                .iter()
+                .map(|sender| sender.current_name(view.state.accounts()))
+                .collect(),
             deadline: monitor.deadline().map(|at| clock.time_ms.saturating_add(at.saturating_sub(clock.age_ms))),
             cron: monitor.cron().map(|cron| CronInfo {
                 schedule: cron.schedule.expression.clone(),

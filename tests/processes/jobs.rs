@@ -170,7 +170,10 @@ fn a_signal_reaches_the_job_and_its_death_is_reported() {
     running.signal(Signal::TERM);
     let ended = running.wait();
     assert_eq!(ended.status.signal(), Some(Signal::TERM.as_raw()), "{ended:?}");
-    assert_eq!(await_alert(&cluster)["text"], "The job exited with 143.\nready\nreloaded\nKilled by SIGTERM.");
+    assert_eq!(
+        await_alert(&cluster)["text"],
+        "The job exited with 143. Pinged by ann.\nready\nreloaded\nKilled by SIGTERM."
+    );
     sh(&cluster, "syncnet send --run --monitor job ops -- true").code(0);
     await_no_alert(&cluster);
     // `timeout` signals its child, and then the whole group.
@@ -227,7 +230,7 @@ fn a_report_has_the_output_that_the_job_logs_through_another_process() {
         "#!/bin/bash\nexec > >(read -r line; sleep 0.05; echo $line)\necho disk full\nexit 1\n",
     );
     sh(&cluster, "syncnet send --run --monitor job --every 1h ops -- ./job").code(1);
-    assert_eq!(await_alert(&cluster)["text"], "The job exited with 1.\ndisk full");
+    assert_eq!(await_alert(&cluster)["text"], "The job exited with 1. Pinged by ann.\ndisk full");
 }
 
 #[test]

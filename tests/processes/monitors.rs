@@ -52,9 +52,11 @@ fn pings_open_and_resolve_alerts_and_post_nothing_else() {
     assert!(cluster.messages("server1", "ops").lines().is_empty());
 
     let resolved = r#"{"status":"resolved","alerts":[]}"#;
-    for (suffix, body, text) in
-        [("/3", "\x1b[31mno space", "with 3.\nno space"), ("/FAIL", "", "a failure."), ("", resolved, "has stopped.")]
-    {
+    for (suffix, body, text) in [
+        ("/3", "\x1b[31mno space", "with 3. Pinged by web.\nno space"),
+        ("/FAIL", "", "a failure. Pinged by web."),
+        ("", resolved, "has stopped."),
+    ] {
         ping(&format!("POST /api/v1/ping/ops/backup{suffix}"), body);
         let alert = await_alert(&cluster);
         assert!(
@@ -235,7 +237,7 @@ fn send_pings_through_a_failover() {
     cluster.kill("server3");
     let output = format!("{}the end\n", "line\n".repeat(100_000));
     send(&cluster, &["--exit-code", "2", "--multiline"], &output).code(0);
-    assert!(await_alert(&cluster)["text"].as_str().unwrap().starts_with("The job exited with 2.\n…"));
+    assert!(await_alert(&cluster)["text"].as_str().unwrap().starts_with("The job exited with 2. Pinged by ann.\n…"));
     assert!(cluster.messages("server1", "ops").texts("text")[1].ends_with("line\nthe end"));
     send(&cluster, &["--exit-code", "0"], "").code(0);
     await_no_alert(&cluster);

@@ -56,7 +56,7 @@ fn alerts_keep_coming_and_resolving_after_their_sender_and_assignee_has_left() {
     );
     team.ctl("ann", "alert take ops 2");
     team.ctl("ann", "oncall set ops ann");
-    team.chat("ann", "/private merger", "merger");
+    team.chat("ann", "/private merger", "you are in merger");
 
     let suspended = ctl(&team.cluster, "user suspend ann").code(0);
     assert_eq!(suspended.stdout, "ann is suspended\n");
@@ -75,10 +75,15 @@ fn alerts_keep_coming_and_resolving_after_their_sender_and_assignee_has_left() {
     ctl(&team.cluster, "check").code(1);
 
     team.cluster.kill("server3");
-    team.cluster.await_leader("server2");
+    team.cluster.await_other_leader("server3");
     let cluster = &team.cluster;
     await_problems(cluster, &["integration_rejected"]);
-    ctl(cluster, "user delete ann --keep-bots --successor bob").code(0);
+    for options in ["--successor bbo --keep-bots", "--successor ann --dry-run"] {
+        assert!(ctl(cluster, &format!("user delete ann {options}")).code(1).stderr.contains("nothing was changed"));
+    }
+    assert_eq!(ctl(cluster, "integration list --json").texts("owner"), ["ann"]);
+    let report = ctl(cluster, "user delete ann --keep-bots --successor bob").code(0).stderr;
+    assert!(report.contains("on call in ops: passed to bob") && !report.contains("again with"), "{report}");
     await_problems(cluster, &["token_exposed"]);
     assert_eq!(team.ctl("bob", "alert list ops --json").texts("state"), ["firing"; 2]);
     assert_eq!(alertmanager(cluster, &old, "Load", "firing"), 200);
@@ -105,7 +110,7 @@ fn a_destination_of_someone_who_knew_the_password_is_announced_and_can_be_ended(
     let receiver = Receiver::start();
     let team = Team::new(single_server(&open_endpoint("sms", &receiver)));
     let cluster = &team.cluster;
-    team.chat("bob", "/destination add sms +1555", "+1555");
+    team.chat("bob", "/destination add sms +1555", "sms (+1555)");
     run_as(cluster, "bob", "logout");
     run_as(cluster, "bob", "login bob");
     await_text(cluster, "--inbox", "attached their inbox to the endpoint sms");
@@ -116,7 +121,7 @@ fn a_destination_of_someone_who_knew_the_password_is_announced_and_can_be_ended(
     let changed = run_as(cluster, "bob", "password --end-other-access --password-file passwords");
     assert!(changed.stderr.contains("(sms: +1555): removed"), "{changed:?}");
     assert_eq!(printed(ctl(cluster, "user show bob")), "1 login");
-    team.chat("bob", "/destination add sms +1666", "+1666");
+    team.chat("bob", "/destination add sms +1666", "sms (+1666)");
     run_as(cluster, "ann", "send --to bob secret");
     receiver.expect("+1666", 200);
     assert_eq!(accepted(&receiver), ["bob direct secret"]);
@@ -170,6 +175,9 @@ fn a_monitor_names_its_sender_who_can_delete_the_output_and_can_be_excluded() {
     assert_eq!(team.ctl("bob", "monitor list --json").texts("last_sender"), ["cron [bot]"]);
     team.chat("ann", "/set cron [bot] muted", "muted cron [bot]");
     assert_eq!(ping(), 403);
+    team.ctl("ann", "monitor senders ops backup bob");
+    ctl(cluster, "user delete bob").code(0);
+    assert_eq!(team.ctl("ann", "monitor list --json").json()[0]["senders"], json!(["bob (deleted)"]));
 }
 
 #[test]
@@ -188,4 +196,18 @@ fn a_bot_cannot_take_or_imitate_the_name_of_another() {
         assert_eq!(web.request(&request, "refused")["code"], code);
     }
     cluster.syncnet(&["login", "--new", "deploy[bot]", "--password-file", "-"], "correct horse").code(5);
+}
+
+#[test]
+fn an_administrator_can_hand_over_and_the_rooms_that_lose_a_bot_are_told() {
+    let team = Team::new(single_server(""));
+    ctl(&team.cluster, "user promote ann").code(0);
+    run_as(&team.cluster, "ann", "token new --scope post deploy");
+    let mut chat = team.chat("ann", "/private plans", "you are in plans");
+    chat.enter("/invite bob");
+    wait_until("bob is a member", || team.call("bob", "GET /api/v1/rooms", "").contains("plans"));
+    assert!(team.ctl("ann", "user suspend ann --keep-bots --dry-run").stderr.contains("cannot post in 1 of"));
+    assert_eq!(team.ctl("ann", "user suspend ann --keep-bots --successor bob").stdout, "ann is suspended\n");
+    await_text(&team.cluster, "plans", "`/invite deploy [bot]`");
+    await_text(&team.cluster, "plans", "bob is now an owner");
 }

@@ -48,7 +48,7 @@ impl Team {
 
     pub fn ctl(&self, user: &str, line: &str) -> RunOutput {
         let mut command = self.cluster.command("syncnetctl", &Vec::from_iter(line.split(' ')));
-        command.env("SYNCNET_KEY_FILE", self.cluster.path(user));
+        command.env("SYNCNET_KEY_FILE", self.cluster.path(user)).env("SYNCNET_USER", user);
         run(command, "").code(0)
     }
 

@@ -114,7 +114,10 @@ fn the_monitors_page_works_under_cron() {
     assert_eq!(list(&cluster, "monitors", "").len(), 2);
     write_program(&cluster, "backup.sh", "#!/bin/sh\necho disk full\nexit 3\n");
     cron(&cluster, &format!("{} || [ $? = 3 ]", reports[0]));
-    assert_eq!(super::monitors::await_alert(&cluster)["text"], "The job exited with 3.\ndisk full");
+    assert_eq!(
+        super::monitors::await_alert(&cluster)["text"],
+        "The job exited with 3. Pinged by cron [bot] of bob.\ndisk full"
+    );
     changes.iter().for_each(|script| drop(cron(&cluster, script)));
     assert_eq!(list(&cluster, "monitors", "").len(), 1);
 }

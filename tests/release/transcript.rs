@@ -125,6 +125,10 @@ impl Player<'_> {
         if value["text"] == "a reply from a script" && value["n"] == 1 {
             value["n"] = 2.into();
         }
+        // From feature level 9, a monitor's alert names its sender.
+        if value["text"] == "The job exited with 3. Pinged by cron [bot] of ann.\nno space left" {
+            value["text"] = "The job exited with 3.\nno space left".into();
+        }
         let is_error = value["code"].is_string() || value["type"] == "fatal";
         // Only message ids vary between runs. Keys and invitations (which have `expires`) and servers (which have
         // `address` or `host`) have stable ids.

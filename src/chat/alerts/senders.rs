@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::chat::access::Access;
 use crate::chat::accounts::{Account, Accounts, holder_of};
+use crate::chat::admission::fold_author;
 use crate::chat::authors::Authorship;
 use crate::limits;
 use crate::model::{ErrorCode, Name, is_bot};
@@ -36,6 +37,13 @@ impl PingSender {
         let user = || accounts.named(&name.folded).map(|it| (holder_of(it.id), it, &it.name));
         let (id, account, name) = bot.or_else(user).ok_or(ErrorCode::NoSuchAccount)?;
         Ok(PingSender::new(Authorship { id, account: Some(account.id) }, account, name))
+    }
+
+    /// Returns its name, with a remark if that now means another user or bot, or none.
+    pub fn current_name(&self, accounts: &Accounts) -> String {
+        let current = fold_author(&self.name).and_then(|name| PingSender::named(accounts, &name));
+        let remark = if current.is_ok_and(|it| it.author.id == self.author.id) { "" } else { " (deleted)" };
+        format!("{}{remark}", self.name)
     }
 
     fn new(author: Authorship, account: &Account, name: &Name) -> PingSender {

@@ -82,13 +82,22 @@ impl Transfer<'_> {
         };
         let role_in = |room: &Room| Some((room.id, room.group.as_ref()?.role(owner)?.min(RoomRole::Member)));
         let used = self.alerts.rooms_of_bots(&[(self.accounts.bot_author(owner, &name), owner)].into());
-        let (joined, _) = divide_rooms(access!(self), (owner, &name), used.values().next());
+        let (joined, lost) = divide_rooms(access!(self), (owner, &name), used.values().next());
+        let is_unlimited = |token| self.accounts.pins(&token).next().is_none();
+        let reached_all = self.accounts.tokens_of_bot(owner, &name).into_iter().any(is_unlimited);
+        let lost = Vec::from_iter(lost.into_iter().filter(|_| reached_all).map(|room| room.id));
         let rooms = Vec::from_iter(joined.into_iter().filter_map(role_in));
         let account = self.accounts.adopt(self.env, owner, &name)?;
         self.sessions.transfer_name(&name.folded, account);
         self.rooms.reserve_names(owner, account);
+        let cause = format!("{author} adopted {} from {former} for the team.", name.shown);
+        // The administrator does not know these rooms, and only their members can let the bot back in.
+        for room in lost {
+            let text = format!("{cause} It can no longer post here, until a moderator types `/invite {}`.", name.shown);
+            self.alerts.announce(access!(self), room, Announcement { text, ..Announcement::default() });
+        }
         for (room, role) in rooms {
-            self.join(room, (account, role), format!("{author} adopted {} from {former} for the team.", name.shown));
+            self.join(room, (account, role), cause.clone());
             let is_plain = |it: &Room| self.rooms.find(Some(owner), &it.name.folded).is_some_and(|it| it.id == room);
             if self.rooms.get(room).is_some_and(is_plain) {
                 self.rooms.claim_name(account, room);

@@ -183,7 +183,7 @@ fn random_change(rng: &mut Rng, state: &State, new: u8) -> (Actor, Change) {
     let [(caller, own), (old, account)] = [(); 2].map(|()| rng.pick(&keys).copied().unwrap_or_default());
     let (name, token) =
         (name(if rng.chance(50) { BOT } else { "cd [bot]" }), post_token(new, rng.chance(50).then_some("ops")));
-    let change = match rng.below(24) {
+    let change = match rng.below(26) {
         0..=3 => return (Actor::Operator, Change::AddKey { account, generation: 0, key: new_key(new) }),
         4 => return (Actor::Operator, Change::Suspend { account, is_suspended: false }),
         5 => return (Actor::Operator, Change::Rank { account, rank: AccountRole::Administrator }),
@@ -198,6 +198,7 @@ fn random_change(rng: &mut Rng, state: &State, new: u8) -> (Actor, Change) {
         13 | 14 => Change::RevokeKeys { account, keys: vec![old] },
         15 if rng.chance(50) => Change::Delete { account },
         15 => Change::PasswordAndRevoke { account, hash: None },
+        24 | 25 => return (Actor::Operator, Change::Suspend { account, is_suspended: rng.chance(40) }),
         choice => Change::Ownership(match choice {
             16 | 17 => AddIntegration { name, key: token },
             18 => Adopt { owner: account, name },

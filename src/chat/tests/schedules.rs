@@ -83,7 +83,7 @@ fn a_weekday_job_is_not_expected_on_the_weekend_and_a_missed_run_is_reported_tha
     job.submit(success());
     assert_eq!(job.notices_until("2027-01-12T03:59+01"), NONE);
     let late = "FIRING: backup has not reported: The run of Tue 2027-01-12 03:00 CET is overdue (schedule: `0 3 * * 1-5` in \
-                Europe/Berlin, grace time: 1h).";
+                Europe/Berlin, grace time: 1h). Last pinged by ann.";
     assert_eq!(job.notices_until("2027-01-12T04:01+01"), [late]);
 }
 

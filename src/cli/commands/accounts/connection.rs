@@ -5,12 +5,14 @@ use std::time::Duration;
 use super::dependents::Report;
 use super::output::{KeyDetails, without_details};
 use super::{unexpected, with_details};
+use crate::chat::admission::fold_user;
 use crate::cli::commands::rejection_code;
 use crate::cli::commands::render::sanitize;
 use crate::cli::commands::requester::{Failure, Requester};
 use crate::client::core::calls::{Event, Query};
 use crate::model::{
     AccountRequest, AccountResponse, AdminRequest, ErrorCode, IntegrationToken, OwnershipRequest, OwnershipResponse,
+    PlannedChange,
 };
 
 type Rejection = (ErrorCode, String);
@@ -31,6 +33,10 @@ fn explain(request: &AccountRequest, (code, mut text): Rejection) -> Failure {
         );
     }
     failure((code, text))
+}
+
+pub(super) fn is_same_user(a: &str, b: &str) -> bool {
+    matches!((fold_user(a), fold_user(b)), (Ok(a), Ok(b)) if a.folded == b.folded)
 }
 
 pub(super) struct AdminConnection {
@@ -92,6 +98,30 @@ impl AdminConnection {
                 return Ok(all);
             }
             after = more;
+        }
+    }
+
+    pub fn dependents(&mut self, name: &str, change: PlannedChange) -> Result<Report, Failure> {
+        Ok(Report::of(&self.ownership(OwnershipRequest::Dependents { name: name.to_string(), change })?))
+    }
+
+    pub fn is_caller(&mut self, name: &str) -> Result<bool, Failure> {
+        Ok(matches!(self.send(AccountRequest::Whoami)?, AccountResponse::Account(own) if is_same_user(&own.name, name)))
+    }
+
+    pub fn is_active_user(&mut self, name: &str) -> Result<bool, Failure> {
+        let mut after = String::new();
+        loop {
+            let AccountResponse::Accounts(mut page, more) =
+                self.send(AccountRequest::Administer(AdminRequest::Accounts { after }))?
+            else {
+                return Err(unexpected());
+            };
+            let is_found = page.iter().any(|it| is_same_user(&it.name, name) && !it.is_suspended);
+            match page.pop() {
+                Some(last) if more && !is_found => after = last.name,
+                _ => return Ok(is_found),
+            }
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Tells the user what an account command has stopped, or has left in place. That goes to stderr, which scripts do not parse.
 
+use crate::cli::args::ownership::Handover;
 use crate::cli::commands::print_error;
 use crate::cli::commands::render::sanitize;
 use crate::cli::commands::requester::{Failure, Requester};
@@ -63,6 +64,11 @@ impl Report {
     }
 
     pub fn print(&self) {
+        self.print_with(&Handover::default());
+    }
+
+    /// Prints the entries, and the options that could hand over more than `used`.
+    pub fn print_with(&self, used: &Handover) {
         let Some(first) = self.entries.first() else { return };
         let heading = if first.effect == DependentEffect::Kept { "the account also has" } else { "this affects" };
         print_error(&format!("{heading}:\n  {}", self.lines().join("\n  ")));
@@ -70,8 +76,10 @@ impl Report {
             |kind| self.entries.iter().any(|it| (it.kind, it.effect) == (kind, DependentEffect::Disabled));
         let has_duties =
             [DependentKind::OnCall, DependentKind::Escalation, DependentKind::OwnedRooms].into_iter().any(is_disabled);
-        let options =
-            [is_disabled(DependentKind::Bot).then_some("--keep-bots"), has_duties.then_some("--successor NAME")];
+        let options = [
+            is_disabled(DependentKind::Bot).then_some("--keep-bots"),
+            (has_duties && used.successor.is_none()).then_some("--successor NAME"),
+        ];
         let options = Vec::from_iter(options.into_iter().flatten());
         if !options.is_empty() {
             print_error(&format!("to hand over, run the command again with {}", options.join(" ")));

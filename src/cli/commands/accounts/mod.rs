@@ -6,6 +6,7 @@ mod connection;
 mod dependents;
 mod invitation;
 mod login;
+mod offboarding;
 mod output;
 mod own;
 mod ownership;

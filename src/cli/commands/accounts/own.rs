@@ -55,7 +55,7 @@ pub fn run_own(
             log_in(target, &trust, (name, &request), environment, timeout).map(|()| AccountResponse::Done)?
         }
         _ if ends_access => {
-            summary = "password changed; all other logins, tokens and destinations have ended".to_string();
+            summary = "password changed; all other logins, personal tokens and destinations have ended".to_string();
             change_password_and_end_access(&mut Requester::start(options(&target)?, trust, timeout)?, request)?
         }
         _ => send(&target, trust, request, timeout)?,
