@@ -100,6 +100,8 @@ impl Unread {
                 notifies(level, InboxReason::Alert, false) || reasons.any(|reason| notifies(level, reason, true))
             }
             InboxReason::Alert if item.replaces().is_some() => false,
+            // This item is shared by all readers, but meant only for those who follow every message.
+            reason @ InboxReason::Message => notifies(level, reason, is_personal),
             reason => item.routing.passes_mute || notifies(level, reason, is_personal),
         };
         is_wanted
