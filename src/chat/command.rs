@@ -313,7 +313,7 @@ pub enum ServerCommand {
     Delivery(DeliveryCommand),
     /// Like `Seen`, but the replies that stay in their threads remain unread. Requires feature level 8.
     SeenInTimeline { marks: Vec<(AccountId, RoomId, Seq)> },
-    /// Records that a client has used a disabled token. Requires feature level 9.
+    /// Records that a client has used a disabled token, or that a room has rejected a team token. Requires feature level 9.
     TokenRejected(KeyId),
 }
 

@@ -273,7 +273,7 @@ error_codes! {
     /// The time zone of a schedule is not in the server's database.
     UnknownTimeZone = 75, "unknown_time_zone", "unknown time zone; give a name such as Europe/Berlin or UTC";
     /// No team integration or personal bot has that name.
-    NoSuchIntegration = 76, "no_such_integration", "no such integration; `syncnetctl integration list` has their names";
+    NoSuchIntegration = 76, "no_such_integration", "no bot or team integration has that name; a token that can read must be replaced with `syncnetctl integration add`";
     /// The cluster or the integration has the maximum number of team tokens.
     IntegrationsFull = 77, "integrations_full",
         "the limit is 2048 team tokens in all, and by default 64 per integration; revoke one that is no longer used";

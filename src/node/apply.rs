@@ -22,8 +22,8 @@ use crate::consensus::message::{Entry, EntryKind};
 use crate::limits;
 use crate::model::presentation::EventDetails;
 use crate::model::{
-    Ack, Amendment, ErrorCode, Name, Operation, Outcome, PersonalChange, Response, RoomEvent, RoomRole,
-    SequencedOperation, UNDECODABLE_ENTRY,
+    Ack, Amendment, Name, Operation, Outcome, PersonalChange, Response, RoomEvent, RoomRole, SequencedOperation,
+    UNDECODABLE_ENTRY,
 };
 use crate::protocol::Codec;
 use crate::protocol::wire::{Error, entry};
@@ -299,10 +299,9 @@ impl Node {
                             explain_file_limit(context!(self), conn, operation, &outcome);
                         }
                         explain_abort(context!(self), conn, session, seq);
-                        if let Outcome::Refused(ErrorCode::Suspended | ErrorCode::LoginNeeded) = outcome
-                            && let Some(session) = self.view.state.session(session)
-                        {
-                            self.accounts.rejected_tokens.check(&self.view, session.key);
+                        if let Outcome::Refused(code) = outcome {
+                            let operation = command.operation().map(|it| &it.act);
+                            self.accounts.rejected_tokens.check_operation(&self.view, conn, operation, code);
                             self.housekeeping.request();
                         }
                         self.view.connections.applied(self.view.now.tick, conn, seq);

@@ -82,6 +82,8 @@ impl Node {
             _ => admission::fold_room(name),
         };
         if let Err(code) = look_up(&self.view, conn, folded.as_ref().map_or("", |name| &name.folded)) {
+            self.accounts.rejected_tokens.check_room(&self.view, conn);
+            self.housekeeping.request();
             return self.deny_read(conn, id, code);
         }
         // An HTTP stream counts as open from this point, even if its room does not exist yet, so revoking its key must
@@ -178,10 +180,17 @@ impl Node {
             return;
         }
         match query {
-            FreshQuery::Lookup { id, name } => match look_up(&self.view, conn, &name) {
-                Ok(room) => self.reply(conn, Response::Room { id, room, fresh }),
-                Err(code) => self.reject(conn, id, code),
-            },
+            FreshQuery::Lookup { id, name } => {
+                let found = look_up(&self.view, conn, &name);
+                if fresh && !matches!(found, Ok(Some(_))) {
+                    self.accounts.rejected_tokens.check_room(&self.view, conn);
+                    self.housekeeping.request();
+                }
+                match found {
+                    Ok(room) => self.reply(conn, Response::Room { id, room, fresh }),
+                    Err(code) => self.reject(conn, id, code),
+                }
+            }
             FreshQuery::Subscribe { id, room, from, ends }
                 if (fresh || !ends) && is_beyond_end(&self.view, conn, room, from) =>
             {

@@ -202,12 +202,24 @@ fn a_bot_cannot_take_or_imitate_the_name_of_another() {
 fn an_administrator_can_hand_over_and_the_rooms_that_lose_a_bot_are_told() {
     let team = Team::new(single_server(""));
     ctl(&team.cluster, "user promote ann").code(0);
-    run_as(&team.cluster, "ann", "token new --scope post deploy");
+    let token = printed(run_as(&team.cluster, "ann", "token new --scope post deploy"));
     let mut chat = team.chat("ann", "/private plans", "you are in plans");
     chat.enter("/invite bob");
-    wait_until("bob is a member", || team.call("bob", "GET /api/v1/rooms", "").contains("plans"));
+    wait_until("bob is a member", || run_as(&team.cluster, "bob", "tail --no-follow --inbox").stdout.contains("plans"));
     assert!(team.ctl("ann", "user suspend ann --keep-bots --dry-run").stderr.contains("cannot post in 1 of"));
     assert_eq!(team.ctl("ann", "user suspend ann --keep-bots --successor bob").stdout, "ann is suspended\n");
     await_text(&team.cluster, "plans", "`/invite deploy [bot]`");
     await_text(&team.cluster, "plans", "bob is now an owner");
+
+    await_problems(&team.cluster, &["token_exposed"]);
+    let post = || call(&team.cluster, &token, "POST /plans", "deployed").0;
+    let mut chat = team.chat("bob", "/join plans", "you are in plans");
+    for (status, remedy) in [(404, "/invite deploy [bot]"), (403, "/set deploy [bot] member")] {
+        wait_until("the room rejects the bot", || post() == status);
+        await_problems(&team.cluster, &["token_exposed", "integration_rejected"]);
+        chat.enter(remedy);
+        await_problems(&team.cluster, &["token_exposed"]);
+        assert_eq!(post(), 200);
+        chat.enter("/set deploy [bot] muted");
+    }
 }

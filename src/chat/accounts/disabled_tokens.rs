@@ -1,4 +1,5 @@
-//! Remembers the tokens that can no longer post, so that administrators learn when a sender still uses one.
+//! Remembers the tokens that can no longer post, so that administrators learn when a sender still uses one. They also
+//! learn when a room rejects a team token, because that has no owner who would notice.
 
 use std::sync::Arc;
 
@@ -10,6 +11,7 @@ use crate::chat::env::Env;
 use crate::chat::shares::Owner;
 use crate::limits;
 use crate::model::{ErrorCode, Scope, TokenState};
+use crate::types::AccountId;
 
 /// The order of the fields is part of the checkpoint format.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -26,8 +28,23 @@ pub(crate) struct DisabledToken {
 }
 
 impl Accounts {
-    pub(crate) fn rejected_tokens(&self) -> impl Iterator<Item = (&KeyId, &DisabledToken)> {
-        self.disabled.range(..).map(|(id, entry)| (id, &entry.value)).filter(|(_, it)| it.rejected_ms.is_some())
+    /// Returns the tokens whose rejection is reported, each with whether its owner has ended it. One may occur twice.
+    pub(crate) fn rejected_tokens(&self) -> impl Iterator<Item = (&KeyId, bool)> {
+        let disabled = self.disabled.range(..).filter(|(_, entry)| entry.value.rejected_ms.is_some());
+        let working = self.team_tokens.iter().filter(|(_, token)| token.rejected_ms.is_some());
+        disabled.map(|(id, entry)| (id, entry.value.is_voluntary)).chain(working.map(|(id, _)| (id, false)))
+    }
+
+    /// Returns whether this is a working team token, and no room's rejection of it is reported.
+    pub(crate) fn is_unreported_by_rooms(&self, id: &KeyId, now_ms: u64) -> bool {
+        self.team_token(id).is_some_and(|token| token.rejected_ms.is_none()) && self.token_state(id, now_ms).works()
+    }
+
+    /// Ends the reports about an integration that a room has admitted. Its next rejection is reported again.
+    pub(in crate::chat) fn clear_room_rejections(&mut self, integration: AccountId) {
+        for id in Vec::from_iter(self.keys_of(integration).map(|(id, _)| *id)) {
+            self.team_tokens.entry(id).and_modify(|token| token.rejected_ms = None);
+        }
     }
 
     pub(crate) fn disabled_token(&self, id: &KeyId) -> Option<&DisabledToken> {
@@ -64,12 +81,15 @@ impl Accounts {
             self.note_disabled(env, id, self.token_state(&id, now_ms) == TokenState::Expired);
             self.disabled.get_mut(&id).into_iter().for_each(|token| token.rejected_ms = Some(now_ms));
             self.disabled.set_rank(id, env.applied.0);
+        } else if self.is_unreported_by_rooms(&id, now_ms) {
+            self.team_tokens.entry(id).and_modify(|token| token.rejected_ms = Some(now_ms));
         }
     }
 
     /// Returns false if it was dismissed already.
     pub(in crate::chat) fn dismiss_rejection(&mut self, id: &KeyId) -> Result<bool, ErrorCode> {
-        let token = self.disabled.get_mut(id).ok_or(ErrorCode::NoSuchKey)?;
+        let by_room = self.team_tokens.get_mut(id).map(|token| token.rejected_ms.take().is_some());
+        let Some(token) = self.disabled.get_mut(id) else { return by_room.ok_or(ErrorCode::NoSuchKey) };
         token.rejected_ms = None;
         Ok(!std::mem::replace(&mut token.is_dismissed, true))
     }

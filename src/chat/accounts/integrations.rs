@@ -24,6 +24,8 @@ pub(crate) struct TeamToken {
     pub key: Option<KeyId>,
     is_key_revoked: bool,
     is_rotated: bool,
+    /// When a room first rejected it although it worked, as Unix time in milliseconds.
+    pub rejected_ms: Option<u64>,
 }
 
 impl Account {

@@ -33,6 +33,7 @@ impl State {
                     self.sessions.touch(&self.env, &self.accounts, *session);
                     self.sessions.shrink(*session);
                     if let Some(session) = self.sessions.get(*session).filter(|_| self.env.level >= FeatureLevel::AGING)
+                        && !(self.env.has_ownership() && self.accounts.bot(&session.key).is_some())
                     {
                         self.accounts.mark_used(&session.key, self.env.clock.time_ms);
                     }

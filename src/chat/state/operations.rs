@@ -2,6 +2,7 @@
 
 use super::State;
 use crate::chat::access::Author;
+use crate::chat::accounts::Principal;
 use crate::chat::applied::{OperationStatus, Reply};
 use crate::chat::env::Stamp;
 use crate::chat::event_locations::EventLocations;
@@ -51,6 +52,13 @@ impl State {
         let (mentions, recall) = admitted.map_or((None, None), |(_, mentions, recall)| (mentions, recall));
         let operation =
             admitted.and_then(|(it, ..)| self.access().check_operation((session, principal), it).map(|()| &it.act));
+        // The session of a bot's HTTP posts outlasts them, so only its operations tell when it was last used.
+        if matches!(principal, Principal::Bot(..))
+            && self.env.has_ownership()
+            && !matches!(operation, Ok(Operation::Close))
+        {
+            self.accounts.mark_used(&session.key, self.env.clock.time_ms);
+        }
         if operation.and(admitted).is_ok_and(|(operation, ..)| {
             self.readmission().needs_readmission(operation, recall) || self.alerts.lacks_next_run(&operation.act)
         }) {

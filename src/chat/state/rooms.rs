@@ -129,6 +129,9 @@ impl State {
         let is_integration = self.accounts.is_integration(user);
         if is_integration {
             self.rooms.confirm_integration(user, room);
+            if role != Some(RoomRole::Muted) && !self.rooms.excludes(room, user) {
+                self.accounts.clear_room_rejections(user);
+            }
         }
         self.pin_tokens(room);
         self.rooms.announce(room, events);

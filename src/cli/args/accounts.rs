@@ -61,7 +61,7 @@ pub static PASSWORD: Table = Table {
                 "FILE",
                 "Read old and new password from FILE, one per line; - for stdin [default: prompt]",
             ),
-            Opt::flag("end-other-access", "Also end your other logins and their destinations, and all tokens"),
+            Opt::flag("end-other-access", "Also end your other logins and their destinations, and your tokens"),
         ],
         CLIENT_OPTIONS,
     ],

@@ -54,7 +54,7 @@ pub(super) static INTEGRATION: Table = Table {
         ("adopt", "Make a personal bot a team integration, keeping its tokens"),
         ("rotate", "Replace a token, and print the new one once"),
         ("revoke", "Revoke a token immediately"),
-        ("dismiss", "Stop reporting that a disabled token is still used"),
+        ("dismiss", "Stop reporting that a token was rejected"),
         ("suspend", "Reject an integration's posts until it is restored"),
         ("restore", "Lift a suspension"),
         ("delete", "Delete a team integration and its tokens"),

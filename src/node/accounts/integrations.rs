@@ -65,7 +65,7 @@ fn describe(view: &View, conn: ConnId, id: &KeyId) -> IntegrationToken {
         used: key.map(|key| key.used_ms).filter(|ms| *ms != 0),
         expires: key.map(|key| key.expires_ms).filter(|ms| *ms != 0),
         recipient: token.and_then(|it| it.recipient.as_ref()).map(|(_, name)| name.to_string()),
-        rejected: disabled.and_then(|it| it.rejected_ms),
+        rejected: disabled.and_then(|it| it.rejected_ms).or(token.and_then(|it| it.rejected_ms)),
     }
 }
 
@@ -73,15 +73,16 @@ fn describe(view: &View, conn: ConnId, id: &KeyId) -> IntegrationToken {
 pub(in crate::node) fn integration_problems(view: &View) -> impl Iterator<Item = Problem> {
     const LIST: &str = "open All integrations in the settings, or run `syncnetctl integration list`";
     let accounts = view.state.accounts();
-    let severities =
-        accounts.rejected_tokens().map(|(_, it)| if it.is_voluntary { Severity::Note } else { Severity::Warning });
+    let severities = accounts
+        .rejected_tokens()
+        .map(|(_, is_voluntary)| if is_voluntary { Severity::Note } else { Severity::Warning });
     let rejected = severities.max().map(|severity| {
-        let remedy = format!("{LIST}; then adopt or restore it, or give the sender a new token and dismiss the report");
+        let remedy = format!("{LIST}; then adopt, restore or invite the bot, or fix the sender and dismiss the report");
         Problem::new(
             "integration_rejected",
             severity,
             [],
-            "a sender was rejected because its token is disabled",
+            "a sender was rejected because its token is disabled, or cannot post in its room",
             remedy,
         )
     });

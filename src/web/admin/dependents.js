@@ -5,7 +5,7 @@ import { icon } from "../base/icons.js";
 import { ownership } from "./parts.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
-/** @typedef {{kind: string, effect: string, id: string, subject: string, consequence: string}} Dependent */
+/** @typedef {{kind: string, effect: string, id: string, private_rooms: number, subject: string, consequence: string}} Dependent */
 /**
  * @typedef {"none" | "suspend" | "suspend_and_revoke" | "delete" | "revoke_all" | "end_other_access"
  *   | {revoke_key: string}} PlannedChange

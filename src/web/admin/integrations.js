@@ -79,7 +79,7 @@ function facts({ key, owner, state, rooms, private_rooms, used, expires, recipie
     STATES[state] ?? state,
     `owned by ${owner ?? "the team"}`,
     places.length && `only in ${places.join(", ")}`,
-    used ? `last used ${date(used)}` : "no recorded use",
+    used ? `last used ${date(used)}` : state !== "revoked" && "no recorded use",
     expires && `${expires > Date.now() ? "expires" : "expired"} ${moment(expires)}`,
     `token ${key}${recipient ? `, given to ${recipient}` : ""}`,
   ];
@@ -90,6 +90,9 @@ function facts({ key, owner, state, rooms, private_rooms, used, expires, recipie
  * @returns {string} Why the token needs attention, or an empty string.
  */
 function problem_of({ rejected, state, recipient }) {
+  if (rejected && (state === "active" || state === "exposed")) {
+    return `A post was rejected ${moment(rejected)}: its room is missing, archived or does not admit it.`;
+  }
   if (rejected) return `Its requests have been rejected since ${moment(rejected)}, so alerts may be missing.`;
   return state === "exposed" ? `Rotate this token: ${recipient ?? "a former user"} may have a copy.` : "";
 }

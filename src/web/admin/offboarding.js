@@ -2,7 +2,7 @@
 
 import { dialog, form, input, labeled, select } from "../base/dialog.js";
 import { make } from "../base/dom.js";
-import { DependentsPreview } from "./dependents.js";
+import { DependentsPreview, load_dependents } from "./dependents.js";
 import { adoption_warning, is_adoptable, is_working, load_integrations } from "./integrations.js";
 import { checkbox, lacks_ownership, ownership, settings_link } from "./parts.js";
 
@@ -84,14 +84,17 @@ export async function offboard(chat, { name, suspended }, { deletes, accounts, o
  * @param {Plan} plan
  * @returns {Partial<Dependent>} How the handover changes the effect that the server has listed.
  */
-function planned_effect({ kind, id }, { deletes, bots, successor, pass_rooms, revoke_keys }) {
+function planned_effect({ kind, id, private_rooms }, { deletes, bots, successor, pass_rooms, revoke_keys }) {
   const is_adopted = kind === "bot" && bots.includes(id);
   if (revoke_keys && (is_adopted || kind === "team_token")) {
     return { effect: "ended", consequence: "stops until the tool gets a new token" };
   }
   if (is_adopted) return { effect: "kept", consequence: "keeps posting, for the team" };
   if (successor && (kind === "on_call" || kind === "escalation")) {
-    return { effect: "kept", consequence: `passes to ${successor}, in the rooms that ${successor} can read` };
+    return {
+      ...(private_rooms ? {} : { effect: "kept" }),
+      consequence: `passes to ${successor}, in the rooms that ${successor} can read`,
+    };
   }
   if (!pass_rooms || kind !== "owned_rooms") return {};
   const heir = successor
@@ -103,7 +106,7 @@ function planned_effect({ kind, id }, { deletes, bots, successor, pass_rooms, re
 /**
  * @param {Chat} chat
  * @param {Plan} plan
- * @returns {Promise<{state: string, failures: string[]} | string>} The outcome, or why the account is unchanged.
+ * @returns {Promise<{state: string, failures: string[], gaps: string[]} | string>} The outcome, or why the account is unchanged.
  */
 async function carry_out(chat, { name, deletes, bots, ...handover }) {
   const failures = [];
@@ -120,20 +123,39 @@ async function carry_out(chat, { name, deletes, bots, ...handover }) {
     ? await chat.change(ownership({ offboard: { name, ...handover } }))
     : await change_account(may_delete ? "deleted" : { suspended: true });
   if (error) return error;
+  const gaps = hands_over ? await find_gaps(chat, name, handover.successor) : [];
   const deletion_error = hands_over && may_delete && (await change_account("deleted"));
   if (deletion_error) failures.push(deletion_error);
-  return { state: !deletes ? "suspended" : failures.length ? "suspended, but not deleted" : "deleted", failures };
+  return { state: !deletes ? "suspended" : failures.length ? "suspended, but not deleted" : "deleted", failures, gaps };
+}
+
+/**
+ * @param {Chat} chat
+ * @param {string} name
+ * @param {string} [successor]
+ * @returns {Promise<string[]>} Warnings about what a handover has left uncovered.
+ */
+async function find_gaps(chat, name, successor) {
+  const lists = await Promise.all([name, successor].map((it) => (it ? load_dependents(chat, it, "none") : "")));
+  const [left, taken] = lists.map((list) => (typeof list === "string" ? [] : list.entries));
+  /** @type {(entry: Dependent) => boolean} */
+  const is_duty = ({ kind }) => kind === "on_call" || kind === "escalation";
+  const gaps = left.filter((it) => is_duty(it) || it.kind === "owned_rooms").map((it) => `Not passed on: ${it.subject}.`);
+  if (taken.some(is_duty) && !taken.some(({ kind }) => kind === "destination")) {
+    gaps.push(`${successor} has no destination, and is paged only while a client is open.`);
+  }
+  return gaps;
 }
 
 /**
  * Says which tools need attention now.
  * @param {Chat} chat
  * @param {string} name
- * @param {{state: string, failures: string[]}} outcome
+ * @param {{state: string, failures: string[], gaps: string[]}} outcome
  * @param {IntegrationToken[]} before
  * @returns {Promise<void>}
  */
-async function show_outcome(chat, name, { state, failures }, before) {
+async function show_outcome(chat, name, { state, failures, gaps }, before) {
   const known = before.filter((it) => (it.owner ?? it.recipient) === name);
   const after = known.length ? await load_integrations(chat) : [];
   const notes = known.flatMap((old) => {
@@ -146,7 +168,7 @@ async function show_outcome(chat, name, { state, failures }, before) {
     `${name} is ${state}`,
     make("p", {}, "Their logins and personal tokens no longer work."),
     ...failures.map((text) => make("p", { class: "fault" }, text)),
-    ...[...new Set(notes)].map((text) => make("p", { class: "warn" }, text)),
+    ...[...gaps, ...new Set(notes)].map((text) => make("p", { class: "warn" }, text)),
     notes.length > 0 && make("p", {}, settings_link("Open all integrations", "all-integrations")),
   );
 }

@@ -12,7 +12,7 @@ use crate::cli::commands::requester::{Failure, Requester};
 use crate::client::core::calls::{Event, Query};
 use crate::model::{
     AccountRequest, AccountResponse, AdminRequest, ErrorCode, IntegrationToken, OwnershipRequest, OwnershipResponse,
-    PlannedChange,
+    PlannedChange, is_bot,
 };
 
 type Rejection = (ErrorCode, String);
@@ -31,6 +31,13 @@ fn explain(request: &AccountRequest, (code, mut text): Rejection) -> Failure {
              `syncnetctl user password --revoke-keys {name}`. To make it an administrator, run \
              `syncnetctl user promote {name}`"
         );
+    }
+    if let AccountRequest::Administer(AdminRequest::Change { name, .. }) | AccountRequest::RemoveKey { name, .. } =
+        request
+        && code == ErrorCode::NoSuchAccount
+        && is_bot(name)
+    {
+        text = ErrorCode::NoSuchIntegration.to_string();
     }
     failure((code, text))
 }

@@ -8,6 +8,7 @@ use crate::cli::args::ownership::Handover;
 use crate::cli::commands::render::sanitize;
 use crate::cli::commands::requester::Failure;
 use crate::cli::commands::{EXIT_REJECTED, print_error};
+use crate::model::destination::no_destination_warning;
 use crate::model::{
     AccountChange, AccountRequest, AdminRequest, Dependent, DependentEffect, DependentKind, IntegrationToken,
     OwnershipRequest, PlannedChange,
@@ -26,6 +27,16 @@ pub(super) fn offboard(
     let end = if deletes { PlannedChange::Delete } else { PlannedChange::Suspend };
     let mut report =
         cluster.dependents(name, if handover.revokes_keys { PlannedChange::SuspendAndRevoke } else { end.clone() })?;
+    if let Some(successor) = handover.successor.as_deref().map(|it| it.strip_prefix('@').unwrap_or(it))
+        && report.entries.iter().any(|it| matches!(it.kind, DependentKind::OnCall | DependentKind::Escalation))
+        && cluster
+            .dependents(successor, PlannedChange::None)?
+            .entries
+            .iter()
+            .all(|it| it.kind != DependentKind::Destination)
+    {
+        print_error(&format!("warning: {}", no_destination_warning(&[sanitize(successor)]).unwrap_or_default()));
+    }
     let unchanged = report.entries.clone();
     report.entries.iter_mut().for_each(|entry| plan(entry, handover));
     if handover.is_dry_run {

@@ -70,8 +70,8 @@ fn warn_if_missing(cluster: &mut AdminConnection, name: String) {
     let shown = sanitize(&name);
     if let Ok(Ok(Event::Room { room: None, .. })) = cluster.query(Query::Lookup { name, fresh: false }) {
         print_error(&format!(
-            "warning: you see no room named {shown}. Create it, or if it is private, have a moderator invite the \
-             integration now: the token is for the first room of that name that it can reach, even a new public one"
+            "warning: you see no room named {shown}. If it is private, have a moderator invite the integration now, and \
+             do not create it: the token is for the first room of that name that it reaches. Otherwise, create it"
         ));
     }
 }
