@@ -9,7 +9,10 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
     let has_files = matches!(mix, Mix::Files | Mix::FileAccess | Mix::Integrations);
     if seeds
         < if has_files
-            || matches!(mix, Mix::Homes | Mix::Erasure | Mix::Aging | Mix::Delivery | Mix::Links | Mix::Paging)
+            || matches!(
+                mix,
+                Mix::Homes | Mix::Erasure | Mix::Aging | Mix::Delivery | Mix::Links | Mix::Paging | Mix::Ownership
+            )
         {
             FILE_SEEDS_MIN
         } else {
@@ -28,6 +31,7 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
         Mix::Files => FILES,
         Mix::FileAccess => FILE_ACCESS,
         Mix::Homes => HOMES,
+        Mix::Ownership => OWNERSHIP,
         Mix::Health => HEALTH,
         Mix::Links => &[
             ("deferred leaders awaited", 100),
@@ -51,7 +55,14 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
     let repairs = if !has_files
         && !matches!(
             mix,
-            Mix::Authorization | Mix::Alerts | Mix::Homes | Mix::Health | Mix::Aging | Mix::Delivery | Mix::Paging
+            Mix::Authorization
+                | Mix::Alerts
+                | Mix::Homes
+                | Mix::Health
+                | Mix::Aging
+                | Mix::Delivery
+                | Mix::Paging
+                | Mix::Ownership
         ) {
         REPAIRS
     } else {
@@ -583,6 +594,8 @@ const AGING: &[(&str, u64)] = &[
     ("unread counts compared", 15_000),
     ("unread inbox items evicted", 60_000),
 ];
+
+const OWNERSHIP: &[(&str, u64)] = &[("destinations added", 2_000)];
 
 const PAGING: &[(&str, u64)] = &[
     ("pages accepted", 20_000),

@@ -12,6 +12,7 @@
 //! - `Homes` orders rooms by their homes, switches the ordering, and moves and deletes rooms, in other mixes' plans.
 //! - `Health` compares the health report with real writes under lasting faults.
 //! - `Integrations` is the authorization mix with bots, and with invitations by changing administrators.
+//! - `Ownership` adds destinations, team integrations, offboarding and reset links to the integrations mix.
 //! - `Erasure` is a longer run of the standard mix, in which the history gets a retention age afterwards.
 //! - `Aging` shrinks every evicting table, and compares all reads with a reference model without limits.
 //! - `Delivery` compares what is sent to destinations with a reference model, while receivers and uplinks fail too.
@@ -54,10 +55,11 @@ pub enum Mix {
     Delivery,
     Links,
     Paging,
+    Ownership,
 }
 
 impl Mix {
-    pub const ALL: [Mix; 16] = [
+    pub const ALL: [Mix; 17] = [
         Mix::Standard,
         Mix::Swarm,
         Mix::Library,
@@ -74,6 +76,7 @@ impl Mix {
         Mix::Delivery,
         Mix::Links,
         Mix::Paging,
+        Mix::Ownership,
     ];
 
     pub const fn name(self) -> &'static str {
@@ -94,6 +97,7 @@ impl Mix {
             Mix::Delivery => "delivery",
             Mix::Links => "links",
             Mix::Paging => "paging",
+            Mix::Ownership => "ownership",
         }
     }
 
@@ -119,6 +123,7 @@ impl Mix {
             Mix::Delivery => delivery(seed),
             Mix::Links => links(seed),
             Mix::Paging => paging(seed),
+            Mix::Ownership => ownership(seed),
             Mix::Integrations => Plan { has_bots: true, has_files: seed.is_multiple_of(3), ..authorization(seed) },
         };
         let mut rng = Rng::new(seed ^ 0xB025_7ED0);
@@ -158,6 +163,12 @@ fn authorization(seed: u64) -> Plan {
         Fault::HungDisk,
     ];
     plan.fault_span = Delay::new(50_000, 3_000_000);
+    plan
+}
+
+fn ownership(seed: u64) -> Plan {
+    let mut plan = Plan { has_bots: true, has_ownership: true, ..authorization(seed) };
+    Arc::make_mut(&mut plan.config).local = super::authorization::destinations::settings();
     plan
 }
 

@@ -169,6 +169,8 @@ pub struct Plan {
     pub has_files: bool,
     /// Whether the authorization workload has bots, long-lived invitations and limits on new rooms.
     pub has_bots: bool,
+    /// Whether they also use destinations, team integrations, offboarding and reset links.
+    pub has_ownership: bool,
     /// The capacity of every evicting table, if that is reduced.
     pub table_entries: Option<usize>,
     /// Whether an operator switches the ordering, and moves and deletes rooms.
@@ -296,6 +298,7 @@ impl Plan {
             replaces_founders: false,
             has_files: false,
             has_bots: false,
+            has_ownership: false,
             table_entries: None,
             moves_rooms: false,
             late_retention: None,

@@ -20,7 +20,7 @@ use super::model::{Context, Credential, Model, Permission, Room, RoomKind};
 use super::operations::{self, Actor};
 use super::requests::{Requests, SentText, Target, key_number};
 use super::timeline::{Author, Message, Timeline};
-use super::{credentials, names};
+use super::{credentials, denials, names};
 use crate::sim::coverage::Coverage;
 
 pub struct Checker {
@@ -44,6 +44,7 @@ pub struct Checker {
     /// Commands that have succeeded. A retry reports the same result and has no effect.
     done_operations: BTreeSet<(SessionId, ClientSeq)>,
     done_tickets: BTreeSet<u64>,
+    denied_operations: BTreeSet<(SessionId, ClientSeq)>,
 }
 
 impl Checker {
@@ -65,6 +66,7 @@ impl Checker {
             sessions: BTreeMap::new(),
             done_operations: BTreeSet::new(),
             done_tickets: BTreeSet::new(),
+            denied_operations: BTreeSet::new(),
         }
     }
 
@@ -121,6 +123,16 @@ impl Checker {
                     if is_server { Credential::ClusterToken } else { Credential::Key(key_number(open.key)?) };
                 self.sessions.insert(*session, credential);
                 Ok("sessions opened")
+            }
+            (_, Reply::Act { session, seq, fate: OperationStatus::Outcome(Outcome::Refused(code)) }, None)
+                if self.denied_operations.insert((*session, *seq))
+                    && denials::is_denial(code.name())
+                    && let Some(SequencedOperation { user, act, .. }) = command.operation() =>
+            {
+                let credential = *self.sessions.get(session).ok_or("the session was never opened")?;
+                let context = Context { file_auth: AuthMode::Open, time_ms: stamp.time_ms };
+                let checked = denials::check_operation(self, Actor::new(&self.model, credential, context), user, act);
+                checked.map(|()| code.name()).map_err(|text| format!("{text} with {code:?}"))
             }
             (_, Reply::Act { fate: OperationStatus::Outcome(Outcome::Refused(code)), .. }, None)
             | (_, Reply::Account { result: Err(code), .. }, None) => Ok(code.name()),

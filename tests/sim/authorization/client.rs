@@ -37,11 +37,15 @@ pub struct Client {
     pub secret: [u8; 16],
     pub session: Option<Session>,
     pub has_session_failed: bool,
+    /// Whether it has presented a credential for the connection itself, before its first request.
+    pub is_identified: bool,
     /// Whether its only request is a download over HTTP.
     pub is_download: bool,
     /// Bytes that the server has not consumed yet.
     pub sent: Vec<u8>,
     pending: BTreeMap<u64, Pending>,
+    /// All requests with an id since it was first used for a stream, whose responses cannot be counted.
+    streams: BTreeMap<u64, Vec<(LogIndex, Request)>>,
     histories: BTreeMap<RoomId, Vec<RoomEvent<'static>>>,
 }
 
@@ -56,7 +60,7 @@ impl Client {
             }
             Protocol::Http => {}
         }
-        let (pending, histories) = Default::default();
+        let (pending, streams, histories) = Default::default();
         Client {
             protocol,
             sender,
@@ -64,9 +68,11 @@ impl Client {
             secret,
             session: None,
             has_session_failed: false,
+            is_identified: false,
             is_download: false,
             sent,
             pending,
+            streams,
             histories,
         }
     }
@@ -97,7 +103,15 @@ impl Client {
             }
             requests.accounts.push((self.sender.clone(), (**ask).clone()));
         }
-        self.pending.entry(id).or_default().requests.push((self.sender.applied, request));
+        let is_stream = match request {
+            Request::Alerts { watch, .. } | Request::AlertChunks { watch, .. } | Request::Inbox { watch, .. } => watch,
+            _ => matches!(request, Request::Subscribe { .. }),
+        };
+        let (pending, sent) = (&mut self.pending.entry(id).or_default().requests, (self.sender.applied, request));
+        if is_stream || self.streams.contains_key(&id) {
+            self.streams.entry(id).or_insert_with(|| pending.clone()).push(sent.clone());
+        }
+        pending.push(sent);
     }
 
     pub fn expect_download(&mut self, file: FileId) {
@@ -149,7 +163,13 @@ impl Client {
             let (id, disclosures) = self.handle(response);
             let pending = self.pending.entry(id).or_default();
             reads.extend(disclosures.into_iter().map(|disclosure| {
-                let (credentials, requests) = (self.sender.credentials.clone(), pending.requests.clone());
+                let (mut credentials, mut requests) = (self.sender.credentials.clone(), pending.requests.clone());
+                if let Disclosure::Denial = disclosure {
+                    credentials.retain(|it| {
+                        !self.is_identified || !matches!(it, Credential::Anonymous | Credential::SecretProof)
+                    });
+                    requests = self.streams.get(&id).cloned().unwrap_or(requests);
+                }
                 // A search collects its hits over several loop iterations, so a hit may reflect any state since the
                 // request was sent.
                 let is_hit = matches!(disclosure, Disclosure::Text { is_search_hit: true, .. });

@@ -11,6 +11,7 @@ use syncnet::protocol::native::{VERSIONS, decode_response};
 use syncnet::protocol::wire::frame::{Split, split};
 use syncnet::types::{ClientSeq, Lamport, RoomId, SessionId};
 
+use super::denials::is_denial;
 use super::file_workload::FIRST_FILE_REQUEST;
 use super::files::FileDisclosure;
 use super::members::{ENDPOINT_TEST_ID, MemberResponse};
@@ -75,6 +76,7 @@ fn native_response(response: Response) -> Decoded {
         Response::WithOwnMessages(response, _) => return native_response(*response),
         Response::End { room } => return Decoded::End(room),
         Response::Room { id: 0, room: Some(info), .. } => (0, vec![Disclosure::Room(info.room)]),
+        Response::Room { id, room: None, .. } => (id, vec![Disclosure::Denial]),
         Response::Room { id, room, .. } => {
             (id, room.iter().map(|info| Disclosure::Lookup(info.room, info.position.0 > 0)).collect())
         }
@@ -106,6 +108,9 @@ fn native_response(response: Response) -> Decoded {
         Response::Account { id, told: AccountResponse::Rooms(rooms, _) } => {
             (id, rooms.iter().map(|room| Disclosure::Room(room.id)).collect())
         }
+        Response::Account { id, told: AccountResponse::Destinations(list) } => {
+            (id, vec![Disclosure::Destinations(list.destinations.iter().map(|it| it.id.0).collect())])
+        }
         Response::Account { id, .. } => (id, vec![Disclosure::Directory]),
         Response::Backup { id, response } => (id, vec![Disclosure::Backup(*response)]),
         Response::File { id, response } => (
@@ -135,7 +140,9 @@ fn native_response(response: Response) -> Decoded {
         Response::AlertSettings { id, settings } => (id, notifications::alert_settings(&settings)),
         Response::Unmatched { room, .. } => (0, notifications::unmatched(room)),
         Response::Unreached { room, .. } => (0, notifications::unreached(room)),
-        Response::Who { id, .. } | Response::Subscribed { id, .. } | Response::Refused { id, .. } => (id, Vec::new()),
+        Response::Refused { id, code, .. } if is_denial(code.name()) => (id, vec![Disclosure::Denial]),
+        Response::Subscribed { id, .. } => (id, vec![Disclosure::Denial]),
+        Response::Who { id, .. } | Response::Refused { id, .. } => (id, Vec::new()),
         _ => (0, Vec::new()),
     };
     Decoded::Data(id, disclosures)
@@ -334,11 +341,12 @@ fn json_response(object: &Value) -> Decoded {
         }
         "open_refused" | "resend" => return Decoded::SessionFailed,
         "item" => vec![event(object, false)],
-        "room" if object["room"].is_null() => Vec::new(),
+        "room" if object["room"].is_null() => vec![Disclosure::Denial],
         "room" if id == 0 => vec![Disclosure::Room(room(&object["room"]))],
         "room" => vec![Disclosure::Lookup(room(&object["room"]), number(&object["room"]["position"]) > 0)],
         "rooms" => list("rooms").map(room).map(Disclosure::Room).collect(),
         "subscribed" if object["exists"] == true => vec![Disclosure::Room(room(object))],
+        "subscribed" => vec![Disclosure::Denial],
         "found" => list("hits").map(|hit| event(hit, true)).collect(),
         "typing" => vec![Disclosure::Typing(room(object))],
         "users" => vec![Disclosure::Users],
@@ -368,6 +376,7 @@ fn json_response(object: &Value) -> Decoded {
                 text: string(&object["text"]),
             })]
         }
+        "refused" if is_denial(&string(&object["code"])) => vec![Disclosure::Denial],
         "file_written" | "file_expected" | "file_replicating" => vec![Disclosure::File(FileDisclosure::Progress)],
         "file_stored" => vec![Disclosure::File(FileDisclosure::Stored)],
         "file_info" => vec![Disclosure::File(FileDisclosure::Info)],

@@ -12,6 +12,7 @@ use syncnet::types::{AccountId, LogIndex};
 use super::model::{Account, Context, Credential, Invitation, Key, Model, Permission, are_confusable};
 use super::names::{self, Resolution};
 use super::requests::{Requests, key_number};
+use super::{destinations, operations};
 use crate::sim::server::password_hash;
 
 /// Checks an account change and applies it to the model. Returns the name of the coverage counter to increment.
@@ -60,6 +61,9 @@ fn is_request_for(model: &Model, request: &AccountRequest, change: &Change) -> b
         }
         (AccountRequest::AddKey(offer), Change::AddKey { key, .. })
         | (AccountRequest::AddBot(offer), Change::AddBot { key, .. }) => is_key(offer, key),
+        (AccountRequest::Destinations(request), Change::Destination(change)) => {
+            destinations::is_request_for(request, change)
+        }
         (AccountRequest::Logout, Change::LogOut { .. }) => true,
         (
             AccountRequest::RemoveKey { which, .. },
@@ -143,6 +147,9 @@ fn authorize(
         (AccountRequest::AddKey(_), Change::AddKey { account, .. }) | (_, Change::AddBot { account, .. }) => {
             require(Permission::ManageAccount(*account))?
         }
+        (_, Change::Destination(_)) => require(Permission::ManageAccount(
+            model.key(credential, context).ok_or("a guest has a destination")?.account,
+        ))?,
         // Any key may remove itself.
         (_, Change::LogOut { .. }) => {}
         (_, Change::RemoveKeys { keys, .. } | Change::RevokeKeys { keys, .. }) if is_only_key(keys, credential) => {}
@@ -293,9 +300,12 @@ fn execute(
             model.edit_window_ms = window.map_or(u64::MAX, |window| window.as_ms());
             "edit windows set"
         }
+        (_, Change::Destination(change)) => {
+            destinations::apply(model, operations::Actor::new(model, credential, context), change)?
+        }
         (_, Change::Configure(_)) => "other settings changed",
         (_, Change::Room(room, RoomAction::Delete)) => {
-            super::operations::vacate_name(model, *room);
+            operations::vacate_name(model, *room);
             model.rooms.remove(room);
             "rooms deleted without a session"
         }

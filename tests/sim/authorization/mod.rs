@@ -5,12 +5,14 @@
 //! | `model`, `names`, `timeline` | the reference model: permissions, room names, messages |
 //! | `checker`, `credentials`, `operations` | check each successful command at its log position |
 //! | `reads`, `members`, `notifications` | check each response at the serving server's applied position |
+//! | `denials` | checks that no permitted request is denied |
+//! | `destinations` | checks the changes to destinations, and what is sent to them |
 //! | `files` | checks the commands and responses about files, in the file access mix |
-//! | `workload`, `file_workload`, `requests` | generate and record requests |
+//! | `workload`, `file_workload`, `ownership_workload`, `requests` | generate and record requests |
 //! | `client`, `codecs`, `connections` | send the requests through the server's real codecs |
 //!
-//! These checks cover only safety: every request that succeeded must have been permitted. `coverage_minimums` ensures
-//! that enough requests succeed for this to be meaningful.
+//! Every request that succeeded must have been permitted, and none that was denied. `coverage_minimums` ensures that
+//! there are enough of both for this to be meaningful.
 
 mod backups;
 mod checker;
@@ -18,6 +20,8 @@ mod client;
 mod codecs;
 mod connections;
 mod credentials;
+mod denials;
+pub mod destinations;
 mod file_workload;
 mod files;
 mod members;
@@ -25,6 +29,7 @@ mod model;
 mod names;
 mod notifications;
 mod operations;
+mod ownership_workload;
 mod reads;
 mod requests;
 mod selections;
@@ -41,6 +46,7 @@ use syncnet::protocol::wire::auth::operator_key;
 use syncnet::types::{ConnId, SessionId, Span};
 use syncnet::util::rng::Rng;
 
+use super::delivery::receivers::Receivers;
 use super::plan::Delay;
 use super::world::{SimEvent, World};
 use checker::Checker;
@@ -102,6 +108,8 @@ pub fn run(world: &mut World) {
         Some(Authorization { rng: rng.child(), checker: Checker::new(), file_auths, connections, reads });
     world.authorization().checker.requests.includes_settings = world.plan.seed.is_multiple_of(4);
     world.authorization().checker.requests.includes_schedules = world.plan.seed.is_multiple_of(5);
+    world.authorization().checker.requests.includes_ownership = world.plan.has_ownership;
+    world.receivers = world.plan.has_ownership.then(|| Receivers::new(world.plan.seed));
     (0..world.servers.len()).for_each(|at| world.start(at));
     world.run_for(Span::from_ms(3_000));
     if world.plan.seed % 8 == 3 {
@@ -267,6 +275,7 @@ fn connect(world: &mut World, rng: &mut Rng, resumed: Option<(KeyNumber, [u8; 16
         }
         None => workload.open_session(),
     }
+    client.is_identified |= client.sender.credentials.contains(&Credential::Operator);
     let (life, conversation) = (server.incarnation, connections::accept(node, protocol, address));
     let is_streaming = client.is_download;
     let connection = Connection { client, server: at, life, address, is_streaming, is_closing: false, conversation };
@@ -288,6 +297,10 @@ impl World {
         }
         for (id, read) in reads.extract_if(.., |(_, read)| read.applied.1 <= checker.index) {
             self.coverage.increment(reads::check(checker, &read).map_err(|text| format!("{text}; {id:?}: {read:?}"))?);
+        }
+        for sent in self.receivers.iter_mut().flat_map(|it| it.sent.extract_if(.., |it| it.applied <= checker.index)) {
+            destinations::check_sent(checker, &sent).map_err(|text| format!("{text}; {sent:?}"))?;
+            self.coverage.increment("requests to destinations");
         }
         Ok(())
     }

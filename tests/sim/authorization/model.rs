@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use syncnet::model::{AccountRole, AuthMode, NotificationLevel, RoomRole, Scope};
 use syncnet::types::{AccountId, FileId, LogIndex, RoomId};
 
+use super::destinations::Destination;
 use super::files::File;
 
 /// Identifies a key in the workload's key pool. The key's secret is this byte repeated 32 times.
@@ -178,6 +179,10 @@ pub struct Model {
     /// The delay and the users of each room's escalation.
     pub escalations: BTreeMap<RoomId, (u64, Vec<AccountId>)>,
     pub on_call: BTreeMap<RoomId, Vec<AccountId>>,
+    /// The rooms with a monitor. The workload uses one name for all.
+    pub monitors: BTreeSet<RoomId>,
+    pub destinations: BTreeMap<u64, Destination>,
+    pub last_destination: u64,
     /// Every file that was reserved and not cancelled.
     pub files: BTreeMap<FileId, File>,
 }
@@ -236,6 +241,18 @@ impl Model {
         self.accounts.iter().find(|(_, account)| account.name == name).map(|(id, _)| *id)
     }
 
+    /// Returns whether a login of the account could read the room.
+    pub fn is_reader(&self, id: AccountId, room: RoomId) -> bool {
+        let Some((account, room)) = self.accounts.get(&id).zip(self.rooms.get(&room)) else { return false };
+        let is_administrator = account.rank == AccountRole::Administrator;
+        !account.is_suspended
+            && match room.kind {
+                RoomKind::Public => is_administrator || room.roles.get(&id) != Some(&RoomRole::Banned),
+                RoomKind::Private | RoomKind::Direct => room.has_member(id),
+                RoomKind::Audit | RoomKind::Health => is_administrator,
+            }
+    }
+
     fn scope(&self, credential: Credential, context: Context) -> Option<Scope> {
         if let Some(key) = self.key(credential, context) {
             return (!self.accounts[&key.account].is_suspended).then_some(key.scope);
@@ -277,6 +294,7 @@ impl Model {
     pub fn remove_key(&mut self, account: AccountId, number: KeyNumber, is_logout: bool) {
         let Some(key) = self.keys.get(&number).filter(|key| key.account == account).cloned() else { return };
         self.keys.remove(&number);
+        self.destinations.retain(|_, it| it.key.take_if(|it| *it == number).is_none() || (is_logout && !key.is_token));
         self.revoked.extend((key.is_token || !is_logout).then_some(number));
         if key.is_token {
             self.revoked_tokens.insert(number);
@@ -292,6 +310,7 @@ impl Model {
 
     /// Revokes the account's current and former keys.
     pub fn revoke_all(&mut self, account: AccountId) {
+        self.destinations.retain(|_, it| it.account != account);
         self.invitations.retain(|_, invitation| invitation.issuer.is_none_or(|(issuer, _)| issuer != account));
         self.revoked.extend(self.former_logins.iter().filter(|(_, it)| it.0 == account).map(|(number, _)| *number));
         for number in 0..=KeyNumber::MAX {
@@ -310,6 +329,7 @@ impl Model {
 
     pub fn delete_account(&mut self, account: AccountId) {
         self.accounts.remove(&account);
+        self.destinations.retain(|_, it| it.account != account);
         (0..=KeyNumber::MAX).for_each(|number| self.remove_key(account, number, false));
         self.private_names.retain(|(owner, _), _| *owner != account);
         for room in self.rooms.keys().copied().collect::<Vec<_>>() {

@@ -29,6 +29,8 @@ pub enum Notification {
     /// The escalation steps or the users on call of the requested room.
     RoomSettings,
     Monitor(RoomId),
+    /// The rooms of all listed monitors.
+    MonitorList(Vec<RoomId>),
 }
 
 fn disclose(notifications: impl IntoIterator<Item = Notification>) -> Vec<Disclosure> {
@@ -56,7 +58,8 @@ pub fn settings(settings: NotificationSettings) -> Vec<Disclosure> {
 pub fn alert_settings(settings: &AlertSettings) -> Vec<Disclosure> {
     let of_room = (!settings.steps.is_empty() || !settings.on_call.is_empty()).then_some(Notification::RoomSettings);
     let monitors = settings.monitors.iter().map(|monitor| Notification::Monitor(monitor.room_id));
-    disclose(monitors.chain(of_room).chain([Notification::AlertList]))
+    let list = Notification::MonitorList(settings.monitors.iter().map(|monitor| monitor.room_id).collect());
+    disclose(monitors.chain(of_room).chain([list, Notification::AlertList]))
 }
 
 pub fn unmatched(room: RoomId) -> Vec<Disclosure> {
@@ -85,6 +88,7 @@ impl Notification {
             Notification::Unmatched(_) => "unmatched mentions reported",
             Notification::RoomSettings => "alert settings read",
             Notification::Monitor(_) => "monitors read",
+            Notification::MonitorList(_) => "monitor lists read",
         }
     }
 
@@ -134,6 +138,11 @@ impl Notification {
             Notification::Unmatched(room) => permits(Permission::Post(*room)),
             Notification::RoomSettings => read.requests.iter().any(|(_, request)| {
                 matches!(request, Request::AlertSettings { room: Some(room), .. } if permits(Permission::Read(*room)))
+            }),
+            Notification::MonitorList(listed) => read.requests.iter().any(|(_, request)| {
+                let Request::AlertSettings { room: only, .. } = request else { return false };
+                let requested = model.monitors.iter().filter(|room| only.is_none_or(|only| only == **room));
+                requested.filter(|room| permits(Permission::Read(**room))).eq(listed)
             }),
             Notification::Monitor(room) => permits(Permission::Read(*room)),
         }

@@ -1,6 +1,6 @@
 //! Checks successful room operations against the model, and applies them to it.
 
-use syncnet::internals::{AlertChange, PersonalChange};
+use syncnet::internals::{AlertChange, MonitorChange, PersonalChange};
 use syncnet::model::{Name, Operation, Outcome, RoomChange, RoomRole};
 use syncnet::types::{AccountId, RoomId};
 
@@ -25,6 +25,15 @@ impl Actor {
             is_bot: key.is_some_and(|key| key.bot.is_some()),
             context,
         }
+    }
+
+    pub fn has(self, model: &Model, permission: Permission<'_>) -> bool {
+        model.permits(self.credential, permission, self.context)
+    }
+
+    /// Returns whether the credential is a login or a token that can do as much.
+    pub fn is_unrestricted(self, model: &Model) -> bool {
+        self.account.is_some_and(|account| self.has(model, Permission::ManageAccount(account)))
     }
 
     pub fn require(self, model: &Model, permission: Permission<'_>) -> Result<(), String> {
@@ -114,7 +123,10 @@ pub fn apply(
             model.thread_followers.extend(actor.account.map(|account| (account, *room)));
             configure_alerts(model, actor, *room, change)
         }
-        (Operation::Ping { room, .. }, _) => actor.require(model, Permission::Post(*room)).map(|()| "pings"),
+        (Operation::Ping { room, .. }, _) => {
+            model.monitors.insert(*room);
+            actor.require(model, Permission::Post(*room)).map(|()| "pings")
+        }
         (Operation::Report { room, .. }, Outcome::Done) => {
             actor.require(model, Permission::Post(*room)).map(|()| "outdated reports")
         }
@@ -144,8 +156,14 @@ fn configure_alerts(
             model.on_call.insert(room, named);
             Ok("users put on call")
         }
-        AlertChange::MonitorCron { .. } => Ok("cron schedules set"),
-        _ => Ok("monitors changed"),
+        AlertChange::Monitor(_, MonitorChange::Remove) => {
+            model.monitors.remove(&room);
+            Ok("monitors changed")
+        }
+        _ => {
+            model.monitors.insert(room);
+            Ok(if let AlertChange::MonitorCron { .. } = change { "cron schedules set" } else { "monitors changed" })
+        }
     }
 }
 

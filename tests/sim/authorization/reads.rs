@@ -9,8 +9,9 @@ use super::files::{self, FileDisclosure};
 use super::members::{self, MemberResponse};
 use super::model::{Context, Credential, Model, Permission};
 use super::notifications::Notification;
+use super::operations::Actor;
 use super::timeline::{Author, DELETED};
-use super::{names, selections};
+use super::{denials, destinations, names, selections};
 
 /// A piece of information that a response reveals, independent of the protocol.
 #[derive(Clone, Debug)]
@@ -54,6 +55,10 @@ pub enum Disclosure {
     File(FileDisclosure),
     /// An account request has succeeded.
     Success,
+    /// A request has failed for lack of a permission, or because its room seems not to exist.
+    Denial,
+    /// The numbers of the caller's destinations.
+    Destinations(Vec<u64>),
 }
 
 #[derive(Clone, Debug)]
@@ -159,6 +164,14 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
             notification.check_text(checker, read.applied.0)?;
             (notification.counter(), holds(&|model, it| notification.is_permitted(checker, read, model, it)))
         }
+        Disclosure::Destinations(listed) => {
+            let are_own = |model: &Model, credential| {
+                let actor = Actor::new(model, credential, context);
+                actor.is_unrestricted(model) && actor.account.is_some_and(|it| destinations::of(model, it) == *listed)
+            };
+            ("destination lists read", holds(&are_own))
+        }
+        Disclosure::Denial => return denials::check_response(checker, read),
         Disclosure::Backup(response) => return checker.backups.check_response(response, read),
         Disclosure::File(disclosure) => return files::check(checker, disclosure, read),
         Disclosure::Membership(response) => return members::check(checker, *response, read),

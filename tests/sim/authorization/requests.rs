@@ -47,6 +47,7 @@ pub struct Requests {
     pub includes_schedules: bool,
     pub includes_files: bool,
     pub includes_bots: bool,
+    pub includes_ownership: bool,
     pub accounts: Vec<(Sender, AccountRequest)>,
     /// The messages and edits that were sent, keyed by their text. Every text is unique.
     pub texts: BTreeMap<String, SentText>,

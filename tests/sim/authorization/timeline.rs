@@ -23,7 +23,7 @@ pub enum Author {
 
 impl Author {
     /// Returns whether this author may change the messages of `other`: its own, and those of its bots.
-    fn controls(self, other: Author) -> bool {
+    pub fn controls(self, other: Author) -> bool {
         self == other || matches!((self, other), (Author::Account(own), Author::Bot(account, _)) if own == account)
     }
 }

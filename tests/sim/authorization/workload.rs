@@ -143,6 +143,7 @@ impl Workload<'_> {
         self.client.present(Credential::Key(self.client.key));
         if self.rng.chance(50) {
             self.client.send(&Request::Identify { key: KeySecret(key) });
+            self.client.is_identified = true;
         }
         let (name, is_guess) = (self.prefer(GUESTS, USERS).to_string(), self.rng.chance(85));
         self.client.send(&Request::Open { name, key, secret, lamport: Lamport(0), is_guess });
@@ -199,6 +200,9 @@ impl Workload<'_> {
         }
         if self.checker.requests.includes_files {
             self.send_file_requests();
+        }
+        if self.checker.requests.includes_ownership {
+            super::ownership_workload::send(self);
         }
         if self.rng.chance(if is_operator { 40 } else { 3 }) {
             let (id, request) = (self.pick(REQUEST_IDS), self.checker.backups.request(self.rng, &self.client.sender));
