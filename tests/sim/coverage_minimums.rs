@@ -278,6 +278,9 @@ const SWARM: &[(&str, u64)] = &[
 
 /// Error codes, such as `muted` and `not_permitted`, count commands that the state machine rejected.
 const AUTHORIZATION: &[(&str, u64)] = &[
+    ("denied reads checked", 20_000),
+    ("denied account requests checked", 3_000),
+    ("monitor lists read", 8_000),
     ("pages of history read", 2_000),
     ("HTTP requests accepted", 37_000),
     ("account lists read", 3_400),
@@ -595,7 +598,33 @@ const AGING: &[(&str, u64)] = &[
     ("unread inbox items evicted", 60_000),
 ];
 
-const OWNERSHIP: &[(&str, u64)] = &[("destinations added", 2_000)];
+const OWNERSHIP: &[(&str, u64)] = &[
+    ("abandoned alerts released", 150),
+    ("account changes announced", 4_000),
+    ("alerts deleted by their pingers", 400),
+    ("bots adopted", 1_500),
+    ("bots adopted with private rooms", 450),
+    ("denied account requests checked", 70_000),
+    ("departures read", 300),
+    ("dependents with hidden rooms read", 1_500),
+    ("destination lists read", 4_500),
+    ("destinations added", 3_000),
+    ("destinations removed by administrators", 120),
+    ("integrations with hidden rooms read", 1_200),
+    ("messages posted by team integrations", 30_000),
+    ("not_for_integrations", 2_500),
+    ("not_sender", 1_200),
+    ("other access ended", 450),
+    ("pings by listed senders", 200),
+    ("private rooms kept from a successor", 100),
+    ("private rooms passed on", 150),
+    ("requests to destinations", 25_000),
+    ("reset links ended with their issuer", 120),
+    ("reset links used", 1_200),
+    ("team tokens created for private rooms", 150),
+    ("team tokens rotated", 2_000),
+    ("users offboarded", 900),
+];
 
 const PAGING: &[(&str, u64)] = &[
     ("pages accepted", 20_000),
@@ -605,6 +634,8 @@ const PAGING: &[(&str, u64)] = &[
     ("requests throttled", 400),
     ("alerts handed over", 6_000),
     ("alerts released", 400),
+    ("abandoned alerts released", 250),
+    ("successors put on call", 300),
     ("taken alerts worsened", 500),
     ("escalations to everyone", 1_200),
     ("escalations to their users", 2_000),

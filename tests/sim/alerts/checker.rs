@@ -174,6 +174,14 @@ impl Checker {
                 counts.add("successes beside an unfinished run", u64::from(is_overlapping));
             }
             (_, Some(Operation::ConfigureAlerts { change, .. }), _, Some(event)) => self.configure(change, event)?,
+            (Command::Leader(LeaderCommand::Notice(notice)), _, _, Some(_))
+                if notice.key.is_empty() && notice.user == "job monitor" =>
+            {
+                let job =
+                    JOBS.iter().position(|job| notice.text.contains(job)).ok_or("an announcement names no job")?;
+                self.monitors[job].announce(self.replica.clock().age_ms)?;
+                counts.increment("schedules announced");
+            }
             (Command::Leader(LeaderCommand::Notice(notice)), _, _, Some(event)) if notice.key.is_empty() => {
                 let number = notice.text.split_once(LINK_PREFIX).and_then(|(_, number)| number.parse().ok());
                 let number: usize = number.ok_or("a warning has lost its link")?;

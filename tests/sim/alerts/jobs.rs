@@ -21,6 +21,7 @@ const SCHEDULES: [(&str, u64); 2] = [("* * * * *", 60_000), ("*/2 * * * *", 120_
 /// A success this long before a run counts for that run.
 const EARLY_MS: u64 = 30_000;
 pub const EVERY_MS: u64 = 10_000;
+const ANNOUNCEMENT_INTERVAL_MS: u64 = 600_000;
 const RETRY_MS: u64 = 1_000;
 
 /// Returns a job's grace time. That of the punctual job covers its retries at servers that are down or cut off.
@@ -116,6 +117,9 @@ pub struct Monitor {
     /// The notices that must follow, each with its cause's time and whether it fires.
     pub owed: VecDeque<(u64, bool)>,
     exists: bool,
+    /// Whether a ping has changed the schedule since the last announcement, and when that was posted.
+    is_rescheduled: bool,
+    announced_at: Option<u64>,
     /// The time between the runs of its cron schedule, if it has one.
     cron_step_ms: Option<u64>,
     next_run: u64,
@@ -127,7 +131,9 @@ impl Monitor {
     pub fn ping(&mut self, job: usize, ping: &Ping, has_open_alert: bool, now: u64) -> Result<(), String> {
         let (is_reported, id) = (self.is_reported(has_open_alert), ping.details.run);
         if ping.every_ms.is_some() || ping.details.schedule.is_some() {
+            let before = self.exists.then_some(self.cron_step_ms);
             self.set_schedule(job, ping.details.schedule.as_ref(), ping.details.next, now)?;
+            self.is_rescheduled |= before.is_some_and(|before| before != self.cron_step_ms);
         }
         self.resume(job, ping.details.next, has_open_alert, now)?;
         // An outage covers the runs that are overdue during it.
@@ -187,6 +193,15 @@ impl Monitor {
         self.end_outage(now);
         (self.deadline, self.runs) = (None, Vec::new());
         self.exists &= change != MonitorChange::Remove;
+        self.announced_at.take_if(|_| !self.exists);
+    }
+
+    /// Checks the announcement of a changed schedule.
+    pub fn announce(&mut self, now: u64) -> Result<(), String> {
+        let is_due = self.is_rescheduled && self.announced_at.is_none_or(|at| at + ANNOUNCEMENT_INTERVAL_MS <= now);
+        ensure!(is_due, "a schedule was announced at {now} without cause, or too soon: {self:?}");
+        (self.is_rescheduled, self.announced_at) = (false, Some(now));
+        Ok(())
     }
 
     /// Returns the time until the next run, and checks that admission has computed it for the current schedule.

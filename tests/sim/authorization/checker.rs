@@ -2,7 +2,7 @@
 //! position.
 //!
 //! A replica of the real state machine is used only to get the result of each command. The checks never read the
-//! replica's state, except to see whether a cancellation has removed a file, which its result hides.
+//! replica's state, except to see whether a cancellation has removed a file, and which rooms an adopted bot has joined.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,9 +10,10 @@ use syncnet::chat::command::{self, AccountCommand, Change, Command, KeyId, Leade
 use syncnet::chat::{OperationStatus, Reply, ServerFileCommand, State};
 use syncnet::config::Setting;
 use syncnet::consensus::message::{Entry, EntryKind};
+use syncnet::internals::OwnershipChange;
 use syncnet::model::{AuthMode, Operation, Outcome, Report, RoomEvent, RoomRole, SequencedOperation};
 use syncnet::protocol::wire::entry;
-use syncnet::types::{ClientSeq, FeatureLevel, Lamport, LogIndex, RoomId, SessionId};
+use syncnet::types::{AccountId, ClientSeq, FeatureLevel, Lamport, LogIndex, RoomId, SessionId};
 
 use super::backups::Backups;
 use super::files::{self, FileHints};
@@ -20,7 +21,7 @@ use super::model::{Context, Credential, Model, Permission, Room, RoomKind};
 use super::operations::{self, Actor};
 use super::requests::{Requests, SentText, Target, key_number};
 use super::timeline::{Author, Message, Timeline};
-use super::{credentials, denials, names};
+use super::{credentials, denials, integrations, monitors, names};
 use crate::sim::coverage::Coverage;
 
 pub struct Checker {
@@ -100,7 +101,11 @@ impl Checker {
             self.model.level_9_at =
                 (self.replica.level() >= FeatureLevel(9)).then(|| self.model.level_9_at.unwrap_or(entry.index));
             names::pin_tokens(&mut self.model);
-            (0..self.model.end_invitations()).for_each(|_| counts.increment("invitations ended with their issuer"));
+            let [invitations, links] = self.model.end_grants();
+            counts.add("invitations ended with their issuer", invitations as u64);
+            counts.add("reset links ended with their issuer", links as u64);
+            integrations::check_post_only(&self.model)
+                .map_err(|text| format!("{text}; entry {}: {command:?}", entry.index))?;
             if self.history.last().is_some_and(|(_, last)| *last != self.model) {
                 if trace {
                     println!("model {}: {:?}", entry.index, self.model);
@@ -145,19 +150,7 @@ impl Checker {
             (Command::Account(change), Reply::Account { ticket, result: Ok(()) }, _)
                 if self.done_tickets.insert(*ticket) =>
             {
-                let before = self.model.clone();
-                let kind = credentials::apply(&mut self.model, &self.requests, change, (self.index, stamp.time_ms))?;
-                let Some(item) = &item else {
-                    let is_unchanged = self.model.accounts == before.accounts
-                        && (&self.model.keys, self.model.auth) == (&before.keys, before.auth);
-                    ensure!(is_unchanged, "an account change has no audit entry");
-                    return Ok(kind);
-                };
-                self.password_notice(change, &before, items.find(|item| item.seq.0 > 0))?;
-                let room = self.model.rooms.entry(item.room).or_insert_with(|| Room::new("", RoomKind::Audit));
-                ensure!(room.kind == RoomKind::Audit, "an audit entry was posted in {room:?}");
-                let message = Message::new(item, Author::Other(Credential::Operator), "", self.index);
-                self.timelines.entry(item.room).or_default().post(message).map(|_| kind)
+                self.account_change(change, stamp, item.as_ref(), items.find(|item| item.seq.0 > 0))
             }
             (Command::Leader(LeaderCommand::Remind { room, seq, .. }), _, Some(item)) => {
                 self.timelines.entry(*room).or_default().remind(&self.model, *seq, item, self.index)
@@ -175,8 +168,14 @@ impl Checker {
                 }
                 let room = self.model.rooms.get(&item.room).ok_or("a monitor posted in a missing room")?;
                 ensure!(!room.is_archived, "a monitor posted in an archived room");
-                let message = Message::new(item, Author::Other(Credential::Operator), &notice.key, self.index);
-                self.timelines.entry(item.room).or_default().post(message).map(|_| "notices of monitors")
+                let mut message = Message::new(item, Author::Other(Credential::Operator), &notice.key, self.index);
+                message.pingers = monitors::named_senders(&self.model, notice)?;
+                let kind =
+                    if notice.user == "account changes" { "account changes announced" } else { "notices of monitors" };
+                self.timelines.entry(item.room).or_default().post(message).map(|_| kind)
+            }
+            (Command::Leader(LeaderCommand::ReleaseAlert { room, alert, .. }), _, Some(_)) => {
+                self.timelines.entry(*room).or_default().check_release(&self.model, *alert)
             }
             (Command::Leader(LeaderCommand::Admit { auth }), ..) => {
                 if !self.model.is_auth_recorded {
@@ -208,30 +207,72 @@ impl Checker {
         }
     }
 
-    /// Checks that a user, and nobody else, is told if another user has reset the password.
-    fn password_notice(
+    fn account_change(
+        &mut self,
+        change: &AccountCommand<'_>,
+        stamp: &Stamp,
+        audit: Option<&RoomEvent<'_>>,
+        notice: Option<RoomEvent<'_>>,
+    ) -> Result<&'static str, String> {
+        let before = self.model.clone();
+        let mut kind = credentials::apply(&mut self.model, &self.requests, change, (self.index, stamp.time_ms))?;
+        let adopted = AccountId(self.index.0);
+        if let Change::Ownership(OwnershipChange::Adopt { owner, .. }) = change.change
+            && self.model.integrations != before.integrations
+        {
+            let joined = Vec::from_iter(self.replica.rooms_of(adopted).map(|room| room.id));
+            kind = integrations::join_rooms(&mut self.model, &self.timelines, [owner, adopted], &joined)?;
+        }
+        let Some(item) = audit else {
+            // The simulated hashes have no salt, so a link that is used to set the same password ends without an entry.
+            let is_unchanged = self.model.accounts == before.accounts
+                && (&self.model.keys, self.model.auth) == (&before.keys, before.auth)
+                && self.model.destinations == before.destinations
+                && self.model.reset_links.iter().all(|(account, link)| before.reset_links.get(account) == Some(link));
+            ensure!(is_unchanged, "an account change has no audit entry");
+            return Ok(kind);
+        };
+        self.account_notice(change, &before, notice)?;
+        let room = self.model.rooms.entry(item.room).or_insert_with(|| Room::new("", RoomKind::Audit));
+        ensure!(room.kind == RoomKind::Audit, "an audit entry was posted in {room:?}");
+        let message = Message::new(item, Author::Other(Credential::Operator), "", self.index);
+        self.timelines.entry(item.room).or_default().post(message).map(|_| kind)
+    }
+
+    /// Checks that a user, and nobody else, is told of a new destination, a reset link, and what another user has done to the
+    /// password or a destination.
+    fn account_notice(
         &mut self,
         command: &AccountCommand<'_>,
         before: &Model,
         notice: Option<RoomEvent<'_>>,
     ) -> Result<(), String> {
         let own = if let command::Actor::Key(id) = command.by { before.keys.get(&key_number(id)?) } else { None };
-        let reset = match command.change {
+        let own = own.map(|key| key.account);
+        let notified = match command.change {
             Change::Password { account, .. }
             | Change::ResetPassword { account, .. }
-            | Change::PasswordAndRevoke { account, .. } => Some(account),
+            | Change::PasswordAndRevoke { account, .. } => Some(account).filter(|it| own != Some(*it)),
+            Change::Ownership(
+                OwnershipChange::ResetLink { account, code: Some(_) }
+                | OwnershipChange::UseResetLink { account, .. }
+                | OwnershipChange::RemoveDestination { account, .. },
+            ) => Some(account),
+            _ if self.model.last_destination > before.last_destination => before.level_9_at.and(own),
             _ => None,
         };
-        let reset = reset.filter(|account| own.is_none_or(|key| key.account != *account));
-        ensure!(reset.is_some() == notice.is_some(), "the password reset of {reset:?} has the notice {notice:?}");
-        let Some((account, item)) = reset.zip(notice) else { return Ok(()) };
+        ensure!(
+            notified.is_some() == notice.is_some(),
+            "a change that concerns {notified:?} has the notice {notice:?}"
+        );
+        let Some((account, item)) = notified.zip(notice) else { return Ok(()) };
         let roles = BTreeMap::from([(account, RoomRole::Member)]);
         let room = self
             .model
             .rooms
             .entry(item.room)
             .or_insert(Room { roles: roles.clone(), ..Room::new("", RoomKind::Direct) });
-        ensure!(room.roles == roles, "a password notice was posted in {room:?}");
+        ensure!(room.roles == roles, "an account notice was posted in {room:?}");
         self.notices.insert(item.lamport, item.room);
         let message = Message::new(&item, Author::Other(Credential::Operator), "", self.index);
         self.timelines.entry(item.room).or_default().post(message).map(drop)
@@ -293,9 +334,16 @@ impl Checker {
                     Operation::PostFile { attachment, .. } => {
                         files::post(&mut self.model, actor, attachment.id, item).map(|()| "files posted")
                     }
+                    _ if actor.account.is_some_and(|it| self.model.integrations.contains_key(&it)) => {
+                        Ok("messages posted by team integrations")
+                    }
                     _ if bot.is_some() => Ok("messages posted by bots"),
                     _ => Ok(kind),
                 }
+            }
+            (&Operation::Ping { room, .. }, ..) => {
+                actor.require(&self.model, Permission::Post(room))?;
+                monitors::ping(&mut self.model, room, actor, user)
             }
             (Operation::ReserveFile { .. } | Operation::CancelFile { .. }, None, _) => {
                 let has_removed = self.replica.file_holders().count() < self.files.listed.len();

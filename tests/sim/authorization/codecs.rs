@@ -111,6 +111,9 @@ fn native_response(response: Response) -> Decoded {
         Response::Account { id, told: AccountResponse::Destinations(list) } => {
             (id, vec![Disclosure::Destinations(list.destinations.iter().map(|it| it.id.0).collect())])
         }
+        Response::Account { id, told: AccountResponse::Ownership(response) } => {
+            (id, vec![Disclosure::Ownership(response)])
+        }
         Response::Account { id, .. } => (id, vec![Disclosure::Directory]),
         Response::Backup { id, response } => (id, vec![Disclosure::Backup(*response)]),
         Response::File { id, response } => (
@@ -218,6 +221,7 @@ fn request_json(request: &Request) -> Option<Value> {
         Request::Account { id, once, ask } => {
             let mut object = match &**ask {
                 AccountRequest::Whoami => json!({"type": "whoami"}),
+                AccountRequest::Ownership(request) => json!({"type": "ownership", "request": request}),
                 AccountRequest::Logout => json!({"type": "logout"}),
                 AccountRequest::Password { old, new } => json!({"type": "password", "old": old, "new": new}),
                 AccountRequest::Login { name, password, key } => json!({
@@ -357,6 +361,11 @@ fn json_response(object: &Value) -> Decoded {
                 name: string(&object["name"]),
                 is_administrator: object["administrator"] == true,
             }]
+        }
+        "ownership" => {
+            let mut fields = object.as_object().expect("an object").clone();
+            fields.retain(|name, _| name != "type" && name != "id");
+            vec![Disclosure::Ownership(serde_json::from_value(fields.into()).expect("a list"))]
         }
         "alerts" => notifications::alerts(Deserialize::deserialize(&object["alerts"]).expect("alerts")),
         "alert_chunks" => notifications::chunks(Deserialize::deserialize(&object["chunks"]).expect("chunks")),

@@ -12,7 +12,7 @@ use syncnet::types::{AccountId, LogIndex};
 use super::model::{Account, Context, Credential, Invitation, Key, Model, Permission, are_confusable};
 use super::names::{self, Resolution};
 use super::requests::{Requests, key_number};
-use super::{destinations, operations};
+use super::{destinations, operations, ownership};
 use crate::sim::server::password_hash;
 
 /// Checks an account change and applies it to the model. Returns the name of the coverage counter to increment.
@@ -63,6 +63,9 @@ fn is_request_for(model: &Model, request: &AccountRequest, change: &Change) -> b
         | (AccountRequest::AddBot(offer), Change::AddBot { key, .. }) => is_key(offer, key),
         (AccountRequest::Destinations(request), Change::Destination(change)) => {
             destinations::is_request_for(request, change)
+        }
+        (AccountRequest::Ownership(request), Change::Ownership(change)) => {
+            ownership::is_request_for(model, request, change)
         }
         (AccountRequest::Logout, Change::LogOut { .. }) => true,
         (
@@ -150,6 +153,10 @@ fn authorize(
         (_, Change::Destination(_)) => require(Permission::ManageAccount(
             model.key(credential, context).ok_or("a guest has a destination")?.account,
         ))?,
+        (AccountRequest::Ownership(request), _) => {
+            let actor = operations::Actor::new(model, credential, context);
+            ensure!(ownership::permits(model, actor, request), "{credential:?} may not request {request:?}");
+        }
         // Any key may remove itself.
         (_, Change::LogOut { .. }) => {}
         (_, Change::RemoveKeys { keys, .. } | Change::RevokeKeys { keys, .. }) if is_only_key(keys, credential) => {}
@@ -247,14 +254,14 @@ fn execute(
             | AccountRequest::Administer(AdminRequest::Change { change: AccountChange::Password(new), .. }),
             Change::Password { account, .. } | Change::ResetPassword { account, .. },
         ) => {
-            model.accounts.entry(*account).and_modify(|account| account.password = new.0.clone());
+            model.set_password(*account, &new.0);
             "passwords changed"
         }
         (
             AccountRequest::Administer(AdminRequest::Change { change: AccountChange::PasswordAndRevoke(new), .. }),
             Change::PasswordAndRevoke { account, .. },
         ) => {
-            model.accounts.entry(*account).and_modify(|account| account.password = new.0.clone());
+            model.set_password(*account, &new.0);
             model.revoke_all(*account);
             "passwords changed"
         }
@@ -266,7 +273,7 @@ fn execute(
             "account roles changed"
         }
         (_, Change::Suspend { account, is_suspended }) => {
-            model.accounts.entry(*account).and_modify(|account| account.is_suspended = *is_suspended);
+            model.suspend(*account, *is_suspended);
             if *is_suspended { "accounts suspended" } else { "accounts restored" }
         }
         (_, Change::Delete { account }) => {
@@ -276,11 +283,7 @@ fn execute(
         }
         (&AccountRequest::Administer(AdminRequest::Invite { ref code, uses, expires_ms }), _) => {
             if model.invitations.get(&code.0).is_none_or(|existing| existing.expires_ms <= context.time_ms) {
-                let key =
-                    if let Credential::Key(number) = credential { model.keys.get_key_value(&number) } else { None };
-                let issuer = key.map(|(number, key)| (key.account, *number));
-                let expires_ms = key.map_or(expires_ms, |(_, key)| expires_ms.min(key.expires_ms));
-                model.invitations.insert(code.0.clone(), Invitation { issuer, uses, expires_ms });
+                model.invitations.insert(code.0.clone(), Invitation::new(model, credential, uses, expires_ms));
             }
             "invitations issued"
         }
@@ -302,6 +305,9 @@ fn execute(
         }
         (_, Change::Destination(change)) => {
             destinations::apply(model, operations::Actor::new(model, credential, context), change)?
+        }
+        (AccountRequest::Ownership(request), Change::Ownership(change)) => {
+            ownership::execute(model, operations::Actor::new(model, credential, context), request, change, index)?
         }
         (_, Change::Configure(_)) => "other settings changed",
         (_, Change::Room(room, RoomAction::Delete)) => {
@@ -331,6 +337,7 @@ fn issue(model: &mut Model, account: AccountId, offer: &KeySpec, issuer: Credent
         is_token: false,
         parent: None,
         bot: None,
+        recipient: None,
     };
     let mut kind = "logins";
     if let Credential::Key(parent) = issuer {

@@ -12,11 +12,16 @@ use super::names::{self, Resolution};
 use super::operations::Actor;
 use super::reads::Read;
 use super::timeline::Author;
+use super::{monitors, ownership};
 
 /// Returns whether the error with this name says that the caller lacks a permission, or hides a room.
 pub fn is_denial(code: &str) -> bool {
-    use ErrorCode::{Archived, LoginNeeded, Muted, NoSuchRoom, NotAuthor, NotPermitted, Suspended};
-    [NoSuchRoom, LoginNeeded, NotPermitted, Suspended, Muted, Archived, NotAuthor].iter().any(|it| it.name() == code)
+    use ErrorCode::{
+        Archived, BadResetLink, LoginNeeded, Muted, NoSuchRoom, NotAuthor, NotPermitted, NotSender, Suspended,
+    };
+    [NoSuchRoom, LoginNeeded, NotPermitted, Suspended, Muted, Archived, NotAuthor, NotSender, BadResetLink]
+        .iter()
+        .any(|it| it.name() == code)
 }
 
 /// Checks a denied operation at its log position. `user` is the name under which it was sent.
@@ -39,6 +44,7 @@ fn must_permit(checker: &Checker, actor: Actor, user: &str, operation: &Operatio
             matches!(resolve(model, actor, &name.shown), Resolution::Room(room) if posts_to(post) == Some(room))
                 && must_permit(checker, actor, user, post)
         }
+        Operation::Ping { room, .. } if !monitors::accepts(model, room, actor) => false,
         _ if let Some(room) = posts_to(operation) => has(Permission::Post(room)),
         Operation::Topic { room, .. } => has(Permission::Write(room)),
         Operation::Amend { room, seq, ref amendment } => may_amend(checker, actor, user, (room, seq), amendment),
@@ -103,7 +109,8 @@ fn may_amend(checker: &Checker, actor: Actor, user: &str, (room, seq): (RoomId, 
     let has = |permission| actor.has(model, permission);
     let Some(message) = checker.timelines.get(&room).and_then(|it| it.messages.get(&seq)) else { return false };
     let is_own = actor.account.is_some()
-        && Author::from(actor).controls(message.author)
+        && (Author::from(actor).controls(message.author)
+            || (*change == Amendment::Deleted && message.pingers == [actor.account]))
         && message.repeats.is_none()
         && message.posted_at > checker.trimmed;
     let is_old = actor.context.time_ms >= message.item.time_ms.saturating_add(model.edit_window_ms);
@@ -191,7 +198,7 @@ fn permits_account_request(model: &Model, actor: Actor, request: &AccountRequest
     };
     Some(match request {
         AccountRequest::Whoami | AccountRequest::Logout => {
-            actor.account.is_some() && !actor.is_bot && actor.has(model, Permission::UseSession)
+            actor.account.is_some() && actor.bot.is_none() && actor.has(model, Permission::UseSession)
         }
         AccountRequest::Login { name, .. } => {
             model.account_named(name).is_none_or(|id| !model.accounts[&id].is_suspended)
@@ -204,6 +211,7 @@ fn permits_account_request(model: &Model, actor: Actor, request: &AccountRequest
         AccountRequest::Keys { name } | AccountRequest::RemoveKey { name, .. } => manages(name),
         // These use the same error for a value that the servers' files or clocks rule out.
         AccountRequest::Administer(AdminRequest::Configure { .. } | AdminRequest::ResetTime { .. }) => return None,
+        AccountRequest::Ownership(request) => ownership::permits(model, actor, request),
         AccountRequest::Administer(_) => administers,
         _ => return None,
     })

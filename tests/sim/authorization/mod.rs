@@ -5,6 +5,7 @@
 //! | `model`, `names`, `timeline` | the reference model: permissions, room names, messages |
 //! | `checker`, `credentials`, `operations` | check each successful command at its log position |
 //! | `reads`, `members`, `notifications` | check each response at the serving server's applied position |
+//! | `ownership`, `integrations`, `monitors`, `ownership_reads` | the same for offboarding, reset links, team integrations and monitors |
 //! | `denials` | checks that no permitted request is denied |
 //! | `destinations` | checks the changes to destinations, and what is sent to them |
 //! | `files` | checks the commands and responses about files, in the file access mix |
@@ -24,11 +25,15 @@ mod denials;
 pub mod destinations;
 mod file_workload;
 mod files;
+mod integrations;
 mod members;
 mod model;
+mod monitors;
 mod names;
 mod notifications;
 mod operations;
+mod ownership;
+mod ownership_reads;
 mod ownership_workload;
 mod reads;
 mod requests;

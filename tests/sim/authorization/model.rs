@@ -11,6 +11,7 @@ use syncnet::types::{AccountId, FileId, LogIndex, RoomId};
 
 use super::destinations::Destination;
 use super::files::File;
+use super::monitors::Monitor;
 
 /// Identifies a key in the workload's key pool. The key's secret is this byte repeated 32 times.
 pub type KeyNumber = u8;
@@ -90,6 +91,8 @@ pub struct Key {
     pub parent: Option<KeyNumber>,
     /// The user name of a token of scope `post`.
     pub bot: Option<String>,
+    /// The user who has received a team token.
+    pub recipient: Option<AccountId>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -141,6 +144,15 @@ pub struct Invitation {
     pub expires_ms: u64,
 }
 
+impl Invitation {
+    /// Creates one that expires no later than its issuer's key.
+    pub fn new(model: &Model, issuer: Credential, uses: u32, expires_ms: u64) -> Invitation {
+        let key = if let Credential::Key(number) = issuer { model.keys.get_key_value(&number) } else { None };
+        let expires_ms = key.map_or(expires_ms, |(_, key)| expires_ms.min(key.expires_ms));
+        Invitation { issuer: key.map(|(number, key)| (key.account, *number)), uses, expires_ms }
+    }
+}
+
 /// The state at one log position.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Model {
@@ -164,6 +176,10 @@ pub struct Model {
     /// time of removal.
     pub former_logins: BTreeMap<KeyNumber, (AccountId, BTreeMap<String, RoomId>)>,
     pub invitations: BTreeMap<String, Invitation>,
+    /// The code of each account's reset link, which depends on its issuer as an invitation does.
+    pub reset_links: BTreeMap<AccountId, (String, Invitation)>,
+    /// The accounts that are team integrations, each with its first token, which identifies it as an author.
+    pub integrations: BTreeMap<AccountId, Credential>,
     pub rooms: BTreeMap<RoomId, Room>,
     /// Rooms in the order in which they were created or renamed. If a room appears more than once, only its last entry
     /// is used.
@@ -179,8 +195,9 @@ pub struct Model {
     /// The delay and the users of each room's escalation.
     pub escalations: BTreeMap<RoomId, (u64, Vec<AccountId>)>,
     pub on_call: BTreeMap<RoomId, Vec<AccountId>>,
-    /// The rooms with a monitor. The workload uses one name for all.
-    pub monitors: BTreeSet<RoomId>,
+    pub monitors: BTreeMap<RoomId, Monitor>,
+    /// The names and accounts of all who have pinged a room's monitor.
+    pub pingers: BTreeSet<(RoomId, String, Option<AccountId>)>,
     pub destinations: BTreeMap<u64, Destination>,
     pub last_destination: u64,
     /// Every file that was reserved and not cancelled.
@@ -246,6 +263,7 @@ impl Model {
         let Some((account, room)) = self.accounts.get(&id).zip(self.rooms.get(&room)) else { return false };
         let is_administrator = account.rank == AccountRole::Administrator;
         !account.is_suspended
+            && !self.integrations.contains_key(&id)
             && match room.kind {
                 RoomKind::Public => is_administrator || room.roles.get(&id) != Some(&RoomRole::Banned),
                 RoomKind::Private | RoomKind::Direct => room.has_member(id),
@@ -308,27 +326,52 @@ impl Model {
         }
     }
 
-    /// Revokes the account's current and former keys.
+    /// Revokes the account's current and former keys, and the team tokens that it has received.
     pub fn revoke_all(&mut self, account: AccountId) {
-        self.destinations.retain(|_, it| it.account != account);
-        self.invitations.retain(|_, invitation| invitation.issuer.is_none_or(|(issuer, _)| issuer != account));
+        self.revoke_others(account, None);
+        while let Some((&number, key)) = self.keys.iter().find(|(_, key)| key.recipient == Some(account)) {
+            self.remove_key(key.account, number, false);
+        }
+    }
+
+    /// Revokes the account's current and former keys other than `kept`, with all that they have created.
+    pub fn revoke_others(&mut self, account: AccountId, kept: Option<KeyNumber>) {
+        let remains = |it: &Invitation| it.issuer.is_none_or(|(issuer, key)| issuer != account || Some(key) == kept);
+        self.destinations.retain(|_, it| it.account != account || (kept.is_some() && it.key == kept));
+        self.invitations.retain(|_, invitation| remains(invitation));
+        self.reset_links.retain(|_, (_, link)| remains(link));
         self.revoked.extend(self.former_logins.iter().filter(|(_, it)| it.0 == account).map(|(number, _)| *number));
-        for number in 0..=KeyNumber::MAX {
+        for number in (0..=KeyNumber::MAX).filter(|number| Some(*number) != kept) {
             self.remove_key(account, number, false);
         }
     }
 
-    /// Ends the invitations whose issuer could not create them now, other than by having logged out. Returns their number.
-    pub fn end_invitations(&mut self) -> usize {
+    pub fn set_password(&mut self, account: AccountId, password: &str) {
+        self.accounts.entry(account).and_modify(|account| account.password = password.to_string());
+        self.reset_links.remove(&account);
+    }
+
+    pub fn suspend(&mut self, account: AccountId, is_suspended: bool) {
+        self.accounts.entry(account).and_modify(|account| account.is_suspended = is_suspended);
+        self.reset_links.retain(|other, _| *other != account || !is_suspended);
+    }
+
+    /// Ends the invitations and the reset links whose issuer could not create them now, other than by having logged out.
+    /// Returns the number of each.
+    pub fn end_grants(&mut self) -> [usize; 2] {
         let may_invite = |(account, key): (AccountId, KeyNumber)| {
             let account = self.accounts.get(&account).filter(|it| !it.is_suspended && !self.revoked.contains(&key));
             account.is_some_and(|it| it.rank == AccountRole::Administrator)
         };
-        self.invitations.extract_if(.., |_, invitation| !invitation.issuer.is_none_or(may_invite)).count()
+        [
+            self.invitations.extract_if(.., |_, invitation| !invitation.issuer.is_none_or(may_invite)).count(),
+            self.reset_links.extract_if(.., |_, (_, link)| !link.issuer.is_none_or(may_invite)).count(),
+        ]
     }
 
     pub fn delete_account(&mut self, account: AccountId) {
         self.accounts.remove(&account);
+        self.integrations.remove(&account);
         self.destinations.retain(|_, it| it.account != account);
         (0..=KeyNumber::MAX).for_each(|number| self.remove_key(account, number, false));
         self.private_names.retain(|(owner, _), _| *owner != account);
@@ -339,6 +382,7 @@ impl Model {
 
     /// Sets or removes a role. A private room is deleted when its last member is removed. If a private room loses its
     /// last owner, the member with the highest role becomes the owner, with ties going to the oldest account.
+    /// Integrations do not count as members here, and from feature level 9 suspended users come last.
     pub fn assign(&mut self, id: RoomId, account: AccountId, role: Option<RoomRole>) {
         let Some(room) = self.rooms.get_mut(&id) else { return };
         match role {
@@ -346,10 +390,14 @@ impl Model {
             None => room.roles.remove(&account),
         };
         let is_private = matches!(room.kind, RoomKind::Private | RoomKind::Direct);
-        if is_private && room.roles.values().all(|role| *role == RoomRole::Banned) {
+        let people = room.roles.iter_mut().filter(|(member, _)| !self.integrations.contains_key(member));
+        let is_active = |id| self.level_9_at.is_some() && self.accounts.get(&id).is_some_and(|it| !it.is_suspended);
+        let members = people.filter(|(_, role)| **role > RoomRole::Banned);
+        let highest = members.rev().max_by_key(|(id, role)| (**role == RoomRole::Owner, is_active(**id), **role));
+        if is_private && highest.is_none() {
             self.rooms.remove(&id);
         } else if room.kind == RoomKind::Private
-            && let Some(highest) = room.roles.values_mut().rev().max()
+            && let Some((_, highest)) = highest
         {
             *highest = RoomRole::Owner;
         }

@@ -141,7 +141,7 @@ impl Notification {
             }),
             Notification::MonitorList(listed) => read.requests.iter().any(|(_, request)| {
                 let Request::AlertSettings { room: only, .. } = request else { return false };
-                let requested = model.monitors.iter().filter(|room| only.is_none_or(|only| only == **room));
+                let requested = model.monitors.keys().filter(|room| only.is_none_or(|only| only == **room));
                 requested.filter(|room| permits(Permission::Read(**room))).eq(listed)
             }),
             Notification::Monitor(room) => permits(Permission::Read(*room)),
@@ -165,7 +165,9 @@ fn is_for(model: &Model, account: AccountId, item: &InboxItem, message: Option<&
                 let is_fallback = message.repeats.is_some() && item.text.starts_with("@all ");
                 let is_on_call =
                     message.texts.values().any(|it| it.eq_ignore_ascii_case(&format!("put {name} on call")));
-                mentions(name) || mentions("all") || is_fallback || is_on_call
+                let is_announced = message.item.user == "account changes"
+                    && [name, "all"].iter().any(|it| item.text.to_lowercase().contains(&format!("@{it}")));
+                is_announced || mentions(name) || mentions("all") || is_fallback || is_on_call
             }
             InboxReason::Direct => kind == RoomKind::Direct,
             InboxReason::Message if message.item.reply_to().is_some() && follows_a_thread => true,

@@ -1,10 +1,11 @@
 //! Checks successful room operations against the model, and applies them to it.
 
-use syncnet::internals::{AlertChange, MonitorChange, PersonalChange};
+use syncnet::internals::{AlertChange, PersonalChange};
 use syncnet::model::{Name, Operation, Outcome, RoomChange, RoomRole};
 use syncnet::types::{AccountId, RoomId};
 
 use super::model::{Context, Credential, Model, Permission, Room, RoomKind};
+use super::monitors;
 use super::names::{self, Resolution};
 
 /// The principal that performs an operation, as of the operation's log position.
@@ -12,7 +13,8 @@ use super::names::{self, Resolution};
 pub struct Actor {
     pub credential: Credential,
     pub account: Option<AccountId>,
-    pub is_bot: bool,
+    /// For a bot, its first token.
+    pub bot: Option<Credential>,
     pub context: Context,
 }
 
@@ -22,7 +24,9 @@ impl Actor {
         Actor {
             credential,
             account: key.map(|key| key.account),
-            is_bot: key.is_some_and(|key| key.bot.is_some()),
+            bot: key
+                .filter(|key| key.bot.is_some())
+                .map(|key| *model.integrations.get(&key.account).unwrap_or(&credential)),
             context,
         }
     }
@@ -123,10 +127,6 @@ pub fn apply(
             model.thread_followers.extend(actor.account.map(|account| (account, *room)));
             configure_alerts(model, actor, *room, change)
         }
-        (Operation::Ping { room, .. }, _) => {
-            model.monitors.insert(*room);
-            actor.require(model, Permission::Post(*room)).map(|()| "pings")
-        }
         (Operation::Report { room, .. }, Outcome::Done) => {
             actor.require(model, Permission::Post(*room)).map(|()| "outdated reports")
         }
@@ -156,14 +156,7 @@ fn configure_alerts(
             model.on_call.insert(room, named);
             Ok("users put on call")
         }
-        AlertChange::Monitor(_, MonitorChange::Remove) => {
-            model.monitors.remove(&room);
-            Ok("monitors changed")
-        }
-        _ => {
-            model.monitors.insert(room);
-            Ok(if let AlertChange::MonitorCron { .. } = change { "cron schedules set" } else { "monitors changed" })
-        }
+        _ => monitors::change(model, room, change),
     }
 }
 

@@ -16,12 +16,17 @@ pub const DELETED: &str = "(deleted)";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Author {
     Account(AccountId),
-    /// The workload gives each token its own bot.
+    /// The account at the time, and the bot's first token. The workload gives each personal token its own bot.
     Bot(AccountId, Credential),
     Other(Credential),
 }
 
 impl Author {
+    /// Returns whether both are the same author, which a bot remains when it is adopted.
+    pub fn is(self, other: Author) -> bool {
+        self == other || matches!((self, other), (Author::Bot(_, one), Author::Bot(_, other)) if one == other)
+    }
+
     /// Returns whether this author may change the messages of `other`: its own, and those of its bots.
     pub fn controls(self, other: Author) -> bool {
         self == other || matches!((self, other), (Author::Account(own), Author::Bot(account, _)) if own == account)
@@ -31,7 +36,7 @@ impl Author {
 impl From<Actor> for Author {
     fn from(actor: Actor) -> Author {
         match actor.account {
-            Some(account) if actor.is_bot => Author::Bot(account, actor.credential),
+            Some(account) if let Some(first) = actor.bot => Author::Bot(account, first),
             account => account.map_or(Author::Other(actor.credential), Author::Account),
         }
     }
@@ -42,7 +47,11 @@ pub struct Message {
     pub item: RoomEvent<'static>,
     pub author: Author,
     /// The replacement key as the client sent it.
-    key: String,
+    pub key: String,
+    /// For an alert of a monitor, the accounts that have had the name of its sender. The right one may delete it.
+    pub pingers: Vec<Option<AccountId>>,
+    /// The account that has last taken it.
+    pub taken_by: Option<AccountId>,
     /// The original text and every edit.
     pub texts: BTreeMap<Position, String>,
     /// Links to other versions of this message: those that it replaces and those that replace it.
@@ -79,6 +88,8 @@ impl Message {
             author,
             key,
             texts,
+            pingers: Vec::new(),
+            taken_by: None,
             links: Vec::new(),
             replaced_at: None,
             repeats: None,
@@ -146,7 +157,7 @@ impl Timeline {
             let is_addressed = earlier.item.user == message.item.user
                 && (earlier.key == message.key || Some(earlier.item.lamport.0) == id);
             // No one can replace an escalation or a reminder.
-            let is_own = earlier.author == message.author && earlier.repeats.is_none();
+            let is_own = earlier.author.is(message.author) && earlier.repeats.is_none();
             let is_by_lost_id = earlier.is_expired && earlier.key != message.key;
             if (earlier.is_trimmed || is_by_lost_id) && !is_own {
                 if replaces(&message.item, &earlier.item) {
@@ -229,8 +240,13 @@ impl Timeline {
         let is_old = item.time_ms > message.item.time_ms.saturating_add(model.edit_window_ms);
         let require = |permission| actor.require(model, permission);
         let moderates = require(Permission::Moderate(item.room));
+        let is_by_pinger =
+            *amendment == Amendment::Deleted && moderates.is_err() && message.pingers.contains(&actor.account);
+        if *amendment == Amendment::Taken {
+            message.taken_by = actor.account;
+        }
         match amendment {
-            Amendment::Deleted if is_own => require(Permission::DeleteOwn { room: item.room, is_old })?,
+            Amendment::Deleted if is_own || is_by_pinger => require(Permission::DeleteOwn { room: item.room, is_old })?,
             Amendment::Deleted => moderates?,
             Amendment::Text(_) if is_old || !is_own => moderates.and(require(Permission::Write(item.room)))?,
             Amendment::Taken | Amendment::Released | Amendment::Settled | Amendment::Reopened
@@ -267,7 +283,13 @@ impl Timeline {
                     }
                 }
                 self.reminders.retain(|seq, _| !certain.contains(seq));
-                Ok(if has_versions { "messages deleted with several versions" } else { "messages deleted" })
+                Ok(if is_by_pinger {
+                    "alerts deleted by their pingers"
+                } else if has_versions {
+                    "messages deleted with several versions"
+                } else {
+                    "messages deleted"
+                })
             }
             Amendment::Reminder { text, .. } => {
                 let key = match actor.credential {
@@ -324,6 +346,13 @@ impl Timeline {
             .insert(item.seq, Message { repeats: Some(seq), ..Message::new(item, (*creator).into(), "", index) });
         self.messages.entry(seq).and_modify(|message| message.quoted_at = index);
         Ok(if *is_text_updated { "reminders fired with an updated text" } else { "reminders fired" })
+    }
+
+    /// Checks that the cluster may release an alert, whose first message is `first`.
+    pub fn check_release(&self, model: &Model, first: Seq) -> Result<&'static str, String> {
+        let is_abandoned = |it: &Message| it.taken_by.is_some_and(|user| !model.is_reader(user, it.item.room));
+        ensure!(self.messages.range(first..).any(|(_, it)| is_abandoned(it)), "the alert of a reader was released");
+        Ok("abandoned alerts released")
     }
 
     /// Checks the message that escalates the alert `seq`, and adds it to the timeline.

@@ -21,7 +21,8 @@ use super::requests::{KEYS, SentText, Target};
 use super::timeline::Message;
 
 pub const CLUSTER_TOKEN: &str = "the-token-of-the-simulated-cluster";
-const USERS: &[&str] = &["ann", "ann", "bob", "bob", "eve", "eve", "dan", "Ann", "\u{430}nn"];
+pub const ROOM_PREFIX: &str = "pay";
+pub const USERS: &[&str] = &["ann", "ann", "bob", "bob", "eve", "eve", "dan", "Ann", "\u{430}nn"];
 const NEWCOMERS: &[&str] = &["kim", "lee", "max", "pat", "sam", "uma"];
 const GUESTS: &[&str] = &["gus", "gus", "dan", "web"];
 const PASSWORDS: &[&str] = &["password-1", "password-2", "password-3"];
@@ -60,7 +61,7 @@ pub struct Workload<'a> {
 }
 
 impl Workload<'_> {
-    fn pick<T: Clone>(&mut self, pool: &[T]) -> T {
+    pub(super) fn pick<T: Clone>(&mut self, pool: &[T]) -> T {
         self.rng.pick(pool).expect("a non-empty pool").clone()
     }
 
@@ -93,7 +94,9 @@ impl Workload<'_> {
         // Revoked keys can never be used again, so fresh keys replace them in the pool. The most recently revoked keys
         // are still tried occasionally.
         let revoked = &self.checker.model.revoked;
-        let mut likely: Vec<_> = (1..=KeyNumber::MAX).filter(|it| !revoked.contains(it)).take(KEYS.into()).collect();
+        // Team tokens outlive their creators, and would fill the pool.
+        let size = usize::from(KEYS) + self.checker.model.integrations.len();
+        let mut likely: Vec<_> = (1..=KeyNumber::MAX).filter(|it| !revoked.contains(it)).take(size).collect();
         let all: Vec<KeyNumber> = likely.iter().chain(revoked.iter().rev().take(8)).copied().collect();
         likely.retain(|number| self.checker.model.keys.contains_key(number) == is_in_use);
         self.prefer(&likely, &all)
@@ -101,11 +104,11 @@ impl Workload<'_> {
 
     /// Picks one of two room names. The names change over time, because otherwise public rooms would soon hold all of
     /// them. `ahead` selects upcoming names, so that a private room often gets a name before a public room does.
-    fn room_name(&mut self, ahead: u64) -> String {
+    pub(super) fn room_name(&mut self, ahead: u64) -> String {
         if self.bots_chance(4) {
             return format!("@{}", self.pick(GUESTS));
         }
-        format!("{}{}", self.prefer(&["pay"], &["Pay"]), (self.time_ms / 3_000 + ahead + self.rng.below(2)) % 100)
+        format!("{}{}", self.prefer(&[ROOM_PREFIX], &["Pay"]), (self.time_ms / 3_000 + ahead + self.rng.below(2)) % 100)
     }
 
     pub(super) fn room(&mut self, permission: fn(RoomId) -> Permission<'static>) -> RoomId {
@@ -128,12 +131,12 @@ impl Workload<'_> {
         format!("{} {}.", self.pick(WORDS), self.checker.requests.texts.len())
     }
 
-    fn password(&mut self) -> SecretString {
+    pub(super) fn password(&mut self) -> SecretString {
         SecretString(self.pick(PASSWORDS).to_string())
     }
 
     /// Builds a `KeySpec` whose label identifies the request in the log. Only retries of a request have the same label.
-    fn offer(&self, key: KeyNumber) -> KeySpec {
+    pub(super) fn offer(&self, key: KeyNumber) -> KeySpec {
         let label = format!("label-{}", self.checker.requests.accounts.len());
         KeySpec { secret: KeySecret([key; 32]), label, ..KeySpec::default() }
     }
@@ -531,8 +534,14 @@ impl Workload<'_> {
     /// case no further request may be sent on the connection.
     pub fn send_http_request(&mut self, is_local: bool) -> bool {
         let (key, name) = (self.key(true), self.room_name(0));
-        let bound: Vec<String> =
+        let mut bound: Vec<String> =
             self.checker.model.keys.get(&key).iter().flat_map(|key| key.rooms.keys().cloned()).collect();
+        // An adopted bot keeps posting to the names of its former owner's rooms.
+        if let Some(owner) =
+            self.checker.model.keys.get(&key).and_then(|key| key.recipient).filter(|_| bound.is_empty())
+        {
+            bound.extend(self.checker.model.private_names.keys().filter(|it| it.0 == owner).map(|it| it.1.clone()));
+        }
         let room = self.prefer(&bound, &[name]);
         let mut headers = self.http_headers(key, is_local);
         if self.rng.chance(25) {

@@ -6,7 +6,7 @@ use syncnet::chat::command::{AccountCommand, Actor, Change, Command, KeyId, Lead
 use syncnet::chat::{OperationStatus, Reply, State};
 use syncnet::consensus::message::{Entry, EntryKind};
 use syncnet::internals::{Address, DeliveryCommand, DestinationChange, Subject, Target, open_alert};
-use syncnet::model::{Amendment, InboxReason, Operation, Outcome, RoomRole};
+use syncnet::model::{Amendment, InboxReason, Operation, Outcome, RoomEvent, RoomRole};
 use syncnet::protocol::wire::entry;
 use syncnet::types::{AccountId, FeatureLevel, Lamport, LogIndex, RoomId, Seq};
 
@@ -111,8 +111,14 @@ impl Model {
     fn command(&mut self, stamp: &Stamp, command: &Command<'_>, counts: &mut Coverage) -> Result<(), String> {
         let applied = self.replica.command(stamp, command);
         match (command, applied.result) {
-            (Command::Account(command), Reply::Account { ticket, result: Ok(()) }) if self.tickets.insert(ticket) => {
-                self.account_command(stamp, command, counts)?;
+            (Command::Account(change), Reply::Account { ticket, result: Ok(()) }) if self.tickets.insert(ticket) => {
+                let last_destination = self.last_destination;
+                self.account_command(stamp, change, counts)?;
+                if self.last_destination > last_destination && self.replica.level() >= FeatureLevel(9) {
+                    // The first event is the audit entry.
+                    let notice = applied.items.iter().nth(1).and_then(|place| command.event(stamp, *place));
+                    self.announce_destination(&notice.ok_or("a new destination was not announced")?);
+                }
             }
             (Command::Server(ServerCommand::Seen { marks }), _) => {
                 for (account, room, _) in marks {
@@ -150,6 +156,19 @@ impl Model {
             _ => {}
         }
         Ok(())
+    }
+
+    fn announce_destination(&mut self, notice: &RoomEvent<'_>) {
+        self.items.push(Item {
+            id: notice.lamport,
+            index: self.index,
+            user: self.now.destinations[&self.last_destination].user,
+            room: notice.room,
+            seq: notice.seq,
+            reason: InboxReason::Direct,
+            text: notice.what.text().unwrap_or_default().to_string(),
+            is_paged: false,
+        });
     }
 
     fn operation(&mut self, id: Lamport, operation: &Operation<'_>, seq: Seq) {

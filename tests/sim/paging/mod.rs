@@ -131,6 +131,8 @@ impl Workload {
     }
 
     fn check_settled(&self) -> Result<(), String> {
+        let abandoned = self.model.now.abandoned().next();
+        ensure!(abandoned.is_none(), "an alert is still taken by a user who cannot read it: {abandoned:?}");
         self.model.promise.check_settled()?;
         self.services.check_settled(&self.model.now, self.model.promise.now)
     }

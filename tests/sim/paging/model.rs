@@ -6,14 +6,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use syncnet::chat::command::{AccountCommand, Actor, Change, Command, LeaderCommand, ServerCommand, Stamp};
 use syncnet::chat::{OperationStatus, Reply, State};
 use syncnet::consensus::message::{Entry, EntryKind};
-use syncnet::internals::{AlertChange, DeliveryCommand, DestinationChange, bare, missed_alerts};
+use syncnet::internals::{AlertChange, DeliveryCommand, DestinationChange, OwnershipChange, bare, missed_alerts};
 use syncnet::model::{Amendment, Notice, Operation, Outcome};
 use syncnet::protocol::wire::entry;
 use syncnet::types::{AccountId, LogIndex, RoomId, Seq};
 
 use super::USERS;
 use super::promise::Promise;
-use super::situation::{Alert, AlertId, Call, Destination, Situation};
+use super::situation::{Alert, AlertId, Call, Destination, Situation, UserSet};
 use crate::sim::coverage::Coverage;
 use crate::sim::delivery::receivers::REJECTED_TITLE;
 
@@ -73,7 +73,7 @@ impl Model {
             (Command::Account(command), Reply::Account { ticket, result: Ok(()) })
                 if self.applied.insert((ticket, 0)) =>
             {
-                self.account_command(command)
+                self.account_command(command, counts)
             }
             (Command::Server(ServerCommand::Delivery(DeliveryCommand::Progress(_, results))), _) => {
                 for (id, _) in results.iter().filter(|(_, progress)| progress.status.is_expired) {
@@ -81,6 +81,11 @@ impl Model {
                 }
             }
             (Command::Leader(_), _) if applied.items.is_empty() => {}
+            (&Command::Leader(LeaderCommand::ReleaseAlert { room, alert, .. }), _) => {
+                ensure!(self.now.abandoned().any(|id| id == (room, alert)), "the alert of a reader was released");
+                counts.increment("abandoned alerts released");
+                self.release((room, alert));
+            }
             (&Command::Leader(LeaderCommand::Escalate { room, alert, .. }), _) => {
                 self.escalate((room, alert), counts)?
             }
@@ -113,13 +118,16 @@ impl Model {
         self.replica.accounts().get(account).and_then(|it| user_named(&it.name.shown)).expect("a user")
     }
 
-    fn account_command(&mut self, command: &AccountCommand<'_>) {
+    fn account_command(&mut self, command: &AccountCommand<'_>, counts: &mut Coverage) {
         match (&command.change, command.by) {
             (&Change::Suspend { account, is_suspended }, _) => {
                 let user = self.user_of(account);
                 self.lose(|now| {
                     _ = if is_suspended { now.suspended.insert(user) } else { now.suspended.remove(&user) }
                 });
+            }
+            (&Change::Ownership(OwnershipChange::Offboard { account, successor: Some((successor, _)), .. }), _) => {
+                self.offboard(self.user_of(account), self.user_of(successor), counts)
             }
             (Change::Destination(DestinationChange::Remove(id)), _) => {
                 self.lose(|now| drop(now.destinations.remove(&id.0)))
@@ -159,10 +167,9 @@ impl Model {
                 let Some(alert) = self.now.alerts.get_mut(&id) else { return };
                 if *amendment == Amendment::Taken {
                     (alert.assignee, alert.is_answered) = (Some(user), true);
-                } else if alert.assignee.take().is_some() {
-                    alert.is_escalated = false;
+                } else if alert.assignee.is_some() {
                     counts.increment("alerts released");
-                    self.call_again(id, true);
+                    self.release(id);
                 }
             }
             Operation::SetNotificationLevel { room, level } => {
@@ -184,19 +191,44 @@ impl Model {
             }
             Operation::ConfigureAlerts { room, ref change } if let AlertChange::OnCall(users) = &**change => {
                 let users = BTreeSet::from_iter(users.iter().filter_map(|name| user_named(&name.shown)));
-                let is_new = self.now.on_call.insert(room, users.clone()).unwrap_or_default() != users;
-                let waiting = self
-                    .now
-                    .alerts
-                    .iter()
-                    .filter(|(id, it)| is_new && id.0 == room && !it.is_answered && it.priority > 2);
-                for id in waiting.map(|(id, _)| *id).collect::<Vec<_>>() {
-                    counts.increment("alerts handed over");
-                    self.call_again(id, false);
-                }
+                self.set_on_call(room, users, counts);
             }
             _ => {}
         }
+    }
+
+    fn set_on_call(&mut self, room: RoomId, users: UserSet, counts: &mut Coverage) {
+        let is_new = self.now.on_call.insert(room, users.clone()).unwrap_or_default() != users;
+        let waiting =
+            self.now.alerts.iter().filter(|(id, it)| is_new && id.0 == room && !it.is_answered && it.priority > 2);
+        for id in waiting.map(|(id, _)| *id).collect::<Vec<_>>() {
+            counts.increment("alerts handed over");
+            self.call_again(id, false);
+        }
+    }
+
+    /// Suspends a user. The successor takes their duties in the rooms that the successor can read.
+    fn offboard(&mut self, leaver: usize, successor: usize, counts: &mut Coverage) {
+        self.lose(|now| _ = now.suspended.insert(leaver));
+        for room in self.now.rooms {
+            if !self.now.can_read(successor, room) {
+                continue;
+            }
+            if self.now.steps.get(&room) == Some(&Some(leaver)) {
+                self.now.steps.insert(room, Some(successor));
+            }
+            let mut users = self.now.on_call.get(&room).cloned().unwrap_or_default();
+            if users.remove(&leaver) {
+                users.insert(successor);
+                counts.increment("successors put on call");
+                self.set_on_call(room, users, counts);
+            }
+        }
+    }
+
+    fn release(&mut self, id: AlertId) {
+        self.now.alerts.entry(id).and_modify(|alert| (alert.assignee, alert.is_escalated) = (None, false));
+        self.call_again(id, true);
     }
 
     /// Applies a notice. Returns the name of the coverage counter to increment.

@@ -80,6 +80,14 @@ impl Situation {
         self.readers(room, self.readers_on_call(room).into_iter().chain(named).chain(alert.assignee))
     }
 
+    /// Returns the alerts whose assignees can no longer read them.
+    pub fn abandoned(&self) -> impl Iterator<Item = AlertId> {
+        self.alerts
+            .iter()
+            .filter(|(id, it)| it.assignee.is_some_and(|user| !self.can_read(user, id.0)))
+            .map(|(id, _)| *id)
+    }
+
     pub fn has_duties(&self, room: RoomId) -> bool {
         self.steps.contains_key(&room) || self.on_call.get(&room).is_some_and(|users| !users.is_empty())
     }

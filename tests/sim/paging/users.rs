@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use syncnet::internals::{AlertChange, DestinationId, DestinationRequest, Target};
+use syncnet::internals::{AlertChange, DestinationId, DestinationRequest, OwnershipRequest, Target};
 use syncnet::model::{
     AccountChange, AccountRequest, AdminRequest, Amendment, KeySecret, Notice, NotificationLevel, Operation,
     OperationHeader, Outcome, Request, Response, RoomRole, SequencedOperation,
@@ -47,6 +47,21 @@ fn new_destination(user: usize, rng: &mut Rng) -> AccountRequest {
     };
     let add = if rng.chance(50) { DestinationRequest::AddForDuty } else { DestinationRequest::Add };
     AccountRequest::Destinations(add(target, *rng.pick(&[1, 3, 3, 3, 5]).expect("a priority")))
+}
+
+/// Suspends, offboards or restores a user. Those on call are offboarded more often.
+fn change_access(user: usize, now: &Situation, rng: &mut Rng) -> AccountRequest {
+    let name = USERS[user].to_string();
+    if rng.chance(if now.on_call.values().any(|users| users.contains(&user)) { 40 } else { 5 }) {
+        let successor = rng.pick(&USERS[1..]).map(|name| name.to_string());
+        return AccountRequest::Ownership(OwnershipRequest::Offboard {
+            name,
+            successor,
+            pass_rooms: true,
+            revoke_keys: false,
+        });
+    }
+    AccountRequest::Administer(AdminRequest::Change { name, change: AccountChange::Suspended(rng.chance(20)) })
 }
 
 fn notify(
@@ -99,8 +114,7 @@ impl Users {
             }
             (7..13, _) => {
                 let operator = KeySecret(operator_key(&world.plan.config.name, world.plan.config.secrets.first()));
-                let (name, change) = (USERS[user].to_string(), AccountChange::Suspended(rng.chance(25)));
-                (operator, AccountRequest::Administer(AdminRequest::Change { name, change }))
+                (operator, change_access(user, now, rng))
             }
             _ => {
                 let (user, operations) = self.operations(user, now, rng);
