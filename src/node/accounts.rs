@@ -14,6 +14,7 @@ mod rate_limits;
 mod rejected_tokens;
 mod rooms;
 mod tickets;
+mod validation;
 
 use std::collections::BTreeMap;
 
@@ -255,7 +256,7 @@ impl AccountService {
         let requester = AccountCaller { conn, id, origin: cx.origin_of(conn), ticket };
         // Check sizes first, so that a deferred request holds little memory. An oversized name matches nothing, so
         // its request need not wait.
-        let validity = handlers::validate_request(&request);
+        let validity = validation::validate_request(&request);
         let checked = match &request {
             AccountRequest::Login { .. } | AccountRequest::Register { .. } => validity,
             AccountRequest::Administer(AdminRequest::Add { .. }) if !cx.has_unknown_key(conn) => {

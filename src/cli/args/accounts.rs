@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use super::ownership::{self, DELETE, INTEGRATION, OwnershipCommand, SUSPEND};
+use super::ownership::{self, AS_JSON, DELETE, INTEGRATION, OwnershipCommand, SUSPEND, account_name};
 use super::{CLIENT_NOTES, CLIENT_OPTIONS, CONFIG, Matches, Opt, Table, UsageError, bench};
 use crate::model::{AccountRole, POST_SCOPE, Scope};
 use crate::types::Network;
@@ -14,7 +14,6 @@ const PASSWORD_FILE: Opt = Opt::value(
 );
 /// The largest value accepted for `--days` (100 years).
 const DAYS_MAX: u64 = 36_500;
-pub(super) const AS_JSON: Opt = Opt::flag("json", "Print one JSON object per line");
 
 /// `syncnet login`.
 pub static LOGIN: Table = Table {
@@ -479,7 +478,13 @@ pub(super) fn parse_admin(table: &Table, matches: &mut Matches) -> Result<Option
             })
         }
         ("syncnetctl user suspend" | "syncnetctl user delete", _) => {
-            ownership::offboarding(table, matches, word("NAME")?)?
+            match (word("NAME")?, table == &DELETE, ownership::handover(table, matches)?) {
+                (name, deletes, Some(handover)) => {
+                    AdminCommand::Ownership(OwnershipCommand::Offboard { name, deletes, handover })
+                }
+                (name, true, None) => AdminCommand::Delete { name },
+                (name, false, None) => AdminCommand::Suspend { name, is_suspended: true },
+            }
         }
         ("syncnetctl user", "show") => AdminCommand::Ownership(OwnershipCommand::Show { name: word("NAME")? }),
         ("syncnetctl user", "detach") => {
@@ -490,8 +495,15 @@ pub(super) fn parse_admin(table: &Table, matches: &mut Matches) -> Result<Option
             AdminCommand::Ownership(OwnershipCommand::RemoveDestination { name, destination })
         }
         ("syncnetctl integration", verb) if let Some(command) = ownership::integration(verb, matches, &mut word)? => {
-            command
+            AdminCommand::Ownership(command)
         }
+        ("syncnetctl integration", "revoke") => {
+            AdminCommand::Revoke { name: account_name(word("NAME")?), which: word("ID")? }
+        }
+        ("syncnetctl integration", verb @ ("suspend" | "restore")) => {
+            AdminCommand::Suspend { name: account_name(word("NAME")?), is_suspended: verb == "suspend" }
+        }
+        ("syncnetctl integration", "delete") => AdminCommand::Delete { name: account_name(word("NAME")?) },
         ("syncnetctl user password", _) if matches.flag("revoke-keys") => {
             AdminCommand::PasswordAndRevoke { name: word("NAME")?, password }
         }

@@ -1,10 +1,10 @@
 //! Command-line parsing for `syncnetctl integration`, and for the handover options of `syncnetctl user`.
 
-use super::accounts::{AS_JSON, AdminCommand};
 use super::{CONFIG, Matches, Opt, Table, UsageError, bench};
 use crate::model::{Name, bot_label, bot_name};
 use crate::util::quantity::{DAY_MS, duration_ms};
 
+pub(super) const AS_JSON: Opt = Opt::flag("json", "Print one JSON object per line");
 const HANDOVER: &[Opt] = &[
     Opt::flag("keep-bots", "Adopt the account's bots for the team, so that they keep posting"),
     Opt::value("successor", "NAME", "Give NAME the account's duties (implies --pass-rooms)"),
@@ -101,8 +101,8 @@ pub struct Handover {
     pub is_dry_run: bool,
 }
 
-/// Parses `user suspend` or `user delete`.
-pub(super) fn offboarding(table: &Table, matches: &Matches, name: String) -> Result<AdminCommand, UsageError> {
+/// Parses the options of `user suspend` or `user delete`. Returns `None` if there are none.
+pub(super) fn handover(table: &Table, matches: &Matches) -> Result<Option<Handover>, UsageError> {
     let handover = Handover {
         keeps_bots: matches.flag("keep-bots"),
         successor: table.option_text(matches, "successor")?,
@@ -110,29 +110,28 @@ pub(super) fn offboarding(table: &Table, matches: &Matches, name: String) -> Res
         revokes_keys: matches.flag("revoke-keys"),
         is_dry_run: matches.flag("dry-run"),
     };
-    Ok(match table == &DELETE {
-        deletes if handover != Handover::default() => {
-            AdminCommand::Ownership(OwnershipCommand::Offboard { name, deletes, handover })
-        }
-        true => AdminCommand::Delete { name },
-        false => AdminCommand::Suspend { name, is_suspended: true },
-    })
+    Ok(Some(handover).filter(|it| *it != Handover::default()))
 }
 
-/// Parses a subcommand of `integration`. Returns `None` if there is none of that name.
+/// Returns the account name of an integration, whose marker may have been typed.
+pub(super) fn account_name(label: String) -> String {
+    bot_name(&Name::from(bot_label(&label).unwrap_or(&label))).shown.to_string()
+}
+
+/// Parses a subcommand of `integration`. Returns `None` if it is unknown, or one that every account has.
 pub(super) fn integration(
     verb: &str,
     matches: &Matches,
     mut word: impl FnMut(&str) -> Result<String, UsageError>,
-) -> Result<Option<AdminCommand>, UsageError> {
+) -> Result<Option<OwnershipCommand>, UsageError> {
     let table = &INTEGRATION;
     for (option, only) in [("room", "add"), ("overlap", "rotate")] {
         if matches.flag(option) && verb != only {
             return Err(table.usage_error(format!("--{option} applies only to {only}")));
         }
     }
-    let mut bot = || word("NAME").map(|it| bot_name(&Name::from(bot_label(&it).unwrap_or(&it))).shown.to_string());
-    Ok(Some(AdminCommand::Ownership(match verb {
+    let mut bot = || word("NAME").map(account_name);
+    Ok(Some(match verb {
         "list" => OwnershipCommand::Integrations,
         "add" => {
             let rooms = matches.all("room").map(|value| table.text("room", value)).collect::<Result<_, _>>()?;
@@ -148,12 +147,6 @@ pub(super) fn integration(
             OwnershipCommand::Rotate { bot: bot()?, key: word("ID").ok(), overlap_ms }
         }
         "dismiss" => OwnershipCommand::Dismiss { key: word("ID")? },
-        // A team integration is an account.
-        "revoke" => return Ok(Some(AdminCommand::Revoke { name: bot()?, which: word("ID")? })),
-        "suspend" | "restore" => {
-            return Ok(Some(AdminCommand::Suspend { name: bot()?, is_suspended: verb == "suspend" }));
-        }
-        "delete" => return Ok(Some(AdminCommand::Delete { name: bot()? })),
         _ => return Ok(None),
-    })))
+    }))
 }

@@ -1,16 +1,17 @@
 //! Handlers for account requests. Each either responds immediately or proposes a change to the log.
 
 use super::passwords::AfterHash;
-use super::{AccountCaller, AccountService, bots, listings, ownership};
+use super::validation::{check_password, new_key};
+use super::{AccountCaller, AccountService, bots, listings};
 use crate::chat::accounts::bans::Ban;
 use crate::chat::accounts::{Account, AccountKey, Principal};
 use crate::chat::admission;
 use crate::chat::authorization::Permission;
-use crate::chat::command::{Actor, Change, KeyId, NewKey};
+use crate::chat::command::{Actor, Change, KeyId};
 use crate::limits;
 use crate::model::{
     AccountChange, AccountInfo, AccountRequest, AccountResponse, AccountRole, AdminRequest, AuthMode, BanInfo,
-    ErrorCode, KeySpec, Response, RoomRequest, Scope, SecretString,
+    ErrorCode, KeySpec, Response, Scope, SecretString,
 };
 use crate::node::clocks::check_time_reset;
 use crate::node::context::Context;
@@ -411,73 +412,4 @@ fn account_info(view: &View, account: &Account) -> AccountInfo {
         keys: view.state.accounts().keys_of(account.id).count() as u32,
         since_ms: account.since_ms,
     }
-}
-
-/// Validates the format and size of a request before it is deferred.
-pub(super) fn validate_request(request: &AccountRequest) -> Result<(), ErrorCode> {
-    let bytes = match request {
-        AccountRequest::Login { name, password, key } => {
-            admission::fold_user(name).and(check_password(password)).map_err(|_| ErrorCode::WrongPassword)?;
-            return new_key(key.clone()).map(drop);
-        }
-        AccountRequest::Register { invitation, .. } if invitation.0.len() > limits::PASSWORD_BYTES.1 => {
-            return Err(ErrorCode::BadInvitation);
-        }
-        AccountRequest::Register { name, password, key, .. } => {
-            return admission::fold_user(name).and(check_password(password)).and(new_key(key.clone())).map(drop);
-        }
-        AccountRequest::Administer(AdminRequest::Add { name, password, .. }) => {
-            admission::fold_user(name)?;
-            return if password.0.is_empty() { Ok(()) } else { check_password(password) };
-        }
-        AccountRequest::RemoveKey { name, which } => name.len().max(which.len()),
-        AccountRequest::Administer(AdminRequest::Uninvite { which }) => which.len(),
-        AccountRequest::Administer(AdminRequest::Settings { key }) => key.len(),
-        AccountRequest::Administer(AdminRequest::Configure { key, value, .. }) => key.len().max(value.len()),
-        AccountRequest::Administer(AdminRequest::Change { name, change }) => match change {
-            AccountChange::Password(new) | AccountChange::PasswordAndRevoke(new) => name.len().max(new.0.len()),
-            _ => name.len(),
-        },
-        AccountRequest::Rooms(RoomRequest::Move { room, .. } | RoomRequest::Delete { room }) => room.len(),
-        AccountRequest::Keys { name }
-        | AccountRequest::KeyDetails { name }
-        | AccountRequest::Administer(AdminRequest::Accounts { after: name }) => name.len(),
-        AccountRequest::Password { old, new } => old.0.len().max(new.0.len()),
-        AccountRequest::Administer(AdminRequest::Invite { code, .. }) => code.0.len(),
-        AccountRequest::Whoami
-        | AccountRequest::Logout
-        | AccountRequest::Rooms(RoomRequest::List { .. })
-        | AccountRequest::Administer(
-            AdminRequest::Invitations
-            | AdminRequest::InvitationDetails
-            | AdminRequest::Ban { .. }
-            | AdminRequest::Bans
-            | AdminRequest::Unban { .. }
-            | AdminRequest::ResetTime { .. },
-        ) => 0,
-        AccountRequest::Destinations(request) if request.text_bytes() <= limits::PUSH_URL_BYTES_MAX => 0,
-        AccountRequest::Ownership(request) => return ownership::check_size(request),
-        AccountRequest::Destinations(_) => return Err(ErrorCode::BadDestination),
-        AccountRequest::AddKey(key) | AccountRequest::AddBot(key) => return new_key(key.clone()).map(drop),
-    };
-    if bytes <= limits::PASSWORD_BYTES.1 { Ok(()) } else { Err(ErrorCode::TextTooLong) }
-}
-
-pub(super) fn check_password(password: &SecretString) -> Result<(), ErrorCode> {
-    let (min, max) = limits::PASSWORD_BYTES;
-    if (min..=max).contains(&password.0.len()) { Ok(()) } else { Err(ErrorCode::BadPassword) }
-}
-
-pub(super) fn new_key(offer: KeySpec) -> Result<NewKey, ErrorCode> {
-    let KeySpec { secret, label, mut reach, expires_ms } = offer;
-    let is_single_line = !label.is_empty() && !label.chars().any(char::is_control);
-    let is_too_long = label.len() > limits::KEY_LABEL_BYTES_MAX || reach.rooms.len() > limits::ROOMS_PER_KEY_MAX;
-    // An all-zero secret means "no key".
-    if !is_single_line || is_too_long || secret.is_none() {
-        return Err(ErrorCode::BadText);
-    }
-    for room in &mut reach.rooms {
-        *room = admission::fold_room(room)?.folded;
-    }
-    Ok(NewKey { id: auth::key_id(&secret.0), label: label.into(), reach, expires_ms })
 }

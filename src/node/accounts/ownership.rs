@@ -1,7 +1,8 @@
 //! Handles the requests about team integrations, offboarding and reset links.
 
-use super::handlers::{account_of, author, check_password, new_key, selected_keys};
+use super::handlers::{account_of, author, selected_keys};
 use super::passwords::AfterHash;
+use super::validation::{check_password, check_size, new_key};
 use super::{AccountCaller, AccountService, Rejection, bots, dependents, integrations};
 use crate::chat::OwnershipChange;
 use crate::chat::accounts::Account;
@@ -10,8 +11,8 @@ use crate::chat::authorization::Permission;
 use crate::chat::command::{Actor, Change, KeyId};
 use crate::limits;
 use crate::model::{
-    AccountResponse, DestinationId, ErrorCode, KeySecret, KeySpec, Name, OwnershipRequest, PlannedChange, Scope,
-    SecretString, TokenScope, bot_label,
+    AccountResponse, DestinationId, ErrorCode, KeySecret, KeySpec, Name, OwnershipRequest, Scope, SecretString,
+    TokenScope, bot_label,
 };
 use crate::node::context::Context;
 use crate::node::departures::list_departures;
@@ -189,26 +190,4 @@ fn token_to_rotate(view: &View, account: &Account, which: Option<&str>) -> Resul
         _ => format!("has several tokens; name one of {}", Vec::from_iter(keys.iter().map(KeyId::short)).join(", ")),
     };
     Err(Rejection(ErrorCode::NoSuchKey, format!("{} {advice}", account.name.shown)))
-}
-
-/// Checks that a request is small enough to wait.
-pub(super) fn check_size(request: &OwnershipRequest) -> Result<(), ErrorCode> {
-    let texts: Vec<&String> = match request {
-        OwnershipRequest::AddIntegration { rooms, .. } if rooms.len() > limits::ROOMS_PER_KEY_MAX => {
-            return Err(ErrorCode::BadText);
-        }
-        OwnershipRequest::AddIntegration { bot, token, rooms } => rooms.iter().chain([bot, &token.0]).collect(),
-        OwnershipRequest::Dependents { name, change: PlannedChange::RevokeKey(key) } => vec![name, key],
-        OwnershipRequest::Dependents { name: text, .. }
-        | OwnershipRequest::Adopt { bot: text }
-        | OwnershipRequest::Dismiss { key: text }
-        | OwnershipRequest::RemoveDestination { name: text, .. } => vec![text],
-        OwnershipRequest::Integrations { after } => after.iter().collect(),
-        OwnershipRequest::Departures | OwnershipRequest::EndOtherAccess => Vec::new(),
-        OwnershipRequest::Rotate { bot, key, token, .. } => key.iter().chain([bot, &token.0]).collect(),
-        OwnershipRequest::Offboard { name, successor, .. } => successor.iter().chain([name]).collect(),
-        OwnershipRequest::ResetLink { name, code } => code.iter().map(|code| &code.0).chain([name]).collect(),
-        OwnershipRequest::UseResetLink { name, code, password } => vec![name, &code.0, &password.0],
-    };
-    if texts.iter().all(|text| text.len() <= limits::PASSWORD_BYTES.1) { Ok(()) } else { Err(ErrorCode::TextTooLong) }
 }

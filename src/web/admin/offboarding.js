@@ -140,7 +140,9 @@ async function find_gaps(chat, name, successor) {
   const [left, taken] = lists.map((list) => (typeof list === "string" ? [] : list.entries));
   /** @type {(entry: Dependent) => boolean} */
   const is_duty = ({ kind }) => kind === "on_call" || kind === "escalation";
-  const gaps = left.filter((it) => is_duty(it) || it.kind === "owned_rooms").map((it) => `Not passed on: ${it.subject}.`);
+  const gaps = left
+    .filter((it) => is_duty(it) || it.kind === "owned_rooms")
+    .map((it) => `Not passed on: ${it.subject}.`);
   if (taken.some(is_duty) && !taken.some(({ kind }) => kind === "destination")) {
     gaps.push(`${successor} has no destination, and is paged only while a client is open.`);
   }

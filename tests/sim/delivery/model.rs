@@ -116,7 +116,7 @@ impl Model {
                 self.account_command(stamp, change, counts)?;
                 if self.last_destination > last_destination && self.replica.level() >= FeatureLevel(9) {
                     // The first event is the audit entry.
-                    let notice = applied.items.iter().nth(1).and_then(|place| command.event(stamp, *place));
+                    let notice = applied.items.get(1).and_then(|place| command.event(stamp, *place));
                     self.announce_destination(&notice.ok_or("a new destination was not announced")?);
                 }
             }
