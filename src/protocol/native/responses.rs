@@ -376,14 +376,16 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
         MESSAGES => {
             let (id, more, fresh) = fields.field()?;
             let events = fields.records(read_nested_event)?.into_iter().flatten().collect();
+            let history: Option<_> = fields.field()?;
+            let identities: Vec<_> = if history.is_some() { fields.field()? } else { Vec::new() };
             Response::Messages {
                 id,
                 page: MessagePage {
                     events,
                     more,
                     fresh,
-                    history: fields.field()?,
-                    identities: Identities(fields.field::<Vec<_>>()?.into_iter().collect()),
+                    history,
+                    identities: Identities(identities.into_iter().collect()),
                     ..MessagePage::default()
                 },
             }
