@@ -55,7 +55,6 @@ fn ntfy_relays_a_wake_up_call_and_shows_a_webhook() {
     let message = "format = 'text'\nbody = '{{text}}'\nheaders = { Title = '{{title}}', Priority = '{{priority}}' }\n";
     let cluster = single_server(&(endpoint("ntfy", &format!("http://{address}/{{{{recipient}}}}")) + message + &relay));
     let ann = attach_ann(&cluster, &json!({"endpoint": "iphone", "recipient": "https://Chat.example.org/"}));
-    call(&cluster, &ann.token, "POST /api/v1/destinations", r#"{"endpoint":"ntfy","recipient":"pages"}"#);
 
     let hash = hex::encode(Sha256::digest(format!("https://Chat.example.org/{}", ann.topic)));
     let mut curl = Command::new("curl");
@@ -77,21 +76,26 @@ fn ntfy_relays_a_wake_up_call_and_shows_a_webhook() {
             .collect()
     };
     wait_until("the subscription is open", || !events("open").is_empty());
+    call(&cluster, &ann.token, "POST /api/v1/destinations", r#"{"endpoint":"ntfy","recipient":"pages"}"#);
+    wait_until("the first destination is told of the second", || events("poll_request").len() == 1);
     cluster.get("server1", "/ops/publish?message=first&priority=5&title=D%C3%A9j%C3%A0");
     cluster.get("server1", "/ops/publish?message=second+@ann");
-    wait_until("ntfy has both", || events("poll_request").len() == 2 && events("message").len() == 2);
+    wait_until("ntfy has both", || events("poll_request").len() == 3 && events("message").len() == 2);
     let shown = &events("message")[0];
     assert_eq!(
         [&shown["title"], &shown["message"], &shown["priority"]],
         [&json!("Déjà (web in ops)"), &json!("first"), &json!(5)]
     );
     call(&cluster, &ann.token, "POST /api/v1/destinations/1/test", "");
-    wait_until("ntfy has the test", || events("poll_request").len() == 3);
+    wait_until("ntfy has the test", || events("poll_request").len() == 4);
 
     // The iOS app decodes the whole response as one object.
-    for (request, text) in
-        events("poll_request").iter().zip(["first", "second @ann", "Your notifications arrive here."])
-    {
+    for (request, text) in events("poll_request").iter().zip([
+        "attached their inbox to the endpoint ntfy",
+        "first",
+        "second @ann",
+        "Your notifications arrive here.",
+    ]) {
         let id = request["poll_id"].as_str().unwrap();
         let (_, body) = call(&cluster, &ann.token, &format!("GET /{}/json?poll=1&id={id}", ann.topic), "");
         let item: Value = serde_json::from_str(&body).unwrap();

@@ -173,7 +173,7 @@ fn a_monitor_names_its_sender_who_can_delete_the_output_and_can_be_excluded() {
         assert_eq!(ping(), status, "{senders}");
     }
     assert_eq!(team.ctl("bob", "monitor list --json").texts("last_sender"), ["cron [bot]"]);
-    team.chat("ann", "/set cron [bot] muted", "muted cron [bot]");
+    team.chat("ann", "/set cron [bot] muted", "of cron [bot] to muted");
     assert_eq!(ping(), 403);
     team.ctl("ann", "monitor senders ops backup bob");
     ctl(cluster, "user delete bob").code(0);

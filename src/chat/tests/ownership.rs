@@ -75,7 +75,7 @@ fn an_adopted_bot_posts_only_where_it_was_in_use_and_never_to_a_namesake() {
     log.administer(Adopt { owner, name: name(BOT) }).unwrap();
     assert_ne!(log.target(cy, "unused"), Ok(unused));
     assert_eq!(["used", "unused"].map(|room| log.target(bot, room)), [Ok(used), Err(ErrorCode::NoSuchRoom)]);
-    assert_eq!(log.notices_after(0).len(), 1);
+    assert_eq!(Vec::from_iter(log.notices_after(0).iter().map(|it| it.contains("can no longer post"))), [true, false]);
 
     // The members can add it, but it neither inherits a room nor keeps one in existence.
     assert_eq!(log.set_role(ann, unused, BOT, Some(RoomRole::Owner)), rejected(ErrorCode::NotForIntegrations));
