@@ -72,7 +72,7 @@ impl Searches {
             }
             Ok(room) => {
                 let mut query = PreparedQuery::new(search, room, before).across(cx.state.cluster().time_resets());
-                if room.is_none() && !cx.state.accounts().is_unused() {
+                if room.is_none() && !cx.state.access().has_only_open_rooms() {
                     query.restrict_to(cx.readable_rooms(conn, RoomId(0)).map(|room| room.id).collect());
                 }
                 if needs_file {

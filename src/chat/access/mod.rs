@@ -79,6 +79,11 @@ impl<'a> Access<'a> {
             .filter(|_| self.sessions.get(session).is_some_and(|it| !is_bot(&it.name.shown)))
     }
 
+    /// Returns whether every room is open to guests. The health room is not, and can exist without any account.
+    pub(crate) fn has_only_open_rooms(self) -> bool {
+        self.accounts.is_unused() && self.rooms.health_room().is_none()
+    }
+
     /// Returns whether an account may read a room with its login key. A team integration has none.
     pub(crate) fn can_read(self, account: AccountId, room: &Room) -> bool {
         let scope = TokenScope::default();

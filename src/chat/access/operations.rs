@@ -22,12 +22,17 @@ impl<'a> Access<'a> {
         } else if **user != *session.name.shown {
             Err(ErrorCode::WrongName)
         } else if self.env.auth == AuthMode::Open
-            && self.accounts.is_unused()
+            && self.has_only_open_rooms()
             && !matches!(operation, Operation::Named { .. })
         {
             // Fast path for clusters without accounts.
             Ok(())
         } else {
+            mark(
+                "guests' operations in the health room",
+                self.accounts.is_unused()
+                    && operation.room_id().is_some_and(|room| self.rooms.health_room() == Some(room)),
+            );
             let is_owned = self.accounts.named(&session.name.folded).is_some();
             match principal {
                 // The key has expired or was revoked.
