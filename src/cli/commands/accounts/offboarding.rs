@@ -100,7 +100,7 @@ fn adopt_bots(cluster: &mut AdminConnection, owner: &str, is_dry_run: bool) -> R
     let (tokens, mut failures) = (cluster.integrations()?, Vec::new());
     let own = tokens.iter().filter(|it| it.owner.iter().any(|name| is_same_user(name, owner)) && it.is_adoptable());
     for bot in BTreeSet::from_iter(own.map(|it| &it.name)) {
-        match (!is_dry_run).then(|| adopt(cluster, bot.clone())) {
+        match (!is_dry_run).then(|| adopt(cluster, &tokens, bot)) {
             None => warn_of_lost_rooms(&tokens, bot),
             Some(Ok(summary)) => print_error(&summary),
             Some(Err((_, text))) => failures.push(format!("{} was not adopted: {text}", sanitize(bot))),
@@ -109,11 +109,11 @@ fn adopt_bots(cluster: &mut AdminConnection, owner: &str, is_dry_run: bool) -> R
     Ok(failures)
 }
 
-pub(super) fn adopt(cluster: &mut AdminConnection, bot: String) -> Result<String, Failure> {
-    let tokens = cluster.integrations()?;
-    cluster.ownership(OwnershipRequest::Adopt { bot: bot.clone() })?;
-    warn_of_lost_rooms(&tokens, &bot);
-    Ok(format!("{} belongs to the team", sanitize(&bot)))
+/// Adopts a bot. `tokens` is the list of integrations from before.
+pub(super) fn adopt(cluster: &mut AdminConnection, tokens: &[IntegrationToken], bot: &str) -> Result<String, Failure> {
+    cluster.ownership(OwnershipRequest::Adopt { bot: bot.to_string() })?;
+    warn_of_lost_rooms(tokens, bot);
+    Ok(format!("{} belongs to the team", sanitize(bot)))
 }
 
 fn warn_of_lost_rooms(tokens: &[IntegrationToken], bot: &str) {

@@ -49,7 +49,10 @@ pub(super) fn run(
             rooms.into_iter().for_each(|room| warn_if_missing(cluster, room));
             token.0
         }
-        OwnershipCommand::Adopt { bot } => adopt(cluster, bot)?,
+        OwnershipCommand::Adopt { bot } => {
+            let tokens = cluster.integrations()?;
+            adopt(cluster, &tokens, &bot)?
+        }
         OwnershipCommand::Rotate { bot, key, overlap_ms } => {
             cluster.ownership(OwnershipRequest::Rotate { bot, key, token: token.clone(), overlap_ms })?;
             print_error(&match overlap_ms {
