@@ -1,10 +1,11 @@
 // Creates the token with which a tool posts to a room: of a team integration if possible, and otherwise of a personal bot.
 
 import { LIMITS } from "../base/definitions.js";
+import { bot_name } from "../base/names.js";
 import { random } from "../base/store.js";
 import { encode_token } from "./parts.js";
 
-export const BOT_LABEL_BYTES_MAX = LIMITS.NAME_BYTES_MAX - " [bot]".length;
+export const BOT_LABEL_BYTES_MAX = LIMITS.NAME_BYTES_MAX - bot_name("").length;
 const NAME_CONFLICTS = ["name_owned", "name_taken", "confusable_name"];
 
 /** @typedef {import("../client/chat.js").Chat} Chat */

@@ -2,6 +2,7 @@
 
 import { dialog, field, form, labeled, select } from "../base/dialog.js";
 import { button, confirming, is_busy, make } from "../base/dom.js";
+import { bot_label, is_bot } from "../base/names.js";
 import { random } from "../base/store.js";
 import { moment } from "../base/time.js";
 import { DAY_MS, ServerList, copyable, counted, date, encode_token, entry, ownership, settings_link } from "./parts.js";
@@ -38,7 +39,7 @@ const has_ended = ({ key, state }) => !key || state === "revoked" || state === "
 export const is_working = (token) => !has_ended(token) && token.state !== "suspended";
 
 /** @type {(token: IntegrationToken) => boolean} */
-export const is_adoptable = (token) => Boolean(token.owner) && token.name.endsWith(" [bot]") && !has_ended(token);
+export const is_adoptable = (token) => Boolean(token.owner) && is_bot(token.name) && !has_ended(token);
 
 /**
  * @param {Chat} chat
@@ -153,7 +154,7 @@ function manage_integration(chat, token, all, on_change) {
   /** @type {(change: object | string) => object} */
   const account_change = (change) => ({ type: "change_account", name, change });
   const adoption = "Make it a team integration, with the same URL and open alerts.";
-  const renewal = `For a new token, connect the tool again with the bot name ${name.replace(/ \[bot\]$/, "")}.`;
+  const renewal = `For a new token, connect the tool again with the bot name ${bot_label(name)}.`;
   const team_actions = [
     is_suspended
       ? action("Restore", account_change({ suspended: false }), "Accept its posts again.")

@@ -16,6 +16,9 @@ export const is_bot = (user) => user.endsWith(BOT_MARKER);
 /** @type {(label: string) => string} */
 export const bot_name = (label) => label + BOT_MARKER;
 
+/** @type {(bot: string) => string} */
+export const bot_label = (bot) => bot.slice(0, -BOT_MARKER.length);
+
 /** @type {(user: string) => boolean} */
 export const is_system = (user) => SYSTEM_USERS.includes(user);
 
@@ -26,7 +29,7 @@ export const is_system = (user) => SYSTEM_USERS.includes(user);
  * @returns {HTMLElement}
  */
 export function name_label(user, { full_name, owner, team }) {
-  const name = is_bot(user) ? user.slice(0, -BOT_MARKER.length) : full_name || user;
+  const name = is_bot(user) ? bot_label(user) : full_name || user;
   const badge = is_system(user) ? "System" : is_bot(user) && (team ? "Team bot" : "Bot");
   const account = owner ? `of @${owner}` : full_name && `@${user}`;
   return make(
