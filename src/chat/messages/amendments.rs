@@ -72,10 +72,7 @@ impl Messages {
             return Err(ErrorCode::LoginNeeded);
         };
         let posted_ms = match target {
-            // The sender of a ping may only delete the monitor's alert. An edit could name another sender.
-            Some(target) if target.author.account == Some(account.id) => (target.author.id != Authorship::default().id
-                || *amendment == Amendment::Deleted)
-                .then_some(target.time_ms),
+            Some(target) if target.author.account == Some(account.id) => Some(target.time_ms),
             _ => self.editable.posted_ms(account.id, message).map(|time_ms| target.map_or(time_ms, |it| it.time_ms)),
         };
         if posted_ms.is_some_and(|time_ms| access.env.is_in_edit_window(time_ms))

@@ -33,7 +33,9 @@ pub(super) fn target(
     let author = found.message.as_ref().and_then(|message| {
         let (stamp, command) = command_of(message)?;
         if let Command::Leader(LeaderCommand::Notice(notice)) = &command {
-            return Some(Authorship { account: notice.account(), ..Authorship::default() });
+            // The sender of a ping may only delete the monitor's alert. An edit could name another sender.
+            let is_deletion = matches!(operation.act, Operation::Amend { amendment: Amendment::Deleted, .. });
+            return Some(Authorship { account: notice.account().filter(|_| is_deletion), ..Authorship::default() });
         }
         let Some(head) = command.head() else { return Some(Authorship::default()) };
         found.author.or_else(|| authors.get(head.session, stamp.lamport, message.entry.index))

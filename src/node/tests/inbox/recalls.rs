@@ -56,14 +56,18 @@ fn an_evicted_version_of_a_deleted_message_cannot_be_amended() {
 }
 
 #[test]
-fn an_author_deletes_a_recent_message_while_the_author_index_is_rebuilt() {
+fn an_author_changes_a_recent_message_while_the_author_index_is_rebuilt() {
+    [Amendment::Deleted, Amendment::Text("y".into())].into_iter().for_each(amend_without_author_index);
+}
+
+fn amend_without_author_index(amendment: Amendment<'static>) {
     let mut team = Team::new();
     shrink_tables(Some(4));
     team.post_keys(BOB, &["k", "", "", ""]);
     let node = &mut team.server.node;
     node.recalls.authors.forget_until(node.view.state.applied());
-    team.start_read(BOB, amend(1, Amendment::Deleted));
-    // This post evicts the author from the table of recent messages after the deletion is admitted.
+    team.start_read(BOB, amend(1, amendment));
+    // This post evicts the author from the table of recent messages after the amendment is admitted.
     let post = team.sequenced(CY, Operation::Post { room: ROOM, text: "x".into(), dedup: None });
     team.server.node.step(team.server.now(), Input::Client(CY, Request::Act(post)));
     team.responses(CY);
