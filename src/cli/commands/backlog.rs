@@ -57,7 +57,9 @@ impl Backlog {
         if event.key().is_empty() {
             return None;
         }
-        let named = || self.identities.0.get(&event.named_id()?).map(|it| it.identity);
+        let is_own =
+            |slot: &Slot| self.buffered.iter().all(|(it, other)| *other != Some(*slot) || it.user == event.user);
+        let named = || self.identities.0.get(&event.named_id()?).map(|it| it.identity).filter(is_own);
         let identity = self.identities.of(event).or_else(named).unwrap_or_else(|| Slot::of(&event.user, event.key()));
         self.identities.remember(event.lamport, Folding { identity, resolves: false });
         Some(identity)
@@ -136,6 +138,14 @@ mod tests {
             [1, 2],
             "ann is not the author"
         );
+    }
+
+    #[test]
+    fn another_users_message_does_not_link_two_versions() {
+        let first = make_event(1, "web", "disk full", "disk");
+        let second = make_event(2, "ann", "mine", &first.id());
+        let third = make_event(3, "web", "unrelated", &second.id());
+        assert_eq!(shown(3, &[first, second, third]), [1, 2, 3]);
     }
 
     #[test]
