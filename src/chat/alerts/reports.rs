@@ -46,10 +46,18 @@ impl GroupUpdate {
 }
 
 impl Alerts {
-    fn plan(&self, access: Access<'_>, session: &Session, room: RoomId, report: &AlertGroup) -> GroupUpdate {
+    fn plan(
+        &self,
+        access: Access<'_>,
+        (session, author): (&Session, KeyId),
+        room: RoomId,
+        report: &AlertGroup,
+    ) -> GroupUpdate {
         let sender = access.accounts.author_of_token(&session.key).map_or(session.key, |(author, _)| author);
         let group = Slot::of(&hex::encode(sender.0), &report.group.to_string());
-        let sites = || self.table.in_group(room, group);
+        // A key changes its author when it logs in, and can then no longer replace its earlier messages.
+        let is_own = |alert: &Alert| !access.env.has_ownership() || alert.author.is_none_or(|it| it == author);
+        let sites = || self.table.in_group(room, group).filter(|(_, alert)| is_own(alert));
         let matching = |is_match: &dyn Fn(&GroupState) -> bool| {
             sites().filter(|(_, alert)| alert.group.as_ref().is_some_and(|(_, state)| is_match(state))).collect()
         };
@@ -113,7 +121,7 @@ impl Alerts {
         notice: &mut Notice<'_>,
     ) {
         let Ok((session, author)) = access.author_in(id) else { return };
-        let update = self.plan(access, session, room, report);
+        let update = self.plan(access, (session, author.id), room, report);
         let previous = update.linked.first().and_then(|id| self.table.get(*id));
         let base = &notice.key[..notice.key.floor_char_boundary(limits::NOTICE_KEY_BYTES_MAX - 17)];
         let unique = |n: u64| format!("{base}~{n:x}");
@@ -193,7 +201,7 @@ impl Alerts {
         notice: &Notice<'_>,
     ) -> Result<Option<GroupUpdate>, ErrorCode> {
         let session = access.sessions.get(id).ok_or(ErrorCode::NoSuchSession)?;
-        let update = self.plan(access, session, room, report);
+        let update = self.plan(access, (session, access.authorship(id).id), room, report);
         if update.is_outdated() {
             self.track_refire(access.env, &update, notice);
             for id in update.linked {
