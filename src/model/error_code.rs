@@ -64,8 +64,8 @@ macro_rules! error_codes {
 }
 
 /// Replaces the message of `LoginNeeded` for a token, whose holder cannot log in.
-pub(crate) const INVALID_TOKEN: &str =
-    "the account token is unknown, revoked or expired: create another with `syncnet token new` or in the web UI";
+pub(crate) const INVALID_TOKEN: &str = "the account token is unknown, revoked or expired: create another with `syncnet token new` or in the web UI, or \
+     ask an administrator if it belongs to a team integration";
 
 // The numbers are part of the log, checkpoint and client protocol formats. A new code goes at the end.
 error_codes! {
@@ -137,7 +137,7 @@ error_codes! {
         "this key is a token or belongs to another account; run `syncnet logout` or unset SYNCNET_TOKEN";
     /// The account does not exist.
     NoSuchAccount = 27, "no_such_account",
-        "no such account; check the name (administrators can run `syncnetctl user list`)";
+        "no such account; check the name, which for a bot ends in [bot] (administrators can run `syncnetctl user list`)";
     /// The key or invitation does not exist.
     NoSuchKey = 28, "no_such_key", "no such key or invitation; list the keys or invitations to check the id";
     /// The table of accounts is full, or the caller's network has used up its quota.

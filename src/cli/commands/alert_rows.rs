@@ -12,6 +12,12 @@ pub(super) fn monitor_row(monitor: &MonitorInfo, clock: &LocalClock) -> [String;
     [sanitize(&monitor.room), sanitize(&monitor.name), monitor.state.name().to_string(), every, grace, last_ping]
 }
 
+/// Returns a note for each monitor that accepts only some senders.
+pub(super) fn sender_notes(monitors: &[MonitorInfo]) -> impl Iterator<Item = String> {
+    let limited = monitors.iter().filter(|monitor| !monitor.senders.is_empty());
+    limited.map(|it| sanitize(&format!("only {} may ping {} in {}", it.senders.join(", "), it.name, it.room)))
+}
+
 pub(super) fn alert_subject(alert: &OpenAlert) -> String {
     excerpt(if alert.title.is_empty() { &alert.text } else { &alert.title })
 }

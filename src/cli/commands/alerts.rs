@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::Serialize;
 use serde_json::json;
 
-use super::alert_rows::{MONITOR_HEADING, alert_state, alert_subject, monitor_row};
+use super::alert_rows::{MONITOR_HEADING, alert_state, alert_subject, monitor_row, sender_notes};
 use super::json::to_json;
 use super::listing::{self, OUT_OF_DATE};
 use super::render::{columns, sanitize};
@@ -91,6 +91,7 @@ impl AlertClient {
             (AlertAction::ListMonitors, room) => {
                 let (monitors, clock) =
                     (self.settings(room.map(|info| info.room))?.monitors, LocalClock::for_reports());
+                sender_notes(&monitors).filter(|_| !self.json).for_each(|note| print_error(&note));
                 Ok(self.format(&monitors, MONITOR_HEADING, |monitor| monitor_row(monitor, &clock)))
             }
             (AlertAction::ListOnCall, room) => self.list_on_call(room),

@@ -2,7 +2,7 @@
 
 use super::super::input::NotificationCommand;
 use super::{ChatModel, PendingRequest};
-use crate::cli::commands::alert_rows::{MONITOR_HEADING, monitor_row};
+use crate::cli::commands::alert_rows::{MONITOR_HEADING, monitor_row, sender_notes};
 use crate::cli::commands::render::{self, columns, sanitize};
 use crate::client::core::calls::{Query, Ticket};
 use crate::client::core::notifications::NotificationQuery;
@@ -101,14 +101,7 @@ impl ChatModel {
         for line in columns(&rows).0 {
             self.print(format!("  {line}"));
         }
-        for monitor in settings.monitors.iter().filter(|monitor| !monitor.senders.is_empty()) {
-            self.note(&sanitize(&format!(
-                "only {} may ping {} in {}",
-                monitor.senders.join(", "),
-                monitor.name,
-                monitor.room
-            )));
-        }
+        sender_notes(&settings.monitors).for_each(|note| self.note(&note));
         if !settings.fresh {
             self.note("no quorum; the list of monitors may be out of date");
         }

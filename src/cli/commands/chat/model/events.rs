@@ -81,7 +81,11 @@ impl ChatModel {
             Event::SubscribeRefused { room, code: ErrorCode::NoSuchRoom | ErrorCode::NotPermitted, .. } => {
                 self.on_room_lost(room)
             }
-            Event::SubscribeRefused { text, .. } => self.note(&render::sanitize(&text)),
+            Event::SubscribeRefused { code, text, .. } => {
+                if self.last_rejection.replace(code) != Some(code) {
+                    self.note(&render::sanitize(&text));
+                }
+            }
             Event::Invited(info) => self.on_invited(info),
             Event::Account { ticket, told } => self.on_destinations(ticket, &told),
             // Transfers have their own connections.

@@ -29,7 +29,9 @@ use crate::cli::commands::timeline::Message;
 use crate::cli::commands::{self, search};
 use crate::client::core::calls::{Call, Query, Ticket, room_name, user_name};
 use crate::limits;
-use crate::model::{Amendment, Operation, Outcome, OwnMessages, RoomChange, RoomRole, StartAt, StopAt, is_direct_name};
+use crate::model::{
+    Amendment, ErrorCode, Operation, Outcome, OwnMessages, RoomChange, RoomRole, StartAt, StopAt, is_direct_name,
+};
 use crate::types::{RoomId, Seq, SessionId, Span};
 use crate::util::plain_text::{PlainText, SEQUENCES_REMOVED};
 use alert_action::ClosingAlerts;
@@ -95,6 +97,8 @@ pub struct ChatModel {
     requests: PendingRequests,
     deferred: DeferredLines,
     connection: ChatConnection,
+    /// Why the last subscription was rejected since the user has typed. A loss of access rejects that of every room.
+    last_rejection: Option<ErrorCode>,
     effects: VecDeque<Effect>,
     /// New lines for messages that may still be on the screen. Unlike [`Effect::Rewrite`], they have no fallback.
     pub(super) redrawn: Vec<((RoomId, Seq), String)>,
@@ -126,6 +130,7 @@ impl ChatModel {
             requests: PendingRequests::default(),
             deferred: DeferredLines::default(),
             connection: ChatConnection::new(),
+            last_rejection: None,
             effects: VecDeque::new(),
             redrawn: Vec::new(),
         };
@@ -203,6 +208,7 @@ impl ChatModel {
 
     /// Handles a line of input.
     pub fn handle_line(&mut self, line: &str) {
+        self.last_rejection = None;
         let plain = match PlainText::read(line.into()) {
             Ok(plain) => plain,
             Err(error) => return self.report_unsent(line, error),

@@ -363,6 +363,15 @@ fn joining_a_missing_room_fails_and_suggests_creating_it() {
 }
 
 #[test]
+fn a_suspension_is_reported_once_for_all_rooms() {
+    let mut chat = Harness::in_lobby();
+    for room in (1..10).map(RoomId) {
+        chat.event(Event::SubscribeRefused { room, code: ErrorCode::Suspended, text: "suspended".into() });
+    }
+    assert_eq!(chat.lines.iter().filter(|line| line.contains("suspended")).count(), 1);
+}
+
+#[test]
 fn name_in_use_quits_with_a_hint() {
     let mut chat = Harness::new();
     chat.event(Event::OpenRefused { code: ErrorCode::NameTaken, text: "taken".into() });
