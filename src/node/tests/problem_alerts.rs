@@ -53,6 +53,17 @@ fn a_problem_pages_after_its_delay_and_is_resolved_two_minutes_after_its_end() {
 }
 
 #[test]
+fn a_guests_search_skips_the_health_room_in_a_cluster_without_accounts() {
+    let (mut server, guest) = (server(false), ConnId(77));
+    server.pages_during(10 * MINUTE, Some(("broken", Severity::Warning)));
+    let health = server.node.state().rooms().health_room().unwrap();
+    server.step(Input::ClientCame(guest, Codec::Native(2), Origin(1)));
+    server.step(Input::Client(guest, Request::Search { id: 1, search: Default::default(), before: None }));
+    let Some(Effect::Read(ReadRequest::Search { sought, .. })) = server.effects.pop() else { panic!("no search") };
+    assert!(sought.covers(RoomId::LOBBY) && !sought.covers(health));
+}
+
+#[test]
 fn notes_never_become_alerts_and_only_the_setting_enables_notifications() {
     let mut server = server(false);
     assert_eq!(server.pages_during(10 * MINUTE, Some(("broken", Severity::Note))), NOTHING);
