@@ -139,6 +139,10 @@ pub enum DependentKind {
     TakenAlerts,
     /// The rooms of which the account is the only owner who is not suspended.
     OwnedRooms,
+    /// The monitors that accept no one else's pings.
+    Monitors,
+    /// The account is the only administrator who is not suspended.
+    Administration,
     Destination,
     Logins,
     Invitations,

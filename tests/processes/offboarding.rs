@@ -176,7 +176,9 @@ fn a_monitor_names_its_sender_who_can_delete_the_output_and_can_be_excluded() {
     team.chat("ann", "/set cron [bot] muted", "of cron [bot] to muted");
     assert_eq!(ping(), 403);
     team.ctl("ann", "monitor senders ops backup bob");
-    ctl(cluster, "user delete bob").code(0);
+    assert!(team.ctl("ann", "monitor list").stderr.contains("only bob may ping backup in ops"));
+    assert!(ctl(cluster, "user delete bob").code(0).stderr.contains("the only sender of 1 monitor in ops: no ping"));
+    await_text(cluster, "ops", "A monitor accepts only their pings");
     assert_eq!(team.ctl("ann", "monitor list --json").json()[0]["senders"], json!(["bob (deleted)"]));
 }
 
@@ -222,4 +224,31 @@ fn an_administrator_can_hand_over_and_the_rooms_that_lose_a_bot_are_told() {
         assert_eq!(post(), 200);
         chat.enter("/set deploy [bot] muted");
     }
+}
+
+#[test]
+fn a_room_learns_that_its_integration_posts_to_a_namesake_and_how_to_correct_that() {
+    let team = Team::new(single_server(""));
+    let cluster = &team.cluster;
+    let mut chat = team.chat("bob", "/private plans", "you are in plans");
+    ctl(cluster, "integration add ci --room plans").code(0);
+    team.chat("ann", "/create plans", "you are in plans");
+    chat.enter("/invite ci [bot]");
+    await_text(cluster, "plans", "has no working token for this room");
+    let history = printed(run_as(cluster, "bob", "tail --no-follow plans"));
+    let token = printed(ctl(cluster, &format!("integration add ci --room {}", history.split('`').nth(1).unwrap())));
+    assert_eq!(call(cluster, &token, "POST /plans", "it works").0, 200);
+    await_text(cluster, "plans", "it works");
+
+    ctl(cluster, "integration suspend ci").code(0);
+    ctl(cluster, "integration restore ci").code(0);
+    await_text(cluster, "plans", "ci [bot] can post here again");
+}
+
+#[test]
+fn suspending_the_only_administrator_is_reported() {
+    let cluster = Team::new(single_server("")).cluster;
+    ["ann", "bob"].iter().for_each(|user| drop(ctl(&cluster, &format!("user promote {user}")).code(0)));
+    let reports = ["ann", "bob"].map(|user| ctl(&cluster, &format!("user suspend {user}")).code(0).stderr);
+    assert_eq!(reports.map(|report| report.contains("the only administrator")), [false, true]);
 }

@@ -8,6 +8,7 @@ use super::Alerts;
 use super::paging_state::AlertEvent;
 use super::table::{AlertId, Status};
 use crate::chat::access::Access;
+use crate::chat::accounts::Accounts;
 use crate::chat::actor::KeyId;
 use crate::chat::env::Env;
 use crate::chat::shares::Owner;
@@ -57,6 +58,17 @@ impl Alerts {
     pub(in crate::chat) fn rooms_escalating_to(&self, account: AccountId) -> impl Iterator<Item = RoomId> {
         let policies = self.policies.iter();
         policies.filter(move |(_, it)| it.steps.iter().any(|step| step.1.contains(&account))).map(|(room, _)| *room)
+    }
+
+    /// Returns the room of each monitor that accepts the pings of a user, and of no one else who can still send them.
+    pub(in crate::chat) fn monitors_limited_to(
+        &self,
+        accounts: &Accounts,
+        user: AccountId,
+    ) -> impl Iterator<Item = RoomId> {
+        let limited =
+            self.monitors.after(Default::default()).filter(move |(_, it)| it.senders().depend_on(accounts, user));
+        limited.map(|((room, _), _)| *room)
     }
 
     /// Returns the rooms in which each of these bots, given with its account, has an open alert or was the last to ping a monitor. A

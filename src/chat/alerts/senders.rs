@@ -11,7 +11,7 @@ use crate::chat::admission::fold_author;
 use crate::chat::authors::Authorship;
 use crate::limits;
 use crate::model::{ErrorCode, Name, is_bot};
-use crate::types::{Lamport, SessionId};
+use crate::types::{AccountId, Lamport, SessionId};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct PingSender {
@@ -41,9 +41,13 @@ impl PingSender {
 
     /// Returns its name, with a remark if that now means another user or bot, or none.
     pub fn current_name(&self, accounts: &Accounts) -> String {
-        let current = fold_author(&self.name).and_then(|name| PingSender::named(accounts, &name));
-        let remark = if current.is_ok_and(|it| it.author.id == self.author.id) { "" } else { " (deleted)" };
-        format!("{}{remark}", self.name)
+        format!("{}{}", self.name, if self.account(accounts).is_some() { "" } else { " (deleted)" })
+    }
+
+    /// Returns its account, which an adoption may have changed.
+    fn account<'a>(&self, accounts: &'a Accounts) -> Option<&'a Account> {
+        let current = fold_author(&self.name).and_then(|name| PingSender::named(accounts, &name)).ok()?.author;
+        accounts.get(current.account.filter(|_| current.id == self.author.id)?)
     }
 
     fn new(author: Authorship, account: &Account, name: &Name) -> PingSender {
@@ -79,6 +83,13 @@ impl Senders {
 
     pub(super) fn allows(&self, sender: &PingSender) -> bool {
         self.allowed.is_empty() || self.allowed.iter().any(|allowed| allowed.author.id == sender.author.id)
+    }
+
+    /// Returns whether a user is allowed, and every other allowed sender is suspended or deleted.
+    pub(super) fn depend_on(&self, accounts: &Accounts, user: AccountId) -> bool {
+        let is_user = |sender: &PingSender| sender.author.id == holder_of(user);
+        self.allowed.iter().any(is_user)
+            && self.allowed.iter().all(|it| is_user(it) || it.account(accounts).is_none_or(|it| it.is_suspended))
     }
 
     /// Records the sender of the ping with this Lamport time.

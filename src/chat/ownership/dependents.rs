@@ -90,6 +90,8 @@ pub(crate) struct Dependents {
     pub cause: Cause,
     /// With a cause, only the entries that it affects.
     pub entries: BTreeMap<(DependentKind, Subject, DependentEffect), Entry>,
+    /// The expired keys that the change revokes. They no longer act, so they have no entry.
+    pub expired_keys: Vec<KeyId>,
 }
 
 impl Dependents {
@@ -98,7 +100,8 @@ impl Dependents {
         account: &Account,
         cause: Cause,
     ) -> Dependents {
-        let mut list = Dependents { account: account.clone(), cause, entries: BTreeMap::new() };
+        let mut list =
+            Dependents { account: account.clone(), cause, entries: BTreeMap::new(), expired_keys: Vec::new() };
         list.add_keys(access, alerts);
         list.add_issued(access, messages);
         let loses_destinations = list.add_destinations(destinations);
@@ -129,7 +132,10 @@ impl Dependents {
         let keys = Vec::from_iter(own.chain(received));
         let used = alerts.rooms_of_bots(&keys.iter().filter_map(|(id, _)| accounts.author_of_token(id)).collect());
         for (id, effect) in keys {
-            let Some(key) = accounts.key(&id).filter(|key| !key.is_expired(env.clock.time_ms)) else { continue };
+            let Some(key) = accounts.key(&id).filter(|key| !key.is_expired(env.clock.time_ms)) else {
+                self.expired_keys.extend((effect == Ended).then_some(id));
+                continue;
+            };
             let author = accounts.author_of_token(&id).map(|(author, _)| author);
             let entry = match author {
                 _ if accounts.team_token(&id).is_some() => self.add(DependentKind::TeamToken, Subject::Key(id), effect),
@@ -187,16 +193,25 @@ impl Dependents {
         let effect = if on_role == Kept && loses_destinations { Unreachable } else { on_role };
         let on_call = alerts.rooms_on_call(account).map(|room| (DependentKind::OnCall, room));
         let steps = alerts.rooms_escalating_to(account).map(|room| (DependentKind::Escalation, room));
-        for (kind, room) in on_call.chain(steps).filter(|(_, room)| is_member(access, account, *room)) {
+        // A leaver may have been removed from a room first, and their place must still pass to the successor.
+        let is_departure = self.cause.is_departure();
+        for (kind, room) in on_call.chain(steps).filter(|(_, room)| is_departure || is_member(access, account, *room)) {
             self.add(kind, Subject::All, effect).rooms.insert(room);
         }
         // A revocation keeps the rest, which takes longest to find.
-        if !self.cause.is_departure() && self.cause != Cause::None {
+        if !is_departure && self.cause != Cause::None {
             return;
         }
         for ((room, _), _) in alerts.taken(None).filter(|(_, assignee)| *assignee == account) {
             let effect = if on_role == Kept { Kept } else { Released };
             self.add(DependentKind::TakenAlerts, Subject::All, effect).rooms.insert(room);
+        }
+        for room in alerts.monitors_limited_to(access.accounts, account) {
+            self.add(DependentKind::Monitors, Subject::All, on_role).rooms.insert(room);
+        }
+        let administers = |it: &&Account| it.rank == AccountRole::Administrator && !it.is_suspended;
+        if access.accounts.all().filter(administers).map(|it| it.id).eq([account]) {
+            self.add(DependentKind::Administration, Subject::All, on_role);
         }
         let is_other_owner =
             |(user, role)| role == RoomRole::Owner && user != account && access.accounts.is_active_user(user);

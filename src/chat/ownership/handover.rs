@@ -56,6 +56,20 @@ impl Transfer<'_> {
         }
     }
 
+    /// Tells the rooms of a restored account's bots, which were told at its suspension.
+    pub fn announce_restored_bots(&mut self, Dependents { account, entries, .. }: &Dependents) {
+        let mut news = BTreeMap::<RoomId, Vec<News>>::new();
+        let own = entries.iter().filter(|((kind, ..), _)| *kind == DependentKind::Bot || account.is_integration());
+        for (bot, rooms) in own.filter_map(|(_, entry)| Some((entry.bot.as_ref()?, &entry.rooms))) {
+            for &room in rooms {
+                news.entry(room).or_default().push(News::Plain(format!("{} can post here again.", bot.shown)));
+            }
+        }
+        let cause = format!("The account {} is restored.", account.name.shown);
+        news.into_iter()
+            .for_each(|(room, news)| self.alerts.announce(access!(self), room, compose(cause.clone(), news)));
+    }
+
     /// Gives a room another owner. A private room passes only to a member, so that it gains no reader.
     fn pass_room(&mut self, room: RoomId, successor: Option<AccountId>) -> Option<News> {
         let group = self.rooms.get(room)?.group.as_deref()?;
@@ -86,18 +100,12 @@ impl Transfer<'_> {
             (DependentKind::Escalation, _) => {
                 News::Plain("The escalation skips them; review it with `/escalate`.".into())
             }
+            (DependentKind::Monitors, _) => {
+                News::Plain("A monitor accepts only their pings; change that with `/monitor NAME senders`.".into())
+            }
             (DependentKind::TakenAlerts, _) => News::Plain("The alerts that they had taken are released.".into()),
             (DependentKind::Bot | DependentKind::TeamToken, DependentEffect::Disabled | DependentEffect::Ended) => {
-                let (bot, accounts) = (entry.bot.as_ref()?, &*self.accounts);
-                let tokens = accounts.bot_named(&bot.folded).map(|(owner, _)| accounts.tokens_of_bot(owner.id, bot));
-                let reaches = |id| accounts.pins(id).next().is_none() || accounts.pins(id).any(|it| it == Some(room));
-                if tokens
-                    .iter()
-                    .flatten()
-                    .any(|id| accounts.token_state(id, self.env.clock.time_ms).works() && reaches(id))
-                {
-                    return None;
-                }
+                let bot = entry.bot.as_ref().filter(|bot| !self.has_token_for(bot, room))?;
                 News::Everyone(format!("{} can no longer post here; tell an administrator if it is needed.", bot.shown))
             }
             _ => return None,

@@ -45,7 +45,13 @@ pub(crate) fn rooms_lost_by_adoption(
 
 impl Transfer<'_> {
     /// Adds a token to a team integration. The names of its rooms mean what they do for the caller, or else for the integration.
-    pub fn add_integration(&mut self, (by, author): (Actor, &str), name: &Name, key: &NewKey) -> Result<(), ErrorCode> {
+    /// Returns the rooms that it has joined.
+    pub fn add_integration(
+        &mut self,
+        (by, author): (Actor, &str),
+        name: &Name,
+        key: &NewKey,
+    ) -> Result<BTreeSet<RoomId>, ErrorCode> {
         let principal = self.accounts.principal_of_actor(self.env, by);
         let existing = self.accounts.named(&name.folded).map(|account| account.id);
         let (mut pins, mut joined) = (Vec::new(), BTreeSet::new());
@@ -63,14 +69,14 @@ impl Transfer<'_> {
         }
         let account = self.accounts.add_team_token(self.env, by, name, key)?;
         pins.into_iter().for_each(|(issued, room)| self.accounts.pin_token(key.id, issued, room));
-        for room in joined {
+        for &room in &joined {
             self.join(
                 room,
                 (account, RoomRole::Member),
                 format!("{author} added the team integration {}.", name.shown),
             );
         }
-        Ok(())
+        Ok(joined)
     }
 
     /// Makes a personal bot a team integration. Returns false if it is one already.
@@ -104,6 +110,28 @@ impl Transfer<'_> {
             }
         }
         Ok(true)
+    }
+
+    /// Returns whether a bot has a working token whose scope includes a room.
+    pub(super) fn has_token_for(&self, bot: &Name, room: RoomId) -> bool {
+        let accounts = &*self.accounts;
+        let tokens = accounts.bot_named(&bot.folded).map(|(owner, _)| accounts.tokens_of_bot(owner.id, bot));
+        let reaches = |id| accounts.pins(id).next().is_none() || accounts.pins(id).any(|it| it == Some(room));
+        tokens.iter().flatten().any(|id| accounts.token_state(id, self.env.clock.time_ms).works() && reaches(id))
+    }
+
+    /// Warns a room that has invited an integration in vain. Its token may be bound to another room of the same name.
+    pub fn check_invited(&mut self, account: AccountId, id: RoomId) {
+        let Some((bot, room)) = self.accounts.get(account).map(|it| &it.name).zip(self.rooms.get(id)) else { return };
+        if !self.has_token_for(bot, id) {
+            let text = format!(
+                "{} has no working token for this room, so its posts do not arrive here. Ask an administrator to add one for \
+                 `{}`.",
+                bot.shown,
+                room.numbered_name()
+            );
+            self.alerts.announce(access!(self), id, Announcement { text, ..Announcement::default() });
+        }
     }
 
     fn join(&mut self, room: RoomId, (account, role): (AccountId, RoomRole), cause: String) {

@@ -65,15 +65,12 @@ impl Rooms {
             .map(|(_, room)| room)
     }
 
-    /// Returns the room that a token was issued for under this name, if it still has the name.
+    /// Returns the room that a token was issued for under this name, or else as `NAME~ID`, if it still has the name.
     pub(in crate::chat) fn pinned_as(&self, accounts: &Accounts, token: &KeyId, folded: &str) -> Option<&Room> {
-        let (_, pin) = accounts
-            .key(token)?
-            .reach
-            .rooms
-            .iter()
-            .zip(accounts.pins(token))
-            .find(|(issued, _)| ***issued == *folded)?;
+        let issued = &accounts.key(token)?.reach.rooms;
+        let pins = || issued.iter().zip(accounts.pins(token));
+        let numbered = || pins().find(|(issued, _)| issued.rsplit_once('~').is_some_and(|(name, _)| name == folded));
+        let (_, pin) = pins().find(|(issued, _)| ***issued == *folded).or_else(numbered)?;
         self.get(pin?).filter(|room| *room.name.folded == *folded)
     }
 

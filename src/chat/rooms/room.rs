@@ -76,7 +76,7 @@ impl Room {
     }
 
     /// Returns the room's numbered name: the unique form `NAME~ID`, such as `plans~4711`.
-    pub(super) fn numbered_name(&self) -> String {
+    pub(in crate::chat) fn numbered_name(&self) -> String {
         let (name, number) = (&self.name.folded, format!("~{}", self.id));
         name[..name.floor_char_boundary(limits::ROOM_NAME_BYTES_MAX - number.len())].to_string() + &number
     }

@@ -11,7 +11,7 @@ use crate::chat::actor::{Actor, KeyId};
 use crate::chat::applied::Reply;
 use crate::chat::command::{AccountCommand, Change};
 use crate::chat::event_locations::EventLocations;
-use crate::chat::ownership::dependents::Dependents;
+use crate::chat::ownership::dependents::{Cause, Dependents};
 use crate::chat::rooms::own_rooms::AUDIT_ROOM;
 use crate::chat::sessions::Session;
 use crate::config::Capacity;
@@ -70,7 +70,7 @@ impl State {
         dependents.ended_keys().for_each(|key| self.accounts.note_disabled(&self.env, key, is_voluntary));
         let is_changed = self.apply_account_change(command, events)?;
         // Those that remain belong to the team.
-        for key in dependents.ended_keys() {
+        for key in dependents.ended_keys().chain(dependents.expired_keys.iter().copied()) {
             if let Some(integration) = self.accounts.key(&key).map(|key| key.account) {
                 self.remove_keys(integration, &[key], FormerKey::RevokedLogin, events)?;
             }
@@ -130,6 +130,13 @@ impl State {
                 if *is_suspended && let Some(name) = self.accounts.get(*account).map(|it| it.name.folded.clone()) {
                     self.close_sessions(|session| session.name.folded == name, Some(events));
                     self.destinations.lose_reader(&self.env, *account, None);
+                } else if is_changed
+                    && self.env.has_ownership()
+                    && let Some(account) = self.accounts.get(*account)
+                {
+                    let parts = (access!(self), &self.messages, &self.alerts, &self.destinations);
+                    let dependents = Dependents::of(parts, account, Cause::None);
+                    transfer!(self).announce_restored_bots(&dependents);
                 }
                 Ok(is_changed)
             }

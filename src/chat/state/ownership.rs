@@ -18,7 +18,9 @@ impl State {
     ) -> Result<bool, ErrorCode> {
         match *change {
             OwnershipChange::AddIntegration { ref name, ref key } => {
-                transfer!(self).add_integration((by, &command.author), name, key)?;
+                let joined = transfer!(self).add_integration((by, &command.author), name, key)?;
+                // Its earlier tokens may be waiting for these rooms.
+                joined.into_iter().for_each(|room| self.pin_tokens(room));
                 // The key may have had sessions as a guest.
                 self.close_sessions(|session| session.key == key.id, None);
             }

@@ -135,7 +135,9 @@ impl State {
         }
         self.pin_tokens(room);
         self.rooms.announce(room, events);
-        if is_invitation && !is_integration {
+        if is_invitation && is_integration && !was_reader {
+            transfer!(self).check_invited(user, room);
+        } else if is_invitation && !is_integration {
             self.unread.notify_invited(access!(self), id, room, &[user]);
         }
         Ok(Outcome::Done)
@@ -256,7 +258,7 @@ impl State {
 
     /// Pins tokens to `room` if their scope contains its name and is not pinned yet. Called after a room is created, is
     /// renamed, gains a member or is confirmed.
-    fn pin_tokens(&mut self, room: RoomId) {
+    pub(super) fn pin_tokens(&mut self, room: RoomId) {
         let Some(name) = self.rooms.get(room).map(|room| room.name.folded.clone()) else { return };
         for id in self.accounts.tokens_waiting_for(&name) {
             let account = self.accounts.key(&id).map(|key| key.account);

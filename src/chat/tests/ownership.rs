@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::accounts::new_key;
-use super::alerts::notice;
+use super::alerts::{group, notice};
 use super::identities::hardened;
 use super::random::{check_invariants, random_command};
 use super::*;
@@ -101,6 +101,49 @@ fn a_successor_gets_only_what_they_could_already_read() {
     let notices = log.notices_after(0);
     assert_eq!(notices[0], "The account ann is suspended. @cy replaces them on call. cy is now an owner of this room.");
     assert!(notices[1].starts_with("@all The account ann is suspended. No one is on call now"), "{notices:?}");
+}
+
+#[test]
+fn a_successor_replaces_a_leaver_who_was_removed_from_the_room_first() {
+    let (mut log, [ann, ..]) = team();
+    let room = log.open_private_room(ann, Some("ops"), &["bob", "cy"]).unwrap();
+    log.perform(ann, configure(room, AlertChange::OnCall(vec![name("bob")])));
+    assert_eq!(log.set_role(ann, room, "bob", None), Outcome::Done);
+    let (account, cy) = (log.account("bob").id, log.account("cy").id);
+    log.administer(Offboard { account, successor: Some((cy, "cy".into())), pass_rooms: true, revoke_keys: false })
+        .unwrap();
+    assert_eq!(log.state.alerts().on_call(room), [cy]);
+}
+
+#[test]
+fn an_earlier_token_gets_its_private_room_when_a_moderator_adds_another() {
+    let (mut log, [.., cy]) = team();
+    let room = log.open_private_room(cy, Some("ops"), &[]).unwrap();
+    let add = |n| AddIntegration { name: name(BOT), key: post_token(n, Some("ops")) };
+    log.change(Actor::Operator, "", Change::Ownership(add(11))).0.unwrap();
+    log.administer(add(12)).unwrap();
+    assert_eq!(Vec::from_iter(log.state.accounts().pins(&key(11))), [Some(room)]);
+}
+
+#[test]
+fn revoking_a_leavers_keys_includes_an_expired_team_token() {
+    let (mut log, _) = team();
+    let token = NewKey { expires_ms: log.state.clock().time_ms + 1_000, ..post_token(11, None) };
+    let account = log.account("ann").id;
+    log.change(Actor::Key(key(1)), "ann", Change::AddBot { account, key: token, name: name(BOT) }).0.unwrap();
+    log.administer(Adopt { owner: account, name: name(BOT) }).unwrap();
+    log.notices_after(2_000);
+    log.administer(Offboard { account, successor: None, pass_rooms: false, revoke_keys: true }).unwrap();
+    assert_eq!(log.state.accounts().token_state(&key(11), 0), TokenState::Revoked);
+}
+
+#[test]
+fn a_group_is_still_accepted_after_its_sender_has_registered() {
+    let (mut log, _) = team();
+    let eve = log.open("eve", 9);
+    let (as_guest, _) = log.report(eve, group(&[(1, true, 0)], 0)).unwrap();
+    log.register(Actor::Anonymous, "eve", 9).unwrap();
+    assert_ne!(log.report(eve, group(&[(1, true, 0), (2, true, 0)], 0)).unwrap().0, as_guest);
 }
 
 #[test]

@@ -82,6 +82,8 @@ fn describe(view: &View, (kind, subject): (DependentKind, Subject), entry: &Entr
         DependentKind::Escalation => "escalation steps".into(),
         DependentKind::TakenAlerts => count(entry.count, "taken alert"),
         DependentKind::OwnedRooms => "the only owner".into(),
+        DependentKind::Monitors => format!("the only sender of {}", count(entry.count, "monitor")),
+        DependentKind::Administration => "the only administrator".into(),
         DependentKind::Destination => format!("the destination {id} ({label})"),
         DependentKind::Logins => count(entry.count, "login"),
         DependentKind::Invitations => count(entry.count, "open invitation"),
@@ -100,6 +102,8 @@ fn consequence(kind: DependentKind, effect: DependentEffect) -> &'static str {
     use DependentKind::{Bot, Destination, Escalation, Logins, OnCall, OwnedRooms, TeamToken, Token};
     match (effect, kind) {
         (DependentEffect::Kept, _) => "",
+        (_, DependentKind::Monitors) => "no ping is accepted until another sender is allowed",
+        (_, DependentKind::Administration) => "only an operator can appoint another, with syncnetctl on a server",
         (DependentEffect::Disabled, OnCall | Escalation) => "skipped",
         (DependentEffect::Disabled, OwnedRooms) => "left without an active owner",
         (DependentEffect::Disabled, Bot) => "disabled, so its posts are rejected",
