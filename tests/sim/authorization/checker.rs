@@ -38,6 +38,8 @@ pub struct Checker {
     pub index: LogIndex,
     /// Retention has removed the entries up to this index.
     pub trimmed: LogIndex,
+    /// The strictest mode that any server's file has had.
+    pub strictest_file_auth: AuthMode,
     /// The model after each command that changed it.
     history: Vec<(LogIndex, Model)>,
     replica: State,
@@ -63,6 +65,7 @@ impl Checker {
             notices: BTreeMap::new(),
             index: LogIndex(0),
             trimmed: LogIndex(0),
+            strictest_file_auth: AuthMode::Open,
             replica: State::new(),
             sessions: BTreeMap::new(),
             done_operations: BTreeSet::new(),

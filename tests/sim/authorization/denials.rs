@@ -7,7 +7,7 @@ use syncnet::model::{
 use syncnet::types::{LogIndex, RoomId, Seq};
 
 use super::checker::Checker;
-use super::model::{Credential, Model, Permission, RoomKind};
+use super::model::{Context, Credential, Model, Permission, RoomKind};
 use super::names::{self, Resolution};
 use super::operations::Actor;
 use super::reads::Read;
@@ -113,14 +113,16 @@ fn may_amend(checker: &Checker, actor: Actor, user: &str, (room, seq): (RoomId, 
             || (*change == Amendment::Deleted && message.pingers == [actor.account]))
         && message.repeats.is_none()
         && message.posted_at > checker.trimmed;
-    let is_old = actor.context.time_ms >= message.item.time_ms.saturating_add(model.edit_window_ms);
+    let is_old = |posted_ms: u64| actor.context.time_ms >= posted_ms.saturating_add(model.edit_window_ms);
     match change {
         Amendment::Deleted => {
+            // A deletion includes all versions.
+            let is_old = is_old(checker.timelines[&room].first_posted_ms(seq));
             has(Permission::Moderate(room)) || (is_own && has(Permission::DeleteOwn { room, is_old }))
         }
         Amendment::Text(_) => {
             let moderates = has(Permission::Moderate(room)) && model.account_named(user) == actor.account;
-            has(Permission::Write(room)) && (moderates || (is_own && !is_old))
+            has(Permission::Write(room)) && (moderates || (is_own && !is_old(message.item.time_ms)))
         }
         _ => has(Permission::Write(room)),
     }
@@ -145,10 +147,12 @@ fn may_assign(model: &Model, actor: Actor, id: RoomId, name: &Name, role: Option
 /// Checks a denied read or account change. One of the requests with its id must have lacked a permission, with one of the
 /// connection's credentials, at some time since it was sent.
 pub fn check_response(checker: &Checker, read: &Read) -> Result<&'static str, String> {
+    // A server enforces the mode in another's file as soon as it hears of it.
+    let context = Context { file_auth: checker.strictest_file_auth, ..read.context };
     let was_permitted = |(sent, request): &(LogIndex, Request)| {
         let mut models = checker.models(read.applied.0.min(*sent), read.applied.1);
         models.try_fold(true, |so_far, model| {
-            let mut actors = read.credentials.iter().map(|it| Actor::new(model, *it, read.context));
+            let mut actors = read.credentials.iter().map(|it| Actor::new(model, *it, context));
             actors.try_fold(so_far, |so_far, actor| Some(permits_request(model, actor, request)? && so_far))
         })
     };

@@ -65,7 +65,7 @@ pub fn add(
         if !model.former_public_names.contains(&model.rooms[&room].name) {
             names::introduce(model, room, account, actor.account);
         }
-        names::confirm(model, room, account);
+        names::confirm_integration(model, room, account);
     }
     let pin = |name: String| match [actor.account, Some(account)].map(|it| names::resolve(model, it, &name)) {
         [Resolution::Room(room), _] | [_, Resolution::Room(room)] => (name, Some(room)),
@@ -90,8 +90,12 @@ pub fn rotate(
         return Ok("existing keys added again");
     }
     model.keys.entry(old).and_modify(|it| it.expires_ms = it.expires_ms.min(actor.context.time_ms + overlap_ms));
-    if overlap_ms == 0 {
-        model.remove_key(key.account, old, false);
+    model.rotated_tokens.insert(old);
+    // A rotation removes the integration's tokens whose overlap has ended.
+    for number in model.rotated_tokens.clone() {
+        if model.key(Credential::Key(number), actor.context).is_none() {
+            model.remove_key(key.account, number, false);
+        }
     }
     model.keys.insert(new, Key { recipient: actor.account, expires_ms: u64::MAX, ..key });
     Ok("team tokens rotated")
@@ -112,7 +116,9 @@ pub fn adopt(model: &mut Model, label: &str, index: LogIndex) -> Result<&'static
     let known = Vec::from_iter(known.map(|((_, name), room)| ((account, name.clone()), *room)));
     model.private_names.extend(known);
     for (id, room) in model.rooms.iter().filter(|(_, room)| room.kind == RoomKind::Private && room.has_member(owner)) {
-        model.private_names.entry((account, room.name.clone())).or_insert(*id);
+        if !matches!(names::resolve(model, Some(owner), &room.name), Resolution::Room(_)) {
+            model.private_names.entry((account, room.name.clone())).or_insert(*id);
+        }
     }
     Ok("bots adopted")
 }

@@ -83,6 +83,11 @@ pub struct Authorization {
 }
 
 impl Authorization {
+    fn record_file_auths(&mut self) {
+        self.checker.strictest_file_auth =
+            self.file_auths.iter().copied().fold(self.checker.strictest_file_auth, Ord::max);
+    }
+
     /// Returns a server's configuration.
     pub fn config(&self, at: usize, common: &Config) -> Arc<Config> {
         let mut config = common.clone();
@@ -111,6 +116,7 @@ pub fn run(world: &mut World) {
     let (connections, reads) = Default::default();
     world.authorization =
         Some(Authorization { rng: rng.child(), checker: Checker::new(), file_auths, connections, reads });
+    world.authorization().record_file_auths();
     world.authorization().checker.requests.includes_settings = world.plan.seed.is_multiple_of(4);
     world.authorization().checker.requests.includes_schedules = world.plan.seed.is_multiple_of(5);
     world.authorization().checker.requests.includes_ownership = world.plan.has_ownership;
@@ -142,6 +148,7 @@ pub fn run(world: &mut World) {
                 let at = rng.below(world.servers.len() as u64) as usize;
                 world.kill(at);
                 world.authorization().file_auths[at] = *rng.pick(auths).expect("an auth");
+                world.authorization().record_file_auths();
                 world.start(at);
                 world.coverage.increment("restarts with another auth");
             }

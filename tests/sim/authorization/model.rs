@@ -172,6 +172,7 @@ pub struct Model {
     /// Keys that must never belong to an account again, oldest first.
     pub revoked: Vec<KeyNumber>,
     pub revoked_tokens: BTreeSet<KeyNumber>,
+    pub rotated_tokens: BTreeSet<KeyNumber>,
     /// For each removed login key, the account that it belonged to and a copy of that account's `private_names` at the
     /// time of removal.
     pub former_logins: BTreeMap<KeyNumber, (AccountId, BTreeMap<String, RoomId>)>,

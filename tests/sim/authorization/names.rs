@@ -119,6 +119,13 @@ pub fn confirm(model: &mut Model, room: RoomId, account: AccountId) {
     }
 }
 
+/// Marks the room's name as confirmed if the account is a team integration, which cannot choose between rooms.
+pub fn confirm_integration(model: &mut Model, room: RoomId, account: AccountId) {
+    if let Some(room) = model.rooms.get_mut(&room).filter(|_| model.integrations.contains_key(&account)) {
+        room.unconfirmed.remove(&account);
+    }
+}
+
 /// For every token that is restricted to room names, pins each unpinned name that now resolves to a room, unless
 /// another user has introduced that name.
 pub fn pin_tokens(model: &mut Model) {

@@ -231,6 +231,7 @@ fn assign_role(
         _ => Permission::ManageRoom(id),
     };
     actor.require(model, permission)?;
+    let is_changed = room.roles.get(&account).copied() != role;
     // A member who leaves a direct message conversation is added back when the conversation is opened again.
     model.assign(id, account, role.or((room.kind == RoomKind::Direct).then_some(RoomRole::Banned)));
     if role <= Some(RoomRole::Banned) {
@@ -239,6 +240,9 @@ fn assign_role(
     if !was_member {
         names::introduce(model, id, account, actor.account);
         names::contest(model, id, account, actor.account);
+    }
+    if is_changed {
+        names::confirm_integration(model, id, account);
     }
     Ok("roles assigned")
 }

@@ -200,6 +200,11 @@ impl Timeline {
         versions
     }
 
+    /// Returns when the first version of a message was posted.
+    pub fn first_posted_ms(&self, seq: Seq) -> u64 {
+        self.versions(seq, Link::Possible).iter().map(|seq| self.messages[seq].item.time_ms).min().expect("itself")
+    }
+
     /// Adds the escalations and reminders that quote these messages, directly or through each other.
     fn with_quotes(&self, mut messages: BTreeSet<Seq>) -> BTreeSet<Seq> {
         for (seq, message) in &self.messages {
