@@ -636,6 +636,7 @@ const PAGING: &[(&str, u64)] = &[
     ("alerts released", 400),
     ("abandoned alerts released", 250),
     ("successors put on call", 300),
+    ("storms", 200),
     ("taken alerts worsened", 500),
     ("escalations to everyone", 1_200),
     ("escalations to their users", 2_000),

@@ -2,7 +2,8 @@
 //! unanswered alert, or the room and the administrators are told.
 //!
 //! First, servers and services fail, and the two minutes count only while the cluster commits. Then only the services fail.
-//! Finally, they fail only in ways that some server or a shorter text overcomes, and a notice is not enough.
+//! Next, they fail only in ways that some server or a shorter text overcomes, and a notice is not enough. Every fourth seed
+//! ends with a storm of alerts.
 //!
 //! | module | job |
 //! |---|---|
@@ -62,6 +63,7 @@ enum Stage {
     FailingServers,
     FailingServices,
     Deliverable,
+    Working,
 }
 
 struct Workload {
@@ -102,8 +104,35 @@ impl Workload {
         self.act(world, Span::from_ms(30_000), false)?;
         self.wait_until(world, PROMISE, |it| it.check_settled().is_ok())?;
         self.settle(world)?;
+        if world.plan.seed.is_multiple_of(4) {
+            self.storm(world)?;
+        }
         world.coverage.increment("worlds");
         Ok(())
+    }
+
+    /// Reaches the limits of a storm and of `Retry-After`, which must hold across senders whose clocks differ.
+    fn storm(&mut self, world: &mut World) -> Result<(), String> {
+        self.model.promise.stage = Stage::Working;
+        (0..5).try_for_each(|_| self.open_alerts(world, 3))?;
+        self.settle(world)?;
+
+        self.model.promise.stage = Stage::FailingServices;
+        for step in 0..24 {
+            receivers(world).behaviors = [Behavior::AcceptsOnly(step / 8, 403); 2];
+            self.open_alerts(world, 1)?;
+        }
+        (0..world.servers.len()).for_each(|at| world.set_wall_clock(at, (at % 3) as i64 * 4_000 - 4_000));
+        receivers(world).behaviors = [Behavior::Throttles(15); 2];
+        self.open_alerts(world, 1)?;
+        self.wait_until(world, Span::from_ms(70_000), |_| false)?;
+        world.coverage.increment("storms");
+        self.settle(world)
+    }
+
+    fn open_alerts(&mut self, world: &mut World, count: usize) -> Result<(), String> {
+        self.users.open_alerts(world, count, &mut self.rng);
+        self.wait_until(world, Span(0), |_| true)
     }
 
     fn act(&mut self, world: &mut World, span: Span, has_faults: bool) -> Result<(), String> {

@@ -14,6 +14,8 @@ const ENTRY_INTERVAL_MS: u64 = 2_000;
 const EARLIEST_NOTICE_MS: u64 = 80_000;
 /// The time that a sender has to record an acceptance.
 const RECORDING: Span = Span::from_ms(3_000);
+/// The time that a working service needs for all calls that are due at once.
+const BACKLOG: Span = Span::from_ms(20_000);
 
 #[derive(Clone, Copy, Debug)]
 struct Start {
@@ -46,6 +48,8 @@ pub struct Promise {
     unrecorded: Vec<(AlertId, Tick)>,
     /// The calls that each destination has yet to accept.
     undelivered: BTreeMap<(AlertId, u64, Lamport), Start>,
+    /// When each of them was first left out of a request that a working service has accepted.
+    passed_over: BTreeMap<(AlertId, u64, Lamport), Tick>,
     /// The oldest reported call that the administrators, and the outage endpoint, do not know of.
     untold: [Option<Start>; 2],
 }
@@ -95,6 +99,15 @@ impl Promise {
             self.pending.retain(|(other, call), _| *other != alert || *call > last);
             self.unrecorded
                 .push((alert, self.now.after(if self.stage == Stage::FailingServers { PROMISE } else { RECORDING })));
+        }
+    }
+
+    /// Records that a destination has accepted a request. Its other calls, which the sender has `seen`, must follow without a pause.
+    pub fn pass_over(&mut self, destination: u64, seen: &Situation) {
+        for &call @ (alert, other, id) in self.undelivered.keys() {
+            if other == destination && seen.calls(alert).iter().any(|it| it.id == id) {
+                self.passed_over.entry(call).or_insert(self.now);
+            }
         }
     }
 
@@ -149,7 +162,9 @@ impl Promise {
                 self.untold
             );
         }
-        let late = self.undelivered.iter().find(|(_, start)| self.is_late(start, Stage::Deliverable));
+        let is_held = |call| self.passed_over.get(call).is_some_and(|at| self.now.since(*at) > BACKLOG);
+        let late =
+            self.undelivered.iter().find(|(call, start)| self.is_late(start, Stage::Deliverable) || is_held(*call));
         late.map_or(Ok(()), |late| Err(format!("a page that could be delivered was not: {late:?}")))
     }
 

@@ -84,6 +84,9 @@ impl Services {
         for (call, counts) in accepted.collect::<Vec<_>>() {
             model.promise.accept(call, id, counts);
         }
+        if model.promise.stage == Stage::Working {
+            model.promise.pass_over(id, &model.at(sent.applied).clone());
+        }
         Ok(())
     }
 

@@ -118,13 +118,22 @@ impl Users {
             }
             _ => {
                 let (user, operations) = self.operations(user, now, rng);
-                let connection = Connection::open(world, server, key(user));
-                self.waiting.insert(connection.id, (connection, user, operations));
-                return connection.send(world, open_session(connection, user));
+                return self.submit(world, server, user, operations);
             }
         };
         let connection = Connection::open(world, server, key);
         connection.send(world, account(connection, request));
+    }
+
+    pub fn open_alerts(&mut self, world: &mut World, count: usize, rng: &mut Rng) {
+        let alerts = (0..count).map(|_| self.new_alert(self.rooms[0], rng)).collect();
+        self.submit(world, 0, 0, alerts);
+    }
+
+    fn submit(&mut self, world: &mut World, server: usize, user: usize, operations: Vec<Operation<'static>>) {
+        let connection = Connection::open(world, server, key(user));
+        self.waiting.insert(connection.id, (connection, user, operations));
+        connection.send(world, open_session(connection, user));
     }
 
     fn new_alert(&mut self, room: RoomId, rng: &mut Rng) -> Operation<'static> {
