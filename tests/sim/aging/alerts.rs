@@ -5,7 +5,7 @@ use super::room::{Message, Room};
 use syncnet::chat::State;
 use syncnet::internals::open_alert;
 use syncnet::model::{Amendment, EventKind, OpenAlert, RoomEvent};
-use syncnet::types::{RoomId, Seq};
+use syncnet::types::{FeatureLevel, RoomId, Seq};
 
 use super::model::{Model, Step};
 use super::timeline::{alert_priority, amendment_of, is_resolution, key_of};
@@ -23,6 +23,8 @@ struct Alert {
     sender: u8,
     priority: u8,
     assignee: Option<String>,
+    /// Whether it was taken, and has not become worse since.
+    is_answered: bool,
     /// The escalation of the current untaken period.
     escalation: Option<Seq>,
     /// The last id that a later version has had as its key, and the last other key or else that of the first version.
@@ -111,10 +113,7 @@ impl Alerts {
         let found = self.0.iter().position(|it| it.room == room.id && is_meant(it));
         if step.is_escalation {
             let alert = &mut self.0[found.ok_or("an alert was escalated that is not open")?];
-            ensure!(
-                alert.escalation.replace(event.seq).is_none() && alert.assignee.is_none(),
-                "{alert:?} was escalated"
-            );
+            ensure!(alert.escalation.replace(event.seq).is_none() && !alert.is_answered, "{alert:?} was escalated");
             return Ok(false);
         }
         match (found, alert_priority(event), amendment_of(event)) {
@@ -126,12 +125,18 @@ impl Alerts {
                 let (Alert { latest, named, key, .. }, own) = (&mut self.0[at], key_of(event));
                 *latest = seq;
                 *if own.parse::<u64>().is_ok() { named } else { key } = own.to_string();
-                return Ok(std::mem::replace(&mut self.0[at].priority, priority) < priority);
+                let is_worse = std::mem::replace(&mut self.0[at].priority, priority) < priority;
+                if is_worse && self.0[at].is_answered && replica.level() >= FeatureLevel(9) {
+                    (self.0[at].is_answered, self.0[at].escalation) = (false, None);
+                }
+                return Ok(is_worse);
             }
             (Some(at), _, None | Some(Amendment::Settled)) => drop(self.0.remove(at)),
-            (Some(at), _, Some(Amendment::Taken)) => self.0[at].assignee = Some(event.user.to_string()),
+            (Some(at), _, Some(Amendment::Taken)) => {
+                (self.0[at].assignee, self.0[at].is_answered) = (Some(event.user.to_string()), true)
+            }
             (Some(at), _, Some(Amendment::Released)) if self.0[at].assignee.is_some() => {
-                (self.0[at].assignee, self.0[at].escalation) = (None, None);
+                (self.0[at].assignee, self.0[at].is_answered, self.0[at].escalation) = (None, false, None);
             }
             _ => {}
         }
@@ -156,6 +161,7 @@ impl Alerts {
             sender,
             priority,
             assignee: None,
+            is_answered: false,
             escalation: None,
             named,
             key,
