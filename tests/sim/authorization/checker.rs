@@ -38,7 +38,7 @@ pub struct Checker {
     pub index: LogIndex,
     /// Retention has removed the entries up to this index.
     pub trimmed: LogIndex,
-    /// The strictest mode that any server's file has had.
+    /// The strictest mode in the servers' current files.
     pub strictest_file_auth: AuthMode,
     /// The model after each command that changed it.
     history: Vec<(LogIndex, Model)>,

@@ -84,8 +84,7 @@ pub struct Authorization {
 
 impl Authorization {
     fn record_file_auths(&mut self) {
-        self.checker.strictest_file_auth =
-            self.file_auths.iter().copied().fold(self.checker.strictest_file_auth, Ord::max);
+        self.checker.strictest_file_auth = self.file_auths.iter().copied().max().expect("a server");
     }
 
     /// Returns a server's configuration.
