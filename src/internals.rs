@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use crate::chat::State;
 use crate::chat::command::Command;
+use crate::chat::unread::following;
 use crate::chat::unread::inbox::Audience;
 use crate::cli::args;
 use crate::cli::commands::chat::paste::PasteFilter;
@@ -18,7 +19,7 @@ use crate::model::{AuthMode, Membership, MessagePage, Operation, RoomEvent};
 use crate::node::{JoinEvent, Node, Setup};
 pub use crate::protocol::wire::clocks::ClockMessage;
 use crate::protocol::wire::links::Slot;
-use crate::storage::log::{FoundEvent, FoundTarget};
+use crate::storage::log::{FoundEvent, FoundTarget, FoundThread};
 use crate::types::{AccountId, Blob, ConnId, FeatureLevel, LogIndex, Now, RoomId, Seq, ServerId, Span, Tick};
 
 pub use crate::chat::alerts::cluster_notice::ClusterNotice;
@@ -191,9 +192,27 @@ pub fn thread_place(reply: &Operation<'_>) -> Option<(Seq, bool)> {
 pub fn notified_accounts(state: &State, event: &RoomEvent<'_>) -> Vec<AccountId> {
     let audiences = state.unread().inbox().added_by(event.lamport, event.room, event.seq);
     let addressed = Vec::from_iter(audiences.filter_map(Audience::account));
-    let has_reply = |account: &AccountId| state.read_markers().is_read_in_thread(*account, event.room, event.seq);
+    let (unread, env, messages, reply) = (state.unread(), state.env(), state.message_tables(), (event.room, event.seq));
+    let has_reply = |it: &AccountId| {
+        unread.is_read_in_thread(env, messages, *it, reply) && unread.is_unread(env, messages, *it, reply)
+    };
     let all = state.accounts().after("").map(|account| account.id);
     all.filter(|account| addressed.contains(account) || has_reply(account)).collect()
+}
+
+/// Returns the thread of a message, if the state still knows it.
+pub fn known_thread(state: &State, room: RoomId, seq: Seq) -> Option<Seq> {
+    state.message_tables().thread_root(room, seq)
+}
+
+/// Returns the thread that taking a message follows.
+pub fn taken_thread(state: &State, room: RoomId, seq: Seq) -> Seq {
+    following::thread_of_taken(state.env(), state.message_tables(), state.alerts(), room, seq)
+}
+
+/// Returns the account that has taken the alert of a thread.
+pub fn thread_assignee(state: &State, room: RoomId, root: Seq) -> Option<AccountId> {
+    following::latest_version(state.env(), state.message_tables(), state.alerts(), (room, root)).1
 }
 
 /// Returns what the log reader finds for a message that has no other versions or quotes.
@@ -210,6 +229,11 @@ pub fn single_target(message: FoundEvent) -> Box<FoundTarget> {
         expired: None,
         remnants: Vec::new(),
     })
+}
+
+/// Returns what the log reader finds for a thread without writers.
+pub fn new_thread(first: Seq) -> LinkResult {
+    LinkResult::Thread(FoundThread { first, span: None, writers: Vec::new() })
 }
 
 pub fn history_info(page: &MessagePage) -> Option<&HistoryInfo> {

@@ -74,6 +74,7 @@ mod thread_followers;
 mod threads;
 mod tls;
 mod trust;
+mod unread;
 mod untrusted_peers;
 mod version;
 mod watchdog;

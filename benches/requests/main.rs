@@ -3,6 +3,7 @@
 
 mod native;
 mod server;
+mod unread;
 mod web;
 
 use std::time::Duration;
@@ -65,6 +66,10 @@ impl Samples {
 }
 
 fn main() {
+    unread::measure();
+    if std::env::args().any(|it| it == "unread") {
+        return;
+    }
     let columns = SCALES.map(|scale| {
         eprintln!("measuring with {} members", scale.members);
         let mut samples = Samples::default();

@@ -60,7 +60,7 @@ fn account(request: AccountRequest) -> Request {
     Request::Account { id: 1, once: 0, ask: request.into() }
 }
 
-fn register(n: usize) -> Request {
+pub fn register(n: usize) -> Request {
     account(AccountRequest::Register {
         name: user(n),
         password: password(),
@@ -69,7 +69,7 @@ fn register(n: usize) -> Request {
     })
 }
 
-fn open(n: usize) -> Request {
+pub fn open(n: usize) -> Request {
     Request::Open { name: user(n), key: secret(n, 1), secret: secret(n, 1), lamport: Lamport(0), is_guess: false }
 }
 

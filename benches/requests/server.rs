@@ -8,8 +8,8 @@ use std::time::Duration;
 use syncnet::chat::State;
 use syncnet::chat::command::PasswordHash;
 use syncnet::consensus::message::{Entry, Record, Recovered};
-use syncnet::internals::{LinkQuery, LinkResult, Sought, single_target};
-use syncnet::model::{Operation, OperationHeader, Outcome, Request, Response, SequencedOperation};
+use syncnet::internals::{LinkQuery, LinkResult, Sought, new_thread, single_target};
+use syncnet::model::{Operation, OperationHeader, Outcome, Request, Response, SequencedOperation, UnreadPage};
 use syncnet::node::{Effect, HashResult, Input, Node, Setup};
 use syncnet::protocol::Codec;
 use syncnet::protocol::native::{RequestFrame, decode_request, encode_request, encode_response};
@@ -36,6 +36,8 @@ pub struct Server {
     /// The longest time that the node ran without returning to the event loop, during the most recent batch of
     /// requests.
     pub longest: Duration,
+    /// The last page of unread rooms.
+    pub unread: UnreadPage,
 }
 
 impl Server {
@@ -53,8 +55,8 @@ impl Server {
             seed: 1,
         };
         let node = Node::new(setup, Now::default()).expect("an empty log");
-        let (log, events, sessions, room, message, longest) = Default::default();
-        let mut server = Server { node, ms: 0, log, events, sessions, connections: 0, room, message, longest };
+        let (log, events, sessions, room, message, longest, unread) = Default::default();
+        let mut server = Server { node, ms: 0, log, events, sessions, connections: 0, room, message, longest, unread };
         server.wait(5_000);
         server
     }
@@ -189,6 +191,7 @@ impl Server {
                 self.sessions
                     .insert(conn, (OperationHeader { session, seq: last, ..OperationHeader::default() }, name));
             }
+            Response::Unread { page, .. } => self.unread = page,
             Response::Acks(acks) => {
                 for ack in acks {
                     match ack.outcome {
@@ -225,6 +228,7 @@ impl Server {
                         let message = self.events[&room].iter().rfind(|event| event.seq == seq);
                         LinkResult::Target(message.map(load).map(single_target))
                     }
+                    LinkQuery::Target { sought: Sought::Thread(first), .. } => new_thread(first),
                     LinkQuery::Target { .. } => LinkResult::Target(None),
                     LinkQuery::Text { room, position } => {
                         LinkResult::Text(self.events[&room].get(position.0 as usize - 1).map(load))

@@ -73,12 +73,15 @@ pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<boo
         Operation::Ping { ping, .. } => check_ping(ping),
         Operation::Personal { change } => match &mut **change {
             PersonalChange::FullName(name) => full_name(name).map(|tidy| std::mem::replace(name, tidy) != *name),
-            PersonalChange::ReadReplies { replies, .. } if replies.len() > limits::READ_REPLIES_MAX => {
+            PersonalChange::ReadReplies { replies, .. } | PersonalChange::UnreadReplies { replies, .. }
+                if replies.len() > limits::READ_REPLIES_MAX =>
+            {
                 Err(ErrorCode::Malformed)
             }
-            PersonalChange::Follow { .. } | PersonalChange::MarkUnread { .. } | PersonalChange::ReadReplies { .. } => {
-                Ok(false)
-            }
+            PersonalChange::Follow { .. }
+            | PersonalChange::MarkUnread { .. }
+            | PersonalChange::ReadReplies { .. }
+            | PersonalChange::UnreadReplies { .. } => Ok(false),
         },
         Operation::Topic { text, .. } => check_topic(text).map(|()| false),
         Operation::Create { room, .. } | Operation::Join { room } => {

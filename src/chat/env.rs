@@ -95,6 +95,10 @@ impl Env {
         self.level >= FeatureLevel::OWNERSHIP
     }
 
+    pub(crate) fn tracks_unread(&self) -> bool {
+        self.level >= FeatureLevel::UNREAD
+    }
+
     pub(crate) fn recalls(&self) -> bool {
         self.level >= FeatureLevel::AGING
     }

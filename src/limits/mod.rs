@@ -22,6 +22,7 @@ mod requests;
 mod restore;
 mod retention;
 mod threads;
+mod unread;
 mod users;
 mod webhooks;
 
@@ -48,6 +49,7 @@ pub(crate) use requests::*;
 pub(crate) use restore::*;
 pub(crate) use retention::*;
 pub(crate) use threads::*;
+pub(crate) use unread::*;
 pub use users::*;
 pub(crate) use webhooks::*;
 

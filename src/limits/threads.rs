@@ -14,10 +14,12 @@ pub(crate) const THREAD_CHOICES_MAX: usize = 131_072;
 /// Maximum threads that stay with their message when its first version expires, at about 300 bytes each. Those of messages
 /// that were never replaced are evicted first, down to an eighth of the table.
 pub(crate) const THREAD_SPANS_MAX: usize = 65_536;
-/// Maximum pairs of account and reply that are read separately from their room, at about 200 bytes each. The account with
-/// the most loses its oldest, which then follows the read marker.
+/// Mentions add no followers once this many follow by choice, so that `@here` does not keep others from following.
+pub(crate) const THREAD_FOLLOWERS_BY_MENTION_MAX: usize = 150;
+/// Maximum pairs of account and reply that are read separately from their room at feature level 8, at about 200 bytes each.
+/// The account with the most loses its oldest, which then follows the read marker.
 pub(crate) const THREAD_REPLIES_MAX: usize = 32_768;
-/// Maximum replies that one operation marks as read. The web UI loads as many inbox items.
+/// Maximum replies that one operation marks as read or unread.
 pub(crate) const READ_REPLIES_MAX: usize = 100;
 /// Maximum replies that are followed back to find a thread's first message. Only those from before feature level 8 do not
 /// name it themselves.

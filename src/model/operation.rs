@@ -287,7 +287,7 @@ operations! {
         weight: Message, needs_name: true, room: RoomUse::Reference(*room), text_bytes: ping.text_bytes();
     ConfigureAlerts { room, change } = 30, level: change.level(),
         weight: SizedChange, needs_name: true, room: RoomUse::History(*room), text_bytes: change.text_bytes();
-    Personal { change } = 31, level: FeatureLevel::THREADS,
+    Personal { change } = 31, level: change.level(),
         weight: SizedChange, needs_name: true, room: change.room().map_or(RoomUse::None, RoomUse::Reference),
         text_bytes: change.text_bytes();
 }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::types::{RoomId, Seq};
+use crate::types::{FeatureLevel, RoomId, Seq};
 
 /// The order of variants and fields is part of the log format.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -16,14 +16,21 @@ pub enum PersonalChange {
     FullName(String),
     /// Marks replies that stay in their threads as read. Other numbers are ignored.
     ReadReplies { room: RoomId, replies: Vec<Seq> },
+    /// Makes such replies unread, and lists them under `thread`. Requires feature level 9.
+    UnreadReplies { room: RoomId, thread: Seq, replies: Vec<Seq> },
 }
 
 impl PersonalChange {
+    pub(crate) fn level(&self) -> FeatureLevel {
+        if let PersonalChange::UnreadReplies { .. } = self { FeatureLevel::UNREAD } else { FeatureLevel::THREADS }
+    }
+
     pub(crate) fn room(&self) -> Option<RoomId> {
         match *self {
             PersonalChange::Follow { room, .. }
             | PersonalChange::MarkUnread { room, .. }
-            | PersonalChange::ReadReplies { room, .. } => Some(room),
+            | PersonalChange::ReadReplies { room, .. }
+            | PersonalChange::UnreadReplies { room, .. } => Some(room),
             PersonalChange::FullName(_) => None,
         }
     }
@@ -32,7 +39,9 @@ impl PersonalChange {
     pub(crate) fn text_bytes(&self) -> usize {
         match self {
             PersonalChange::FullName(name) => name.len(),
-            PersonalChange::ReadReplies { replies, .. } => size_of_val(&replies[..]),
+            PersonalChange::ReadReplies { replies, .. } | PersonalChange::UnreadReplies { replies, .. } => {
+                size_of_val(&replies[..])
+            }
             PersonalChange::Follow { .. } | PersonalChange::MarkUnread { .. } => 0,
         }
     }

@@ -1,8 +1,8 @@
 //! Requests from a client to a server.
 
 use super::{
-    AccountRequest, BackupRequest, EventMark, FileCursor, FileRequest, KeySecret, MemberChange, MessageQuery, Search,
-    SequencedOperation,
+    AccountRequest, BackupRequest, EventMark, FileCursor, FileRequest, InboxFilter, KeySecret, MemberChange,
+    MessageQuery, Search, SequencedOperation, UnreadQuery,
 };
 use crate::types::{Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
 
@@ -110,6 +110,10 @@ pub enum Request {
     /// Makes this server send a test to an endpoint, or without a name to the outage endpoint. Only for administrators. The
     /// response is `Done` if the service has accepted it.
     TestEndpoint { id: u64, name: String, recipient: String },
+    /// Lists what the caller's account has not read. The response is `Unread`.
+    Unread { id: u64, query: UnreadQuery },
+    /// Like `Inbox`, but the newest item comes first, and the page's cursor is the next `before`.
+    EarlierInbox { id: u64, filter: InboxFilter },
 }
 
 /// Where a subscription starts.

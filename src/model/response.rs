@@ -9,7 +9,7 @@ use super::{
     AccountResponse, AlertChunks, AlertSettings, AuthMode, BackupResponse, ChangeError, ClusterHistory, ClusterInfo,
     ErrorCode, FileResponse, HistoryCheck, Hits, InboxPage, MemberHealth, MemberList, MemberRole, MessagePage,
     NotificationSettings, OpenAlert, OwnFiles, Privacy, Problem, QuorumJson, QuorumStatus, RoomEvent, RoomRole,
-    ServerHealth, Severity, UserInfo,
+    ServerHealth, Severity, UnreadPage, UserInfo,
 };
 use crate::types::{ClientSeq, FeatureLevel, FileId, Lamport, Position, RoomId, Seq, ServerId, SessionId, Usage};
 
@@ -238,6 +238,11 @@ pub enum Response {
         room: RoomId,
         mentions: Vec<String>,
     },
+    /// The response to `Unread`.
+    Unread {
+        id: u64,
+        page: UnreadPage,
+    },
 }
 
 /// What a client can watch. The order of variants is part of the native protocol.
@@ -247,6 +252,7 @@ pub enum Response {
 pub enum Watched {
     Alerts,
     Inbox,
+    Unread,
 }
 
 /// The acknowledgment of one operation.

@@ -89,6 +89,7 @@ impl Node {
     /// Discards buffered and in-flight reads after the state was replaced.
     pub(super) fn reset_apply_progress(&mut self) {
         self.output.cancel_reads(PendingRead::Apply);
+        self.watchers.reset_unread();
         self.view.apply_progress = ApplyProgress {
             catch_up_index: self.view.apply_progress.catch_up_index,
             caught_up: self.view.apply_progress.caught_up,
@@ -236,6 +237,7 @@ impl Node {
         }
         self.watchers.record_read_replies(&self.view, command, reply_count);
         self.watchers.record_receipts(command);
+        self.watchers.record_unread(&self.view, command, &applied.items);
         self.handle_reply(index, command, applied.result);
     }
 

@@ -86,7 +86,12 @@ impl Node {
         });
         let (command, is_modified) = match admitted {
             Ok((is_modified, recall)) => {
-                match (resolve_mentions(context!(self), &self.presence, conn, &operation), recall) {
+                let mentions = resolve_mentions(context!(self), &self.presence, conn, &operation);
+                // In its thread, it would be unread only for the followers.
+                if mentions.as_ref().is_some_and(|it| it.everyone) && self.view.state.env().tracks_unread() {
+                    operation.act.place_reply(|place| place.is_thread_only = false);
+                }
+                match (mentions, recall) {
                     (mentions, Some(recall)) => (Command::Recalled((operation, mentions, recall).into()), true),
                     (Some(mentions), None) => (Command::Mentioning((operation, mentions).into()), true),
                     (None, None) => (Command::Act(operation), is_modified),

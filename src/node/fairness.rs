@@ -8,7 +8,8 @@ use crate::chat::command::{Change, Command, LeaderCommand, ServerCommand};
 use crate::chat::{LeaderFileCommand, ServerFileCommand};
 use crate::limits;
 use crate::model::{
-    AccountRequest, AdminRequest, FileRequest, Operation, Report, Request, RoomChange, RoomRole, is_direct_name,
+    AccountRequest, AdminRequest, FileRequest, Operation, PersonalChange, Report, Request, RoomChange, RoomRole,
+    is_direct_name,
 };
 use crate::types::{AccountId, ConnId, Origin};
 
@@ -98,6 +99,12 @@ fn extra_cost(view: &View, operation: &Operation<'_>) -> usize {
         Operation::Report { report, .. } => {
             return if let Report::Alerts(group) = &**report { group.members.len() } else { 0 };
         }
+        Operation::Personal { change } if let PersonalChange::UnreadReplies { replies, .. } = &**change => {
+            return replies.len();
+        }
+        Operation::Notify { room, .. } | Operation::PostFile { room, .. } if operation.reply().is_some() => {
+            return view.state.unread().levels().followers(*room).count();
+        }
         _ if operation.sets_escalation() => {
             return view.state.alerts().table().open_count() * limits::MESSAGES_PER_MEMBER;
         }
@@ -143,11 +150,13 @@ pub(super) fn query_cost(view: &View, request: &Request) -> usize {
         | Request::AlertChunks { .. }
         | Request::AlertSettings { .. }
         | Request::Inbox { .. }
+        | Request::EarlierInbox { .. }
         | Request::NotificationSettings { .. } => limits::WHO_QUERY_COST,
         // This scans the user's private rooms.
         Request::Lookup { name, .. } if is_direct_name(name) => limits::WHO_QUERY_COST,
         // In the worst case, these requests scan every room to fill one page.
         Request::OwnRooms { .. } => 1 + view.state.rooms().len() / limits::ROOMS_PER_QUERY,
+        Request::Unread { .. } => limits::UNREAD_QUERY_COST,
         // The first page scans them once more, for changes.
         Request::Rooms { .. } | Request::ChangedRooms { .. } => {
             1 + 2 * view.state.rooms().len() / limits::ROOMS_PER_QUERY

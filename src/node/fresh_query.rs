@@ -3,9 +3,11 @@
 use std::sync::Arc;
 
 use super::accounts::DeferredRequest;
+use super::inbox::InboxStart;
 use crate::chat::command::{KeyId, OpenCommand};
 use crate::model::{
     EventMark, FileCursor, FileRequest, MemberChange, MessageQuery, MonitorCursor, Request, Search, StartAt,
+    UnreadQuery,
 };
 use crate::types::{Lamport, LogIndex, RoomId, Seq, SessionId, Span};
 
@@ -74,8 +76,12 @@ pub(super) enum FreshQuery {
     },
     Inbox {
         id: u64,
-        from: StartAt,
+        from: InboxStart,
         watch: bool,
+    },
+    Unread {
+        id: u64,
+        query: UnreadQuery,
     },
     NotificationSettings {
         id: u64,
@@ -109,6 +115,7 @@ impl FreshQuery {
             | FreshQuery::OwnFiles { id, .. }
             | FreshQuery::AlertSettings { id, .. }
             | FreshQuery::Inbox { id, .. }
+            | FreshQuery::Unread { id, .. }
             | FreshQuery::NotificationSettings { id, .. }
             | FreshQuery::Search { id, .. }
             | FreshQuery::Messages { id, .. }

@@ -4,7 +4,7 @@
 //! earlier is sent, and a waiting request holds no texts.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::ops::RangeBounds;
+use std::ops::{RangeBounds, RangeInclusive};
 use std::sync::Arc;
 
 use super::alerts::reject_notification_query;
@@ -16,12 +16,13 @@ use super::watchers::Watchers;
 use crate::chat::alerts::table::{Alert, AlertId};
 use crate::chat::command::Command;
 use crate::chat::unread::inbox::Reference;
+use crate::chat::unread::selection::Selection;
 use crate::limits;
 use crate::model::presentation::Presentation;
 use crate::model::replacement::Slot;
 use crate::model::{
-    ErrorCode, EventKind, FileMessage, InboxItem, InboxPage, InboxReason, Notice, Response, RoomEvent, StartAt,
-    ThreadPlace, Watched,
+    ErrorCode, EventKind, FileMessage, InboxFilter, InboxItem, InboxPage, InboxReason, Notice, Response, RoomEvent,
+    StartAt, ThreadPlace, Watched,
 };
 use crate::storage::log::{FoundEvent, LinkQuery, LinkResult};
 use crate::types::{AccountId, ConnId, Lamport, Position, RoomId, Seq};
@@ -37,11 +38,19 @@ fn text_key(item: &Reference) -> TextKey {
     (item.room, item.seq, item.position)
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum InboxStart {
+    From(StartAt),
+    Before(InboxFilter),
+}
+
 /// A request that is being answered.
 #[derive(Clone, Copy, Debug)]
 struct InboxRequest {
     id: u64,
     after: Lamport,
+    /// Set if the request pages back.
+    filter: Option<InboxFilter>,
     watch: bool,
     fresh: bool,
     /// The number of log reads so far.
@@ -116,13 +125,17 @@ impl Inboxes {
         watchers: &mut Watchers,
         conn: ConnId,
         id: u64,
-        from: StartAt,
+        from: InboxStart,
         (watch, fresh): (bool, bool),
     ) {
         if reject_notification_query(cx, conn, id) {
             return;
         }
         let Some(account) = cx.account_on(conn) else { return cx.reject(conn, id, ErrorCode::LoginNeeded) };
+        let (from, filter) = match from {
+            InboxStart::From(from) => (from, None),
+            InboxStart::Before(filter) => (StartAt::After(Lamport(0)), Some(filter)),
+        };
         // A server that lags behind would start too early and repeat old items as new ones.
         let is_relative = matches!(from, StartAt::Last(_)) && !fresh && !cx.is_quorum_lost();
         if is_relative || self.waiting.contains_key(&conn) {
@@ -135,15 +148,7 @@ impl Inboxes {
             StartAt::After(after) => after,
             StartAt::Last(0) => latest,
             StartAt::Last(count) => {
-                let limit = (count as usize, wants_resolutions(cx, conn));
-                let last = cx.state.unread().select_inbox(
-                    cx.state.access(),
-                    cx.state.message_tables(),
-                    account,
-                    (Lamport(0)..=latest, true),
-                    limit,
-                    cx.read_filter(conn),
-                );
+                let last = select(cx, (conn, account), (Lamport(0)..=latest, true), count as usize, None);
                 // If the scan ended early, start at the beginning rather than skip items.
                 last.items
                     .last()
@@ -164,7 +169,7 @@ impl Inboxes {
             ),
             StartAt::Position(_) | StartAt::AfterSeq(_) => Lamport(0),
         };
-        self.resume(cx, watchers, conn, InboxRequest { id, after, watch, fresh, reads: 0 }, false);
+        self.resume(cx, watchers, conn, InboxRequest { id, after, filter, watch, fresh, reads: 0 }, false);
     }
 
     /// Responds to a request, or makes it wait for the first text that it lacks.
@@ -182,17 +187,11 @@ impl Inboxes {
         }
         let Some(account) = cx.account_on(conn) else { return cx.reject(conn, request.id, ErrorCode::LoginNeeded) };
         let latest = cx.state.clock().lamport;
-        let range = (request.after.next()..=latest, false);
+        let range = request
+            .filter
+            .map_or((request.after.next()..=latest, false), |it| (Lamport(1)..=it.before.previous(), true));
         let has_resolutions = wants_resolutions(cx, conn);
-        let limit = (limits::INBOX_ITEMS_PER_PAGE, has_resolutions);
-        let mut selection = cx.state.unread().select_inbox(
-            cx.state.access(),
-            cx.state.message_tables(),
-            account,
-            range,
-            limit,
-            cx.read_filter(conn),
-        );
+        let mut selection = select(cx, (conn, account), range, limits::INBOX_ITEMS_PER_PAGE, request.filter);
         // ntfy's iOS app fetches the item that a page has named.
         let next = request.after.next();
         if has_resolutions && !request.watch && selection.items.first().is_none_or(|(id, _)| *id != next) {
@@ -217,7 +216,7 @@ impl Inboxes {
         let items = selection.items[..count].iter().filter_map(|(id, item)| {
             inbox_item(cx, (account, has_resolutions), (*id, item), cached.get(&text_key(item))?.as_ref()?)
         });
-        let cursor = stopped_at.unwrap_or(latest.max(request.after));
+        let cursor = stopped_at.unwrap_or(request.filter.map_or(latest.max(request.after), |_| Lamport(0)));
         let page = InboxPage { items: items.collect(), cursor, more: stopped_at.is_some(), fresh: request.fresh };
         if request.watch && !page.more {
             watchers.watch(cx, conn, Watched::Inbox);
@@ -301,6 +300,20 @@ impl Inboxes {
         }
         true
     }
+}
+
+/// Selects up to `count` items that a connection may read. The flag of `range` starts at the newest.
+fn select(
+    view: &View,
+    (conn, account): (ConnId, AccountId),
+    range: (RangeInclusive<Lamport>, bool),
+    count: usize,
+    filter: Option<InboxFilter>,
+) -> Selection {
+    let (state, is_readable, limit) = (&view.state, view.read_filter(conn), (count, wants_resolutions(view, conn)));
+    state.unread().select_inbox(state.access(), state.message_tables(), account, range, limit, |room, item| {
+        is_readable(room) && filter.is_none_or(|it| it.accepts(item.reason, || view.is_unread(account, item)))
+    })
 }
 
 /// Returns whether a client is an ntfy app, which replaces a notification. Others would take a resolution for a new item.
@@ -389,11 +402,16 @@ fn inbox_item(
         } else {
             item.priority(notice.priority)
         },
-        unread: view.state.read_markers().is_unread(account, item.room, item.seq),
+        unread: view.is_unread(account, item),
         file,
         presentation: presentation.clone(),
         thread: event.reply_to().map(|parent| ThreadPlace::of(parent, presentation.as_deref()).root),
-        in_thread: view.state.read_markers().is_read_in_thread(account, item.room, item.seq),
+        in_thread: view.state.unread().is_read_in_thread(
+            view.state.env(),
+            view.state.message_tables(),
+            account,
+            (item.room, item.seq),
+        ),
         replaces,
         clears,
         alert: item.routing.is_paged.then(|| alert_of(view, item).map_or(item.quotes, |((_, first), _)| first)),

@@ -101,6 +101,7 @@ mod settings;
 mod stream_keys;
 pub(crate) mod succession;
 mod typing;
+mod unread;
 mod view;
 mod watchers;
 
@@ -642,7 +643,11 @@ impl Node {
                 self.inboxes.on_delivery_read(&self.view, key, result);
                 self.delivery.on_text();
             }
-            PendingRead::Expired => self.view.expired.on_read(self.view.now.tick, result),
+            PendingRead::Expired => {
+                for room in self.view.expired.on_read(self.view.now.tick, result) {
+                    self.watchers.record_expiry(&self.view, room);
+                }
+            }
             PendingRead::Recall(conn) => self.resume_operations(conn, result),
             _ => panic!("log reader response does not match its request: {result:?}"),
         }

@@ -182,7 +182,7 @@ fn own_messages(view: &View, conn: ConnId, response: &Response) -> OwnMessages {
     };
     let codec = view.connections.get(conn).and_then(|connection| connection.codec);
     let account = view.account_on(conn).filter(|_| matches!(codec, Some(Codec::Native(2..) | Codec::WebUi)));
-    let own = |room| Some((room, view.unread_counts(account?, view.state.room(room)?).uncounted));
+    let own = |room| Some((room, view.reading(account?, view.state.room(room)?).counts().uncounted));
     rooms
         .iter()
         // The web UI also needs to know which replies in threads it has not read.

@@ -227,6 +227,7 @@ impl Node {
             FreshQuery::Inbox { id, from, watch } => {
                 self.inboxes.start(context!(self), &mut self.watchers, conn, id, from, (watch, fresh))
             }
+            FreshQuery::Unread { id, query } => self.watchers.list_unread(context!(self), (conn, id), query, fresh),
             FreshQuery::NotificationSettings { id, room } => send_notification_settings(context!(self), conn, id, room),
             FreshQuery::Search { id, search, needs_file, before } => {
                 self.searches.start(context!(self), conn, id, (&search, needs_file), before)

@@ -3,6 +3,7 @@
 use super::connections::Caller;
 use super::context::context;
 use super::fresh_query::FreshQuery;
+use super::inbox::InboxStart;
 use super::members::{check_member_change, list_members, request_member_change};
 use super::rooms::{list_own_rooms, list_rooms};
 use super::{Effect, Node, search};
@@ -188,7 +189,13 @@ impl Node {
                 return Some(FreshQuery::Alerts { id, after, known: Some(known.into()), watch });
             }
             Request::Alerts { id, after, watch } => return Some(FreshQuery::Alerts { id, after, known: None, watch }),
-            Request::Inbox { id, from, watch } => return Some(FreshQuery::Inbox { id, from, watch }),
+            Request::Inbox { id, from, watch } => {
+                return Some(FreshQuery::Inbox { id, from: InboxStart::From(from), watch });
+            }
+            Request::EarlierInbox { id, filter } => {
+                return Some(FreshQuery::Inbox { id, from: InboxStart::Before(filter), watch: false });
+            }
+            Request::Unread { id, query } => return Some(FreshQuery::Unread { id, query }),
             Request::NotificationSettings { id, room } => return Some(FreshQuery::NotificationSettings { id, room }),
         }
         None

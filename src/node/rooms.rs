@@ -79,7 +79,7 @@ pub(super) fn look_up(view: &View, conn: ConnId, folded: &str) -> Result<Option<
 /// Returns a room's information as the connection's user sees it.
 pub(super) fn room_info(view: &View, conn: ConnId, room: &Room) -> RoomInfo {
     let (account_id, group) = (view.account_on(conn), room.group.as_deref());
-    let unread = account_id.map(|account| view.unread_counts(account, room)).unwrap_or_default();
+    let reading = account_id.map(|account| view.reading(account, room));
     RoomInfo {
         room: room.id,
         name: view.state.room_name(account_id, room).to_string(),
@@ -90,6 +90,6 @@ pub(super) fn room_info(view: &View, conn: ConnId, room: &Room) -> RoomInfo {
         privacy: room.privacy(),
         is_archived: group.is_some_and(|group| group.is_archived),
         standing: account_id.zip(group).and_then(|(account_id, group)| group.role(account_id)),
-        unread: (unread.messages, unread.mentions),
+        unread: reading.map_or((0, 0), |it| (it.counts().messages, it.mentioned().len() as u64)),
     }
 }

@@ -10,6 +10,7 @@ use super::fairness::{User, has_share, user_of};
 use super::output::PendingRead;
 use super::view::View;
 use crate::chat::messages::replies::participants_named;
+use crate::chat::unread::following::implied_followers;
 use crate::limits;
 use crate::model::replacement::Identities;
 use crate::model::{ErrorCode, HistoryAnchor, HistoryInfo, MessagePage, MessageQuery, Response, RoomEvent, Selection};
@@ -108,7 +109,10 @@ impl Selections {
                 let participants = participants_named(cx.state.access(), &found.writers);
                 let tables = cx.state.message_tables();
                 let root = tables.thread_spans().root(cx.state.env(), (room, Seq(u64::MAX)), found.first, found.span);
-                let follows = |account| tables.follows_thread(account, (room, root), &participants);
+                let implied =
+                    implied_followers(cx.state.env(), (tables, cx.state.alerts(), cx.state.unread()), (room, root));
+                let follows =
+                    |account| implied.contains(&account) || tables.follows_thread(account, (room, root), &participants);
                 // A client cannot show an expired root, and a later version leads to the same thread.
                 let thread = Some((root.max(found.first), cx.account_on(conn).is_some_and(follows)));
                 return self.read(cx, conn, ActiveSelection { thread, ..active });

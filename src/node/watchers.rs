@@ -1,4 +1,4 @@
-//! Tells clients when the open alerts or their inbox may have changed.
+//! Tells clients when the open alerts, their inbox or their unread state may have changed.
 //!
 //! A request with `watch` registers its connection for one [`Response::Changed`], after which the client asks again. A
 //! slow client therefore needs no queue, and every response is authorized anew.
@@ -6,12 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::context::Context;
+use super::unread::{UnreadChanges, list_unread};
 use super::view::View;
 use crate::chat::command::{Command, LeaderCommand, ServerCommand, Stamp};
 use crate::chat::delivery::DeliveryCommand;
 use crate::chat::unread::inbox::Audience;
 use crate::chat::{EventLocation, Room};
-use crate::model::{Amendment, Operation, PersonalChange, Privacy, Response, SequencedOperation, Watched};
+use crate::model::{Amendment, Operation, PersonalChange, Privacy, Response, SequencedOperation, UnreadQuery, Watched};
 use crate::types::{AccountId, ConnId, LogIndex, RoomId};
 
 /// The connections that watch one thing, and the changes that they have not been told about.
@@ -66,6 +67,8 @@ impl WatchList {
 pub(super) struct Watchers {
     alerts: WatchList,
     inbox: WatchList,
+    unread: WatchList,
+    unread_changes: UnreadChanges,
     /// The number of displaced alerts and the trim point. Both change alerts without an event in their rooms.
     removals: (u64, LogIndex),
 }
@@ -75,18 +78,21 @@ impl Watchers {
         match watched {
             Watched::Alerts => &mut self.alerts,
             Watched::Inbox => &mut self.inbox,
+            Watched::Unread => &mut self.unread,
         }
     }
 
     pub fn forget(&mut self, conn: ConnId) {
         self.alerts.remove(conn);
         self.inbox.remove(conn);
+        self.unread.remove(conn);
     }
 
     /// Makes all watchers ask again, because permissions or the whole state have changed.
     pub fn invalidate(&mut self) {
         self.alerts.is_all_changed = true;
         self.inbox.is_all_changed = true;
+        self.unread.is_all_changed = true;
     }
 
     pub fn watch(&mut self, cx: &mut Context<'_>, conn: ConnId, watched: Watched) {
@@ -145,6 +151,42 @@ impl Watchers {
         }
     }
 
+    pub fn list_unread(&mut self, cx: &mut Context<'_>, (conn, id): (ConnId, u64), query: UnreadQuery, fresh: bool) {
+        if list_unread(cx, &mut self.unread_changes, (conn, id), query, fresh) {
+            self.watch(cx, conn, Watched::Unread);
+        }
+    }
+
+    /// Makes the watchers get all their unread rooms, because the state was replaced.
+    pub fn reset_unread(&mut self) {
+        (self.unread_changes, self.unread.is_all_changed) = (UnreadChanges::default(), true);
+    }
+
+    /// Records whose unread state an applied command may have changed.
+    #[inline]
+    pub fn record_unread(&mut self, view: &View, command: &Command<'_>, events: &[EventLocation]) {
+        if self.unread_changes.is_recording() {
+            for (account, room) in unread_changes(view, command, events) {
+                self.change_unread(account, room, view.state.applied());
+            }
+        }
+    }
+
+    /// Records that messages of a room have expired. A watcher may already have the cursor of the last entry.
+    pub fn record_expiry(&mut self, view: &View, room: RoomId) {
+        if self.unread_changes.is_recording() {
+            self.change_unread(None, room, view.state.applied().next());
+        }
+    }
+
+    fn change_unread(&mut self, account: Option<AccountId>, room: RoomId, index: LogIndex) {
+        self.unread_changes.record(account, room, index);
+        match account {
+            Some(account) => self.unread.changed_accounts.insert(account),
+            None => self.unread.changed_rooms.insert(room),
+        };
+    }
+
     /// Tells the watchers of alerts if a command has recorded who was paged.
     pub fn record_receipts(&mut self, command: &Command<'_>) {
         if let Command::Server(ServerCommand::Delivery(DeliveryCommand::Receipts(receipts))) = command {
@@ -155,12 +197,38 @@ impl Watchers {
     pub fn notify(&mut self, cx: &mut Context<'_>) {
         let removals = (cx.state.alerts().table().displaced.count, cx.state.trimmed());
         self.alerts.is_all_changed |= std::mem::replace(&mut self.removals, removals) != removals;
-        for watched in [Watched::Alerts, Watched::Inbox] {
+        for watched in [Watched::Alerts, Watched::Inbox, Watched::Unread] {
             for conn in self.list(watched).take_affected(|room| cx.state.room(room)) {
                 cx.reply(conn, Response::Changed(watched));
             }
         }
     }
+}
+
+/// Returns the rooms that a command may have changed for one account, or for all readers.
+fn unread_changes(
+    view: &View,
+    command: &Command<'_>,
+    events: &[EventLocation],
+) -> impl Iterator<Item = (Option<AccountId>, RoomId)> {
+    let markers = match command {
+        Command::Server(ServerCommand::Seen { marks } | ServerCommand::SeenInTimeline { marks }) => &marks[..],
+        _ => &[],
+    };
+    let own = command.operation().and_then(|operation| {
+        let room = match &operation.act {
+            Operation::Personal { change } => change.room()?,
+            Operation::SetNotificationLevel { room, .. } => *room,
+            _ => return None,
+        };
+        Some((Some(view.state.access().authorship(operation.head.session).account?), view.state.room(room)?.id))
+    });
+    let is_presence = matches!(
+        command.operation().map(|it| &it.act),
+        Some(Operation::Join { .. } | Operation::Leave { .. } | Operation::Close)
+    );
+    let shared = events.iter().filter(move |_| !is_presence).map(|(room, ..)| (None, *room));
+    markers.iter().map(|(account, room, _)| (Some(*account), *room)).chain(own).chain(shared)
 }
 
 fn may_change_alerts(command: &Command<'_>) -> bool {

@@ -17,7 +17,7 @@ fn thread(client: &mut Client, seq: u64) -> Value {
     client.request(&json!({"type": "messages", "id": 6, "room": 1, "select": {"thread": seq}}), "messages")
 }
 
-fn reply(client: &mut Client, parent: u64, text: &str) {
+pub(super) fn reply(client: &mut Client, parent: u64, text: &str) {
     let ack = client.submit(&json!({"post": {"room": 1, "text": text, "reply_to": parent, "thread_only": true}}));
     assert_eq!(ack["code"], Value::Null);
 }
@@ -159,6 +159,7 @@ fn the_terminal_chat_reads_the_old_replies_that_it_shows() {
     assert_eq!(unread_items(&mut ann, 70)[5], true);
     let mut chat = Terminal::start(&command(&["lobby"]));
     chat.expect_text("ci: last");
+    wait_until("the summary has the reply", || chat.count("unread: lobby 0, 1 in threads;") == 1);
     chat.enter("/inbox");
     chat.expect_text("late (message 58)");
     chat.enter("/since 1h");

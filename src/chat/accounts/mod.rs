@@ -457,6 +457,10 @@ impl Accounts {
         self.invitations.remove(code).is_some()
     }
 
+    pub(super) fn newest(&self) -> Option<AccountId> {
+        self.accounts.last_key_value().map(|(id, _)| *id)
+    }
+
     /// Returns all accounts in id order.
     pub(super) fn all(&self) -> impl Iterator<Item = &Account> {
         self.accounts.values()

@@ -32,6 +32,10 @@ impl Phase {
 }
 
 impl Alert {
+    pub(in crate::chat) fn assignee_account(&self) -> Option<AccountId> {
+        self.paging.take.account
+    }
+
     pub fn is_unanswered(&self) -> bool {
         matches!(self.status, Status::Open | Status::Displaced(_)) && (self.assignee.is_none() || self.has_worsened())
     }

@@ -67,13 +67,14 @@ pub(crate) fn backlog(
     (cursor, latest): (Lamport, Lamport),
     now_ms: u64,
 ) -> Backlog {
+    let is_readable = read_filter(access, destination, now_ms);
     let selection = unread.select_inbox(
         access,
         messages,
         destination.account,
         (cursor.next()..=latest, false),
         (limits::SUMMARY_ITEMS_MAX, false),
-        read_filter(access, destination, now_ms),
+        |room, _| is_readable(room),
     );
     let is_wanted = |routing: Routing| !routing.is_paged && (routing.is_duty || !destination.paging.is_for_duty);
     let due = selection.items.into_iter().filter(|(_, item)| is_wanted(item.routing)).filter_map(|(id, reference)| {
@@ -83,7 +84,7 @@ pub(crate) fn backlog(
             // A client that no one is watching may have marked it as read.
             Handling::NoAlert
                 if reference.routing.is_duty
-                    || unread.markers().is_unread(destination.account, reference.room, reference.seq) =>
+                    || unread.is_unread(access.env, messages, destination.account, (reference.room, reference.seq)) =>
             {
                 (Notice::DEFAULT_PRIORITY, false)
             }

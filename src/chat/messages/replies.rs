@@ -18,10 +18,39 @@ pub(in crate::chat) struct ThreadReply {
     participants: Vec<AccountId>,
 }
 
+impl ThreadReply {
+    pub fn root(&self) -> Seq {
+        self.place.root
+    }
+}
+
 impl Messages {
     /// Returns the first message of a message's thread, unless only the log has it.
     pub(crate) fn thread_root(&self, room: RoomId, message: Seq) -> Option<Seq> {
         self.threads.find(room, message).map(|(root, _)| root)
+    }
+
+    /// Returns the first message of a message's thread if that is known, and otherwise the message itself.
+    pub(in crate::chat) fn leading_to_thread(&self, room: RoomId, message: Seq) -> Seq {
+        self.thread_root(room, message).unwrap_or(message)
+    }
+
+    pub(in crate::chat) fn has_chosen(&self, account: AccountId, thread: (RoomId, Seq)) -> bool {
+        self.threads.has_chosen(account, thread)
+    }
+
+    /// Makes accounts follow a thread without their request, while it has space.
+    pub(in crate::chat) fn add_followers(
+        &mut self,
+        env: &Env,
+        (room, root): (RoomId, Seq),
+        accounts: impl IntoIterator<Item = AccountId>,
+    ) {
+        let space =
+            limits::THREAD_FOLLOWERS_BY_MENTION_MAX.saturating_sub(self.threads.subscribers(room, root).count());
+        for account in accounts.into_iter().take(space) {
+            self.threads.choose((room, root, true, account), env.applied.0);
+        }
     }
 
     /// Returns whether an account follows a thread, given the participants that the log has.

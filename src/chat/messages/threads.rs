@@ -61,10 +61,13 @@ impl Threads {
         choices.map(|(.., account)| account)
     }
 
+    pub fn has_chosen(&self, account: AccountId, (room, root): (RoomId, Seq)) -> bool {
+        [false, true].iter().any(|on| self.choices.get(&(room, root, *on, account)).is_some())
+    }
+
     pub fn followers(&self, room: RoomId, root: Seq, participants: &[AccountId]) -> Vec<AccountId> {
-        let has_chosen =
-            |account| [false, true].iter().any(|on| self.choices.get(&(room, root, *on, account)).is_some());
-        participants.iter().copied().filter(|it| !has_chosen(*it)).chain(self.subscribers(room, root)).collect()
+        let writers = participants.iter().copied().filter(|it| !self.has_chosen(*it, (room, root)));
+        writers.chain(self.subscribers(room, root)).collect()
     }
 
     pub fn choose(&mut self, choice @ (room, root, is_on, account): Choice, rank: u64) {

@@ -34,6 +34,7 @@ use crate::chat::shares::{Entry, Owner};
 use crate::chat::unread::inbox::{Audience, Reference, Routing};
 use crate::chat::unread::own_messages::Run;
 use crate::chat::unread::thread_replies::ReplyKey;
+use crate::chat::unread::unread_replies::{Reader, Reply};
 use crate::model::replacement::Slot;
 use crate::model::{DestinationId, FileLimits, NotificationLevel, RoomOrdering};
 use crate::types::{AccountId, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
@@ -246,4 +247,7 @@ pub(in crate::chat) enum UnreadRecord {
     OwnMessages((RoomId, AccountId), Entry<Vec<Run>>),
     /// Whether the reply is unread, and its rank.
     ThreadReply(ReplyKey, bool, u64),
+    /// Requires feature level 9, like the next.
+    Baselines(RoomId, Vec<(AccountId, Seq)>),
+    Replies(Reader, Vec<Reply>),
 }

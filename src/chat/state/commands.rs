@@ -208,6 +208,9 @@ impl State {
             self.alerts.review_assignees(access!(self), None);
             self.destinations.start_paging(&self.env);
         }
+        if !self.env.tracks_unread() && level >= FeatureLevel::UNREAD {
+            self.unread.start_tracking(access!(self), &self.messages);
+        }
         let starts_alerting = !self.env.has_alerting() && level >= FeatureLevel::ALERTING;
         self.env.level = self.env.level.max(level);
         if starts_alerting {

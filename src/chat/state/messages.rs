@@ -17,10 +17,11 @@ use crate::chat::messages::reminders::Reminder;
 use crate::chat::messages::thread_spans::AlertStep;
 use crate::chat::rooms::own_rooms::HEALTH_ROOM;
 use crate::chat::shares::Owner;
+use crate::chat::unread::following::thread_of_taken;
 use crate::chat::unread::sender::Poster;
 use crate::model::replacement::Slot;
 use crate::model::{AlertChange, Amendment, Attachment, ErrorCode, IdempotencyKey, Notice, Operation, Outcome, Report};
-use crate::types::{FeatureLevel, Lamport, RoomId, Seq, SessionId};
+use crate::types::{AccountId, FeatureLevel, Lamport, RoomId, Seq, SessionId};
 
 impl State {
     /// Appends a message to a room, or finds the one that was posted with the same idempotency key.
@@ -275,6 +276,9 @@ impl State {
             Amendment::Reopened => self.alerts.reopen(&self.env, &self.messages, room, seq)?,
             Amendment::Reaction(..) | Amendment::Released => {}
         }
+        if self.env.tracks_unread() {
+            follow_amended(self, account, (room, seq), amendment);
+        }
         self.rooms.announce(room, events);
         Ok(Outcome::Done)
     }
@@ -300,6 +304,27 @@ impl State {
             self.files.remove_deleted_file(room, seq, slot);
         }
         Ok(())
+    }
+}
+
+/// Makes the account that has taken a message follow its thread, and also those that an edit of a reply newly mentions.
+fn follow_amended(state: &mut State, writer: Option<AccountId>, (room, seq): (RoomId, Seq), amendment: &Amendment<'_>) {
+    let State { env, messages, alerts, unread, .. } = state;
+    match amendment {
+        Amendment::Taken => {
+            let root = thread_of_taken(env, messages, alerts, room, seq);
+            messages.add_followers(env, (room, root), writer);
+        }
+        Amendment::Text(_) => {
+            let root = messages.leading_to_thread(room, seq);
+            let added =
+                Vec::from_iter(unread.inbox().added_by(env.clock.lamport, room, seq).filter_map(|it| it.account()));
+            added.iter().for_each(|account| unread.mark_reply_unread(messages, (room, *account), (seq, root)));
+            if root != seq {
+                messages.add_followers(env, (room, root), added);
+            }
+        }
+        _ => {}
     }
 }
 

@@ -167,6 +167,9 @@ impl State {
             None => self.dispatch(stamp, command, &mut events),
         });
         self.homes.end_transaction(&result);
+        if !self.accounts.is_unused() && self.env.tracks_unread() {
+            self.unread.add_events(access!(self), &events);
+        }
         while let Some(item) = self.unread.take_evicted_item() {
             self.destinations.note_dropped(item);
         }

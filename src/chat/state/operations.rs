@@ -5,10 +5,11 @@ use crate::chat::access::Author;
 use crate::chat::accounts::Principal;
 use crate::chat::applied::{OperationStatus, Reply};
 use crate::chat::env::Stamp;
-use crate::chat::event_locations::EventLocations;
+use crate::chat::event_locations::{EventLocation, EventLocations};
 use crate::chat::mentions::Mentions;
 use crate::chat::messages::recall::Recall;
-use crate::chat::messages::replies::named_thread;
+use crate::chat::messages::replies::{ThreadReply, named_thread};
+use crate::chat::unread::following::implied_followers;
 use crate::model::{AlertChange, ErrorCode, Operation, OperationHeader, Outcome, PersonalChange, SequencedOperation};
 use crate::types::SessionId;
 
@@ -75,15 +76,14 @@ impl State {
         }
         let result =
             operation.and_then(|operation| self.execute(stamp, (id, author), (operation, mentions, recall), events));
-        if let (Some(reply), &[location @ (room, _, seq)]) = (reply, &events[..]) {
-            let followers = self.messages.add_reply(access!(self), (id, author.owner), (room, seq), reply);
-            self.unread.notify_followers(access!(self), &self.messages, &self.alerts, id, location, &followers);
-        }
         if let (Some((root, span)), Ok(operation), Ok(_)) = (recall.and_then(Recall::span), operation, &result)
             && let Some((room, _)) = named_thread(self.access(), operation).filter(|(_, named)| root <= *named)
         {
             let alert_start = |seq| self.alerts.start_of(room, seq);
             self.messages.add_thread_span(&self.env, ((room, root), author.owner), span, alert_start);
+        }
+        if let (Some(reply), &[location]) = (reply, &events[..]) {
+            add_reply(self, (id, author), location, reply);
         }
         self.messages.evict_versions();
         let mut outcome = result.unwrap_or_else(Outcome::Refused);
@@ -178,14 +178,36 @@ impl State {
                 self.rooms.check_message(room, thread)?;
                 let root = recall.and_then(|recall| recall.thread.as_ref()).map_or(thread, |it| it.root);
                 self.messages.follow_thread(&self.env, account, (room, root), is_on)?;
+                if !is_on {
+                    self.unread.mark_thread_read((room, account), root);
+                }
             }
             PersonalChange::MarkUnread { room, seq } => {
                 self.rooms.check_message(room, seq)?;
                 self.unread.mark_unread(access!(self), account, room, seq);
             }
             PersonalChange::ReadReplies { room, ref replies } => self.unread.mark_replies_read(account, room, replies),
+            PersonalChange::UnreadReplies { room, thread, ref replies } => {
+                self.rooms.check_message(room, thread)?;
+                for &reply in replies {
+                    let root = self.messages.thread_root(room, reply).unwrap_or(thread);
+                    self.unread.mark_reply_unread(&self.messages, (room, account), (reply, root));
+                }
+            }
             PersonalChange::FullName(ref name) => self.accounts.set_full_name(account, name)?,
         }
         Ok(Outcome::Done)
     }
+}
+
+/// Adds a reply that was just posted to its thread, and notifies the followers.
+fn add_reply(state: &mut State, (id, author): (SessionId, Author), location: EventLocation, reply: ThreadReply) {
+    let ((room, _, seq), root) = (location, reply.root());
+    if state.env.tracks_unread() {
+        let mut added = implied_followers(&state.env, (&state.messages, &state.alerts, &state.unread), (room, root));
+        added.extend(state.unread.inbox().mentioned_in(room, seq));
+        state.messages.add_followers(&state.env, (room, root), added);
+    }
+    let followers = state.messages.add_reply(access!(state), (id, author.owner), (room, seq), reply);
+    state.unread.notify_followers(access!(state), &state.messages, &state.alerts, id, location, (root, &followers));
 }

@@ -110,19 +110,7 @@ fn users_are_warned_if_an_alert_may_have_fired_again_with_its_old_start_time() {
         let is_plain = |notice: Notice<'_>| notice.key.is_empty() && notice.tags.is_empty();
         assert!(command.notice().is_some_and(|(.., notice)| is_plain(notice)), "clients must not show it as resolved");
         assert!(matches!(&log.notices_after(0)[..], [text] if text.starts_with("MAY BE FIRING: disk")));
-        assert_eq!(
-            log.state
-                .unread()
-                .counts(
-                    log.state.env(),
-                    log.state.message_tables(),
-                    log.account("bob").id,
-                    log.state.room(LOBBY).unwrap(),
-                    Seq(0)
-                )
-                .mentions,
-            1
-        );
+        assert_eq!(super::unread::unread(&log, "bob", LOBBY).1, 1);
         assert_eq!(log.open_alerts(), []);
         assert_eq!(log.report(ann, resolved.clone()), None);
     }

@@ -33,7 +33,7 @@ impl TestLog {
                 account,
                 (Lamport(0)..=Lamport(u64::MAX), false),
                 (10, false),
-                |_| true,
+                |_, _| true,
             )
             .items
             .len()

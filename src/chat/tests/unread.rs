@@ -22,15 +22,15 @@ fn read(log: &mut TestLog, user: &str, room: RoomId, seq: u64) {
 }
 
 /// Returns the numbers of unread messages and mentions.
-fn unread(log: &TestLog, user: &str, room: RoomId) -> (u64, u64) {
-    let unread = log.state.unread().counts(
-        log.state.env(),
-        log.state.message_tables(),
-        log.account(user).id,
-        log.state.room(room).unwrap(),
-        Seq(0),
-    );
-    (unread.messages, unread.mentions)
+pub(super) fn unread(log: &TestLog, user: &str, room: RoomId) -> (u64, u64) {
+    let summary = summary(log, user, room);
+    (summary.unread, summary.mentioned.len() as u64)
+}
+
+fn summary(log: &TestLog, user: &str, room: RoomId) -> crate::model::UnreadRoom {
+    let (access, messages, unread) = (log.state.access(), log.state.message_tables(), log.state.unread());
+    let (account, room) = (log.account(user).id, log.state.room(room).unwrap());
+    crate::chat::unread::summary::RoomReading { access, messages, unread, account, room, expired: Seq(0) }.summary()
 }
 
 /// Creates public rooms with one message each.
@@ -215,4 +215,15 @@ fn read_inbox_items_are_evicted_before_unread_ones() {
     assert_eq!((items(&log, "cy"), items(&log, "bob")), (vec![1], vec![8, 9, 10]));
     (0..10).for_each(|_| drop(log.post_text(ann, LOBBY, "@cy flood")));
     assert_eq!((items(&log, "cy"), items(&log, "bob")), (vec![18, 19, 20], vec![10]));
+}
+
+#[test]
+fn the_upgrade_makes_no_earlier_message_unread() {
+    let (mut log, [ann, ..]) = aging();
+    let [room] = public_rooms(&mut log, ann);
+    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::UNREAD }));
+    assert_eq!(unread(&log, "bob", room), (0, 0));
+    log.post_text(ann, room, "after");
+    assert_eq!([unread(&log, "bob", room), unread(&log, "ann", room)], [(1, 0), (0, 0)]);
+    assert_eq!(snapshot::build(log.state.rows()).as_ref(), Ok(&log.state));
 }

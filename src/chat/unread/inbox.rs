@@ -62,6 +62,10 @@ pub(crate) struct Routing {
 }
 
 impl Reference {
+    fn is_mention(&self) -> bool {
+        matches!(self.reason, InboxReason::Mention | InboxReason::Escalation)
+    }
+
     /// Returns how urgently to notify, given the priority of the message.
     pub fn priority(&self, of_message: u8) -> u8 {
         match self.reason {
@@ -92,18 +96,22 @@ const NO_ACCOUNT: AccountId = AccountId(0);
 struct Table {
     items: SharedTable<(AccountId, Lamport), Reference>,
     by_message: OrderedSet<(RoomId, Seq, AccountId, Lamport)>,
-    /// The items that mention everyone, so that counting them does not scan a room's alerts.
-    mentions: OrderedSet<(RoomId, Seq, Lamport)>,
+    /// The flag is set for mentions, so that counting them does not scan a room's alerts.
+    by_reader: OrderedSet<(AccountId, RoomId, bool, Seq, Lamport)>,
     /// The personal items that count against their senders. From feature level 8 on, an item loses its owner when it is read.
     unread: OrderedSet<(AccountId, RoomId, Seq, Lamport)>,
 }
 
 impl Table {
+    fn item(&self, account: AccountId, id: Lamport) -> Option<Item> {
+        self.items.entry(&(account, id)).map(|entry| (id, LogIndex(entry.rank), entry.value))
+    }
+
     fn remove(&mut self, key @ (account, id): (AccountId, Lamport)) {
         if let Some(reference) = self.items.remove(&key) {
             self.by_message.remove(&(reference.room, reference.seq, account, id));
             self.unread.remove(&(account, reference.room, reference.seq, id));
-            self.mentions.remove(&(reference.room, reference.seq, id));
+            self.by_reader.remove(&(account, reference.room, reference.is_mention(), reference.seq, id));
         }
     }
 
@@ -152,9 +160,7 @@ impl Inbox {
         let table = &mut self.tables[number];
         table.remove((account, id));
         table.by_message.insert((entry.value.room, entry.value.seq, account, id));
-        if audience == Audience::Readers && entry.value.reason == InboxReason::Mention {
-            table.mentions.insert((entry.value.room, entry.value.seq, id));
-        }
+        table.by_reader.insert((account, entry.value.room, entry.value.is_mention(), entry.value.seq, id));
         if account != NO_ACCOUNT && entry.owner != Owner::Unknown {
             table.unread.insert((account, entry.value.room, entry.value.seq, id));
         }
@@ -182,11 +188,15 @@ impl Inbox {
 
     /// Returns why an audience has an item for a message, if it has one.
     pub(in crate::chat) fn reason(&self, audience: Audience, room: RoomId, seq: Seq) -> Option<InboxReason> {
+        self.find(audience, room, seq).map(|(.., item)| item.reason)
+    }
+
+    pub(super) fn find(&self, audience: Audience, room: RoomId, seq: Seq) -> Option<Item> {
         let (table, account, _) = locate(audience);
         let table = &self.tables[table];
         let range = (room, seq, account, Lamport(0))..=(room, seq, account, Lamport(u64::MAX));
         let (.., id) = table.by_message.range(range).next()?;
-        table.items.get(&(account, *id)).map(|item| item.reason)
+        table.item(account, *id)
     }
 
     /// Makes an account's items up to its new read marker the first to be evicted.
@@ -243,13 +253,18 @@ impl Inbox {
         self.tables[locate(Audience::Followers).0].of_message(room, seq).any(|(_, item)| item.replaces().is_some())
     }
 
-    /// Returns the log entries in which another user mentions everyone, for the messages after `seq`.
-    pub fn mentions_of_everyone(&self, account: AccountId, room: RoomId, seq: Seq) -> impl Iterator<Item = LogIndex> {
-        let table = &self.tables[locate(Audience::Readers).0];
-        let mentions = table.mentions.range((room, seq.next(), Lamport(0))..=(room, Seq(u64::MAX), Lamport(u64::MAX)));
-        let items =
-            mentions.rev().take(limits::MENTIONS_MAX).filter_map(|(.., id)| table.items.entry(&(NO_ACCOUNT, *id)));
-        items.filter(move |item| item.value.author != Some(account)).map(|item| LogIndex(item.rank))
+    /// Returns an audience's mentions or its other items in a room, from the last message back to `from`.
+    pub(super) fn latest_in_room(
+        &self,
+        audience: Audience,
+        (room, from): (RoomId, Seq),
+        mentions: bool,
+    ) -> impl Iterator<Item = Item> {
+        let (table, account, _) = locate(audience);
+        let table = &self.tables[table];
+        let range =
+            (account, room, mentions, from, Lamport(0))..=(account, room, mentions, Seq(u64::MAX), Lamport(u64::MAX));
+        table.by_reader.range(range).rev().filter_map(move |(.., id)| table.item(account, *id))
     }
 
     /// Removes a batch of items whose events retention has removed. Items of deleted rooms and accounts also stay until

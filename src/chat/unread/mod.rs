@@ -1,31 +1,40 @@
 //! What each account has read and is notified of: read markers, mentions, inboxes and notification levels.
 
-pub(crate) mod counts;
+mod baselines;
+pub(crate) mod following;
 pub(crate) mod inbox;
 mod late_mentions;
 pub(crate) mod levels;
+mod list_table;
 pub(super) mod marker_table;
+mod marking;
 pub(super) mod notifications;
 pub(super) mod own_messages;
 pub(crate) mod read_markers;
-mod selection;
+pub(crate) mod selection;
 pub(super) mod sender;
 mod snapshot;
+pub(crate) mod summary;
 pub(super) mod thread_replies;
+pub(super) mod unread_replies;
 
+use self::baselines::Baselines;
 use self::inbox::Inbox;
 use self::levels::NotificationTable;
 use self::read_markers::ReadMarkers;
 use crate::chat::access::Access;
 use crate::chat::env::Env;
+use crate::chat::event_locations::EventLocation;
+use crate::chat::messages::Messages;
 use crate::config::Capacity;
 use crate::limits;
 use crate::model::{ErrorCode, NotificationLevel, Outcome};
-use crate::types::{AccountId, FeatureLevel, Lamport, LogIndex, RoomId, SessionId};
+use crate::types::{AccountId, FeatureLevel, Lamport, LogIndex, RoomId, Seq, SessionId};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Unread {
     markers: ReadMarkers,
+    baselines: Baselines,
     inbox: Inbox,
     levels: NotificationTable,
     /// What the current command has evicted from the inbox. Empty between commands.
@@ -67,6 +76,22 @@ impl Unread {
         }
     }
 
+    /// Makes the messages among a command's events count for the accounts that have never opened their rooms.
+    pub(super) fn add_events(&mut self, access: Access<'_>, events: &[EventLocation]) {
+        for &(room, _, seq) in events.iter().filter(|(.., seq)| *seq > Seq(0)) {
+            self.baselines.add_message(access, room, seq);
+        }
+    }
+
+    /// Migrates the unread replies to feature level 9.
+    pub(super) fn start_tracking(&mut self, access: Access<'_>, messages: &Messages) {
+        for ((room, account, seq), entry) in std::mem::take(&mut self.markers.replies).table.iter() {
+            if entry.value && messages.is_thread_only(room, seq) && access.accounts.get(account).is_some() {
+                self.markers.unread_replies.add((room, account), (seq, messages.leading_to_thread(room, seq)));
+            }
+        }
+    }
+
     /// Returns the table and id of an item that the current command has evicted from the inbox.
     pub(super) fn take_evicted_item(&mut self) -> Option<(usize, Lamport)> {
         self.evicted_items.pop()
@@ -84,6 +109,7 @@ impl Unread {
 
     pub(super) fn forget_room(&mut self, room: RoomId) {
         self.markers.forget_room(room);
+        self.baselines.table.change(room, Vec::clear);
         self.levels.forget_room(room);
     }
 
@@ -99,10 +125,12 @@ impl Unread {
     }
 
     /// Returns the name, size and capacity of the tables that evict old entries.
-    pub(super) fn cache_usage(&self) -> [(&'static str, usize, usize); 5] {
+    pub(super) fn cache_usage(&self) -> [(&'static str, usize, usize); 7] {
         let [personal, urgent, ordinary] = self.inbox.sizes();
         [
             ("read_markers", self.markers.table.evictable(), limits::EVICTABLE_MARKERS_MAX),
+            ("unread_baselines", self.baselines.table.len(), limits::UNREAD_BASELINES_MAX),
+            ("unread_replies", self.markers.unread_replies.table.len(), limits::UNREAD_REPLIES_MAX),
             ("own_messages", self.markers.own.table.len(), limits::OWN_MESSAGE_ROOMS_MAX),
             ("inbox_personal", personal, limits::INBOX_PERSONAL_MAX),
             ("inbox_urgent", urgent, limits::INBOX_SHARED_MAX),

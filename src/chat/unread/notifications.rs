@@ -134,7 +134,7 @@ impl Unread {
     }
 
     /// Notifies the followers of a thread of a reply, except those whom it has notified for another reason. If it stays
-    /// in its thread, it is unread for the followers and for those whom it addresses until they see it.
+    /// in its thread, it is unread for the followers and for all whom it notifies until they see it.
     pub(in crate::chat) fn notify_followers(
         &mut self,
         access: Access<'_>,
@@ -142,7 +142,7 @@ impl Unread {
         alerts: &Alerts,
         id: SessionId,
         location: EventLocation,
-        followers: &[AccountId],
+        (root, followers): (Seq, &[AccountId]),
     ) {
         let ((room, _, seq), Some(sender)) = (location, sender(access, id)) else { return };
         let notified: Vec<_> = self.inbox.added_by(access.env.clock.lamport, room, seq).collect();
@@ -152,11 +152,16 @@ impl Unread {
                 self.add_item(access.env, audience, location, sender, InboxReason::Message);
             }
         }
-        if messages.is_thread_only(room, seq) {
-            let addressed = notified.into_iter().filter_map(Audience::account);
-            for account in addressed.chain(followers).collect::<BTreeSet<_>>() {
-                self.markers.replies.insert((room, account, seq), true, access.env.applied.0);
-            }
+        if !messages.is_thread_only(room, seq) {
+            return;
+        }
+        let mut readers = BTreeSet::from_iter(notified.into_iter().filter_map(Audience::account).chain(followers));
+        if access.env.tracks_unread() {
+            let can_read = |account| access.rooms.get(room).is_some_and(|room| access.can_read(account, room));
+            readers.extend(self.levels.followers(room).filter(|it| Some(*it) != sender.author && can_read(*it)));
+            readers.into_iter().for_each(|account| self.markers.unread_replies.add((room, account), (seq, root)));
+        } else {
+            readers.into_iter().for_each(|it| self.markers.replies.insert((room, it, seq), true, access.env.applied.0));
         }
     }
 

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use super::late_mentions::LateMentions;
 use super::marker_table::MarkerTable;
 use super::own_messages::OwnMessages;
-use super::thread_replies::ThreadReplies;
+use super::thread_replies::{ThreadReplies, before_shown};
+use super::unread_replies::UnreadReplies;
 use crate::chat::shares::{Counts, has_share};
 use crate::limits;
 use crate::types::{AccountId, RoomId, Seq};
@@ -26,6 +27,7 @@ pub struct ReadMarkers {
     by_room: Counts<(RoomId, AccountId)>,
     pub(super) late_mentions: LateMentions,
     pub(super) replies: ThreadReplies,
+    pub(super) unread_replies: UnreadReplies,
 }
 
 impl ReadMarkers {
@@ -43,12 +45,11 @@ impl ReadMarkers {
     /// Returns the number of unread messages in a room that mention an account.
     #[must_use]
     pub fn mentions(&self, account_id: AccountId, room: RoomId) -> usize {
-        self.unread_mentions(account_id, room).count()
-    }
-
-    pub(super) fn unread_mentions(&self, account: AccountId, room: RoomId) -> impl Iterator<Item = Seq> {
-        let after = self.of(account, room).unwrap_or_default();
-        self.mentions_in(account, room).filter(move |seq| *seq > after).chain(self.late_mentions_in(account, room))
+        let after = self.of(account_id, room).unwrap_or_default();
+        self.mentions_in(account_id, room)
+            .filter(|seq| *seq > after)
+            .chain(self.late_mentions_in(account_id, room))
+            .count()
     }
 
     /// Returns the messages that an account had read before an edit made them mention it.
@@ -62,26 +63,23 @@ impl ReadMarkers {
         self.of(account, room).or_else(evicted)
     }
 
-    /// Returns whether an inbox item is unread. An invitation has the number 0.
-    pub(crate) fn is_unread(&self, account: AccountId, room: RoomId, seq: Seq) -> bool {
+    /// Returns whether an inbox item is unread, unless `unread_replies` decides.
+    pub(in crate::chat) fn is_unread(&self, account: AccountId, room: RoomId, seq: Seq) -> bool {
         let follows_marker = || self.last_read(account, room).is_none_or(|read| read < seq);
         self.replies.is_unread((room, account, seq)).unwrap_or_else(follows_marker)
             || self.late_mentions_in(account, room).any(|other| other == seq)
             || (self.of(account, room).is_none() && self.mentions_in(account, room).any(|other| other == seq))
     }
 
-    /// Returns whether a message is a reply that the account reads in its thread, whatever the read marker is.
-    pub(crate) fn is_read_in_thread(&self, account: AccountId, room: RoomId, seq: Seq) -> bool {
-        self.replies.is_unread((room, account, seq)).is_some()
-    }
-
     pub(crate) fn has_unread_reply_near(&self, account: AccountId, room: RoomId, marker: Seq) -> bool {
+        let is_near = |(seq, _): &(Seq, Seq)| (before_shown(marker).next()..=marker).contains(seq);
         self.replies.has_unread_near((room, account), marker)
+            || self.unread_replies.table.get((room, account)).iter().any(is_near)
     }
 
     /// Returns the number of replies that are read in their threads, of all accounts.
     pub(crate) fn reply_count(&self) -> usize {
-        self.replies.table.len()
+        self.replies.table.len() + self.unread_replies.table.len()
     }
 
     /// Returns the value of a marker after the account has read up to `seq`. It never decreases.
@@ -164,6 +162,7 @@ impl ReadMarkers {
             self.forget_mentions(account, room);
         }
         self.own.forget_room(room);
+        self.unread_replies.table.remove((room, AccountId(0))..=(room, AccountId(u64::MAX)), |_| true);
         self.evicted.remove(&room);
     }
 
@@ -175,6 +174,7 @@ impl ReadMarkers {
             self.by_room.clear((room, account));
         }
         self.own.forget_account(account);
+        self.unread_replies.table.remove(.., |(_, other)| *other == account);
         self.evicted_accounts.remove(&account);
     }
 

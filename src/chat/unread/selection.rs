@@ -43,7 +43,7 @@ impl Unread {
     }
 
     /// Returns up to `count` items of an account's inbox with an id in the range, starting at the oldest or the newest.
-    /// `is_readable` says whether the caller may read a room. `has_resolutions` adds the resolutions of alerts.
+    /// `accepts` must check that the caller may read the room. `has_resolutions` adds the resolutions of alerts.
     pub(crate) fn select_inbox(
         &self,
         access: Access<'_>,
@@ -51,7 +51,7 @@ impl Unread {
         account: AccountId,
         (ids, is_newest_first): (RangeInclusive<Lamport>, bool),
         (count, has_resolutions): (usize, bool),
-        is_readable: impl Fn(&Room) -> bool,
+        accepts: impl Fn(&Room, &Reference) -> bool,
     ) -> Selection {
         let mut selection = Selection::default();
         if ids.is_empty() {
@@ -73,21 +73,22 @@ impl Unread {
             let mut items =
                 items.into_iter().zip([true, false, false]).filter_map(|(item, is_own)| Some((item?, is_own)));
             let shown = items.find(|(item, is_personal)| {
-                self.is_shown(access, messages, account, (item, *is_personal), has_resolutions, &is_readable)
+                self.is_shown(access, messages, account, (item, *is_personal), has_resolutions)
             });
+            let shown =
+                shown.filter(|((.., item), _)| access.rooms.get(item.room).is_some_and(|room| accepts(room, item)));
             selection.items.extend(shown.map(|((id, _, reference), _)| (id, reference)));
             (selection.scanned, last) = (selection.scanned + 1, Some(id));
         }
     }
 
-    fn is_shown(
+    pub(super) fn is_shown(
         &self,
         access: Access<'_>,
         messages: &Messages,
         account: AccountId,
         ((_, index, item), is_personal): (&Item, bool),
         has_resolutions: bool,
-        is_readable: impl Fn(&Room) -> bool,
     ) -> bool {
         let Some(room) = access.rooms.get(item.room) else { return false };
         let default =
@@ -109,7 +110,6 @@ impl Unread {
             && access.env.existed_at(account, *index)
             && *index > access.env.trimmed
             && !messages.is_deleted(room.id, item.quotes)
-            && is_readable(room)
     }
 
     /// Returns whether a reader who is not responsible for an alert is notified of it.

@@ -1,8 +1,8 @@
 //! Writes the read markers, inboxes and notification levels to a snapshot, and validates what it restores from one.
 
 use super::Unread;
-use super::counts::is_marker_evictable;
 use super::marker_table::Marker;
+use super::marking::is_marker_evictable;
 use crate::chat::access::Access;
 use crate::chat::snapshot::checks::check_chunk_len;
 use crate::chat::snapshot::records::{Record, UnreadRecord};
@@ -38,6 +38,8 @@ impl Unread {
         out.pairs(markers.replies.table.iter(), |key, it| {
             Record::Unread(UnreadRecord::ThreadReply(key, it.value, it.rank))
         });
+        out.pairs(self.baselines.table.parts(), |room, rows| Record::Unread(UnreadRecord::Baselines(room, rows)));
+        out.pairs(markers.unread_replies.table.parts(), |key, it| Record::Unread(UnreadRecord::Replies(key, it)));
     }
 
     pub(in crate::chat) fn restore_row(&mut self, access: Access<'_>, row: SnapshotRow) -> Result<(), SnapshotError> {
@@ -104,6 +106,17 @@ impl Unread {
             }
             UnreadRecord::ThreadReply(key, is_unread, rank) => {
                 (rank <= access.env.applied.0).then(|| markers.replies.insert(key, is_unread, rank))
+            }
+            _ if !access.env.tracks_unread() => None,
+            UnreadRecord::Baselines(room, rows) => {
+                rows.iter().all(|(_, seq)| access.rooms.has_reached((room, *seq))).then_some(())?;
+                self.baselines.table.restore(room, &rows, limits::UNREAD_BASELINES_MAX)
+            }
+            UnreadRecord::Replies(reader @ (room, account), replies) => {
+                check_marked_message(access, account, room, replies.last()?.0).ok()?;
+                let table = &mut markers.unread_replies.table;
+                table.restore(reader, &replies, limits::UNREAD_REPLIES_MAX)?;
+                (table.get(reader).len() <= limits::UNREAD_REPLIES_PER_ROOM_MAX).then_some(())
             }
         }
     }

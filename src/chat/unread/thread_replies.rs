@@ -1,5 +1,5 @@
 //! Whether accounts have read the replies that notified them and stay in their threads. A client that hides such a reply
-//! in the room moves the read marker past it unseen, so the marker cannot tell. Empty below feature level 8.
+//! in the room moves the read marker past it unseen, so the marker cannot tell. Used only at feature level 8.
 
 use std::ops::Bound;
 
@@ -36,6 +36,11 @@ impl ThreadReplies {
         }
     }
 
+    pub fn unread(&self, reader: (RoomId, AccountId)) -> impl Iterator<Item = Seq> {
+        let unread = self.between(reader, Seq(0), Seq(u64::MAX)).filter(|(_, is_unread)| *is_unread);
+        unread.map(|((.., seq), _)| seq).take(limits::UNREAD_REPLIES_PER_ROOM_MAX)
+    }
+
     /// Returns whether a client that shows all replies reads one by sending this read marker again.
     pub fn has_unread_near(&self, (room, account): (RoomId, AccountId), marker: Seq) -> bool {
         self.between((room, account), before_shown(marker), marker).any(|(_, is_unread)| is_unread)
@@ -62,6 +67,7 @@ impl ThreadReplies {
     }
 }
 
-fn before_shown(marker: Seq) -> Seq {
+/// Returns the last message that a client may not have shown when it sends a read marker.
+pub(super) fn before_shown(marker: Seq) -> Seq {
     Seq(marker.0.saturating_sub(limits::SHOWN_WITH_MARKER.into()))
 }

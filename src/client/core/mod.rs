@@ -432,6 +432,7 @@ impl ClientCore {
             | Response::Account { .. }
             | Response::Alerts { .. }
             | Response::Inbox { .. }
+            | Response::Unread { .. }
             | Response::NotificationSettings { .. }) => self.on_query_response(now, response),
             // The core leaves it to the server to check sizes.
             Response::MessageLimit { .. } => {}

@@ -4,7 +4,7 @@ use super::ticket::Ticket;
 use crate::limits;
 use crate::model::{
     AlertSettings, EventTime, InboxPage, MonitorInfo, NotificationSettings, OpenAlert, Request, Response, StartAt,
-    Watched,
+    UnreadQuery, UnreadRoom, Watched,
 };
 use crate::types::RoomId;
 
@@ -20,6 +20,8 @@ pub enum NotificationQuery {
     Settings { room: Option<RoomId> },
     /// Get the alert settings of `room`, or the monitors of all rooms, starting after the monitor `after`.
     AlertSettings { room: Option<RoomId>, after: Option<(RoomId, String)> },
+    /// Get what the user has not read in `room`, or in all rooms after `after`.
+    Unread { room: Option<RoomId>, after: RoomId },
 }
 
 /// An event about alerts or notifications.
@@ -38,6 +40,8 @@ pub enum NotificationEvent {
     Unmatched { room: RoomId, mentions: Vec<String> },
     /// The alert settings, with the monitors of all pages.
     AlertSettings { ticket: Ticket, settings: Box<AlertSettings> },
+    /// The unread rooms of all pages.
+    Unread { ticket: Ticket, rooms: Vec<UnreadRoom> },
 }
 
 impl NotificationQuery {
@@ -71,6 +75,7 @@ pub(super) struct Progress {
     /// The alerts of the pages so far.
     alerts: Vec<OpenAlert>,
     monitors: Vec<MonitorInfo>,
+    unread: Vec<UnreadRoom>,
     /// Whether any of those pages may be out of date.
     is_stale: bool,
     /// Whether something may have changed since the first page was requested.
@@ -101,6 +106,9 @@ impl Progress {
             NotificationQuery::Inbox { from, watch } => Request::Inbox { id, from, watch },
             NotificationQuery::AlertSettings { room, ref after } => {
                 Request::AlertSettings { id, room, after: after.clone() }
+            }
+            NotificationQuery::Unread { room, after } => {
+                Request::Unread { id, query: UnreadQuery { room, after, ..UnreadQuery::default() } }
             }
             NotificationQuery::Settings { room } => Request::NotificationSettings { id, room },
         }
@@ -184,6 +192,14 @@ impl Progress {
                 }
                 (settings.monitors, settings.fresh) = (std::mem::take(&mut self.monitors), !self.is_stale);
                 (NotificationEvent::AlertSettings { ticket, settings }, false)
+            }
+            (Response::Unread { mut page, .. }, NotificationQuery::Unread { after, .. }) => {
+                self.unread.append(&mut page.rooms);
+                if let Some(last) = page.more.filter(|last| last > after && self.unread.len() < limits::ROOMS_MAX) {
+                    *after = last;
+                    return (None, Next::Request);
+                }
+                (NotificationEvent::Unread { ticket, rooms: std::mem::take(&mut self.unread) }, false)
             }
             _ => return (None, Next::Retry),
         };

@@ -39,9 +39,15 @@ impl PendingQuery {
         matches!(self.query, Query::Notifications(_) | Query::Messages(_) | Query::Users { .. } | Query::OwnFiles(_))
     }
 
+    /// Returns whether it is the query that release 0.3.0 does not know.
+    fn is_unread(&self) -> bool {
+        matches!(self.query, Query::Notifications(NotificationQuery::Unread { .. }))
+    }
+
     /// Returns whether a server can know `WatchCluster` and the other new queries, but not this one.
     fn is_newest(&self) -> bool {
-        matches!(self.query, Query::OwnFiles(_) | Query::Notifications(NotificationQuery::AlertSettings { .. }))
+        self.is_unread()
+            || matches!(self.query, Query::OwnFiles(_) | Query::Notifications(NotificationQuery::AlertSettings { .. }))
             || matches!(&self.query, Query::Messages(query) if matches!(query.selection, Selection::History(_)))
     }
 
@@ -165,7 +171,8 @@ impl ClientQueries {
     /// the server sends one for each request, in order. A server that does not know the newest kinds may know all the others.
     pub(super) fn pop_unknown(&mut self) -> Option<Ticket> {
         let newer = self.pending.iter().enumerate().filter(|(_, entry)| entry.is_new());
-        let (.., at) = newer.filter_map(|(at, entry)| Some((!entry.is_newest(), entry.sent?.0, at))).min()?;
+        let (.., at) =
+            newer.filter_map(|(at, entry)| Some((!entry.is_unread(), !entry.is_newest(), entry.sent?.0, at))).min()?;
         Some(self.pending.remove(at).ticket)
     }
 
@@ -241,6 +248,7 @@ impl ClientQueries {
             | Response::Alerts { id, .. }
             | Response::AlertSettings { id, .. }
             | Response::Inbox { id, .. }
+            | Response::Unread { id, .. }
             | Response::NotificationSettings { id, .. }
             | Response::Refused { id, .. } => *id,
             _ => return QueryResult::Nothing,

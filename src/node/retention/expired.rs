@@ -46,14 +46,20 @@ impl ExpiredMessages {
         None
     }
 
-    pub fn on_read(&mut self, now: Tick, result: LinkResult) {
+    /// Returns the rooms in which further messages have expired.
+    pub fn on_read(&mut self, now: Tick, result: LinkResult) -> Vec<RoomId> {
         self.is_reading = false;
         match (result, &mut self.pass) {
             (LinkResult::Expired(rooms), Some((_, after))) => {
                 *after = rooms.last().map_or(*after, |(room, _)| *room);
-                self.last.extend(rooms);
+                let changed =
+                    rooms.into_iter().filter(|(room, seq)| self.last.insert(*room, *seq).unwrap_or_default() < *seq);
+                changed.map(|(room, _)| room).collect()
             }
-            _ => self.retry_at = now.after(limits::EXPIRED_ROOMS_RETRY_INTERVAL),
+            _ => {
+                self.retry_at = now.after(limits::EXPIRED_ROOMS_RETRY_INTERVAL);
+                Vec::new()
+            }
         }
     }
 }

@@ -55,6 +55,8 @@ frame_types! {
     SEEN_IN_TIMELINE = 42 since 2 => SeenInTimeline { room, seq };
     STANDING = 43 since 2;
     TEST_ENDPOINT = 44 since 2 => TestEndpoint { id, name, recipient };
+    UNREAD = 45 since 2 => Unread { id, query };
+    EARLIER_INBOX = 46 since 2 => EarlierInbox { id, filter };
 }
 
 /// A decoded client frame.

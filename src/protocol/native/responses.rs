@@ -62,6 +62,7 @@ frame_types! {
     UNMATCHED = 40 since 2 => Unmatched { room, mentions };
     TYPING = 41 since 2 => Typing { room, thread, user };
     IDENTITY = 42 since 2 => Identity { room, event, message };
+    UNREAD = 43 since 2 => Unread { id, page };
 }
 
 /// A decoded server frame.

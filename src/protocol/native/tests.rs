@@ -488,7 +488,9 @@ fn golden_bytes_of_membership_requests() {
 
 #[test]
 fn golden_bytes_of_alert_chunks_own_files_and_typing() {
-    use crate::model::{AlertChunks, OwnFile, OwnFiles};
+    use crate::model::{
+        AlertChunks, InboxFilter, OwnFile, OwnFiles, UnreadPage, UnreadQuery, UnreadRoom, UnreadThread,
+    };
     let (file, room_id, seq) = (crate::types::FileId(7), RoomId(1), Seq(2));
     for (request, golden) in [
         (Request::AlertChunks { id: 5, after: (room_id, seq), known: vec![9], watch: true }, "2305 0102 0109 01"),
@@ -497,6 +499,17 @@ fn golden_bytes_of_alert_chunks_own_files_and_typing() {
         (Request::Typing { room: room_id, thread: Some(seq) }, "28 01 0102"),
         (Request::WatchTyping { room: Some(room_id) }, "29 0101"),
         (Request::SeenInTimeline { room: room_id, seq }, "2a 01 02"),
+        (
+            Request::Unread {
+                id: 5,
+                query: UnreadQuery { after: room_id, room: None, since: Some(crate::types::LogIndex(7)), watch: true },
+            },
+            "2d05 01 00 0107 01",
+        ),
+        (
+            Request::EarlierInbox { id: 5, filter: InboxFilter { before: Lamport(9), reason: None, unread: true } },
+            "2e05 09 00 01",
+        ),
     ] {
         let mut out = Vec::new();
         encode_request(&request, &mut out);
@@ -506,8 +519,13 @@ fn golden_bytes_of_alert_chunks_own_files_and_typing() {
     let chunks = AlertChunks { chunks: vec![(9, Vec::new())], more: Some((room_id, seq)), fresh: true };
     let files = vec![OwnFile { id: file, name: "a".into(), size: 3, room: "b".into(), room_id, seq }];
     let files = OwnFiles { files, hidden: 4, more: None, count: 5, bytes: 6, quota_bytes: 8, fresh: true };
+    let threads = vec![UnreadThread { thread: Seq(1), replies: vec![seq] }];
+    let rooms =
+        vec![UnreadRoom { room: room_id, seq, unread: 3, mentioned: vec![seq], threads, ..UnreadRoom::default() }];
+    let unread = UnreadPage { rooms, more: Some(room_id), fresh: true, ..UnreadPage::default() };
     for (response, golden) in [
         (Response::AlertChunks { id: 5, page: chunks }, "2505 010900 010102 01"),
+        (Response::Unread { id: 5, page: unread }, "2b05 01 01 00 020003 0102 00 01010102 0101 00 00 01"),
         (Response::OwnFiles { id: 5, page: files }, "2605 01 07 0161 03 0162 0102 04 00 050608 01"),
         (Response::Typing { room: room_id, thread: None, user: "a".into() }, "29 01 00 0161"),
         (

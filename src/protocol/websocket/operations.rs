@@ -144,6 +144,11 @@ pub(super) enum WebSocketOperation {
         room: RoomId,
         seq: Seq,
     },
+    UnreadReplies {
+        room: RoomId,
+        thread: Seq,
+        replies: Vec<Seq>,
+    },
     ReadReplies {
         room: RoomId,
         replies: Vec<Seq>,
@@ -257,6 +262,9 @@ impl WebSocketOperation {
             WebSocketOperation::MarkUnread { room, seq } => personal(PersonalChange::MarkUnread { room, seq }),
             WebSocketOperation::ReadReplies { room, replies } => {
                 personal(PersonalChange::ReadReplies { room, replies })
+            }
+            WebSocketOperation::UnreadReplies { room, thread, replies } => {
+                personal(PersonalChange::UnreadReplies { room, thread, replies })
             }
             WebSocketOperation::FullName { name } => personal(PersonalChange::FullName(name)),
             WebSocketOperation::CancelFile { file } => Operation::CancelFile { file },

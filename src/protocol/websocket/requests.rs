@@ -11,9 +11,10 @@ use super::members::MemberChangeJson;
 use super::operations::WebSocketOperation;
 use crate::limits;
 use crate::model::{
-    AccountRequest, AdminRequest, DestinationId, DestinationRequest, EventMark, FileCursor, FileRequest, KeySecret,
-    KeySpec, MessageQuery, MonitorCursor, NewDestination, OperationHeader, OwnershipRequest, POST_SCOPE, Request,
-    Scope, Search, SecretString, Selection, SequencedOperation, StartAt, StopAt, TokenScope,
+    AccountRequest, AdminRequest, DestinationId, DestinationRequest, EventMark, FileCursor, FileRequest, InboxFilter,
+    InboxReason, KeySecret, KeySpec, MessageQuery, MonitorCursor, NewDestination, OperationHeader, OwnershipRequest,
+    POST_SCOPE, Request, Scope, Search, SecretString, Selection, SequencedOperation, StartAt, StopAt, TokenScope,
+    UnreadQuery,
 };
 use crate::protocol::ClientMessage;
 use crate::protocol::json::{Document, nodes_at_most};
@@ -249,6 +250,22 @@ enum WebSocketRequest {
         #[serde(default)]
         watch: bool,
     },
+    EarlierInbox {
+        id: u64,
+        before: Lamport,
+        reason: Option<InboxReason>,
+        #[serde(default)]
+        unread: bool,
+    },
+    Unread {
+        id: u64,
+        #[serde(default)]
+        after: RoomId,
+        room: Option<RoomId>,
+        since: Option<LogIndex>,
+        #[serde(default)]
+        watch: bool,
+    },
     NotificationSettings {
         id: u64,
         room: Option<RoomId>,
@@ -465,6 +482,12 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
                 InboxFrom::Time(ms) => StartAt::Time(ms),
             };
             Request::Inbox { id, from, watch }
+        }
+        WebSocketRequest::EarlierInbox { id, before, reason, unread } => {
+            Request::EarlierInbox { id, filter: InboxFilter { before, reason, unread } }
+        }
+        WebSocketRequest::Unread { id, after, room, since, watch } => {
+            Request::Unread { id, query: UnreadQuery { after, room, since, watch } }
         }
         WebSocketRequest::NotificationSettings { id, room } => Request::NotificationSettings { id, room },
         WebSocketRequest::FinishFile { id, file, size } => {

@@ -13,7 +13,7 @@ use crate::model::{
     Ack, AlertChunks, AlertSettings, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse, HistoryCheck,
     HistoryInfo, Hit, HomesJson, InboxItem, InboxPage, LinkStatus, MemberRole, Notice, NotificationSettings, OpenAlert,
     Outcome, OwnFiles, OwnMessages, Privacy, Problem, QuorumJson, Response, RoomEvent, RoomInfo, RoomRole, ThreadPlace,
-    UserInfo, Watched, is_bot, participants_of,
+    UnreadPage, UserInfo, Watched, is_bot, participants_of,
 };
 use crate::protocol::websocket::frame;
 use crate::protocol::wire::peer;
@@ -196,6 +196,11 @@ enum WebSocketResponse<'a> {
         cursor: Lamport,
         more: bool,
         fresh: bool,
+    },
+    Unread {
+        id: u64,
+        #[serde(flatten)]
+        page: &'a UnreadPage,
     },
     NotificationSettings {
         id: u64,
@@ -493,6 +498,7 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         Response::Pong { id } => WebSocketResponse::Pong { id: *id },
         Response::Account { id, told } => return frame(&AccountResponseJson::new(*id, told), out),
         Response::AlertChunks { id, page } => WebSocketResponse::AlertChunks { id: *id, page },
+        Response::Unread { id, page } => WebSocketResponse::Unread { id: *id, page },
         Response::OwnFiles { id, page } => WebSocketResponse::OwnFiles { id: *id, page },
         Response::Users { id, users, more } => {
             let users = users

@@ -7,7 +7,8 @@ use syncnet::internals::open_alert;
 use syncnet::model::{Amendment, EventKind, OpenAlert, RoomEvent};
 use syncnet::types::{FeatureLevel, RoomId, Seq};
 
-use super::model::{Model, Step};
+use super::model::Model;
+use super::tables::Step;
 use super::timeline::{alert_priority, amendment_of, is_resolution, key_of};
 use crate::sim::coverage::Coverage;
 

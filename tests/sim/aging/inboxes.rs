@@ -1,11 +1,15 @@
 //! The model of the inboxes. A full table loses its oldest read item, or else the oldest of the sender with the most.
 
-use syncnet::model::{InboxPage, InboxReason};
+use std::collections::BTreeSet;
+
+use super::unread;
+use syncnet::model::{InboxFilter, InboxPage, InboxReason};
 use syncnet::types::{Lamport, LogIndex, RoomId, Seq};
 
-use super::model::{Model, Step};
+use super::model::Model;
 use super::principals::{ACCOUNTS, Kind, heaviest_user};
 use super::room::Moment;
+use super::tables::Step;
 use super::workload::ON_CALL;
 use crate::sim::coverage::Coverage;
 
@@ -14,14 +18,26 @@ pub struct Item {
     pub index: LogIndex,
     pub room: RoomId,
     pub seq: Seq,
-    id: Lamport,
+    pub id: Lamport,
     /// `None` for all readers of the room. Those items have their own table.
-    account: Option<usize>,
-    reason: InboxReason,
+    pub account: Option<usize>,
+    pub reason: InboxReason,
     /// `None` once the item was read.
     sender: Option<u8>,
     /// The account that has written the message with its login, and is not notified.
     writer: Option<usize>,
+}
+
+impl Item {
+    fn new(step: &Step<'_>, (account, reason): (Option<usize>, InboxReason)) -> Item {
+        let (index, id, seq, sender) =
+            (step.now.index, step.event.lamport, step.event.subject(), Some(step.sender.user()));
+        Item { index, room: step.room.id, seq, id, account, reason, sender, writer: writer(step) }
+    }
+}
+
+fn writer(step: &Step<'_>) -> Option<usize> {
+    step.sender.account.filter(|_| step.sender.kind == Kind::Login && !step.is_escalation)
 }
 
 #[derive(Clone, Default)]
@@ -32,10 +48,10 @@ pub struct Inboxes {
 
 impl Inboxes {
     /// Applies an event. Returns whether it has notified the account of its own sender.
-    pub fn apply(&mut self, step: &Step<'_>, is_alert: bool, followers: &[usize], counts: &mut Coverage) -> bool {
+    pub fn apply(&mut self, step: &Step<'_>, is_alert: bool, counts: &mut Coverage) -> bool {
         let Step { room, event, sender, .. } = *step;
         let Some(text) = event.what.text() else { return false };
-        let writer = sender.account.filter(|_| sender.kind == Kind::Login && !step.is_escalation);
+        let writer = writer(step);
         // A text has at most one mention, at its end.
         let mention = text.rsplit_once(" @").map(|(_, name)| ACCOUNTS.iter().position(|it| *it == name));
         let mention = mention.filter(|it| it.is_none() || (*it != writer && room.is_readable(*it)));
@@ -54,14 +70,34 @@ impl Inboxes {
             let others = [Some(0), Some(1)].into_iter().filter(|it| *it != sender.account && Some(*it) != mention);
             wanted.extend(others.map(|account| (account, InboxReason::Direct)));
         }
-        let (index, id, seq, user) = (step.now.index, event.lamport, event.subject(), Some(sender.user()));
-        let item = |(account, reason)| Item { index, room: room.id, seq, id, account, reason, sender: user, writer };
-        wanted.into_iter().for_each(|wanted| self.add(item(wanted), step.capacity, counts));
-        let is_notified = |account| self.items.iter().any(|it| it.id == id && [None, account].contains(&it.account));
-        let others: Vec<_> = followers.iter().copied().map(Some).filter(|account| !is_notified(*account)).collect();
-        let notifies_sender = writer.is_none() && is_notified(sender.account);
-        others.into_iter().for_each(|account| self.add(item((account, InboxReason::Message)), step.capacity, counts));
-        notifies_sender
+        wanted.into_iter().for_each(|wanted| self.add(Item::new(step, wanted), step.capacity, counts));
+        writer.is_none() && self.is_notified(step, sender.account)
+    }
+
+    fn is_notified(&self, step: &Step<'_>, account: Option<usize>) -> bool {
+        self.items.iter().any(|it| it.id == step.event.lamport && [None, account].contains(&it.account))
+    }
+
+    /// Notifies the followers of a reply's thread. Returns them and the accounts that it has addressed.
+    pub fn notify_followers(&mut self, step: &Step<'_>, followers: &[usize], counts: &mut Coverage) -> BTreeSet<usize> {
+        let addressed = self.items.iter().filter(|it| it.id == step.event.lamport).filter_map(|it| it.account);
+        let all = addressed.chain(followers.iter().copied()).collect();
+        for account in Vec::from_iter(followers.iter().copied().map(Some).filter(|it| !self.is_notified(step, *it))) {
+            self.add(Item::new(step, (account, InboxReason::Message)), step.capacity, counts);
+        }
+        all
+    }
+
+    /// Returns the items of an account, oldest first.
+    pub fn shown(&self, model: &Model, account: usize, at: Moment) -> Vec<Item> {
+        let mut items = self.items.clone();
+        items.retain(|it| it.account.is_none_or(|own| own == account) && it.writer != Some(account));
+        items.retain(|it| at.has(it.index) && model.tables(model.moment(it.index)).unread.accounts > account);
+        items
+            .retain(|it| model.room(it.room).is_readable(Some(account)) && !model.room(it.room).is_deleted(it.seq, at));
+        items.sort_by_key(|it| (it.id, it.account.is_none()));
+        items.dedup_by_key(|it| it.id);
+        items
     }
 
     fn add(&mut self, item: Item, capacity: usize, counts: &mut Coverage) {
@@ -87,16 +123,17 @@ impl Inboxes {
         &self,
         model: &Model,
         account: usize,
-        page: &InboxPage,
+        (page, filter): (&InboxPage, Option<&InboxFilter>),
         (at, last): (Moment, Moment),
     ) -> Result<&'static str, String> {
-        let mut items = self.items.clone();
-        items.retain(|it| it.account.is_none_or(|own| own == account) && it.writer != Some(account));
-        items.retain(|it| at.has(it.index) && (it.id <= page.cursor || !page.more));
-        items
-            .retain(|it| model.room(it.room).is_readable(Some(account)) && !model.room(it.room).is_deleted(it.seq, at));
-        items.sort_by_key(|it| (it.id, it.account.is_none()));
-        items.dedup_by_key(|it| it.id);
+        let mut items = self.shown(model, account, at);
+        if let Some(filter) = filter {
+            items.retain(|it| it.id < filter.before && filter.reason.is_none_or(|reason| reason == it.reason));
+            items.retain(|it| it.id >= page.cursor || !page.more);
+            items.reverse();
+        } else {
+            items.retain(|it| it.id <= page.cursor || !page.more);
+        }
         let actual: Vec<_> = page.items.iter().map(|it| (it.id.0, it.room_id.0, it.seq.0, it.reason)).collect();
         let expected: Vec<_> = items.iter().map(|it| (it.id.0, it.room.0, it.seq.0, it.reason)).collect();
         ensure!(actual == expected, "an inbox differs from the model: {actual:?} instead of {expected:?}");
@@ -104,7 +141,10 @@ impl Inboxes {
             let text_at = |index| model.room(item.room_id).current(item.seq, model.moment(LogIndex(index))).what.text();
             let is_current = (at.index.0..=last.index.0).any(|index| text_at(index) == Some(&item.text));
             ensure!(is_current, "an inbox item has an outdated text: {item:?}");
-            let compare_at = |index| model.tables(model.moment(LogIndex(index))).replies.compare(account, item);
+            let compare_at = |index| {
+                let at = model.moment(LogIndex(index));
+                model.tables(at).replies.compare(account, item).and(unread::compare_item(model, account, item, at))
+            };
             (at.index.0..=last.index.0).map(compare_at).reduce(Result::or).expect("a position")?;
         }
         Ok("inboxes compared")

@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use syncnet::model::RoomInfo;
 use syncnet::types::{LogIndex, RoomId, Seq};
 
-use super::model::{Model, Step};
+use super::model::Model;
 use super::principals::{ACCOUNTS, Kind};
 use super::readers::Query;
 use super::room::{Moment, Room};
+use super::tables::Step;
 use crate::sim::coverage::Coverage;
 
 /// Beyond this many own messages after a marker, some may count as unread.
@@ -84,7 +85,8 @@ impl Markers {
     /// Applies a post that has not notified its own sender.
     pub fn post(&mut self, &Step { room, event, sender, now, capacity, .. }: &Step<'_>) {
         let Some(account) = sender.account.filter(|_| sender.kind != Kind::Bot) else { return };
-        let since = self.last_read(account, room).map_or(LogIndex(0), |_| now.index);
+        let is_counted = !room.messages[&event.seq].is_legacy || self.last_read(account, room).is_some();
+        let since = if is_counted { now.index } else { LogIndex(0) };
         let own = self.own.entry((account, room.id)).or_insert(OwnMessages { is_read: true, ..Default::default() });
         if std::mem::take(&mut own.is_read) {
             own.since = since;
@@ -101,31 +103,38 @@ impl Markers {
     pub fn compare(
         &self,
         model: &Model,
-        &Query { account, counted_trim, .. }: &Query,
+        query: &Query,
         rooms: &[RoomInfo],
         at: Moment,
     ) -> Result<&'static str, String> {
-        for room in model.rooms.iter().filter(|room| room.is_readable(Some(account))) {
+        for room in model.rooms.iter().filter(|room| room.is_readable(Some(query.account))) {
             let actual = rooms.iter().find(|info| info.room == room.id).ok_or("a room is not listed")?.unread.0;
-            let last = room.messages.values().rfind(|it| it.index <= at.index).map_or(Seq(0), |it| it.event.seq);
-            let read = self.last_read(account, room).unwrap_or(last);
-            let own = self.own.get(&(account, room.id)).map_or(&[][..], |own| &own.numbers);
-            let is_shown = |seq: &Seq| !matches!(room.messages[seq].thread, Some((_, true)));
-            let later = || (read.0 + 1..=last.0).map(Seq).filter(|seq| !own.contains(seq) && is_shown(seq));
-            let inexact = own.iter().filter(|seq| **seq > read).skip(EXACT_OWN_MESSAGES_MAX);
-            let is_unread = |seq: &Seq| room.is_visible(*seq, at);
-            let expected = later().filter(is_unread).count() as u64;
-            // A message that is hidden only through its key still counts, and so does one whose expiry the server has yet to read.
-            let others = later().filter(|seq| !is_unread(seq)).map(|seq| &room.messages[&seq]);
-            let others = others.filter(|it| it.index > counted_trim && (it.is_unlisted || !at.has(it.index)));
-            let slack = (others.count() + inexact.count()) as u64;
-            let is_right = (expected..=expected + slack).contains(&actual);
-            ensure!(
-                is_right,
-                "an unread count differs from the model: {actual} instead of {expected} in room {}",
-                room.id
-            );
+            self.compare_count(model, query, room, actual, at)?;
         }
         Ok("unread counts compared")
+    }
+
+    pub fn compare_count(
+        &self,
+        model: &Model,
+        query: &Query,
+        room: &Room,
+        actual: u64,
+        at: Moment,
+    ) -> Result<(), String> {
+        let account = query.account;
+        let last = room.messages.values().rfind(|it| it.index <= at.index).map_or(Seq(0), |it| it.event.seq);
+        let read = self.last_read(account, room).or(model.tables(at).unread.baseline(account, room.id)).unwrap_or(last);
+        let own = self.own.get(&(account, room.id)).map_or(&[][..], |own| &own.numbers);
+        let is_shown = |seq: &Seq| !matches!(room.messages[seq].thread, Some((_, true)));
+        let later = || (read.0 + 1..=last.0).map(Seq).filter(|seq| !own.contains(seq) && is_shown(seq));
+        let inexact = own.iter().filter(|seq| **seq > read).skip(EXACT_OWN_MESSAGES_MAX);
+        let is_unread = |seq: &Seq| room.is_visible(*seq, at);
+        let expected = later().filter(is_unread).count() as u64;
+        let others = later().filter(|seq| query.may_still_count(room, *seq, at));
+        let slack = (others.count() + inexact.count()) as u64;
+        let is_right = (expected..=expected + slack).contains(&actual);
+        ensure!(is_right, "an unread count differs from the model: {actual} instead of {expected} in room {}", room.id);
+        Ok(())
     }
 }

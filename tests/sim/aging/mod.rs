@@ -5,11 +5,12 @@
 //! |---|---|
 //! | `principals`, `workload` | who the users are, and what they send |
 //! | `writers`, `readers` | send operations until they are acknowledged, and queries once |
-//! | `model`, `room`, `spans`, `timeline` | follow the committed log: permissions, versions and deletions, what a client shows |
-//! | `alerts`, `inboxes`, `keys`, `markers`, `threads` | the tables whose eviction users can see |
+//! | `model`, `tables`, `room`, `spans`, `timeline` | follow the committed log: permissions, versions and deletions, what a client shows |
+//! | `alerts`, `inboxes`, `keys`, `markers`, `replies`, `unread`, `threads`, `following` | the tables whose eviction users can see |
 //! | `reads`, `pages` | compare responses with the model |
 
 mod alerts;
+mod following;
 mod inboxes;
 mod keys;
 mod markers;
@@ -21,13 +22,15 @@ mod reads;
 mod replies;
 mod room;
 mod spans;
+mod tables;
 mod threads;
 mod timeline;
+mod unread;
 mod workload;
 mod writers;
 
 use syncnet::internals::counted_trim;
-use syncnet::model::Request;
+use syncnet::model::{Operation, Request, UnreadQuery};
 use syncnet::types::{LogIndex, Seq, Span};
 use syncnet::util::rng::Rng;
 
@@ -46,6 +49,7 @@ const PHASES: [(u64, u64); 3] = [(15_000, 20), (49_000, 1_000), (10_000, 30)];
 const SETTLE_TIMEOUT: Span = Span::from_ms(30_000);
 /// The number of steps in which the final state is read.
 const FINAL_STEPS: usize = 100;
+const NEWCOMERS: u8 = 2;
 
 struct Aging {
     rng: Rng,
@@ -111,10 +115,30 @@ impl Aging {
             self.step(world, 20)?;
         }
         self.settle(world)?;
+        self.add_newcomers(world)?;
         self.read_all_rooms(world)?;
         self.await_expired_counts(world)?;
         world.coverage.increment("worlds");
         Ok(())
+    }
+
+    /// Checks that accounts which have opened no room count the messages since their creation.
+    fn add_newcomers(&mut self, world: &mut World) -> Result<(), String> {
+        let (first, mut keys) = (self.model.tables(self.model.now()).unread.accounts, Vec::new());
+        for n in 0..NEWCOMERS {
+            keys.push(principals::add_newcomer(world, n)?);
+            for _ in 0..3 {
+                let room = self.model.rooms[self.rng.below(3) as usize].id;
+                let text = format!("welcome {}", self.model.sent_keys.len());
+                self.model.sent_keys.insert(text.clone(), String::new());
+                self.writers[0].push(Operation::Post { room, text: text.into(), dedup: None });
+            }
+            self.settle(world)?;
+        }
+        for (account, key) in (first..).zip(keys) {
+            self.readers.ask(world, (0, account, key), Request::Unread { id: 1, query: UnreadQuery::default() });
+        }
+        self.settle(world)
     }
 
     /// Checks that new read markers are stored although their table is full. During faults, one can be lost with its server.

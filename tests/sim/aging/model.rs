@@ -2,59 +2,28 @@
 //!
 //! A replica of the real state machine supplies the result and the events of each command. Its state is read only where the
 //! manual allows several outcomes: whether a deletion or an alert follows a link from before feature level 9 through an expired
-//! message, when the inbox items of a deleted message free their space, where an evicted read marker resumes, and who still
-//! follows an old thread.
+//! message, when the inbox items of a deleted message free their space, where an evicted read marker resumes, who still
+//! follows an old thread, and which thread a take or an edit finds without the log.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use syncnet::chat::command::{Change, Command, LeaderCommand, ServerCommand, Stamp};
 use syncnet::chat::{OperationStatus, Reply, State};
 use syncnet::consensus::message::{Entry, EntryKind};
-use syncnet::internals::{
-    PersonalChange, event_identity, event_resolves, notified_accounts, recalled_thread, thread_place,
-};
-use syncnet::model::{Amendment, ErrorCode, EventKind, Operation, Outcome, RoomEvent};
+use syncnet::internals::{PersonalChange, event_identity, event_resolves, recalled_thread, thread_place};
+use syncnet::model::{Amendment, ErrorCode, EventKind, Operation, Outcome, Privacy, RoomEvent};
 use syncnet::protocol::wire::auth::key_id;
 use syncnet::protocol::wire::command::{decode, encode};
 use syncnet::protocol::wire::entry;
-use syncnet::types::{AccountId, Blob, ClientSeq, FeatureLevel, Lamport, LogIndex, RoomId, Seq, SessionId};
+use syncnet::types::{AccountId, Blob, ClientSeq, FeatureLevel, Lamport, LogIndex, Position, RoomId, Seq, SessionId};
 
-use super::EDIT_WINDOW_MS;
-use super::alerts::Alerts;
-use super::inboxes::Inboxes;
-use super::keys::Keys;
-use super::markers::Markers;
 use super::principals::{ACCOUNTS, PRINCIPALS, Principal};
-use super::replies::Replies;
 use super::room::{Message, Moment, Room};
-use super::spans::Spans;
-use super::threads::{self, Threads};
+use super::tables::{Step, Tables};
+use super::threads;
 use super::timeline::amendment_of;
+use super::{EDIT_WINDOW_MS, following};
 use crate::sim::coverage::Coverage;
-
-/// The part of the model that is copied for every log position.
-#[derive(Clone, Default)]
-pub struct Tables {
-    pub alerts: Alerts,
-    pub inboxes: Inboxes,
-    pub keys: Keys,
-    pub markers: Markers,
-    pub replies: Replies,
-    pub spans: Spans,
-    threads: Threads,
-    trimmed: LogIndex,
-}
-
-/// An event that is being applied to the tables. The room already has it.
-pub struct Step<'a> {
-    pub room: &'a Room,
-    pub event: &'a RoomEvent<'static>,
-    /// For an escalation, the sender of the alert.
-    pub sender: &'static Principal,
-    pub is_escalation: bool,
-    pub now: Moment,
-    pub capacity: usize,
-}
 
 pub struct Model {
     /// The last entry that was applied, and the last one of the setup.
@@ -168,6 +137,7 @@ impl Model {
             );
         }
         self.time_ms = stamp.time_ms;
+        self.track_unread(&applied.items, counts);
         self.tables.keys.apply((stamp, command, &applied.result), self.capacity, counts)?;
         match (command, &applied.result) {
             (Command::Open(open), Reply::Opened { result: Ok(session), .. }) => {
@@ -183,6 +153,7 @@ impl Model {
                         ((self.accounts[&account], room), self.replica.read_markers().of(account, room));
                     let first = self.tables.markers.stored(key).min(Seq(seq.0.saturating_sub(10))).next();
                     self.tables.replies.pass(key, first..seq.next(), skips_replies);
+                    self.tables.unread.read((room, key.0), |reply, _| !skips_replies && (first..=seq).contains(&reply));
                     self.set_marker(key, self.tables.markers.advanced(key, seq, stored.unwrap_or_default()), counts);
                 }
             }
@@ -220,6 +191,27 @@ impl Model {
         Ok(())
     }
 
+    /// Applies the upgrade to feature level 9, new accounts, and the messages of all public rooms.
+    fn track_unread(&mut self, events: &[(RoomId, Position, Seq)], counts: &mut Coverage) {
+        self.tables.unread.accounts = self.replica.accounts().count();
+        if !self.tables.unread.is_active && self.replica.level() >= FeatureLevel(9) {
+            self.tables.unread.is_active = true;
+            let old = std::mem::take(&mut self.tables.replies);
+            for account in 0..ACCOUNTS.len() {
+                for (room, seq) in old.unread(account).filter(|(room, seq)| !self.replica.is_deleted(*room, *seq)) {
+                    let root = following::listed_thread(&self.replica, self.room(room), seq);
+                    self.tables.unread.add_reply((room, account), (seq, root), self.capacity, counts);
+                    counts.increment("unread replies migrated");
+                }
+            }
+        }
+        for &(room, _, seq) in events {
+            if seq > Seq(0) && self.replica.room(room).is_some_and(|it| it.privacy() == Privacy::Everybody) {
+                self.tables.unread.post(room, seq, self.capacity, counts);
+            }
+        }
+    }
+
     fn set_marker(&mut self, key: (usize, RoomId), marker: Seq, counts: &mut Coverage) {
         self.tables.markers.set(key, marker, self.index);
         self.tables.markers.evict(key, &self.rooms, self.capacity, counts);
@@ -241,6 +233,7 @@ impl Model {
                 }
                 self.start_thread(command, (room, root), counts)?;
                 self.tables.threads.choose((room, root, is_on, account), self.index, self.capacity);
+                self.tables.unread.read((room, account), |_, thread| !is_on && thread == root);
                 counts.increment("threads followed or unfollowed");
             }
             PersonalChange::MarkUnread { room, seq } => {
@@ -250,7 +243,16 @@ impl Model {
             PersonalChange::ReadReplies { room, ref replies } => {
                 let marker = self.tables.markers.stored((account, room));
                 let read = replies.iter().filter(|seq| self.tables.replies.read((room, account, **seq), marker));
-                counts.add("replies read in their threads", read.count() as u64);
+                let read =
+                    read.count() as u64 + self.tables.unread.read((room, account), |seq, _| replies.contains(&seq));
+                counts.add("replies read in their threads", read);
+            }
+            // The workload's second message is not a reply.
+            PersonalChange::UnreadReplies { room, thread, ref replies }
+                if !self.replica.is_deleted(room, replies[0]) =>
+            {
+                self.tables.unread.add_reply((room, account), (replies[0], thread), self.capacity, counts);
+                counts.increment("replies marked as unread");
             }
             _ => {}
         }
@@ -343,27 +345,7 @@ impl Model {
         let alert = room.messages.get(&seq).and_then(|it| it.quotes).filter(|_| is_escalation);
         let Some(sender) = author.or_else(|| room.messages[&alert?].author) else { return Ok(()) };
         let step = Step { room, event, sender, is_escalation, now, capacity: self.capacity };
-        let Tables { alerts, inboxes, markers, replies, spans, threads, .. } = &mut self.tables;
-        let before = alerts.clone();
-        let is_alert = alerts.apply(&step, &self.replica, counts)?;
-        if event.what.is_message() {
-            before.check_resolution(&step, counts)?;
-            spans.post(&step, (&before, alerts), &self.replica);
-        }
-        inboxes.items.retain(|item| !self.replica.is_deleted(item.room, item.seq));
-        let notified = Vec::from_iter(notified_accounts(&self.replica, event).iter().map(|id| self.accounts[id]));
-        let followers = threads.apply(&step, &notified, counts);
-        if !inboxes.apply(&step, is_alert, &followers, counts)
-            && room.messages.get(&event.seq).is_some_and(Message::is_post)
-        {
-            markers.post(&step);
-        }
-        if let Some((_, true)) = room.messages.get(&event.seq).and_then(|it| it.thread) {
-            for account in BTreeSet::from_iter(notified.iter().chain(&followers)) {
-                replies.add((room.id, *account, event.seq), now.index, self.capacity);
-            }
-        }
-        Ok(())
+        self.tables.apply(&step, &self.replica, &self.accounts, counts)
     }
 
     /// Checks that the manual allows an operation to be refused. It never does because a table is full.

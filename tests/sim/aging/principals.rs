@@ -96,32 +96,46 @@ fn token(secret: KeySecret, label: &str, scope: Scope) -> KeySpec {
     KeySpec { secret, label: label.to_string(), reach: TokenScope { scope, rooms: Vec::new() }, expires_ms: 0 }
 }
 
+fn operator(world: &World) -> KeySecret {
+    KeySecret(operator_key(&world.plan.config.name, world.plan.config.secrets.first()))
+}
+
+fn call(world: &mut World, key: KeySecret, ask: AccountRequest) -> Result<(), String> {
+    let connection = Connection::open(world, 0, key);
+    let response = connection.call(world, Request::Account { id: 1, once: connection.id.0, ask: ask.into() })?;
+    ensure!(matches!(response, Response::Account { .. }), "cannot set up the accounts: {response:?}");
+    connection.close(world);
+    Ok(())
+}
+
+fn add_account(world: &mut World, name: &str, key: KeySecret) -> Result<(), String> {
+    let add = AdminRequest::Add { name: name.to_string(), password: password(name), rank: AccountRole::Member };
+    call(world, operator(world), AccountRequest::Administer(add))?;
+    call(world, key, login(name, key))
+}
+
+/// Creates another account, and returns its key. The cluster must be free of faults.
+pub fn add_newcomer(world: &mut World, number: u8) -> Result<KeySecret, String> {
+    let key = KeySecret([30 + number; 32]);
+    add_account(world, &format!("new{number}"), key).map(|()| key)
+}
+
 /// Creates the accounts and their keys, and shortens the edit window. The cluster must be free of faults.
 pub fn set_up(world: &mut World) -> Result<(), String> {
-    let operator = KeySecret(operator_key(&world.plan.config.name, world.plan.config.secrets.first()));
-    let mut call = |key, ask: AccountRequest| {
-        let connection = Connection::open(world, 0, key);
-        let response = connection.call(world, Request::Account { id: 1, once: connection.id.0, ask: ask.into() })?;
-        ensure!(matches!(response, Response::Account { .. }), "cannot set up the accounts: {response:?}");
-        connection.close(world);
-        Ok(())
-    };
     let first_login = KeySecret([20; 32]);
     let logins = ACCOUNTS.into_iter().zip(PRINCIPALS.iter().map(Principal::secret));
     for (name, key) in logins.chain([(TRAVELER, first_login)]) {
-        let add = AdminRequest::Add { name: name.to_string(), password: password(name), rank: AccountRole::Member };
-        call(operator, AccountRequest::Administer(add))?;
-        call(key, login(name, key))?;
+        add_account(world, name, key)?;
     }
-    call(first_login, AccountRequest::AddKey(token(TRAVELER_TOKEN, "script", Scope::All)))?;
+    call(world, first_login, AccountRequest::AddKey(token(TRAVELER_TOKEN, "script", Scope::All)))?;
     for principal in &PRINCIPALS {
         let request = match principal.kind {
             Kind::Token(scope) => AccountRequest::AddKey(token(principal.secret(), "script", scope)),
             Kind::Bot => AccountRequest::AddBot(token(principal.secret(), principal.name, Scope::Write)),
             Kind::Login | Kind::Guest => continue,
         };
-        call(KeySecret([principal.user(); 32]), request)?;
+        call(world, KeySecret([principal.user(); 32]), request)?;
     }
     let (key, value) = ("chat.edit_window".to_string(), format!("{}s", EDIT_WINDOW_MS / 1_000));
-    call(operator, AccountRequest::Administer(AdminRequest::Configure { key, value, force: false }))
+    call(world, operator(world), AccountRequest::Administer(AdminRequest::Configure { key, value, force: false }))
 }

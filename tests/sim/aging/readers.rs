@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use super::room::{Moment, Room};
 use syncnet::model::{AccountRequest, ErrorCode, KeySecret, Request, Response, StartAt};
-use syncnet::types::{ConnId, Lamport, LogIndex};
+use syncnet::types::{ConnId, Lamport, LogIndex, Seq};
 use syncnet::util::rng::Rng;
 
 use super::model::Model;
@@ -24,6 +25,16 @@ pub struct Query {
     pub sent_at: LogIndex,
     /// The trim point that its unread counts reflected then. They follow a trim after a read of the index.
     pub counted_trim: LogIndex,
+}
+
+impl Query {
+    /// A message that is hidden only through its key still counts, and so does one whose expiry the server has yet to read.
+    pub fn may_still_count(&self, room: &Room, seq: Seq, at: Moment) -> bool {
+        let message = &room.messages[&seq];
+        !room.is_visible(seq, at)
+            && message.index > self.counted_trim
+            && (message.is_unlisted || !at.has(message.index))
+    }
 }
 
 #[derive(Debug, Default)]
@@ -54,6 +65,11 @@ impl Readers {
             true => self.traveler_request(rng),
             false => (PRINCIPALS[account].secret(), workload::query(model, account, rng)),
         };
+        self.ask(world, (server, account, key), request);
+    }
+
+    pub fn ask(&mut self, world: &mut World, (server, account, key): (usize, usize, KeySecret), request: Request) {
+        let sent_at = world.applied(server);
         let connection = Connection::open(world, server, key);
         connection.send(world, request.clone());
         if let Request::Seen { .. } | Request::SeenInTimeline { .. } = request {

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use super::unread;
 use syncnet::model::{
     AccountResponse, Hits, MessagePage, MessageQuery, Request, Response, RoomEvent, Selection, StartAt,
 };
@@ -44,7 +45,13 @@ fn compare(
         (&Request::Subscribe { room, from: StartAt::Position(next), .. }, _) => {
             stream(model.room(room), next, response, at)
         }
-        (_, Response::Inbox { page, .. }) => model.tables(at).inboxes.compare(model, query.account, page, (at, last)),
+        (request, Response::Inbox { page, .. }) => {
+            let filter = if let Request::EarlierInbox { filter, .. } = request { Some(filter) } else { None };
+            model.tables(at).inboxes.compare(model, query.account, (page, filter), (at, last))
+        }
+        (Request::Unread { query: asked, .. }, Response::Unread { page, .. }) => {
+            unread::compare(model, query, asked, page)
+        }
         (_, Response::Alerts { alerts, .. }) => model.tables(at).alerts.compare(model, query.account, alerts),
         (_, Response::WithOwnMessages(response, _)) => compare(model, query, response, (at, last)),
         (_, Response::Rooms { rooms, .. }) => model.tables(at).markers.compare(model, query, rooms, at),

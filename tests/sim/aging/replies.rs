@@ -1,4 +1,4 @@
-//! The model of the replies that stay in their threads: each is unread until a client has shown it.
+//! The model of the replies that stay in their threads at feature level 8: each is unread until a client has shown it.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use syncnet::model::{Amendment, RoomEvent};
+use syncnet::model::{Amendment, EventKind, RoomEvent};
 use syncnet::types::{LogIndex, Position, RoomId, Seq};
 
 use super::principals::Principal;
@@ -103,6 +103,12 @@ impl Message {
 }
 
 impl Room {
+    pub fn was_archived(&self, at: Moment) -> bool {
+        let mut earlier = self.events.iter().rev().filter(|(index, _)| *index <= at.index);
+        earlier.find_map(|(_, it)| if let EventKind::Archived(is_on) = it.what { Some(is_on) } else { None })
+            == Some(true)
+    }
+
     pub fn is_readable(&self, account: Option<usize>) -> bool {
         !self.is_direct || matches!(account, Some(0 | 1))
     }

@@ -7,8 +7,8 @@ use syncnet::chat::State;
 use syncnet::internals::thread_span;
 use syncnet::types::{LogIndex, RoomId, Seq};
 
-use super::model::Step;
 use super::room::{Moment, Room};
+use super::tables::Step;
 use super::timeline::{alert_priority, is_resolution};
 
 #[derive(Clone, Copy, Debug, PartialEq)]

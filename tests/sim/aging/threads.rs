@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use syncnet::types::{LogIndex, RoomId, Seq};
 
-use super::model::Step;
 use super::principals::{ACCOUNTS, Kind, Principal};
 use super::room::{Message, Moment, Room};
+use super::tables::Step;
 use crate::sim::coverage::Coverage;
 
 #[derive(Clone, Default)]
@@ -25,8 +25,8 @@ fn root_of(room: &Room, seq: Seq, at: Moment) -> Seq {
     room.messages[&seq].thread.or(room.messages[&first].thread).map_or(first, |(root, _)| root)
 }
 
-/// Checks the thread that a server has chosen for a reply. Expired and deleted versions allow any that is connected.
-pub fn check_root(room: &Room, parent: Seq, root: Seq, at: Moment) -> Result<&'static str, String> {
+/// Returns the versions of a message and of the first messages of their threads.
+pub fn connected(room: &Room, parent: Seq, at: Moment) -> Vec<Seq> {
     let (mut connected, mut pending) = (Vec::new(), vec![parent]);
     while let Some(seq) = pending.pop() {
         for version in room.all_versions(seq, at).into_iter().filter(|it| !connected.contains(it)).collect::<Vec<_>>() {
@@ -34,6 +34,12 @@ pub fn check_root(room: &Room, parent: Seq, root: Seq, at: Moment) -> Result<&'s
             pending.extend(room.messages[&version].thread.map(|(root, _)| root));
         }
     }
+    connected
+}
+
+/// Checks the thread that a server has chosen for a reply. Expired and deleted versions allow any that is connected.
+pub fn check_root(room: &Room, parent: Seq, root: Seq, at: Moment) -> Result<&'static str, String> {
+    let connected = connected(room, parent, at);
     let is_exact = connected.iter().all(|seq| room.is_visible(*seq, at));
     let is_right = if is_exact { root == root_of(room, parent, at) } else { connected.contains(&root) };
     ensure!(is_right, "a reply to {parent} is in the wrong thread {root}");
@@ -41,6 +47,10 @@ pub fn check_root(room: &Room, parent: Seq, root: Seq, at: Moment) -> Result<&'s
 }
 
 impl Threads {
+    pub fn has_chosen(&self, (room, root): (RoomId, Seq), account: usize) -> bool {
+        [false, true].iter().any(|is_on| self.choices.contains_key(&(room, root, *is_on, account)))
+    }
+
     /// A full table loses the oldest choice of the account with the most. A tie goes to the newest account.
     pub fn choose(
         &mut self,

@@ -2,9 +2,10 @@
 
 use syncnet::internals::{HistoryAnchor, HistoryRange, PersonalChange, thread_only};
 use syncnet::model::{
-    Amendment, MessageQuery, Notice, Operation, Request, RoomChange, RoomRole, Search, Selection, StartAt, StopAt,
+    Amendment, InboxFilter, InboxReason, MessageQuery, Notice, Operation, Request, RoomChange, RoomRole, Search,
+    Selection, StartAt, StopAt, UnreadQuery,
 };
-use syncnet::types::{Lamport, Position, RoomId, Seq};
+use syncnet::types::{Lamport, LogIndex, Position, RoomId, Seq};
 use syncnet::util::rng::Rng;
 
 use super::model::Model;
@@ -72,7 +73,14 @@ pub fn operation(model: &mut Model, principal: &Principal, rng: &mut Rng) -> Ope
 }
 
 fn personal_change(model: &Model, principal: &Principal, rng: &mut Rng) -> Option<PersonalChange> {
-    let unread = Vec::from_iter(model.tables(model.now()).replies.unread(principal.account?));
+    let (tables, account) = (model.tables(model.now()), principal.account?);
+    let mut unread = Vec::from_iter(tables.replies.unread(account));
+    unread.extend(
+        model
+            .rooms
+            .iter()
+            .flat_map(|it| tables.unread.replies_of((it.id, account)).into_keys().map(|seq| (it.id, seq))),
+    );
     if let Some(&(room, seq)) = rng.pick(&unread).filter(|_| rng.chance(30)) {
         return Some(PersonalChange::ReadReplies { room, replies: vec![seq] });
     }
@@ -83,6 +91,10 @@ fn personal_change(model: &Model, principal: &Principal, rng: &mut Rng) -> Optio
     let thread = if is_any { message(model, room, rng, |_| true)?.event.seq } else { reply.thread?.0 };
     Some(match rng.chance(70) {
         true => PersonalChange::Follow { room: room.id, thread, is_on: rng.chance(40) },
+        false if !reply.is_legacy && reply.thread?.1 && reply.event.seq.0.is_multiple_of(2) => {
+            let replies = vec![reply.event.seq, message(model, room, rng, |it| it.thread.is_none())?.event.seq];
+            PersonalChange::UnreadReplies { room: room.id, thread: reply.thread?.0, replies }
+        }
         false => PersonalChange::MarkUnread { room: room.id, seq: message(model, room, rng, |_| true)?.event.seq },
     })
 }
@@ -153,8 +165,20 @@ pub fn query(model: &Model, account: usize, rng: &mut Rng) -> Request {
             return Request::Search { id, search: Search { words, ..Search::default() }, before };
         }
         15 => return Request::Subscribe { id, room: room.id, from: StartAt::Position(position), until: StopAt::Here },
+        17 if position.0.is_multiple_of(2) => {
+            let mut filter = InboxFilter::default();
+            filter.before = room.events.last().map_or(Lamport(0), |(_, event)| event.lamport);
+            filter.reason = position.0.is_multiple_of(4).then_some(InboxReason::Mention);
+            return Request::EarlierInbox { id, filter };
+        }
         16 | 17 => return Request::Inbox { id, from: StartAt::After(Lamport(0)), watch: false },
         18 | 19 => return Request::Alerts { id, after: (RoomId(0), Seq(0)), watch: false },
+        20 | 21 if !position.0.is_multiple_of(3) => {
+            let mut query = UnreadQuery::default();
+            (query.since, query.watch) =
+                (position.0.is_multiple_of(2).then_some(LogIndex(model.index.0 - position.0 % 7)), true);
+            return Request::Unread { id, query };
+        }
         20 | 21 => return Request::Rooms { id, after: RoomId(0) },
         _ => {
             let room = rng.pick(&model.rooms).filter(|_| rng.chance(60)).unwrap_or(room);

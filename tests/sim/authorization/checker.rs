@@ -11,7 +11,7 @@ use syncnet::chat::{OperationStatus, Reply, ServerFileCommand, State};
 use syncnet::config::Setting;
 use syncnet::consensus::message::{Entry, EntryKind};
 use syncnet::internals::OwnershipChange;
-use syncnet::model::{AuthMode, Operation, Outcome, Report, RoomEvent, RoomRole, SequencedOperation};
+use syncnet::model::{Amendment, AuthMode, Operation, Outcome, Report, RoomEvent, RoomRole, SequencedOperation};
 use syncnet::protocol::wire::entry;
 use syncnet::types::{AccountId, ClientSeq, FeatureLevel, Lamport, LogIndex, RoomId, SessionId};
 
@@ -363,6 +363,8 @@ impl Checker {
                 Ok("messages deduplicated")
             }
             (Operation::Amend { room, amendment, .. }, Some(item), _) => {
+                let taker = actor.account.filter(|_| *amendment == Amendment::Taken);
+                self.model.thread_followers.extend(taker.map(|account| (account, *room)));
                 self.timelines.entry(*room).or_default().amend(&self.model, actor, (item, self.index), amendment)
             }
             (Operation::Amend { room, .. }, None, _) => {

@@ -105,6 +105,7 @@ impl Client {
         }
         let is_stream = match request {
             Request::Alerts { watch, .. } | Request::AlertChunks { watch, .. } | Request::Inbox { watch, .. } => watch,
+            Request::Unread { query, .. } => query.watch,
             _ => matches!(request, Request::Subscribe { .. }),
         };
         let (pending, sent) = (&mut self.pending.entry(id).or_default().requests, (self.sender.applied, request));

@@ -138,6 +138,7 @@ fn native_response(response: Response) -> Decoded {
         Response::OwnFiles { id, page } => {
             (id, vec![Disclosure::OwnFiles(page.files.iter().map(|file| (file.room_id, file.seq)).collect())])
         }
+        Response::Unread { id, page } => (id, notifications::unread(page)),
         Response::Inbox { id, page } => (id, notifications::inbox(page)),
         Response::NotificationSettings { id, settings } => (id, notifications::settings(settings)),
         Response::AlertSettings { id, settings } => (id, notifications::alert_settings(&settings)),
@@ -207,6 +208,10 @@ fn request_json(request: &Request) -> Option<Value> {
         }
         Request::AlertSettings { id, room, .. } => json!({"type": "alert_settings", "id": id, "room": room}),
         Request::OwnFiles { id, .. } => json!({"type": "own_files", "id": id}),
+        Request::Unread { id, query } => {
+            json!({"type": "unread", "id": id, "room": query.room, "since": query.since, "watch": query.watch})
+        }
+        Request::EarlierInbox { id, filter } => json!({"type": "earlier_inbox", "id": id, "before": filter.before}),
         Request::Inbox { id, watch, .. } => json!({"type": "inbox", "id": id, "from": {"last": 10}, "watch": watch}),
         Request::NotificationSettings { id, room } => json!({"type": "notification_settings", "id": id, "room": room}),
         Request::File { id, request: FileRequest::Finish { file, size } } => {
@@ -279,6 +284,9 @@ fn operation_json(operation: &Operation<'_>) -> Option<Value> {
             PersonalChange::MarkUnread { room, seq } => json!({"mark_unread": {"room": room, "seq": seq}}),
             PersonalChange::ReadReplies { room, replies } => {
                 json!({"read_replies": {"room": room, "replies": replies}})
+            }
+            PersonalChange::UnreadReplies { room, thread, replies } => {
+                json!({"unread_replies": {"room": room, "thread": thread, "replies": replies}})
             }
             PersonalChange::FullName(name) => json!({"full_name": {"name": name}}),
             _ => return None,
@@ -373,6 +381,7 @@ fn json_response(object: &Value) -> Decoded {
             let messages = list("files").map(|file| json!([file["room_id"], file["seq"]])).collect();
             vec![Disclosure::OwnFiles(serde_json::from_value(messages).expect("files"))]
         }
+        "unread" => notifications::unread(Deserialize::deserialize(object).expect("an unread page")),
         "inbox" => notifications::inbox(Deserialize::deserialize(object).expect("an inbox page")),
         "notification_settings" => notifications::settings(Deserialize::deserialize(object).expect("settings")),
         "alert_settings" => notifications::alert_settings(&Deserialize::deserialize(object).expect("settings")),

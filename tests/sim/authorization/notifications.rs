@@ -3,6 +3,7 @@
 use syncnet::internals::AlertSettings;
 use syncnet::model::{
     Escalation, InboxItem, InboxPage, InboxReason, NotificationLevel, NotificationSettings, OpenAlert, Request,
+    UnreadPage,
 };
 use syncnet::types::{AccountId, LogIndex, RoomId, Seq};
 
@@ -20,6 +21,8 @@ pub enum Notification {
     /// An inbox page, which may be empty, or the name of an inbox topic.
     Inbox,
     Item(Box<InboxItem>),
+    /// A room in the unread state, or the last one that a page covers.
+    Unread(RoomId),
     Level(RoomId, NotificationLevel),
     Escalation(Escalation),
     /// Some users cannot read the room.
@@ -47,6 +50,12 @@ pub fn chunks(chunks: Vec<(u64, Vec<OpenAlert>)>) -> Vec<Disclosure> {
 
 pub fn inbox(page: InboxPage) -> Vec<Disclosure> {
     disclose(page.items.into_iter().map(|item| Notification::Item(item.into())).chain([Notification::Inbox]))
+}
+
+pub fn unread(page: UnreadPage) -> Vec<Disclosure> {
+    disclose(
+        page.rooms.iter().map(|it| it.room).chain(page.more).map(Notification::Unread).chain([Notification::Inbox]),
+    )
 }
 
 pub fn settings(settings: NotificationSettings) -> Vec<Disclosure> {
@@ -82,6 +91,7 @@ impl Notification {
                 InboxReason::Escalation => "escalation items read",
                 _ => "other inbox items read",
             },
+            Notification::Unread(_) => "unread rooms read",
             Notification::Level(..) => "notification levels read",
             Notification::Escalation(_) => "escalation settings read",
             Notification::Unreached(_) => "unreached users reported",
@@ -124,7 +134,7 @@ impl Notification {
             Notification::Inbox => account.is_some(),
             Notification::Item(item) => {
                 let message = checker.timelines.get(&item.room_id).and_then(|it| it.messages.get(&item.seq));
-                permits(Permission::Read(item.room_id)) && account.is_some_and(|it| is_for(model, it, item, message))
+                permits(Permission::Read(item.room_id)) && account.is_some_and(|it| is_for((checker, model), it, item, message))
             }
             Notification::Level(room, level) => {
                 permits(Permission::Read(*room)) && account.and_then(|it| model.levels.get(&(it, *room))) == Some(level)
@@ -144,19 +154,30 @@ impl Notification {
                 let requested = model.monitors.keys().filter(|room| only.is_none_or(|only| only == **room));
                 requested.filter(|room| permits(Permission::Read(**room))).eq(listed)
             }),
-            Notification::Monitor(room) => permits(Permission::Read(*room)),
+            Notification::Monitor(room) | Notification::Unread(room) => permits(Permission::Read(*room)),
         }
     }
 }
 
 /// Returns whether an item belongs in this account's inbox. `message` is `None` for an invitation.
-fn is_for(model: &Model, account: AccountId, item: &InboxItem, message: Option<&Message>) -> bool {
+fn is_for(
+    (checker, model): (&Checker, &Model),
+    account: AccountId,
+    item: &InboxItem,
+    message: Option<&Message>,
+) -> bool {
     let kind = model.rooms[&item.room_id].kind;
     let Some(message) = message else { return item.reason == InboxReason::Invitation && kind == RoomKind::Private };
     let mentions = |name: &str| message.texts.values().any(|text| text.ends_with(&format!("@{name}")));
     // The aging mix checks which threads an account follows.
     let follows_a_thread = model.rooms[&item.room_id].users.contains(&account)
-        || model.thread_followers.contains(&(account, item.room_id));
+        || model.thread_followers.contains(&(account, item.room_id))
+        || checker.timelines[&item.room_id].messages.range(..item.seq).flat_map(|(_, it)| it.texts.values()).any(
+            |text| {
+                let (text, name) = (text.to_lowercase(), &model.accounts[&account].name);
+                text.contains(&format!("@{name}")) || text == format!("put {name} on call")
+            },
+        );
     // An account does not inherit the items of a deleted one with the same name. Its id is the index of its creation.
     message.quoted_at.0 > account.0
         && match item.reason {

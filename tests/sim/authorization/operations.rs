@@ -102,7 +102,8 @@ pub fn apply(
             actor.require(model, Permission::ManageAccount(account))?;
             if let PersonalChange::Follow { room, .. }
             | PersonalChange::MarkUnread { room, .. }
-            | PersonalChange::ReadReplies { room, .. } = **change
+            | PersonalChange::ReadReplies { room, .. }
+            | PersonalChange::UnreadReplies { room, .. } = **change
             {
                 actor.require(model, Permission::Read(room))?;
             }

@@ -6,11 +6,12 @@ use syncnet::internals::{
 };
 use syncnet::model::{
     AccountChange, AccountRequest, AccountRole, AdminRequest, AlertGroup, Amendment, EventMark, GroupMember,
-    IdempotencyKey, KeySecret, KeySpec, MessageQuery, Notice, NotificationLevel, Operation, Report, Request,
-    RoomChange, RoomRequest, RoomRole, Scope, Search, SecretString, Selection, StartAt, StopAt, TokenScope,
+    IdempotencyKey, InboxFilter, KeySecret, KeySpec, MessageQuery, Notice, NotificationLevel, Operation, Report,
+    Request, RoomChange, RoomRequest, RoomRole, Scope, Search, SecretString, Selection, StartAt, StopAt, TokenScope,
+    UnreadQuery,
 };
 use syncnet::protocol::wire::auth::{invitation_id, key_id};
-use syncnet::types::{Lamport, Position, RoomId, Seq};
+use syncnet::types::{Lamport, LogIndex, Position, RoomId, Seq};
 use syncnet::util::rng::Rng;
 
 use super::checker::Checker;
@@ -352,7 +353,10 @@ impl Workload<'_> {
             _ if self.rng.chance(10) => {
                 let (seq, is_on) = (Seq(self.rng.between(1, 3)), self.rng.chance(70));
                 let follow = PersonalChange::Follow { room, thread: seq, is_on };
-                let read = PersonalChange::ReadReplies { room, replies: vec![seq] };
+                let read = match is_on {
+                    true => PersonalChange::UnreadReplies { room, thread: seq, replies: vec![seq] },
+                    false => PersonalChange::ReadReplies { room, replies: vec![seq] },
+                };
                 let all =
                     [follow, read, PersonalChange::MarkUnread { room, seq }, PersonalChange::FullName("A B".into())];
                 Operation::Personal { change: self.pick(&all).into() }
@@ -433,6 +437,18 @@ impl Workload<'_> {
                 Request::AlertChunks { id, after: (RoomId(0), Seq(0)), known: Vec::new(), watch }
             }
             0 => Request::Alerts { id, after: (RoomId(0), Seq(0)), watch },
+            2 if id.is_multiple_of(2) => {
+                let (mut query, rooms) = (UnreadQuery::default(), &self.checker.model.rooms);
+                query.room = rooms.keys().copied().nth(id as usize % (2 * rooms.len()));
+                (query.since, query.watch) =
+                    (rooms.keys().last().map(|it| LogIndex(it.0)).filter(|_| self.rng.chance(50)), watch);
+                Request::Unread { id, query }
+            }
+            2 if !watch => {
+                let mut filter = InboxFilter::default();
+                filter.before = self.pick(&[Lamport(1_000), Lamport(1 << 40)]);
+                Request::EarlierInbox { id, filter }
+            }
             1 | 2 => Request::Inbox { id, from: self.pick(&[StartAt::Last(10), StartAt::After(Lamport(0))]), watch },
             _ => {
                 let rooms: Vec<_> = self.checker.model.escalations.keys().copied().collect();

@@ -240,11 +240,3 @@ pub(super) fn room_line(info: &RoomInfo) -> String {
     let (name, topic) = (render::padded(&render::sanitize(&info.name), 20), render::sanitize(&info.topic));
     format!("{name} {:>4} online {:>7} messages  {unread}{kind}{topic}", info.members, info.seq).trim_end().to_string()
 }
-
-/// Formats the number of unread messages, and how many of them mention the user.
-pub(super) fn format_unread(info: &RoomInfo) -> String {
-    match info.unread {
-        (all, 0) => all.to_string(),
-        (all, mentions) => format!("{all}, {mentions} mentioning you"),
-    }
-}

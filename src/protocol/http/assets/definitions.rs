@@ -105,6 +105,7 @@ fn exported_limits() -> String {
         KEY_LABEL_BYTES_MAX,
         MEMBER_CHANGE_PATIENCE,
         MESSAGES_PER_PAGE,
+        READ_REPLIES_MAX,
         MESSAGE_BYTES_DEFAULT,
         MONITOR_PERIOD_RANGE,
         NAME_BYTES_MAX,

@@ -480,6 +480,7 @@ fn golden_bytes_of_personal_changes() {
         (PersonalChange::MarkUnread { room: RoomId(1), seq: Seq(7) }, "01 01 07"),
         (PersonalChange::FullName("A".into()), "02 0141"),
         (PersonalChange::ReadReplies { room: RoomId(1), replies: vec![Seq(7), Seq(9)] }, "03 01 02 07 09"),
+        (PersonalChange::UnreadReplies { room: RoomId(1), thread: Seq(5), replies: vec![Seq(7)] }, "04 01 05 01 07"),
     ] {
         let command = operation_command(Operation::Personal { change: change.into() });
         let body = format!("fb2c010705fc70110100 03416e6e {body}").replace(' ', "");

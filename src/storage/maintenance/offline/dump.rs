@@ -295,9 +295,13 @@ fn command(command: &Command) -> Fields {
                     PersonalChange::MarkUnread { room, seq } => {
                         by("mark-unread").number("room", room.0).number("seq", seq.0)
                     }
-                    PersonalChange::ReadReplies { room, replies } => {
+                    PersonalChange::ReadReplies { room, replies }
+                    | PersonalChange::UnreadReplies { room, replies, .. } => {
                         let replies = replies.iter().map(|seq| Fields::new().number("seq", seq.0));
-                        by("read-replies").number("room", room.0).with("replies", FieldValue::Rows(replies.collect()))
+                        let is_read = matches!(**change, PersonalChange::ReadReplies { .. });
+                        by(if is_read { "read-replies" } else { "unread-replies" })
+                            .number("room", room.0)
+                            .with("replies", FieldValue::Rows(replies.collect()))
                     }
                     PersonalChange::FullName(name) => by("full-name").text("text", &**name),
                 },

@@ -507,24 +507,8 @@ impl ChatModel {
                 None => {}
             }
         }
-        if self.read_markers.is_some() {
-            return;
-        }
-        let resumed = std::mem::take(&mut self.resumed_rooms);
-        let unread_rooms = || rooms.iter().filter(|info| info.unread.0 > 0 && !resumed.contains(&info.name));
-        self.read_markers =
-            Some(unread_rooms().map(|info| (info.room, info.last_read(&self.own_after_marker))).collect());
-        let unread_rooms: Vec<String> = unread_rooms()
-            .map(|info| format!("{} {}", render::sanitize(&info.name), listing::format_unread(info)))
-            .collect();
-        if !unread_rooms.is_empty() {
-            self.note(&format!("unread: {}; use /since in a room to read them", unread_rooms.join(", ")));
-        }
-        // An edit has added these, or the user has never read the room.
-        let mentioning = rooms.iter().filter(|info| matches!(info.unread, (0, 1..)));
-        let mentioning: Vec<String> = mentioning.map(|info| render::sanitize(&info.name)).collect();
-        if !mentioning.is_empty() {
-            self.note(&format!("unread mentions in {}; /inbox shows them", mentioning.join(", ")));
+        if self.read_markers.is_none() {
+            self.query_unread_rooms(rooms);
         }
     }
 

@@ -656,7 +656,10 @@ impl ChatModel {
     fn query(&mut self, pending_request: PendingRequest, query: Query) {
         let is_background = matches!(
             pending_request,
-            PendingRequest::OwnRooms | PendingRequest::FollowInbox | PendingRequest::ShownReplies(..)
+            PendingRequest::OwnRooms
+                | PendingRequest::FollowInbox
+                | PendingRequest::UnreadRooms(_)
+                | PendingRequest::ShownReplies(..)
         );
         let ticket = self.requests.track(pending_request);
         self.effects.push_back(Effect::Call(Call::Ask { ticket, question: query }));

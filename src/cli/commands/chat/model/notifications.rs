@@ -99,6 +99,7 @@ impl ChatModel {
                 }
             }
             NotificationEvent::AlertSettings { ticket, settings } => self.on_alert_settings(ticket, &settings),
+            NotificationEvent::Unread { ticket, rooms } => self.on_unread(ticket, &rooms),
             NotificationEvent::Unmatched { room, mentions } => {
                 self.note(&format!("{}{}", self.rooms.prefix(room), commands::unmatched_warning(&mentions)));
             }
@@ -121,6 +122,11 @@ impl ChatModel {
             ) => {}
             (Some(request @ (PendingRequest::Join(_) | PendingRequest::Rejoin | PendingRequest::Reopen(_))), _) => {
                 self.on_outcome(request, Outcome::Refused(code));
+            }
+            (Some(PendingRequest::FirstUnread(room)), _) => self.look_up_read_marker(room),
+            (Some(PendingRequest::UnreadRooms(lines)), _) => self.show_unread_rooms(lines),
+            (Some(PendingRequest::UnreadItems { .. }), ErrorCode::NotYet) => {
+                self.note("this server cannot list unread replies; /inbox shows the latest")
             }
             (Some(PendingRequest::ReadMarker(room)), _) => self.on_read_marker(room, None),
             (Some(PendingRequest::FollowInbox), _) => self.inbox.awaits_upgrade = code == ErrorCode::NotYet,
@@ -149,18 +155,14 @@ impl ChatModel {
                 self.inbox.cursor = Some(page.cursor);
                 page.items.iter().for_each(|item| self.announce(item));
             }
-            Some(PendingRequest::Inbox(items) | PendingRequest::UnreadItems { items, .. }) => {
+            Some(PendingRequest::Inbox(items)) => {
                 items.extend(page.items);
                 if page.more {
                     return;
                 }
                 let items = std::mem::take(items);
-                match self.requests.remove(ticket) {
-                    Some(PendingRequest::UnreadItems { room, marker, .. }) => {
-                        self.show_unread_items(room, marker, &items)
-                    }
-                    _ => self.show_inbox(&items, page.fresh),
-                }
+                self.requests.remove(ticket);
+                self.show_inbox(&items, page.fresh);
             }
             _ => {}
         }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::alert_action::AlertAction;
+use super::unread::UnreadLine;
 use crate::cli::commands::chat::input::NotificationCommand;
 use crate::cli::commands::timeline::Message;
 use crate::client::core::calls::Ticket;
@@ -70,12 +71,15 @@ pub(super) enum PendingRequest {
     Configure(RoomId, String, AlertChange),
     /// `/inbox`, with the items received so far.
     Inbox(Vec<InboxItem>),
-    /// `/since`, with the inbox items received so far and the message after which it has replayed the room.
+    /// `/since`, with the message after which it has replayed the room.
     UnreadItems {
         room: RoomId,
         marker: Option<Seq>,
-        items: Vec<InboxItem>,
     },
+    /// The unread rooms at the start, with what to show if the server cannot list them.
+    UnreadRooms(Vec<UnreadLine>),
+    /// Finds the first unread message or reply of this room.
+    FirstUnread(RoomId),
     FollowInbox,
     /// A command that shows or changes the notification settings of a room.
     Settings(RoomId, NotificationCommand),
@@ -86,7 +90,7 @@ pub(super) enum PendingRequest {
     Destinations(DestinationRequest),
     Messages(MessageRequest),
     History(HistoryRequest),
-    /// Finds out how much of this room the user has read.
+    /// Like `FirstUnread`, at a server that knows only the read marker.
     ReadMarker(RoomId),
     /// Finds out whether the cluster can mark these replies as read.
     ShownReplies(RoomId, Vec<Seq>),
@@ -288,6 +292,8 @@ impl PendingRequests {
                     | Messages(_)
                     | History(_)
                     | ReadMarker(_)
+                    | PendingRequest::FirstUnread(_)
+                    | PendingRequest::UnreadRooms(_)
                     | ShownReplies(..)
                     | UnreadItems { .. }
             )

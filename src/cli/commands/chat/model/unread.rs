@@ -6,15 +6,90 @@ use std::collections::BTreeSet;
 use super::joined::{SHOWN_AT_JOIN, Skipped};
 use super::requests::Purpose;
 use super::{ChatModel, Effect, PendingRequest};
-use crate::client::core::calls::{Call, Query};
+use crate::cli::commands::render;
+use crate::client::core::calls::{Call, Query, Ticket};
 use crate::client::core::notifications::NotificationQuery;
 use crate::limits;
-use crate::model::{InboxItem, RoomInfo, Selection, StartAt};
+use crate::model::{RoomInfo, Selection, StartAt, UnreadRoom};
 use crate::types::{RoomId, Seq};
 
 const NO_UNREAD: &str = "no unread messages in this room";
+/// Number of rooms that the summary at the start names.
+const ROOMS_NAMED_MAX: usize = 20;
+
+/// A room in that summary.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct UnreadLine {
+    room: RoomId,
+    name: String,
+    read: Seq,
+    /// The numbers of messages and mentions.
+    counts: (u64, u64),
+    replies: usize,
+}
+
+impl From<&UnreadRoom> for UnreadLine {
+    fn from(it: &UnreadRoom) -> UnreadLine {
+        let counts = (it.unread, it.mentioned.len() as u64);
+        UnreadLine { room: it.room, name: it.name.clone(), read: it.read, counts, replies: it.replies().count() }
+    }
+}
+
+fn unread_query(room: Option<RoomId>) -> Query {
+    Query::Notifications(NotificationQuery::Unread { room, after: RoomId(0) })
+}
 
 impl ChatModel {
+    /// Requests the summary at the start. `own` lacks the threads, and the rooms that the user has never opened.
+    pub(super) fn query_unread_rooms(&mut self, own: &[RoomInfo]) {
+        let lines = Vec::from_iter(own.iter().map(|it| {
+            let read = it.last_read(&self.own_after_marker);
+            UnreadLine { room: it.room, name: it.name.clone(), read, counts: it.unread, replies: 0 }
+        }));
+        self.remember_markers(&lines);
+        self.query(PendingRequest::UnreadRooms(lines), unread_query(None));
+    }
+
+    fn remember_markers(&mut self, lines: &[UnreadLine]) {
+        let unread = lines.iter().filter(|it| it.counts.0 > 0 && !self.resumed_rooms.contains(&it.name));
+        self.read_markers.get_or_insert_default().extend(unread.map(|it| (it.room, it.read)));
+    }
+
+    pub(super) fn show_unread_rooms(&mut self, mut lines: Vec<UnreadLine>) {
+        self.remember_markers(&lines);
+        let resumed = std::mem::take(&mut self.resumed_rooms);
+        lines.retain(|it| (it.counts != (0, 0) || it.replies > 0) && !resumed.contains(&it.name));
+        lines.sort_by_key(|it| (it.counts.1 == 0, it.replies == 0, std::cmp::Reverse(it.room)));
+        let mut parts = Vec::from_iter(lines.iter().take(ROOMS_NAMED_MAX).map(|it| {
+            let details = [(it.counts.1, "mentioning you"), (it.replies as u64, "in threads")];
+            let details =
+                details.iter().filter(|(count, _)| *count > 0).map(|(count, kind)| format!(", {count} {kind}"));
+            format!("{} {}{}", render::sanitize(&it.name), it.counts.0, String::from_iter(details))
+        }));
+        if lines.len() > parts.len() {
+            parts.push(format!("{} more rooms", lines.len() - parts.len()));
+        }
+        if !parts.is_empty() {
+            self.note(&format!("unread: {}; use /since in a room to read them", parts.join("; ")));
+        }
+    }
+
+    pub(super) fn on_unread(&mut self, ticket: Ticket, rooms: &[UnreadRoom]) {
+        match self.requests.remove(ticket) {
+            Some(PendingRequest::UnreadRooms(_)) => self.show_unread_rooms(rooms.iter().map(Into::into).collect()),
+            Some(PendingRequest::UnreadItems { room, marker }) => self.show_unread_items(room, marker, rooms),
+            Some(PendingRequest::FirstUnread(room)) => {
+                // The read marker also reads the replies that it passes.
+                let marker = rooms.first().and_then(|it| match it.unread {
+                    0 => it.replies().filter(|seq| *seq > it.read).min().map(Seq::previous),
+                    _ => Some(it.read),
+                });
+                self.check_skipped(room, marker);
+            }
+            _ => {}
+        }
+    }
+
     /// Marks the displayed messages as read, if the room is the current one.
     pub(super) fn mark_read(&mut self, id: RoomId) {
         let is_current = self.rooms.current == Some(id);
@@ -26,8 +101,7 @@ impl ChatModel {
         match room.skipped {
             Skipped::Unknown if is_cut_off => {
                 room.skipped = Skipped::Checking;
-                let query = Query::Lookup { name: room.name.clone(), fresh: false };
-                self.query(PendingRequest::ReadMarker(id), query);
+                self.query(PendingRequest::FirstUnread(id), unread_query(Some(id)));
             }
             Skipped::Checking => {}
             Skipped::After(marker) if marker < omitted => {}
@@ -38,13 +112,22 @@ impl ChatModel {
         }
     }
 
-    /// Handles the lookup that tells whether unread messages precede the displayed ones.
+    pub(super) fn look_up_read_marker(&mut self, id: RoomId) {
+        if let Some(name) = self.rooms.joined.get(&id).map(|room| room.name.clone()) {
+            self.query(PendingRequest::ReadMarker(id), Query::Lookup { name, fresh: false });
+        }
+    }
+
     pub(super) fn on_read_marker(&mut self, id: RoomId, info: Option<RoomInfo>) {
+        let info = info.filter(|info| info.room == id && info.unread.0 > 0);
+        self.check_skipped(id, info.map(|info| info.last_read(&self.own_after_marker)));
+    }
+
+    /// Finds out whether the unread messages, which follow `marker`, start before the displayed ones.
+    fn check_skipped(&mut self, id: RoomId, marker: Option<Seq>) {
         let Some(room) = self.rooms.joined.get_mut(&id).filter(|room| room.skipped == Skipped::Checking) else {
             return;
         };
-        let info = info.filter(|info| info.room == id && info.unread.0 > 0);
-        let marker = info.map(|info| info.last_read(&self.own_after_marker));
         room.skipped =
             marker.filter(|marker| marker.next() < room.first_shown).map_or(Skipped::Nothing, Skipped::After);
         if room.skipped != Skipped::Nothing {
@@ -54,30 +137,30 @@ impl ChatModel {
         self.mark_read(id);
     }
 
-    /// Shows the messages after the read marker. Only the inbox knows of unread replies and mentions before it.
+    /// Shows the messages after the read marker, and the unread replies and mentions before it.
     pub(super) fn show_unread(&mut self, room: RoomId) {
         let marker = self.last_read(room);
         if let Some(seq) = marker {
             self.replay(room, StartAt::AfterSeq(seq));
         }
         if self.inbox.is_available() {
-            let query = NotificationQuery::Inbox { from: StartAt::Last(limits::READ_REPLIES_MAX as u32), watch: false };
-            self.query(PendingRequest::UnreadItems { room, marker, items: Vec::new() }, Query::Notifications(query));
+            self.query(PendingRequest::UnreadItems { room, marker }, unread_query(Some(room)));
         } else if marker.is_none() {
             self.note(NO_UNREAD);
         }
     }
 
-    /// Shows the unread messages of a room's inbox items, except those that were replayed because they follow `marker`.
-    pub(super) fn show_unread_items(&mut self, room: RoomId, marker: Option<Seq>, items: &[InboxItem]) {
-        let unread = items.iter().filter(|item| item.room_id == room && item.unread).map(|item| item.seq);
+    /// Shows a room's unread replies and inbox items, except those that were replayed because they follow `marker`.
+    fn show_unread_items(&mut self, room: RoomId, marker: Option<Seq>, rooms: &[UnreadRoom]) {
+        let unread = rooms.iter().flat_map(|it| it.replies().chain(it.mentioned.iter().chain(&it.notified).copied()));
         let unread: BTreeSet<Seq> =
             unread.filter(|seq| (Seq(1)..=marker.unwrap_or(Seq(u64::MAX))).contains(seq)).collect();
         if self.rooms.current != Some(room) {
             return;
         }
         if !unread.is_empty() {
-            self.note("unread in your inbox:");
+            let is_cut = unread.len() > limits::MESSAGES_PER_PAGE;
+            self.note(if is_cut { "unread in your inbox (repeat /since for more):" } else { "unread in your inbox:" });
             let numbers = unread.into_iter().take(limits::MESSAGES_PER_PAGE).collect();
             self.select(Selection::Numbers(numbers), Purpose::Show("those messages no longer exist"));
         } else if marker.is_none() {

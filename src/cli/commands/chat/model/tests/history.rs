@@ -2,22 +2,42 @@
 
 use super::*;
 use crate::client::core::continuity::HistoryChange;
+use crate::client::core::notifications::NotificationEvent;
+use crate::model::{UnreadRoom, UnreadThread};
 use crate::types::FeatureLevel;
 
 fn info(room: RoomId, name: &str, unread: u64) -> RoomInfo {
     RoomInfo { room, name: name.into(), seq: Seq(30), unread: (unread, 0), ..RoomInfo::default() }
 }
 
-/// Joins a room of 30 messages, which shows the last ten.
 fn join_with_unread(unread: u64) -> Harness {
+    join(UnreadRoom { unread, read: Seq(30 - unread), ..UnreadRoom::default() })
+}
+
+/// Joins a room of 30 messages, which shows the last ten.
+fn join(state: UnreadRoom) -> Harness {
     let mut chat = Harness::new();
     chat.event(connected("server1"));
     chat.event(opened(SESSION));
     let (name, topic) = ("lobby".into(), "".into());
     chat.done(chat.last_ticket(), Outcome::Room { room: ROOM, name, topic, position: Position(30), created: false });
     (21..=30).for_each(|n| chat.event(message(n, SessionId(2), "text")));
-    chat.event(Event::Room { ticket: chat.last_query(), room: Some(info(ROOM, "lobby", unread)), fresh: true });
+    respond(&mut chat, vec![state]);
     chat
+}
+
+fn respond(chat: &mut Harness, rooms: Vec<UnreadRoom>) {
+    chat.event(Event::Notifications(NotificationEvent::Unread { ticket: chat.last_query(), rooms }));
+}
+
+#[test]
+fn joining_does_not_read_a_reply_that_it_does_not_show() {
+    let state = |seq| UnreadRoom {
+        read: Seq(5),
+        threads: vec![UnreadThread { thread: Seq(1), replies: vec![Seq(seq)] }],
+        ..UnreadRoom::default()
+    };
+    assert_eq!([20, 21].map(|seq| join(state(seq)).markers().len()), [0, 1]);
 }
 
 #[test]
@@ -45,6 +65,8 @@ fn a_restore_does_not_report_displayed_messages_as_unread() {
     chat.event(opened(SessionId(10)));
     let rooms = vec![info(ROOM, "lobby", 3), info(RoomId(2), "ops", 2)];
     chat.event(Event::Rooms { ticket: chat.last_query(), rooms, more: false });
+    // A server of an earlier release does not know the query.
+    chat.event(Event::AskRefused { ticket: chat.last_query(), code: ErrorCode::NotYet, text: String::new() });
     assert!(chat.printed("unread: ops 2;"), "{:?}", chat.lines);
 }
 
@@ -68,9 +90,10 @@ fn a_mention_is_reported_even_if_its_message_was_read() {
     let mut chat = join_with_unread(0);
     chat.event(Event::HistoryChanged(HistoryChange { subscriptions: Vec::new() }));
     chat.event(opened(SessionId(10)));
-    let rooms = vec![info(ROOM, "lobby", 0), RoomInfo { unread: (0, 1), ..info(RoomId(2), "ops", 0) }];
+    let rooms = vec![info(ROOM, "lobby", 0)];
     chat.event(Event::Rooms { ticket: chat.last_query(), rooms, more: false });
-    assert!(chat.printed("unread mentions in ops;"), "{:?}", chat.lines);
+    respond(&mut chat, vec![UnreadRoom { name: "ops".into(), mentioned: vec![Seq(3)], ..UnreadRoom::default() }]);
+    assert!(chat.printed("unread: ops 0, 1 mentioning you;"), "{:?}", chat.lines);
 }
 
 #[test]

@@ -1,8 +1,12 @@
-//! Stores and evicts read markers, and derives from them what is unread.
+//! Stores and evicts read markers, and tells whether a message is unread.
+
+use std::collections::BTreeSet;
 
 use super::Unread;
 use super::inbox::Audience;
 use super::marker_table::Marker;
+use super::thread_replies::before_shown;
+use super::unread_replies::{Reader, Reply};
 use crate::chat::access::{Access, Author};
 use crate::chat::accounts::holder_of;
 use crate::chat::env::Env;
@@ -13,38 +17,37 @@ use crate::limits;
 use crate::model::Privacy;
 use crate::types::{AccountId, FeatureLevel, RoomId, Seq, SessionId};
 
-/// What follows an account's read marker in a room.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct UnreadCounts {
-    /// The messages of other users.
-    pub messages: u64,
-    pub mentions: u64,
-    /// The account's own messages, the deleted and expired ones, and the replies that stay in their threads.
-    pub uncounted: u64,
-}
-
 impl Unread {
-    /// Counts what follows an account's read marker and the room's last `expired` message.
-    pub(crate) fn counts(
+    /// Returns whether an inbox item is unread. An invitation has the number 0.
+    pub(crate) fn is_unread(
         &self,
         env: &Env,
         messages: &Messages,
         account: AccountId,
-        room: &Room,
-        expired: Seq,
-    ) -> UnreadCounts {
-        let marker = self.markers.last_read(account, room.id);
-        // A public room has unread messages only for users who have read it before.
-        let read = marker.unwrap_or(if room.privacy() == Privacy::Everybody { room.seq } else { Seq(0) });
-        let skipped = |range| messages.count_hidden(room.id, range);
-        let start = read.max(expired.min(room.seq));
-        let uncounted = (start.0 - read.0)
-            + self.markers.own.after(account, (room.id, start), skipped)
-            + skipped(start.next().0..room.seq.next().0);
-        let of_everyone = self.inbox.mentions_of_everyone(account, room.id, marker.unwrap_or_default().max(expired));
-        let mentions = self.markers.unread_mentions(account, room.id).filter(|seq| *seq > expired).count()
-            + of_everyone.filter(|index| env.existed_at(account, *index)).count();
-        UnreadCounts { messages: room.seq.0 - read.0 - uncounted, mentions: mentions as u64, uncounted }
+        (room, seq): (RoomId, Seq),
+    ) -> bool {
+        if env.tracks_unread() && self.is_read_in_thread(env, messages, account, (room, seq)) {
+            self.markers.unread_replies.contains((room, account), seq)
+        } else {
+            self.markers.is_unread(account, room, seq)
+        }
+    }
+
+    /// Returns whether a message is a reply that the account reads in its thread, whatever the read marker is.
+    pub(crate) fn is_read_in_thread(
+        &self,
+        env: &Env,
+        messages: &Messages,
+        account: AccountId,
+        (room, seq): (RoomId, Seq),
+    ) -> bool {
+        if !env.tracks_unread() {
+            return self.markers.replies.is_unread((room, account, seq)).is_some();
+        }
+        // A reply that notifies all readers is not listed for each of them.
+        messages.is_thread_only(room, seq)
+            && (self.markers.unread_replies.contains((room, account), seq)
+                || self.inbox.find(Audience::Readers, room, seq).is_none())
     }
 
     pub(in crate::chat) fn rooms_of<'a>(
@@ -87,6 +90,10 @@ impl Unread {
         if self.accepts_marker(access, account, room, seq) {
             let old = self.markers.of(account, room).unwrap_or_default();
             self.markers.replies.advance((room, account), (old, seq), skips_replies);
+            if !skips_replies {
+                let shown = old.min(before_shown(seq)).next()..=seq;
+                self.markers.unread_replies.mark_read((room, account), |(reply, _)| shown.contains(reply));
+            }
             self.markers.late_mentions.mark_read(account, room, seq);
             self.set_marker(access, account, room, self.markers.advanced(account, room, seq));
         }
@@ -113,6 +120,19 @@ impl Unread {
     pub(in crate::chat) fn mark_replies_read(&mut self, account: AccountId, room: RoomId, replies: &[Seq]) {
         let marker = self.markers.of(account, room).unwrap_or_default();
         replies.iter().for_each(|seq| self.markers.replies.mark_read((room, account, *seq), marker));
+        let replies = BTreeSet::from_iter(replies);
+        self.markers.unread_replies.mark_read((room, account), |(reply, _)| replies.contains(reply));
+    }
+
+    pub(in crate::chat) fn mark_thread_read(&mut self, reader: Reader, root: Seq) {
+        self.markers.unread_replies.mark_read(reader, |(_, thread)| *thread == root);
+    }
+
+    /// Makes a message unread for an account, if it is a reply that stays in its thread.
+    pub(in crate::chat) fn mark_reply_unread(&mut self, messages: &Messages, reader: Reader, reply: Reply) {
+        if messages.is_thread_only(reader.0, reply.0) {
+            self.markers.unread_replies.add(reader, reply);
+        }
     }
 
     /// Updates whether a marker can be evicted, after the account's role has changed.
@@ -171,7 +191,8 @@ impl Unread {
         }
         let marker = self.markers.last_read(account, id);
         // Where nothing counts as unread yet, the entry is evicted first.
-        let rank = if room.privacy() != Privacy::Everybody || marker.is_some() { access.env.applied.0 } else { 0 };
+        let counts = access.env.tracks_unread() || room.privacy() != Privacy::Everybody || marker.is_some();
+        let rank = if counts { access.env.applied.0 } else { 0 };
         self.markers.own.add(account, (id, seq), marker.unwrap_or_default(), rank);
     }
 }

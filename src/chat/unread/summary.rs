@@ -1,0 +1,126 @@
+//! Derives what an account has not read in a room.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Unread;
+use super::inbox::Audience;
+use crate::chat::access::Access;
+use crate::chat::messages::Messages;
+use crate::chat::rooms::Room;
+use crate::limits;
+use crate::model::{InboxReason, NotificationLevel, Privacy, UnreadRoom, UnreadThread};
+use crate::types::{AccountId, Seq};
+
+/// What follows an account's read marker in a room.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct UnreadCounts {
+    /// The messages of other users.
+    pub messages: u64,
+    /// The account's own messages, the deleted and expired ones, and the replies that stay in their threads.
+    pub uncounted: u64,
+}
+
+/// One account's unread state in one room.
+#[derive(Clone, Copy)]
+pub(crate) struct RoomReading<'a> {
+    pub access: Access<'a>,
+    pub messages: &'a Messages,
+    pub unread: &'a Unread,
+    pub account: AccountId,
+    pub room: &'a Room,
+    /// The room's last expired message.
+    pub expired: Seq,
+}
+
+impl RoomReading<'_> {
+    /// Returns everything except the room's name.
+    pub fn summary(self) -> UnreadRoom {
+        let mut threads: BTreeMap<Seq, Vec<Seq>> = BTreeMap::new();
+        self.replies().for_each(|(reply, thread)| threads.entry(thread).or_default().push(reply));
+        UnreadRoom {
+            room: self.room.id,
+            name: String::new(),
+            seq: self.room.seq,
+            read: self.read(),
+            unread: self.counts().messages,
+            mentioned: self.mentioned().into_iter().collect(),
+            notified: self.notified().into_iter().collect(),
+            threads: threads.into_iter().map(|(thread, replies)| UnreadThread { thread, replies }).collect(),
+        }
+    }
+
+    pub fn counts(self) -> UnreadCounts {
+        let (room, read) = (self.room, self.read());
+        let skipped = |range| self.messages.count_hidden(room.id, range);
+        let start = read.max(self.expired.min(room.seq));
+        let uncounted = (start.0 - read.0)
+            + self.unread.markers.own.after(self.account, (room.id, start), skipped)
+            + skipped(start.next().0..room.seq.next().0);
+        UnreadCounts { messages: room.seq.0 - read.0 - uncounted, uncounted }
+    }
+
+    /// Returns the latest unread messages that mention the account.
+    pub fn mentioned(self) -> BTreeSet<Seq> {
+        let (RoomReading { account, room, .. }, Unread { markers, inbox, .. }) = (self, self.unread);
+        let from = self.marker().unwrap_or_default().max(self.expired).next();
+        let latest = |audience| inbox.latest_in_room(audience, (room.id, from), true).take(limits::MENTIONS_MAX);
+        let of_everyone = latest(Audience::Readers)
+            .filter(|(_, index, item)| item.author != Some(account) && self.access.env.existed_at(account, *index));
+        let mut all = BTreeSet::from_iter(of_everyone.map(|(.., item)| item.seq));
+        all.extend(markers.mentions_in(account, room.id).chain(markers.late_mentions_in(account, room.id)));
+        // Mentions in other rooms do not displace these. A direct message keeps its item if an edit withdraws the mention.
+        if room.privacy() != Privacy::Direct {
+            let own = Audience::Account(account);
+            all.extend(latest(own).map(|(.., item)| item.seq));
+            let replies = self.replies().map(|(seq, _)| seq);
+            all.extend(replies.filter(|seq| inbox.reason(own, room.id, *seq) == Some(InboxReason::Mention)));
+        }
+        all.retain(|seq| *seq > self.expired && self.is_unread(*seq));
+        all
+    }
+
+    /// Returns the latest unread messages that the account's inbox shows.
+    fn notified(self) -> BTreeSet<Seq> {
+        let (RoomReading { account, room, .. }, Unread { markers, inbox, levels, .. }) = (self, self.unread);
+        let from = self.marker().map_or(Seq(0), Seq::next);
+        let earlier = self.replies().map(|(seq, _)| seq).chain(markers.late_mentions_in(account, room.id));
+        let earlier = Vec::from_iter(earlier.filter(|seq| *seq < from));
+        let follows_all = levels.level(account, room.id) == Some(NotificationLevel::All);
+        let audiences = [Audience::Account(account), Audience::Readers].into_iter();
+        let mut all = BTreeSet::new();
+        for audience in audiences.chain(follows_all.then_some(Audience::Followers)) {
+            let latest = |mentions| inbox.latest_in_room(audience, (room.id, from), mentions);
+            let earlier = earlier.iter().rev().take(limits::NOTIFIED_MAX);
+            let items = [true, false].into_iter().flat_map(|mentions| latest(mentions).take(limits::NOTIFIED_MAX));
+            let shown = items.chain(earlier.filter_map(|seq| inbox.find(audience, room.id, *seq))).filter(|item| {
+                self.unread.is_shown(self.access, self.messages, account, (item, audience.account().is_some()), false)
+            });
+            all.extend(shown.map(|(.., item)| item.seq).filter(|seq| self.is_unread(*seq)));
+        }
+        all
+    }
+
+    /// Returns the unread replies that stay in their threads, each with its thread.
+    fn replies(self) -> impl Iterator<Item = (Seq, Seq)> {
+        let (markers, reader @ (room, _)) = (&self.unread.markers, (self.room.id, self.account));
+        let legacy = markers.replies.unread(reader).map(move |seq| (seq, self.messages.leading_to_thread(room, seq)));
+        let all = markers.unread_replies.table.get(reader).iter().copied().chain(legacy);
+        all.filter(move |(seq, _)| *seq > self.expired && !self.messages.is_deleted(room, *seq))
+    }
+
+    fn is_unread(self, seq: Seq) -> bool {
+        self.unread.is_unread(self.access.env, self.messages, self.account, (self.room.id, seq))
+    }
+
+    fn marker(self) -> Option<Seq> {
+        self.unread.markers.last_read(self.account, self.room.id)
+    }
+
+    /// Returns the message after which counting starts.
+    fn read(self) -> Seq {
+        self.marker().unwrap_or_else(|| match self.room.privacy() {
+            Privacy::Everybody => self.unread.baselines.of(self.account, self.room.id).unwrap_or(self.room.seq),
+            _ => Seq(0),
+        })
+    }
+}

@@ -1,0 +1,99 @@
+//! The unread state that the server computes, and the inbox's earlier pages.
+
+use serde_json::{Value, json};
+
+use super::files_websocket::Client;
+use super::thread_followers::{inbox, reply};
+use super::threads::{field, log_in, single_server};
+
+fn post(client: &mut Client, room: &Value, text: &str) {
+    assert_eq!(client.submit(&json!({"post": {"room": room, "text": text}}))["code"], Value::Null);
+}
+
+fn lobby(client: &mut Client) -> Value {
+    client.request(&json!({"type": "unread", "id": 8, "room": 1}), "unread")["rooms"][0].clone()
+}
+
+#[test]
+fn rooms_that_were_never_opened_count_from_the_creation_of_the_account() {
+    let cluster = single_server();
+    let mut ann = log_in(&cluster, "ann", "1");
+    post(&mut ann, &json!(1), "before");
+    let mut bob = log_in(&cluster, "bob", "2");
+    let first = bob.request(&json!({"type": "unread", "id": 8, "watch": true}), "unread");
+    assert_eq!(first["rooms"], json!([]));
+
+    let incident = ann.submit(&json!({"create": {"room": "inc-7"}}))["room"].clone();
+    assert_eq!(bob.receive("changed")["watched"], "unread");
+    post(&mut ann, &incident, "db down");
+    let changes = bob.request(&json!({"type": "unread", "id": 8, "since": first["cursor"]}), "unread");
+    assert_eq!((field(&changes["rooms"], "name"), &changes["complete"]), (json!(["inc-7"]), &json!(false)));
+
+    post(&mut ann, &json!(1), "after");
+    post(&mut bob, &json!(1), "own");
+    for kind in ["unread", "rooms"] {
+        let rooms = &bob.request(&json!({"type": kind, "id": 8}), kind)["rooms"];
+        assert_eq!([field(rooms, "unread"), field(rooms, "read")], [json!([1, 1]), json!([1, 0])], "{kind}");
+    }
+}
+
+#[test]
+fn taking_an_alert_or_being_mentioned_follows_the_thread() {
+    let cluster = single_server();
+    let [mut ann, mut bob, mut cy] = [("ann", "1"), ("bob", "2"), ("cy", "3")].map(|it| log_in(&cluster, it.0, it.1));
+    let alert = |priority, text| {
+        cluster.syncnet(&["-u", "ci", "send", "--priority", priority, "--key", "queue", "lobby", text], "").code(0);
+    };
+    alert("5", "stuck");
+    alert("5", "still stuck");
+    ann.submit(&json!({"take": {"room": 1, "seq": 2}}));
+    alert("3", "resolved");
+    reply(&mut bob, 3, "do not restart it");
+    reply(&mut bob, 1, "@cy use db1");
+    reply(&mut bob, 1, "db2, I mean");
+    assert_eq!(lobby(&mut ann)["threads"], json!([{"thread": 1, "replies": [4, 5, 6]}]));
+    assert_eq!(inbox(&mut cy), json!(["stuck", "@cy use db1", "db2, I mean"]));
+
+    post(&mut bob, &json!(1), "@cy a question");
+    reply(&mut bob, 7, "never mind");
+    cy.submit(&json!({"follow": {"room": 1, "thread": 1, "on": false}}));
+    assert_eq!(lobby(&mut cy)["threads"], json!([{"thread": 7, "replies": [8]}]));
+    cy.submit(&json!({"follow": {"room": 1, "thread": 7, "on": false}}));
+    reply(&mut bob, 7, "unfollowed");
+    reply(&mut bob, 7, "@all in the room");
+    let state = lobby(&mut cy);
+    assert_eq!([&state["threads"], &state["mentioned"], &state["unread"]], [&json!([]), &json!([7, 10]), &json!(5)]);
+
+    cy.submit(&json!({"unread_replies": {"room": 1, "thread": 7, "replies": [7, 9, 99]}}));
+    cy.submit(&json!({"notification_level": {"room": 1, "level": "all"}}));
+    reply(&mut bob, 7, "for all messages");
+    assert_eq!(lobby(&mut cy)["threads"], json!([{"thread": 7, "replies": [9, 11]}]));
+}
+
+#[test]
+fn newer_items_displace_no_unread_reply_or_mention() {
+    let cluster = single_server();
+    let (mut ann, mut bob) = (log_in(&cluster, "ann", "1"), log_in(&cluster, "bob", "2"));
+    post(&mut bob, &json!(1), "@ann question");
+    ["@ann first", "second"].into_iter().for_each(|text| reply(&mut bob, 1, text));
+    bob.submit(&json!({"create": {"room": "noise"}}));
+    cluster.syncnet(&["-u", "ci", "send", "noise"], &"@ann noise\n".repeat(105)).code(0);
+    let state = lobby(&mut ann);
+    assert_eq!([&state["mentioned"], &state["notified"]], [&json!([1, 2]), &json!([1, 2, 3])]);
+
+    ann.submit(&json!({"read_replies": {"room": 1, "replies": [2]}}));
+    let mut earlier = |reason: Value, unread| {
+        let (mut before, mut texts) = (json!(1 << 30), Vec::new());
+        while before != 0 {
+            let request =
+                json!({"type": "earlier_inbox", "id": 5, "before": before, "reason": reason, "unread": unread});
+            let page = ann.request(&request, "inbox");
+            texts.extend_from_slice(field(&page["items"], "text").as_array().unwrap());
+            before = page["cursor"].clone();
+        }
+        texts
+    };
+    assert_eq!(earlier(Value::Null, false)[105..], ["second", "@ann first", "@ann question"]);
+    assert_eq!(earlier(json!("mention"), true)[105..], ["@ann question"]);
+    assert_eq!(earlier(json!("message"), false), ["second"]);
+}
