@@ -88,8 +88,11 @@ const chat = new Chat({
     draw_soon();
   },
   account: () => follow_choice(chat),
-  notify: (room, notice) => notifier.tell(room, notice),
-  inbox_item: (room, item) => room === view.room && view.replies.add(item),
+  notify: (room, notice) => {
+    const is_seen = room === view.room && notice.thread === view.panel.thread && view.panel.reader.is_watching;
+    if (!is_seen) notifier.tell(room, notice);
+  },
+  warn: (text, place) => view.warn(text, place),
   typing: () => status.draw_typing(),
   sent: () => {
     draw_outbox();
@@ -144,7 +147,7 @@ const status = new Status(chat, servers, {
   open_thread: () => view.panel.thread,
 });
 const cluster = new Cluster(chat);
-const overview = new Overview(chat, link_to);
+const overview = new Overview(chat, link_to, (room, thread) => view.open_thread(room, thread));
 const search = new Search(chat, () => {
   view.panel.close();
   view.people.toggle(false);
@@ -166,7 +169,7 @@ const router = new Router(chat, (shown) => {
   if (shown !== "messages") view.people.toggle(false);
   if (shown === "settings") settings.draw(router.section);
   else settings.close();
-  overview.view = shown === "alerts" || shown === "inbox" ? shown : "";
+  overview.open(shown === "alerts" || shown === "inbox" || shown === "threads" ? shown : "");
   if (shown === "inbox" && chat.account && chat.is_ready) chat.inbox.reload();
   if (shown === "cluster") cluster.open();
   else cluster.close();

@@ -55,7 +55,7 @@ export async function on_call(name, port, options = {}) {
   await page.click("#offer >> text=Turn on");
   /** @returns {Promise<string[]>} */
   const notifications = () => page.evaluate(() => window.notifications);
-  await shows("#views", /^\s*Alerts(\d+ \w+)?\s*Inbox(\d+ unread|not loaded)?\s*$/);
+  await shows("#views", /^\s*Alerts(\d+ \w+)?\s*Inbox(\d+ unread|not loaded)?\s*Threads(\d+ unread|not loaded)?\s*$/);
   if (options.password) await shows("#inbox-count", /^(\d+ unread)?$/);
   return {
     ...user,

@@ -26,13 +26,14 @@ import { Typing } from "./typing.js";
 import { Unread } from "./unread.js";
 
 const WHOAMI_RETRY_MS = 1000;
-/** What the browser stores about its user. */
+const WATCHED = ["alerts", "inbox", "unread"];
 /** The number of this browser's sessions whose messages count as the user's last one. Each page load opens a session. */
 const OWN_SESSIONS_MAX = 64;
 /** How long a warning waits for its message, which may be in a room that is not shown. */
 const WARNING_DELAY_MS_MAX = 1000;
+/** What the browser stores about its user. */
 const USER_DATA = `key name account drafts draft_rooms draft_contexts read history left recent_rooms shown sessions
-  marked_unread`.split(/\s+/);
+  marked_unread baselines last_room`.split(/\s+/);
 /** The queries and operations that the previous release knows. It rejects others without saying which one it means. */
 const RELEASED = new Set(
   `login register whoami logout password invite lookup rooms own_rooms who search status past hand_over subscribe
@@ -41,11 +42,11 @@ const RELEASED = new Set(
 
 /** Those that need a server that supports feature level 8, and that are sent without asking first. */
 const LEVEL_8 = new Set(["profiles", "typing", "watch_typing", "follow", "mark_unread", "full_name"]);
-const LEVEL_9 = new Set(["ownership", "members", "change_members"]);
+const LEVEL_9 = new Set(["ownership", "members", "change_members", "unread", "earlier_inbox", "unread_replies"]);
 
 /** @typedef {import("./rooms.js").Item} Item */
 /** @typedef {import("./rooms.js").Room} Room */
-/** @typedef {Pick<import("./inbox.js").InboxItem, "reason" | "position" | "user" | "alert"> & Pick<Item, "title" | "text" | "attachment">} Notice */
+/** @typedef {Pick<import("./inbox.js").InboxItem, "reason" | "position" | "user" | "alert" | "thread"> & Pick<Item, "title" | "text" | "attachment">} Notice */
 /** @typedef {{server: string, since: number, was_offline: boolean}} Interruption */
 /**
  * What the client reports to the views.
@@ -64,7 +65,7 @@ const LEVEL_9 = new Set(["ownership", "members", "change_members"]);
  *   counts: () => void,
  *   account: () => void,
  *   notify: (room: Room, notice: Notice) => void,
- *   inbox_item: (room: Room, item: import("./inbox.js").InboxItem) => void,
+ *   warn: (text: string, place: {room: number, reply_to?: number}) => void,
  *   typing: () => void,
  *   sent: () => void,
  *   uploads: () => void,
@@ -95,7 +96,7 @@ export class Chat {
   is_administrator = false;
   /** The names under which the account's webhooks post. @type {string[]} */
   bots = [];
-  /** @type {string[]} */
+  /** @type {Parameters<Listener["warn"]>[]} */
   #warnings = [];
   /** Whether this connection is used for reading. */
   is_ready = false;
@@ -187,7 +188,7 @@ export class Chat {
     this.session.begin();
     this.subscriptions.resume();
     this.typing.watch();
-    ["alerts", "inbox"].forEach((list) => this.#refresh(list));
+    WATCHED.forEach((list) => this.#refresh(list));
     this.by.connection();
   }
 
@@ -396,20 +397,30 @@ export class Chat {
     else if (type === "changed") this.#refresh(message.watched);
     else if (type === "typing") this.typing.on_signal(message);
     else if (type === "fatal") this.last_words = message.text;
-    else if (type === "unreached") this.#warn(this.departures.on_unreached(message));
-    else if (type === "unmatched") this.#warn(`No one was notified by @${message.mentions.join(", @")}.`);
+    else if (type === "unreached") this.#warn(this.departures.on_unreached(message), message.room, message.users[0]);
+    else if (type === "unmatched")
+      this.#warn(`No one was notified by @${message.mentions.join(", @")}.`, message.room, message.mentions[0]);
     else if (type === "refused") this.on_refused(message);
   }
 
-  /** @param {string} text A warning about a message, which arrives before that message and belongs below it. */
-  #warn(text) {
-    this.#warnings.push(text);
+  /**
+   * @param {string} text A warning about a message, which arrives before that message and belongs below it.
+   * @param {number} room
+   * @param {string} name A name that the warning is about.
+   */
+  #warn(text, room, name) {
+    const waiting = this.outbox.waiting
+      .map(({ act }) => act.post ?? act.post_file ?? act.edit)
+      .filter((it) => it?.room === room);
+    const message = waiting.find((it) => it.text?.toLowerCase().includes(name.toLowerCase())) ?? waiting[0];
+    const edited = this.rooms.get(room)?.timeline.get(message?.seq);
+    this.#warnings.push([text, { room, reply_to: edited?.thread_only ? edited.reply_to : message?.reply_to }]);
     setTimeout(() => this.#show_warnings(), WARNING_DELAY_MS_MAX);
   }
 
   /** @returns {void} */
   #show_warnings() {
-    for (const text of this.#warnings.splice(0)) this.by.note(text);
+    for (const warning of this.#warnings.splice(0)) this.by.warn(...warning);
   }
 
   /** @param {any} welcome */
@@ -464,6 +475,7 @@ export class Chat {
     always.set("account", name);
     [this.account, this.is_administrator] = [name, administrator];
     this.#refresh("inbox");
+    this.#refresh("unread");
     this.membership.refresh();
     this.profiles.refresh();
     this.departures.refresh();
@@ -500,7 +512,7 @@ export class Chat {
     if (has_quorum === this.has_quorum) return;
     this.has_quorum = has_quorum;
     this.#distrust();
-    if (this.is_ready) ["alerts", "inbox"].forEach((list) => this.#refresh(list));
+    if (this.is_ready) WATCHED.forEach((list) => this.#refresh(list));
     this.by.quorum(has_quorum);
   }
 
@@ -508,6 +520,7 @@ export class Chat {
   #distrust() {
     this.alerts.watcher.invalidate();
     this.inbox.watcher.invalidate();
+    this.unread.list.invalidate();
     for (const room of this.rooms.values()) room.reading.forget_sent();
     this.by.counts();
   }
@@ -516,6 +529,7 @@ export class Chat {
   #refresh(list) {
     if (list === "alerts") this.alerts.watcher.refresh();
     if (list === "inbox" && this.account) this.inbox.watcher.refresh();
+    if (list === "unread") this.unread.list.refresh();
   }
 
   /** Adds the rooms of new alerts. */

@@ -14,6 +14,10 @@ const ITEMS_MAX = 100;
 export class Inbox {
   /** Oldest first. @type {InboxItem[]} */
   items = [];
+  /** Whether the server may have items before those. */
+  has_earlier = false;
+  /** The last request. The server answers one at a time. @type {Promise<unknown>} */
+  #last = Promise.resolve();
   /** Items after this are new. It is `null` until the first load. @type {number | null} */
   #cursor = null;
   #needs_reload = false;
@@ -37,6 +41,15 @@ export class Inbox {
     [this.items, this.#cursor] = [[], null];
   }
 
+  /**
+   * Sends a request for inbox items once the earlier ones are answered.
+   * @param {object} query
+   * @returns {Promise<any>}
+   */
+  request(query) {
+    return (this.#last = this.#last.then(() => this.#ask(query)));
+  }
+
   /** Requests the loaded items again. The server does not announce that an item was edited, withdrawn or read. */
   reload() {
     this.#needs_reload = true;
@@ -46,18 +59,16 @@ export class Inbox {
   /** @returns {Promise<{fresh?: boolean, code?: string}>} */
   async #load() {
     const is_first = this.#cursor === null;
-    // Another device may have read a reply, which the room's read marker does not show.
-    const kept = this.#needs_reload ? 0 : this.items.findIndex((item) => item.in_thread && item.unread);
-    const is_reload = kept in this.items;
+    const is_reload = this.#needs_reload && this.items.length > 0;
     // While the list is fresh, an item that is already read comes from an edit that added a mention.
     const is_live = this.watcher.status === "fresh";
     this.#needs_reload = false;
     /** @type {object} */
-    let from = is_first ? { last: ITEMS_MAX } : { after: is_reload ? this.items[kept].id - 1 : this.#cursor };
+    let from = is_first ? { last: ITEMS_MAX } : { after: is_reload ? this.items[0].id - 1 : this.#cursor };
     /** @type {InboxItem[]} */
-    let items = is_first ? [] : this.items.slice(0, is_reload ? kept : undefined);
+    let items = is_first || is_reload ? [] : this.items;
     for (;;) {
-      const page = await this.#ask({ type: "inbox", from, watch: true });
+      const page = await this.request({ type: "inbox", from, watch: true });
       if (page.code) {
         this.#needs_reload ||= is_reload;
         return { code: page.code };
@@ -65,6 +76,8 @@ export class Inbox {
       const cursor = this.#cursor ?? Infinity;
       for (const item of page.items) this.#on_item(item, item.id > cursor && (item.unread || is_live));
       items = [...items, ...page.items].slice(-ITEMS_MAX);
+      // The server leaves out the items whose texts are gone, so a shorter list proves nothing.
+      this.has_earlier ||= items.length > ITEMS_MAX / 2;
       if (!page.more || !(is_first || is_reload)) this.items = items;
       if (!page.more || !is_first) this.#cursor = Math.max(this.#cursor ?? 0, page.cursor);
       if (!page.more) return { fresh: page.fresh };

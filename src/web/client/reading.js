@@ -1,49 +1,56 @@
-// How far the user has read a room.
-//
-// The server counts the unread messages of a public room only once the account has a read marker there. Until then the
-// page counts from a baseline, and saves that as the marker when the sidebar first shows something unread.
+// What the user has not read in a room: the server's last report, and what has happened in this tab since.
 
-/** The server stores read markers in batches. After this time, its counts reflect a marker that was sent. */
-const STORED_AFTER_MS = 8000;
+/** The server stores markers in batches. One that it does not report after this time is sent again. */
+const RESEND_MS = 5000;
+
+/** @typedef {{thread: number, replies: number[]}} UnreadThread */
+/** @typedef {{mentioned: number[], notified: number[], threads: UnreadThread[]}} UnreadLists */
 
 export class ReadState {
-  /** The last message that the user has read, here or on another device. @type {number | null} */
-  marker = null;
-  /** Where counting starts while there is no marker. */
-  baseline = Infinity;
-  /** The messages that are known to mention the user. @type {Set<number>} */
-  mentioned = new Set();
-  /** The replies in the inbox, from the threads that the user follows. @type {import("./inbox.js").InboxItem[]} */
-  replied = [];
-  /** The number of unread mentions in the server's last room list. */
-  listed_mentions = 0;
-  /** When the user last read the room in this tab. */
-  read_at = 0;
+  /** The last message that was on screen, until the server reports it as read. @type {number | null} */
+  pending = null;
   /** The own, deleted and thread-only messages that may follow the marker. @type {Set<number>} */
   uncounted = new Set();
-  /** The server's last count, which also omits such messages that are not loaded. */
-  #counted = { seq: 0, unread: 0 };
-  #is_listed = false;
-  #server_has_marker = false;
-  /** The highest marker that the server has or was sent, and when it was first sent one. */
-  #saved = -1;
-  #first_sent_at = Infinity;
-  /** When `#saved` was sent. It is long ago if the server has reported it. */
-  #sent_at = Infinity;
+  /** The unread messages that mention the user. @type {Set<number>} */
+  mentioned = new Set();
+  /** The unread messages in the inbox. @type {Set<number>} */
+  notified = new Set();
+  /** The thread of each unread reply that stays there. @type {Map<number, number>} */
+  replies = new Map();
+  /** The last message that these three cover. @type {number | null} */
+  listed_until = null;
+  #counted = { seq: 0, read: Infinity, unread: 0, mentions: 0 };
+  #sent = { seq: -1, at: 0 };
 
-  /** @returns {boolean} Whether the server has stored the marker. A lower one then means "marked as unread". */
-  get is_stored() {
-    return this.marker !== null && this.marker <= this.#saved && Date.now() - this.#sent_at > STORED_AFTER_MS;
+  /** @returns {boolean} Whether it is known where the unread messages start. */
+  get is_known() {
+    return this.#counted.read < Infinity;
   }
 
   /** @returns {number} The last message that does not count as unread. */
   get seq() {
-    return this.marker ?? this.baseline;
+    return Math.max(this.#counted.read, this.pending ?? 0);
   }
 
-  /** @returns {number} The number of unread messages in `mentioned`. */
-  get known_mentions() {
-    return this.mentioned.size && [...this.mentioned].filter((seq) => seq > this.seq).length;
+  /** @returns {number} The room list has their number before the server has listed them. */
+  get mentions() {
+    const is_counted = this.listed_until === null && (this.pending ?? -1) < this.#counted.seq;
+    return Math.max(this.mentioned.size, is_counted ? this.#counted.mentions : 0);
+  }
+
+  /** @returns {number | undefined} An unread mention before the marker, such as one that an edit has added. */
+  get earlier_mention() {
+    return [...this.mentioned].find((seq) => seq <= this.seq && !this.replies.has(seq));
+  }
+
+  /** @returns {UnreadThread[]} */
+  get threads() {
+    /** @type {Map<number, number[]>} */
+    const threads = new Map();
+    for (const [reply, thread] of this.replies) {
+      if (!threads.get(thread)?.push(reply)) threads.set(thread, [reply]);
+    }
+    return [...threads].map(([thread, replies]) => ({ thread, replies }));
   }
 
   /**
@@ -51,99 +58,79 @@ export class ReadState {
    * @returns {number} The number of other users' messages after the marker.
    */
   count(last_seq) {
+    if (!this.is_known) return 0;
     const split = Math.max(this.seq, this.#counted.seq);
     let [counted, later] = [split - this.seq, last_seq - split];
     for (const seq of this.uncounted) {
-      if (seq <= (this.marker ?? 0)) this.uncounted.delete(seq);
+      if (seq <= this.seq) this.uncounted.delete(seq);
       else if (seq > split) later -= 1;
-      else if (seq > this.seq) counted -= 1;
+      else counted -= 1;
     }
-    return last_seq > this.seq ? Math.min(counted, this.#counted.unread) + Math.max(0, later) : 0;
+    return Math.min(counted, this.#counted.unread) + Math.max(0, later);
+  }
+
+  /** @param {{seq: number, unread: number, mentions?: number, read?: number}} counts */
+  update({ seq, unread, mentions = 0, read = seq - unread }) {
+    if (read < this.#counted.read) this.#sent.seq = -1;
+    this.#counted = { seq, read, unread, mentions };
+    if (this.pending !== null && this.pending <= read) this.pending = null;
+  }
+
+  /**
+   * @param {number} seq The room's last message at the server.
+   * @param {UnreadLists} lists
+   */
+  set_lists(seq, { mentioned, notified, threads }) {
+    [this.listed_until, this.mentioned, this.notified] = [seq, new Set(mentioned), new Set(notified)];
+    this.replies = new Map(threads.flatMap(({ thread, replies }) => replies.map((reply) => [reply, thread])));
+    this.#unlist_until(this.pending ?? -1);
+  }
+
+  /** @param {number} seq Makes the messages after it unread, and counts them without the server. */
+  count_after(seq) {
+    this.update({ seq, unread: 0 });
+  }
+
+  /**
+   * Records that the timeline was on screen up to a message, in this tab or another.
+   * @param {number} seq
+   * @returns {boolean} Whether the server has to be told.
+   */
+  read(seq) {
+    const had_items = this.#unlist_until(seq);
+    // The first marker also makes the room one of the account's own.
+    if (!had_items && (seq < this.seq || seq <= (this.pending ?? this.#sent.seq))) return false;
+    [this.pending, this.#sent.seq] = [Math.max(seq, this.is_known ? this.seq : 0), -1];
+    return true;
   }
 
   /** @param {number} seq */
-  advance(seq) {
-    this.marker = Math.max(this.marker ?? 0, seq);
+  read_reply(seq) {
+    for (const list of [this.replies, this.mentioned, this.notified]) list.delete(seq);
   }
 
-  /**
-   * Records that the messages up to `seq` were on screen, in this tab or another.
-   * @param {number} seq
-   */
-  read(seq) {
-    if (seq <= (this.marker ?? -1)) return;
-    this.marker = seq;
-    this.read_at = Date.now();
-    this.listed_mentions = 0;
-  }
-
-  /**
-   * Records that the user has marked the messages after `seq` as unread, on any device.
-   * @param {number} seq
-   */
-  set_back(seq) {
-    [this.marker, this.#saved, this.#sent_at] = [seq, seq, -Infinity];
-    this.#counted = { seq: 0, unread: 0 };
-  }
-
-  /** Records that the room was on screen again, which reads the mentions that edits have added to earlier messages. */
-  read_again() {
-    [this.listed_mentions, this.read_at, this.#saved] = [0, Date.now(), -1];
-  }
-
-  /**
-   * Makes a message and those after it count as unread, unless a marker says otherwise.
-   * @param {number} seq
-   */
-  count_from(seq) {
-    this.baseline = Math.min(this.baseline, seq - 1);
-  }
-
-  /**
-   * Applies the counts of a room object.
-   * @param {{seq: number, unread: number, mentions: number, privacy: string, read?: number}} info
-   * @param {boolean} is_own Whether it is from `own_rooms`.
-   */
-  update({ seq, unread, mentions, privacy, read = seq - unread }, is_own) {
-    const is_stored = Date.now() - this.#first_sent_at > STORED_AFTER_MS;
-    this.#server_has_marker ||= is_own || read < seq || privacy !== "everybody" || is_stored;
-    this.#is_listed = true;
-    this.count_from(seq + 1);
-    if (this.#server_has_marker) {
-      if (this.is_stored && read < this.seq) this.set_back(read);
-      this.advance(read);
-      this.#counted = { seq, unread };
-      // A private room is counted from its start even without a marker.
-      if (read > 0 && read >= this.#saved) [this.#saved, this.#sent_at] = [read, -Infinity];
-    }
-    if (Date.now() - this.read_at > STORED_AFTER_MS) this.listed_mentions = mentions;
-  }
-
-  /**
-   * Turns the baseline into a marker if the room has unread messages, so that they survive a reload.
-   * @param {number} last_seq
-   */
-  anchor(last_seq) {
-    // A marker would clear the mentions that are older than the loaded inbox.
-    const is_safe = this.#is_listed && this.listed_mentions <= this.known_mentions;
-    if (is_safe && this.marker === null && this.count(last_seq) > 0) this.marker = this.baseline;
-  }
-
-  /** @returns {boolean} Whether the marker must be sent to the server. If so, it counts as sent. */
-  take_unsaved() {
-    if (
-      this.marker === null ||
-      this.marker <= this.#saved ||
-      (this.marker === 0 && !this.read_at && this.#server_has_marker)
-    )
-      return false;
-    [this.#saved, this.#sent_at] = [this.marker, Date.now()];
-    this.#first_sent_at = Math.min(this.#first_sent_at, Date.now());
-    return true;
+  /** @returns {number | null} The marker to send to the server now, if any. */
+  take_unsent() {
+    const seq = this.pending;
+    if (seq === null || (seq <= this.#sent.seq && Date.now() - this.#sent.at < RESEND_MS)) return null;
+    this.#sent = { seq, at: Date.now() };
+    // No report would confirm it.
+    if (this.is_known && seq <= this.#counted.read) this.pending = null;
+    return seq;
   }
 
   /** Records that the server may have lost a marker that it was just sent. */
   forget_sent() {
-    if (!this.is_stored) [this.#saved, this.#first_sent_at] = [-1, Infinity];
+    this.#sent.at = 0;
+  }
+
+  /**
+   * @param {number} last
+   * @returns {boolean} Whether any of the timeline's messages up to `last` were listed.
+   */
+  #unlist_until(last) {
+    const passed = [...this.mentioned, ...this.notified].filter((seq) => seq <= last && !this.replies.has(seq));
+    for (const seq of passed) for (const list of [this.mentioned, this.notified]) list.delete(seq);
+    return passed.length > 0;
   }
 }

@@ -7,11 +7,8 @@ import { message_of } from "./session.js";
 const REFRESH_MS = 10_000;
 /** A request for changes reaches back this much further, to cover its own way to the server. */
 const TRANSIT_MS = 2000;
-/**
- * The number of unread rooms, and of other rooms, that a refresh checks in turn. A room has no event when it is deleted.
- * A server remembers only the latest changes of read markers, and one of an earlier release none.
- */
-const CHECKED = { unread: 5, others: 10 };
+/** The number of rooms that a refresh checks in turn. A room has no event when it is deleted. */
+const CHECKED = 10;
 /** How long the first list waits for the first room, whose messages it would delay on a slow network. */
 const FIRST_ROOM_WAIT_MS = 1000;
 
@@ -21,12 +18,10 @@ export class RoomList extends Map {
   is_loaded = false;
   /** Private rooms that the user is leaving. The servers list them until that is stored. @type {Set<number>} */
   leaving = new Set();
-  /** Rooms with a higher id were created after the page was loaded. */
-  #last_old_room = Infinity;
   /** The list has all changes before this time. `null` if this connection has not listed all rooms. @type {{at: number | null}} */
   #synced = { at: null };
-  /** Where each rotation of `CHECKED` continues. */
-  #turns = { unread: 0, others: 0 };
+  /** Where the rotation of `CHECKED` continues. */
+  #turn = 0;
   /** The latest refresh, and the one that has not started yet. @type {Promise<void>} */
   #latest = Promise.resolve();
   /** @type {Promise<void> | null} */
@@ -50,7 +45,7 @@ export class RoomList extends Map {
   reset() {
     this.clear();
     this.leaving.clear();
-    [this.is_loaded, this.#last_old_room] = [false, Infinity];
+    this.is_loaded = false;
   }
 
   /**
@@ -132,22 +127,16 @@ export class RoomList extends Map {
   /**
    * Applies a room object, and follows the room if it is new.
    * @param {any} info
-   * @param {boolean} [is_own] Whether it is from `own_rooms`.
    * @returns {Room}
    */
-  update(info, is_own = false) {
-    let room = this.get(info.room);
-    if (!room) {
-      room = this.add(info);
-      if (room.id > this.#last_old_room) room.reading.count_from(1);
-      this.#chat.subscriptions.follow(room);
-    }
+  update(info) {
+    const known = this.get(info.room);
+    const room = known ?? this.add(info);
     room.update(info);
     // A discovered room has no position until it is listed.
     room.told ||= room.position;
-    const is_outdated = this.#chat.outbox.waiting.some(({ act }) => act.mark_unread?.room === info.room);
-    if (info.unread !== undefined && !is_outdated) room.reading.update(info, is_own);
-    this.#chat.unread.save_marker(room);
+    if (info.unread !== undefined) this.#chat.unread.on_counts(room, info);
+    if (!known) this.#chat.subscriptions.follow(room);
     return room;
   }
 
@@ -157,7 +146,7 @@ export class RoomList extends Map {
    */
   add(info) {
     const room = new Room(info);
-    this.#chat.unread.restore_marker(room);
+    this.#chat.unread.on_added(room);
     this.set(room.id, room);
     return room;
   }
@@ -197,10 +186,9 @@ export class RoomList extends Map {
     if (own.code) return;
     /** @type {Set<Room>} */
     const listed = new Set();
-    /** @type {(infos: any[], is_own: boolean) => void} */
-    const apply = (infos, is_own) =>
-      infos.forEach((info) => this.leaving.has(info.room) || listed.add(this.update(info, is_own)));
-    apply(own.rooms, true);
+    /** @type {(infos: any[]) => void} */
+    const apply = (infos) => infos.forEach((info) => this.leaving.has(info.room) || listed.add(this.update(info)));
+    apply(own.rooms);
     let is_complete = true;
     for (let [more, after] = [true, 0]; more;) {
       const sent = performance.now();
@@ -211,13 +199,15 @@ export class RoomList extends Map {
       const page = await chat.ask({ type: "rooms", after, ...filter });
       if (page.code) return;
       if (filter && performance.now() - sent > TRANSIT_MS) is_complete = false;
-      apply(page.rooms, false);
+      apply(page.rooms);
       [more, after] = [page.more, page.rooms.at(-1)?.room];
     }
     if (is_complete) synced.at = started;
-    if (!this.is_loaded) this.#last_old_room = [...this.keys()].reduce((a, b) => Math.max(a, b), 0);
-    this.is_loaded = true;
-    chat.unread.on_room_list([...listed]);
+    if (!this.is_loaded) {
+      this.is_loaded = true;
+      chat.unread.on_rooms_loaded();
+    }
+    for (const room of this.values()) if (room.reading.pending !== null) chat.unread.save_marker(room);
     // A server without a quorum may be behind. A room that was created meanwhile may be missing once.
     if (chat.session.is_open && chat.has_quorum) {
       for (const room of expected) {
@@ -233,19 +223,9 @@ export class RoomList extends Map {
   #rooms_to_check() {
     const all = [...this.values()];
     const urgent = [...all.filter((room) => room.is_open), ...all.filter((room) => room.missing)];
-    const unread = all.filter((room) => room.unread || room.mentions);
-    const turns = [...this.#next_turn("unread", unread), ...this.#next_turn("others", all)];
-    return [...new Set([...urgent.slice(0, CHECKED.others), ...turns])];
-  }
-
-  /**
-   * @param {keyof typeof CHECKED} kind
-   * @param {Room[]} rooms
-   * @returns {Room[]}
-   */
-  #next_turn(kind, rooms) {
-    const start = this.#turns[kind] % (rooms.length || 1);
-    this.#turns[kind] = start + CHECKED[kind];
-    return [...rooms.slice(start), ...rooms.slice(0, start)].slice(0, CHECKED[kind]);
+    const start = this.#turn % (all.length || 1);
+    this.#turn = start + CHECKED;
+    const turns = [...all.slice(start), ...all.slice(0, start)].slice(0, CHECKED);
+    return [...new Set([...urgent.slice(0, CHECKED), ...turns])];
   }
 }

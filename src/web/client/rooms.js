@@ -97,16 +97,21 @@ export class Room {
     return this.reading.count(this.seq);
   }
 
-  /** The number of unread mentions. The room list also counts those that are older than the loaded inbox. */
+  /** The number of unread mentions. Those in threads are included. */
   get mentions() {
-    return Math.max(this.reading.known_mentions, this.reading.listed_mentions);
+    return this.reading.mentions;
   }
 
   /** The number of unread replies in the threads that the user follows. */
   get replies() {
-    // A mention counts as such until the read marker passes it.
-    const { replied, seq: read } = this.reading;
-    return replied.filter(({ seq, reason, in_thread }) => (seq > read ? reason !== "mention" : in_thread)).length;
+    return this.reading.replies.size;
+  }
+
+  /** The number of unread messages that are meant for the user. @returns {number} */
+  get news_for_you() {
+    const { mentioned, replies } = this.reading;
+    if (this.privacy === "direct") return this.unread + replies.size;
+    return this.mentions + (replies.size && replies.size - [...mentioned].filter((seq) => replies.has(seq)).length);
   }
 
   /** Whether the messages that were there when the room was opened are still arriving. */

@@ -85,6 +85,9 @@ export class Subscriptions {
     room.is_anchored = Boolean(position) || (at_unread && room.unread > PAGE);
     if (position) {
       if (!room.timeline.shows(position)) history.seek(room, { position }, true);
+    } else if (position === undefined && room.reading.earlier_mention) {
+      room.is_anchored = true;
+      history.seek(room, { message: room.reading.earlier_mention }, true);
     } else if (at_unread && !room.has_first_unread) {
       history.seek(room, { message: room.reading.seq + 1 }, false);
     } else if (room.is_cut || !room.next) {

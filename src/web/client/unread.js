@@ -1,9 +1,13 @@
-// Tracks what the user has not read in all rooms, and reports what deserves a notification.
+// Records what the user reads, and reports what deserves a notification. The server counts what an account has not read.
+// A guest has no state there, so its messages are counted here.
 
 import { NAMESPACE, always } from "../base/store.js";
 import { Inbox } from "./inbox.js";
 import { find_mentions, is_mentioned } from "./mentions.js";
+import { ReplyReads } from "./reply_reads.js";
+import { StoredMarkers } from "./stored_markers.js";
 import { is_firing, is_message } from "./timeline.js";
+import { UnreadList } from "./unread_list.js";
 
 /** @typedef {import("./inbox.js").InboxItem} InboxItem */
 /** @typedef {import("./rooms.js").Room} Room */
@@ -13,11 +17,10 @@ import { is_firing, is_message } from "./timeline.js";
 const PRIVACY_BY_REASON = { direct: "direct", invitation: "members" };
 
 export class Unread {
-  /** The read markers that this browser's tabs share. @type {Record<number, number>} */
-  #stored = always.get("read", {});
-  #is_storing = false;
-  /** The inbox items whose replies were read here. A loaded item may not reflect that yet. @type {Set<number>} */
-  #read_replies = new Set();
+  /** The read markers that the server has not reported. */
+  #pending;
+  /** Where each room was when a guest first saw it listed. */
+  #baselines;
   #chat;
 
   /** @param {import("./chat.js").Chat} chat */
@@ -25,15 +28,21 @@ export class Unread {
     this.#chat = chat;
     this.inbox = new Inbox(
       (request) => chat.ask(request),
-      () => this.#on_inbox(),
+      () => chat.by.counts(),
       (item, is_new) => this.#on_inbox_item(item, is_new),
     );
+    this.list = new UnreadList(chat);
+    this.replies = new ReplyReads(chat);
+    this.#baselines = new StoredMarkers(chat, "baselines");
+    this.#pending = new StoredMarkers(chat, "read", () => {
+      for (const { id, reading } of chat.rooms.values()) {
+        const seq = this.#pending.get(id) ?? -1;
+        if (seq > reading.seq) reading.read(seq);
+      }
+      chat.by.counts();
+    });
     addEventListener("storage", ({ key }) => {
       if (key === `${NAMESPACE}marked_unread`) this.#set_back(always.get("marked_unread", {}));
-      if (key !== `${NAMESPACE}read`) return;
-      this.#stored = always.get("read", {});
-      for (const { id, reading } of chat.rooms.values()) if (id in this.#stored) reading.read(this.#stored[id]);
-      chat.by.counts();
     });
   }
 
@@ -46,26 +55,64 @@ export class Unread {
    * @param {InboxItem} item
    * @returns {boolean}
    */
-  includes({ id, room_id, seq, unread, reason, in_thread }) {
+  includes({ room_id, seq, unread, in_thread }) {
     const reading = this.#chat.rooms.get(room_id)?.reading;
-    if (!unread || !reading) return false;
-    if (in_thread) return !this.#read_replies.has(id);
-    // Only the server counts a mention that an edit has added to a message that was read.
-    if (reason === "mention" && reading.listed_mentions > reading.known_mentions) return true;
-    return seq ? seq > reading.seq : !reading.read_at;
+    if (!reading) return false;
+    if (seq > (reading.listed_until ?? -1))
+      return unread && (in_thread || !seq || !reading.is_known || seq > reading.seq);
+    return in_thread ? reading.replies.has(seq) : reading.notified.has(seq) || seq > reading.seq;
+  }
+
+  /** @returns {number} The number of unread inbox items. A server of an earlier release tells only about the latest. */
+  get inbox_count() {
+    if (this.list.watcher.status === "unsupported") return this.inbox.items.filter((it) => this.includes(it)).length;
+    return [...this.#chat.rooms.values()].reduce((sum, { reading }) => sum + reading.notified.size, 0);
   }
 
   /** Forgets all read markers and the inbox, because the history has changed. */
   reset() {
-    this.#stored = {};
-    this.#read_replies.clear();
-    always.set("read", null);
+    this.#pending.clear();
+    this.#baselines.clear();
+    always.set("last_room", null);
+    this.list.invalidate();
     this.inbox.reset();
   }
 
   /** @param {Room} room */
-  restore_marker({ id, reading }) {
-    if (id in this.#stored) reading.advance(this.#stored[id]);
+  on_added(room) {
+    room.reading.pending = this.#pending.get(room.id) ?? null;
+    this.list.on_added(room);
+    const is_new = !this.#chat.account && room.id > always.get("last_room", Infinity);
+    const baseline = this.#baselines.get(room.id) ?? (is_new ? 0 : undefined);
+    if (!this.#chat.account && baseline !== undefined) room.reading.count_after(baseline);
+  }
+
+  /** Starts watching, once the first room list is complete. For a guest, later rooms count from their start. */
+  on_rooms_loaded() {
+    const { account, rooms } = this.#chat;
+    if (!account && always.get("last_room", null) === null)
+      always.set(
+        "last_room",
+        [...rooms.keys()].reduce((a, b) => Math.max(a, b), 0),
+      );
+    this.list.refresh();
+  }
+
+  /**
+   * Applies the server's counts.
+   * @param {Room} room
+   * @param {{seq: number, unread: number, read?: number}} counts
+   */
+  on_counts(room, counts) {
+    const [{ account, outbox }, { id, reading }] = [this.#chat, room];
+    if (outbox.waiting.some(({ act }) => act.mark_unread?.room === id)) return;
+    // After a login, the counts can arrive before the account is known.
+    if (account || counts.unread > 0) reading.update(counts);
+    else if (!reading.is_known) {
+      reading.count_after(reading.pending ?? counts.seq);
+      this.#baselines.set(id, reading.seq);
+    }
+    this.save_marker(room);
   }
 
   /**
@@ -74,35 +121,9 @@ export class Unread {
    * @param {number} seq
    */
   mark_read(room, seq) {
-    if (this.#chat.rooms.get(room.id) !== room) return;
-    if (seq <= (room.reading.marker ?? -1)) {
-      if (seq < room.seq || !room.reading.listed_mentions) return;
-      room.reading.read_again();
-    }
-    // Looking at old history does not make the messages up to the baseline unread.
-    room.reading.read(Math.max(seq, Number.isFinite(room.reading.seq) ? room.reading.seq : 0));
+    if (this.#chat.rooms.get(room.id) !== room || !room.reading.is_known || !room.reading.read(seq)) return;
     if (!room.unread) room.is_anchored = false;
     this.save_marker(room);
-    this.#chat.by.counts();
-  }
-
-  /**
-   * Marks replies that stay in their threads as read, on all of the user's devices. Reading the room does not.
-   * @param {Room} room
-   * @param {(item: InboxItem) => boolean} is_seen
-   */
-  read_replies(room, is_seen) {
-    const items = this.inbox.items.filter(
-      (item) => item.in_thread && item.room_id === room.id && this.includes(item) && is_seen(item),
-    );
-    if (!items.length) return;
-    for (const item of items) {
-      item.unread = false;
-      this.#read_replies.add(item.id);
-    }
-    const replies = items.map(({ seq }) => seq);
-    this.#chat.session.do({ read_replies: { room: room.id, replies } }, { is_quiet: true });
-    this.#count_replies();
     this.#chat.by.counts();
   }
 
@@ -114,7 +135,6 @@ export class Unread {
   mark_unread(room, seq) {
     const [change, chat] = [{ room: room.id, seq }, this.#chat];
     this.#set_back(change);
-    always.set("read", this.#stored);
     always.set("marked_unread", { ...change, at: Date.now() });
     if (chat.account) chat.operations.submit({ mark_unread: change });
   }
@@ -122,12 +142,17 @@ export class Unread {
   /** @param {{room: number, seq: number}} change */
   #set_back({ room: id, seq }) {
     const room = this.#chat.rooms.get(id);
-    this.#stored[id] = seq - 1;
+    this.#pending.set(id, undefined);
+    if (!this.#chat.account) this.#baselines.set(id, seq - 1);
     if (!room) return;
-    room.reading.set_back(seq - 1);
+    room.reading.pending = null;
+    room.reading.count_after(seq - 1);
     room.stays_unread = room.is_open;
     for (const item of room.timeline.all.filter((it) => it.seq >= seq && this.#is_uncounted(it))) {
       room.reading.uncounted.add(item.seq);
+    }
+    for (const item of this.has_inbox ? [] : room.items) {
+      if (item.seq >= seq && is_mentioned(item, this.#chat.me)) room.reading.mentioned.add(item.seq);
     }
     this.#chat.by.counts();
   }
@@ -150,38 +175,14 @@ export class Unread {
    * Stores a room's read marker in the browser and on the server, if it has changed.
    * @param {Room} room
    */
-  save_marker({ id, seq, reading, archived }) {
+  save_marker({ id, reading }) {
     const chat = this.#chat;
-    // A room that the user has not read needs a marker only for its count in the sidebar.
-    if (!reading.read_at && (archived || chat.membership.has_left(id))) return;
-    // Until the inbox is loaded, it may still move the baseline back.
-    if (reading.marker === null && (this.inbox.watcher.status !== "loading" || !always.get("account", "")))
-      reading.anchor(seq);
-    if (reading.marker === null || chat.is_left) return;
-    if (chat.account && chat.session.is_open && chat.has_quorum && reading.take_unsaved()) {
-      chat.link.send({ type: "seen", room: id, seq: reading.marker, skip_replies: true });
-    }
+    if (chat.is_left) return;
+    const seq = chat.account && chat.session.is_open && chat.has_quorum ? reading.take_unsent() : null;
+    if (seq !== null) chat.link.send({ type: "seen", room: id, seq, skip_replies: true });
     // After a reload, a copy of a stored marker would undo "Mark as unread" on another device.
-    const is_copied = !chat.account || !reading.is_stored;
-    if (is_copied ? reading.marker <= (this.#stored[id] ?? -1) : !(this.#stored[id] <= reading.marker)) return;
-    if (is_copied) this.#stored[id] = reading.marker;
-    else delete this.#stored[id];
-    if (this.#is_storing) return;
-    // A room list changes many markers at once.
-    this.#is_storing = true;
-    queueMicrotask(() => {
-      this.#is_storing = false;
-      if (!chat.is_left) always.set("read", this.#stored);
-    });
-  }
-
-  /**
-   * Reloads the inbox if the room list shows that a mention was withdrawn, or read on another device.
-   * @param {Room[]} listed
-   */
-  on_room_list(listed) {
-    const is_outdated = listed.some(({ reading }) => reading.known_mentions > reading.listed_mentions);
-    if (this.has_inbox && is_outdated) this.inbox.reload();
+    if (reading.is_known && (this.#pending.get(id) ?? 0) <= reading.seq)
+      this.#pending.set(id, reading.pending ?? undefined);
   }
 
   /**
@@ -196,12 +197,10 @@ export class Unread {
     if (event.event === "deleted" && event.of) room.reading.uncounted.add(event.of);
     const is_rewrite = event.event === "edited" || event.event === "deleted";
     if (is_own && event.seq === room.reading.seq + 1) this.mark_read(room, event.seq);
-    if (event.seq) this.save_marker(room);
     if (!this.has_inbox) {
       if (event.seq || is_rewrite) this.#count_without_inbox(room, event, message);
     } else if (is_rewrite && event.position > room.told) {
       if (this.inbox.items.some((item) => item.room_id === room.id && item.seq === event.of)) this.inbox.reload();
-      if (room.reading.listed_mentions) this.#chat.rooms.look_up(room.name);
     }
   }
 
@@ -215,10 +214,11 @@ export class Unread {
     const { mentioned } = room.reading;
     const seq = event.of ?? event.seq;
     const [was_mention, is_mention] = [mentioned.has(seq), is_mentioned(message ?? event, me)];
-    if (is_mention) mentioned.add(seq);
+    if (is_mention && seq > room.reading.seq) mentioned.add(seq);
     else mentioned.delete(seq);
     if (event.position <= room.told || event.user === me) return;
-    if (is_mention && !was_mention) by.notify(room, { ...event, reason: "mention" });
+    if (is_mention && !was_mention && (!event.of || seq > room.reading.seq))
+      by.notify(room, { ...event, reason: "mention" });
     else if (is_message(event) && room.privacy === "direct") by.notify(room, { ...event, reason: "direct" });
     else if (is_firing(event) && alerts.watcher.status === "unsupported" && !this.#chat.membership.has_left(room.id))
       by.notify(room, { ...event, reason: "alert" });
@@ -231,34 +231,10 @@ export class Unread {
   #on_inbox_item(item, is_new) {
     const room = this.#chat.rooms.discover(item, PRIVACY_BY_REASON[item.reason]);
     room.seq = Math.max(room.seq, item.seq);
-    if (item.seq && item.unread) room.reading.count_from(item.seq);
-    else if (item.seq && !item.in_thread && !room.reading.is_stored) room.reading.advance(item.seq);
-    if (is_new && item.seq && item.seq <= room.reading.seq) this.#chat.rooms.look_up(room.name);
-    if (is_new || (item.unread && !this.#read_replies.has(item.id))) this.#chat.by.inbox_item(room, item);
-    if (is_new) this.#chat.by.notify(room, item);
-  }
-
-  /** Takes the rooms' mentions from the inbox. */
-  #on_inbox() {
-    const { rooms, by } = this.#chat;
-    if (this.has_inbox) rooms.forEach((room) => room.reading.mentioned.clear());
-    const oldest = this.inbox.items[0]?.id ?? 0;
-    for (const id of this.#read_replies) if (id < oldest) this.#read_replies.delete(id);
-    this.#count_replies();
-    for (const { reason, room_id, seq } of this.inbox.items) {
-      if (reason === "mention" || reason === "escalation") rooms.get(room_id)?.reading.mentioned.add(seq);
-    }
-    rooms.forEach((room) => this.save_marker(room));
-    by.counts();
-  }
-
-  /** Takes the rooms' replies from the inbox. */
-  #count_replies() {
-    const { rooms } = this.#chat;
-    rooms.forEach((room) => (room.reading.replied = []));
-    for (const item of this.inbox.items) {
-      const is_counted = item.in_thread ? this.includes(item) : item.thread && item.reason !== "mention";
-      if (is_counted) rooms.get(item.room_id)?.reading.replied.push(item);
-    }
+    if (!is_new) return;
+    if (this.list.watcher.status === "unsupported") this.#chat.rooms.refresh();
+    // A hidden tab delays the timer of a request that had to wait.
+    else if (document.hidden) this.list.refresh();
+    this.#chat.by.notify(room, item);
   }
 }

@@ -58,7 +58,7 @@ export function message_actions(chat, views, room, item) {
     [may_edit, "edit", "Edit", () => views.edit(item)],
     [has_thread, "thread", "Show thread", () => views.show_thread(thread_of(item))],
     [views.show_in_room && !item.thread_only, "show", "Show in room", () => views.show_in_room?.(item)],
-    [!item.thread_only, "unread", "Mark as unread", () => views.mark_unread(item)],
+    [!item.thread_only || chat.account, "unread", "Mark as unread", () => views.mark_unread(item)],
     [true, "copy", "Copy text", () => copy_text(full_text(item) || (item.attachment?.name ?? ""))],
     [true, "link", "Copy link", () => copy_text(views.address(room, item.position))],
     [may_write, "pin", item.pin ? "Unpin" : "Pin", () => operations.pin(item, !item.pin)],

@@ -1,6 +1,7 @@
 // The messages of the room that is open. Some hundred of them have rows; which ones follows where the reader scrolls.
 
 import { at, make } from "../base/dom.js";
+import { is_watched, on_cover_change, place_of_row } from "../base/visibility.js";
 import { is_mentioned } from "../client/mentions.js";
 import { duration_since } from "./alert.js";
 import { day_label } from "./rows.js";
@@ -52,6 +53,7 @@ export class Messages {
     /** The position that is to be shown. */
     this.wanted = 0;
     this.is_due = false;
+    this.is_read_due = false;
     this.scroll.addEventListener("scroll", () => this.scrolled(), { passive: true });
     // At an end, or with too few rows, nothing scrolls.
     for (const type of ["wheel", "touchmove"]) this.scroll.addEventListener(type, () => this.extend(), { passive: true });
@@ -62,6 +64,7 @@ export class Messages {
     addEventListener("focus", () => this.pause(FOCUS_PAUSE));
     for (const type of ["visibilitychange", "resume"]) document.addEventListener(type, () => this.pause(FOCUS_PAUSE));
     new ResizeObserver(() => (this.is_following ? this.follow() : this.read())).observe(this.scroll);
+    on_cover_change(() => this.read());
     setInterval(() => this.tick(), TICK);
   }
 
@@ -71,7 +74,7 @@ export class Messages {
 
   /** Whether the user can see the messages. */
   get is_watched() {
-    return document.visibilityState === "visible" && document.hasFocus() && this.scroll.clientHeight > 0;
+    return is_watched(this.scroll);
   }
 
   /** Whether the messages on screen count as read. */
@@ -85,14 +88,21 @@ export class Messages {
     setTimeout(() => this.read(), ms + 10);
   }
 
-  /** Marks the room as read up to the last message on screen. */
+  /** Marks the room as read once the current changes are complete. They may still cover it, or scroll it. */
   read() {
+    this.bar();
+    if (!this.is_read_due) queueMicrotask(() => this.read_now());
+    this.is_read_due = true;
+  }
+
+  /** Marks the room as read up to the last message on screen. */
+  read_now() {
     const { room } = this;
+    this.is_read_due = false;
     if (room) room.viewed = this.is_following ? 0 : this.items[(this.from + this.to) >> 1]?.position ?? 0;
     if (room && this.is_reading && !this.is_due) {
-      const { bottom } = this.scroll.getBoundingClientRect();
-      // A message counts once its first line is visible.
-      const last = [...this.log.children].findLast((one) => (one.lastElementChild ?? one).getBoundingClientRect().top + 16 < bottom);
+      const frame = this.scroll.getBoundingClientRect();
+      const last = [...this.log.children].findLast((one) => place_of_row(one, frame) !== "below");
       const position = Number(last?.getAttribute("data-position") ?? 0);
       const next = this.items.slice(this.from).find((item) => item.position > position && item.first_seq);
       this.by.seen(room, next?.first_seq ? next.first_seq - 1 : room.timeline.last_seq);

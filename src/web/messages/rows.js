@@ -165,7 +165,7 @@ export class Rows {
 
   /**
    * @param {Item} item
-   * @returns {{count: number, users: {user: string, full_name?: string}[], last?: number} | undefined}
+   * @returns {{count: number, unread: number, users: {user: string, full_name?: string}[], last?: number} | undefined}
    *   The summary of the item's thread. The details cover only the loaded replies.
    */
   #thread(item) {
@@ -176,7 +176,10 @@ export class Rows {
     const replies = replies_to(item);
     const writers = [...new Set(replies.map((reply) => reply.user))].slice(0, THREAD_AVATARS_MAX);
     const users = writers.map((user) => ({ user, ...profiles.get(user) }));
-    return { count, users, last: replies.length === count ? replies.at(-1)?.time : undefined };
+    const room = rooms.get(item.room);
+    const threads = room?.replies ? [...room.reading.replies.values()] : [];
+    const unread = threads.filter((root) => room?.timeline.get(root) === item).length;
+    return { count, unread, users, last: replies.length === count ? replies.at(-1)?.time : undefined };
   }
 
   /**
@@ -203,6 +206,7 @@ export class Rows {
         { ...attributes, onclick: () => this.#views.show_thread(thread_of(item)) },
         ...thread.users.map((it) => avatar(it.user, { ...it, is_small: true })),
         make("b", {}, `${thread.count} ${thread.count === 1 ? "reply" : "replies"}`),
+        thread.unread > 0 && make("span", { class: "counter you" }, ` ${thread.unread} new`),
         thread.last !== undefined && make("span", {}, ` Last reply ${short_moment(thread.last)}`),
       );
       parts.push(summary);

@@ -1,4 +1,4 @@
-// The Alerts and Inbox views, which span all rooms, and their links in the sidebar.
+// The Alerts, Inbox and Threads views, which span all rooms, and their links in the sidebar.
 
 import { at, button, copy_text, make, set_children } from "../base/dom.js";
 import { rich } from "../base/rich.js";
@@ -9,6 +9,8 @@ import { alert_card, handling_actions } from "../messages/alert.js";
 import { heading } from "../messages/heading.js";
 import { subject } from "../client/alerts.js";
 import { handling_of_alert } from "../client/handling.js";
+import { FILTERS, InboxPages } from "../client/inbox_pages.js";
+import { thread_row, unread_threads } from "../threads/list.js";
 import { choose_alerts_to_close } from "./close_alerts.js";
 import { show_monitors } from "./monitors.js";
 import { alert_badge } from "./sidebar.js";
@@ -16,9 +18,12 @@ import { alert_badge } from "./sidebar.js";
 /** @typedef {import("../client/chat.js").Chat} Chat */
 /** @typedef {import("../client/alerts.js").Alert} Alert */
 /** @typedef {import("../client/inbox.js").InboxItem} InboxItem */
+/** @typedef {{title: string, empty: string, error?: string, has_more: boolean, rows: [object, () => HTMLElement][]}} Content */
 
 /** The number of alerts that get a row at first, and that "Show more" adds. */
 const ROWS_STEP = 200;
+/** Threads get fewer rows, because the texts of each room take a request. */
+const THREAD_ROWS_DIVISOR = 5;
 const EXCERPT_LENGTH_MAX = 400;
 
 const WARNINGS = {
@@ -38,7 +43,7 @@ const REASONS = {
 };
 
 export class Overview {
-  /** The view that is open. @type {"" | "alerts" | "inbox"} */
+  /** The view that is open. @type {"" | "alerts" | "inbox" | "threads"} */
   view = "";
   /** The alert whose button the user has pressed last. What the user types next is for its room. @type {Alert | null} */
   handled = null;
@@ -49,60 +54,111 @@ export class Overview {
   /**
    * @param {Chat} chat
    * @param {(room: string, position: number) => string} link_to Returns the URL of a message.
+   * @param {(room: import("../client/rooms.js").Room, thread: number) => void} open_thread
    */
-  constructor(chat, link_to) {
+  constructor(chat, link_to, open_thread) {
+    this.open_thread = open_thread;
+    this.pages = new InboxPages(chat);
+    for (const filter of Object.keys(FILTERS)) {
+      /** @type {() => void} */
+      const select = () => {
+        this.pages.reset(filter);
+        this.draw();
+      };
+      at("inbox-filters").append(button(filter, select, { class: "button" }));
+    }
     this.chat = chat;
     this.link_to = link_to;
     at("overview-close").addEventListener("click", () => choose_alerts_to_close(chat));
     at("overview-monitors").addEventListener("click", () => show_monitors(chat));
     at("overview-more").addEventListener("click", () => {
-      this.#rows_max += ROWS_STEP;
+      if (this.view === "inbox") this.pages.load_more();
+      else this.#rows_max += ROWS_STEP;
       this.draw();
     });
   }
 
+  /** @param {Overview["view"]} view */
+  open(view) {
+    this.view = view;
+    this.pages.reset();
+  }
+
   /** Updates the sidebar links and the open view. */
   draw() {
-    const { alerts, inbox, account } = this.chat;
-    draw_link("alerts", alerts.watcher.status, this.view, alert_badge(alerts.all));
-    const unread = inbox.items.filter((item) => this.chat.unread.includes(item)).length;
-    draw_link(
-      "inbox",
-      inbox.watcher.status,
-      this.view,
-      unread > 0 &&
-        make("span", { class: "counter you" }, String(unread), make("span", { class: "unseen" }, " unread")),
-    );
-    at("to-inbox").hidden = !account;
-    if (!this.view) return;
+    const [{ view }, { alerts, inbox, account, unread }] = [this, this.chat];
+    const watchers = { alerts: alerts.watcher, inbox: inbox.watcher, threads: unread.list.watcher };
+    draw_link("alerts", watchers.alerts.status, view, alert_badge(alerts.all));
+    draw_link("inbox", watchers.inbox.status, view, unread_counter(unread.inbox_count));
+    draw_link("threads", watchers.threads.status, view, unread_counter(unread_threads(this.chat).length));
+    at("to-inbox").hidden = at("to-threads").hidden = !account;
+    if (!view) return;
 
-    const is_alerts = this.view === "alerts";
-    const { status } = (is_alerts ? alerts : inbox).watcher;
-    const count = (is_alerts ? alerts.all : inbox.items).length;
-    const empty = is_alerts
-      ? "No open alerts."
-      : "Your inbox is empty. Mentions, direct messages and alerts appear here.";
-    const warning = is_alerts || account ? WARNINGS[status] : "Guests have no inbox. Create an account in Settings.";
-    at("overview-title").textContent = is_alerts ? "Alerts" : "Inbox";
-    at("overview-status").textContent = warning || (count ? "" : empty);
+    const is_alerts = view === "alerts";
+    const { title, empty, error, has_more, rows } = is_alerts
+      ? this.#alerts()
+      : view === "inbox"
+        ? this.#inbox()
+        : this.#threads();
+    const warning =
+      is_alerts || account
+        ? WARNINGS[watchers[view].status] || error
+        : "Guests have no inbox. Create an account in Settings.";
+    at("overview-title").textContent = title;
+    at("overview-status").textContent = warning || (rows.length ? "" : empty);
     at("overview-status").className = warning ? "burns" : "";
-    at("overview-close").hidden = !is_alerts || count < 2;
+    at("overview-close").hidden = !is_alerts || rows.length < 2;
     at("overview-monitors").hidden = !is_alerts;
-    at("overview-more").hidden = !is_alerts || count <= this.#rows_max;
-    this.#draw_rows(
-      is_alerts
-        ? alerts.all.slice(0, this.#rows_max).map((alert) => {
-            const handling = handling_of_alert(this.chat, alert);
-            const profiles = [alert.user, alert.assignee].map((user) => user && this.chat.profiles.get(user));
-            return [[alert, handling, profiles, this.chat.is_live], () => this.#alert_row(alert)];
-          })
-        : inbox.items
-            .toReversed()
-            .map((item) => [
-              [item, this.chat.unread.includes(item), this.chat.profiles.get(item.user)],
-              () => this.#inbox_row(item),
-            ]),
-    );
+    at("overview-more").hidden = !has_more;
+    at("inbox-filters").hidden = view !== "inbox" || !account;
+    for (const filter of at("inbox-filters").children)
+      filter.ariaPressed = String(filter.textContent === this.pages.filter);
+    this.#draw_rows(rows);
+  }
+
+  /** @returns {Content} */
+  #alerts() {
+    const { chat } = this;
+    return {
+      title: "Alerts",
+      empty: "No open alerts.",
+      has_more: chat.alerts.all.length > this.#rows_max,
+      rows: chat.alerts.all.slice(0, this.#rows_max).map((alert) => {
+        const profiles = [alert.user, alert.assignee].map((user) => user && chat.profiles.get(user));
+        return [[alert, handling_of_alert(chat, alert), profiles, chat.is_live], () => this.#alert_row(alert)];
+      }),
+    };
+  }
+
+  /** @returns {Content} */
+  #inbox() {
+    const { chat, pages } = this;
+    pages.update();
+    const empty =
+      pages.filter === "All"
+        ? "Your inbox is empty. Mentions, direct messages and alerts appear here."
+        : "No items match this filter.";
+    return {
+      title: "Inbox",
+      empty: pages.paging.is_loading ? "Loading…" : empty,
+      error: pages.paging.error,
+      has_more: pages.has_more,
+      rows: pages.items.map((item) => [
+        [item, chat.unread.includes(item), chat.profiles.get(item.user)],
+        () => this.#inbox_row(item),
+      ]),
+    };
+  }
+
+  /** @returns {Content} */
+  #threads() {
+    const [threads, count] = [unread_threads(this.chat), this.#rows_max / THREAD_ROWS_DIVISOR];
+    return {
+      title: "Threads",
+      empty: "No unread replies. The threads that you follow appear here when they have some.",
+      has_more: threads.length > count,
+      rows: threads.slice(0, count).map((it) => thread_row(this.chat, it, () => this.open_thread(it.room, it.thread))),
+    };
   }
 
   /** @param {[object, () => HTMLElement][]} wanted The content of each row, and a function that creates it. */
@@ -198,6 +254,10 @@ export class Overview {
     );
   }
 }
+
+/** @type {(count: number) => HTMLElement | false} */
+const unread_counter = (count) =>
+  count > 0 && make("span", { class: "counter you" }, String(count), make("span", { class: "unseen" }, " unread"));
 
 /**
  * @param {string} view

@@ -8,22 +8,18 @@ import { count_untaken } from "../client/alerts.js";
 /** @typedef {import("../client/rooms.js").Room} Room */
 /** @typedef {import("../client/chat.js").Chat} Chat */
 
-/** @type {(room: Room) => number} */
-const news_for_you = (room) =>
-  room.privacy === "direct" ? Math.max(room.unread, room.replies) : room.mentions + room.replies;
-
 /**
  * Ranks news for the user first, then other news, then the rest.
  * @type {(room: Room) => number}
  */
-export const urgency = (room) => (news_for_you(room) ? 2 : room.unread ? 1 : 0);
+export const urgency = (room) => (room.news_for_you ? 2 : room.unread ? 1 : 0);
 
 /**
  * @param {Chat} chat
  * @returns {number} How many unread messages are for the user.
  */
 export const count_for_you = ({ rooms, membership }) =>
-  [...rooms.values()].reduce((sum, room) => sum + (membership.is_muted(room) ? 0 : news_for_you(room)), 0);
+  [...rooms.values()].reduce((sum, room) => sum + (membership.is_muted(room) ? 0 : room.news_for_you), 0);
 
 /**
  * Returns whether the sidebar lists a room. One that the user has left appears only for a mention.
@@ -88,7 +84,23 @@ export function draw_rooms(chat, current) {
   }
   if (focused) /** @type {HTMLElement | null} */ (at("rooms").querySelector(`[data-room="${focused}"]`))?.focus();
   at("waiting").textContent = String(count_for_you(chat) || "");
+  draw_behind(chat);
   draw_user(chat);
+}
+
+/**
+ * Shows the alerts and mentions in the headers of the panels, which can hide the sidebar and the room.
+ * @param {Chat} chat
+ */
+function draw_behind(chat) {
+  const [mine, firing] = [count_for_you(chat), count_untaken(chat.alerts.all)];
+  for (const button of document.querySelectorAll(".behind")) {
+    button.toggleAttribute("hidden", !mine && !firing);
+    button.replaceChildren(
+      (firing && alert_badge(chat.alerts.all)) || "",
+      mine ? make("span", { class: "counter you" }, String(mine), make("span", { class: "unseen" }, " for you")) : "",
+    );
+  }
 }
 
 /** @param {Chat} chat */
@@ -110,7 +122,7 @@ function row(chat, room, label, is_current) {
   const is_abandoned = chat.departures.of(room)?.alone;
   const profile = partners.length === 1 && !is_abandoned ? chat.profiles.with_presence(partners[0]) : {};
   const is_muted = chat.membership.is_muted(room);
-  const [unread, mine] = is_muted ? [0, 0] : [room.unread, news_for_you(room)];
+  const [unread, mine] = is_muted ? [0, 0] : [room.unread, room.news_for_you];
   const state = [
     label,
     room.privacy,
@@ -118,6 +130,8 @@ function row(chat, room, label, is_current) {
     is_muted,
     unread,
     mine,
+    room.mentions,
+    room.replies,
     profile.online,
     profile.full_name,
     is_abandoned,

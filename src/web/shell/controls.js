@@ -29,6 +29,11 @@ export function connect_controls(chat, views) {
     search.show(text);
   };
   for (const [id, action] of Object.entries(clicks(chat, views, show_search))) at(id).addEventListener("click", action);
+  for (const behind of document.querySelectorAll(".behind")) {
+    behind.addEventListener("click", () =>
+      /** @type {HTMLElement} */ (behind.parentElement?.querySelector("[data-icon=close]")).click(),
+    );
+  }
   return new Keys({
     go: () => go_to(chat, show_search),
     search: (is_here) =>

@@ -26,6 +26,8 @@ export class RoomView {
   #box_state = "";
   /** Whether the user has last pointed at the panel, or moved the focus there. */
   #is_panel_active = false;
+  /** Whether the room was opened before it was known where its unread messages start. */
+  #awaits_marker = false;
   #header;
   #chat;
 
@@ -52,7 +54,6 @@ export class RoomView {
     /** @type {MessagePanel} */
     this.panel = new MessagePanel(chat, {
       ...shared,
-      note,
       edit_in_room: (item) => {
         this.panel.close();
         composer.edit(item);
@@ -73,13 +74,10 @@ export class RoomView {
     this.messages = new Messages(rows, {
       extend: (room, side) => chat.history.extend(room, side),
       newest: (room) => chat.subscriptions.open(room, 0),
-      seen: (room, seq) => chat.unread.mark_read(room, seq),
+      seen: (room, seq) => this.#awaits_marker || chat.unread.mark_read(room, seq),
     });
     this.unsent = new Unsent(chat, composer, this.panel);
-    this.replies = new RepliesBar(
-      chat,
-      (item) => this.room && this.panel.show(this.room, item.thread ?? item.seq, item.position),
-    );
+    this.replies = new RepliesBar(chat, (thread) => this.room && this.panel.show(this.room, thread));
     at("rejoin").addEventListener("click", () => this.room && chat.membership.join(this.room));
     this.#listen_to_pointer();
   }
@@ -127,13 +125,14 @@ export class RoomView {
     operations.opening = null;
     if (this.room !== room) {
       this.room?.leave();
-      this.replies.enter(room);
       if (room.has_partners) this.#chat.departures.refresh();
     }
     if (this.room !== room || is_narrow()) this.panel.close();
     this.room = room;
+    this.#awaits_marker = !room.reading.is_known && position === undefined;
     if (this.composer.room !== room) this.composer.open(room, { has_arrived });
     this.#header.draw(room);
+    this.replies.draw(room, this.panel.numbers);
     this.messages.open(room, this.#chat.me, position);
     this.people.draw(room);
     this.#show_notes();
@@ -141,6 +140,15 @@ export class RoomView {
     // A phone's keyboard would cover the messages.
     if (!is_touch()) this.composer.focus();
     this.#show_in_thread(room, position);
+  }
+
+  /**
+   * @param {Room} room
+   * @param {number} thread
+   */
+  open_thread(room, thread) {
+    this.#chat.subscriptions.open(room);
+    this.panel.show(room, thread);
   }
 
   /**
@@ -232,9 +240,22 @@ export class RoomView {
   note(text, is_output = false) {
     const is_loading = this.#chat.is_ready && (is_output ? this.room?.is_loading : this.room?.is_seeking);
     if (!this.room || is_loading) return void this.#notes.push([text, is_output]);
+    if (this.panel.is_open && is_narrow()) this.panel.note(text);
     const { what, item } = this.room.note(text, is_output);
     if (what === "added") this.messages.add();
     else if (item) this.messages.change(item);
+  }
+
+  /**
+   * Shows a warning where the user wrote the message. If the user has gone elsewhere, it names that place.
+   * @param {string} text
+   * @param {{room: number, reply_to?: number}} place
+   */
+  warn(text, { room: id, reply_to = 0 }) {
+    const room = this.#chat.rooms.get(id);
+    if (room === this.room && this.panel.numbers.includes(reply_to)) this.panel.note(text);
+    else if (!room || (room === this.room && !reply_to)) this.note(text);
+    else this.note(`In ${reply_to ? "a thread of " : ""}${room.label(this.#chat.me)}: ${text}`);
   }
 
   /** Goes to the end of the room. */
@@ -254,12 +275,22 @@ export class RoomView {
       `${chat.me} ${chat.account} ${chat.moderates(room)} ${room.may_write} ${chat.bots} ${chat.rooms.is_loaded}`,
     );
     messages.refresh();
-    messages.bar();
+    if (this.#awaits_marker && room.reading.is_known) this.#go_to_unread(room);
+    messages.read();
     this.#draw_panel();
     const box_state = `${room.archived} ${chat.departures.of(room)?.alone}`;
     if (this.#box_state !== box_state) for (const { composer } of [this, this.panel]) composer.draw();
     this.#box_state = box_state;
     this.people.on_profiles();
+  }
+
+  /** @param {Room} room The open room, whose marker has just become known. */
+  #go_to_unread(room) {
+    this.#awaits_marker = false;
+    if (!room.unread || this.messages.is_skipping) return;
+    if (room.next && !room.has_first_unread) this.#chat.history.seek(room, { message: room.reading.seq + 1 }, false);
+    room.mark_new(room.reading.seq);
+    this.messages.open(room, this.#chat.me);
   }
 
   /** Shows the messages and uploads that are not stored yet. */
@@ -270,8 +301,7 @@ export class RoomView {
   /** Shows the panel, and which thread it has. */
   #draw_panel() {
     this.panel.draw();
-    this.panel.read();
-    if (this.room) this.replies.draw(this.room, this.panel.thread);
+    if (this.room) this.replies.draw(this.room, this.panel.numbers);
     for (const summary of at("log").querySelectorAll("[data-thread]")) {
       summary.ariaExpanded = String(Number(summary.getAttribute("data-thread")) === this.panel.thread);
     }

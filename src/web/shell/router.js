@@ -12,7 +12,7 @@ const LOBBY = "lobby";
 const LIST_ADDRESS = "?view=rooms";
 
 /** @typedef {import("../client/rooms.js").Room} Room */
-/** @typedef {"rooms" | "messages" | "alerts" | "inbox" | "cluster" | "settings"} View */
+/** @typedef {"rooms" | "messages" | "alerts" | "inbox" | "threads" | "cluster" | "settings"} View */
 
 /** @type {(room: string, position: number) => string} */
 export const link_to = (room, position) => `${SHARED_BASE}#${encodeURIComponent(room)}/${position}`;
@@ -24,7 +24,7 @@ const parameter = (name) => new URLSearchParams(location.search).get(name) ?? ""
 function addressed_view() {
   if (location.hash) return "messages";
   if (page_path() === "cluster") return "cluster";
-  const views = /** @type {View[]} */ (["alerts", "inbox", "settings", ...(is_narrow() ? ["rooms"] : [])]);
+  const views = /** @type {View[]} */ (["alerts", "inbox", "threads", "settings", ...(is_narrow() ? ["rooms"] : [])]);
   return views.find((view) => view === parameter("view")) ?? "messages";
 }
 
@@ -166,7 +166,7 @@ export class Router {
    */
   show(view, settings_section = "") {
     const follows_list = this.view === "rooms";
-    const section = view === "alerts" || view === "inbox" ? "overview" : view;
+    const section = ["alerts", "inbox", "threads"].includes(view) ? "overview" : view;
     [this.view, this.section] = [view, settings_section];
     for (const name of ["rooms", "messages", "overview", "cluster", "settings"]) {
       document.body.classList.toggle(`at-${name}`, name === section);
@@ -194,6 +194,7 @@ export class Router {
     const titles = {
       alerts: "Alerts",
       inbox: "Inbox",
+      threads: "Threads",
       cluster: "Cluster",
       settings: "Settings",
       rooms: "",

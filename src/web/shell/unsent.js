@@ -65,7 +65,7 @@ export class Unsent {
       ];
       return changes.includes(true);
     });
-    if (in_thread) this.#panel.follow_end();
+    if (in_thread) this.#panel.reader.follow();
     return in_room;
   }
 

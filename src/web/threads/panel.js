@@ -5,10 +5,8 @@ import { FileCards } from "../files/cards.js";
 import { Composer } from "../messages/composer.js";
 import { Rows } from "../messages/rows.js";
 import { thread_of } from "../client/operations.js";
+import { ThreadReader } from "./reader.js";
 import { Selection } from "./selection.js";
-
-/** This near its end, the panel follows new replies. */
-const END = 48;
 
 /** @typedef {import("../client/rooms.js").Item} Item */
 /** @typedef {import("../client/rooms.js").Room} Room */
@@ -29,13 +27,11 @@ export class MessagePanel {
   #drawn = new Map();
   /** The position of the message to scroll to, once it has a row. */
   #wanted = 0;
-  #is_at_end = true;
   /** What had the focus before the panel opened. @type {Element | null} */
   #opener = null;
   /** The address of the history entry that a phone's Back button leaves to close the panel, if there is one. */
   #entry = "";
   #also = /** @type {HTMLInputElement} */ (at("also"));
-  #scroll = at("panel-scroll");
   #chat;
   #rows;
   #on_change;
@@ -43,18 +39,20 @@ export class MessagePanel {
   /**
    * @param {import("../client/chat.js").Chat} chat
    * @param {Pick<import("../messages/actions.js").Views, "address" | "mark_unread"> &
-   *   {note: (text: string) => void, edit_in_room: (item: Item) => void, changed: () => void}} views
+   *   {edit_in_room: (item: Item) => void, changed: () => void}} views
    */
   constructor(chat, views) {
     this.#chat = chat;
     this.#on_change = views.changed;
-    this.cards = new FileCards(chat.file_channel, this.#scroll);
+    this.cards = new FileCards(chat.file_channel, at("panel-scroll"));
+    this.reader = new ThreadReader(chat, () => this.draw());
     /** @type {Composer} */
     this.composer = new Composer(chat, "thread-", {
-      note: views.note,
+      note: (text) => this.note(text),
       sent: () => {
-        [this.#also.checked, this.#is_at_end] = [false, true];
-        this.follow_end();
+        this.#also.checked = false;
+        at("panel-note").textContent = "";
+        this.reader.skip();
       },
       reply_details: (answered) => this.#reply_details(answered),
     });
@@ -67,6 +65,7 @@ export class MessagePanel {
     /** @type {import("../messages/rows.js").Views} */
     const row_views = {
       ...views,
+      mark_unread: (item) => (item.thread_only ? this.reader.mark_unread(item) : views.mark_unread(item)),
       edit: (item) => (this.thread ? this.composer.edit(item) : views.edit_in_room(item)),
       reply: (item) => this.reply(item),
       show_thread: (seq) => this.#selection && this.show(this.#selection.room, seq),
@@ -77,10 +76,6 @@ export class MessagePanel {
     at("panel-close").addEventListener("click", () => this.dismiss());
     addEventListener("popstate", (event) => this.#on_back(event));
     at("following").addEventListener("click", () => this.#toggle_following());
-    this.#scroll.addEventListener("scroll", () => {
-      const { scrollTop, scrollHeight, clientHeight } = this.#scroll;
-      this.#is_at_end = scrollHeight - scrollTop - clientHeight < END;
-    });
   }
 
   /** @returns {number | null} The first message of the open thread. */
@@ -93,16 +88,16 @@ export class MessagePanel {
     return this.#selection !== null;
   }
 
-  /** Marks the replies of the open thread as read, if the user can see them. */
-  read() {
-    const selection = this.#selection;
-    const is_watched = document.visibilityState === "visible" && document.hasFocus() && this.#scroll.clientHeight > 0;
-    if (!selection?.root || !is_watched) return;
-    const is_complete = Boolean(selection.result && !selection.result.error);
-    this.#chat.unread.read_replies(
-      selection.room,
-      (item) => (is_complete && item.thread === selection.root) || selection.items.some(({ seq }) => seq === item.seq),
-    );
+  /** @returns {number[]} The numbers of the open thread's messages. */
+  get numbers() {
+    const { root, items = [] } = this.#selection ?? {};
+    return root ? [root, ...items.map(({ seq }) => seq)] : [];
+  }
+
+  /** @param {string} text Tells this user something, above the panel's message box. */
+  note(text) {
+    const shown = at("panel-note").textContent ?? "";
+    if (!shown.includes(text)) at("panel-note").textContent = `${shown} ${text}`.trim();
   }
 
   /**
@@ -116,7 +111,8 @@ export class MessagePanel {
     if (this.#selection?.room !== room || this.#selection.root !== root) {
       this.close();
       this.#selection = new Selection(this.#chat, room, root, () => this.#on_change());
-      [this.#also.checked, this.#is_at_end] = [false, root !== null];
+      this.#also.checked = false;
+      this.reader.open(this.#selection);
       this.#selection.reload();
     }
     if (is_narrow() && !entry) history.pushState({ ...history.state, follows_list: false }, "");
@@ -142,6 +138,8 @@ export class MessagePanel {
     this.#selection.is_closed = true;
     [this.#selection, this.#entry] = [null, ""];
     this.#drawn.clear();
+    this.reader.open(null);
+    at("panel-note").textContent = "";
     this.composer.close();
     at("panel-list").replaceChildren();
     at("panel").hidden = true;
@@ -181,11 +179,6 @@ export class MessagePanel {
     this.#selection?.reload();
   }
 
-  /** Keeps the newest reply in view, unless the user has scrolled away. */
-  follow_end() {
-    if (this.#is_at_end) this.#scroll.scrollTop = this.#scroll.scrollHeight;
-  }
-
   /**
    * Updates the heading and the rows.
    * @returns {void}
@@ -207,13 +200,13 @@ export class MessagePanel {
     at("following").ariaPressed = String(Boolean(is_following));
     at("following-label").textContent =
       `${is_following ? "Following" : "Follow"}${change && !chat.is_live ? " (queued)" : ""}`;
+    this.reader.set_items(items);
     this.#draw_rows(room, items);
     const found = this.#wanted && at("panel-list").querySelector(`[data-position="${this.#wanted}"]`);
-    if (!found) return this.follow_end();
+    if (!found) return this.reader.follow();
     if (result) this.#wanted = 0;
-    this.#is_at_end = false;
     found.classList.add("found");
-    return found.scrollIntoView({ block: "nearest" });
+    return this.reader.show(found);
   }
 
   /** @returns {boolean} Whether the cluster notifies followers, and can keep a reply in its thread. */
@@ -236,8 +229,11 @@ export class MessagePanel {
         const label = `${count} ${count === 1 ? "reply" : "replies"}`;
         this.#drawn.set(label, old.get(label) ?? make("li", { class: "divider" }, label));
       }
-      const key = JSON.stringify([version(item), this.#rows.signature(item), chat.me, room.may_write]);
-      this.#drawn.set(key, old.get(key) ?? this.#rows.create(item, undefined, room));
+      const is_fresh = item.position === this.reader.fresh;
+      const key = JSON.stringify([version(item), is_fresh, this.#rows.signature(item), chat.me, room.may_write]);
+      const row = old.get(key) ?? this.#rows.create(item, undefined, room);
+      if (is_fresh && !old.has(key)) row.prepend(make("div", { class: "fresh" }, "New"));
+      this.#drawn.set(key, row);
     }
     set_children(list, [...this.#drawn.values()]);
     if (focused && !list.contains(document.activeElement)) {

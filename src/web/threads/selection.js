@@ -34,6 +34,8 @@ export class Selection {
   constructor(chat, room, root, on_change) {
     this.room = room;
     this.root = root;
+    /** The room's last message when the panel opened. */
+    this.opened_at = room.seq;
     this.#chat = chat;
     this.#on_change = on_change;
   }
@@ -63,7 +65,8 @@ export class Selection {
   on_event({ event, reply_to, key, user, of = 0 }) {
     const is_amended = this.#complete.delete(of);
     const may_replace = key && this.result?.items.some((item) => item.user === user);
-    if (is_amended || ["pinned", "edited", "deleted"].includes(event) || reply_to || may_replace) this.reload();
+    if (is_amended || ["pinned", "edited", "deleted", "taken"].includes(event) || reply_to || may_replace)
+      this.reload();
   }
 
   /**
