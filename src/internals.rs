@@ -48,7 +48,7 @@ pub const REPORT_MEMBERS_MAX: usize = limits::REPORT_MEMBERS_MAX;
 
 /// Returns the mentions of any of `names`, which must be case-folded.
 pub fn find_mentions(text: &str, names: &[&str]) -> Vec<String> {
-    crate::chat::mentions::find(text, |name| names.contains(&name))
+    crate::chat::mentions::find(text, |name| names.contains(&name)).known
 }
 
 pub fn format_period(ms: u64) -> String {

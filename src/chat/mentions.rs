@@ -1,8 +1,8 @@
 //! Finds the mentions in a text. This runs at admission and not in `apply`, because it depends on the Unicode version.
 //! For a command without resolved mentions, `apply` has a simpler rule.
 //!
-//! A mention is `@` and a name, with a word boundary on both sides, outside code and links. The web UI highlights
-//! mentions by the same rules, and both pass the cases in `tests/cases/mentions.json`.
+//! A mention is `@` or `＠` and a name, with a word boundary on both sides, outside code and links. The web UI highlights
+//! and completes mentions by the same rules, and both pass the cases in `tests/cases/mentions.json`.
 
 use std::borrow::Cow;
 
@@ -14,7 +14,7 @@ use super::admission::fold_user;
 use crate::limits;
 use crate::model::ON_CALL_NAME;
 use crate::types::AccountId;
-use crate::util::plain_text::code_length;
+use crate::util::plain_text::{AT_SIGNS, code_length};
 
 /// The accounts that a message mentions. The order of the fields is part of the log format.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -54,55 +54,84 @@ impl GroupMention {
     }
 }
 
-/// Returns the first few words that are probably mistyped mentions. Only a word of its own counts, so that package names
-/// and the fields of a pasted log do not.
-pub(crate) fn find_unknown(text: &str, is_name: impl Fn(&str) -> bool) -> Vec<String> {
-    let is_plain = |name: &&str| {
-        name.len() <= limits::NAME_BYTES_MAX
-            && name.starts_with(char::is_alphabetic)
-            && name.chars().all(|c| is_word_char(c) || "-_.".contains(c))
-    };
-    let words =
-        text.split_whitespace().filter_map(|word| word.strip_prefix('@')).take(limits::MENTIONS_PER_MESSAGE_MAX);
-    let names = words.map(|word| word.trim_end_matches([',', ':', ';', '.', '!', '?'])).filter(is_plain);
-    let folded = names.filter_map(|name| Some(fold_user(name).ok()?.folded));
-    let unknown: Vec<_> = folded.filter(|name| !is_name(name)).collect();
-    if unknown.is_empty() {
-        return Vec::new();
+/// The case-folded names in a text, in order.
+#[derive(Debug, Default)]
+pub(crate) struct FoundNames {
+    pub known: Vec<String>,
+    /// The first few words that are probably mistyped mentions.
+    pub unknown: Vec<String>,
+}
+
+/// Returns whether a text has a sign that could start a mention.
+pub(crate) fn has_sign(text: &str) -> bool {
+    AT_SIGNS.iter().any(|sign| text.contains(*sign))
+}
+
+/// Finds the mentions in `text`. Where `is_name` is true for several names, such as `ann` and `ann/ops`, the longest wins.
+pub(crate) fn find(text: &str, is_name: impl Fn(&str) -> bool) -> FoundNames {
+    let (mut found, mut lookups, mut from) = (FoundNames::default(), limits::MENTION_LOOKUPS_MAX, 0);
+    while lookups > 0
+        && let Some((previous, start)) = next_sign(text, from)
+    {
+        let rest = &text[start..];
+        let name = name_ends(rest).find_map(|end| {
+            let folded = fold_candidate(&rest[..end], &mut lookups)?;
+            is_name(&folded).then_some((end, folded))
+        });
+        from = start;
+        if let Some((end, name)) = name {
+            found.known.push(name);
+            from += end;
+        } else if found.unknown.len() < limits::UNKNOWN_MENTIONS_MAX {
+            let name = probable_name(previous, rest).and_then(|name| fold_candidate(name, &mut lookups));
+            found.unknown.extend(name.filter(|name| !found.unknown.contains(name)));
+        }
     }
-    // This leaves out those in code.
-    let mut found = find(text, |name| unknown.iter().any(|other| **other == *name));
-    found.dedup();
-    found.truncate(limits::UNKNOWN_MENTIONS_MAX);
     found
 }
 
-/// Returns the case-folded names that `text` mentions, in order. Only names for which `is_name` is true count. Where
-/// several match, such as `ann` and `ann/ops`, the longest wins.
-pub(crate) fn find(text: &str, is_name: impl Fn(&str) -> bool) -> Vec<String> {
-    let (mut names, mut lookups) = (Vec::new(), limits::MENTION_LOOKUPS_MAX);
-    let (mut rest, mut previous) = (text, ' ');
-    while let Some(first) = rest.chars().next().filter(|_| lookups > 0) {
-        let starts_word = !is_word_char(previous);
-        let length = match first {
+/// Returns the start of a name, if `text` ends in an unfinished mention.
+pub(crate) fn unfinished(text: &str) -> Option<&str> {
+    let (_, start) = std::iter::successors(next_sign(text, 0), |(_, start)| next_sign(text, *start)).last()?;
+    let ends_name = |c: char| c.is_whitespace() || AT_SIGNS.contains(&c) || ",،、，。".contains(c);
+    Some(&text[start..]).filter(|name| !name.contains(ends_name))
+}
+
+/// Finds the next sign that can start a mention. Returns the character before it, and the offset after it.
+fn next_sign(text: &str, mut at: usize) -> Option<(char, usize)> {
+    loop {
+        let (before, rest) = text.split_at(at);
+        let (previous, first) = (before.chars().next_back().unwrap_or(' '), rest.chars().next()?);
+        if AT_SIGNS.contains(&first) && (!is_word_char(previous) || attaches_to_next_word(previous)) {
+            return Some((previous, at + first.len_utf8()));
+        }
+        at += match first {
             '`' => code_length(rest),
-            '@' if starts_word => {
-                let name = name_ends(&rest[1..]).find_map(|end| {
-                    let folded = fold_candidate(&rest[1..=end], &mut lookups)?;
-                    is_name(&folded).then_some((end, folded))
-                });
-                let length = 1 + name.as_ref().map_or(0, |(end, _)| *end);
-                names.extend(name.map(|(_, name)| name));
-                length
-            }
-            ':' if !starts_word && rest.starts_with("://") => link_length(rest),
-            'w' if starts_word && rest.starts_with("www.") => link_length(rest),
+            ':' if rest.starts_with("://") && is_word_char(previous) => link_length(rest),
+            'w' if rest.starts_with("www.") && !is_word_char(previous) => link_length(rest),
             _ => first.len_utf8(),
         };
-        previous = rest[..length].chars().next_back().unwrap_or(first);
-        rest = &rest[length..];
     }
-    names
+}
+
+/// Returns whether a character is Hebrew or Arabic. These scripts write words such as "and" without a space after them.
+fn attaches_to_next_word(c: char) -> bool {
+    matches!(c, '\u{590}'..='\u{6FF}')
+}
+
+/// Returns the word after a sign if it was probably meant as a name. Only a word of its own counts, so that package names
+/// and the fields of a pasted log do not. Neither does `田中＠東京`, where the sign means "at".
+fn probable_name(previous: char, text: &str) -> Option<&str> {
+    let separates = |c: char| c.is_whitespace() || !c.is_ascii();
+    let first = text.chars().next().filter(|first| first.is_alphabetic() && separates(previous))?;
+    if !is_word_char(first) {
+        // Nothing marks the end of the name.
+        let window = &text[..text.floor_char_boundary(limits::NAME_BYTES_MAX)];
+        return window.split(|c: char| !c.is_alphanumeric()).next().filter(|_| !previous.is_alphanumeric());
+    }
+    let word = text.split(|c| !is_word_char(c) && !"-_.".contains(c)).next()?;
+    let following = text[word.len()..].trim_start_matches([',', ':', ';', '.', '!', '?']);
+    following.chars().next().is_none_or(separates).then(|| word.trim_end_matches('.'))
 }
 
 /// Case-folds a possible name, and subtracts the cost from the remaining lookups.
@@ -137,7 +166,7 @@ fn name_ends(text: &str) -> impl Iterator<Item = usize> {
 /// Returns whether a character continues a word. Scripts that do not separate words with spaces never do.
 fn is_word_char(c: char) -> bool {
     let is_unspaced = matches!(c, '\u{E00}'..='\u{EFF}' | '\u{2E80}'..='\u{9FFF}' | '\u{AC00}'..='\u{D7AF}'
-        | '\u{F900}'..='\u{FAFF}' | '\u{20000}'..='\u{3FFFF}');
+        | '\u{F900}'..='\u{FAFF}' | '\u{FF66}'..='\u{FF9F}' | '\u{20000}'..='\u{3FFFF}');
     c.is_ascii_alphanumeric() || (!c.is_ascii() && !is_unspaced && (c.is_alphanumeric() || is_combining_mark(c)))
 }
 
@@ -188,13 +217,22 @@ mod tests {
     struct Cases {
         names: Vec<String>,
         cases: Vec<(String, Vec<String>)>,
+        unknown: Vec<(String, Vec<String>)>,
+        unfinished: Vec<(String, Option<String>)>,
     }
 
     #[test]
     fn passes_the_shared_cases() {
-        let Cases { names, cases } = serde_json::from_str(include_str!("../../tests/cases/mentions.json")).unwrap();
-        for (text, expected) in cases {
-            assert_eq!(find(&text, |name| names.iter().any(|known| known == name)), expected, "{text}");
+        let shared: Cases = serde_json::from_str(include_str!("../../tests/cases/mentions.json")).unwrap();
+        let is_name = |name: &str| shared.names.iter().any(|known| known == name);
+        for (text, expected) in shared.cases {
+            assert_eq!(find(&text, is_name).known, expected, "{text}");
+        }
+        for (text, expected) in shared.unknown {
+            assert_eq!(find(&text, is_name).unknown, expected, "{text}");
+        }
+        for (text, expected) in shared.unfinished {
+            assert_eq!(unfinished(&text), expected.as_deref(), "{text}");
         }
     }
 
@@ -204,7 +242,7 @@ mod tests {
         for seed in 0..2000 {
             let mut rng = Rng::new(seed);
             let noise: String = (0..rng.below(24)).map(|_| pieces[rng.below(pieces.len() as u64) as usize]).collect();
-            let found = find(&format!("@bob\n{noise}"), |name| ["ann", "bob"].contains(&name));
+            let found = find(&format!("@bob\n{noise}"), |name| ["ann", "bob"].contains(&name)).known;
             assert_eq!(found.first().map(String::as_str), Some("bob"), "{noise:?}");
             assert!(found.len() <= 1 + noise.matches("@ann").count() + noise.matches("@𝐚").count(), "{noise:?}");
         }
@@ -214,13 +252,13 @@ mod tests {
     fn a_mention_after_a_pasted_log_is_found() {
         let line = r#"{"@timestamp":"2026-01-01T00:00:00Z","@version":"1","level":"error","message":"disk full"}"#;
         let text = format!("{line}\n").repeat(limits::MESSAGE_BYTES_DEFAULT / line.len() / 2) + "@ann look";
-        assert_eq!(find(&text, |name| name == "ann"), ["ann"]);
+        assert_eq!(find(&text, |name| name == "ann").known, ["ann"]);
     }
 
     #[test]
     fn only_a_word_of_its_own_is_a_mistyped_mention() {
         let text = r#"@Jonsa, ask @ann: `@Override` ``` @Test ``` @types/node {"@timestamp":1} a@b.org @ @3pm @zoë!"#;
-        assert_eq!(find_unknown(text, |name| name == "ann"), ["jonsa", "zoë"]);
+        assert_eq!(find(text, |name| name == "ann").unknown, ["jonsa", "zoë"]);
     }
 
     #[test]
@@ -234,6 +272,7 @@ mod tests {
     fn finds_mentions_next_to_punctuation() {
         let found = |text: &str| mentioned_names(text).collect::<Vec<_>>();
         assert_eq!(found("@Ann, can you look? (@bob.) a@b @ zoë@zoë"), ["ann", "bob", "b", "zoë"]);
+        assert_eq!(found("＠ann"), [""; 0], "released logs are replayed with this rule");
         assert_eq!(found("nobody"), Vec::<String>::new());
     }
 }

@@ -29,21 +29,24 @@ pub(super) fn resolve_mentions(
     let (room, texts) = operation.act.mentioning_texts()?;
     // The room is unknown if this server lags behind. `apply` checks who can read it in any case.
     let room = cx.state.room(room);
-    let has_mentions = texts.iter().any(|text| text.contains('@'));
+    let has_mentions = texts.iter().any(|text| mentions::has_sign(text));
     let departed = room.and_then(|room| departure_from(cx, room)).filter(|departure| departure.alone);
     if !has_mentions && departed.is_none() {
         return None;
     }
     let group_of = |name: &str| GroupMention::in_effect(accounts, name);
     let is_name = |name: &str| accounts.named(name).is_some() || group_of(name).is_some();
-    let names: BTreeSet<String> = texts.into_iter().flat_map(|text| mentions::find(text, is_name)).collect();
+    let (mut names, mut unmatched) = (BTreeSet::new(), Vec::new());
+    for found in texts.into_iter().map(|text| mentions::find(text, is_name)) {
+        names.extend(found.known);
+        unmatched.extend(found.unknown);
+    }
 
     let principal = accounts.principal(&cx.state.session(operation.head.session)?.key, cx.now.wall_ms);
     let writable = room.filter(|room| authorize(cx.auth(), principal, Permission::Post((*room).into())).is_ok());
     let writer = principal.account_id();
     let named = names.iter().filter_map(|name| accounts.named(name));
     let mut resolved = Mentions { accounts: named.map(|account| account.id).collect(), everyone: false };
-    let mut unmatched: Vec<String> = texts.into_iter().flat_map(|text| mentions::find_unknown(text, is_name)).collect();
     for (name, group) in names.iter().filter_map(|name| Some((name, group_of(name)?))) {
         if !add_group(cx, presence, (room, writer), group, &mut resolved) {
             unmatched.push(name.clone());

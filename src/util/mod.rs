@@ -7,6 +7,7 @@ pub(crate) mod cron;
 pub(crate) mod dns;
 pub(crate) mod ends;
 pub(crate) mod file_name;
+pub(crate) mod folding;
 pub(crate) mod json_line;
 pub mod machine;
 pub mod mailbox;

@@ -8,6 +8,9 @@ use std::fmt;
 use crate::limits;
 use crate::model::ErrorCode;
 
+/// The signs that start a mention. A Japanese input method types the full-width one.
+pub(crate) const AT_SIGNS: [char; 2] = ['@', '＠'];
+
 /// Sanitized message text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PlainText {

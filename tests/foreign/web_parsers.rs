@@ -136,7 +136,7 @@ fn folded_names_agree() {
 #[test]
 fn mentions_agree() {
     let names = ["ann", "ann/ops", "ann-bot", "strasse", "zoé", "νικοσ", "請"];
-    let mention = "@{ann|ANN|ａnn|ann/ops|ann-bot|Straße|zoe\u{301}|ΝΙΚΟΣ|請|}";
+    let mention = "{@|@|＠|و@}{ann|ANN|ａnn|ann/ops|ann-bot|Straße|zoe\u{301}|ΝΙΚΟΣ|請|}";
     let piece = format!("{{{mention}|{mention}|{SPACE}|{LETTER}|{{`|``|```|\n}}|{{-|_|.|,|(|。|://|http://|www.}}}}");
     let patterns = [&*piece.repeat(3), &piece.repeat(10)];
     compare("mentions", json!({"names": names}), &patterns, |text| json!(find_mentions(text, &names)));
@@ -191,7 +191,7 @@ fn command_arguments_agree() {
     let users = "{ann|@bob|ann,bob|ann, @5m|@repeat|off|a b c d e f g h i j k l m n o p{| q}}";
     let step = format!("{time}{SPACE}{{{users}|ann|}}{{ |, |,}}");
     let patterns: [&str; 10] = [
-        &format!("{{/|/|/| /|//|}}{{msg|TELL|dm|mgs}}{SPACE}{}", "{ann|@bob|@|,| | |hi}".repeat(5)),
+        &format!("{{/|/|/| /|//|}}{{msg|TELL|dm|mgs}}{SPACE}{}", "{ann|@bob|＠cy|@|,| | |hi}".repeat(5)),
         &format!("/reply-to {}", "{disk|full|\"| }".repeat(6)),
         &format!("/remind {time}{{|{SPACE}disk full}}"),
         &format!("/escalate {{OFF|{step}|{step}{step}}}{{|| repeat| Repeat {time}{{|| ann}}}}"),

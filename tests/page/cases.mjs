@@ -12,7 +12,8 @@ import { parse_direct_message, parse_input, unit_warning } from "../../src/web/c
 import { EmojiNames } from "../../src/web/messages/emoji_names.js";
 import { find_terms } from "../../src/web/search/highlight.js";
 import { parse_query } from "../../src/web/search/query.js";
-import { find_mentions } from "../../src/web/client/mentions.js";
+import { matching_names } from "../../src/web/client/directory.js";
+import { find_mentions, unfinished_mention } from "../../src/web/client/mentions.js";
 import { Timeline } from "../../src/web/client/timeline.js";
 
 /** @type {(name: string) => any} */
@@ -93,7 +94,7 @@ for (const [typed, found] of Object.entries({
   assert.equal(Array.from(emoji.search(typed), (it) => it.emoji).join(""), found, typed);
 }
 
-const { names, cases } = load("mentions");
+const { names, cases, unfinished, users, completions } = load("mentions");
 for (const [text, expected] of cases) {
   assert.deepEqual(
     find_mentions(text, names).map(({ name }) => name),
@@ -101,6 +102,14 @@ for (const [text, expected] of cases) {
     text,
   );
 }
+for (const [text, expected] of unfinished) assert.equal(unfinished_mention(text), expected, text);
+for (const [text, expected] of completions) {
+  const typed = unfinished_mention(text);
+  const completed = typed ? matching_names(users, typed).map((name) => text.slice(0, -typed.length) + name) : [];
+  assert.deepEqual(completed, expected, text);
+}
+assert.deepEqual(matching_names(["ajose", "josef", "jose", "José"], "josé"), ["José", "jose", "josef", "ajose"]);
+assert.equal(find_mentions(`${"＠田中さんはログを確認してください。".repeat(12)}＠mara`, ["mara"]).length, 1);
 
 const times = load("times");
 const now = Date.parse(times.now);
@@ -187,5 +196,15 @@ for (const format of [day_of, exactly, moment, short_moment]) {
   assert.doesNotMatch(format(today.getTime()), /\d{4}/, format.name);
 }
 
-const shared = [timelines, cases, times.valid, times.invalid, queries, matches, direct_messages].flat(1).length;
+const shared = [
+  timelines,
+  cases,
+  unfinished,
+  completions,
+  times.valid,
+  times.invalid,
+  queries,
+  matches,
+  direct_messages,
+].flat(1).length;
 console.log(`cases: ok, ${shared} of them shared`);

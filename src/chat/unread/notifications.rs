@@ -224,7 +224,8 @@ impl Unread {
         mentions: &Mentions,
     ) {
         let starts_word = |(at, _): (usize, &str)| !title[..at].ends_with(|c: char| c.is_ascii_alphanumeric());
-        if *mentions != Mentions::default() && title.match_indices('@').any(starts_word) {
+        let is_sign = |c: char| c == '@' || (c == '＠' && env.has_paging());
+        if *mentions != Mentions::default() && title.match_indices(is_sign).any(starts_word) {
             let entry = env.entry(owner, ());
             self.inbox.title_mentions.insert_evicting(message, entry, limits::TITLE_MENTIONS_MAX);
         }

@@ -5,6 +5,7 @@ use super::text::{and_more, line, lines};
 use crate::limits::{MESSAGE_BYTES_CEILING, PUSH_COMMITS_SHOWN, WEBHOOK_SUMMARY_BYTES_MAX};
 use crate::model::Notice;
 use crate::protocol::json::Json;
+use crate::util::plain_text::AT_SIGNS;
 
 /// Builds a notice about a user's action, such as `acme/shop: ann merged #12 Fix the login`.
 pub fn activity(place: &str, who: &str, what: &str, text: String, link: &str) -> Notice<'static> {
@@ -114,16 +115,20 @@ impl Push<'_> {
 }
 
 /// Rewrites a notice so that it mentions no one. Anyone may have written its text, and the names in it are those of the
-/// code host. An `@` that could start a mention becomes a full-width `＠`, or `%40` in a URL.
+/// code host. A sign that could start a mention becomes a small `﹫`, which search folds to `@`. In a URL, it is percent-encoded.
 pub fn remove_mentions(notice: &mut Notice<'_>) {
-    for field in [&mut notice.title, &mut notice.text].into_iter().filter(|field| field.contains('@')) {
+    for field in [&mut notice.title, &mut notice.text].into_iter().filter(|field| field.contains(AT_SIGNS)) {
         // Sanitize first, because removing a control sequence can move an `@` to the start of a word.
         let text = lines(field, 2 * MESSAGE_BYTES_CEILING);
         let (mut quoted, mut is_url) = (String::with_capacity(text.len()), false);
         for c in text.chars() {
             is_url = !c.is_whitespace() && (is_url || quoted.ends_with("://"));
-            if c == '@' && !quoted.ends_with(|c: char| c.is_ascii_alphanumeric()) {
-                quoted.push_str(if is_url { "%40" } else { "＠" });
+            if AT_SIGNS.contains(&c) && !quoted.ends_with(|c: char| c.is_ascii_alphanumeric()) {
+                quoted.push_str(match (is_url, c) {
+                    (true, '@') => "%40",
+                    (true, _) => "%EF%BC%A0",
+                    (false, _) => "﹫",
+                });
             } else {
                 quoted.push(c);
             }

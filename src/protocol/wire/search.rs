@@ -7,13 +7,13 @@
 
 use std::borrow::Cow;
 
-use unicode_normalization::UnicodeNormalization;
-
 use super::entry::{parse_commands, timestamps};
 use crate::chat::cluster::time_resets::TimeResets;
 use crate::chat::command::{Command, LeaderCommand};
 use crate::model::{Amendment, Notice, Operation, Search, SequencedOperation, bot_label};
 use crate::types::{Lamport, Part, RoomId};
+use crate::util::folding::fold;
+use crate::util::plain_text::AT_SIGNS;
 
 released_paths!(protocol::wire::search);
 
@@ -236,42 +236,9 @@ fn prefix_terms(word: &str) -> impl Iterator<Item = SearchTerm> {
     ends.map(|end| term(TermKind::Prefix, &word.as_bytes()[..end]))
 }
 
-/// Folds case, accents and apostrophes. Any change to this needs a new version of the index format.
-fn fold(text: &str) -> Cow<'_, str> {
-    if text.is_ascii() {
-        return if text.bytes().any(|byte| byte.is_ascii_uppercase()) {
-            text.to_ascii_lowercase().into()
-        } else {
-            text.into()
-        };
-    }
-    let chars = text.chars().map(|c| if matches!(c, '‘' | '’' | 'ʼ' | '´' | '′') { '\'' } else { c }).nfkd();
-    // The detour through upper case unifies "ß" with "ss", and the two forms of sigma.
-    let chars = chars.filter(|c| !is_accent(*c)).flat_map(char::to_lowercase).flat_map(char::to_uppercase);
-    let mut folded = String::with_capacity(text.len());
-    for c in chars.flat_map(char::to_lowercase).nfc() {
-        // Unicode does not decompose these letters.
-        match c {
-            'æ' => folded.push_str("ae"),
-            'œ' => folded.push_str("oe"),
-            'đ' => folded.push('d'),
-            'ł' => folded.push('l'),
-            'ø' => folded.push('o'),
-            c => folded.push(c),
-        }
-    }
-    folded.into()
-}
-
-/// Returns whether a character is a diacritic that people leave out: an accent, or a Hebrew or Arabic vowel point.
-/// Other combining marks, as in Japanese or Hindi, distinguish words.
-fn is_accent(c: char) -> bool {
-    matches!(c, '\u{300}'..='\u{36F}' | '\u{591}'..='\u{5BD}' | '\u{5C1}'..='\u{5C2}' | '\u{64B}'..='\u{655}')
-}
-
 /// Folds a user name, which may be written as a mention. A bot is found by its label.
 fn fold_author(name: &str) -> Cow<'_, str> {
-    fold(bot_label(name).unwrap_or(name).trim_start_matches('@'))
+    fold(bot_label(name).unwrap_or(name).trim_start_matches(AT_SIGNS))
 }
 
 /// Replaces each run of whitespace with one space, so that a phrase also matches across a line break.

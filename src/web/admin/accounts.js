@@ -55,7 +55,7 @@ export function users_section(chat) {
     const accounts = await loaded;
     if (typeof accounts === "string") return accounts;
     const by_name = new Map(accounts.map((account) => [account.name, account]));
-    const names = chat.directory.matching([...by_name.keys()], filter.value.trim().replace(/^@/, ""));
+    const names = chat.directory.matching([...by_name.keys()], filter.value);
     const rows = names.slice(0, ROWS_MAX).map((name) => {
       const account = /** @type {Account} */ (by_name.get(name));
       const attributes = { class: "plain", "aria-label": `Manage ${name}` };

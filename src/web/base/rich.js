@@ -1,11 +1,9 @@
 // Shows plain text with its links, mentions and room names.
 
-import { mentions_of } from "../client/mentions.js";
+import { POSSIBLE_MENTION, mentions_of } from "../client/mentions.js";
 import { make } from "./dom.js";
 import { find_links } from "./links.js";
 import { BASE, local_address } from "./site.js";
-
-const NAME = /((?<![\p{L}\p{N}])@[\p{L}\p{N}_.-]+)/u;
 
 /** A word that starts with `#`, without the punctuation after it. */
 const ROOM = /(?<=^|[\s(])(#\S*[^\s.,:;!?)'"’”])/u;
@@ -65,7 +63,7 @@ function with_mentions(text, me) {
 
 /** @type {(text: string) => (string | HTMLElement)[]} */
 const isolate_names = (text) =>
-  text.split(NAME).flatMap((part, n) => (n % 2 ? make("bdi", {}, part) : with_rooms(part)));
+  text.split(POSSIBLE_MENTION).flatMap((part, n) => (n % 2 ? make("bdi", {}, part) : with_rooms(part)));
 
 /** @type {(text: string) => (string | HTMLElement)[]} */
 const with_rooms = (text) =>
@@ -80,6 +78,6 @@ const with_rooms = (text) =>
  * @returns {"ltr" | "rtl"}
  */
 export function direction(text) {
-  const [letter = ""] = /\p{L}/u.exec(text.replace(new RegExp(NAME, "gu"), "")) ?? [];
+  const [letter = ""] = /\p{L}/u.exec(text.replace(new RegExp(POSSIBLE_MENTION, "gu"), "")) ?? [];
   return /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc]/.test(letter) ? "rtl" : "ltr";
 }

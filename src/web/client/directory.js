@@ -1,5 +1,8 @@
 // The names that the user can mention or write to.
 
+import { fold_text } from "../base/folding.js";
+import { fold_name } from "./mentions.js";
+
 /** A list that is younger than this is not requested again. */
 const FRESH_MS = 2000;
 const USERS_MAX = 10_000;
@@ -7,16 +10,21 @@ const USERS_MAX = 10_000;
 /** @typedef {{name: string, online: boolean, full_name?: string}} User */
 
 /**
- * Returns the names that contain a text: the exact name first, then those that start with it.
+ * Returns the names that contain a text, ignoring accents: the exact name first, then those that start with it.
  * @param {string[]} names
  * @param {string} text
  * @returns {string[]}
  */
 export function matching_names(names, text) {
-  const wanted = text.toLowerCase();
-  /** @type {(name: string) => number} */
-  const rank = (name) => (name.toLowerCase() === wanted ? 0 : name.toLowerCase().startsWith(wanted) ? 1 : 2);
-  return names.filter((name) => name.toLowerCase().includes(wanted)).sort((a, b) => rank(a) - rank(b));
+  const [exact, wanted] = [fold_name(text), fold_text(text)];
+  /** @type {string[][]} */
+  const ranks = [[], [], [], []];
+  for (const name of names) {
+    const folded = fold_text(name);
+    if (folded === wanted) ranks[fold_name(name) === exact ? 0 : 1].push(name);
+    else if (folded.includes(wanted)) ranks[folded.startsWith(wanted) ? 2 : 3].push(name);
+  }
+  return ranks.flat();
 }
 
 export class Directory {
@@ -45,11 +53,13 @@ export class Directory {
   /**
    * Like `matching_names`, followed by the names whose full name contains the text.
    * @param {string[]} names
-   * @param {string} text
+   * @param {string} typed It may start with the sign of a mention.
    * @returns {string[]}
    */
-  matching(names, text) {
-    const by_full_name = this.users.filter(({ full_name }) => full_name?.toLowerCase().includes(text.toLowerCase()));
+  matching(names, typed) {
+    const text = typed.trim().replace(/^[@＠]/, "");
+    const wanted = fold_text(text);
+    const by_full_name = this.users.filter(({ full_name }) => full_name && fold_text(full_name).includes(wanted));
     const allowed = new Set(names);
     const others = by_full_name.map(({ name }) => name).filter((name) => allowed.has(name));
     return [...new Set([...matching_names(names, text), ...others])];

@@ -51,7 +51,7 @@ export function unit_warning(name, rest) {
 }
 
 /** @type {(name: string) => string} */
-export const user_name = (name) => name.replace(/^@/, "");
+export const user_name = (name) => name.replace(/^[@＠]/, "");
 
 /**
  * Joins each word `[bot]` with the name before it.
@@ -71,7 +71,7 @@ export const join_bot_names = (words) =>
  */
 export function parse_direct_message(rest) {
   const [names, text] = split_word(rest);
-  const is_ambiguous = names.endsWith(",") || text.startsWith(",") || (names.startsWith("@") && text.startsWith("@"));
+  const is_ambiguous = names.endsWith(",") || text.startsWith(",") || [names, text].every((it) => user_name(it) !== it);
   const recipients = names.split(",").map(user_name).filter(Boolean);
   return is_ambiguous || !recipients.length ? null : { recipients, text };
 }

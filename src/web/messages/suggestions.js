@@ -2,8 +2,10 @@
 
 import { COMMANDS } from "../base/definitions.js";
 import { make } from "../base/dom.js";
+import { fold_text } from "../base/folding.js";
 import { usage } from "../commands/parse.js";
 import { matching_names } from "../client/directory.js";
+import { fold_name, unfinished_mention } from "../client/mentions.js";
 import { emoji_names, load_emoji } from "./emoji.js";
 
 const SHOWN_MAX = 8;
@@ -67,7 +69,7 @@ export class Suggestions {
     if (key === "Escape") this.close();
     // Tab must not move on to Send, where the next space would post the incomplete name.
     else if (!chosen) return key === "Tab";
-    else if (key === "Tab" || (key === "Enter" && chosen.word.toLowerCase() !== this.#word.toLowerCase()))
+    else if (key === "Tab" || (key === "Enter" && fold_name(chosen.word) !== fold_name(this.#word)))
       this.#accept(chosen);
     else if (key === "ArrowDown" || key === "ArrowUp") {
       this.#chosen = (this.#chosen + (key === "ArrowDown" ? 1 : count - 1)) % count;
@@ -83,8 +85,10 @@ export class Suggestions {
     const is_code = before.split("`").length % 2 === 0;
     const emoji = is_code ? null : /(?<=^|\s):[a-z+-][\w+-]+$/i.exec(before);
     const room = is_code || before.startsWith("/") ? null : /(?<=^|[\s(])#[^\s#]+$/.exec(before);
-    const found = command ?? emoji ?? room ?? /(?<=^|[\s(,])@[^\s@,]*$/.exec(before);
-    const word = this.#is_dismissed ? "" : (found?.[0] ?? "");
+    // Enter must send `echo $@`, and not add a name to it.
+    const name = /(?![(,])[!-~]@$/.test(before) ? null : unfinished_mention(before);
+    const found = (command ?? emoji ?? room)?.[0] ?? (name === null ? "" : `@${name}`);
+    const word = this.#is_dismissed ? "" : found;
     const previous = word === this.#word ? this.#all[this.#chosen]?.word : undefined;
     this.#word = word;
     const typed = word.slice(1);
@@ -103,8 +107,8 @@ export class Suggestions {
    */
   #names(typed) {
     const { directory, is_live, me } = this.#chat;
-    const groups = Object.keys(GROUPS).filter((name) => name.startsWith(typed.toLowerCase()));
-    const own = me.toLowerCase() === typed.toLowerCase() ? [me] : [];
+    const groups = Object.keys(GROUPS).filter((name) => name.startsWith(fold_text(typed)));
+    const own = fold_name(me) === fold_name(typed) ? [me] : [];
     const names = directory.matching([...new Set([...own, ...directory.names, ...groups])], typed).slice(0, SHOWN_MAX);
     return names.map((name) => {
       const { online, full_name } = directory.users.find((user) => user.name === name) ?? {};
@@ -124,7 +128,7 @@ export class Suggestions {
    */
   #rooms(typed) {
     const rooms = [...this.#chat.rooms.values()].filter(({ privacy, archived }) => privacy !== "direct" && !archived);
-    const names = rooms.map(({ name }) => name).filter((name) => name.toLowerCase().startsWith(typed.toLowerCase()));
+    const names = rooms.map(({ name }) => name).filter((name) => fold_text(name).startsWith(fold_text(typed)));
     const closest = /^\d+$/.test(typed) ? [] : matching_names(names, typed).slice(0, SHOWN_MAX);
     return closest.map((name) => ({ word: `#${name}`, label: `#${name}`, remark: "" }));
   }

@@ -27,7 +27,7 @@ function user_list(chat, row) {
   /** @type {() => string[]} */
   const matches = () => {
     const names = directory.users.length ? directory.users.map(({ name }) => name) : directory.names;
-    return directory.matching(names, filter.value.trim().replace(/^@/, ""));
+    return directory.matching(names, filter.value);
   };
   /** @type {() => void} */
   const draw = () => {

@@ -2,6 +2,7 @@
 
 import { close, input, is_open, open } from "../base/dialog.js";
 import { is_composing, make, marked } from "../base/dom.js";
+import { fold_text } from "../base/folding.js";
 import { icon } from "../base/icons.js";
 import { urgency } from "./sidebar.js";
 
@@ -19,7 +20,11 @@ const SHOWN_MAX = 8;
  * Removes the prefix and the room id that tell namesakes apart.
  * @type {(name: string) => string}
  */
-const bare_name = (name) => name.toLowerCase().replace(/^[#@]+|~\d+$/g, "");
+const bare_name = (name) =>
+  name
+    .normalize("NFKC")
+    .toLowerCase()
+    .replace(/^[#@]+|~\d+$/g, "");
 
 /**
  * @param {Chat} chat
@@ -127,10 +132,9 @@ function find(chat, search, typed) {
   const matching = [...rooms.values()]
     .filter(
       (room) =>
-        [room.title(me), ...room.partners(me).map((user) => chat.profiles.get(user).full_name)]
-          .join(" ")
-          .toLowerCase()
-          .includes(wanted) && !(typed[0] === "#" && room.privacy === "direct"),
+        fold_text(
+          [room.title(me), ...room.partners(me).map((user) => chat.profiles.get(user).full_name)].join(" "),
+        ).includes(fold_text(wanted)) && !(typed[0] === "#" && room.privacy === "direct"),
     )
     .sort(
       (a, b) =>
@@ -141,9 +145,7 @@ function find(chat, search, typed) {
   const found = matching.map((room) => ({ ...room_choice(chat, room, typed !== ""), rank: rank_of(room.title(me)) }));
   const titles = new Set(matching.filter(({ privacy }) => privacy === "direct").map((room) => room.title(me)));
   const names =
-    account && typed && typed[0] !== "#"
-      ? chat.directory.matching([...chat.directory.names, me], wanted.replace(/^@/, ""))
-      : [];
+    account && typed && typed[0] !== "#" ? chat.directory.matching([...chat.directory.names, me], wanted) : [];
   for (const name of names.filter((one) => !titles.has(`@${one}`))) {
     found.push({
       label: `@${name}`,

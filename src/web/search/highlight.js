@@ -1,16 +1,12 @@
 // Finds the search terms in a result, to highlight them. This module has no DOM dependencies. It follows the rules by
 // which the server matches, and both pass the matches in tests/cases/searches.json.
 
-import { fold_case } from "../client/mentions.js";
+import { fold_text } from "../base/folding.js";
 
 /** A character that continues a word. In scripts that do not separate words with spaces, each is a word by itself. */
 const WORD = String.raw`(?![\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff\u3040-\u30ff\u3400-\u9fff\uac00-\ud7af\uf900-\ufaff\u{20000}-\u{3ffff}])[\p{Alphabetic}\p{N}]`;
-/** Accents, and the vowel points of Hebrew and Arabic. */
-const ACCENTS = /[\u0300-\u036f]|[\u0591-\u05bd]|[\u05c1-\u05c2]|[\u064b-\u0655]/g;
 const STARTS_WORD = new RegExp(`^${WORD}`, "u");
 const ENDS_WORD = new RegExp(`${WORD}$`, "u");
-/** The letters that Unicode does not decompose. @type {Record<string, string>} */
-const PLAIN = { ł: "l", ø: "o", đ: "d", æ: "ae", œ: "oe" };
 
 /**
  * Folds case, accents, apostrophes and whitespace.
@@ -20,13 +16,8 @@ const PLAIN = { ł: "l", ø: "o", đ: "d", æ: "ae", œ: "oe" };
 function fold(text) {
   let [folded, offset] = ["", 0];
   const offsets = [];
-  for (const [character] of text.matchAll(/\s|\S\p{M}*/gu)) {
-    const bare = character
-      .replace(/[‘’ʼ´′]/, "'")
-      .normalize("NFKD")
-      .replace(ACCENTS, "");
-    const lower = fold_case(bare).normalize("NFC");
-    const part = /\s/.test(character) ? (folded.endsWith(" ") ? "" : " ") : (PLAIN[lower] ?? lower);
+  for (const [character] of text.matchAll(/\s|\S[\p{M}\uff9e\uff9f]*/gu)) {
+    const part = /\s/.test(character) ? (folded.endsWith(" ") ? "" : " ") : fold_text(character);
     folded += part;
     offsets.push(...Array(part.length).fill(offset));
     offset += character.length;

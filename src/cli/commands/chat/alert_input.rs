@@ -6,13 +6,14 @@ use crate::model::{
     AlertChange, CronSchedule, DEFAULT_DESTINATION_PRIORITY, DestinationId, DestinationRequest, MonitorChange, Name,
     Target, parse_duration, split_names,
 };
+use crate::util::plain_text::AT_SIGNS;
 
 const ESCALATE_USAGE: &str = "usage: /escalate TIME NAME..., with up to five steps and a repeat, as in 5m ann, 15m bob, repeat 15m; or /escalate off";
 const MONITOR_USAGE: &str = "usage: /monitor NAME EVERY [GRACE], as in /monitor backup 24h 1h; or NAME CRON [ZONE] [GRACE], as in \
      /monitor backup 0 3 * * 1-5; or NAME pause|resume|remove; or NAME senders USER...|all";
 
 fn user(word: &str) -> Name {
-    word.strip_prefix('@').unwrap_or(word).into()
+    word.strip_prefix(AT_SIGNS).unwrap_or(word).into()
 }
 
 fn duration_ms(word: &str) -> Option<u64> {

@@ -12,9 +12,11 @@ use rustyline::{Context, Helper};
 
 use super::input::HELP;
 use super::paths;
+use crate::chat::mentions;
 use crate::cli::commands::render::sanitize;
 use crate::client::core::calls::Event;
 use crate::model::Outcome;
+use crate::util::folding::fold;
 
 /// Maximum number of user names to remember. The same limit applies separately to room names.
 const NAMES_MAX: usize = 10_000;
@@ -71,11 +73,10 @@ impl Completions {
             Some((command, rest)) => (command, !rest.trim_start().contains(' ')),
             None => ("", true),
         };
-        let start = line
-            .rfind(|c: char| c.is_whitespace() || "@#,:".contains(c))
-            .map_or(0, |at| at + line[at..].chars().next().map_or(0, char::len_utf8));
-        let prefix = line[start..].to_lowercase();
-        let has_prefix = |name: &String| name.to_lowercase().starts_with(&prefix);
+        let word = || line.rsplit(|c: char| c.is_whitespace() || "#,:".contains(c)).next().unwrap_or(line);
+        let typed = mentions::unfinished(line).unwrap_or_else(word);
+        let (start, prefix) = (line.len() - typed.len(), fold(typed));
+        let has_prefix = |name: &String| fold(name).starts_with(&*prefix);
         if start == 0 && line.starts_with('/') {
             let commands = HELP.lines().filter_map(|line| line.split_whitespace().next()).map(str::to_string);
             return (
@@ -138,6 +139,22 @@ mod tests {
     use super::*;
     use crate::client::core::calls::Ticket;
     use crate::model::RoomInfo;
+
+    #[test]
+    fn passes_the_shared_cases() {
+        #[derive(serde::Deserialize)]
+        struct Cases {
+            users: Vec<String>,
+            completions: Vec<(String, Vec<String>)>,
+        }
+        let cases: Cases = serde_json::from_str(include_str!("../../../../tests/cases/mentions.json")).unwrap();
+        let names = Completions::default();
+        names.record(&Event::Who { ticket: Ticket(1), users: cases.users, away: Vec::new() });
+        for (line, expected) in cases.completions {
+            let (start, found) = names.completions(&line);
+            assert_eq!(Vec::from_iter(found.iter().map(|name| format!("{}{name}", &line[..start]))), expected);
+        }
+    }
 
     #[test]
     fn completes_according_to_the_position_in_the_line() {

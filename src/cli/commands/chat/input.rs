@@ -10,7 +10,7 @@ use crate::model::{
     parse_duration,
 };
 use crate::types::{Seq, Span};
-use crate::util::plain_text::is_blank;
+use crate::util::plain_text::{AT_SIGNS, is_blank};
 
 /// A parsed line of input.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -225,7 +225,7 @@ pub const HELP: &str = help::LINES;
 /// Parses the arguments of `/set`. Only a bot's name has two words.
 fn user_and_role(arguments: &str) -> Option<(String, RoomRole)> {
     let (user, role) = arguments.rsplit_once(char::is_whitespace)?;
-    let user = without_sign(user.trim_end(), '@')
+    let user = without_sign(user.trim_end(), &AT_SIGNS)
         .filter(|user| !bot_label(user).unwrap_or(user).contains(char::is_whitespace));
     user.zip(RoomRole::from_name(role))
 }
@@ -250,7 +250,7 @@ pub fn parse(line: &str) -> ChatInput {
         rest.split_once(char::is_whitespace).map_or((rest, ""), |(first, more)| (first, more.trim_start()));
     let argument = || (!rest.is_empty()).then(|| rest.to_string());
     let usage = |arguments: &str| ChatInput::Wrong(format!("usage: /{word} {arguments}"));
-    let (new_room, user) = (without_sign(rest, '#'), without_sign(rest, '@'));
+    let (new_room, user) = (without_sign(rest, &['#']), without_sign(rest, &AT_SIGNS));
     match canonical(word).as_str() {
         "create" => new_room.map_or_else(|| usage("ROOM"), ChatInput::Create),
         "join" => argument().map_or_else(|| usage("ROOM"), ChatInput::Join),
@@ -389,16 +389,16 @@ fn canonical(word: &str) -> String {
 }
 
 /// Removes one `@` or `#` before a name. Returns `None` if there is no name.
-fn without_sign(name: &str, sign: char) -> Option<String> {
-    Some(name.strip_prefix(sign).unwrap_or(name).to_string()).filter(|name| !name.is_empty())
+fn without_sign(name: &str, signs: &[char]) -> Option<String> {
+    Some(name.strip_prefix(signs).unwrap_or(name).to_string()).filter(|name| !name.is_empty())
 }
 
 /// Parses the first word of a `/msg`. Fails if a space next to a comma, or between two mentions, makes it unclear where
 /// the names end and `text` starts.
 fn parse_recipients(names: &str, text: &str) -> Option<Vec<String>> {
     let is_ambiguous =
-        names.ends_with(',') || text.starts_with(',') || (names.starts_with('@') && text.starts_with('@'));
-    let recipients: Vec<String> = names.split(',').filter_map(|name| without_sign(name, '@')).collect();
+        names.ends_with(',') || text.starts_with(',') || (names.starts_with(AT_SIGNS) && text.starts_with(AT_SIGNS));
+    let recipients: Vec<String> = names.split(',').filter_map(|name| without_sign(name, &AT_SIGNS)).collect();
     (!is_ambiguous && !recipients.is_empty()).then_some(recipients)
 }
 

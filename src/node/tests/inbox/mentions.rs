@@ -67,11 +67,23 @@ fn the_repeat_of_a_long_alert_does_not_mention_again() {
 }
 
 #[test]
-fn an_edit_keeps_a_mention_in_the_title() {
+fn mentions_in_japanese_and_arabic_notify_or_warn() {
     let mut team = Team::new();
-    team.notify("@bob disk", "full");
-    team.edit("almost full");
-    assert_eq!(team.inbox(BOB), [(InboxReason::Mention, "almost full".to_string())]);
+    let texts = ["＠bobさん、＠bboさん", "و@bob و@bbo،"];
+    for text in texts {
+        assert_eq!(team.unmatched(LOBBY, text), ["bbo"]);
+    }
+    assert_eq!(team.texts(BOB), texts);
+}
+
+#[test]
+fn an_edit_keeps_a_mention_in_the_title() {
+    for title in ["@bob disk", "＠bob disk"] {
+        let mut team = Team::new();
+        team.notify(title, "full");
+        team.edit("almost full");
+        assert_eq!(team.inbox(BOB), [(InboxReason::Mention, "almost full".to_string())]);
+    }
 }
 
 #[test]

@@ -150,7 +150,7 @@ pub const GITHUB: &[Sample] = &[
         "issue_comment",
         r#"{"action": "created", "sender": {"login": "eve"}, "issue": {"number": 4, "title": "Update @bob/utils@2"},
         "comment": {"body": "Thanks @all, see https://npm.example.org/@bob/utils or ask eve@example.org"}}"#,
-        "eve commented on #4 Update ＠bob/utils@2: Thanks ＠all, see https://npm.example.org/%40bob/utils or ask eve@example.org",
+        "eve commented on #4 Update ﹫bob/utils@2: Thanks ﹫all, see https://npm.example.org/%40bob/utils or ask eve@example.org",
     ),
     // Gitea's reviews.
     (
@@ -280,7 +280,8 @@ fn code_host_events_are_rendered() {
 /// Appends random text to the strings of a payload.
 fn add_noise(json: &mut Value, rng: &mut Rng) {
     let pieces = [
-        "@all", " @ann", "@", " ", "\n", "`", "x", "é", "。", "://", "www.", "\x1b[0m", "\x1b", "\u{7}", "<!--", "-->",
+        "@all", " @ann", "＠all", "و", "@", " ", "\n", "`", "x", "é", "。", "://", "www.", "\x1b[0m", "\x1b", "\u{7}",
+        "<!--", "-->",
     ];
     match json {
         Value::Object(fields) => fields.values_mut().for_each(|value| add_noise(value, rng)),
@@ -300,8 +301,8 @@ fn no_field_of_a_code_host_mentions_anyone() {
             let delivery = deliver(sender, event, json.to_string().as_bytes());
             let Some(notice) = delivery.ok().and_then(|delivery| delivery.notice) else { continue };
             for text in [&notice.title, &notice.text] {
-                assert!(mentions::find(text, |_| true).is_empty(), "{text} from {json}");
-                quoted += usize::from(text.contains('＠'));
+                assert!(mentions::find(text, |_| true).known.is_empty(), "{text} from {json}");
+                quoted += usize::from(text.contains('﹫'));
             }
         }
     }
