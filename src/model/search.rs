@@ -7,7 +7,8 @@ use crate::types::Lamport;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Search {
     /// Terms that the message must contain. A term with spaces matches those words in that order, and
-    /// one that ends with `*` matches the start of a word. Case, accents and the form of apostrophes are ignored.
+    /// one that ends with `*` matches the start of a word. `contains:TEXT` also matches inside words, which is slower.
+    /// Case, accents and the form of apostrophes are ignored.
     pub words: Vec<String>,
     /// The author's name.
     pub user: Option<String>,
@@ -17,6 +18,11 @@ pub struct Search {
     pub since_ms: u64,
     /// If set, the message must have been posted before this time.
     pub until_ms: Option<u64>,
+}
+
+impl Search {
+    /// Starts a term that also matches inside words.
+    pub(crate) const CONTAINS: &str = "contains:";
 }
 
 /// A matching message or edit.

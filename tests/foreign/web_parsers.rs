@@ -156,7 +156,7 @@ fn search_queries_agree() {
     let now: Timestamp = "2026-12-20T02:00:00Z".parse().unwrap();
     let clock = LocalClock::new(TimeZone::UTC, now);
     let quote = "{||||\"|{“|”|„}}";
-    let filter = "{||||from:|IN:|after:|before:|http:}";
+    let filter = "{||||from:|IN:|after:|before:|Contains:|http:}";
     let term = format!("{{||{quote}}}{filter}{quote}{{disk|link down|@ann|10m|dec 1|4:00| |}}{quote}{{|||*}}");
     compare("query", json!({"now": now.as_millisecond()}), &[&term, &format!("{term}{SPACE}{term}")], |text| {
         let query = search::parse_query(&search::split(text), &clock, now);
@@ -169,7 +169,7 @@ fn the_web_ui_highlights_what_the_server_finds() {
     let separator = "{| |  |\n|-|_|'|’|´|′|*}";
     let patterns: [&str; 4] = [
         &format!("{LETTER}{{|*}}={LETTER} {LETTER} {LETTER}{LETTER}"),
-        &format!("x{{|*}}={{|{LETTER}}}x{{|{LETTER}}}"),
+        &format!("{{|contains:}}x{{|*}}={{|{LETTER}}}x{{|{LETTER}}}"),
         &format!("a{separator}b{{|*}}=A{separator}b{{|c}}"),
         &format!("a{{-|{separator}*}}=a{separator}{{|b}}"),
     ];

@@ -11,7 +11,7 @@ import * as settings from "../../src/web/commands/alert_settings.js";
 import { parse_direct_message, parse_input, unit_warning } from "../../src/web/commands/parse.js";
 import { EmojiNames } from "../../src/web/messages/emoji_names.js";
 import { find_terms } from "../../src/web/search/highlight.js";
-import { parse_query } from "../../src/web/search/query.js";
+import { inside_words, parse_query } from "../../src/web/search/query.js";
 import { matching_names } from "../../src/web/client/directory.js";
 import { find_mentions, unfinished_mention } from "../../src/web/client/mentions.js";
 import { Timeline } from "../../src/web/client/timeline.js";
@@ -124,6 +124,7 @@ for (const { text, error, ...expected } of queries) {
   if (error) assert.ok(parse_query(text, now).error?.includes(error), text);
   else assert.deepEqual(parse_query(text, now), expected, text);
 }
+assert.equal(inside_words('a* "b c" in:ops contains:d ""'), 'contains:a* contains:"b c" in:ops contains:d ""');
 for (const [text, term, is_match] of matches) {
   assert.equal(find_terms(text, [term]).length > 0, is_match, `${term} in ${text}`);
 }

@@ -124,7 +124,7 @@ pub static TAIL: Table = Table {
 pub static SEARCH: Table = Table {
     name: "syncnet search",
     summary: "Search all rooms that you can read, newest message first",
-    usage: &["[OPTIONS] WORD... [from:NAME] [in:ROOM] [after:TIME] [before:TIME]"],
+    usage: &["[OPTIONS] WORD... [contains:TEXT] [from:NAME] [in:ROOM] [after:TIME] [before:TIME]"],
     options: &[&[Opt::value("count", "N", "Print at most N messages [default: 20]")], CLIENT_OPTIONS],
     subcommands: &[],
     notes: CLIENT_NOTES,

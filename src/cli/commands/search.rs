@@ -16,7 +16,10 @@ use crate::tls::trust::TlsConnector;
 /// The characters that enclose a phrase, including those that phones and word processors substitute.
 const QUOTES: [char; 4] = ['"', '“', '”', '„'];
 
-/// Parses search terms: words, phrases and the filters `from:ann`, `in:ops`, `after:10m` and `before:2026-12-01`.
+/// What a user at a terminal is told about a search without results.
+pub(crate) const NO_RESULTS: &str = "no messages found; a term of the form contains:TEXT also matches inside words";
+
+/// Parses search terms: words, phrases, `contains:TEXT` and the filters `from:ann`, `in:ops`, `after:10m` and `before:2026-12-01`.
 ///
 /// # Errors
 /// Returns a message if a filter is invalid or the query is empty.
@@ -36,7 +39,7 @@ pub fn parse_query(terms: &[String], clock: &LocalClock, now: Timestamp) -> Resu
             "after" => search.since_ms = time()?,
             "before" => search.until_ms = Some(time()?),
             // Quotes reach this point if they were protected from the shell, or enclose the name of a filter.
-            _ if word.starts_with(QUOTES) => {
+            _ if word[filter_length(word)..].starts_with(QUOTES) => {
                 search.words.extend(split(word).iter().map(|term| term.trim_matches(QUOTES).to_string()))
             }
             _ => search.words.push(word.clone()),
@@ -88,7 +91,7 @@ fn first_term(text: &str) -> (String, &str) {
 /// Returns the length of the filter name and colon at the start of a text, or 0 if there is none.
 fn filter_length(text: &str) -> usize {
     let is_prefix = |name: &&str| text.get(..name.len()).is_some_and(|start| start.eq_ignore_ascii_case(name));
-    ["from:", "in:", "after:", "before:"].into_iter().find(is_prefix).map_or(0, str::len)
+    ["from:", "in:", "after:", "before:", Search::CONTAINS].into_iter().find(is_prefix).map_or(0, str::len)
 }
 
 /// Formats a search result, preceded by a date line if its day differs from the previous result's.
@@ -159,7 +162,7 @@ fn print(mut requester: Requester, search: &Search, mut output: SearchOutput) ->
         }
     }
     if printed == 0 {
-        print_error("no messages found");
+        print_error(if output.clock.is_some() { NO_RESULTS } else { "no messages found" });
     }
     Ok(commands::EXIT_OK)
 }

@@ -27,21 +27,45 @@ const PREFIX_CHARS: usize = 4;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Pattern {
     text: String,
-    /// Whether its last word may continue.
-    is_prefix: bool,
+    extent: Extent,
+}
+
+/// Where a pattern needs word boundaries.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum Extent {
+    /// At both ends.
+    Whole,
+    /// At its start.
+    Prefix,
+    /// Nowhere.
+    Substring,
 }
 
 impl Pattern {
     fn new(typed: &str) -> Pattern {
-        let text = collapse_spaces(fold(typed));
-        let stem = text.strip_suffix('*').filter(|stem| stem.ends_with(char::is_alphanumeric));
-        Pattern { text: stem.unwrap_or(&text).to_string(), is_prefix: stem.is_some() }
+        let folded = collapse_spaces(fold(typed));
+        let stem = folded.strip_suffix('*').filter(|stem| stem.ends_with(char::is_alphanumeric));
+        let text = stem.unwrap_or(&folded);
+        match text.strip_prefix(Search::CONTAINS).filter(|part| part.starts_with(|c| c != ' ')) {
+            Some(part) => Pattern { text: part.into(), extent: Extent::Substring },
+            None => Pattern { text: text.into(), extent: if stem.is_some() { Extent::Prefix } else { Extent::Whole } },
+        }
     }
 
     fn add_terms(&self, terms: &mut Vec<SearchTerm>) {
-        let whole = if self.is_prefix { self.text.trim_end_matches(is_word_char) } else { &self.text };
+        // The index has no term for the middle or the end of a word.
+        let text =
+            if self.extent == Extent::Substring { self.text.trim_start_matches(is_word_char) } else { &self.text };
+        let whole = if self.extent == Extent::Whole { text } else { text.trim_end_matches(is_word_char) };
         each_word(whole, |word| terms.push(term(TermKind::Word, word.as_bytes())));
-        terms.extend(prefix_terms(&self.text[whole.len()..]).last());
+        terms.extend(prefix_terms(&text[whole.len()..]).last());
+    }
+
+    fn is_in(&self, folded: &str) -> bool {
+        match self.extent {
+            Extent::Substring => folded.contains(&self.text),
+            extent => contains_word(folded, &self.text, extent == Extent::Prefix),
+        }
     }
 }
 
@@ -155,7 +179,7 @@ impl PreparedQuery {
         }
         let has_phrase = self.words.iter().any(|word| word.text.contains(' '));
         let texts = texts.map(|text| if has_phrase { collapse_spaces(fold(text)) } else { fold(text) });
-        self.words.iter().all(|word| texts.iter().any(|text| contains_word(text, word)))
+        self.words.iter().all(|word| texts.iter().any(|text| word.is_in(text)))
     }
 }
 
@@ -269,7 +293,7 @@ fn each_word(folded: &str, mut add: impl FnMut(&str)) {
 
 /// Returns whether `text` contains `word` at word boundaries. Most texts are so short that setting up a substring
 /// searcher would be slower than this scan.
-fn contains_word(text: &str, Pattern { text: word, is_prefix }: &Pattern) -> bool {
+fn contains_word(text: &str, word: &str, is_prefix: bool) -> bool {
     let is_within = |left: Option<char>, right: Option<char>| {
         left.zip(right).is_some_and(|(l, r)| is_word_char(l) && is_word_char(r))
     };
@@ -278,7 +302,7 @@ fn contains_word(text: &str, Pattern { text: word, is_prefix }: &Pattern) -> boo
     (0..(text.len() + 1).saturating_sub(word.len())).filter(begins).any(|at| {
         let (before, rest) = text.split_at(at);
         !is_within(before.chars().next_back(), first)
-            && rest.strip_prefix(word.as_str()).is_some_and(|rest| *is_prefix || !is_within(last, rest.chars().next()))
+            && rest.strip_prefix(word).is_some_and(|rest| is_prefix || !is_within(last, rest.chars().next()))
     })
 }
 
@@ -354,6 +378,7 @@ mod tests {
         for _ in 0..20_000 {
             let mut text = |max| (0..rng.between(1, max)).filter_map(|_| rng.pick(&parts).copied()).collect::<String>();
             let (content, word) = (text(8), text(3));
+            let word = if rng.chance(30) { format!("contains:{word}") } else { word };
             let query = PreparedQuery::new(&search(&[&word]), None, None);
             let entry = entry(&[&content]);
             let mut indexed = Vec::new();

@@ -8,6 +8,7 @@ import { NAMESPACE, always, here, random } from "../base/store.js";
 import { as_written } from "../files/attachment.js";
 import { FileChannel } from "../files/channel.js";
 import { Uploads } from "../files/uploads.js";
+import { CONTAINS } from "../search/query.js";
 import { OpenAlerts } from "./alerts.js";
 import { Continuity } from "./continuity.js";
 import { Departures } from "./departures.js";
@@ -217,7 +218,8 @@ export class Chat {
   supports(request) {
     const kind = request.type ?? Object.keys(request)[0];
     const { cron, senders } = request.monitor?.change ?? {};
-    if (cron || senders || LEVEL_9.has(kind)) return this.#server_level >= 9;
+    const has_substring = request.words?.some((/** @type {string} */ word) => CONTAINS.test(word));
+    if (cron || senders || has_substring || LEVEL_9.has(kind)) return this.#server_level >= 9;
     return LEVEL_8.has(kind) ? this.#server_level >= 8 : !this.continuity.is_server_outdated || RELEASED.has(kind);
   }
 

@@ -6,7 +6,7 @@ import { unit_warning } from "../commands/parse.js";
 import { excerpt } from "../files/attachment.js";
 import { plain_text_of } from "../messages/markup.js";
 import { find_terms } from "../search/highlight.js";
-import { parse_query } from "../search/query.js";
+import { CONTAINS, inside_words, parse_query } from "../search/query.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
 
@@ -15,7 +15,7 @@ const REST = 200;
 const EXCERPT_LENGTH = 300;
 /** An excerpt that would miss the first match starts this far before it. */
 const LEAD = 60;
-const HINT = 'Enter words, a "phrase" or a prefix*. Optional filters: from:ann from:me in:ops has:file after:2h before:yesterday';
+const HINT = 'Enter words, a "phrase", a prefix* or contains:part. Optional filters: from:ann from:me in:ops has:file after:2h before:yesterday';
 
 export class Search {
   /** @param {Chat} chat @param {() => void} on_show */
@@ -68,6 +68,7 @@ export class Search {
     // The server looks for one thing at a time.
     if (this.is_asking) return;
     this.is_asking = true;
+    if (question.words.some((word) => CONTAINS.test(word))) this.count.textContent = "Searching inside words…";
     // `from:@me` finds a user of that name.
     const user = question.user?.toLowerCase() === "me" ? this.chat.me : question.user;
     const answer = await this.chat.ask({ type: "search", ...question, user, before });
@@ -88,6 +89,10 @@ export class Search {
     if (!count && !answer.text && /[\p{L}\p{N}]$/u.test(last) && typed.trimEnd().endsWith(last)) {
       const widen = button(`Find words that start with “${last}”`, () => this.show(`${typed.trimEnd()}*`), { class: "more" });
       this.list.append(make("li", {}, widen));
+    }
+    const wider = inside_words(typed);
+    if (!answer.more && !answer.text && wider !== typed) {
+      this.list.append(make("li", {}, button("Also search inside words", () => this.show(wider), { class: "more" })));
     }
     if (!before) this.choose(-1);
   }

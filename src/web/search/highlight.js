@@ -2,6 +2,7 @@
 // which the server matches, and both pass the matches in tests/cases/searches.json.
 
 import { fold_text } from "../base/folding.js";
+import { CONTAINS } from "./query.js";
 
 /** A character that continues a word. In scripts that do not separate words with spaces, each is a word by itself. */
 const WORD = String.raw`(?![\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff\u3040-\u30ff\u3400-\u9fff\uac00-\ud7af\uf900-\ufaff\u{20000}-\u{3ffff}])[\p{Alphabetic}\p{N}]`;
@@ -27,7 +28,7 @@ function fold(text) {
 
 /**
  * @param {string} text
- * @param {string[]} terms Words and phrases. One that ends in `*` is a prefix.
+ * @param {string[]} terms Words and phrases. One that ends in `*` is a prefix, and `contains:TEXT` matches anywhere.
  * @returns {[number, number][]} The start and end of each match, in order and without overlaps.
  */
 export function find_terms(text, terms) {
@@ -37,12 +38,13 @@ export function find_terms(text, terms) {
   for (const term of terms) {
     const pattern = fold(term).folded;
     const is_prefix = /[\p{Alphabetic}\p{N}]\*$/u.test(pattern);
-    const wanted = is_prefix ? pattern.slice(0, -1) : pattern;
+    const is_substring = CONTAINS.test(pattern);
+    const wanted = (is_prefix ? pattern.slice(0, -1) : pattern).replace(CONTAINS, "");
     for (let at = wanted ? folded.indexOf(wanted) : -1; at >= 0; at = folded.indexOf(wanted, at + 1)) {
       const end = at + wanted.length;
       const starts_inside = STARTS_WORD.test(wanted) && ENDS_WORD.test(folded.slice(Math.max(0, at - 2), at));
       const ends_inside = ENDS_WORD.test(wanted) && STARTS_WORD.test(folded.slice(end, end + 2));
-      if (starts_inside || (ends_inside && !is_prefix)) continue;
+      if (!is_substring && (starts_inside || (ends_inside && !is_prefix))) continue;
       // A prefix can end within a character that folds to several, such as "æ".
       let after = end;
       while (offsets[after] === offsets[end - 1]) after += 1;

@@ -5,7 +5,11 @@
 import { parse_time } from "../base/parse_time.js";
 
 /** An optional filter name, and then a quoted phrase or a word. */
-const TOKEN = /(?=\S)(?:(from|in|after|before|has(?=:files?(?!\S))):)?(?:["“”„]([^"“”„]*)["“”„]?(\*?)|(\S*))/gi;
+const TOKEN =
+  /(?=\S)(?:(from|in|after|before|contains|has(?=:files?(?!\S))):)?(?:["“”„]([^"“”„]*)["“”„]?(\*?)|(\S*))/gi;
+
+/** Starts a term that also matches inside words. The server interprets it. */
+export const CONTAINS = /^contains:(?=\S)/i;
 
 /** @typedef {{words: string[], user?: string, room?: string, since?: number, until?: number, has_file?: boolean}} Query */
 
@@ -21,6 +25,7 @@ export function parse_query(text, now) {
     const filter = name?.toLowerCase();
     const value = phrase?.trim() ?? (filter ? word.replace(/["“”„]+$/, "") : word);
     if (!filter) query.words.push(...(value ? [value + (star ?? "")] : []));
+    else if (filter === "contains") query.words.push(`${name}:${phrase?.trim() ?? word}`);
     else if (!value) return { error: `${filter}: needs a value, with no space before it.` };
     else if (filter === "from") query.user = value;
     else if (filter === "has") query.has_file = true;
@@ -32,6 +37,17 @@ export function parse_query(text, now) {
     }
   }
   return query.words.length || Object.keys(query).length > 1 ? query : { error: "There are no search terms." };
+}
+
+/**
+ * @param {string} text
+ * @returns {string} The same search, with all its words and phrases matching inside words.
+ */
+export function inside_words(text) {
+  return text.replace(TOKEN, (token, filter, phrase, _star, word) => {
+    const term = (phrase ?? word).trim();
+    return filter || !term || CONTAINS.test(term) ? token : `contains:${token}`;
+  });
 }
 
 /** @type {(text: string) => string} */

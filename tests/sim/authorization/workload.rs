@@ -514,7 +514,9 @@ impl Workload<'_> {
             2 | 3 => Request::Who { id, room },
             4..7 => Request::Lookup { id, name, fresh: self.rng.chance(50) },
             7 => {
-                let (words, room) = (vec![self.pick(WORDS).to_string()], self.rng.chance(30).then_some(name));
+                // A search inside words reads the entries of all rooms.
+                let word = self.pick(WORDS).replace("green", "contains:ree");
+                let (words, room) = (vec![word], self.rng.chance(30).then_some(name));
                 let search = Search { words, room, ..Search::default() };
                 if self.checker.requests.includes_files && self.rng.chance(50) {
                     return Request::SearchFiles { id, search, before: None };

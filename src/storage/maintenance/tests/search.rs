@@ -78,6 +78,48 @@ fn finds_every_message_with_and_without_search_indexes() {
 }
 
 #[test]
+fn a_search_inside_words_finds_what_a_scan_of_all_texts_finds() {
+    // Each piece as it is typed, and folded.
+    let pieces = [
+        ("Daten", "daten"),
+        ("bank", "bank"),
+        ("SERVER", "server"),
+        ("größe", "grosse"),
+        ("وال", "وال"),
+        ("خادِم", "خادم"),
+        ("ｻｰﾊﾞｰ", "サーバー"),
+        ("1 x", "1 x"),
+        ("-", "-"),
+    ];
+    let (mut fixture, mut rng, mut posted) = (Fixture::new(LOCAL), crate::util::rng::Rng::new(8), Vec::new());
+    for round in 0..4 {
+        for _ in 0..15 {
+            let (typed, folded): (String, String) = (0..4).map(|_| *rng.pick(&pieces).unwrap()).unzip();
+            fixture.post(&typed);
+            posted.push((fixture.live.applied().0, folded));
+        }
+        if round < 3 {
+            fixture.fill_segments(1);
+        }
+    }
+    fixture.checkpoint();
+    fixture.build_search_indexes();
+    assert!(fixture.log_files(".wrd").len() >= 3);
+    let mut only_inside = 0;
+    for (_, text) in &posted {
+        let start = rng.below(text.chars().count() as u64 - 3) as usize;
+        let part: String = text.chars().skip(start).take(rng.between(4, 12) as usize).collect();
+        let expected = Vec::from_iter(posted.iter().rev().filter(|it| it.1.contains(part.trim())).map(|it| it.0));
+        let mut found = fixture.search(&[&format!("contains:{}", part.trim())], None);
+        // The messages that fill the segments may match too.
+        found.retain(|index| posted.iter().any(|it| it.0 == *index));
+        assert_eq!(found, expected, "{part}");
+        only_inside += usize::from(fixture.search(&[part.trim()], None).len() < expected.len());
+    }
+    assert!(only_inside > 30, "{only_inside}");
+}
+
+#[test]
 fn an_idle_server_indexes_between_its_steps_and_a_busy_one_does_not() {
     let mut fixture = Fixture::new(LOCAL);
     fixture.fill_segments(4);

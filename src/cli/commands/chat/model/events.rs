@@ -546,7 +546,7 @@ impl ChatModel {
             lines.into_iter().for_each(|line| self.print(line));
         }
         if shown.is_empty() {
-            self.note("no messages found");
+            self.note(search::NO_RESULTS);
         } else if shown.len() < hits.hits.len() || hits.more.is_some() {
             self.note("older matches exist; add search words or before:TIME");
         }
