@@ -1,5 +1,6 @@
 // Two tabs of one person: what one changes, the other finds, and no text gets lost on the way.
 
+import { shared_drafts } from "./drafts.mjs";
 import { cluster, person, until } from "./stage.mjs";
 
 export default async function tabs() {
@@ -21,6 +22,8 @@ export default async function tabs() {
       const text = document.querySelector("#text");
       return text.value === "" && text === document.activeElement && document.querySelector("#cancel").hidden;
     }));
+
+    await shared_drafts(mara, other);
 
     // The way back leads to a room that has another name by now.
     await mara.goes("plans", "Create room plans");

@@ -1,7 +1,7 @@
 // The drafts that this browser's tabs share. They are stored by room id, which survives a rename. A change of the
 // cluster's history voids the ids, so the drafts are then stored by room name until they are edited again.
 
-import { always } from "../base/store.js";
+import { NAMESPACE, always } from "../base/store.js";
 
 /** A room, or one of its threads. @typedef {{key: string, name: string, thread?: number}} Place */
 
@@ -50,6 +50,20 @@ export function save_context({ key }, context) {
     [key]: context.reply || context.edit || context.missed ? context : undefined,
   });
 }
+
+/** @param {() => void} on_change Called when another tab may have changed a draft or its context. */
+export function watch_drafts(on_change) {
+  addEventListener("storage", ({ key }) => key?.startsWith(`${NAMESPACE}draft`) && on_change());
+  // A suspended tab can miss that event.
+  addEventListener("focus", on_change);
+  document.addEventListener("visibilitychange", on_change);
+}
+
+/**
+ * Returns a value that changes whenever a stored draft or its context does.
+ * @type {(place: Place) => string}
+ */
+export const draft_version = (place) => JSON.stringify([load_draft(place), load_context(place)]);
 
 /**
  * Stores all drafts by room name, and puts unsent messages in front of them.

@@ -1,4 +1,5 @@
 // A message box. It is never disabled, and keeps the draft, the reply and the edit of each room or thread.
+// All tabs show the same ones.
 
 import { at, button, is_composing, is_touch, make } from "../base/dom.js";
 import { phrase } from "../base/names.js";
@@ -7,7 +8,15 @@ import { CommandError, parse_input } from "../commands/parse.js";
 import { last_own_message } from "../commands/targets.js";
 import { Staging } from "../files/staging.js";
 import { plain_text } from "../files/text.js";
-import { load_context, load_draft, place_of, save_context, save_draft } from "../client/drafts.js";
+import {
+  draft_version,
+  load_context,
+  load_draft,
+  place_of,
+  save_context,
+  save_draft,
+  watch_drafts,
+} from "../client/drafts.js";
 import { create_box } from "./box.js";
 import { emoji_names } from "./emoji.js";
 import { has_columns } from "./markup.js";
@@ -50,6 +59,8 @@ export class Composer {
   #missed = "";
   /** The text about whose embedded command the user has been warned. */
   #warned = "";
+  /** What was stored when the box last read or wrote its draft. If storage is full, the box has newer text. */
+  #version = "";
   #parts;
   #suggestions;
   #chat;
@@ -80,6 +91,7 @@ export class Composer {
     });
     this.text.addEventListener("keydown", (event) => this.#on_key(event));
     this.text.addEventListener("paste", (event) => this.#on_paste(event));
+    watch_drafts(() => this.#follow_other_tabs());
   }
 
   /** @returns {Place | null} */
@@ -115,6 +127,7 @@ export class Composer {
     this.#suggestions.close();
     this.#missed = has_arrived ? "" : awaited || (this.#context.missed ?? "");
     if (early) save_context(place, Object.assign(this.#context, { missed: this.#missed }));
+    this.#version = draft_version(place);
     this.#advise("");
     this.draw();
   }
@@ -240,6 +253,17 @@ export class Composer {
     if (edit) edit.text = this.text.value;
     else save_draft(place, this.text.value);
     save_context(place, this.#context);
+    this.#version = draft_version(place);
+  }
+
+  /** Shows what another tab has typed, sent or canceled in the same room or thread. */
+  #follow_other_tabs() {
+    const { room, place } = this;
+    if (!room || !place || draft_version(place) === this.#version) return;
+    const missed = this.#context.missed ? "" : this.#missed;
+    this.open(room, { thread: this.#thread });
+    // A confirmation that only this tab owes is not stored.
+    this.#missed ||= missed;
   }
 
   /** A command may be for other readers, or for none. */
