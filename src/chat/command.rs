@@ -415,7 +415,10 @@ impl<'a> Command<'a> {
         };
         let identity = self.identity().filter(|_| self.operation().is_some_and(is_folded)).map(|it| it.slot);
         let resolves = matches!(self, Command::Recalled(recalled) if recalled.2.resolves());
-        EventDetails { presentation: self.presentation().map(|it| &**it), identity, resolves }
+        let is_setting = self
+            .operation()
+            .is_some_and(|it| matches!(it.act, Operation::SetEscalation { .. } | Operation::ConfigureAlerts { .. }));
+        EventDetails { presentation: self.presentation().map(|it| &**it), identity, resolves, is_setting }
     }
 
     /// Returns the room, the author and the notice that the command posts, if any.

@@ -35,6 +35,8 @@ pub(crate) struct EventDetails<'a> {
     pub identity: Option<Slot>,
     /// See [`Folding::resolves`].
     pub resolves: bool,
+    /// Whether the message describes a change of the room's alert settings, and was not typed by its author.
+    pub is_setting: bool,
 }
 
 impl EventDetails<'_> {

@@ -115,6 +115,8 @@ pub struct MessagePage {
     pub(crate) history: Option<Box<HistoryInfo>>,
     /// The presentations of `events`, unless the page is for a native client.
     pub(crate) presentations: Vec<(Position, Arc<Presentation>)>,
+    /// The positions of the messages that describe a change of settings, in a page of history that is not for a native client.
+    pub(crate) settings: Vec<Position>,
     /// For a page of history, the identities that `events` do not imply.
     pub(crate) identities: Identities,
     /// On the first page of a thread for a WebSocket client, from feature level 8 on: its
@@ -132,6 +134,7 @@ impl MessagePage {
             presentation: self.presentation_at(event.position),
             identity: self.identities.of(event),
             resolves: self.identities.resolves(event),
+            is_setting: self.settings.contains(&event.position),
         }
     }
 

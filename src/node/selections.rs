@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use super::context::Context;
-use super::events::{command_of, encoded_len, event_of, visible_event, visible_presentation};
+use super::events::{command_of, encoded_len, event_of, is_setting, visible_event, visible_presentation};
 use super::fairness::{User, has_share, user_of};
 use super::output::PendingRead;
 use super::view::View;
@@ -131,6 +131,8 @@ impl Selections {
             }
             LinkResult::Page { events, mut info } => {
                 let presentations = events.iter().filter_map(|event| presentation(&event.found)).collect();
+                let found = events.iter().map(|event| &event.found);
+                let settings = found.filter(|found| !is_native && is_setting(found)).map(|it| it.position).collect();
                 let mut identities = Identities::default();
                 let mut events =
                     events.iter().filter_map(|event| page_event(cx, room, event, &mut identities)).collect();
@@ -139,7 +141,16 @@ impl Selections {
                     replies.retain(|seq| !cx.state.is_deleted(room, *seq));
                     !replies.is_empty()
                 });
-                MessagePage { events, more: None, fresh, history: Some(info.into()), presentations, identities, thread }
+                MessagePage {
+                    events,
+                    more: None,
+                    fresh,
+                    history: Some(info.into()),
+                    presentations,
+                    settings,
+                    identities,
+                    thread,
+                }
             }
             _ => return cx.reject(conn, id, ErrorCode::Busy),
         };

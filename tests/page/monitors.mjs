@@ -21,7 +21,12 @@ export default async function monitors() {
     await jonas.says("/escalate 5m mara");
     await jonas.shows("body", /Only the room’s moderators/);
     await mara.says("/oncall jonas");
-    await mara.shows("#log", /put jonas on call/);
+    await mara.shows("#log .event", /mara put jonas on call/);
+    await mara.says("put no one on call");
+    await mara.shows("#log [data-position] .row.first", /put no one on call/);
+    await page.reload();
+    await mara.shows("#log .event", /mara put jonas on call/);
+    await mara.pictured("setting");
     await jonas.page.click("#to-inbox");
     await jonas.shows("#overview", /put jonas on call/);
     await mara.says("/escalate 5m oncall, 15m mara, repeat 15m");

@@ -381,6 +381,8 @@ struct EventJson<'a> {
     thread_only: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     resolves: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    setting: bool,
     /// The identity of the message that the event posts or deletes.
     #[serde(skip_serializing_if = "Option::is_none")]
     message: Option<String>,
@@ -648,6 +650,7 @@ fn event_json<'a>(event: &'a RoomEvent<'_>, details: EventDetails<'_>) -> EventJ
         thread: place.map(|place| place.root).filter(|root| Some(*root) != event.reply_to()),
         thread_only: place.is_some_and(|place| place.is_thread_only),
         resolves: details.resolves,
+        setting: details.is_setting && what.is_message(),
         message: event.identity(details.identity).map(|slot| format!("{:032x}", slot.bits())),
         of: None,
         person: None,

@@ -4,6 +4,7 @@
 /**
  * A room event, as the server sends it.
  * @typedef {{room: number, position: number, seq: number, lamport?: number, time: number, session: number, n: number,
+ *   setting?: boolean,
  *   bot?: boolean, thread?: number, thread_only?: boolean, message?: string, resolves?: boolean, is_expired?: boolean,
  *   user: string, event: string, text?: string, title?: string, link?: string, tags?: string, key?: string,
  *   priority?: number, person?: string, standing?: string, on?: boolean, of?: number, reply_to?: number,

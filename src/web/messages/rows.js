@@ -46,6 +46,12 @@ const edited_remark = ({ edited, editor, user }) =>
         editor === user ? " (edited)" : ` (edited by ${editor})`,
       );
 
+/**
+ * Returns whether the server has worded a message, to describe a change of settings.
+ * @type {(item: Item) => boolean}
+ */
+const is_setting = (item) => Boolean(item.setting) && is_message(item) && item.edited === undefined;
+
 /** @type {(time: number) => string} */
 export const day_label = (time) => (is_today(time) ? "Today" : day_of(time));
 
@@ -89,7 +95,12 @@ export class Rows {
     const chat = this.#chat;
     const above = this.#is_panel ? [] : dividers(item, before, room);
     const handling = handling_of_message(chat, item);
-    const continues = before && is_message(before) && before.user === item.user && item.time - before.time <= GROUP_MS;
+    const continues =
+      before &&
+      is_message(before) &&
+      !is_setting(before) &&
+      before.user === item.user &&
+      item.time - before.time <= GROUP_MS;
     const is_first = !continues || above.length > 0 || Boolean(item.reply_to) || handling.is_alert || before.is_alert;
     const shown_time = this.#is_panel ? short_moment(item.time) : clock(item.time);
     const time = make("time", { datetime: new Date(item.time).toISOString(), title: stored(item) }, shown_time);
@@ -99,9 +110,21 @@ export class Rows {
       element.append(make("div", { class: "row event" }, time, make("div", { class: "said" }, text)));
       return element;
     }
-    const kind = ["row", is_first && "first", handling.is_alert && "alert", is_mentioned(item, chat.me) && "mention"];
+    const is_event = !this.#is_panel && is_setting(item);
+    const kind = [
+      "row",
+      is_event ? "event" : is_first && "first",
+      handling.is_alert && "alert",
+      is_mentioned(item, chat.me) && "mention",
+    ];
     const top = is_first ? heading(chat, item.user, time) : [time, make("bdi", { class: "unseen" }, item.user)];
-    const row = make("div", { class: kind.filter(Boolean).join(" ") }, ...top, this.#body(item, handling));
+    const row = make(
+      "div",
+      { class: kind.filter(Boolean).join(" ") },
+      ...(is_event ? [time] : top),
+      this.#body(item, handling),
+    );
+    if (is_event) row.querySelector(".text")?.prepend(make("bdi", {}, item.user), " ");
     if (is_message(item)) {
       /** @type {() => import("./actions.js").Action[]} */
       const actions = () => message_actions(chat, this.#views, room, item);
