@@ -128,7 +128,7 @@ error_codes! {
     WrongPassword = 23, "wrong_password",
         "incorrect name or password; try again, or ask an administrator to reset the password";
     /// The password is too short or too long.
-    BadPassword = 24, "bad_password", "invalid password: it must be 8 to 256 bytes long";
+    BadPassword = 24, "bad_password", "invalid password: use at least 8 characters, and at most 256 (64 in some scripts)";
     /// The invitation is unknown, used up or expired.
     BadInvitation = 25, "bad_invitation",
         "the invitation code is missing, invalid, used up or expired; ask an administrator for a new one";

@@ -43,7 +43,7 @@ const facts = ({ administrator, suspended, has_password, since }) => [
  */
 export function users_section(chat) {
   // The directory has the full names.
-  chat.directory.refresh();
+  const full_names = chat.directory.refresh();
   let loaded = load_accounts(chat);
   /** @type {() => Promise<void>} */
   const reload = () => {
@@ -52,7 +52,7 @@ export function users_section(chat) {
   };
   const filter = input({ type: "search", oninput: () => list.reload() });
   const list = new ServerList(chat, async () => {
-    const accounts = await loaded;
+    const [accounts] = await Promise.all([loaded, full_names]);
     if (typeof accounts === "string") return accounts;
     const by_name = new Map(accounts.map((account) => [account.name, account]));
     const names = chat.directory.matching([...by_name.keys()], filter.value);
@@ -61,7 +61,7 @@ export function users_section(chat) {
       const attributes = { class: "plain", "aria-label": `Manage ${name}` };
       return entry(
         name,
-        facts(account),
+        [chat.directory.users.find((user) => user.name === name)?.full_name, ...facts(account)],
         button("Manage", () => manage_account(chat, account, accounts, reload), attributes),
       );
     });

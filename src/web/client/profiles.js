@@ -56,6 +56,18 @@ export class Profiles {
     return name_label(user, this.get(user));
   }
 
+  /**
+   * @param {string} name The user's own full name.
+   * @returns {Promise<string | undefined>} An error message, if it was not saved.
+   */
+  async set_full_name(name) {
+    if (new TextEncoder().encode(name).length > LIMITS.FULL_NAME_BYTES_MAX) return "This name is too long.";
+    const { code, text = "" } = await this.#chat.operations.perform({ full_name: { name } });
+    if (code) return code === "bad_text" ? "A full name can’t contain @ or control characters." : text;
+    this.request([this.#chat.me]);
+    return undefined;
+  }
+
   /** Requests the profiles that are the oldest. */
   refresh() {
     const names = [...this.#known.keys()];

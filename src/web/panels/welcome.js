@@ -1,7 +1,7 @@
 // The first visit: a name, and with it the chat.
 
 import { LIMITS } from "../base/definitions.js";
-import { close, is_open, open } from "../base/dialog.js";
+import { close, dialog, is_open, open } from "../base/dialog.js";
 import { button, make, shape } from "../base/dom.js";
 import { SHARED_BASE } from "../base/site.js";
 import { tracks } from "../cluster/tracks.js";
@@ -24,6 +24,12 @@ function live(chat, servers) {
   return element;
 }
 
+/** Gives a new account its full name. @param {Chat} chat @param {string} name */
+async function save_full_name(chat, name) {
+  const error = name && !chat.is_left && (await chat.profiles.set_full_name(name));
+  if (error) dialog("Your full name was not saved", make("p", {}, error), make("p", {}, "Your account is ready. You can add the name in Settings."));
+}
+
 /** @param {Chat} chat @param {Servers} servers @param {string} fault */
 export function greet(chat, servers, fault) {
   if (is_resetting()) return;
@@ -38,6 +44,7 @@ export function greet(chat, servers, fault) {
   const input = (/** @type {Record<string, any>} */ has) => /** @type {HTMLInputElement} */ (make("input", { spellcheck: "false", autocapitalize: "none", ...has }));
   const name = input({ id: "name", autocomplete: "username", maxlength: LIMITS.NAME_BYTES_MAX, required: true, value: chat.me });
   const password = input({ id: "password", type: "password", autocomplete: invited ? "new-password" : "current-password", required: !is_open_to_all });
+  const full_name = input({ id: "new-full-name", autocomplete: "name", autocapitalize: "words", dir: "auto", maxlength: LIMITS.FULL_NAME_BYTES_MAX });
   const code = input({ id: "invitation", autocomplete: "off", value: invited });
   const enter = make("button", { class: "main" }, "Continue");
   const offered = make("span", { class: "offered" });
@@ -56,6 +63,7 @@ export function greet(chat, servers, fault) {
     const credentials = { name: wanted, password: password.value, invitation: invitation_code(code.value.trim()) || code.value.trim() };
     const refusal = await authenticate(chat, { type: credentials.invitation ? "register" : "login", ...credentials });
     wrong.textContent = refusal?.code === "name_owned" ? `${wanted} is taken. If this is your account, check the password.` : refusal?.text ?? "";
+    if (!refusal && credentials.invitation) save_full_name(chat, full_name.value.trim());
     if (refusal?.code !== "wrong_password" || chat.auth !== "open") return;
     // The name may be mistyped, so an account is created only on request.
     wrong.textContent = "No account has this username and password. Check both, or create a new account.";
@@ -71,19 +79,20 @@ export function greet(chat, servers, fault) {
   const field = (/** @type {string} */ label, /** @type {string} */ small, /** @type {HTMLElement} */ of, /** @type {string} */ below) =>
     make("p", { class: "field-of" }, make("label", { for: of.id }, label), make("span", { class: "small" }, small), of, below && make("span", { class: "small" }, below));
   const invitation = field("Invitation code", "", code, "");
-  invitation.hidden = !invited;
+  const naming = field("Full name", "optional", full_name, "");
+  invitation.hidden = naming.hidden = !invited;
   const form = make("form", { onsubmit: submit, oninput: () => offered.replaceChildren() },
     make("h1", {}, title), make("p", { class: "why" }, why), logout_notice() && make("p", { class: "why", role: "status" }, make("b", {}, logout_notice())),
     field("Username", "", name, ""),
     field("Password", is_open_to_all ? "optional" : "", password, is_open_to_all
-      ? "Set a password to use this name on other devices. Without one, it only works in this browser." : ""),
-    invitation, wrong, enter, offered);
+      ? "Set a password to use this name on other devices. Without one, it only works in this browser." : invited && `At least ${LIMITS.PASSWORD_BYTES.min} characters.`),
+    naming, invitation, wrong, enter, offered);
   const other = make("div", { class: "ways" },
     (is_open_to_all || invited) && make("h2", {}, "Already have an account?"),
     (is_open_to_all || invited) && make("p", {}, "Enter your username and password."),
     !invited && make("h2", {}, "Have an invitation?"),
     !invited && make("p", {}, button("Enter the code", () => {
-      invitation.hidden = false;
+      invitation.hidden = naming.hidden = false;
       code.focus();
     }), " or open the invite link."),
     !invited && make("h2", {}, "Forgot your password?"),

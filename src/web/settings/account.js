@@ -85,11 +85,7 @@ export function profile_section(chat) {
  */
 async function save_name(chat, name) {
   if (!chat.is_live) return "Not saved, because this needs a majority of the servers. Try again when they are back.";
-  if (new TextEncoder().encode(name).length > LIMITS.FULL_NAME_BYTES_MAX) return "This name is too long.";
-  const { code, text = "" } = await chat.operations.perform({ full_name: { name } });
-  if (code) return code === "bad_text" ? "A full name can’t contain @ or control characters." : text;
-  chat.profiles.request([chat.me]);
-  return confirmation("Saved.");
+  return (await chat.profiles.set_full_name(name)) ?? confirmation("Saved.");
 }
 
 /**
