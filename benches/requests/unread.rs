@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use syncnet::internals::thread_only;
-use syncnet::model::{Notice, Operation, Request, UnreadQuery};
+use syncnet::internals::{UnreadQuery, UnreadRoom, thread_only};
+use syncnet::model::{Notice, Operation, Request};
 use syncnet::types::{ConnId, Seq};
 
 use crate::native::{open, register};
@@ -31,8 +31,7 @@ pub fn measure() {
             let Some(after) = server.unread.more else { break };
             query.after = after;
         }
-        let is_expected =
-            |it: &&syncnet::model::UnreadRoom| it.unread >= 10 && it.notified.len() == 3 && it.threads.len() == 1;
+        let is_expected = |it: &&UnreadRoom| it.unread >= 10 && it.notified.len() == 3 && it.threads.len() == 1;
         assert_eq!(rooms.iter().filter(is_expected).count(), ROOMS);
         samples.add("all pages", pages.iter().sum());
         samples.add("the longest page", pages.into_iter().max().expect("a page"));

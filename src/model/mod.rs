@@ -63,7 +63,7 @@ mod secret_string;
 pub(crate) mod selection;
 mod settings;
 mod succession;
-mod unread;
+pub(crate) mod unread;
 mod warnings;
 
 pub use account::{
@@ -134,4 +134,4 @@ pub(crate) use selection::{HistoryAnchor, HistoryInfo, HistoryRange};
 pub use selection::{MessagePage, MessageQuery, Selection, UserInfo};
 pub use settings::{ConfigIssue, ConfigIssueKind, SettingInfo};
 pub(crate) use succession::{Consent, Fork, Standing, StandingReply, SuccessionStatus, Takeover};
-pub use unread::{InboxFilter, UnreadPage, UnreadQuery, UnreadRoom, UnreadThread};
+pub(crate) use unread::{InboxFilter, UnreadPage, UnreadQuery, UnreadRoom, UnreadThread};

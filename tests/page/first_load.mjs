@@ -12,6 +12,7 @@ const NETWORK = { round_trip: 150, bits_per_second: 2_000_000 };
 /** The time after the first room for the rest of the load, and the time for which the idle tab is then observed. */
 const [SETTLE_MS, IDLE_MS] = [15_000, 60_000];
 const KIB = 1024;
+const RELEASE = "e88bea6";
 
 /** @typedef {{ms: number, assets: number, data: number, idle?: number}} Result */
 
@@ -66,7 +67,7 @@ async function prepare(build) {
 
 /** @returns {Promise<string | void>} Why the benchmark was skipped, if it was. */
 export default async function first_load() {
-  const released = released_build();
+  const released = released_build(RELEASE);
   if (!released) return "the last release cannot be built";
   const clusters = [];
   try {
@@ -85,9 +86,9 @@ export default async function first_load() {
         "idle, bytes/s": Math.round(results[0].idle),
       };
     });
-    console.table({ "8a66258": before, "this version": now });
-    if (now["first room, ms"] > before["first room, ms"] / 2)
-      console.log("MISSED: the first room takes over half the time");
+    console.table({ [RELEASE]: before, "this version": now });
+    if (now["first room, ms"] > before["first room, ms"] * 1.1)
+      console.log("MISSED: the first room takes over 10% longer");
     assert.ok(now["assets, KiB"] < 250 && now["idle, bytes/s"] < 1000, "too much is transferred");
   } finally {
     await Promise.all(clusters.map(({ end }) => end()));

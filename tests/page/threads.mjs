@@ -63,7 +63,7 @@ async function quotes_and_notifications(mara, jonas, aiko) {
   await mara.page.click("#replies >> text=Open");
   await other_tab.waitForSelector("#replies", { state: "hidden" });
   await other_tab.close();
-  await mara.shows("#panel .found .text", /^yes, do it$/);
+  await mara.shows("#panel li:has(.fresh) + li .text", /^yes, do it$/);
   await mara.shows("#rooms [aria-current]", /^ops$/);
 
   await mara.page.click("#following");

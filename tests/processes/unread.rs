@@ -42,7 +42,7 @@ fn taking_an_alert_or_being_mentioned_follows_the_thread() {
     let cluster = single_server();
     let [mut ann, mut bob, mut cy] = [("ann", "1"), ("bob", "2"), ("cy", "3")].map(|it| log_in(&cluster, it.0, it.1));
     let alert = |priority, text| {
-        cluster.syncnet(&["-u", "ci", "send", "--priority", priority, "--key", "queue", "lobby", text], "").code(0);
+        cluster.syncnet(&["-u", "ci", "send", "--priority", priority, "--replace", "queue", "lobby", text], "").code(0);
     };
     alert("5", "stuck");
     alert("5", "still stuck");
@@ -83,7 +83,7 @@ fn newer_items_displace_no_unread_reply_or_mention() {
 
     ann.submit(&json!({"read_replies": {"room": 1, "replies": [2]}}));
     let mut earlier = |reason: Value, unread| {
-        let (mut before, mut texts) = (json!(1 << 30), Vec::new());
+        let (mut before, mut texts) = (json!(u64::MAX), Vec::new());
         while before != 0 {
             let request =
                 json!({"type": "earlier_inbox", "id": 5, "before": before, "reason": reason, "unread": unread});

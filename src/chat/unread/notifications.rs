@@ -224,7 +224,7 @@ impl Unread {
         mentions: &Mentions,
     ) {
         let starts_word = |(at, _): (usize, &str)| !title[..at].ends_with(|c: char| c.is_ascii_alphanumeric());
-        let is_sign = |c: char| c == '@' || (c == '＠' && env.has_paging());
+        let is_sign = |c: char| c == '@' || (c == '＠' && env.tracks_unread());
         if *mentions != Mentions::default() && title.match_indices(is_sign).any(starts_word) {
             let entry = env.entry(owner, ());
             self.inbox.title_mentions.insert_evicting(message, entry, limits::TITLE_MENTIONS_MAX);

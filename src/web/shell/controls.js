@@ -30,9 +30,8 @@ export function connect_controls(chat, views) {
   };
   for (const [id, action] of Object.entries(clicks(chat, views, show_search))) at(id).addEventListener("click", action);
   for (const behind of document.querySelectorAll(".behind")) {
-    behind.addEventListener("click", () =>
-      /** @type {HTMLElement} */ (behind.parentElement?.querySelector("[data-icon=close]")).click(),
-    );
+    const close = behind.parentElement?.querySelector("[data-icon=close]");
+    behind.addEventListener("click", () => close?.dispatchEvent(new Event("click")));
   }
   return new Keys({
     go: () => go_to(chat, show_search),

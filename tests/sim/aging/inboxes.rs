@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::unread;
-use syncnet::model::{InboxFilter, InboxPage, InboxReason};
+use syncnet::internals::InboxFilter;
+use syncnet::model::{InboxPage, InboxReason};
 use syncnet::types::{Lamport, LogIndex, RoomId, Seq};
 
 use super::model::Model;

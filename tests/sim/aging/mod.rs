@@ -29,8 +29,8 @@ mod unread;
 mod workload;
 mod writers;
 
-use syncnet::internals::counted_trim;
-use syncnet::model::{Operation, Request, UnreadQuery};
+use syncnet::internals::{UnreadQuery, counted_trim};
+use syncnet::model::{Operation, Request};
 use syncnet::types::{LogIndex, Seq, Span};
 use syncnet::util::rng::Rng;
 

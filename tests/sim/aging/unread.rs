@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use syncnet::model::{InboxItem, InboxReason, UnreadPage, UnreadQuery, UnreadRoom};
+use syncnet::internals::{UnreadPage, UnreadQuery, UnreadRoom};
+use syncnet::model::{InboxItem, InboxReason};
 use syncnet::types::{LogIndex, RoomId, Seq};
 
 use super::model::Model;

@@ -1,9 +1,9 @@
 //! Generates random operations and queries. Half of them concern recent messages, and the others messages of any age.
 
-use syncnet::internals::{HistoryAnchor, HistoryRange, PersonalChange, thread_only};
+use syncnet::internals::{HistoryAnchor, HistoryRange, InboxFilter, PersonalChange, UnreadQuery, thread_only};
 use syncnet::model::{
-    Amendment, InboxFilter, InboxReason, MessageQuery, Notice, Operation, Request, RoomChange, RoomRole, Search,
-    Selection, StartAt, StopAt, UnreadQuery,
+    Amendment, InboxReason, MessageQuery, Notice, Operation, Request, RoomChange, RoomRole, Search, Selection, StartAt,
+    StopAt,
 };
 use syncnet::types::{Lamport, LogIndex, Position, RoomId, Seq};
 use syncnet::util::rng::Rng;

@@ -1,9 +1,8 @@
 //! Checks what the open alerts, an inbox and the notification settings disclose.
 
-use syncnet::internals::AlertSettings;
+use syncnet::internals::{AlertSettings, UnreadPage};
 use syncnet::model::{
     Escalation, InboxItem, InboxPage, InboxReason, NotificationLevel, NotificationSettings, OpenAlert, Request,
-    UnreadPage,
 };
 use syncnet::types::{AccountId, LogIndex, RoomId, Seq};
 

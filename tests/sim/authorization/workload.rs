@@ -2,13 +2,13 @@
 //! only to bias the choice toward requests that can succeed; any client may send any request.
 
 use syncnet::internals::{
-    AlertChange, CronSchedule, HistoryAnchor, HistoryRange, MonitorChange, PersonalChange, Ping, PingSignal, RunId,
+    AlertChange, CronSchedule, HistoryAnchor, HistoryRange, InboxFilter, MonitorChange, PersonalChange, Ping,
+    PingSignal, RunId, UnreadQuery,
 };
 use syncnet::model::{
     AccountChange, AccountRequest, AccountRole, AdminRequest, AlertGroup, Amendment, EventMark, GroupMember,
-    IdempotencyKey, InboxFilter, KeySecret, KeySpec, MessageQuery, Notice, NotificationLevel, Operation, Report,
-    Request, RoomChange, RoomRequest, RoomRole, Scope, Search, SecretString, Selection, StartAt, StopAt, TokenScope,
-    UnreadQuery,
+    IdempotencyKey, KeySecret, KeySpec, MessageQuery, Notice, NotificationLevel, Operation, Report, Request,
+    RoomChange, RoomRequest, RoomRole, Scope, Search, SecretString, Selection, StartAt, StopAt, TokenScope,
 };
 use syncnet::protocol::wire::auth::{invitation_id, key_id};
 use syncnet::types::{Lamport, LogIndex, Position, RoomId, Seq};

@@ -17,6 +17,7 @@ mod restore;
 mod shown_replies;
 mod threads;
 mod unread;
+mod unread_summary;
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::alert_action::AlertAction;
-use super::unread::UnreadLine;
+use super::unread_summary::UnreadLine;
 use crate::cli::commands::chat::input::NotificationCommand;
 use crate::cli::commands::timeline::Message;
 use crate::client::core::calls::Ticket;

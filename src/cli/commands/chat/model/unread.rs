@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 
 use super::joined::{SHOWN_AT_JOIN, Skipped};
 use super::requests::Purpose;
+use super::unread_summary::{UnreadLine, describe};
 use super::{ChatModel, Effect, PendingRequest};
-use crate::cli::commands::render;
 use crate::client::core::calls::{Call, Query, Ticket};
 use crate::client::core::notifications::NotificationQuery;
 use crate::limits;
@@ -14,26 +14,6 @@ use crate::model::{RoomInfo, Selection, StartAt, UnreadRoom};
 use crate::types::{RoomId, Seq};
 
 const NO_UNREAD: &str = "no unread messages in this room";
-/// Number of rooms that the summary at the start names.
-const ROOMS_NAMED_MAX: usize = 20;
-
-/// A room in that summary.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct UnreadLine {
-    room: RoomId,
-    name: String,
-    read: Seq,
-    /// The numbers of messages and mentions.
-    counts: (u64, u64),
-    replies: usize,
-}
-
-impl From<&UnreadRoom> for UnreadLine {
-    fn from(it: &UnreadRoom) -> UnreadLine {
-        let counts = (it.unread, it.mentioned.len() as u64);
-        UnreadLine { room: it.room, name: it.name.clone(), read: it.read, counts, replies: it.replies().count() }
-    }
-}
 
 fn unread_query(room: Option<RoomId>) -> Query {
     Query::Notifications(NotificationQuery::Unread { room, after: RoomId(0) })
@@ -59,18 +39,8 @@ impl ChatModel {
         self.remember_markers(&lines);
         let resumed = std::mem::take(&mut self.resumed_rooms);
         lines.retain(|it| (it.counts != (0, 0) || it.replies > 0) && !resumed.contains(&it.name));
-        lines.sort_by_key(|it| (it.counts.1 == 0, it.replies == 0, std::cmp::Reverse(it.room)));
-        let mut parts = Vec::from_iter(lines.iter().take(ROOMS_NAMED_MAX).map(|it| {
-            let details = [(it.counts.1, "mentioning you"), (it.replies as u64, "in threads")];
-            let details =
-                details.iter().filter(|(count, _)| *count > 0).map(|(count, kind)| format!(", {count} {kind}"));
-            format!("{} {}{}", render::sanitize(&it.name), it.counts.0, String::from_iter(details))
-        }));
-        if lines.len() > parts.len() {
-            parts.push(format!("{} more rooms", lines.len() - parts.len()));
-        }
-        if !parts.is_empty() {
-            self.note(&format!("unread: {}; use /since in a room to read them", parts.join("; ")));
+        if !lines.is_empty() {
+            self.note(&format!("unread: {}; use /since in a room to read them", describe(lines)));
         }
     }
 
