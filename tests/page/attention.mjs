@@ -5,7 +5,7 @@ import { person, text_of, until } from "./stage.mjs";
 export const PASSWORD = "correct horse battery";
 
 /** Runs in the page. A hidden tab gets no timers or frames at all, which is stricter than a real browser. */
-function emulate() {
+export function emulate() {
   let attention = "focused";
   const deferred = new Set();
   Object.defineProperty(document, "visibilityState", { get: () => (attention === "hidden" ? "hidden" : "visible") });

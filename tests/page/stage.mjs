@@ -89,9 +89,9 @@ export async function cluster(chat = "", server = () => 'host = "127.0.0.1"', cl
     fetch(`http://127.0.0.1:${http[1]}/${path}`, { method: "POST", body, headers }) };
 }
 
-/** Returns the `syncnetd` of release 0.2.0, which it builds if necessary, or nothing without the git history. */
-export function released_build() {
-  const { status, stdout } = spawnSync("scripts/release/build_release.sh", ["8a66258"], { encoding: "utf8", stdio: ["ignore", "pipe", "inherit"] });
+/** Returns the `syncnetd` of a release, by default 0.2.0, which it builds if necessary, or nothing without the git history. */
+export function released_build(commit = "8a66258") {
+  const { status, stdout } = spawnSync("scripts/release/build_release.sh", [commit], { encoding: "utf8", stdio: ["ignore", "pipe", "inherit"] });
   return status === 0 ? join(stdout.trim(), "syncnetd") : undefined;
 }
 
