@@ -2,11 +2,13 @@
 #
 # Tests the web UI: runs the cases that it shares with the Rust code, type-checks its scripts, then runs the scenarios in
 # tests/page in a real browser while servers fail. Exits with 77 (skipped) if Node.js, npm or Chromium is missing. The
-# first two steps need no browser. The scenario firefox says that it is skipped if Firefox is missing.
+# first two steps need no browser. The scenarios firefox and webkit say that they are skipped if their browser is missing.
 #
 # Environment:
-#   ONLY      Comma-separated names of the scenarios to run [default: all tests]
-#   PICTURES  Directory in which to save screenshots
+#   ONLY          Comma-separated names of the scenarios to run [default: all tests]
+#   PICTURES      Directory in which to save screenshots
+#   SYNCNET_FULL  With 1, the scenario walk takes more and longer walks
+#   SYNCNET_SEED  Comma-separated seeds for the scenario walk, which then prints its steps
 
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.."
