@@ -345,7 +345,7 @@ export async function fail_over(walker) {
   // Only a tab that is still open can repeat a marker that the server has not stored yet.
   await walker.check_stored();
   const own = http.indexOf(await walker.page.evaluate(() => window.server_port));
-  const victim = walker.random.pick([own, walker.team.clients.mara.leader]);
+  const victim = walker.coverage["the tab's server killed"] ? walker.team.clients.mara.leader : own;
   await walker.team.connect(http[(victim + 1) % http.length]);
   await chatter(walker, walker.thread ?? walker.room);
   await walker.check();
