@@ -116,6 +116,22 @@ async function drafts_and_files(mara, jonas) {
   await jonas.shows("#log .summary", /4 replies/);
 }
 
+/**
+ * @param {User} mara
+ * @param {(name: string, words: string[], input: string) => void} program
+ */
+async function jump_past_a_mention(mara, program) {
+  program("syncnet", ["send", "night"], `@mara buried\n${"filler\n".repeat(80)}@mara latest`);
+  await mara.page.click("#to-inbox");
+  await mara.page.locator("#overview-list > li", { hasText: "latest" }).getByText("Open").click();
+  await mara.shows("#log .found .text", /latest/);
+  await mara.page.waitForSelector("#missed");
+  await mara.shows("#rooms [aria-current]", /night, 82 unread, 2 mentions/);
+  await mara.pictured("passed-mention");
+  await mara.page.click("#missed");
+  await mara.shows("#rooms [aria-current]", /night, \d+ unread, 1 mention/);
+}
+
 /** @returns {Promise<void>} */
 export default async function threads() {
   const { http, program, end } = await cluster();
@@ -128,6 +144,7 @@ export default async function threads() {
     await quotes_and_notifications(mara, jonas, aiko);
     await drafts_and_files(mara, jonas);
     await jonas.pictured("thread");
+    await jump_past_a_mention(mara, program);
 
     // A link to a reply opens its thread, however old. On a phone, Back leads to the room, and then to the list.
     const position = await reply_row(aiko, "yes, do it").getAttribute("data-position");

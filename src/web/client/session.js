@@ -33,7 +33,7 @@ export const message_of = ({ act }) => act.post ?? act.edit ?? act.post_file;
  * Returns whether the user would miss an operation.
  * @type {(sent: Sent) => boolean}
  */
-export const matters = ({ act }) => !(act.join || act.leave || act.reserve_file || act.cancel_file || act.read_replies);
+export const matters = ({ act }) => !(act.join || act.leave || act.reserve_file || act.cancel_file);
 
 /** @returns {SessionState} */
 const new_state = () => ({ id: 0, secret: random(16), next: 1 });

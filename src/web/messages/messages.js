@@ -27,7 +27,8 @@ const FILL_EVENTS_MAX = 2000;
 export class Messages {
   /**
    * @param {import("./rows.js").Rows} factory
-   * @param {{extend: (room: Room, side: "before" | "after") => void, newest: (room: Room) => void, seen: (room: Room, seq: number) => void}} by
+   * @param {{extend: (room: Room, side: "before" | "after") => void, newest: (room: Room) => void, seen: (room: Room, seq: number) => void,
+   *   are_mentions_known: () => boolean}} by
    */
   constructor(factory, by) {
     this.factory = factory;
@@ -45,6 +46,8 @@ export class Messages {
     this.paused_until = 0;
     /** Whether the user has chosen to go past the unread messages. */
     this.is_skipping = false;
+    /** Whether the user has gone to a message, and nothing was read since. */
+    this.has_jumped = false;
     /** The scroll offset at which `follow` last stopped. */
     this.stopped_at = -1;
     /** The state with which each item was last drawn. @type {WeakMap<Item, string>} */
@@ -82,6 +85,16 @@ export class Messages {
     return this.is_watched && performance.now() >= this.paused_until && !this.wanted && !this.room?.is_loading && !this.room?.stays_unread;
   }
 
+  /** Whether a jump has passed an unread mention. The marker would read it unseen, so it waits. @returns {boolean} */
+  get has_passed_mention() {
+    if (!this.has_jumped || !this.room?.reading.mentioned.size) return false;
+    const [{ reading }, frame] = [this.room, this.scroll.getBoundingClientRect()];
+    const top = [...this.log.children].find((one) => one.classList.contains("found") || place_of_row(one, frame) !== "above");
+    const position = Number(top?.getAttribute("data-position") ?? Infinity);
+    const first = this.items.slice(this.from).find((item) => item.position >= position && item.first_seq)?.first_seq ?? Infinity;
+    return [...reading.mentioned].some((seq) => seq > reading.seq && seq < first && !reading.replies.has(seq));
+  }
+
   /** Counts nothing as read for a moment, while missed messages arrive. @param {number} ms */
   pause(ms) {
     this.paused_until = Math.max(this.paused_until, performance.now() + ms);
@@ -100,7 +113,9 @@ export class Messages {
     const { room } = this;
     this.is_read_due = false;
     if (room) room.viewed = this.is_following ? 0 : this.items[(this.from + this.to) >> 1]?.position ?? 0;
-    if (room && this.is_reading && !this.is_due) {
+    const is_held = this.has_jumped && (this.has_passed_mention || !this.by.are_mentions_known());
+    if (room && this.is_reading && !this.is_due && !is_held) {
+      this.has_jumped = false;
       const frame = this.scroll.getBoundingClientRect();
       const last = [...this.log.children].findLast((one) => place_of_row(one, frame) !== "below");
       const position = Number(last?.getAttribute("data-position") ?? 0);
@@ -117,6 +132,7 @@ export class Messages {
     this.me = me;
     this.wanted = position ?? 0;
     this.is_skipping = position === 0;
+    this.has_jumped = Boolean(position);
     this.is_following = true;
     this.draw(this.items.length - ROWS / 2, this.items.length);
     this.follow(true);
@@ -127,6 +143,7 @@ export class Messages {
   skip() {
     this.wanted = 0;
     this.is_skipping = true;
+    this.has_jumped = false;
     this.end();
   }
 
@@ -167,7 +184,7 @@ export class Messages {
     const { room, scroll } = this;
     scroll.scrollTop = scroll.scrollHeight;
     this.is_following = !room?.is_cut;
-    const index = room?.unread && !this.is_skipping && !this.wanted ? room.timeline.index_after(room.reading.seq) : -1;
+    const index = room?.unread && !this.is_skipping && !this.wanted && !this.has_passed_mention ? room.timeline.index_after(room.reading.seq) : -1;
     const must_stop = index >= 0 && (is_opening || !this.is_reading || index < this.items.length - 1 || is_mentioned(this.items[index], this.me));
     if (must_stop && index < this.to) {
       const offset = () => (this.at(this.items[index].position)?.getBoundingClientRect().top ?? -Infinity) - scroll.getBoundingClientRect().top;
@@ -228,6 +245,9 @@ export class Messages {
     this.is_following = false;
     found.scrollIntoView({ block: "center" });
     found.classList.add("found");
+    // The bars take space from the list.
+    this.bar();
+    found.scrollIntoView({ block: "center" });
     this.read();
   }
 
@@ -325,7 +345,8 @@ export class Messages {
     const { scrollTop, scrollHeight, clientHeight } = this.scroll;
     const is_at_end = this.to === this.items.length && scrollHeight - scrollTop - clientHeight < 1 && !this.room?.is_cut;
     this.news.textContent = missed ? `${missed} new ${missed === 1 ? "message" : "messages"} ↓` : "Jump to latest ↓";
-    this.news.hidden = this.is_following || is_at_end || (!missed && !is_far);
+    at("missed").hidden = !this.has_passed_mention;
+    this.news.hidden = at("missed").hidden && (this.is_following || is_at_end || (!missed && !is_far));
   }
 
   /** The item at a position looks otherwise now. @param {number} position */

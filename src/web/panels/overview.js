@@ -1,5 +1,6 @@
 // The Alerts, Inbox and Threads views, which span all rooms, and their links in the sidebar.
 
+import { LIMITS } from "../base/definitions.js";
 import { at, button, copy_text, make, set_children } from "../base/dom.js";
 import { rich } from "../base/rich.js";
 import { moment } from "../base/time.js";
@@ -89,7 +90,8 @@ export class Overview {
     const [{ view }, { alerts, inbox, account, unread }] = [this, this.chat];
     const watchers = { alerts: alerts.watcher, inbox: inbox.watcher, threads: unread.list.watcher };
     draw_link("alerts", watchers.alerts.status, view, alert_badge(alerts.all));
-    draw_link("inbox", watchers.inbox.status, view, unread_counter(unread.inbox_count));
+    const is_cut = [...this.chat.rooms.values()].some(({ reading }) => reading.notified.size >= LIMITS.NOTIFIED_MAX);
+    draw_link("inbox", watchers.inbox.status, view, unread_counter(unread.inbox_count, is_cut ? "+" : ""));
     draw_link("threads", watchers.threads.status, view, unread_counter(unread_threads(this.chat).length));
     at("to-inbox").hidden = at("to-threads").hidden = !account;
     if (!view) return;
@@ -255,9 +257,9 @@ export class Overview {
   }
 }
 
-/** @type {(count: number) => HTMLElement | false} */
-const unread_counter = (count) =>
-  count > 0 && make("span", { class: "counter you" }, String(count), make("span", { class: "unseen" }, " unread"));
+/** @type {(count: number, suffix?: string) => HTMLElement | false} */
+const unread_counter = (count, suffix = "") =>
+  count > 0 && make("span", { class: "counter you" }, count + suffix, make("span", { class: "unseen" }, " unread"));
 
 /**
  * @param {string} view

@@ -60,7 +60,8 @@ export function profile_section(chat) {
     .then(({ users }) => (control.value ||= users?.[0]?.full_name ?? ""));
   /** @type {() => unknown} */
   const leave = () => {
-    if (fault.textContent || !chat.outbox.waiting.some(matters)) return log_out(chat);
+    if (fault.textContent || !chat.outbox.waiting.some((sent) => matters(sent) && !sent.act.read_replies))
+      return log_out(chat);
     return (fault.textContent =
       "You have unsent messages. Wait until they are sent, or select Log out again to discard them.");
   };

@@ -73,11 +73,13 @@ export class RoomView {
     });
     this.messages = new Messages(rows, {
       extend: (room, side) => chat.history.extend(room, side),
+      are_mentions_known: () => !chat.account || chat.unread.list.watcher.status !== "loading",
       newest: (room) => chat.subscriptions.open(room, 0),
       seen: (room, seq) => this.#awaits_marker || chat.unread.mark_read(room, seq),
     });
     this.unsent = new Unsent(chat, composer, this.panel);
     this.replies = new RepliesBar(chat, (thread) => this.room && this.panel.show(this.room, thread));
+    at("missed").addEventListener("click", () => this.room && chat.subscriptions.open(this.room));
     at("rejoin").addEventListener("click", () => this.room && chat.membership.join(this.room));
     this.#listen_to_pointer();
   }
@@ -160,6 +162,8 @@ export class RoomView {
     const item = room.timeline.at(position);
     if (!item?.thread_only) return;
     this.panel.show(room, thread_of(item), item.position);
+    // The room has no row for it, so going there would only skip unread messages.
+    this.#go_to_unread(room);
   }
 
   /** @param {Item} item */
@@ -284,9 +288,9 @@ export class RoomView {
     this.people.on_profiles();
   }
 
-  /** @param {Room} room The open room, whose marker has just become known. */
+  /** @param {Room} room The open room. */
   #go_to_unread(room) {
-    this.#awaits_marker = false;
+    this.#awaits_marker = !room.reading.is_known;
     if (!room.unread || this.messages.is_skipping) return;
     if (room.next && !room.has_first_unread) this.#chat.history.seek(room, { message: room.reading.seq + 1 }, false);
     room.mark_new(room.reading.seq);

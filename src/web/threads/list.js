@@ -17,7 +17,7 @@ import { is_listed } from "../panels/sidebar.js";
  */
 export function unread_threads(chat) {
   const rooms = [...chat.rooms.values()].filter(
-    (room) => room.replies > 0 && is_listed(chat, room) && !chat.membership.is_muted(room),
+    (room) => room.replies > 0 && (room.archived || is_listed(chat, room)) && !chat.membership.is_muted(room),
   );
   const all = rooms.flatMap((room) =>
     room.reading.threads.map((it) => ({

@@ -173,6 +173,9 @@ export class Walker {
     }
     for (const { timeline, label, is_clear } of this.on_screen) {
       if (!is_clear || this.tab.marked_unread.has(timeline)) continue;
+      // A room's marker must not pass a mention that a jump has left above the screen.
+      const top = this.on_screen.find((row) => row.timeline === timeline && row.is_clear).seq;
+      if (!timeline.root && timeline.unread.some(({ seq, is_mention }) => is_mention && seq < top)) continue;
       yield [`${label} is unread on screen`, timeline.unread.some((message) => message.label === label), false];
     }
   }

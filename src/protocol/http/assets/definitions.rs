@@ -106,6 +106,7 @@ fn exported_limits() -> String {
         MEMBER_CHANGE_PATIENCE,
         MESSAGES_PER_PAGE,
         READ_REPLIES_MAX,
+        NOTIFIED_MAX,
         MESSAGE_BYTES_DEFAULT,
         MONITOR_PERIOD_RANGE,
         NAME_BYTES_MAX,
