@@ -12,7 +12,7 @@ pub(crate) const UNREAD_REPLIES_PER_ROOM_MAX: usize = 1024;
 pub(crate) const UNREAD_REPLIES_EVICTION_DIVISOR: usize = 8;
 /// Maximum entries of those two tables per checkpoint record.
 pub(crate) const UNREAD_ENTRIES_PER_RECORD: usize = 32;
-/// Maximum inbox items of one kind that are examined for a room's unread state.
+/// Maximum unread inbox items of one kind that are listed in a room's unread state.
 pub(crate) const NOTIFIED_MAX: usize = 200;
 /// Maximum changes of rooms and read markers that a server remembers, at about 150 bytes each. Then its watchers get all their
 /// rooms once.

@@ -101,6 +101,11 @@ pub(crate) enum ButtonKind {
 }
 
 impl Presentation {
+    /// Returns whether it has only the place of a reply, which a deletion does not hide.
+    pub(crate) fn is_only_place(&self) -> bool {
+        *self == Presentation { thread: self.thread, ..Presentation::default() }
+    }
+
     /// Returns the part of its message's text that the sender wrote.
     pub(crate) fn own_text<'a>(&self, text: &'a str) -> &'a str {
         self.text_bytes.and_then(|bytes| text.get(..bytes as usize)).unwrap_or(text)

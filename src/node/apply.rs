@@ -422,7 +422,10 @@ impl Node {
                 let event = event_of(&self.view, command, stamp, (channel.0, found.position, found.seq))?;
                 let details = command.event_details();
                 Some(if self.view.state.is_redacted(command, &event) {
-                    (event.redacted(), EventDetails { presentation: None, ..details })
+                    (
+                        event.redacted(),
+                        EventDetails { presentation: details.presentation.filter(|it| it.is_only_place()), ..details },
+                    )
                 } else {
                     (event, details)
                 })

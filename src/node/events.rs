@@ -40,7 +40,7 @@ pub(super) fn visible_event(view: &View, room: RoomId, found: &FoundEvent) -> Op
     is_visible.then(|| event.into_owned())
 }
 
-/// Returns the presentation of a message that was not deleted, with the message's position.
+/// Returns the presentation of a message with its position, unless a deletion hides it.
 pub(super) fn visible_presentation(
     view: &View,
     room: RoomId,
@@ -49,7 +49,8 @@ pub(super) fn visible_presentation(
     let (stamp, command) = command_of(found)?;
     let presentation = command.presentation()?;
     let event = command.event(&stamp, (room, found.position, found.seq))?;
-    (!view.state.is_redacted(&command, &event)).then(|| (found.position, Arc::clone(presentation)))
+    (presentation.is_only_place() || !view.state.is_redacted(&command, &event))
+        .then(|| (found.position, Arc::clone(presentation)))
 }
 
 /// Returns whether a message describes a change of settings.

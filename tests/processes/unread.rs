@@ -97,3 +97,19 @@ fn newer_items_displace_no_unread_reply_or_mention() {
     assert_eq!(earlier(json!("mention"), true)[105..], ["@ann question"]);
     assert_eq!(earlier(json!("message"), false), ["second"]);
 }
+
+#[test]
+fn a_deleted_reply_stays_out_of_the_timeline() {
+    let cluster = single_server();
+    let mut ann = log_in(&cluster, "ann", "1");
+    post(&mut ann, &json!(1), "question");
+    reply(&mut ann, 1, "secret");
+    ann.submit(&json!({"delete": {"room": 1, "seq": 2}}));
+    let select = json!({"history": {"at": {"message": 2}, "after": 1}});
+    let page = ann.request(&json!({"type": "messages", "id": 6, "room": 1, "select": select}), "messages");
+    let paged = page["items"].as_array().unwrap().iter().find(|it| it["seq"] == 2).unwrap().clone();
+    let streamed = ann.request(&json!({"type": "subscribe", "id": 7, "room": 1, "from": {"last": 1}}), "item");
+    for item in [paged, streamed] {
+        assert_eq!([&item["text"], &item["thread_only"]], [&json!("(deleted)"), &json!(true)]);
+    }
+}

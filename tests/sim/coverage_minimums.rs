@@ -596,6 +596,14 @@ const AGING: &[(&str, u64)] = &[
     ("threads read", 20_000),
     ("unread counts compared", 15_000),
     ("unread inbox items evicted", 60_000),
+    ("unread replies evicted", 6_000),
+    ("unread replies migrated", 50),
+    ("unread rooms compared", 10_000),
+    ("changes of unread rooms compared", 3_000),
+    ("baselines evicted", 6_000),
+    ("replies marked as unread", 500),
+    ("threads followed by mention", 4_000),
+    ("threads followed by taking", 7_000),
 ];
 
 const OWNERSHIP: &[(&str, u64)] = &[

@@ -22,7 +22,7 @@ pub(crate) fn implied_followers(
     assignee.into_iter().chain(mentioned).filter(|account| !messages.has_chosen(*account, (room, root))).collect()
 }
 
-/// Returns the latest version of a thread's first message, and the account that has taken its alert.
+/// Returns the latest version of a thread's first message, and the account that has taken its open alert.
 pub(crate) fn latest_version(
     env: &Env,
     messages: &Messages,
@@ -30,7 +30,7 @@ pub(crate) fn latest_version(
     (room, root): (RoomId, Seq),
 ) -> (Seq, Option<AccountId>) {
     let latest = messages.thread_spans().get(env, (room, root)).map_or(root, |span| span.latest.0);
-    (latest, alerts.any_alert_of(env, messages, room, latest).and_then(|(_, alert)| alert.assignee_account()))
+    (latest, alerts.alert_of(env, messages, room, latest).and_then(|(_, alert)| alert.assignee_account()))
 }
 
 /// Returns the thread that taking a message follows.

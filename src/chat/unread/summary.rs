@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Unread;
-use super::inbox::Audience;
+use super::inbox::{Audience, Item};
 use crate::chat::access::Access;
 use crate::chat::messages::Messages;
 use crate::chat::rooms::Room;
@@ -63,7 +63,7 @@ impl RoomReading<'_> {
     pub fn mentioned(self) -> BTreeSet<Seq> {
         let (RoomReading { account, room, .. }, Unread { markers, inbox, .. }) = (self, self.unread);
         let from = self.marker().unwrap_or_default().max(self.expired).next();
-        let latest = |audience| inbox.latest_in_room(audience, (room.id, from), true).take(limits::MENTIONS_MAX);
+        let latest = |audience| self.latest_unread(audience, from, true).take(limits::MENTIONS_MAX);
         let of_everyone = latest(Audience::Readers)
             .filter(|(_, index, item)| item.author != Some(account) && self.access.env.existed_at(account, *index));
         let mut all = BTreeSet::from_iter(of_everyone.map(|(.., item)| item.seq));
@@ -83,21 +83,28 @@ impl RoomReading<'_> {
     fn notified(self) -> BTreeSet<Seq> {
         let (RoomReading { account, room, .. }, Unread { markers, inbox, levels, .. }) = (self, self.unread);
         let from = self.marker().map_or(Seq(0), Seq::next);
-        let earlier = self.replies().map(|(seq, _)| seq).chain(markers.late_mentions_in(account, room.id));
-        let earlier = Vec::from_iter(earlier.filter(|seq| *seq < from));
+        let listed =
+            Vec::from_iter(self.replies().map(|(seq, _)| seq).chain(markers.late_mentions_in(account, room.id)));
         let follows_all = levels.level(account, room.id) == Some(NotificationLevel::All);
         let audiences = [Audience::Account(account), Audience::Readers].into_iter();
         let mut all = BTreeSet::new();
         for audience in audiences.chain(follows_all.then_some(Audience::Followers)) {
-            let latest = |mentions| inbox.latest_in_room(audience, (room.id, from), mentions);
-            let earlier = earlier.iter().rev().take(limits::NOTIFIED_MAX);
-            let items = [true, false].into_iter().flat_map(|mentions| latest(mentions).take(limits::NOTIFIED_MAX));
-            let shown = items.chain(earlier.filter_map(|seq| inbox.find(audience, room.id, *seq))).filter(|item| {
+            let items = [true, false]
+                .into_iter()
+                .flat_map(|it| self.latest_unread(audience, from, it).take(limits::NOTIFIED_MAX));
+            let listed = listed.iter().rev().take(limits::NOTIFIED_MAX);
+            let shown = items.chain(listed.filter_map(|seq| inbox.find(audience, room.id, *seq))).filter(|item| {
                 self.unread.is_shown(self.access, self.messages, account, (item, audience.account().is_some()), false)
             });
             all.extend(shown.map(|(.., item)| item.seq).filter(|seq| self.is_unread(*seq)));
         }
         all
+    }
+
+    /// Returns an audience's mentions or its other items, back to the message `from`. Replies among them may be read.
+    fn latest_unread(self, audience: Audience, from: Seq, mentions: bool) -> impl Iterator<Item = Item> {
+        let items = self.unread.inbox.latest_in_room(audience, (self.room.id, from), mentions);
+        items.take(limits::INBOX_SCANNED_MAX).filter(move |(.., item)| self.is_unread(item.seq))
     }
 
     /// Returns the unread replies that stay in their threads, each with its thread.

@@ -648,7 +648,7 @@ fn event_json<'a>(event: &'a RoomEvent<'_>, details: EventDetails<'_>) -> EventJ
         markup: what.text().and_then(markup::parse),
         reply_to: event.reply_to(),
         thread: place.map(|place| place.root).filter(|root| Some(*root) != event.reply_to()),
-        thread_only: place.is_some_and(|place| place.is_thread_only),
+        thread_only: details.presentation.and_then(|it| it.thread).is_some_and(|place| place.is_thread_only),
         resolves: details.resolves,
         setting: details.is_setting && what.is_message(),
         message: event.identity(details.identity).map(|slot| format!("{:032x}", slot.bits())),

@@ -31,7 +31,7 @@ mod writers;
 
 use syncnet::internals::{UnreadQuery, counted_trim};
 use syncnet::model::{Operation, Request};
-use syncnet::types::{LogIndex, Seq, Span};
+use syncnet::types::{LogIndex, RoomId, Seq, Span};
 use syncnet::util::rng::Rng;
 
 use super::alerts::connection::Connection;
@@ -135,7 +135,9 @@ impl Aging {
             }
             self.settle(world)?;
         }
-        for (account, key) in (first..).zip(keys) {
+        let others = PRINCIPALS[..principals::ACCOUNTS.len()].iter().map(|it| it.secret()).enumerate();
+        for (account, key) in (first..).zip(keys).chain(others) {
+            self.readers.ask(world, (0, account, key), Request::Rooms { id: 1, after: RoomId(0) });
             self.readers.ask(world, (0, account, key), Request::Unread { id: 1, query: UnreadQuery::default() });
         }
         self.settle(world)
