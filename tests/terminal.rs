@@ -608,7 +608,7 @@ fn users_on_different_servers_share_a_private_room() {
     assert_eq!(read("ann", &posted).code(0).texts("text"), ["@bob the disk is empty again"]);
     let mut bob = start_chat(&cluster, "bob", &["-s", &cluster.address("server3"), "lobby"]);
     // The direct messages were displayed, but not in the current room.
-    bob.expect_text("unread: ann & bob 1, ann & bob & cy 1, plans 1, 1 mentioning you; use /since in a room to read");
+    bob.expect_text("unread: plans 1, 1 mentioning you; ann & bob 1; ann & bob & cy 1; use /since in a room to read");
     bob.enter("/join plans");
     bob.expect_text("ann: @bob the disk is empty again");
     bob.type_text("/sear");

@@ -151,6 +151,9 @@ export default async function threads() {
     program("syncnet", ["send", "ops"], Array.from({ length: 300 }, (_, n) => `filler ${n}`).join("\n"));
     const options = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
     const phone = await person("aiko", http[0], { password: PASSWORD, ...options });
+    // Otherwise the room behind the thread would be at its first unread message.
+    await phone.page.tap("#news");
+    await phone.shows("#rooms [aria-current]", /^ops$/);
     await phone.page.goto("about:blank");
     await phone.page.goto(`http://127.0.0.1:${http[0]}/#ops/${position}`);
     await phone.shows("#panel .found .text", /^yes, do it$/);

@@ -115,6 +115,9 @@ fn websocket_clients_get_the_recorded_responses() {
     // The release counted the owner's own message as unread.
     let (cluster, own) = (configured(), r#""standing":"owner","topic":"","unread":"#);
     let script = fs::read_to_string(fixture("websocket.txt")).expect("a readable file");
+    // It did not count another user's message in a room that the owner had never read.
+    let missed = r#""standing":"owner","topic":"Störungen ⚠","unread":"#;
+    let script = script.replacen(&format!("{missed}0"), &format!("{missed}1"), 1);
     let file = cluster.path("websocket.txt");
     fs::write(&file, script.replace(&format!("{own}1"), &format!("{own}0"))).expect("a writable directory");
     transcript::play(&file, &start(cluster, &current_build()));
