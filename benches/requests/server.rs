@@ -228,7 +228,7 @@ impl Server {
                         let message = self.events[&room].iter().rfind(|event| event.seq == seq);
                         LinkResult::Target(message.map(load).map(single_target))
                     }
-                    LinkQuery::Target { sought: Sought::Thread(first), .. } => new_thread(first),
+                    LinkQuery::Thread { message, .. } => new_thread(message),
                     LinkQuery::Target { .. } => LinkResult::Target(None),
                     LinkQuery::Text { room, position } => {
                         LinkResult::Text(self.events[&room].get(position.0 as usize - 1).map(load))
