@@ -7,8 +7,8 @@ import { message_of } from "./session.js";
 const REFRESH_MS = 10_000;
 /** A request for changes reaches back this much further, to cover its own way to the server. */
 const TRANSIT_MS = 2000;
-/** The number of rooms that a refresh checks in turn. A room has no event when it is deleted. */
-const CHECKED = 10;
+/** The numbers of unread and other rooms that a refresh checks in turn. A room has no event when it is deleted. */
+const CHECKED = { unread: 5, others: 10 };
 /** How long the first list waits for the first room, whose messages it would delay on a slow network. */
 const FIRST_ROOM_WAIT_MS = 1000;
 
@@ -20,8 +20,8 @@ export class RoomList extends Map {
   leaving = new Set();
   /** The list has all changes before this time. `null` if this connection has not listed all rooms. @type {{at: number | null}} */
   #synced = { at: null };
-  /** Where the rotation of `CHECKED` continues. */
-  #turn = 0;
+  /** Where each rotation of `CHECKED` continues. */
+  #turns = { unread: 0, others: 0 };
   /** The latest refresh, and the one that has not started yet. @type {Promise<void>} */
   #latest = Promise.resolve();
   /** @type {Promise<void> | null} */
@@ -223,9 +223,19 @@ export class RoomList extends Map {
   #rooms_to_check() {
     const all = [...this.values()];
     const urgent = [...all.filter((room) => room.is_open), ...all.filter((room) => room.missing)];
-    const start = this.#turn % (all.length || 1);
-    this.#turn = start + CHECKED;
-    const turns = [...all.slice(start), ...all.slice(0, start)].slice(0, CHECKED);
-    return [...new Set([...urgent.slice(0, CHECKED), ...turns])];
+    const unread = all.filter((room) => room.unread || room.mentions);
+    const turns = [...this.#next_turn("unread", unread), ...this.#next_turn("others", all)];
+    return [...new Set([...urgent.slice(0, CHECKED.others), ...turns])];
+  }
+
+  /**
+   * @param {keyof typeof CHECKED} kind
+   * @param {Room[]} rooms
+   * @returns {Room[]}
+   */
+  #next_turn(kind, rooms) {
+    const start = this.#turns[kind] % (rooms.length || 1);
+    this.#turns[kind] = start + CHECKED[kind];
+    return [...rooms.slice(start), ...rooms.slice(0, start)].slice(0, CHECKED[kind]);
   }
 }
