@@ -92,16 +92,23 @@ impl RoomReading<'_> {
             let items = [true, false]
                 .into_iter()
                 .flat_map(|it| self.latest_unread(audience, from, it).take(limits::NOTIFIED_MAX));
-            let listed = listed.iter().rev().take(limits::NOTIFIED_MAX);
-            let shown = items.chain(listed.filter_map(|seq| inbox.find(audience, room.id, *seq))).filter(|item| {
+            let is_shown = |item: &Item| {
                 self.unread.is_shown(self.access, self.messages, account, (item, audience.account().is_some()), false)
-            });
-            all.extend(shown.map(|(.., item)| item.seq).filter(|seq| self.is_unread(*seq)));
+            };
+            all.extend(items.filter(is_shown).map(|(.., item)| item.seq));
+            for &seq in listed.iter().rev().take(limits::NOTIFIED_MAX) {
+                if !all.contains(&seq)
+                    && inbox.find(audience, room.id, seq).as_ref().is_some_and(is_shown)
+                    && self.is_unread(seq)
+                {
+                    all.insert(seq);
+                }
+            }
         }
         all
     }
 
-    /// Returns an audience's mentions or its other items, back to the message `from`. Replies among them may be read.
+    /// Returns an audience's unread mentions or its other unread items, back to the message `from`.
     fn latest_unread(self, audience: Audience, from: Seq, mentions: bool) -> impl Iterator<Item = Item> {
         let items = self.unread.inbox.latest_in_room(audience, (self.room.id, from), mentions);
         items.take(limits::INBOX_SCANNED_MAX).filter(move |(.., item)| self.is_unread(item.seq))

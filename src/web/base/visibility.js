@@ -7,7 +7,7 @@ const LINE_HEIGHT = 16;
  * @param {Element} list
  * @returns {boolean} Whether it is hidden, or behind a panel or a dialog.
  */
-export const is_covered = (list) =>
+const is_covered = (list) =>
   !list.clientHeight || getComputedStyle(list).visibility !== "visible" || !!document.querySelector("dialog[open]");
 
 /** @type {(list: Element) => boolean} */

@@ -63,7 +63,8 @@ export class UnreadList {
       }
       [after, cursor, fresh] = [page.more, cursor ?? page.cursor, fresh && page.fresh];
     }
-    if (fresh) this.#cursor = cursor;
+    // Without a quorum, the request is repeated every second. Its return invalidates the cursor.
+    if ((fresh || !chat.has_quorum) && since === this.#cursor) this.#cursor = cursor;
     return { fresh, pause_ms: PAUSE_MS };
   }
 

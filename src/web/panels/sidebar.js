@@ -83,17 +83,17 @@ export function draw_rooms(chat, current) {
     );
   }
   if (focused) /** @type {HTMLElement | null} */ (at("rooms").querySelector(`[data-room="${focused}"]`))?.focus();
-  at("waiting").textContent = String(count_for_you(chat) || "");
   draw_behind(chat);
   draw_user(chat);
 }
 
 /**
- * Shows the alerts and mentions in the headers of the panels, which can hide the sidebar and the room.
+ * Shows the alerts and mentions in the headers of the room and the panels, which can hide the sidebar.
  * @param {Chat} chat
  */
 function draw_behind(chat) {
   const [mine, firing] = [count_for_you(chat), count_untaken(chat.alerts.all)];
+  at("waiting").textContent = String(mine || "");
   for (const button of document.querySelectorAll(".behind")) {
     button.toggleAttribute("hidden", !mine && !firing);
     button.replaceChildren(
