@@ -40,8 +40,8 @@ pub enum NotificationEvent {
     Unmatched { room: RoomId, mentions: Vec<String> },
     /// The alert settings, with the monitors of all pages.
     AlertSettings { ticket: Ticket, settings: Box<AlertSettings> },
-    /// The unread rooms of all pages.
-    Unread { ticket: Ticket, rooms: Vec<UnreadRoom> },
+    /// The unread rooms of all pages. `fresh` is false if they may be out of date.
+    Unread { ticket: Ticket, rooms: Vec<UnreadRoom>, fresh: bool },
 }
 
 impl NotificationQuery {
@@ -94,7 +94,7 @@ impl Progress {
     /// Returns the next request. `is_anonymous` means that the server does not know the user yet, and will therefore
     /// leave out private rooms.
     pub fn request(&mut self, query: &NotificationQuery, id: u64, is_anonymous: bool) -> Request {
-        if self.alerts.is_empty() && self.monitors.is_empty() {
+        if self.alerts.is_empty() && self.monitors.is_empty() && self.unread.is_empty() {
             (self.is_stale, self.is_changed) = (false, false);
         }
         self.is_stale |= is_anonymous;
@@ -195,11 +195,13 @@ impl Progress {
             }
             (Response::Unread { mut page, .. }, NotificationQuery::Unread { after, .. }) => {
                 self.unread.append(&mut page.rooms);
+                self.is_stale |= !page.fresh;
                 if let Some(last) = page.more.filter(|last| last > after && self.unread.len() < limits::ROOMS_MAX) {
                     *after = last;
                     return (None, Next::Request);
                 }
-                (NotificationEvent::Unread { ticket, rooms: std::mem::take(&mut self.unread) }, false)
+                let rooms = std::mem::take(&mut self.unread);
+                (NotificationEvent::Unread { ticket, rooms, fresh: !self.is_stale }, false)
             }
             _ => return (None, Next::Retry),
         };

@@ -44,6 +44,10 @@ pub(super) struct JoinedRoom {
     /// The first of the consecutive messages that end with `received`.
     pub first_shown: Seq,
     pub skipped: Skipped,
+    /// Whether the skipped messages include unread replies in threads, which posting does not mark as read.
+    pub has_skipped_replies: bool,
+    /// Whether the user has posted although earlier messages may be unread.
+    pub has_posted: bool,
     /// The latest message received, including those that the backlog still holds.
     pub received: Seq,
     /// The latest message displayed.
@@ -72,6 +76,8 @@ impl JoinedRoom {
             newer: None,
             first_shown: Seq(u64::MAX),
             skipped: Skipped::Unknown,
+            has_skipped_replies: false,
+            has_posted: false,
         }
     }
 

@@ -167,7 +167,7 @@ impl ChatModel {
                 .get_mut(&room)
                 .filter(|joined| matches!(joined.skipped, Skipped::Checking | Skipped::After(_)))
             {
-                joined.skipped = Skipped::Nothing;
+                joined.has_posted = true;
                 self.mark_read(room);
             }
         }

@@ -99,7 +99,7 @@ impl ChatModel {
                 }
             }
             NotificationEvent::AlertSettings { ticket, settings } => self.on_alert_settings(ticket, &settings),
-            NotificationEvent::Unread { ticket, rooms } => self.on_unread(ticket, &rooms),
+            NotificationEvent::Unread { ticket, rooms, fresh } => self.on_unread(ticket, &rooms, fresh),
             NotificationEvent::Unmatched { room, mentions } => {
                 self.note(&format!("{}{}", self.rooms.prefix(room), commands::unmatched_warning(&mentions)));
             }

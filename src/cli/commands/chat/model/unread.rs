@@ -44,20 +44,29 @@ impl ChatModel {
         }
     }
 
-    pub(super) fn on_unread(&mut self, ticket: Ticket, rooms: &[UnreadRoom]) {
+    pub(super) fn on_unread(&mut self, ticket: Ticket, rooms: &[UnreadRoom], fresh: bool) {
         match self.requests.remove(ticket) {
             Some(PendingRequest::UnreadRooms(_)) => self.show_unread_rooms(rooms.iter().map(Into::into).collect()),
-            Some(PendingRequest::UnreadItems { room, marker }) => self.show_unread_items(room, marker, rooms),
-            Some(PendingRequest::FirstUnread(room)) => {
-                // The read marker also reads the replies that it passes.
-                let marker = rooms.first().and_then(|it| match it.unread {
-                    0 => it.replies().filter(|seq| *seq > it.read).min().map(Seq::previous),
-                    _ => Some(it.read),
-                });
-                self.check_skipped(room, marker);
+            Some(PendingRequest::UnreadItems { room, marker }) => {
+                if !fresh {
+                    self.note("this server has no quorum, so newer unread messages may be missing");
+                }
+                self.show_unread_items(room, marker, rooms);
             }
+            Some(PendingRequest::FirstUnread(room)) => self.on_first_unread(room, rooms.first()),
             _ => {}
         }
+    }
+
+    fn on_first_unread(&mut self, id: RoomId, state: Option<&UnreadRoom>) {
+        let (Some(room), Some(state)) = (self.rooms.joined.get_mut(&id), state) else {
+            return self.check_skipped(id, None);
+        };
+        let hidden = BTreeSet::from_iter(state.replies().filter(|seq| *seq < room.first_shown));
+        room.has_skipped_replies = !hidden.is_empty();
+        // The read marker also reads the replies that it passes.
+        let before_reply = hidden.range(state.read.next()..).next().map(|seq| seq.previous());
+        self.check_skipped(id, if state.unread > 0 { Some(state.read) } else { before_reply });
     }
 
     /// Marks the displayed messages as read, if the room is the current one.
@@ -74,7 +83,7 @@ impl ChatModel {
                 self.query(PendingRequest::FirstUnread(id), unread_query(Some(id)));
             }
             Skipped::Checking => {}
-            Skipped::After(marker) if marker < omitted => {}
+            Skipped::After(marker) if marker < omitted && (!room.has_posted || room.has_skipped_replies) => {}
             Skipped::Unknown | Skipped::After(_) | Skipped::Nothing => {
                 room.skipped = Skipped::Nothing;
                 self.effects.push_back(Effect::Call(Call::Seen(id, room.displayed)));
@@ -100,9 +109,15 @@ impl ChatModel {
         };
         room.skipped =
             marker.filter(|marker| marker.next() < room.first_shown).map_or(Skipped::Nothing, Skipped::After);
-        if room.skipped != Skipped::Nothing {
-            let prefix = self.rooms.prefix(id);
-            self.note(&format!("{prefix}earlier messages are unread; /since shows them, and posting skips them"));
+        let hint = match (room.skipped, room.has_skipped_replies) {
+            (_, true) => Some("earlier replies in threads are unread; /since shows them"),
+            (Skipped::After(_), false) => {
+                Some("earlier messages are unread; /since shows them, and posting skips them")
+            }
+            _ => None,
+        };
+        if let Some(hint) = hint {
+            self.note(&format!("{}{hint}", self.rooms.prefix(id)));
         }
         self.mark_read(id);
     }

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::client::core::continuity::HistoryChange;
-use crate::client::core::notifications::NotificationEvent;
+use crate::client::core::notifications::{NotificationEvent, NotificationQuery};
 use crate::model::{UnreadRoom, UnreadThread};
 use crate::types::FeatureLevel;
 
@@ -27,17 +27,47 @@ fn join(state: UnreadRoom) -> Harness {
 }
 
 fn respond(chat: &mut Harness, rooms: Vec<UnreadRoom>) {
-    chat.event(Event::Notifications(NotificationEvent::Unread { ticket: chat.last_query(), rooms }));
+    chat.event(Event::Notifications(NotificationEvent::Unread { ticket: chat.last_query(), rooms, fresh: true }));
+}
+
+fn join_with_reply(read: u64, reply: u64) -> Harness {
+    let threads = vec![UnreadThread { thread: Seq(1), replies: vec![Seq(reply)] }];
+    join(UnreadRoom { read: Seq(read), threads, ..UnreadRoom::default() })
 }
 
 #[test]
-fn joining_does_not_read_a_reply_that_it_does_not_show() {
-    let state = |seq| UnreadRoom {
-        read: Seq(5),
-        threads: vec![UnreadThread { thread: Seq(1), replies: vec![Seq(seq)] }],
-        ..UnreadRoom::default()
-    };
-    assert_eq!([20, 21].map(|seq| join(state(seq)).markers().len()), [0, 1]);
+fn joining_reports_a_reply_that_it_does_not_show_and_does_not_pass_it() {
+    for (read, reply, expected) in [(5, 20, (true, 0)), (5, 21, (false, 1)), (25, 20, (true, 1))] {
+        let mut chat = join_with_reply(read, reply);
+        assert_eq!((chat.printed("earlier replies in threads are unread"), chat.markers().len()), expected);
+    }
+}
+
+#[test]
+fn posting_does_not_read_a_reply_that_was_not_shown() {
+    let mut chat = join_with_reply(5, 20);
+    chat.typed("hello");
+    chat.done(chat.last_ticket(), posted());
+    assert_eq!(chat.markers(), []);
+    chat.typed("/since");
+    (20..=30).for_each(|n| chat.event(message(n, SessionId(2), "text")));
+    assert_eq!(chat.markers(), [(ROOM, 30)]);
+}
+
+#[test]
+fn an_unread_list_without_a_quorum_is_marked_as_incomplete() {
+    for fresh in [true, false] {
+        let mut chat = join_with_unread(0);
+        let query = Query::Notifications(NotificationQuery::Unread { room: Some(ROOM), after: RoomId(0) });
+        chat.model.query(PendingRequest::UnreadItems { room: ROOM, marker: None }, query);
+        chat.drain();
+        chat.event(Event::Notifications(NotificationEvent::Unread {
+            ticket: chat.last_query(),
+            rooms: Vec::new(),
+            fresh,
+        }));
+        assert_eq!(chat.printed("no quorum"), !fresh);
+    }
 }
 
 #[test]
