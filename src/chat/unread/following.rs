@@ -18,7 +18,8 @@ pub(crate) fn implied_followers(
         return Vec::new();
     }
     let (latest, assignee) = latest_version(env, messages, alerts, (room, root));
-    let mentioned = [root, latest].into_iter().flat_map(|seq| unread.inbox.mentioned_in(room, seq));
+    let versions = [root].into_iter().chain((latest != root).then_some(latest));
+    let mentioned = versions.flat_map(|seq| unread.inbox.mentioned_in(room, seq));
     assignee.into_iter().chain(mentioned).filter(|account| !messages.has_chosen(*account, (room, root))).collect()
 }
 
