@@ -21,6 +21,8 @@ export class Unread {
   #pending;
   /** Where each room was when a guest first saw it listed. */
   #baselines;
+  /** The messages that mention a guest, as `ROOM/SEQ`. Editing one does not notify again. @type {Set<string>} */
+  #known_mentions = new Set();
   #chat;
 
   /** @param {import("./chat.js").Chat} chat */
@@ -73,6 +75,7 @@ export class Unread {
   reset() {
     this.#pending.clear();
     this.#baselines.clear();
+    this.#known_mentions.clear();
     always.set("last_room", null);
     this.list.invalidate();
     this.inbox.reset();
@@ -213,12 +216,14 @@ export class Unread {
     const { me, by, alerts } = this.#chat;
     const { mentioned } = room.reading;
     const seq = event.of ?? event.seq;
-    const [was_mention, is_mention] = [mentioned.has(seq), is_mentioned(message ?? event, me)];
-    if (is_mention && seq > room.reading.seq) mentioned.add(seq);
+    const [id, is_mention] = [`${room.id}/${seq}`, is_mentioned(message ?? event, me)];
+    const is_new = event.position > room.told && event.user !== me;
+    const is_new_mention = is_new && is_mention && !this.#known_mentions.has(id);
+    if (is_mention) this.#known_mentions.add(id);
     else mentioned.delete(seq);
-    if (event.position <= room.told || event.user === me) return;
-    if (is_mention && !was_mention && (!event.of || seq > room.reading.seq))
-      by.notify(room, { ...event, reason: "mention" });
+    if (is_new_mention || (is_mention && seq > room.reading.seq)) mentioned.add(seq);
+    if (!is_new) return;
+    if (is_new_mention) by.notify(room, { ...event, reason: "mention" });
     else if (is_message(event) && room.privacy === "direct") by.notify(room, { ...event, reason: "direct" });
     else if (is_firing(event) && alerts.watcher.status === "unsupported" && !this.#chat.membership.has_left(room.id))
       by.notify(room, { ...event, reason: "alert" });
