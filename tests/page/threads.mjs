@@ -121,14 +121,15 @@ async function drafts_and_files(mara, jonas) {
  * @param {(name: string, words: string[], input: string) => void} program
  */
 async function jump_past_a_mention(mara, program) {
-  program("syncnet", ["send", "night"], `@mara buried\n${"filler\n".repeat(80)}@mara latest`);
+  program("syncnet", ["send", "night"], `${"filler\n".repeat(80)}@mara buried\n${"filler\n".repeat(80)}@mara latest`);
   await mara.page.click("#to-inbox");
   await mara.page.locator("#overview-list > li", { hasText: "latest" }).getByText("Open").click();
   await mara.shows("#log .found .text", /latest/);
   await mara.page.waitForSelector("#missed");
-  await mara.shows("#rooms [aria-current]", /night, 82 unread, 2 mentions/);
+  await mara.shows("#rooms [aria-current]", /night, 162 unread, 2 mentions/);
   await mara.pictured("passed-mention");
   await mara.page.click("#missed");
+  await mara.shows("#log .found .text", /buried/);
   await mara.shows("#rooms [aria-current]", /night, \d+ unread, 1 mention/);
 }
 
@@ -148,6 +149,8 @@ export default async function threads() {
 
     // A link to a reply opens its thread, however old. On a phone, Back leads to the room, and then to the list.
     const position = await reply_row(aiko, "yes, do it").getAttribute("data-position");
+    // This tab would read the messages if they arrived slowly enough.
+    await aiko.attention("hidden");
     program("syncnet", ["send", "ops"], Array.from({ length: 300 }, (_, n) => `filler ${n}`).join("\n"));
     const options = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
     const phone = await person("aiko", http[0], { password: PASSWORD, ...options });

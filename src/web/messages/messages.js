@@ -85,14 +85,14 @@ export class Messages {
     return this.is_watched && performance.now() >= this.paused_until && !this.wanted && !this.room?.is_loading && !this.room?.stays_unread;
   }
 
-  /** Whether a jump has passed an unread mention. The marker would read it unseen, so it waits. @returns {boolean} */
-  get has_passed_mention() {
-    if (!this.has_jumped || !this.room?.reading.mentioned.size) return false;
+  /** The first unread mention that a jump has passed, or 0. The marker would read it unseen, so it waits. @returns {number} */
+  get passed_mention() {
+    if (!this.has_jumped || !this.room?.reading.mentioned.size) return 0;
     const [{ reading }, frame] = [this.room, this.scroll.getBoundingClientRect()];
     const top = [...this.log.children].find((one) => one.classList.contains("found") || place_of_row(one, frame) !== "above");
     const position = Number(top?.getAttribute("data-position") ?? Infinity);
     const first = this.items.slice(this.from).find((item) => item.position >= position && item.first_seq)?.first_seq ?? Infinity;
-    return [...reading.mentioned].some((seq) => seq > reading.seq && seq < first && !reading.replies.has(seq));
+    return [...reading.mentioned].find((seq) => seq > reading.seq && seq < first && !reading.replies.has(seq)) ?? 0;
   }
 
   /** Counts nothing as read for a moment, while missed messages arrive. @param {number} ms */
@@ -113,7 +113,7 @@ export class Messages {
     const { room } = this;
     this.is_read_due = false;
     if (room) room.viewed = this.is_following ? 0 : this.items[(this.from + this.to) >> 1]?.position ?? 0;
-    const is_held = this.has_jumped && (this.has_passed_mention || !this.by.are_mentions_known());
+    const is_held = this.has_jumped && (this.passed_mention || !this.by.are_mentions_known());
     if (room && this.is_reading && !this.is_due && !is_held) {
       this.has_jumped = false;
       const frame = this.scroll.getBoundingClientRect();
@@ -184,7 +184,7 @@ export class Messages {
     const { room, scroll } = this;
     scroll.scrollTop = scroll.scrollHeight;
     this.is_following = !room?.is_cut;
-    const index = room?.unread && !this.is_skipping && !this.wanted && !this.has_passed_mention ? room.timeline.index_after(room.reading.seq) : -1;
+    const index = room?.unread && !this.is_skipping && !this.wanted && !this.passed_mention ? room.timeline.index_after(room.reading.seq) : -1;
     const must_stop = index >= 0 && (is_opening || !this.is_reading || index < this.items.length - 1 || is_mentioned(this.items[index], this.me));
     if (must_stop && index < this.to) {
       const offset = () => (this.at(this.items[index].position)?.getBoundingClientRect().top ?? -Infinity) - scroll.getBoundingClientRect().top;
@@ -345,7 +345,7 @@ export class Messages {
     const { scrollTop, scrollHeight, clientHeight } = this.scroll;
     const is_at_end = this.to === this.items.length && scrollHeight - scrollTop - clientHeight < 1 && !this.room?.is_cut;
     this.news.textContent = missed ? `${missed} new ${missed === 1 ? "message" : "messages"} ↓` : "Jump to latest ↓";
-    at("missed").hidden = !this.has_passed_mention;
+    at("missed").hidden = !this.passed_mention;
     this.news.hidden = at("missed").hidden && (this.is_following || is_at_end || (!missed && !is_far));
   }
 

@@ -79,7 +79,7 @@ export class RoomView {
     });
     this.unsent = new Unsent(chat, composer, this.panel);
     this.replies = new RepliesBar(chat, (thread) => this.room && this.panel.show(this.room, thread));
-    at("missed").addEventListener("click", () => this.room && chat.subscriptions.open(this.room));
+    at("missed").addEventListener("click", () => this.#go_to_passed_mention());
     at("rejoin").addEventListener("click", () => this.room && chat.membership.join(this.room));
     this.#listen_to_pointer();
   }
@@ -164,6 +164,12 @@ export class RoomView {
     this.panel.show(room, thread_of(item), item.position);
     // The room has no row for it, so going there would only skip unread messages.
     this.#go_to_unread(room);
+  }
+
+  /** Shows the first unread mention that a jump has passed. */
+  #go_to_passed_mention() {
+    const [{ room }, message] = [this, this.messages.passed_mention];
+    if (room && message) this.#chat.history.seek(room, { message }, true);
   }
 
   /** @param {Item} item */
