@@ -2,15 +2,26 @@
 
 import { browser } from "./stage.mjs";
 
-const scenes = process.env.ONLY?.split(",") ?? ["outage", "rooms", "alerts", "cleanup", "monitors", "inbox", "scale", "history", "versions", "many_rooms", "tabs", "servers", "homes", "closed", "access", "addresses", "rebalance", "restore", "survivor", "files", "outbox", "daily", "focus", "threads", "habits", "incident", "upgrade", "admin", "checklist", "integrations", "offboarding", "passwords", "held_level", "names", "languages", "departures", "escalation", "ping_commands", "members", "credentials", "certificates", "destinations", "walk", "walk_release", "access_unread", "firefox", "webkit", "push", "proxies"];
+const scenes = process.env.ONLY?.split(",") ?? ["outage", "rooms", "alerts", "cleanup", "monitors", "inbox", "scale", "history", "versions", "many_rooms", "tabs", "servers", "homes", "closed", "access", "addresses", "rebalance", "restore", "survivor", "files", "outbox", "daily", "focus", "threads", "habits", "incident", "upgrade", "admin", "checklist", "integrations", "offboarding", "passwords", "held_level", "names", "languages", "departures", "escalation", "ping_commands", "members", "credentials", "certificates", "destinations", "walk", "walk_release", "unread_outage", "access_unread", "firefox", "webkit", "push", "proxies"];
 try {
   for (const scene of scenes) {
     const began = Date.now();
-    const skipped = await (await import(`./${scene}.mjs`)).default();
+    let result;
+    try {
+      const skipped = await (await import(`./${scene}.mjs`)).default();
+      result = skipped ? `skipped, because ${skipped}` : `ok, ${Math.round((Date.now() - began) / 1000)} s`;
+    } catch (error) {
+      console.error(error);
+      const { stack, message } = error.cause ?? error;
+      result = `FAILED at ${String(stack).match(/\w+\.mjs:\d+/g)?.join(", ")}\n${message}`;
+      process.exitCode = 1;
+    }
     // Pages that look for their dead servers would slow the next scene.
     await Promise.all(browser.contexts().map((context) => context.close()));
-    console.log(skipped ? `${scene}: skipped, because ${skipped}` : `${scene}: ok, ${Math.round((Date.now() - began) / 1000)} s`);
+    console.log(`${scene}: ${result}`);
   }
 } finally {
   await browser.close();
 }
+// A failed scene may have left a socket open.
+if (process.exitCode) process.exit();
