@@ -3,7 +3,7 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | `principals`, `workload` | who the users are, and what they send |
+//! | `principals`, `workload`, `sequences` | who the users are, and what they send |
 //! | `writers`, `readers` | send operations until they are acknowledged, and queries once |
 //! | `model`, `tables`, `room`, `spans`, `timeline` | follow the committed log: permissions, versions and deletions, what a client shows |
 //! | `alerts`, `inboxes`, `keys`, `markers`, `replies`, `unread`, `threads`, `following` | the tables whose eviction users can see |
@@ -21,6 +21,7 @@ mod readers;
 mod reads;
 mod replies;
 mod room;
+mod sequences;
 mod spans;
 mod tables;
 mod threads;
@@ -118,6 +119,8 @@ impl Aging {
         self.add_newcomers(world)?;
         self.read_all_rooms(world)?;
         self.await_expired_counts(world)?;
+        sequences::replace_an_ended_incident(self, world)?;
+        sequences::reuse_an_expired_key(self, world)?;
         world.coverage.increment("worlds");
         Ok(())
     }

@@ -87,6 +87,10 @@ impl Model {
         &self.history[at.index.0 as usize]
     }
 
+    pub fn has_session(&self, principal: &Principal) -> bool {
+        self.sessions.iter().any(|(session, it)| *it == principal && !self.is_closed(*session))
+    }
+
     pub fn is_closed(&self, session: SessionId) -> bool {
         self.closed.contains(&session)
     }
