@@ -38,7 +38,7 @@ fn join_with_reply(read: u64, reply: u64) -> Harness {
 #[test]
 fn joining_reports_a_reply_that_it_does_not_show_and_does_not_pass_it() {
     for (read, reply, expected) in [(5, 20, (true, 0)), (5, 21, (false, 1)), (25, 20, (true, 1))] {
-        let mut chat = join_with_reply(read, reply);
+        let chat = join_with_reply(read, reply);
         assert_eq!((chat.printed("earlier replies in threads are unread"), chat.markers().len()), expected);
     }
 }
