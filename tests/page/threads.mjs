@@ -14,12 +14,16 @@ const ROOM_MESSAGES = "#log .row:not(.event) .text";
 const reply_row = ({ page }, text) =>
   page.locator("#panel-list > li", { has: page.locator(".text", { hasText: text }) });
 
-/**
- * Runs in the browser.
- * @type {(seq: number) => boolean}
- */
-const has_read_marker = (seq) =>
-  Object.entries(localStorage).some(([key, value]) => key.endsWith(".read") && value.includes(`:${seq}`));
+/** Runs in the browser. Records the last read marker that is sent, and can delay the requests for the unread list. */
+function instrument() {
+  const { send } = WebSocket.prototype;
+  WebSocket.prototype.send = function (data) {
+    const { type, seq } = typeof data === "string" ? JSON.parse(data) : {};
+    if (type === "seen") window.marker = seq;
+    if (type === "unread" && window.delayed) window.delayed.push(() => send.call(this, data));
+    else send.call(this, data);
+  };
+}
 
 /**
  * @param {User} mara
@@ -50,10 +54,11 @@ async function quotes_and_notifications(mara, jonas, aiko) {
 
   // The room shows only a summary, so its replies stay unread until the thread is opened, also after a reload.
   await mara.shows("#room-list", /ops, 2 in threads/);
+  await mara.page.evaluate(instrument);
   await mara.goes("ops");
   await mara.shows("#log .summary", /2 replies/);
   await mara.shows(ROOM_MESSAGES, /^Should[^\n]*$/);
-  await until("the room is read", () => mara.page.evaluate(has_read_marker, 3));
+  await until("the room is read", () => mara.page.evaluate(() => window.marker === 3));
   await mara.page.reload();
   await mara.shows("#room-list", /ops, 2 in threads/);
   await mara.shows("#replies:not([hidden])", /^aiko replied in a thread: yes, do it1 more/);
@@ -121,10 +126,17 @@ async function drafts_and_files(mara, jonas) {
  * @param {(name: string, words: string[], input: string) => void} program
  */
 async function jump_past_a_mention(mara, program) {
+  // The inbox can be ahead of the unread list.
+  await mara.page.evaluate(instrument);
+  await mara.page.evaluate(() => (window.delayed = []));
   program("syncnet", ["send", "night"], `${"filler\n".repeat(80)}@mara buried\n${"filler\n".repeat(80)}@mara latest`);
   await mara.page.click("#to-inbox");
   await mara.page.locator("#overview-list > li", { hasText: "latest" }).getByText("Open").click();
   await mara.shows("#log .found .text", /latest/);
+  await mara.page.evaluate(() => {
+    for (const send of window.delayed) send();
+    window.delayed = null;
+  });
   await mara.page.waitForSelector("#missed");
   await mara.shows("#rooms [aria-current]", /night, 162 unread, 2 mentions/);
   await mara.pictured("passed-mention");

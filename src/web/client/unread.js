@@ -65,6 +65,18 @@ export class Unread {
     return in_thread ? reading.replies.has(seq) : reading.notified.has(seq) || seq > reading.seq;
   }
 
+  /**
+   * @param {Room} room
+   * @returns {boolean} Whether the unread list has loaded, and has caught up with the room's items in the inbox.
+   */
+  are_mentions_known({ id, reading }) {
+    const { status } = this.list.watcher;
+    if (!this.#chat.account || status === "unsupported") return true;
+    /** @type {(item: InboxItem) => boolean} */
+    const is_unlisted = ({ room_id, seq, unread }) => room_id === id && unread && seq > (reading.listed_until ?? 0);
+    return status !== "loading" && !this.inbox.items.some(is_unlisted);
+  }
+
   /** @returns {number} The number of unread inbox items. A server of an earlier release tells only about the latest. */
   get inbox_count() {
     if (this.list.watcher.status === "unsupported") return this.inbox.items.filter((it) => this.includes(it)).length;

@@ -73,7 +73,7 @@ export class RoomView {
     });
     this.messages = new Messages(rows, {
       extend: (room, side) => chat.history.extend(room, side),
-      are_mentions_known: () => !chat.account || chat.unread.list.watcher.status !== "loading",
+      are_mentions_known: () => !this.room || chat.unread.are_mentions_known(this.room),
       newest: (room) => chat.subscriptions.open(room, 0),
       seen: (room, seq) => this.#awaits_marker || chat.unread.mark_read(room, seq),
     });
