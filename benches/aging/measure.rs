@@ -20,7 +20,7 @@ pub fn measure(samples: &[Sample], server: &Server) {
         ("Pin list", Read::Pins, early().filter(|sample| !sample.pins.is_empty()).collect()),
     ] {
         let run = |sample: &Sample| time_ms(server, sample.reader, |client| drop(client.read(sample, read)));
-        report(title, samples.into_iter().take(READS).map(run).collect(), Some(READ_TARGET_MS));
+        report(title, samples.into_iter().take(READS).map(run).collect(), READ_TARGET_MS);
     }
     // The least common word of the vocabulary occurs a few times in each segment, so a page of hits spans many of them.
     let [common, uncommon] = [1, texts::VOCABULARY].map(|rank| String::from_iter(texts::word(rank)));
@@ -38,9 +38,7 @@ pub fn measure(samples: &[Sample], server: &Server) {
                 assert!(expected.contains(&hits), "{hits} hits for {term}");
             };
             let times = (0..SEARCHES).map(|account| time_ms(server, account, search)).collect();
-            // The index does not cover the inside of words.
-            let target = (!term.starts_with("contains:")).then_some(SEARCH_TARGET_MS);
-            report(&format!("Search: {frequency} {form}"), times, target);
+            report(&format!("Search: {frequency} {form}"), times, SEARCH_TARGET_MS);
         }
     }
 }
@@ -52,8 +50,7 @@ fn time_ms(server: &Server, account: usize, request: impl Fn(&mut Native)) -> f6
     started.elapsed().as_secs_f64() * 1000.0
 }
 
-fn report(title: &str, mut times: Vec<f64>, target: Option<u32>) {
-    let target = target.map_or(String::new(), |ms| ms.to_string());
+fn report(title: &str, mut times: Vec<f64>, target: u32) {
     times.sort_by(f64::total_cmp);
     println!("{title}|{:.1}|{:.1}|ms|{target}", times[times.len() / 2], times[times.len() - 1]);
 }
