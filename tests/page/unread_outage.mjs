@@ -15,13 +15,18 @@ async function edit_mentions_a_guest(mara, guest) {
   await guest.sees("check the pool");
   await guest.shows("#rooms [aria-current]", /^ops$/);
   await guest.attention("blurred");
-  for (const text of ["@lee check the pool", "@lee check the pools"]) {
+  for (const [text, notifications] of [
+    ["@lee check the pool", 1],
+    ["@lee check the pools", 1],
+    ["never mind", 1],
+    ["@lee check it after all", 2],
+  ]) {
     await mara.page.press("#text", "ArrowUp");
     await mara.says(text);
     for (const user of [mara, guest]) await user.sees(text);
+    await guest.shows("#rooms [aria-current]", text.includes("@") ? /1 mention/ : /^ops$/);
+    assert.equal((await guest.notifications()).length, notifications, text);
   }
-  await guest.shows("#rooms [aria-current]", /1 mention/);
-  assert.equal((await guest.notifications()).length, 1);
   await guest.attention("focused");
   await guest.shows("#rooms [aria-current]", /^ops$/);
 }

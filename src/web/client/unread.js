@@ -232,7 +232,10 @@ export class Unread {
     const is_new = event.position > room.told && event.user !== me;
     const is_new_mention = is_new && is_mention && !this.#known_mentions.has(id);
     if (is_mention) this.#known_mentions.add(id);
-    else mentioned.delete(seq);
+    else {
+      this.#known_mentions.delete(id);
+      mentioned.delete(seq);
+    }
     if (is_new_mention || (is_mention && seq > room.reading.seq)) mentioned.add(seq);
     if (!is_new) return;
     if (is_new_mention) by.notify(room, { ...event, reason: "mention" });
