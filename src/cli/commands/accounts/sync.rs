@@ -51,12 +51,8 @@ pub(super) fn run(cluster: &mut AdminConnection, options: &SyncOptions, json: bo
     };
     failures.extend(plan.kept.map(|it| format!("{} keeps their access: {}", it.name, ErrorCode::LastAdministrator)));
     for (action, account) in plan.steps {
-        let mut report = Report::default();
-        if action == SyncAction::Suspend {
-            report = hand_over(cluster, &account.name, options, &mut failures)?;
-        }
-        match if options.is_dry_run { Ok(()) } else { apply(cluster, action, account)? } {
-            Ok(()) => {
+        match run_step(cluster, (action, account), options, &mut failures)? {
+            Ok(report) => {
                 drop(writeln!(io::stdout(), "{}", describe((action, account), &report, options.is_dry_run, json)))
             }
             Err(cause) => failures.push(format!("{} was not changed: {cause}", account.name)),
@@ -85,32 +81,50 @@ fn read(path: &Path) -> Result<(Directory, u64), String> {
     Ok((Directory::parse(&decode_utf8(bytes, path).map_err(|error| error.text)?)?, written_ms))
 }
 
-/// Adopts a leaver's bots if that is wanted, and returns what the suspension stops.
-fn hand_over(
+/// Makes one change, and returns what it stops. The inner error is its rejection.
+fn run_step(
     cluster: &mut AdminConnection,
-    name: &str,
+    (action, account): (SyncAction, &LinkedAccount),
     options: &SyncOptions,
     failures: &mut Vec<String>,
-) -> Result<Report, Failure> {
-    if options.keeps_bots {
+) -> Result<Result<Report, String>, Failure> {
+    let (name, mut last_login) = (&account.name, account.last_login);
+    // Adopting first rejects no post, but cannot be undone. So a sign-on cancels the step only before that.
+    let adopts = action == SyncAction::Suspend && options.keeps_bots;
+    if adopts {
+        if current_link(cluster, account)?.is_none_or(|it| it.last_login != last_login) {
+            return Ok(Err(ErrorCode::StaleSync.to_string()));
+        }
         failures.extend(adopt_bots(cluster, name, options.is_dry_run)?);
     }
+    let report =
+        if action == SyncAction::Suspend { stopped_by_suspension(cluster, name, options)? } else { Report::default() };
+    if options.is_dry_run {
+        return Ok(Ok(report));
+    }
+    loop {
+        let request = IdentityRequest::Sync { name: name.clone(), last_login, action };
+        let Err((_, cause)) = cluster.request_paced(&AccountRequest::Identity(request))? else { return Ok(Ok(report)) };
+        match if adopts { current_link(cluster, account)? } else { None } {
+            Some(link) if link.last_login != last_login => last_login = link.last_login,
+            _ => return Ok(Err(cause)),
+        }
+    }
+}
+
+/// Returns the account as it is now, unless its link has changed.
+fn current_link(cluster: &mut AdminConnection, old: &LinkedAccount) -> Result<Option<LinkedAccount>, Failure> {
+    let is_same = |it: &LinkedAccount| (&it.name, &it.issuer, &it.subject) == (&old.name, &old.issuer, &old.subject);
+    Ok(cluster.linked_accounts()?.into_iter().find(is_same))
+}
+
+fn stopped_by_suspension(cluster: &mut AdminConnection, name: &str, options: &SyncOptions) -> Result<Report, Failure> {
     let mut report = cluster.dependents(name, PlannedChange::Suspend)?;
     // The plan leaves an administrator.
     report.entries.retain(|entry| entry.kind != DependentKind::Administration);
     let planned = Handover { keeps_bots: options.keeps_bots && options.is_dry_run, ..Handover::default() };
     report.entries.iter_mut().for_each(|entry| plan(entry, &planned));
     Ok(report)
-}
-
-/// Makes one change. The inner error is the server's rejection.
-fn apply(
-    cluster: &mut AdminConnection,
-    action: SyncAction,
-    account: &LinkedAccount,
-) -> Result<Result<(), String>, Failure> {
-    let request = IdentityRequest::Sync { name: account.name.clone(), last_login: account.last_login, action };
-    Ok(cluster.request_paced(&AccountRequest::Identity(request))?.map(drop).map_err(|(_, text)| text))
 }
 
 fn describe((action, account): (SyncAction, &LinkedAccount), report: &Report, is_dry_run: bool, json: bool) -> String {
