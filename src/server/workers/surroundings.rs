@@ -78,8 +78,15 @@ fn dns_problems(cache: &Arc<AddressCache>, config: &Config, me: ServerId) -> Vec
     let members = config.servers.iter().map(|server| (server.host.as_str(), Some(Span(u64::MAX))));
     // The warning comes before the addresses expire.
     let lifetime = Span(limits::DELIVERY_ADDRESS_LIFETIME.0 / 2);
-    let services =
-        config.delivery().hosts().map(|(host, is_authenticated)| (host, is_authenticated.then_some(lifetime)));
+    let provider = config
+        .oidc()
+        .map(|it| (it.host.as_str(), true))
+        .filter(|(host, _)| config.delivery().proxy_for(host).is_none());
+    let services = config
+        .delivery()
+        .hosts()
+        .chain(provider)
+        .map(|(host, is_authenticated)| (host, is_authenticated.then_some(lifetime)));
     let (mut remembered, mut unknown, mut causes) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
     for (host, max_age) in members.chain(services).filter(|(host, _)| !is_loopback(host)) {
         cache.prefetch(host, limits::DNS_PREFETCH_INTERVAL);
