@@ -11,6 +11,14 @@ import { pairing_fragment, terminal_fields } from "../client/invitation.js";
 
 const TITLE = "Log in another device";
 const LIFETIME_MS = 300_000;
+const PROBE_MS = 3000;
+
+/** @type {() => Promise<boolean>} */
+const is_own_address_up = () =>
+  fetch(new URL("readyz", BASE), { signal: AbortSignal.timeout(PROBE_MS) }).then(
+    (response) => response.ok,
+    () => false,
+  );
 
 /**
  * @param {import("../client/chat.js").Chat} chat
@@ -30,7 +38,7 @@ export async function pair_device(chat) {
   const connected = bases.slice(1).find((base) => chat.link.url.startsWith(base.replace("http", "ws")));
   const address = select(
     bases.map((base) => [base, base]),
-    connected ?? SHARED_BASE,
+    connected && !(await is_own_address_up()) ? connected : SHARED_BASE,
   );
   const result = make("div");
   /** @type {() => Promise<void>} */
