@@ -10,6 +10,7 @@ use super::delivery::{DestinationChange, Destinations};
 use super::homes::routing::authorize_room_action;
 use super::ownership::OwnershipChange;
 use super::ownership::dependents::Cause;
+use crate::chat::accounts::identities::LinkTrust;
 use crate::model::{AccountRole, AuthMode, ErrorCode, SyncAction};
 use crate::types::{AccountId, FeatureLevel};
 
@@ -135,7 +136,11 @@ fn authorize_identity(
         IdentityChange::LogIn { account, generation, .. } => {
             let account =
                 accounts.get(account).filter(|it| it.generation == generation).ok_or(ErrorCode::SsoExpired)?;
-            if account.is_suspended { Err(ErrorCode::Suspended) } else { Ok(()) }
+            match accounts.identities().of(account.id) {
+                _ if account.is_suspended => Err(ErrorCode::Suspended),
+                Some(link) if link.trust == LinkTrust::Blocked => Err(ErrorCode::LinkBlocked),
+                _ => Ok(()),
+            }
         }
         IdentityChange::UsePairing { account, code, .. } => accounts.check_pairing(account, code, env.clock.time_ms),
         // The holder of a token could otherwise obtain a login.

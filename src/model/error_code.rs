@@ -313,6 +313,12 @@ error_codes! {
     LastAdministrator = 90, "last_administrator", "that is the last active administrator; appoint another first";
     /// The account has changed since the sync listed it.
     StaleSync = 91, "stale_sync", "the account has logged in or was unlinked in the meantime; run the sync again";
+    /// A revocation has blocked a link that was made with the account's password.
+    LinkBlocked = 92, "link_blocked",
+        "single sign-on to this account is blocked, because its access was revoked; pair this device, or ask an operator \
+         to confirm the link with `syncnetctl user link`";
+    /// No sign-on can succeed until an operator corrects the issuer, the client secret or a clock.
+    SsoMisconfigured = 93, "sso_misconfigured", "single sign-on is misconfigured; an operator can run `syncnetctl test-sso`";
 }
 
 impl From<ErrorCode> for u32 {

@@ -156,6 +156,8 @@ pub enum DependentKind {
     /// A team integration's token that the account has received.
     TeamToken,
     Token,
+    /// The user of the identity provider who can sign on to the account.
+    IdentityLink,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

@@ -122,6 +122,7 @@ impl Node {
         problems.extend(displacement_note(&self.view));
         problems.extend(self.delivery.problems(&self.view));
         problems.extend(super::accounts::integration_problems(&self.view));
+        problems.extend(self.accounts.sso_problem(&self.view));
         problems.extend(super::files::quota_problem(&self.view.state));
         problems
     }

@@ -624,6 +624,7 @@ const IDENTITY: &[(&str, u64)] = &[
     ("devices paired", 1_800),
     ("identity_taken", 900),
     ("last_administrator", 150),
+    ("link_blocked", 100),
     ("linked_account", 3_000),
     ("pairings by the operator", 900),
     ("sign-ons", 3_500),

@@ -26,12 +26,27 @@ impl ExternalId {
     }
 }
 
+/// What shows that an identity belongs to the account's user. The order of the variants is part of the log and checkpoint
+/// formats.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum LinkTrust {
+    /// The identity has created the account, an operator has linked it, or it knew the password and has the account's name.
+    Confirmed,
+    /// It knew the password, which it may have stolen.
+    PasswordOnly,
+    /// The account's access was revoked since then, so it cannot sign on. The link stays, because an account without one could
+    /// get a password, and no sync would suspend it.
+    Blocked,
+}
+
 /// The order of the fields is part of the checkpoint format.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct IdentityLink {
     pub id: ExternalId,
     /// The last login at the provider, as Unix time in milliseconds.
     pub login_ms: Option<u64>,
+    pub trust: LinkTrust,
 }
 
 /// An account has at most one identity, and an identity at most one account.
@@ -92,17 +107,28 @@ impl Accounts {
     pub(in crate::chat) fn set_identity(
         &mut self,
         account: AccountId,
-        id: Option<&ExternalId>,
+        link: Option<(&ExternalId, LinkTrust)>,
     ) -> Result<bool, ErrorCode> {
         let user = self.accounts.get_mut(&account).ok_or(ErrorCode::NoSuchAccount)?;
-        match id {
-            _ if id == self.identities.of(account).map(|link| &link.id) => return Ok(false),
-            Some(id) => self.identities.insert(account, IdentityLink { id: id.clone(), login_ms: None })?,
-            None => self.identities.remove(account),
+        match (link, self.identities.links.get_mut(&account)) {
+            (Some((id, trust)), Some(old)) if old.id == *id => {
+                return Ok(std::mem::replace(&mut old.trust, trust) != trust);
+            }
+            (Some((id, trust)), _) => {
+                self.identities.insert(account, IdentityLink { id: id.clone(), login_ms: None, trust })?
+            }
+            (None, Some(_)) => self.identities.remove(account),
+            (None, None) => return Ok(false),
         }
         (user.password, user.generation) = (None, user.generation.wrapping_add(1));
         self.reset_links.remove(&account);
         Ok(true)
+    }
+
+    pub(in crate::chat) fn block_unconfirmed_link(&mut self, account: AccountId) {
+        if let Some(link) = self.identities.links.get_mut(&account).filter(|it| it.trust == LinkTrust::PasswordOnly) {
+            link.trust = LinkTrust::Blocked;
+        }
     }
 
     pub(in crate::chat) fn record_provider_login(&mut self, account: AccountId, now_ms: u64) {

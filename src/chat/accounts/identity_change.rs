@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::credentials::NewKey;
-use super::identities::ExternalId;
+use super::identities::{ExternalId, LinkTrust};
 use crate::chat::actor::KeyId;
 use crate::model::{AccountRole, Name, SyncAction};
 use crate::types::AccountId;
@@ -27,7 +27,7 @@ pub enum IdentityChange {
     LogIn {
         account: AccountId,
         generation: u32,
-        link: Option<ExternalId>,
+        link: Option<(ExternalId, LinkTrust)>,
         rank: Option<AccountRole>,
         key: NewKey,
     },
@@ -71,7 +71,7 @@ impl IdentityChange {
             IdentityChange::LogIn { link: None, rank, .. } => {
                 format!("logged in by single sign-on{} {key}", role(rank))
             }
-            IdentityChange::LogIn { link: Some(id), rank, .. } => {
+            IdentityChange::LogIn { link: Some((id, _)), rank, .. } => {
                 format!("linked their account to {}, and logged in{} {key}", user(id), role(rank))
             }
             IdentityChange::Link { id: Some(id), .. } => format!("linked {name} to {}", user(id)),

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::chat::access::Access;
+use crate::chat::accounts::identities::LinkTrust;
 use crate::chat::accounts::{Account, Issuer};
 use crate::chat::actor::KeyId;
 use crate::chat::alerts::Alerts;
@@ -58,6 +59,14 @@ impl Cause {
         }
     }
 
+    fn on_link(&self, trust: LinkTrust) -> DependentEffect {
+        match self {
+            Cause::Delete => Ended,
+            _ if trust == LinkTrust::PasswordOnly && self.on_key(None) == Ended => Disabled,
+            _ => Kept,
+        }
+    }
+
     fn on_role(&self) -> DependentEffect {
         match self {
             Cause::Suspend { .. } => Disabled,
@@ -104,6 +113,9 @@ impl Dependents {
             Dependents { account: account.clone(), cause, entries: BTreeMap::new(), expired_keys: Vec::new() };
         list.add_keys(access, alerts);
         list.add_issued(access, messages);
+        if let Some(link) = access.accounts.identities().of(account.id) {
+            list.add(DependentKind::IdentityLink, Subject::All, list.cause.on_link(link.trust));
+        }
         let loses_destinations = list.add_destinations(destinations);
         list.add_duties(access, alerts, loses_destinations);
         list.entries.retain(|(.., effect), _| *effect != Kept || list.cause == Cause::None);

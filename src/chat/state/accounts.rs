@@ -292,6 +292,7 @@ impl State {
     ) -> Result<(), ErrorCode> {
         self.accounts.revoke_logged_out(account);
         self.accounts.end_pairing(account);
+        self.accounts.block_unconfirmed_link(account);
         self.destinations.retain(&self.env, account, |destination| spared.is_some() && destination.key == spared);
         let keys = self.accounts.keys_of(account).map(|(key, _)| *key).filter(|key| Some(*key) != spared);
         self.remove_keys(account, &keys.collect::<Vec<_>>(), FormerKey::RevokedLogin, events).map(drop)

@@ -1,6 +1,7 @@
 //! Applies the changes of single sign-on and pairing.
 
 use super::State;
+use crate::chat::accounts::identities::LinkTrust;
 use crate::chat::accounts::identity_change::IdentityChange;
 use crate::chat::actor::Actor;
 use crate::chat::command::{AccountCommand, Change};
@@ -28,14 +29,14 @@ impl State {
                 let change = Change::Register { name, password: None, rank, key: None, invitation: None };
                 // Like an account that the operator adds, it takes its name from a guest.
                 self.apply_account_change(&AccountCommand { by: Actor::Operator, change, ..command.clone() }, events)?;
-                self.accounts.set_identity(account, Some(id))?;
+                self.accounts.set_identity(account, Some((id, LinkTrust::Confirmed)))?;
                 self.accounts.set_full_name(account, full_name)?;
                 self.accounts.record_provider_login(account, now_ms);
                 (account, key)
             }
             IdentityChange::LogIn { account, ref link, rank, ref key, .. } => {
-                if link.is_some() {
-                    self.accounts.set_identity(account, link.as_ref())?;
+                if let Some((id, trust)) = link {
+                    self.accounts.set_identity(account, Some((id, *trust)))?;
                 }
                 if let Some(rank) = rank {
                     self.accounts.set_rank(account, rank)?;
@@ -47,7 +48,9 @@ impl State {
                 self.accounts.end_pairing(account);
                 (account, key)
             }
-            IdentityChange::Link { account, ref id } => return self.accounts.set_identity(account, id.as_ref()),
+            IdentityChange::Link { account, ref id } => {
+                return self.accounts.set_identity(account, id.as_ref().map(|id| (id, LinkTrust::Confirmed)));
+            }
             IdentityChange::Pair { account, code } => {
                 return self.accounts.set_pairing(&self.env, command.by, account, code).map(|()| true);
             }

@@ -3,6 +3,7 @@
 use super::handlers::selected_keys;
 use super::listings::room_names;
 use crate::chat::accounts::Account;
+use crate::chat::accounts::identities::{IdentityLink, LinkTrust};
 use crate::chat::ownership::dependents::{Cause, Dependents, Entry, Subject};
 use crate::limits;
 use crate::model::{Dependent, DependentEffect, DependentKind, ErrorCode, OwnershipResponse, PlannedChange, Target};
@@ -39,7 +40,7 @@ pub(super) fn list(
         let counted = [(others, "other room"), (private_rooms as usize, "private room")];
         let counted = counted.into_iter().filter(|(number, _)| *number > 0).map(|(number, noun)| count(number, noun));
         let places = Vec::from_iter(rooms.iter().cloned().chain(counted));
-        let (id, what) = describe(view, (kind, subject), entry, is_own);
+        let (id, what) = describe(view, (kind, subject), entry, (account, is_own));
         let link = if kind == DependentKind::OwnedRooms { "of" } else { "in" };
         let subject = match &places[..] {
             [] => what,
@@ -59,9 +60,20 @@ fn count(number: usize, noun: &str) -> String {
 }
 
 /// Returns the id of an entry, and what it is.
-fn describe(view: &View, (kind, subject): (DependentKind, Subject), entry: &Entry, is_own: bool) -> (String, String) {
+fn describe(
+    view: &View,
+    (kind, subject): (DependentKind, Subject),
+    entry: &Entry,
+    (account, is_own): (&Account, bool),
+) -> (String, String) {
     let bot = entry.bot.as_ref().map_or("", |name| &name.shown);
     let (id, label) = match subject {
+        Subject::All
+            if kind == DependentKind::IdentityLink
+                && let Some(link) = view.state.accounts().identities().of(account.id) =>
+        {
+            (link.id.subject.to_string(), Some(describe_link(link)))
+        }
         Subject::All => Default::default(),
         Subject::Key(_) if kind == DependentKind::Bot => (bot.to_string(), None),
         Subject::Key(id) => (id.short(), view.state.accounts().key(&id).map(|key| key.label.to_string())),
@@ -93,8 +105,17 @@ fn describe(view: &View, (kind, subject): (DependentKind, Subject), entry: &Entr
         DependentKind::Bot => format!("{} of the personal bot {bot}", count(entry.count, "token")),
         DependentKind::TeamToken => format!("the token {id} of the team integration {bot}"),
         DependentKind::Token => format!("the token {id} ({label})"),
+        DependentKind::IdentityLink => format!("single sign-on as the subject {id} ({label})"),
     };
     (id, what)
+}
+
+fn describe_link(IdentityLink { id, trust, .. }: &IdentityLink) -> String {
+    match trust {
+        LinkTrust::Confirmed => id.issuer.to_string(),
+        LinkTrust::PasswordOnly => format!("{}, unconfirmed", id.issuer),
+        LinkTrust::Blocked => format!("{}, blocked", id.issuer),
+    }
 }
 
 /// Returns a text that is as true in a preview as after the change.
@@ -107,6 +128,7 @@ fn consequence(kind: DependentKind, effect: DependentEffect) -> &'static str {
         (DependentEffect::Disabled, OnCall | Escalation) => "skipped",
         (DependentEffect::Disabled, OwnedRooms) => "left without an active owner",
         (DependentEffect::Disabled, Bot) => "disabled, so its posts are rejected",
+        (DependentEffect::Disabled, DependentKind::IdentityLink) => "blocked until an operator confirms the link",
         (DependentEffect::Disabled, _) => "disabled",
         (DependentEffect::Ended, OwnedRooms) => "a private room passes to another member, or is deleted if it has none",
         (DependentEffect::Ended, OnCall | Escalation | Destination) => "removed",

@@ -7,18 +7,20 @@ use super::passwords::VerifiedPassword;
 use super::sso_flow::{FlowStart, LinkTarget, provider_of};
 use super::validation::login_key;
 use super::{AccountCaller, AccountService, Rejection};
-use crate::chat::accounts::identities::ExternalId;
+use crate::chat::accounts::identities::{ExternalId, LinkTrust};
 use crate::chat::accounts::identity_change::IdentityChange;
 use crate::chat::admission::{fold_user, full_name};
 use crate::chat::command::{Actor, Change, NewKey};
 use crate::chat::shares::has_share;
 use crate::limits;
-use crate::model::{AccountResponse, AccountRole, ErrorCode, IdentityResponse, Name, Response, SsoCallback};
+use crate::model::{
+    AccountResponse, AccountRole, CheckResult, ErrorCode, IdentityResponse, Name, Problem, Response, Severity,
+    SsoCallback,
+};
 use crate::node::Effect;
 use crate::node::context::Context;
 use crate::node::provider::{ProviderError, ProviderJob, ProviderReport, ProviderUser};
 use crate::node::view::View;
-use crate::types::LogLevel;
 use crate::util::truncate::shorten;
 
 /// A login whose code is being redeemed.
@@ -34,11 +36,26 @@ pub(super) struct PendingLogin {
 pub(super) struct ProviderJobs {
     last: u64,
     pending: BTreeMap<u64, (AccountCaller, Option<PendingLogin>)>,
+    /// Why no sign-on can succeed at this server. It stays until one does, or a test passes.
+    misconfiguration: Option<String>,
 }
 
 impl ProviderJobs {
     pub fn len(&self) -> usize {
         self.pending.len()
+    }
+
+    fn observe(&mut self, report: &ProviderReport) {
+        self.misconfiguration = match report {
+            ProviderReport::Failed(ProviderError(ErrorCode::SsoMisconfigured, cause)) => Some(cause.clone()),
+            ProviderReport::User(_) => None,
+            ProviderReport::Checks(checks)
+                if checks.iter().all(|it| it.is_address || !matches!(it.result, CheckResult::Failed(_))) =>
+            {
+                None
+            }
+            _ => return,
+        };
     }
 
     pub fn start(
@@ -93,16 +110,9 @@ impl AccountService {
 
     pub fn on_provider_report(&mut self, cx: &mut Context<'_>, job: u64, report: ProviderReport) {
         let Some((requester, login)) = self.provider_jobs.pending.remove(&job) else { return };
+        self.provider_jobs.observe(&report);
         let result = match (report, login) {
-            (ProviderReport::User(user), Some(login)) => {
-                if let Some(text) = &user.missing_claim {
-                    cx.output.log_event(
-                        LogLevel::Info,
-                        format!("the subject {:?} is not an administrator: {text}", user.subject),
-                    );
-                }
-                self.log_in_user(cx, requester, user, login)
-            }
+            (ProviderReport::User(user), Some(login)) => self.log_in_user(cx, requester, user, login),
             (ProviderReport::User(_), None) => Err(ErrorCode::SsoFailed.into()),
             (ProviderReport::Redirect { url, state }, _) => Ok(Some(IdentityResponse::Redirect { url, state })),
             (ProviderReport::Checks(checks), _) => Ok(Some(IdentityResponse::Checks(checks))),
@@ -116,6 +126,18 @@ impl AccountService {
             Ok(None) => {}
             Err(rejection) => rejection.send(cx, requester),
         }
+    }
+
+    pub fn sso_problem(&self, view: &View) -> Option<Problem> {
+        let cause = self.provider_jobs.misconfiguration.as_ref().filter(|_| view.config.oidc().is_some())?;
+        let remedy = "correct that, reload the servers, and run `syncnetctl test-sso`";
+        Some(Problem::new(
+            "sso_failing",
+            Severity::Warning,
+            [view.me],
+            format!("single sign-on fails: {cause}"),
+            remedy,
+        ))
     }
 
     /// Proposes the command that finds, links or creates the user's account.
@@ -135,14 +157,15 @@ impl AccountService {
         let rank = user.is_administrator.map(|it| if it { AccountRole::Administrator } else { AccountRole::Member });
         let linked = accounts.identities().account(&id).and_then(|account| accounts.get(account));
         let (name, change) = if let Some((account, generation)) = link.or(linked.map(|it| (it.id, it.generation))) {
-            if let Some(text) = user.missing_claim.filter(|_| accounts.is_last_administrator(account)) {
-                return Err(Rejection(
-                    ErrorCode::LastAdministrator,
-                    format!("this would demote the last administrator: {text}"),
-                ));
+            let own = accounts.get(account).ok_or(ErrorCode::SsoExpired)?;
+            // The rule may be mistyped, or the user may have lost their last group, so neither role is safe to assume.
+            if let Some(text) = user.missing_claim.filter(|_| own.rank == AccountRole::Administrator) {
+                let text = format!("your role as administrator cannot be verified: {text}, or demote your account");
+                return Err(Rejection(ErrorCode::SsoFailed, text));
             }
-            let name = accounts.get(account).ok_or(ErrorCode::SsoExpired)?.name.shown.clone();
-            (name, IdentityChange::LogIn { account, generation, link: link.map(|_| id), rank, key })
+            let has_name = user.name.is_ok_and(|name| user_named(view, &name) == Some(own));
+            let link = link.map(|_| (id, if has_name { LinkTrust::Confirmed } else { LinkTrust::PasswordOnly }));
+            (own.name.shown.clone(), IdentityChange::LogIn { account, generation, link, rank, key })
         } else {
             let claimed = user.name.map_err(|text| Rejection(ErrorCode::SsoFailed, text))?;
             let or_chosen = |refusal| chosen_name.map_or(Err(refusal), |name| free_name(view, &name));

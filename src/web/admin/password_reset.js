@@ -32,7 +32,7 @@ export function reset_password(chat, { name, suspended, linked }, on_change) {
       on_change();
       return error;
     });
-    const note = make("p", {}, "The linked user of the provider can still sign on, unless you suspend the account.");
+    const note = make("p", {}, "Single sign-on keeps working, unless it is listed here or you suspend the account.");
     dialog(`Revoke the logins and tokens of ${name}`, note, confirmation);
     preview.show("revoke_all");
     return;

@@ -1,6 +1,9 @@
 //! Linked accounts, pairings and the directory sync.
 
 use std::fs;
+use std::io::{self, Write};
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
 
 use serde_json::{Value, json};
 
@@ -153,4 +156,47 @@ fn a_linked_terminal_changes_its_trust_and_ends_other_access_without_a_password(
     assert!(run("syncnet password").code(1).stderr.contains("cannot have a password"));
     run("syncnet password --end-other-access").code(0);
     assert_eq!([&laptop, &stolen].map(|it| it.run("syncnet token list").status.success()), [true, false]);
+}
+
+#[test]
+fn ending_other_access_blocks_a_link_from_a_stolen_password() {
+    for (user, error) in [("Bob", None), ("eve", Some("link_blocked"))] {
+        let company = Company::start(true);
+        company.ctl("user add bob --password-file password").code(0);
+        company.cluster.syncnet(&["login", "bob", "--password-file", "password"], "").code(0);
+        company.provider.state().overrides =
+            json!({"start": {"link": ["bob", "correct horse"]}, "callback": {"link": "bob"}});
+        let sign_on = || company.try_sign_on(employee(user, ""));
+        assert_eq!(sign_on()["logged_in"]["name"], "bob");
+        company.provider.state().overrides = Value::Null;
+        assert!(company.ctl("user show bob").code(0).stdout.contains(&format!("as the subject id-{user}")));
+
+        let report = company.cluster.syncnet(&["password", "--end-other-access"], "").code(0).stderr;
+        assert_eq!((sign_on()["code"].as_str(), report.contains("blocked until")), (error, error.is_some()));
+        assert!(company.ctl("user password bob --link").code(1).stderr.contains("cannot have a password"));
+        company.ctl(&format!("user link bob id-{user}")).code(0);
+        company.cluster.syncnet(&["password", "--end-other-access"], "").code(0);
+        assert_eq!(sign_on()["logged_in"]["name"], "bob");
+    }
+}
+
+#[test]
+fn a_user_who_signs_on_during_a_sync_keeps_their_bots() {
+    let company = Company::start(true);
+    let [_, bob, cy] = ["ada", "bob", "cy"].map(|name| company.sign_on(name, ""));
+    company.run_with(&cy, "syncnet token new --scope post cron").code(0);
+    let export = json!({"issuer": company.provider.issuer, "users": [{"subject": "id-ada"}]});
+    fs::write(company.cluster.path("users.json"), export.to_string()).unwrap();
+    // A full output stops the sync after its first change.
+    let (mut reader, mut output) = UnixStream::pair().unwrap();
+    output.set_nonblocking(true).unwrap();
+    while output.write(&[0]).is_ok() {}
+    output.set_nonblocking(false).unwrap();
+    let arguments = ["user", "sync", "--keep-bots", "users.json", "--config", "cluster.toml"];
+    let mut sync = company.cluster.command("syncnetctl", &arguments).stdout(OwnedFd::from(output)).spawn().unwrap();
+    wait_until("bob is suspended", || !company.accepts(&bob));
+    company.sign_on("cy", "");
+    io::copy(&mut reader, &mut io::sink()).unwrap();
+    assert_eq!((sync.wait().unwrap().code(), company.accepts(&cy)), (Some(1), true));
+    assert_eq!(company.ctl("integration list --json").texts("owner"), ["cy"]);
 }

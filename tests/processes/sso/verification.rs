@@ -156,17 +156,42 @@ fn the_configuration_test_names_what_is_wrong_and_lists_the_addresses() {
 }
 
 #[test]
-fn a_mistyped_admin_claim_is_named_and_leaves_an_administrator() {
+fn a_mistyped_admin_claim_is_named_and_demotes_no_one() {
     let mut company = Company::start(true);
     ["ann", "bob"].iter().for_each(|name| drop(company.sign_on(name, "admins")));
     let file = company.cluster.path("cluster.toml");
     std::fs::write(&file, std::fs::read_to_string(&file).unwrap().replace("admin = { groups", "admin = { grups"))
         .unwrap();
     company.restart_with(Value::Null);
+    assert_rejected(&company.try_sign_on(employee("bob", "admins")), "no usable claim \"grups\"");
+    assert_eq!(company.ctl("user list --json").texts("rank"), ["administrator"; 2]);
+    company.ctl("user demote bob").code(0);
     company.sign_on("bob", "admins");
-    wait_until("the server logs the claim", || company.cluster.log("server1").contains("no usable claim \"grups\""));
-    assert_rejected(&company.try_sign_on(employee("ann", "admins")), "no usable claim \"grups\"");
-    assert_eq!(company.ctl("user list --json").texts("rank"), ["administrator", "member"]);
+}
+
+#[test]
+fn a_fault_of_the_configuration_is_a_problem_until_a_sign_on_or_a_test_passes() {
+    let company = Company::start(true);
+    let is_reported = || company.ctl("status --json").stdout.contains("sso_failing");
+    for callback in
+        [json!({"code": "wrong"}), json!({"iss": "https://wrong.test"}), json!({"state": "wrong"}), json!({})]
+    {
+        company.provider.state().overrides = json!({"callback": callback});
+        assert_rejected(&company.try_sign_on(json!({"sub": "visitor"})), "");
+        assert!(!is_reported(), "a client has caused the problem with {callback}");
+    }
+    company.provider.state().overrides = json!({"secret": "rotated"});
+    assert_eq!(company.try_sign_on(employee("ann", ""))["code"], "sso_misconfigured");
+    company.ctl("test-sso").code(1);
+    assert!(company.ctl("check").code(1).stdout.contains("client_secret_file"));
+    company.provider.state().overrides = json!({"claims": {"exp": 1}});
+    company.ctl("test-sso").code(0);
+    assert!(!is_reported());
+    assert_rejected(&company.try_sign_on(employee("ann", "")), "check the clocks");
+    assert!(is_reported());
+    company.provider.state().overrides = Value::Null;
+    company.sign_on("ann", "");
+    assert!(!is_reported());
 }
 
 #[test]

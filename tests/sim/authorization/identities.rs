@@ -164,10 +164,17 @@ pub fn execute(
                 }
                 (&Change::LogIn { account, .. }, None) if linked == Some(account) => (account, "sign-ons"),
                 (&Change::LogIn { account, .. }, Some(name)) if model.account_named(name) == Some(account) => {
+                    if model.account_named(user) != Some(account) {
+                        model.unconfirmed_links.insert(account, false);
+                    }
                     (account, "accounts linked by their users")
                 }
                 _ => return Err(format!("{user} has signed on to an account that is not theirs")),
             };
+            ensure!(
+                model.unconfirmed_links.get(&account) != Some(&true),
+                "access from a password has outlived a revocation"
+            );
             link(model, account, user, Some(now_ms))?;
             model.accounts.entry(account).and_modify(|it| it.rank = role.unwrap_or(it.rank));
             log_in(model, account, &it.key).map(|()| kind)
@@ -184,10 +191,12 @@ pub fn execute(
         }
         (Request::Link { subject: Some(subject), .. }, &Change::Link { account, .. }) => {
             let login_ms = model.identities.get(&account).filter(|it| it.0 == *subject).and_then(|it| it.1);
+            model.unconfirmed_links.remove(&account);
             link(model, account, subject, login_ms).map(|()| "accounts linked by the operator")
         }
         (_, Change::Link { account, .. }) => {
             model.identities.remove(account);
+            model.unconfirmed_links.remove(account);
             Ok("accounts unlinked")
         }
         (_, &Change::Sync { account, action, .. }) => sync(model, account, action).map(|()| "accounts synced"),

@@ -183,6 +183,8 @@ pub struct Model {
     pub pairings: BTreeMap<AccountId, (String, Invitation)>,
     /// The subject of each linked account, and the time of its last sign-on.
     pub identities: BTreeMap<AccountId, (String, Option<u64>)>,
+    /// The accounts that a user of another name has linked with their password, and whether a revocation has followed.
+    pub unconfirmed_links: BTreeMap<AccountId, bool>,
     /// The accounts that are team integrations, each with its first token, which identifies it as an author.
     pub integrations: BTreeMap<AccountId, Credential>,
     pub rooms: BTreeMap<RoomId, Room>,
@@ -347,6 +349,7 @@ impl Model {
         self.invitations.retain(|_, invitation| remains(invitation));
         self.reset_links.retain(|_, (_, link)| remains(link));
         self.pairings.remove(&account);
+        self.unconfirmed_links.entry(account).and_modify(|is_revoked| *is_revoked = true);
         self.revoked.extend(self.former_logins.iter().filter(|(_, it)| it.0 == account).map(|(number, _)| *number));
         for number in (0..=KeyNumber::MAX).filter(|number| Some(*number) != kept) {
             self.remove_key(account, number, false);

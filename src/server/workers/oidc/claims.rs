@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use super::{failure, quote};
+use super::{failure, misconfigured, quote};
 use crate::chat::accounts::identities::ExternalId;
 use crate::config::{ClaimRule, OidcConfig};
 use crate::limits;
@@ -60,7 +60,7 @@ impl Claims {
             let (seconds, when) = if claim == "exp" { (now - time, "past") } else { (time - now, "future") };
             if seconds > skew {
                 let remedy = "check the clocks of the servers and of the provider";
-                return Err(failure(format!(
+                return Err(misconfigured(format!(
                     "the ID token's {claim} is {} seconds in the {when}; {remedy}",
                     seconds as u64
                 )));

@@ -127,6 +127,11 @@ fn failure(text: impl Into<String>) -> ProviderError {
     ProviderError(ErrorCode::SsoFailed, text.into())
 }
 
+/// Returns the error for a fault that `test-sso` also finds. It alerts the administrators, so no client must be able to cause it.
+fn misconfigured(text: String) -> ProviderError {
+    ProviderError(ErrorCode::SsoMisconfigured, text)
+}
+
 fn unavailable(cause: &str) -> ProviderError {
     ProviderError(ErrorCode::ProviderUnavailable, format!("the identity provider is unavailable: {cause}"))
 }

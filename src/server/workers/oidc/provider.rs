@@ -11,7 +11,7 @@ use sha2::{Digest, Sha256};
 use super::claims::{Claims, check_issuer};
 use super::signature::KeySet;
 use super::transport::{Call, Reply, check_https};
-use super::{JobClock, failure, quote, unavailable};
+use super::{JobClock, failure, misconfigured, quote, unavailable};
 use crate::config::{Config, OidcConfig};
 use crate::limits;
 use crate::model::ErrorCode;
@@ -79,10 +79,10 @@ impl Provider {
             let found: Endpoints = Call::get("discovery endpoint", &url)
                 .send(&self.http)?
                 .json()
-                .map_err(|error| failure(format!("{}; check issuer = {issuer:?} in [oidc]", error.1)))?;
+                .map_err(|error| misconfigured(format!("{}; check issuer = {issuer:?} in [oidc]", error.1)))?;
             if found.issuer != *issuer {
                 let own = quote(&found.issuer);
-                return Err(failure(format!(
+                return Err(misconfigured(format!(
                     "issuer in [oidc] is {issuer:?}, but the provider calls itself {own}; they must be identical"
                 )));
             }
@@ -175,7 +175,9 @@ pub(super) fn token_error(reply: &Reply, flow: &Flow) -> ProviderError {
     let error = reply.error();
     let cause = error.describe();
     if rejects_client(reply) {
-        failure(format!("the provider rejects the client ({cause}); check client_id and client_secret_file in [oidc]"))
+        misconfigured(format!(
+            "the provider rejects the client ({cause}); check client_id and client_secret_file in [oidc]"
+        ))
     } else if cause.contains("redirect") {
         failure(format!("the provider rejects the redirect address {} ({cause}); register it there", flow.redirect))
     } else if error.error == "invalid_grant" {
