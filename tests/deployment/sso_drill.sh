@@ -5,6 +5,8 @@
 # shellcheck source=tests/deployment/offboarding_drill.sh
 source "$(dirname "${BASH_SOURCE[0]}")/offboarding_drill.sh"
 
+sso_manual=$root/docs/single-sign-on.md
+
 # Starts the provider, whose process id is then in /run/oidc.pid, and gives each server's user the client secret.
 start_identity_provider() {
     local host
@@ -47,6 +49,44 @@ sign_on() {
     verify_health
 }
 
+# Only the browser gets hosts entries.
+sign_on_under_faults() {
+    browser device lee
+    follow 'Prepare for a DNS outage'
+    on desktop sudo tee -a /etc/hosts <<<"${address[provider]} id.example.org"
+    link_to_servers provider delay=300 loss=1
+    link_to_servers desktop delay=300 loss=1
+    silence_name_servers "${name_servers[@]}"
+    restart_all_servers
+    await_servers
+    browser open 'https://chat2.example.org/#alerts'
+    browser click 'text=Log in with id.example.org'
+    browser fill 'Company login' lee
+    browser click 'text=Sign in'
+    shown 'Lee logs in at 600 ms with 1% loss, after the servers have restarted without DNS' '#log' 'Alerts are posted here'
+    restore_name_servers
+    reset_links
+}
+
+# block HEADING LANGUAGE: prints those code blocks of a section of the manual.
+block() {
+    section "$sso_manual" "$1" | sed -n "/^\`\`\`$2/,/^\`\`\`\$/{//!p}"
+}
+
+# Runs the manual's commands for links and the sync. Its example of an export lacks Kim and Lee.
+sync_users() {
+    local heading='Suspend users who have left' job
+    run_commands chat1 "$(block 'Link existing accounts' console)"
+    block "$heading" json | on chat1 'tee export.json >users.json'
+    run_commands chat1 "$(block "$heading" console)"
+    verify 'the sync suspends Kim' prints chat1 'sudo syncnetctl user list' 'kim.*suspended'
+    job=$(block "$heading" crontab | cut -d ' ' -f 6-)
+    on chat1 "$job" || true
+    shown 'a failed export opens an alert' '#log' 'user-sync has failed'
+    on chat1 "printf '#!/bin/sh\ncat export.json' | sudo install /dev/stdin /usr/bin/export-users"
+    verify 'the job succeeds once the export works' on chat1 "$job"
+}
+
 pair_devices() {
     local link
     open_settings 'Password and logins'
@@ -80,8 +120,9 @@ pair_devices() {
 # It ends its lane, because it changes the configuration.
 drill_sso_outage() {
     start_identity_provider
-    manual=$root/docs/single-sign-on.md follow 'Set up the provider'
+    manual=$sso_manual follow 'Set up the provider'
     sign_on
+    sign_on_under_faults
     browser device desktop
     kill -STOP "$(</run/oidc.pid)"
     restart_all_servers
@@ -90,5 +131,6 @@ drill_sso_outage() {
     verify_health
     pair_devices
     verify 'every message is stored' has_all_messages chat2
+    sync_users
     kill -KILL "$(</run/oidc.pid)"
 }
