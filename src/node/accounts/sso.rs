@@ -21,6 +21,7 @@ use crate::node::Effect;
 use crate::node::context::Context;
 use crate::node::provider::{ProviderError, ProviderJob, ProviderReport, ProviderUser};
 use crate::node::view::View;
+use crate::types::LogLevel;
 use crate::util::truncate::shorten;
 
 /// A login whose code is being redeemed.
@@ -112,7 +113,15 @@ impl AccountService {
         let Some((requester, login)) = self.provider_jobs.pending.remove(&job) else { return };
         self.provider_jobs.observe(&report);
         let result = match (report, login) {
-            (ProviderReport::User(user), Some(login)) => self.log_in_user(cx, requester, user, login),
+            (ProviderReport::User(user), Some(login)) => {
+                if let Some(text) = &user.missing_claim {
+                    cx.output.log_event(
+                        LogLevel::Info,
+                        format!("the subject {:?} is not made an administrator: {text}", user.subject),
+                    );
+                }
+                self.log_in_user(cx, requester, user, login)
+            }
             (ProviderReport::User(_), None) => Err(ErrorCode::SsoFailed.into()),
             (ProviderReport::Redirect { url, state }, _) => Ok(Some(IdentityResponse::Redirect { url, state })),
             (ProviderReport::Checks(checks), _) => Ok(Some(IdentityResponse::Checks(checks))),

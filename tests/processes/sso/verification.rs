@@ -167,6 +167,7 @@ fn a_mistyped_admin_claim_is_named_and_demotes_no_one() {
     assert_eq!(company.ctl("user list --json").texts("rank"), ["administrator"; 2]);
     company.ctl("user demote bob").code(0);
     company.sign_on("bob", "admins");
+    wait_until("the server logs the claim", || company.cluster.log("server1").contains("no usable claim \"grups\""));
 }
 
 #[test]
