@@ -258,6 +258,7 @@ impl Node {
             return self.welcome(conn);
         }
         // The key may have just been issued through another server.
+        self.view.connections.await_key(conn);
         self.start_fresh_query(conn, FreshQuery::Identify(id));
     }
 
