@@ -47,7 +47,7 @@ stage_files() {
         mkdir -p "$stage/share/man/man${page##*.}"
         gzip -9n <"$page" >"$stage/share/man/man${page##*.}/${page##*/}.gz"
     done
-    cp -r "$root/README.md" "$root/docs" "$stage/share/doc/syncnet"
+    cp -r "$root"/{README.md,SECURITY.md,docs} "$stage/share/doc/syncnet"
     # The secrets of a local cluster are in the same directory.
     cp "$root"/conf/*.{cfg,conf,json,service,timer,toml,yml} "$stage/share/doc/syncnet/examples"
     mv "$stage"/share/doc/syncnet/examples/*.{service,timer} "$stage/lib/systemd/system"

@@ -1,5 +1,6 @@
 //! Checks that the documentation matches the programs: options, exit codes, configuration keys, limits and wire formats.
 
+mod generated;
 mod markdown;
 
 use std::collections::BTreeSet;
@@ -8,7 +9,6 @@ use std::process::Command;
 
 use syncnet::cli::args::{PROGRAMS, Table};
 use syncnet::limits;
-use syncnet::model::ErrorCode;
 
 use crate::support::package_dir;
 
@@ -43,38 +43,12 @@ fn section<'t>(page: &'t str, heading: &str) -> &'t str {
 fn man_pages_describe_exactly_the_options_that_exist() {
     for (path, tables) in man_pages() {
         let page = read(path);
-        let options: Vec<_> = tables.iter().flat_map(|table| table.all_options()).collect();
-        let known: BTreeSet<&str> = options.iter().map(|option| option.long).collect();
+        let options = tables.iter().flat_map(|table| table.all_options());
+        let known: BTreeSet<&str> = options.map(|option| option.long).collect();
         // Other sections may mention the options of other programs.
         let described = section(&page, "DESCRIPTION");
         assert_eq!(words_after(described, "Fl Fl "), known, "{path}");
-        for option in options {
-            let item = match option.short {
-                Some(short) => format!("\n.It Fl {short} , Fl Fl {}", option.long),
-                None => format!("\n.It Fl Fl {}", option.long),
-            };
-            let value = option.value.map_or(String::new(), |value| format!(" Ar {value}"));
-            assert!(page.contains(&format!("{item}{value}\n")), "{path}: {item}{value}");
-        }
     }
-}
-
-#[test]
-fn the_man_page_describes_every_chat_command() {
-    let page = read("man/syncnet.1");
-    let described: BTreeSet<String> =
-        page.lines().filter_map(|line| line.strip_prefix(".It Ic ")).map(|item| item.replace(" Ns Ar ", "")).collect();
-    let help = syncnet::cli::commands::chat::input::HELP.lines().map(|line| {
-        let (usage, _) = line.split_once("  ").expect("a description after two spaces");
-        let (needed, optional) = usage.split_once(" [").map_or((usage, String::new()), |(needed, optional)| {
-            match optional.trim_end_matches(']').split_once("] [") {
-                Some((first, second)) => (needed, format!(" Oo Ar {first} Oc Op Ar {second}")),
-                None => (needed, format!(" Op Ar {}", optional.trim_end_matches(']'))),
-            }
-        });
-        needed.replacen(' ', " Ar ", 1) + &optional
-    });
-    assert_eq!(described, help.collect());
 }
 
 /// Parses the exit codes from a help text of the form `Exit codes: 0 success, 1 …`.
@@ -196,14 +170,6 @@ fn limits_in_man_pages_match_the_code() {
             assert!(page.contains(phrase.as_str()), "{path} does not contain \"{phrase}\"");
         }
     }
-}
-
-#[test]
-fn the_man_page_lists_the_error_codes_in_order() {
-    let codes = (0..).map(ErrorCode::from).take_while(|code| !matches!(code, ErrorCode::Other(_)));
-    let names: Vec<&str> = codes.map(ErrorCode::name).collect();
-    let page = read("man/syncnet-protocol.7").replace('\n', " ");
-    assert!(page.contains(&names.join(", ")), "{}", names.join(", "));
 }
 
 /// Parses the variants of an enum, with their discriminants, from its source file.

@@ -3,7 +3,7 @@
 # Prints the directory with the programs of an earlier commit. Takes them from the cache (see scripts/test/cache.sh), or builds
 # them from the git history without optimization. Exits with 77 if the commit is missing from the history.
 #
-#   scripts/release/build_release.sh COMMIT
+#   scripts/release/build_release.sh VERSION | COMMIT
 #   scripts/release/build_release.sh --list      # prints the commits of all releases
 
 set -euo pipefail
@@ -13,17 +13,19 @@ cd "$(dirname "$script")/../.."
 source scripts/test/cache.sh
 
 releases=(655b252 30973f4 8a66258 e88bea6)
+# The first two are both called 0.1.0.
+declare -A commit_of=([0.2.0]=${releases[2]} [0.3.0]=${releases[3]})
 
 case $#:${1:-} in
 1:--list) exec printf '%s\n' "${releases[@]}" ;;
 1:-h | 1:--help) exec sed -n '3,/^$/s/^# \{0,1\}//p' "$script" ;;
 1:[!-]*) ;;
 *)
-    echo "usage: scripts/release/build_release.sh COMMIT | --list" >&2
+    echo "usage: scripts/release/build_release.sh VERSION | COMMIT | --list" >&2
     exit 2
     ;;
 esac
-if ! commit=$(git rev-parse --quiet --verify "$1^{commit}"); then
+if ! commit=$(git rev-parse --quiet --verify "${commit_of[$1]:-$1}^{commit}"); then
     echo "commit $1 not found in this clone: run git fetch --unshallow" >&2
     exit 77
 fi

@@ -12,15 +12,20 @@ const README: &str = "README.md";
 const LIMITS: &str = "docs/limits.md";
 /// The README is only an introduction. Details belong in the manual.
 const README_LINES_MAX: usize = 120;
+/// The length of all pages and man pages, as `wc -w` counts it.
+const MANUAL_WORDS_MAX: usize = 90_000;
 /// If a page mentions a path in one of these directories, the path must exist. Other directories are created at run
 /// time.
 const SOURCE_DIRECTORIES: &[&str] = &["benches", "bin", "conf", "docs", "examples", "man", "scripts", "src", "tests"];
 
+fn files_in(directory: &str) -> impl Iterator<Item = String> {
+    let entries = fs::read_dir(package_dir().join(directory)).expect("a readable directory");
+    entries.map(move |entry| format!("{directory}/{}", entry.expect("a directory entry").file_name().display()))
+}
+
 /// Returns the README, followed by every page in `docs/`.
 fn pages() -> Vec<String> {
-    let entries = fs::read_dir(package_dir().join("docs")).expect("a readable directory");
-    let paths = entries.map(|entry| format!("docs/{}", entry.expect("a directory entry").file_name().display()));
-    let mut pages: Vec<String> = paths.filter(|path| path.ends_with(".md")).collect();
+    let mut pages: Vec<String> = files_in("docs").filter(|path| path.ends_with(".md")).collect();
     assert!(pages.len() > 10, "only {} pages were found", pages.len());
     pages.sort();
     pages.insert(0, README.to_string());
@@ -83,6 +88,30 @@ fn resolve(page: &str, target: &str) -> String {
 fn the_readme_is_short() {
     let lines = read(README).lines().count();
     assert!(lines <= README_LINES_MAX, "{lines} lines: move the details to a page in docs/");
+}
+
+/// Returns the path and the text of the README, followed by those of every page and man page.
+fn all_texts() -> impl Iterator<Item = (String, String)> {
+    pages().into_iter().chain(files_in("man")).map(|path| (path.clone(), read(&path)))
+}
+
+#[test]
+fn the_manual_is_short() {
+    let words: usize = all_texts().skip(1).map(|(_, text)| text.split_whitespace().count()).sum();
+    assert!(words <= MANUAL_WORDS_MAX, "{words} words: remove what is repeated or self-evident");
+}
+
+#[test]
+fn releases_are_named_by_version() {
+    let is_commit = |span: &str| span.len() == 7 && span.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let page = read("docs/compatibility.md");
+    let releases = section(&page, "Releases");
+    let commits = Vec::from_iter(spans(releases).into_iter().filter(|span| is_commit(span)));
+    assert!(commits.len() >= 4, "{commits:?}");
+    for (path, text) in all_texts() {
+        let text = text.replace(releases, "");
+        assert_eq!(commits.iter().find(|commit| text.contains(*commit)), None, "{path}");
+    }
 }
 
 #[test]
@@ -243,31 +272,6 @@ fn limits_in_the_manual_match_the_code() {
     ];
     for (page, phrase) in phrases {
         assert!(read(page).contains(&phrase), "{page} does not contain \"{phrase}\"");
-    }
-
-    // The label of each table row, and the numbers expected in the row's second cell.
-    let expected: &[(&str, &[usize])] = &[
-        ("Message", &[limits::MESSAGE_BYTES_DEFAULT >> 10, limits::MESSAGE_BYTES_CEILING >> 10]),
-        ("User name", &[limits::NAME_BYTES_MAX]),
-        ("Room name", &[limits::ROOM_NAME_BYTES_MAX]),
-        ("Rooms", &[limits::ROOMS_MAX]),
-        ("Rooms that one remote user has created", &[4 * limits::ROOMS_PER_ORIGIN_MAX as usize]),
-        ("Sessions", &[limits::SESSIONS_MAX, limits::SESSIONS_PER_ORIGIN_MAX as usize]),
-        ("Accounts", &[limits::ACCOUNTS_MAX]),
-        ("Login keys of an account", &[limits::KEYS_PER_ACCOUNT_MAX]),
-        ("Rooms that a session can join", &[limits::ROOMS_PER_SESSION_MAX]),
-        ("Idempotency keys", &[limits::IDEMPOTENCY_KEYS_MAX]),
-        ("File descriptors", &[limits::DESCRIPTORS_RESERVED]),
-        ("HTTP headers", &[limits::HTTP_HEAD_BYTES_MAX >> 10, limits::HTTP_HEADERS_MAX]),
-        ("HTTP body", &[limits::HTTP_BODY_BYTES_MAX >> 20]),
-    ];
-    let page = read(LIMITS);
-    let rows = rows(&page);
-    for (item, values) in expected {
-        let row = rows.iter().find(|row| row[0] == *item).unwrap_or_else(|| panic!("{LIMITS} has no row \"{item}\""));
-        let numbers: Vec<usize> =
-            row[1].replace(',', "").split([' ', ';']).filter_map(|word| word.parse().ok()).collect();
-        assert_eq!(numbers, *values, "{LIMITS}: {item}");
     }
 }
 

@@ -78,7 +78,7 @@ pub static STATUS: Table = Table {
         COMMON,
     ],
     subcommands: &[],
-    notes: "Exit codes: 0 healthy, 1 degraded, 2 no quorum, 3 unknown (no server reachable) or usage error.",
+    notes: "Exit codes: 0 healthy, 1 degraded, 2 critical (such as no quorum), 3 unknown (unreachable) or usage error.",
     // Monitoring systems treat exit code 2 as CRITICAL, so usage errors exit with 3 (UNKNOWN) instead.
     misuse: 3,
 };
@@ -90,7 +90,7 @@ pub static CHECK: Table = Table {
     usage: &["[--http] [OPTIONS]"],
     options: &[&[Opt::flag("http", "Also warn if a server's HTTP port is unreachable from here"), CONFIG], COMMON],
     subcommands: &[],
-    notes: "Exit codes: 0 OK, 1 WARNING (degraded), 2 CRITICAL (no quorum), 3 UNKNOWN (unreachable) or usage error.",
+    notes: "Exit codes: 0 OK, 1 WARNING, 2 CRITICAL (such as no quorum), 3 UNKNOWN (unreachable) or usage error.",
     misuse: 3,
 };
 
