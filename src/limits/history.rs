@@ -14,9 +14,11 @@ pub(crate) const HISTORY_STATE_CHANGES_MAX: usize = 16;
 pub(crate) const HISTORY_REPLIES_MAX: usize = 256;
 /// Index rows that a read loads for several messages at once, at 64 bytes each. Beyond this, it takes fewer messages.
 pub(crate) const LINKS_PER_READ_MAX: usize = 262_144;
-/// Maximum rows that the log reader holds for segments whose amendment index is not written yet, at about 80 bytes
+/// Maximum rows that the log reader holds for segments whose amendment index is not written yet, at about 25 bytes
 /// each. Beyond this, reads are rejected as busy until the files exist.
 pub(crate) const UNFILED_LINKS_MAX: usize = 2 * 1024 * 1024;
+/// How many such rows are collected, at about 80 bytes each, before they are packed. A lookup visits each packed run.
+pub(crate) const UNPACKED_LINKS_MAX: usize = 16 * 1024;
 /// Events per file when the author index is rebuilt. A file has at most one row of 40 bytes per event.
 pub(crate) const AUTHOR_FILE_EVENTS: usize = 100_000;
 /// Versions that only share a replacement key, and quotes of them, are hidden without being listed. A deletion lists this

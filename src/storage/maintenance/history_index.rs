@@ -97,7 +97,7 @@ impl<D: Disk> MaintenanceWorker<D> {
             return Ok(());
         }
         if scan.next > indexed.last {
-            amendments::write(&self.disk, self.directory, indexed, &scan.links)?;
+            amendments::write(&self.disk, self.directory, indexed, &scan.links.to_sorted())?;
         } else if self.reader.scan_links(indexed, &mut scan)? {
             self.history_indexing.segments.push((indexed, scan));
         } else {

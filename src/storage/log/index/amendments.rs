@@ -13,7 +13,6 @@ use crate::storage::log::checked_file::FileError;
 use crate::storage::log::disk::Disk;
 use crate::storage::log::segment::DIR_NAME;
 use crate::types::{DirectoryId, Lsn, Position, RoomId, Seq};
-use crate::util::ordered_set::OrderedSet;
 
 const SUFFIX: &str = ".amd";
 const ROW_BYTES: usize = 49;
@@ -39,9 +38,9 @@ pub(crate) fn write(
     disk: &impl Disk,
     directory: DirectoryId,
     indexed: IndexedSegment,
-    links: &OrderedSet<Link>,
+    links: &[Link],
 ) -> io::Result<()> {
-    identity(directory, indexed).write(disk, Vec::from_iter(links.iter()).into_iter().map(encode))
+    identity(directory, indexed).write(disk, links.iter().map(encode))
 }
 
 /// Returns the links in `ranges`, which must be ascending and disjoint.

@@ -10,6 +10,7 @@ pub(crate) mod authors;
 mod blocks;
 pub mod entries;
 pub mod file;
+pub(crate) mod link_set;
 pub mod packed;
 pub mod rooms;
 pub mod search;

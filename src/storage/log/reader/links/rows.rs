@@ -10,10 +10,10 @@ use crate::protocol::wire::links::{Link, LinkKind, Reference, links};
 use crate::storage::log::disk::Disk;
 use crate::storage::log::index::amendments::{self, LinkRange};
 use crate::storage::log::index::entries::IndexedSegment;
+use crate::storage::log::index::link_set::LinkSet;
 use crate::storage::log::index::rooms::IndexedEvent;
 use crate::storage::log::reader::{LogReader, ReadError};
 use crate::types::{GroupId, LogIndex, Position, RoomId, Seq};
-use crate::util::ordered_set::OrderedSet;
 
 /// Why a query has no result yet.
 pub(super) enum Interruption {
@@ -35,7 +35,7 @@ impl From<ReadError> for Interruption {
 #[derive(Debug, Default)]
 pub(crate) struct LinkScan {
     pub next: LogIndex,
-    pub links: OrderedSet<Link>,
+    pub links: LinkSet,
 }
 
 /// An indexed segment, or the entries after the last one.
@@ -84,11 +84,7 @@ impl<D: Disk> LogReader<D> {
                 found.extend(links);
             } else if is_needed {
                 let links = &self.complete_scan(span, oldest, &mut bytes_left)?.links;
-                for range in ranges {
-                    let (room, to) = *range.start();
-                    let from_start = links.range(Link { room, to, ..Link::default() }..);
-                    found.extend(from_start.take_while(|link| range.contains(&(link.room, link.to))));
-                }
+                found.extend(ranges.iter().flat_map(|range| links.find(range)));
             }
             if found.len() > count_max {
                 return Err(Interruption::TooLarge);
@@ -126,8 +122,7 @@ impl<D: Disk> LogReader<D> {
     /// that is catching up, the end is most of the log, so a second scan would double the time and the memory.
     fn move_end_scan(&mut self, first: LogIndex) {
         let Some((_, mut scan)) = self.scans.extract_if(..first, |_, scan| scan.next > first).next() else { return };
-        let indexed = scan.links.iter().filter(|link| link.position < self.rooms.first(link.room).0);
-        Vec::from_iter(indexed.copied()).iter().for_each(|link| scan.links.remove(link));
+        scan.links.release_before(first);
         self.scans.insert(first, scan);
     }
 
@@ -198,7 +193,7 @@ impl<D: Disk> LogReader<D> {
                 let event = events.iter().find(|event| (event.index, event.part) == (entry.index, part));
                 if let Some(event) = event.filter(|event| link.kind != LinkKind::Reply || link.target() < event.seq) {
                     let seq = if link.seq == Seq(0) { event.seq } else { link.seq };
-                    scan.links.insert(Link { position: event.position, seq, ..link });
+                    scan.links.insert(entry.index, Link { position: event.position, seq, ..link });
                 }
             }
         }
