@@ -394,6 +394,9 @@ pub const PREWRITE_STEP_BYTES: usize = 256 * 1024;
 /// Bytes preallocated between syncs of the next segment. If the disk has its own cache or the file system buffers
 /// direct writes, a log sync may have to wait for this much data to be flushed.
 pub const PREWRITE_SYNC_BYTES: usize = 4 * 1024 * 1024;
+/// Average size of a log write from which segments are not filled with zeros first. A sync then writes a few blocks of
+/// metadata instead.
+pub(crate) const BULK_WRITE_BYTES: u64 = 32 * 1024;
 /// Delay between preallocation steps, unless the current segment is filling faster.
 pub const PREWRITE_PAUSE: Span = Span::from_ms(5);
 /// Delay after a failed preallocation step (disk full). If necessary, the log writer itself terminates the process.

@@ -298,6 +298,10 @@ fn read<D: Disk>(mut reader: LogReader<D>, jobs: &mailbox::Receiver<ReaderJob>, 
 
 fn prewrite<D: Disk>(prewriter: &Prewriter<D>) {
     while prewriter.wait() {
+        if prewriter.is_bulk_load() {
+            prewriter.sleep(duration(PREWRITE_PAUSE));
+            continue;
+        }
         match prewriter.step() {
             Ok(PrewriteStep::Idle | PrewriteStep::More { behind: true }) => {}
             Ok(PrewriteStep::More { behind: false }) => prewriter.sleep(duration(PREWRITE_PAUSE)),

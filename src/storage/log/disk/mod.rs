@@ -14,7 +14,7 @@ use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use rustix::fs::{Advice, AtFlags, OFlags, StatxFlags, fadvise, fcntl_getfl, fcntl_setfl};
+use rustix::fs::{Advice, AtFlags, FallocateFlags, OFlags, StatxFlags, fadvise, fallocate, fcntl_getfl, fcntl_setfl};
 use rustix::io::Errno;
 
 use crate::limits::{BLOCK_BYTES, DESCRIPTORS_RETRY, DESCRIPTORS_TIMEOUT, PREWRITE_STEP_BYTES, READ_RETRY, READ_TRIES};
@@ -383,6 +383,16 @@ impl Disk for RealDisk {
     }
 }
 
+/// Like [`DiskFile::prewrite`], but only reserves the space of a real file instead of writing zeros. Each sync of a later
+/// write to the range must then also update the file's metadata.
+pub(super) fn reserve(file: &impl DiskFile, from: u64, to: u64) -> io::Result<()> {
+    match (file as &dyn Any).downcast_ref::<File>() {
+        // Some file systems do not support this. Any other cause of an error also affects the writes.
+        Some(real) if fallocate(real, FallocateFlags::empty(), from, to - from).is_ok() => Ok(()),
+        _ => file.prewrite(from, to),
+    }
+}
+
 /// Returns the parent directory of a file or directory.
 fn parent(name: &str) -> &str {
     name.rsplit_once('/').map_or("", |(dir, _)| dir)
@@ -521,6 +531,19 @@ mod tests {
             bytes[7..12].fill(0);
             assert!(bytes.iter().all(|&byte| byte == 0));
         }
+    }
+
+    #[test]
+    fn a_reserved_range_is_allocated_and_reads_as_zeros() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = RealDisk::new(dir.path()).create("a").unwrap();
+        let (written, size) = (PREWRITE_STEP_BYTES as u64, 4 * PREWRITE_STEP_BYTES as u64);
+        file.prewrite(0, written).unwrap();
+        let blocks = file.metadata().unwrap().blocks();
+        reserve(&file, written, size).unwrap();
+        // A file system that compresses zeros allocates nothing either way.
+        assert!(blocks * 512 < written || file.metadata().unwrap().blocks() * 512 >= size);
+        assert_eq!(std::fs::read(dir.path().join("a")).unwrap(), vec![0; size as usize]);
     }
 
     #[test]

@@ -168,6 +168,7 @@ impl<D: Disk> Log<D> {
     pub fn seal(&mut self) -> io::Result<()> {
         self.flush()?;
         self.sync()?;
+        self.prewriter.on_idle();
         self.guarded(|log| {
             if !log.wants_seal() {
                 return Ok(());
@@ -469,6 +470,7 @@ impl<D: Disk> Log<D> {
         written?;
         self.monitor.on_write(Lsn(self.end.0 - length as u64));
         self.prewriter.set_used(self.end.0 - self.segment.base.0);
+        self.prewriter.on_write(length);
         self.buffer.clear();
         if !self.entries.is_empty() {
             let mut index = self.shared.write();

@@ -1,6 +1,9 @@
 //! Preallocates the next segment, so that the writer's syncs do not have to update file metadata. The work is done in
 //! small steps to avoid delaying those syncs. The segment has a temporary name until it is complete. A background
 //! thread runs the steps, and the writer runs any remaining steps itself when it needs the segment.
+//!
+//! Filling a segment with zeros doubles the bytes that the disk writes. That costs more than it saves while the writes are
+//! large, so the thread then pauses, and the writer only reserves the space.
 
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -8,9 +11,10 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
 use super::monitor::name_change;
 use crate::limits::{
-    BOUNDARY_FREE_SEGMENTS_MIN, DISK_MARGIN_BYTES, DISK_RESERVED_BYTES, PREWRITE_STEP_BYTES, PREWRITE_SYNC_BYTES,
+    BOUNDARY_FREE_SEGMENTS_MIN, BULK_WRITE_BYTES, DISK_MARGIN_BYTES, DISK_RESERVED_BYTES, PREWRITE_STEP_BYTES,
+    PREWRITE_SYNC_BYTES,
 };
-use crate::storage::log::disk::{Disk, DiskFile, is_full, sync_error};
+use crate::storage::log::disk::{Disk, DiskFile, is_full, reserve, sync_error};
 use crate::storage::log::segment::{DIR_NAME, Segment, temporary_name};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -41,6 +45,8 @@ struct Shared<D: Disk> {
     wake: Condvar,
     /// The number of bytes used in the active segment.
     used: AtomicU64,
+    /// The moving average of the size of a write, or 0 if the writer is idle.
+    write_bytes: AtomicU64,
 }
 
 #[derive(Debug)]
@@ -56,8 +62,9 @@ struct PrewriteState<F> {
 impl<D: Disk> Prewriter<D> {
     pub(in crate::storage::log) fn new(disk: D) -> Prewriter<D> {
         let state = PrewriteState { requested: None, in_progress: None, ready: None, stopped: false };
+        let (used, write_bytes) = Default::default();
         Prewriter {
-            shared: Arc::new(Shared { disk, state: Mutex::new(state), wake: Condvar::new(), used: AtomicU64::new(0) }),
+            shared: Arc::new(Shared { disk, state: Mutex::new(state), wake: Condvar::new(), used, write_bytes }),
         }
     }
 
@@ -70,6 +77,20 @@ impl<D: Disk> Prewriter<D> {
     /// Reports how many bytes of the active segment are used.
     pub(in crate::storage::log) fn set_used(&self, bytes: u64) {
         self.shared.used.store(bytes, Ordering::Relaxed);
+    }
+
+    pub(super) fn on_write(&self, bytes: usize) {
+        let average = &self.shared.write_bytes;
+        average.store((15 * average.load(Ordering::Relaxed) + bytes as u64) / 16, Ordering::Relaxed);
+    }
+
+    pub(super) fn on_idle(&self) {
+        self.shared.write_bytes.store(0, Ordering::Relaxed);
+    }
+
+    /// Returns whether the recent writes are too large to benefit from a segment that is filled with zeros.
+    pub(in crate::storage::log) fn is_bulk_load(&self) -> bool {
+        self.shared.write_bytes.load(Ordering::Relaxed) >= BULK_WRITE_BYTES
     }
 
     /// Returns whether the disk can afford to leave the rest of the active segment unused.
@@ -178,7 +199,8 @@ impl<D: Disk> Prewriter<D> {
         };
         // If anything below fails, the file is dropped and later recreated.
         let end = (done + bytes).min(segment.size);
-        if let Err(error) = file.prewrite(done, end) {
+        let extended = if self.is_bulk_load() { reserve(&file, done, end) } else { file.prewrite(done, end) };
+        if let Err(error) = extended {
             if is_full(&error) {
                 // Free the space for other files.
                 disk.remove(&temporary)?;
@@ -265,6 +287,22 @@ mod tests {
         prewriter.take().unwrap();
         disk.power_cut(&mut Rng::new(1));
         assert_eq!(disk.list(DIR_NAME).unwrap().len(), 1);
+    }
+
+    #[test]
+    fn only_a_series_of_large_writes_is_a_bulk_load() {
+        let (_, prewriter) = prewriter();
+        let is_bulk_after = |count, bytes| {
+            (0..count).for_each(|_| prewriter.on_write(bytes));
+            prewriter.is_bulk_load()
+        };
+        assert!(!is_bulk_after(1, crate::limits::MESSAGE_BYTES_CEILING));
+        assert!(is_bulk_after(20, 64 * 1024));
+        assert!(!is_bulk_after(20, 200));
+        assert!(is_bulk_after(20, 64 * 1024));
+        assert_eq!(prewriter.take().unwrap().1.size().unwrap(), SEGMENT.size);
+        prewriter.on_idle();
+        assert!(!prewriter.is_bulk_load());
     }
 
     #[test]
