@@ -45,6 +45,8 @@ source "$parts/paging_drill.sh"
 source "$parts/offboarding_drill.sh"
 # shellcheck source=tests/deployment/sso_drill.sh
 source "$parts/sso_drill.sh"
+# shellcheck source=tests/deployment/pause_drill.sh
+source "$parts/pause_drill.sh"
 # shellcheck source=tests/deployment/runner.sh
 source "$parts/runner.sh"
 

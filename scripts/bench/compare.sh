@@ -5,7 +5,7 @@
 #   scripts/bench/compare.sh [--runs N] [--seconds N]
 #
 # Runs each workload on one system after the other, each time on new servers, and prints the medians of several runs
-# (default: 5, of 4 seconds each), their ratios, and each system's version and durability. SyncNet runs as a closed TLS
+# (default: 5, of 20 seconds each), their ratios, and each system's version and durability. SyncNet runs as a closed TLS
 # cluster with an account, and as an open one. These variables change the run:
 #
 #   ONLY=TEXT          selects the workloads whose titles contain TEXT
@@ -22,7 +22,7 @@ export LC_ALL=C
 # shellcheck source=../test/trial.sh
 source "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../test/trial.sh"
 
-runs=5 seconds=4
+runs=5 seconds=20
 parse_counts 'runs seconds' "$@"
 systems=" ${SYSTEMS-redis inspircd ntfy} "
 PATH+=:/usr/sbin:$root/target/foreign/ntfy/bin

@@ -4,8 +4,8 @@
 #
 #   EARLIER=DIRECTORY scripts/bench/regressions.sh [--runs N] [--seconds N] [--mib N]
 #
-# EARLIER has the optimized programs of that release, which take turns with these. Each run (default: 9) writes to a new
-# closed TLS cluster for a few seconds (default: 2) at each load, and uploads a file (default: 128 MiB). Prints the medians and
+# EARLIER has the optimized programs of that release, which take turns with these. Each run (default: 5) writes to a new
+# closed TLS cluster for some seconds (default: 15) at each load, and uploads a file (default: 128 MiB). Prints the medians and
 # ranges, and reports each median that is more than 10% worse. Requires jq.
 
 set -euo pipefail
@@ -13,7 +13,7 @@ export LC_ALL=C
 # shellcheck source=../test/trial.sh
 source "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../test/trial.sh"
 
-runs=9 seconds=2 mib=128
+runs=5 seconds=15 mib=128
 parse_counts 'runs seconds mib' "$@"
 command -v jq >/dev/null || { echo "install jq" >&2; exit 2; }
 [[ -x ${EARLIER:-}/syncnetd ]] || { echo "set EARLIER to a directory with the programs of another release" >&2; exit 2; }

@@ -4,15 +4,15 @@
 #
 #   scripts/bench/workloads.sh [--runs N] [--seconds N]
 #
-# Prints the medians of several runs (default: 3) of each workload, each on a new cluster and for a few seconds (default:
-# 4). Requires jq.
+# Prints the medians of several runs (default: 3) of each workload, each on a new cluster and for some seconds (default:
+# 15). Requires jq.
 
 set -euo pipefail
 export LC_ALL=C
 # shellcheck source=../test/trial.sh
 source "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../test/trial.sh"
 
-runs=3 seconds=4
+runs=3 seconds=15
 parse_counts 'runs seconds' "$@"
 command -v jq >/dev/null || { echo "install jq" >&2; exit 2; }
 
@@ -46,11 +46,4 @@ workload "1 in flight, at a follower" publish "${follower[@]}" --connections 1 -
 workload "1,024 in flight, at the leader" publish "${leader[@]}" --connections 64 --in-flight 1024
 workload "1,024 in flight, at a follower" publish "${follower[@]}" --connections 64 --in-flight 1024
 workload "1,024 in flight, at the leader, in 10,000 rooms" publish "${leader[@]}" --connections 64 --in-flight 1024 --rooms 10000
-seconds=$((seconds * 8)) workload "1,024 in flight, at the leader, 8 times as long" publish "${leader[@]}" --connections 64 --in-flight 1024
 workload "Deliveries to 10,000 readers on three servers" fanout --readers 10000
-for fault in killed frozen; do
-    option=--hang
-    [[ $fault == frozen ]] || option=
-    SYNCNET_SERVERS='' bench failover --runs $((runs * 3)) $option |
-        jq -r --arg fault $fault '"Longest pause, leader \($fault): median \(.gap_median_ms) ms, worst \(.gap_worst_ms) ms"'
-done

@@ -15,7 +15,7 @@ lanes=(
     'dead-server offboarding'
     'renewal expiry hung-server cut-off-server'
     'no-fault rolling-restart large-incident'
-    'dns-silent dns-nxdomain dns-half-dead'
+    'dns-silent dns-nxdomain dns-half-dead pauses'
     'two-sites-lost two-sites-split sso-outage'
 )
 
