@@ -266,7 +266,7 @@ impl Validator<'_> {
         };
         config.local.delivery =
             raw.delivery.validate(&raw.endpoint, resolve_path).or_else(|(at, text)| self.error(Some(at), text))?;
-        config.local.delivery.notifies_of_problems = raw.health.notify;
+        config.local.delivery.notifies_of_problems = raw.health.notify.unwrap_or_default();
         let oidc = raw.oidc.map(|oidc| oidc.validate(raw.chat.auth, resolve_path)).transpose();
         config.local.oidc = oidc.or_else(|(at, text)| self.error(Some(at), text))?;
         config.omitted = OmittedKeys::find(self.text, &config);

@@ -11,7 +11,7 @@ use crate::util::shell;
 
 /// Says how to create the cluster secret at `path`. `syncnetctl secret` never replaces a file.
 pub fn secret_hint(path: &Path) -> String {
-    let removal = if path.exists() { "correct it, or remove it and " } else { "" };
+    let removal = if path.exists() { "correct it, or remove it and " } else { "if no other server has it, " };
     format!("{removal}create one with `syncnetctl secret {}`, and copy it to every server", shell::quote(path))
 }
 

@@ -88,7 +88,7 @@ mod tests {
         let instructions = ensure(volume.path(), system).unwrap().unwrap();
         let config = config::load(&volume.path().join(LOCAL_CONFIG)).unwrap();
         assert_eq!((config.chat.auth, config.servers.len(), config.secrets.len()), (AuthMode::Closed, 1, 1));
-        let delivery = config::DeliveryConfig { notifies_of_problems: Some(true), ..Default::default() };
+        let delivery = config::DeliveryConfig { notifies_of_problems: true, ..Default::default() };
         assert_eq!(config.local, config::LocalConfig { delivery, ..Default::default() });
         let pin = TlsIdentity::load(&config.tls.files.unwrap()).unwrap().pin;
         assert!(instructions.contains(&format!("-s localhost:8000 --tls {pin}\n")), "{instructions}");

@@ -61,7 +61,7 @@ pub(crate) struct Endpoint {
     /// The accounts that may attach their inbox, as typed. `*` stands for all.
     pub users: Vec<String>,
     pub(super) summarizes: bool,
-    pub(super) is_ordered: Option<bool>,
+    pub(super) is_ordered: bool,
     pub has_preset: bool,
     pub sender: Option<String>,
     /// The values of `{{level}}` for the priorities 1 to 5, and for an emergency.
@@ -77,12 +77,7 @@ pub(crate) struct Endpoint {
 impl Endpoint {
     pub fn rules(&self) -> EndpointRules {
         let (gets_taken, gets_resolved) = (self.on_taken.is_some(), self.on_resolved.is_some());
-        EndpointRules {
-            summarizes: self.summarizes,
-            is_ordered: self.is_ordered == Some(true),
-            gets_taken,
-            gets_resolved,
-        }
+        EndpointRules { summarizes: self.summarizes, is_ordered: self.is_ordered, gets_taken, gets_resolved }
     }
 
     pub fn level(&self, priority: u8, is_emergency: bool) -> Option<&String> {
@@ -111,16 +106,6 @@ impl Endpoint {
 
     fn has_events(&self) -> bool {
         self.on_taken.is_some() || self.on_resolved.is_some()
-    }
-
-    /// Returns whether it has a key or a placeholder that release 0.3.0 rejects.
-    pub(super) fn is_new(&self) -> bool {
-        let has_value = self.sender.is_some() || self.levels.is_some() || self.emergency_level.is_some();
-        self.has_preset
-            || self.is_ordered.is_some()
-            || self.has_events()
-            || has_value
-            || self.templates().any(Template::is_new)
     }
 
     pub(super) fn contradiction(&self) -> Option<&'static str> {

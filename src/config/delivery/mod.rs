@@ -46,8 +46,8 @@ pub(crate) struct DeliveryConfig {
     pub heartbeat_endpoint: Option<String>,
     pub endpoints: Vec<Endpoint>,
     pub proxy: Option<Proxy>,
-    /// The value of `notify` in `[health]`, if the file has one.
-    pub notifies_of_problems: Option<bool>,
+    /// The value of `notify` in `[health]`.
+    pub notifies_of_problems: bool,
 }
 
 #[derive(Default, Deserialize)]
@@ -113,7 +113,7 @@ impl RawDelivery {
         let credential_file = self.proxy_credential_file.map(|file| resolve_path(file.into_inner()));
         Ok(DeliveryConfig {
             proxy: self.proxy.map(|url| Proxy::validate(&url, &self.no_proxy, credential_file)).transpose()?,
-            notifies_of_problems: None,
+            notifies_of_problems: false,
             web_push: self.web_push.as_ref().map(contact).transpose()?,
             push_hosts: self.push_hosts.map(|hosts| hosts.iter().map(push_host).collect()).transpose()?,
             ca_file: self.ca_file.map(resolve_path),
@@ -197,16 +197,6 @@ impl DeliveryConfig {
         let of_proxy = self.proxy.iter().filter_map(|proxy| proxy.credential_file.as_deref());
         let secret = self.endpoints.iter().flat_map(Endpoint::files).chain(of_proxy);
         secret.map(|file| (file, true)).chain(self.ca_file.as_deref().map(|file| (file, false)))
-    }
-
-    /// Returns the keys that are set, and that release 0.3.0 rejects.
-    pub fn new_keys(&self) -> Vec<&'static str> {
-        let keys = [
-            ("[health]", self.notifies_of_problems.is_some()),
-            ("the proxy in [delivery]", self.proxy.is_some()),
-            ("a preset, or a newer key or placeholder, in [[endpoint]]", self.endpoints.iter().any(Endpoint::is_new)),
-        ];
-        keys.into_iter().filter_map(|(key, is_set)| is_set.then_some(key)).collect()
     }
 
     pub fn endpoint(&self, name: &str) -> Option<&Endpoint> {

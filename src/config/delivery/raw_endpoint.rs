@@ -100,7 +100,7 @@ impl RawEndpoint {
             format,
             users: self.users.iter().map(|user| user.trim().trim_start_matches('@').to_string()).collect(),
             summarizes: self.summarize.unwrap_or(true),
-            is_ordered: self.ordered,
+            is_ordered: self.ordered.unwrap_or_default(),
             has_preset: self.preset.is_some(),
             sender: self.sender.as_ref().map(|sender| sender.trim().to_string()),
             levels: self.levels.clone(),

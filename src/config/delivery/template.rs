@@ -6,7 +6,7 @@ use crate::util::truncate::shorten;
 /// The lowest limit, which leaves space for a character and an ellipsis.
 const LIMIT_MIN: usize = 8;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Placeholder {
     Id,
     Type,
@@ -89,11 +89,6 @@ impl Template {
 
     pub fn uses(&self, placeholder: Placeholder) -> bool {
         self.0.iter().any(|(_, other, _)| *other == Some(placeholder))
-    }
-
-    /// Returns whether release 0.3.0 rejects it.
-    pub fn is_new(&self) -> bool {
-        self.0.iter().any(|(_, placeholder, limit)| *placeholder > Some(Placeholder::Credential) || limit.is_some())
     }
 
     /// Fills in the placeholders. A value is cut before it is escaped.

@@ -155,8 +155,8 @@ pub(in crate::node) fn recipients_of(view: &View, problem: &Problem) -> Recipien
     let config = view.config.delivery();
     let is_failing = |name: &str| groups(view).get(name).is_some_and(|it| it.error().is_some());
     let (inboxes, endpoint) = match problem.code.as_str() {
-        PAGE_MISSED => (true, config.notifies_of_problems == Some(true)),
-        _ if config.notifies_of_problems != Some(true) => (false, false),
+        PAGE_MISSED => (true, config.notifies_of_problems),
+        _ if !config.notifies_of_problems => (false, false),
         "outage_notice_failed" | "delivery_paused" => (false, false),
         "heartbeat_failed" => (false, config.heartbeat_endpoint != config.outage_endpoint),
         "delivery_failing" => (false, !config.outage_endpoint.as_deref().is_some_and(is_failing)),

@@ -120,7 +120,7 @@ impl OperatorNotices {
             self.outages.replace(cx, Subject::QuorumLost(me));
         }
         // A server that no client can verify is of no use.
-        let is_unusable = cx.has_invalid_certificate && config.notifies_of_problems == Some(true);
+        let is_unusable = cx.has_invalid_certificate && config.notifies_of_problems;
         if !cx.is_serving() || is_unusable || config.heartbeat_endpoint.is_none() {
             self.heartbeats.pending = None;
         } else if now >= self.heartbeat_at {

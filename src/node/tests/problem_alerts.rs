@@ -8,7 +8,7 @@ const NOTHING: [&str; 0] = [];
 
 fn server(notifies: bool) -> TestNode {
     let mut config = config(Retention::Forever);
-    config.local.delivery.notifies_of_problems = Some(notifies);
+    config.local.delivery.notifies_of_problems = notifies;
     config.local.delivery.outage_endpoint = Some("pager".to_string());
     let mut server = TestNode::started(config);
     server.run(5_000);

@@ -131,16 +131,14 @@ impl View {
             Problem::new(LEVEL_HOLD_LATE, Severity::Warning, servers, cause, remedy)
         } else {
             let cause = format!("the feature level is held at {hold}");
-            let mut keys = self.file.delivery().new_keys();
-            keys.extend(self.file.oidc().map(|_| "[oidc]"));
-            let keys = keys.join(" and ");
-            let back = format!("; to go back to 0.3.0, first remove {keys} from the configuration of {}", self.me);
-            let remedy = release_hold(&held) + if keys.is_empty() { "" } else { &back };
+            let remedy = release_hold(&held) + "; to go back, see docs/upgrading.md";
             Problem::new(LEVEL_HELD, Severity::Note, servers, cause, remedy)
         })
     }
 }
 
 fn release_hold(held: &str) -> String {
-    format!("to finalize the upgrade, remove {MAX_LEVEL_VARIABLE} from {held}, and restart each")
+    format!(
+        "to finalize the upgrade, which cannot be undone, remove {MAX_LEVEL_VARIABLE} from {held}, and restart each"
+    )
 }
