@@ -7,7 +7,7 @@
 #   scripts/simulate.sh --mix MIX --shrink SEED     # minimizes the faults of a failing seed
 #   scripts/simulate.sh --mix MIX --reach MARK      # prints a line for tests/sim/seeds.txt
 #
-# docs/testing.md lists the mixes. `both` is standard and swarm. --seeds applies to each mix.
+# docs/test-models.md lists the mixes. `both` is standard and swarm. --seeds applies to each mix.
 
 set -eu
 cd "$(dirname "$(readlink -f "$0")")/.."

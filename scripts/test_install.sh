@@ -138,6 +138,9 @@ check_maintenance() {
         on "$host" 'sudo install -m 644 cluster.toml server.crt /etc/syncnet && sudo systemctl restart syncnetd'
     done
     await_health
+    on "${servers[1]}" 'echo "typo = 1" | sudo tee -a /etc/syncnet/cluster.toml >/dev/null'
+    ! on "${servers[1]}" sudo systemctl reload syncnetd 2>/dev/null || fail "the reload of an invalid file has succeeded"
+    on "${servers[1]}" sudo sed -i /^typo/d /etc/syncnet/cluster.toml
     on "${servers[1]}" sudo systemctl reload syncnetd
     expect "${servers[0]}" "syncnetctl check --config cluster/cluster.toml --tls cluster/ca.crt" '*OK*'
     expect "$laptop" 'syncnet tail --no-follow ops' '*three'

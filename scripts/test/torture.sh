@@ -5,7 +5,7 @@
 # violated or if a kind of fault never occurred; covering all kinds takes about three minutes.
 # Requires root, ip, nft, nsenter and loop devices.
 #
-#   scripts/test/torture.sh [--minutes M] [--seed N] [--servers 3|5] [--only TEXT] [--mixed COMMIT]
+#   scripts/test/torture.sh [--minutes M] [--seed N] [--servers 3|5] [--only TEXT] [--mixed VERSION]
 #
 # --mixed runs every other server with the release of that commit.
 # --only selects the faults whose names contain TEXT. The seed determines the faults and their order, but their timing
@@ -14,7 +14,7 @@
 
 set -eu
 cd "$(dirname "$(readlink -f "$0")")/../.."
-usage="usage: scripts/test/torture.sh [--minutes M] [--seed N] [--servers 3|5] [--only TEXT] [--mixed COMMIT]"
+usage="usage: scripts/test/torture.sh [--minutes M] [--seed N] [--servers 3|5] [--only TEXT] [--mixed VERSION]"
 minutes=10
 seed=$(date +%s)
 servers=3

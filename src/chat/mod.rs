@@ -5,7 +5,7 @@
 //! knows nothing about consensus.
 //!
 //! The state consists of parts, each a directory with one type whose tables are private. A part reads only those before it:
-//! [`accounts`], [`rooms`], [`sessions`], `messages`, `files`, `homes`, `alerts`, `unread`, `delivery`.
+//! `cluster`, [`accounts`], [`rooms`], [`sessions`], `messages`, `files`, `homes`, `alerts`, `unread`, `delivery`.
 //!
 //! Start with [`command`] (the inputs), then read [`state`] (the dispatch) and [`authorization`] (the permission checks).
 

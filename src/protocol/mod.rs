@@ -145,7 +145,10 @@ impl ClientProtocol {
     pub fn reject_plaintext(&mut self, out: &mut Vec<u8>) {
         match self {
             ClientProtocol::Native(native) => {
-                let text = format!("{TLS_REQUIRED}: add --tls FILE with the cluster's ca.crt, or set SYNCNET_TLS");
+                let text = format!(
+                    "{TLS_REQUIRED}: add --tls FILE with the cluster's ca.crt, or --tls system for a public CA, \
+                     or set SYNCNET_TLS"
+                );
                 native.write_response(&Response::Fatal { text }, out);
             }
             ClientProtocol::Web(web) => web.reject_plaintext(out),

@@ -13,6 +13,7 @@
 //! - `Health` compares the health report with real writes under lasting faults.
 //! - `Integrations` is the authorization mix with bots, and with invitations by changing administrators.
 //! - `Ownership` adds destinations, team integrations, offboarding and reset links to the integrations mix.
+//! - `Identity` adds single sign-on, links, pairings and syncs to the ownership mix, on a closed cluster.
 //! - `Erasure` is a longer run of the standard mix, in which the history gets a retention age afterwards.
 //! - `Aging` shrinks every evicting table, and compares all reads with a reference model without limits.
 //! - `Delivery` compares what is sent to destinations with a reference model, while receivers and uplinks fail too.

@@ -273,10 +273,18 @@ pub static USER_ADD: Table = Table {
     usage: &["[OPTIONS] NAME"],
     options: &[
         &[Opt::flag("admin", "Make the account an administrator"), PASSWORD_FILE, AS_JSON, CONFIG],
-        bench::COMMON,
+        &[
+            bench::SERVER,
+            Opt::value(
+                "timeout",
+                "SECS",
+                "Timeout in seconds, in which new servers can form the cluster [default: 30]",
+            ),
+            super::TLS,
+        ],
     ],
     subcommands: &[],
-    notes: "The default timeout is 30 seconds, so that servers that have just started can form the cluster.",
+    notes: "",
     misuse: 2,
 };
 

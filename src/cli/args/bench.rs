@@ -5,12 +5,12 @@ use crate::limits;
 use crate::types::Span;
 use crate::util::quantity::size_bytes;
 
+pub(super) const SERVER: Opt =
+    Opt::value("server", "HOST[:PORT]", "Server to contact; the others are discovered from it (repeatable)").or('s');
+
 /// Options shared by all `syncnetctl` commands that contact servers.
-pub(super) const COMMON: &[Opt] = &[
-    Opt::value("server", "HOST[:PORT]", "Server to contact; the others are discovered from it (repeatable)").or('s'),
-    Opt::value("timeout", "SECS", "Response timeout in seconds [default: 3]"),
-    TLS,
-];
+pub(super) const COMMON: &[Opt] =
+    &[SERVER, Opt::value("timeout", "SECS", "Response timeout in seconds [default: 3]"), TLS];
 
 const JSON: Opt = Opt::flag("json", "Print one JSON object");
 const PIN: Opt = Opt::value("pin", "LIST", "Pin the load generator to these CPUs, such as 0,2");

@@ -57,8 +57,11 @@ pub(super) fn report(directory: &Path, cluster: &NewCluster) -> Report {
     let login = format!("syncnet login ann{} --tls {}", addresses.collect::<String>(), cluster.pin);
     let add = format!("syncnetctl user add ann --admin --config {}", path(CONFIG_FILE));
     step("Create the first administrator, and log in", &[add, login]);
-    text +=
-        &format!("\nBrowsers and phones must import {}. Without it, they cannot fail over.\n", path(BROWSER_AUTHORITY));
+    text += &format!(
+        "\nBrowsers and phones must import {}. Without it, they cannot fail over.\n\
+         For certificates from a public CA, follow docs/three-sites.md instead of these steps.\n",
+        path(BROWSER_AUTHORITY)
+    );
     Report { text, warnings: even_count_warning(servers.len()).into_iter().collect() }
 }
 

@@ -24,7 +24,7 @@ curl HOST:PORT/ROOM/json                      subscribe to a room (also /sse, /r
 curl 'HOST:PORT/ROOM/json?poll=1&since=10m'   fetch the messages of the last ten minutes
 curl HOST:PORT/api/v1/alerts                  list the open alerts
 curl 'HOST:PORT/api/v1/ping/ROOM/JOB?every=24h' report that a job has run
-curl -u :TOKEN HOST:PORT/INBOX_TOPIC/json     subscribe to your inbox: see docs/alerts.md
+curl -u :TOKEN HOST:PORT/INBOX_TOPIC/json     subscribe to your inbox: see docs/paging.md
 /hooks/alertmanager/ROOM                      webhooks (also grafana, github, gitlab, slack)
 /livez /readyz /healthz /metrics              health checks and metrics
 /api/v1/chat                                  WebSocket protocol for bots: see docs/websocket-api.md

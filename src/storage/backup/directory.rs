@@ -75,6 +75,8 @@ fn directory_error(action: &str) -> impl Fn(io::Error) -> BackupError {
 fn prepare(path: &Path) -> Result<(), BackupError> {
     let absolute = std::path::absolute(path).map_err(directory_error("find"))?;
     let missing = absolute.ancestors().take_while(|ancestor| !ancestor.exists()).count();
+    // Only the backup is private. Private parents would keep out a user to whom it is given later.
+    absolute.parent().map_or(Ok(()), std::fs::create_dir_all).map_err(directory_error("create"))?;
     DirBuilder::new().recursive(true).mode(0o700).create(path).map_err(directory_error("create"))?;
     for parent in absolute.ancestors().skip(1).take(missing) {
         File::open(parent).and_then(|parent| parent.sync_all()).map_err(directory_error("create"))?;

@@ -462,6 +462,15 @@ fn writers_exclude_each_other_and_pruning_excludes_readers() {
 }
 
 #[test]
+fn only_the_backup_itself_is_created_as_a_private_directory() {
+    let directory = tempfile::tempdir().unwrap();
+    let mode = |name| directory.path().join(name).metadata().unwrap().mode() & 0o777;
+    fs::create_dir(directory.path().join("ordinary")).unwrap();
+    WriteLock::for_create(&directory.path().join("parent/backup")).unwrap();
+    assert_eq!([mode("parent"), mode("parent/backup")], [mode("ordinary"), 0o700]);
+}
+
+#[test]
 fn foreign_directories_are_left_alone() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path();

@@ -81,7 +81,7 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
     command("unmute", "", "Same as /notify default"),
     command("escalate", "TIME NAME", "Escalate untaken alerts: 5m ann, 15m bob, repeat 15m; off")
         .in_web_ui("[TIME NAME...|off]", "Show or set who is notified of untaken alerts: 5m ann, 15m bob, repeat 15m"),
-    command("oncall", "[NAME]", "Show or set whom @oncall notifies; /oncall off clears it")
+    command("oncall", "[NAME...]", "Show or replace the users on call; /oncall off clears it")
         .in_web_ui("[NAME...|off]", "Show or set whom @oncall notifies in the room"),
     command("destinations", "", "List where your inbox is sent, with the last results"),
     command("destination", "ACTION", "add ENDPOINT [TO] [duty] [priority N]; test N; remove N")

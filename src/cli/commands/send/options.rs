@@ -44,7 +44,9 @@ impl SendOptions {
         match code {
             ErrorCode::LoginNeeded if commands::remembering::uses_token() => INVALID_TOKEN.to_string(),
             ErrorCode::NoSuchMonitor => {
-                "no such monitor in that room; check the name, or add --every or --schedule to create it".into()
+                "no such monitor in that room; check the name, or add --every to create it (--schedule needs feature \
+                 level 9)"
+                    .into()
             }
             ErrorCode::NoSuchAccount if !self.to.is_empty() => commands::account_rejection(code, &self.to),
             ErrorCode::NoSuchRoom if !self.create && !self.room.starts_with('@') => {

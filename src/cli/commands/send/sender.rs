@@ -542,7 +542,7 @@ impl LineSender<'_> {
             let text = json::rejected(line, &self.send.room, code, message);
             self.print(&text);
         } else if self.message.ping.is_some() {
-            print_error(message);
+            print_error(&format!("{}: {message}", render::sanitize(&self.send.room)));
         } else if self.message.is_multiline {
             let is_long = code == ErrorCode::TextTooLong.name();
             print_error(&format!("{message}{}", if is_long { "; --file - attaches longer input" } else { "" }));
