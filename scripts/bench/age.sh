@@ -168,6 +168,8 @@ for n in 1 2 3; do endpoints+=("127.0.0.1:$((base + n)),127.0.0.1:$((base + 10 +
 rm -f "$work/table"
 SECONDS=0
 start_all
+# With a cold page cache, a kept cluster takes minutes to check its files.
+await 1 status
 await_preferred_leader
 await 0.1 query 'all(.servers[]; .feature_level == .supported_level)'
 

@@ -67,9 +67,17 @@ impl<K, V> Chunk<K, V> {
     fn split(&mut self) -> Chunk<K, V> {
         let half = self.keys.len() / 2;
         let second = Chunk { keys: self.keys.split_off(half), values: self.values.split_off(half) };
-        self.keys.shrink_to_fit();
-        self.values.shrink_to_fit();
+        self.shrink();
         second
+    }
+
+    /// Frees the unused capacity by moving the entries. Shrinking in place would leave holes in the heap that are
+    /// slightly too small for any other chunk.
+    fn shrink(&mut self) {
+        let mut exact = Chunk::with_capacity(self.keys.len());
+        exact.keys.append(&mut self.keys);
+        exact.values.append(&mut self.values);
+        *self = exact;
     }
 }
 
@@ -201,6 +209,9 @@ impl<K: Ord + Clone, V> OrderedTable<K, V> {
         let chunk = self.chunks.get_mut(at)?;
         chunk.keys.remove(position);
         let value = chunk.values.remove(position);
+        if chunk.keys.len() + 2 * GROWTH_STEP <= chunk.keys.capacity() {
+            chunk.shrink();
+        }
         self.len -= 1;
         match chunk.keys.first() {
             None => {
@@ -444,5 +455,15 @@ mod tests {
         }
         check(&table);
         assert!(table.chunks.len() < 12, "{} chunks for 100 entries", table.chunks.len());
+    }
+
+    #[test]
+    fn removals_free_unused_capacity() {
+        let mut table = sorted_table((0..6400).map(|key| (key, key)));
+        for key in (0..6400).step_by(2) {
+            table.remove(&key);
+        }
+        assert_eq!(table.chunks.iter().map(|chunk| chunk.values.capacity()).sum::<usize>(), 3200);
+        assert!(table.keys().copied().eq((1..6400).step_by(2)));
     }
 }

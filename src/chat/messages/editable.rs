@@ -33,6 +33,10 @@ impl Editable {
         }
         let messages = self.by_author.entry(message.author).or_default();
         self.len -= drop_oldest(messages, limits::RECENT_MAX - 1, message.time_ms);
+        // Doubling would leave up to half of this large table unused.
+        if messages.len() == messages.capacity() {
+            messages.reserve_exact(messages.len() / 4 + 2);
+        }
         messages.push_back((lamport, message));
         self.len += 1;
     }
