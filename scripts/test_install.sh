@@ -139,9 +139,12 @@ check_maintenance() {
     done
     await_health
     on "${servers[1]}" 'echo "typo = 1" | sudo tee -a /etc/syncnet/cluster.toml >/dev/null'
-    ! on "${servers[1]}" sudo systemctl reload syncnetd 2>/dev/null || fail "the reload of an invalid file has succeeded"
+    on "${servers[1]}" sudo systemctl reload syncnetd
+    eventually on "${servers[0]}" "sudo syncnetctl status | grep 'rejected by the last reload'"
+    on "${servers[1]}" "sudo syncnetctl status 2>&1 | grep -q typo" || fail "status does not name the invalid key"
     on "${servers[1]}" sudo sed -i /^typo/d /etc/syncnet/cluster.toml
     on "${servers[1]}" sudo systemctl reload syncnetd
+    await_health
     expect "${servers[0]}" "syncnetctl check --config cluster/cluster.toml --tls cluster/ca.crt" '*OK*'
     expect "$laptop" 'syncnet tail --no-follow ops' '*three'
     echo "ok: a lost password and a changed address"
