@@ -10,6 +10,10 @@ fn server(notifies: bool) -> TestNode {
     let mut config = config(Retention::Forever);
     config.local.delivery.notifies_of_problems = notifies;
     config.local.delivery.outage_endpoint = Some("pager".to_string());
+    // These tests cover hours, and each heartbeat costs an iteration.
+    config.timing.heartbeat_interval = Span::from_ms(750);
+    config.timing.failure_timeout = Span::from_ms(1500);
+    config.timing.election_timeout = Span::from_ms(1500);
     let mut server = TestNode::started(config);
     server.run(5_000);
     server
