@@ -86,13 +86,14 @@ mod tests {
     use super::*;
     use crate::chat::admission::check_text;
     use crate::util::rng::Rng;
+    use crate::util::test_length::scaled;
 
     #[test]
     fn any_output_becomes_valid_text_with_its_start_and_end() {
         let long = vec![b'x'; KEPT / 2];
         let pieces: [&[u8]; 9] =
             [b"word ", b"\r", b"\x1b[1m", b"\xFF", "é".as_bytes(), b"\0", b"\x08", b"\xC2\x85", &long];
-        for seed in 0..60 {
+        for seed in 0..scaled(60) {
             let (mut rng, mut ends) = (Rng::new(seed), Ends::of(b"start "));
             (0..rng.below(80)).for_each(|_| ends.push(pieces[rng.below(9) as usize]));
             ends.push(b" end");

@@ -7,6 +7,7 @@ use crate::model::{AccountRole, AuthMode};
 use crate::model::{Name, Outcome};
 use crate::types::Origin;
 use crate::util::rng::Rng;
+use crate::util::test_length::scaled;
 use std::sync::Arc;
 
 pub(super) fn build(rows: impl IntoIterator<Item = SnapshotRow>) -> Result<State, SnapshotError> {
@@ -42,7 +43,7 @@ fn history(rng: &mut Rng, entries: u64) -> (State, u64) {
 #[test]
 fn snapshot_round_trip_preserves_the_state() {
     assert_eq!(build(State::new().rows()), Ok(State::new()));
-    for seed in 0..60 {
+    for seed in 0..scaled(60) {
         let mut rng = Rng::new(seed);
         let (mut state, mut age_ms) = history(&mut rng, 20);
         for _ in 0..20 {

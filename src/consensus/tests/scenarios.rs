@@ -5,11 +5,12 @@ use super::harness::{World, id};
 use crate::config::{Election, LeaderMode};
 use crate::consensus::ReplicaRole;
 use crate::types::{LogIndex, LogLevel, ServerId, Span, Tick};
+use crate::util::test_length::scaled;
 
 #[test]
 fn killed_leader_is_replaced_immediately_by_the_highest_server() {
     for election in [Election::Highest, Election::Lcr] {
-        for seed in 0..20 {
+        for seed in 0..scaled(20) {
             let mut world = World::settled(5, election, LeaderMode::Preferred, seed);
             world.kill(id(5));
             let elapsed = world.run_until(1000, |world| world.leader().is_some());
@@ -23,7 +24,7 @@ fn killed_leader_is_replaced_immediately_by_the_highest_server() {
 
 #[test]
 fn killed_leader_is_replaced_under_load() {
-    for seed in 0..20 {
+    for seed in 0..scaled(20) {
         let mut world = World::settled(3, Election::Highest, LeaderMode::Preferred, seed);
         for n in 0..50 {
             world.propose(id(3), &format!("{n}"));
@@ -394,7 +395,7 @@ fn failed_leadership_transfers_back_off() {
 
 #[test]
 fn manually_chosen_leader_stays_for_a_minute() {
-    for seed in 0..20 {
+    for seed in 0..scaled(20) {
         let mut world = World::settled(3, Election::Highest, LeaderMode::Preferred, seed);
         let start_transfer = |world: &mut World| {
             world.with_cluster(id(3), |cluster, now| cluster.transfer_leadership(now, id(1), "ann asked"))
