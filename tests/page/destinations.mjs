@@ -19,6 +19,7 @@ function replace_push_manager() {
     return stored && { ...stored, getKey, unsubscribe: async () => localStorage.removeItem("subscription") };
   };
   PushManager.prototype.subscribe = async ({ applicationServerKey }) => {
+    globalThis.has_checked_subscription = true;
     if (!localStorage.getItem("subscription"))
       localStorage.setItem("subscription", JSON.stringify(await globalThis.new_subscription(applicationServerKey)));
     return PushManager.prototype.getSubscription();
@@ -103,6 +104,8 @@ export default async function destinations() {
     await page.reload();
     await mara.sees("97% used");
 
+    // A page checks its subscription when it starts, and would renew an expired one before the settings could show it.
+    await page.waitForFunction(() => globalThis.has_checked_subscription);
     model.expireSubscription(hashes[0]);
     await post("db", "gone", { Priority: "5" });
     await settings_show(/the subscription has expired/);
