@@ -26,6 +26,8 @@ search=0
 case ${1:-} in
 --check)
     check_only=true
+    # scripts/check must not replace the source of a run that is still building.
+    work+=/check
     shift
     ;;
 --search)
