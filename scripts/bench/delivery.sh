@@ -6,7 +6,7 @@
 #
 # Each account (default: 125) has four Web Push subscriptions at a host that answers over TLS after 100 ms, and four
 # webhooks at a host that never answers. Clients post 1,000 messages per second meanwhile. Runs with an `@all` alternate
-# with runs in which delivery is paused (default: 5 of each). Prints the medians. Reports if the last subscription is
+# with runs in which delivery is paused (default: 5 of each, at most 7). Prints the medians. Reports if the last subscription is
 # reached after 10 seconds or more, or if chat p99 is 50 ms or more. Requires curl, jq and Node.js.
 
 set -euo pipefail
@@ -16,6 +16,8 @@ source "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../test/trial.sh"
 
 accounts=125 runs=5
 parse_counts 'accounts runs' "$@"
+# After ten requests in five minutes, a destination gets only summaries. Three of the ten announce the later subscriptions.
+((runs <= 7)) || { echo "--runs must be at most 7: more runs would reach the storm limit of a destination" >&2; exit 2; }
 
 pause() { "$bin/syncnetctl" config set --config "$work/cluster.toml" delivery.paused "$1" >/dev/null; }
 new_token() { SYNCNET_KEY_FILE=$work/$1.key "$bin/syncnet" token new --scope all "$2"; }
@@ -64,10 +66,13 @@ export HOME=$work XDG_STATE_HOME=$work XDG_CONFIG_HOME=$work SYNCNET_PASSWORD='c
 keys='"p256dh":"BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4","auth":"AAAAAAAAAAAAAAAAAAAAAA"'
 for ((n = 0; n < accounts; n++)); do
     SYNCNET_KEY_FILE=$work/user$n.key patiently "$bin/syncnet" login --new "user$n" >/dev/null
+    # A new destination is announced to the earlier ones, so the subscriptions come last.
     for device in 1 2 3 4; do
-        token=$(patiently new_token "user$n" "device$device")
-        patiently attach "$token" "{\"endpoint\":\"hanging\",\"recipient\":\"$device\"}"
-        patiently attach "$token" "{\"push\":{\"endpoint\":\"https://$quick/$n-$device\",$keys,\"base_url\":\"$http\",\"label\":\"a\"}}"
+        tokens[device]=$(patiently new_token "user$n" "device$device")
+        patiently attach "${tokens[device]}" "{\"endpoint\":\"hanging\",\"recipient\":\"$device\"}"
+    done
+    for device in 1 2 3 4; do
+        patiently attach "${tokens[device]}" "{\"push\":{\"endpoint\":\"https://$quick/$n-$device\",$keys,\"base_url\":\"$http\",\"label\":\"a\"}}"
     done
 done
 
