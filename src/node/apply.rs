@@ -244,8 +244,6 @@ impl Node {
     /// Passes the result of an applied command to the client that waits for it, if it is connected to this server.
     fn handle_reply(&mut self, index: LogIndex, command: &Command<'_>, reply: Reply) {
         match reply {
-            // The `auth` mode may have changed.
-            Reply::None if matches!(command, Command::Leader(LeaderCommand::Admit { .. })) => self.recheck_auth_mode(),
             Reply::None
                 if let Command::Server(ServerCommand::Seen { marks } | ServerCommand::SeenInTimeline { marks }) =
                     command =>

@@ -50,7 +50,7 @@ impl Company {
                     return self.ask(server, request);
                 }
                 _ if response["id"] == 7 => return response,
-                _ => {}
+                _ => assert_ne!(response["type"], "fatal", "{response}"),
             }
         }
     }

@@ -17,13 +17,17 @@ pub(super) struct Pair(pub [TestNode; 2]);
 
 impl Pair {
     pub fn new(auth: [AuthMode; 2], version: u16) -> Pair {
-        let mut pair = Pair([0, 1].map(|me| {
+        let mut pair = Pair::unlinked(auth);
+        pair.link(version);
+        pair
+    }
+
+    fn unlinked(auth: [AuthMode; 2]) -> Pair {
+        Pair([0, 1].map(|me| {
             let mut config = config_of_two(Retention::Forever);
             config.chat.auth = auth[me];
             TestNode::started_as(config, me)
-        }));
-        pair.link(version);
-        pair
+        }))
     }
 
     fn link(&mut self, version: u16) {
@@ -114,6 +118,19 @@ fn closed_server_is_open_only_with_a_peer_that_has_no_accounts() {
     assert_eq!(TestNode::started(config).node.auth(), AuthMode::Closed, "nothing is applied yet");
     let pair = Pair::new([AuthMode::Closed; 2], crate::types::FeatureLevel::RELEASED.0);
     assert_eq!(pair.0.each_ref().map(|server| server.node.auth()), [AuthMode::Open; 2]);
+}
+
+#[test]
+fn recording_the_auth_mode_disconnects_only_clients_that_it_takes_access_from() {
+    for (configured, is_disconnected) in [(AuthMode::Closed, false), (AuthMode::Open, true)] {
+        let mut pair = Pair::unlinked([configured, AuthMode::Closed]);
+        pair.0[0].hello(ANN);
+        // With this version, the follower learns the leader's mode only from the log.
+        pair.link(ANNOUNCES_AUTH - 1);
+        assert_eq!(pair.0[0].node.state().auth(), AuthMode::Closed);
+        let responses = replies(&mut pair.0[0], ANN);
+        assert_eq!(responses.iter().any(|it| matches!(it, Response::Fatal { .. })), is_disconnected, "{responses:?}");
+    }
 }
 
 #[test]
