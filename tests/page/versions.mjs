@@ -17,8 +17,8 @@ export default async function versions() {
     await post(`lobby/${id}`, "bravo", { Priority: "5" });
     await post("lobby/k", "charlie");
     program("syncnet", ["-u", "ci", "send", "--reply-to", "1", "lobby", "early answer"]);
-    // A fixed amount, because more could also expire the later versions.
-    for (let n = 0; n < 12; n += 1) fill();
+    // Just under the retention size, so that the later versions stay although the log is trimmed in large steps.
+    for (let n = 0; n < 22; n += 1) fill();
     await until("the first version has expired", async () => {
       await post("filler", "-");
       return !(await (await fetch(`http://127.0.0.1:${http[2]}/lobby/raw?poll=1`)).text()).includes("alpha");

@@ -51,8 +51,9 @@ fn fill(cluster: &Cluster) {
 
 /// Expires what was posted 20 fills ago.
 fn expire_alpha(cluster: &Cluster) {
-    // A fixed amount, because more could also expire the later versions.
-    (0..12).for_each(|_| fill(cluster));
+    // Just under the retention size, so that the later versions stay. The log is trimmed only at a checkpoint, and the
+    // oldest ones can be a quarter of the log apart.
+    (0..22).for_each(|_| fill(cluster));
     wait_until("the first version has expired", || {
         cluster.syncnet(&["-u", "ci", "send", "filler"], "-\n").code(0);
         cluster.await_applied();
