@@ -203,7 +203,7 @@ impl Node {
 fn name_target(view: &View, session: SessionId, operation: &mut Operation<'_>) -> bool {
     let (access, messages, alerts) = (view.state.access(), view.state.message_tables(), view.state.alerts());
     if let Operation::Report { room, notice, report, .. } = operation
-        && let Report::Alerts(group) = &**report
+        && let Report::Alerts(group) = &mut **report
     {
         alerts.restate(access, messages, session, *room, group, notice);
         return true;

@@ -45,7 +45,24 @@ impl GroupUpdate {
     }
 }
 
+/// Identifies a group among those of all senders.
+fn group_slot(access: Access<'_>, session: &Session, group: u64) -> Slot {
+    let sender = access.accounts.author_of_token(&session.key).map_or(session.key, |(author, _)| author);
+    Slot::of(&hex::encode(sender.0), &group.to_string())
+}
+
 impl Alerts {
+    /// Returns the id under which a group is logged. Below feature level 9, a report continues the alerts that its key has
+    /// opened before a login, and is then rejected because they have another author. It gets a separate id instead, and
+    /// keeps that id for as long as it has alerts.
+    fn group_id(&self, access: Access<'_>, session: &Session, author: KeyId, room: RoomId, group: u64) -> u64 {
+        let separate = group.wrapping_add(crc32c::crc32c(&author.0).into());
+        let alerts = |group| self.table.in_group(room, group_slot(access, session, group)).map(|(_, alert)| alert);
+        let is_foreign = |alert: &Alert| alert.author.is_some_and(|other| other != author);
+        let is_blocked = !access.env.has_ownership() && alerts(group).any(is_foreign);
+        if is_blocked || alerts(separate).next().is_some() { separate } else { group }
+    }
+
     fn plan(
         &self,
         access: Access<'_>,
@@ -53,8 +70,7 @@ impl Alerts {
         room: RoomId,
         report: &AlertGroup,
     ) -> GroupUpdate {
-        let sender = access.accounts.author_of_token(&session.key).map_or(session.key, |(author, _)| author);
-        let group = Slot::of(&hex::encode(sender.0), &report.group.to_string());
+        let group = group_slot(access, session, report.group);
         // A key changes its author when it logs in, and can then no longer replace its earlier messages.
         let is_own = |alert: &Alert| !access.env.has_ownership() || alert.author.is_none_or(|it| it == author);
         let sites = || self.table.in_group(room, group).filter(|(_, alert)| is_own(alert));
@@ -117,10 +133,11 @@ impl Alerts {
         messages: &Messages,
         id: SessionId,
         room: RoomId,
-        report: &AlertGroup,
+        report: &mut AlertGroup,
         notice: &mut Notice<'_>,
     ) {
         let Ok((session, author)) = access.author_in(id) else { return };
+        report.group = self.group_id(access, session, author.id, room, report.group);
         let update = self.plan(access, (session, author.id), room, report);
         let previous = update.linked.first().and_then(|id| self.table.get(*id));
         let base = &notice.key[..notice.key.floor_char_boundary(limits::NOTICE_KEY_BYTES_MAX - 17)];

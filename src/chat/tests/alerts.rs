@@ -38,10 +38,10 @@ pub(super) fn group(members: &[(u64, bool, u64)], truncated: u32) -> AlertGroup 
 }
 
 /// Returns the operation for a notification, as admission leaves it.
-pub(super) fn admitted(state: &State, session: SessionId, room: RoomId, group: AlertGroup) -> Operation<'static> {
+pub(super) fn admitted(state: &State, session: SessionId, room: RoomId, mut group: AlertGroup) -> Operation<'static> {
     let (title, tags) = if group.is_firing { ("FIRING: disk", "firing") } else { ("RESOLVED: disk", "resolved") };
     let mut notice = Notice { title: title.into(), tags: tags.into(), key: "disk".into(), ..Notice::default() };
-    state.alerts().restate(state.access(), state.message_tables(), session, room, &group, &mut notice);
+    state.alerts().restate(state.access(), state.message_tables(), session, room, &mut group, &mut notice);
     Operation::Report { room, notice: notice.into(), report: Report::Alerts(group).into(), dedup: None }
 }
 
@@ -349,4 +349,19 @@ fn a_delayed_notification_does_not_reopen_an_alert_that_a_large_resolution_only_
         assert_eq!(log.report(ann, group(&[(1, FIRING, 10), (unnamed, FIRING, 20)], 0)), None);
         assert_eq!(log.open_alerts(), []);
     }
+}
+
+#[test]
+fn below_level_9_a_group_can_fire_and_resolve_after_its_sender_has_logged_in() {
+    let (mut log, _) = at_level_8();
+    let session = log.open("web", 9);
+    log.report(session, group(&[(1, FIRING, 10)], 0)).unwrap();
+    log.register(Actor::Anonymous, "kim", 9).unwrap();
+    let (key, _) = log.report(session, group(&[(1, FIRING, 10), (2, FIRING, 20)], 0)).unwrap();
+    assert_eq!(log.open_alerts().len(), 2);
+
+    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::OWNERSHIP }));
+    let resolution = log.report(session, group(&[(1, RESOLVED, 30), (2, RESOLVED, 30)], 0));
+    assert_eq!(resolution, Some((key, "RESOLVED: disk".to_string())));
+    assert_eq!(log.open_alerts().len(), 1);
 }
