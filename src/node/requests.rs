@@ -63,12 +63,28 @@ fn cluster_request(request: &Request) -> Option<u64> {
     }
 }
 
+/// Returns the request's id if it would be answered at once with what a guest may read, and is small enough to wait.
+fn personal_read(request: &Request) -> Option<u64> {
+    match request {
+        Request::Rooms { id, .. } | Request::OwnRooms { id } | Request::Who { id, .. } => Some(*id),
+        Request::ChangedRooms { id, include, .. } if include.len() <= limits::INCLUDED_ROOMS_MAX => Some(*id),
+        Request::Profiles { id, names }
+            if names.len() <= limits::PROFILES_MAX && names.iter().all(|it| it.len() <= 2 * limits::NAME_BYTES_MAX) =>
+        {
+            Some(*id)
+        }
+        _ => None,
+    }
+}
+
 impl Node {
     pub(super) fn handle_request(&mut self, conn: ConnId, request: Request) {
         if immediate_read(&request).is_some_and(|id| self.reject_if_stale(conn, id)) {
             return;
         }
-        if let Some(id) = cluster_request(&request).filter(|_| self.queries.is_identifying(conn)) {
+        // Without a quorum, the key cannot be looked up, and guests must still be able to read.
+        let personal = personal_read(&request).filter(|_| self.view.is_current() && self.view.awaits_key(conn));
+        if let Some(id) = cluster_request(&request).or(personal).filter(|_| self.queries.is_identifying(conn)) {
             return self.start_fresh_query(conn, FreshQuery::AfterIdentify { id, request: request.into() });
         }
         if let Some(query) = self.dispatch(conn, request) {

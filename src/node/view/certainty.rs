@@ -32,7 +32,7 @@ impl View {
     }
 
     /// Returns whether the connection is a guest only until its key has been looked up.
-    fn awaits_key(&self, conn: ConnId) -> bool {
+    pub fn awaits_key(&self, conn: ConnId) -> bool {
         self.principal_of(conn) == Principal::Guest && self.connections.get(conn).is_some_and(|it| it.awaits_key)
     }
 

@@ -73,11 +73,23 @@ fn rejection_at_server1(servers: &mut Servers, key_number: u8, request: Request)
 }
 
 #[test]
-fn a_status_query_waits_for_the_key_that_precedes_it() {
-    for (key_number, expected) in [(1, None), (9, Some(ErrorCode::LoginNeeded))] {
-        let servers = &mut closed_with_unnoticed_login();
-        assert_eq!(rejection_at_server1(servers, key_number, Request::Status { id: 1 }), expected);
+fn a_query_waits_for_the_key_that_precedes_it() {
+    let (who, profiles) = (Request::Who { id: 1, room: RoomId::LOBBY }, Request::Profiles { id: 1, names: Vec::new() });
+    for request in [Request::Status { id: 1 }, who, profiles] {
+        for (key_number, expected) in [(1, None), (9, Some(ErrorCode::LoginNeeded))] {
+            let servers = &mut closed_with_unnoticed_login();
+            assert_eq!(rejection_at_server1(servers, key_number, request.clone()), expected, "{request:?}");
+        }
     }
+}
+
+#[test]
+fn a_server_without_a_quorum_is_busy_while_it_looks_up_a_key() {
+    let mut servers = closed_with_unnoticed_login();
+    (2..=3).for_each(|n| servers.kill(id(n)));
+    servers.run(3_000);
+    let who = Request::Who { id: 1, room: RoomId::LOBBY };
+    assert_eq!(rejection_at_server1(&mut servers, 1, who), Some(ErrorCode::Busy));
 }
 
 #[test]
