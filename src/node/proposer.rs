@@ -12,11 +12,12 @@ use super::retention::policy::AgePolicy;
 use super::view::View;
 use crate::chat::command::{Command, LeaderCommand, ServerCommand, Settings, Stamp};
 use crate::chat::delivery::DeliveryCommand;
-use crate::chat::{LeaderHomeCommand, State};
+use crate::chat::{LeaderFileCommand, LeaderHomeCommand, State};
 use crate::config::{Config, Retention};
 use crate::consensus::message::EntryKind;
 use crate::consensus::{Cluster, ReplicaRole};
 use crate::limits;
+use crate::model::FileLimits;
 use crate::protocol::wire::{command, entry};
 use crate::storage::maintenance::{RetainedCheckpoint, RetentionStatus};
 use crate::types::{Blob, BlobBuilder, FeatureLevel, Lamport, LogIndex, Now, ServerId, Span, Term, Tick};
@@ -58,6 +59,8 @@ struct Stamper {
     awaits_time_reset: bool,
     /// Until when the queue waits for more commands, while all of them are deferrable.
     deferred_until: Option<Tick>,
+    /// The file limits that are in force, or that this leader has proposed.
+    file_limits: FileLimits,
 }
 
 impl Proposer {
@@ -144,6 +147,7 @@ impl Proposer {
             proposed: LogIndex(0),
             awaits_time_reset: false,
             deferred_until: None,
+            file_limits: state.files().limits(),
         });
         if stamper.awaits_time_reset {
             if state.applied() < stamper.proposed {
@@ -160,6 +164,16 @@ impl Proposer {
             return false;
         }
         let mut proposed_any = false;
+        if state.applied() >= stamper.proposed {
+            stamper.file_limits = state.files().limits();
+        }
+        // The limits go ahead of the queue, or an upload in it would be checked against outdated ones.
+        if state.level() >= FeatureLevel::FILES && stamper.file_limits != config.files && cluster.can_propose() {
+            stamper.file_limits = config.files;
+            let limits = LeaderCommand::Files(LeaderFileCommand::Limits(config.files));
+            stamper.propose(now, cluster, &Command::Leader(limits));
+            proposed_any = true;
+        }
         // Stamp as many commands as fit into one buffer, with many commands per entry.
         let (capacity, mut used) = (cluster.proposal_budget(), 0);
         let mut open = OpenEntry::default();

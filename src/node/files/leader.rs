@@ -1,5 +1,5 @@
-//! The leader's decisions about files: their limits, when a majority has an upload, which holders have left, and whether
-//! a membership change must wait for copies.
+//! The leader's decisions about files: when a majority has an upload, which holders have left, and whether a membership
+//! change must wait for copies.
 
 use super::FileService;
 use crate::chat::command::LeaderCommand;
@@ -55,14 +55,10 @@ impl FileService {
         if cx.cluster.role() != ReplicaRole::Leader || cx.state.level() < FeatureLevel::FILES {
             return false;
         }
-        let decision = durable_uploads(cx).or_else(|| changed_limits(cx)).or_else(|| departed_holder(cx));
+        let decision = durable_uploads(cx).or_else(|| departed_holder(cx));
         let decision = decision.or_else(|| self.missing_receivers.due(cx));
         decision.is_some_and(|decision| cx.propose_alone(LeaderCommand::Files(decision)))
     }
-}
-
-fn changed_limits(view: &View) -> Option<LeaderFileCommand> {
-    (view.config.files != view.state.files().limits()).then_some(LeaderFileCommand::Limits(view.config.files))
 }
 
 fn durable_uploads(view: &View) -> Option<LeaderFileCommand> {

@@ -141,6 +141,15 @@ fn a_user_lists_only_own_files_in_readable_rooms_largest_first() {
 }
 
 #[test]
+fn the_leaders_limits_apply_to_a_reservation_that_is_already_queued() {
+    let mut team = Team::new();
+    // As at a new leader or a new feature level, the limits become due in the same step as the reservation.
+    std::sync::Arc::make_mut(&mut team.server.node.view.config).files.size_max = 1024;
+    let responses = team.submit(ANN, Operation::ReserveFile { room: ROOM, size: Some(1536), dedup: None });
+    assert!(matches!(responses[0], Response::Refused { code: ErrorCode::FileTooLarge, .. }), "{responses:?}");
+}
+
+#[test]
 fn posted_files_raise_a_warning_at_80_percent_of_the_quota() {
     let mut team = Team::new();
     team.reconfigure(|file| file.files.total_quota = 100);
