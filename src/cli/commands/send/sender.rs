@@ -52,6 +52,7 @@ pub(super) struct LineSender<'a> {
     room: RoomLookup,
     /// Whether the room comes from the early lookup, which does not check the permission to post, and no line is done yet.
     is_permission_unknown: bool,
+    has_input: bool,
     /// The line that is waiting for the room to be resolved, and since when.
     waiting_line: Option<(Item, Instant)>,
     pending: VecDeque<PendingLine>,
@@ -110,6 +111,7 @@ impl LineSender<'_> {
             client,
             room: RoomLookup::NotRequested,
             is_permission_unknown: false,
+            has_input: false,
             waiting_line: None,
             pending: VecDeque::new(),
             returned: BTreeMap::new(),
@@ -129,6 +131,15 @@ impl LineSender<'_> {
             .and_then(|()| sender.event_loop(&events, interrupts));
         sender.flush();
         let code = result.err().unwrap_or(sender.exit_code);
+        // Whether the input ends or the missing room is reported first is a race, so both get this hint.
+        let is_mistaken =
+            !sender.has_input && !sender.send.create && SUBCOMMAND_GUESSES.contains(&sender.send.room.as_str());
+        if is_mistaken && matches!(code, commands::EXIT_OK | commands::EXIT_REJECTED) {
+            print_error(&format!(
+                "nothing was posted: {} is a room here; see syncnet --help, and syncnetctl for alerts and monitors",
+                sender.send.room
+            ));
+        }
         if let (commands::EXIT_OK, RoomLookup::Resolved(room), Some(key)) = (code, &sender.room, &sender.send.replace)
             && sender.message.may_resolve()
         {
@@ -278,17 +289,13 @@ impl LineSender<'_> {
             print_error("nothing was posted: the first argument is the room, and the text follows it");
         } else if self.message.is_alert() {
             print_error("nothing was posted, because stdin is empty and there is no --title");
-        } else if !self.send.create && SUBCOMMAND_GUESSES.contains(&self.send.room.as_str()) {
-            print_error(&format!(
-                "nothing was posted: {} is a room here; see syncnet --help, and syncnetctl for alerts and monitors",
-                self.send.room
-            ));
         }
         Ok(())
     }
 
     /// Submits a line that has waited since `since`.
     fn submit_line(&mut self, item: Item, since: Instant) -> Result<(), u8> {
+        self.has_input = true;
         let notice = match &item.content {
             Content::Ping(_) => Notice::default(),
             Content::Text(text) => match text.clone().and_then(|plain| self.notice(plain)) {
