@@ -46,3 +46,15 @@ fn a_notice_is_posted_once_and_notifies_only_if_it_says_so() {
 
     assert_eq!(super::snapshot::build(log.state.rows()).as_ref(), Ok(&log.state));
 }
+
+#[test]
+fn a_guest_cannot_write_to_the_health_room_of_a_cluster_without_accounts() {
+    let mut log = TestLog::new();
+    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::HEALTH_ALERTS }));
+    let guest = log.open("ann", 1);
+    log.post_problem(FIRING, false);
+    let room = log.state.rooms().health_room().unwrap();
+    assert_eq!(log.post_text(guest, room, "me too"), rejected(ErrorCode::NotPermitted));
+    assert_eq!(log.amend(guest, room, 1, Amendment::Taken), rejected(ErrorCode::LoginNeeded));
+    assert!(crate::util::marks::take_marks().contains_key("guests' operations in the health room"));
+}

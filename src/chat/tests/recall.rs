@@ -2,7 +2,7 @@
 
 use super::alerts::{notice, with_notifications};
 use super::*;
-use crate::chat::messages::recall::{Recall, Sought, Target};
+use crate::chat::messages::recall::{Identity, Recall, RecallDetails, Sought, Target};
 use crate::model::replacement::Slot;
 use crate::model::{Amendment, Notice};
 use crate::protocol::wire::command;
@@ -84,6 +84,27 @@ fn a_pin_follows_an_evicted_version_and_expires_with_its_message() {
     log.apply(&Command::Leader(LeaderCommand::Trim { index }));
     log.touch(ann);
     assert_eq!(Vec::from_iter(log.state.message_tables().pinned(LOBBY)), [Seq(8)]);
+    shrink_tables(None);
+}
+
+#[test]
+fn a_pin_follows_a_first_replacement_that_overtook_it() {
+    shrink_tables(Some(4));
+    let (mut log, [ann, ..]) = at_level_8();
+    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::IDENTITIES }));
+    let recall = log.post_and_recall(ann, "");
+    let identity = recall.target.as_ref().map(|target| Identity { slot: target.family, author: target.author });
+    let with = |identity| {
+        let details = RecallDetails { identity, trimmed: LogIndex(0), span: None, resolves: false };
+        Some(Recall { details: Some(details), ..recall.clone() })
+    };
+    let replacement = notice(&log.state.clock().lamport.message_id(), 3);
+    assert!(matches!(log.admitted(ann, replacement, with(identity)), Some(Outcome::Posted { seq: Seq(2), .. })));
+    ["a", "b", "c"].into_iter().for_each(|key| drop(log.perform(ann, notice(key, 3))));
+
+    assert_eq!(log.admitted(ann, amendment(1, Amendment::Pinned(true)), with(None)), Some(Outcome::Done));
+    assert_eq!(Vec::from_iter(log.state.message_tables().pinned(LOBBY)), [Seq(2)]);
+    assert!(crate::util::marks::take_marks().contains_key("pins that race with a first replacement"));
     shrink_tables(None);
 }
 
