@@ -14,6 +14,7 @@ use syncnet::protocol::native::{RequestFrame, decode_request, encode_response};
 use syncnet::tls::trust::TlsConnector;
 use syncnet::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId};
 
+use crate::support::environment::in_own_process;
 use crate::support::uninterrupted;
 
 /// Generous timeout that only a hung test reaches.
@@ -257,37 +258,44 @@ fn host_names_are_resolved_and_failures_are_reported() {
 
 #[test]
 fn a_sent_message_is_not_reported_as_rejected_when_its_session_is_rejected_on_reconnect() {
-    let (listener, directory) = (listener(), tempfile::tempdir().unwrap());
-    let builder = syncnet::Client::builder().server(listener.local_addr().unwrap().to_string());
-    let server = std::thread::spawn(move || {
-        let rejection = Response::OpenRefused { code: ErrorCode::Suspended, text: "suspended".into() };
-        let mut peer = MockConnection::accept(&listener);
-        peer.greet();
-        assert!(matches!(peer.read(), Request::Open { .. }));
-        peer.confirm_session(0);
-        assert!(matches!(peer.read(), Request::Act(SequencedOperation { act: Operation::Create { .. }, .. })));
-        let outcome =
-            Outcome::Room { room: ROOM, name: "ops".into(), topic: "".into(), position: Position(1), created: true };
-        peer.send(&Response::Acks(vec![Ack { seq: ClientSeq(1), outcome }]));
-        assert_eq!(peer.post(), (2, "may be stored".into()));
-        drop(peer);
+    in_own_process(|| {
+        let (listener, directory) = (listener(), tempfile::tempdir().unwrap());
+        let builder = syncnet::Client::builder().server(listener.local_addr().unwrap().to_string());
+        let server = std::thread::spawn(move || {
+            let rejection = Response::OpenRefused { code: ErrorCode::Suspended, text: "suspended".into() };
+            let mut peer = MockConnection::accept(&listener);
+            peer.greet();
+            assert!(matches!(peer.read(), Request::Open { .. }));
+            peer.confirm_session(0);
+            assert!(matches!(peer.read(), Request::Act(SequencedOperation { act: Operation::Create { .. }, .. })));
+            let outcome = Outcome::Room {
+                room: ROOM,
+                name: "ops".into(),
+                topic: "".into(),
+                position: Position(1),
+                created: true,
+            };
+            peer.send(&Response::Acks(vec![Ack { seq: ClientSeq(1), outcome }]));
+            assert_eq!(peer.post(), (2, "may be stored".into()));
+            drop(peer);
 
-        let mut resumed = MockConnection::accept(&listener);
-        resumed.greet();
-        assert!(matches!(resumed.read(), Request::Attach { .. }));
-        resumed.send(&rejection);
+            let mut resumed = MockConnection::accept(&listener);
+            resumed.greet();
+            assert!(matches!(resumed.read(), Request::Attach { .. }));
+            resumed.send(&rejection);
 
-        let mut reopened = MockConnection::accept(&listener);
-        reopened.greet();
-        assert!(matches!(reopened.read(), Request::Open { .. }));
-        reopened.send(&rejection);
-        (resumed, reopened)
+            let mut reopened = MockConnection::accept(&listener);
+            reopened.greet();
+            assert!(matches!(reopened.read(), Request::Open { .. }));
+            reopened.send(&rejection);
+            (resumed, reopened)
+        });
+        let builder = builder.name("ann").key_file(directory.path().join("key")).tls("off").timeout(TIMEOUT);
+        let mut client = builder.connect().unwrap();
+        let result = client.send("ops", "may be stored");
+        assert!(matches!(result, Err(syncnet::Error::Unacknowledged)), "{result:?}");
+        let result = client.send("ops", "never sent");
+        assert!(matches!(result, Err(syncnet::Error::Rejected { .. })), "{result:?}");
+        server.join().unwrap();
     });
-    let builder = builder.name("ann").key_file(directory.path().join("key")).tls("off").timeout(TIMEOUT);
-    let mut client = builder.connect().unwrap();
-    let result = client.send("ops", "may be stored");
-    assert!(matches!(result, Err(syncnet::Error::Unacknowledged)), "{result:?}");
-    let result = client.send("ops", "never sent");
-    assert!(matches!(result, Err(syncnet::Error::Rejected { .. })), "{result:?}");
-    server.join().unwrap();
 }

@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 use tempfile::TempDir;
 
 use crate::support::cluster::{Cluster, Options};
 use crate::support::data::{self, ENTRY, SEAL, entry_with, files, segments};
+use crate::support::environment::isolated;
 use crate::support::run::{RunOutput, run};
 use crate::support::wait_until;
 
@@ -16,8 +17,8 @@ use crate::support::wait_until;
 const LOG: &str = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 100";
 
 fn ctl(args: &[&str], directory: &Path) -> RunOutput {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_syncnetctl"));
-    command.arg("log").args(args).arg(directory).env_clear();
+    let mut command = isolated(env!("CARGO_BIN_EXE_syncnetctl"));
+    command.arg("log").args(args).arg(directory);
     run(command, "")
 }
 
@@ -169,7 +170,7 @@ fn dump_shows_messages_and_exits_quietly_on_a_closed_pipe() {
     let (reader, writer) = std::io::pipe().expect("a pipe");
     drop(reader);
     for what in ["dump", "verify"] {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_syncnetctl"));
+        let mut command = isolated(env!("CARGO_BIN_EXE_syncnetctl"));
         command.args(["log", what]).arg(&directory).stderr(Stdio::piped());
         let writer = writer.try_clone().expect("a pipe");
         let output = command.stdout(writer).output().expect("the program");

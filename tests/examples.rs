@@ -3,13 +3,14 @@
 use std::process::Command;
 
 use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::toolchain;
 use crate::support::run::{run, spawn};
 use crate::support::{package_dir, wait_until};
 
 /// Returns a command that runs an example with the cluster's client settings.
 fn example(cluster: &Cluster, name: &str, args: &[&str]) -> Command {
     // Build the example first. Plain `cargo test` builds examples, but `cargo test --test system` does not.
-    let mut build = Command::new(env!("CARGO"));
+    let mut build = toolchain(env!("CARGO"));
     build.current_dir(package_dir()).args(["build", "--locked", "--profile", "test", "--message-format", "json"]);
     // Build scripts track the variables that Cargo sets for a test, so inheriting them would rebuild dependencies.
     for (name, _) in std::env::vars_os() {

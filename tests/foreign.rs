@@ -10,25 +10,16 @@ mod proxies;
 mod web_parsers;
 
 use std::fs;
-use std::process::Command;
 use std::time::{Duration, SystemTime};
 
 use jiff::Timestamp;
 
-use crate::support::cluster::{Cluster, Options, tcp_port};
+use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
+use crate::support::ports::tcp_port;
 use crate::support::run::{run, spawn};
+use crate::support::skip::{Skip, is_installed, skip};
 use crate::support::{package_dir, wait_until};
-
-/// Checks whether a program runs. A missing program fails the test only in CI.
-fn is_installed(program: &str, args: &[&str]) -> bool {
-    let response = Command::new(program).args(args).output();
-    let installed = response.is_ok_and(|response| response.status.success());
-    if !installed {
-        let missing = format!("cannot run {program} {}: scripts/check installs it", args.join(" "));
-        crate::support::skip_outside_ci(&missing);
-    }
-    installed
-}
 
 /// The system Python, which can import Debian's Python packages.
 const PYTHON: &str = "/usr/bin/python3";
@@ -56,7 +47,7 @@ fn a_curl_loop_posts_each_number_once_and_in_order_while_servers_are_killed_in_t
             done; do sleep 0.1; done
             echo "$n"
         done"#;
-    let mut shell = Command::new("sh");
+    let mut shell = isolated("sh");
     shell.args(["-c", script]).env("URLS", &urls).current_dir(cluster.path(""));
     let mut numbers = spawn(shell);
     for id in ["server3", "server1", "server2", "server3"] {
@@ -67,7 +58,7 @@ fn a_curl_loop_posts_each_number_once_and_in_order_while_servers_are_killed_in_t
         let before = count();
         wait_until("more are posted without the killed server", || count() >= before + 20);
         cluster.launch(id);
-        cluster.await_leader("server3");
+        cluster.await_healthy();
     }
     fs::write(cluster.path("enough"), "").unwrap();
     let posted: Vec<String> = numbers.finish().code(0).lines().into_iter().map(str::to_string).collect();
@@ -89,7 +80,7 @@ fn curl_trusts_the_generated_certificate_authority() {
     cluster.launch_all();
     cluster.await_leader("server1");
     let curl = |args: &[&str]| {
-        let mut curl = Command::new("curl");
+        let mut curl = isolated("curl");
         curl.current_dir(cluster.path("")).args(["-sS", "-m", "20"]);
         curl.args(args).arg(format!("https://{}/ops", cluster.http("server1")));
         run(curl, "")
@@ -122,7 +113,7 @@ async def read():
                 return
 
 asyncio.run(read())"#;
-    let mut python = Command::new(PYTHON);
+    let mut python = isolated(PYTHON);
     python.args(["-c", script, &format!("ws://{}/ops/ws?since=all", cluster.http("server1"))]);
     let mut reader = spawn(python);
     wait_until("the client has read the history", || reader.output().contains("before"));
@@ -140,7 +131,7 @@ fn apprise_posts_to_a_room_as_to_an_ntfy_topic() {
     }
     let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
     let url = format!("ntfy://{}/ops?priority=high&tags=disk", cluster.http("server1"));
-    let mut apprise = Command::new("apprise");
+    let mut apprise = isolated("apprise");
     apprise.args(["-v", "-t", "db1", "-b", "disk full", &url]).env("HOME", cluster.path(""));
     run(apprise, "").code(0);
     let posted = cluster.messages("server1", "ops").json().remove(0);
@@ -160,7 +151,7 @@ fn apprise_delivers_a_text_and_its_attachment() {
     let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
     let log = "no space left\n".repeat(30_000);
     fs::write(cluster.path("Büro 1.log"), &log).unwrap();
-    let mut apprise = Command::new("apprise");
+    let mut apprise = isolated("apprise");
     apprise.args(["-v", "-t", "db1", "-b", "disk full", "--attach"]).arg(cluster.path("Büro 1.log"));
     apprise.arg(format!("ntfy://{}/ops", cluster.http("server1"))).env("HOME", cluster.path(""));
     run(apprise, "").code(0);
@@ -176,9 +167,9 @@ fn the_ntfy_command_reads_past_a_message_that_exceeds_its_line_limit() {
     let installed = package_dir().join("target/foreign/ntfy/bin/ntfy");
     let ntfy = if installed.exists() { installed.to_string_lossy().into_owned() } else { "ntfy".to_string() };
     // ntfy is not a Debian package, so it is optional even in CI. An unrelated Python program has the same name.
-    let help = Command::new(&ntfy).args(["subscribe", "--help"]).output();
+    let help = isolated(&ntfy).args(["subscribe", "--help"]).output();
     if !help.is_ok_and(|help| String::from_utf8_lossy(&help.stdout).contains("--poll")) {
-        return crate::support::skip("ntfy's CLI is not installed");
+        return skip(Skip::NoNtfy);
     }
     let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
     let long = vec!["\"ab\""; 10_000].join("\n");
@@ -187,8 +178,8 @@ fn the_ntfy_command_reads_past_a_message_that_exceeds_its_line_limit() {
     }
     let server = format!("http://{}", cluster.http("server1"));
     fs::write(cluster.path("client.yml"), format!("default-host: {server}\n")).unwrap();
-    let mut command = Command::new(&ntfy);
-    command.current_dir(cluster.path("")).env_clear().env("PATH", std::env::var_os("PATH").unwrap_or_default());
+    let mut command = isolated(&ntfy);
+    command.current_dir(cluster.path(""));
     command.env("HOME", cluster.path("")).args([
         "subscribe",
         "--config",
@@ -228,7 +219,7 @@ fn promtool_accepts_the_metrics_and_alert_rules() {
     }
     let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
     let promtool = |args: &[&str], stdin: &str| {
-        let mut command = Command::new(&promtool);
+        let mut command = isolated(&promtool);
         command.args(args).current_dir(cluster.path(""));
         run(command, stdin).code(0)
     };
@@ -270,7 +261,7 @@ fn alert(api: &str, ends: Option<SystemTime>) {
         r#"[{{"labels": {{"alertname": "DiskFull", "instance": "db1", "severity": "critical"}},
              "annotations": {{"summary": "98 % of /data"}}{ends}}}]"#
     );
-    let mut curl = Command::new("curl");
+    let mut curl = isolated("curl");
     curl.args(["-fsS", "--retry", "20", "--retry-connrefused", "--retry-delay", "1"]);
     curl.args(["-H", "Content-Type: application/json", "-d", &alert, api]);
     run(curl, "").code(0);
@@ -292,7 +283,7 @@ fn an_alertmanager_alert_survives_a_server_crash_and_resolves_in_place() {
     );
     fs::write(cluster.path("alertmanager.yml"), configuration).unwrap();
     let address = format!("127.0.0.1:{}", tcp_port());
-    let mut command = Command::new(argv[0]);
+    let mut command = isolated(argv[0]);
     command
         .current_dir(cluster.path(""))
         .args(&argv[1..])
@@ -339,7 +330,7 @@ fn wget_logs_in_with_a_token_as_the_password() {
     run(login, "").code(0);
     let token = cluster.syncnet(&["token", "new", "ci"], "").code(0).stdout.trim().to_string();
     let wget = |password: &str, text: &str| {
-        let mut wget = Command::new("wget");
+        let mut wget = isolated("wget");
         wget.args(["--no-config", "--no-proxy", "-O-", "--user", "ann", "--password", password, "--post-data", text]);
         wget.arg(format!("http://{}/ops", cluster.http("server1")));
         run(wget, "")

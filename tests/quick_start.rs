@@ -3,8 +3,9 @@
 use std::fs;
 use std::path::Path;
 
-use crate::support::checkout::{Checkout, commands, has_curl};
+use crate::support::checkout::{Checkout, commands};
 use crate::support::run::{Running, spawn};
+use crate::support::skip::has_curl;
 use crate::support::{package_dir, wait_until};
 
 const DEMO: &str = "scripts/demo.sh";
@@ -37,9 +38,9 @@ struct Terminal {
 }
 
 impl Terminal {
-    fn open() -> Terminal {
-        let checkout = Checkout::create();
-        Terminal { shell: spawn(checkout.command(&["bash", "-c", SHELL])), commands: 0, checkout }
+    fn open() -> Option<Terminal> {
+        let checkout = has_curl().then(Checkout::create)??;
+        Some(Terminal { shell: spawn(checkout.command(&["bash", "-c", SHELL])), commands: 0, checkout })
     }
 
     /// Runs a command, and returns its output and exit status.
@@ -77,22 +78,14 @@ fn is_empty(directory: &Path) -> bool {
 }
 
 #[test]
-fn the_quick_start_and_the_demo_work_as_printed() {
-    if !has_curl() {
-        return;
-    }
-    run_the_quick_start();
-    run_the_hints_and_kill_the_demo();
-}
-
-fn run_the_quick_start() {
+fn the_quick_start_works_as_printed() {
     let readme = read("README.md");
     assert!(readme.contains(&format!("<{WEB_UI}> | `{DEMO}` |")), "README.md does not link to {WEB_UI}");
     let commands = commands("README.md", "Quick start");
     assert_eq!(commands.len(), 1 + STEPS.len(), "update STEPS to match the README: {commands:#?}");
     assert_eq!(commands[0].split("  #").next().map(str::trim_end), Some(DEMO));
 
-    let mut terminal = Terminal::open();
+    let Some(mut terminal) = Terminal::open() else { return };
     terminal.start_demo();
     assert!(terminal.run(&format!("curl -fsS -H 'Accept: text/html' {WEB_UI}")).contains("<html"));
     for (command, (prefix, expected)) in commands[1..].iter().zip(STEPS) {
@@ -106,8 +99,9 @@ fn run_the_quick_start() {
     assert!(is_empty(&terminal.checkout.root.join("tmp")), "temporary files were left behind");
 }
 
-fn run_the_hints_and_kill_the_demo() {
-    let mut terminal = Terminal::open();
+#[test]
+fn the_hints_of_the_demo_work_and_its_servers_end_with_it() {
+    let Some(mut terminal) = Terminal::open() else { return };
     // The hints must override the settings for another cluster, and work in any directory.
     terminal.run("export SYNCNET_SERVERS=127.0.0.1:1 SYNCNET_TLS=sha256:$(printf %064d 0)");
     let output = terminal.start_demo();
@@ -134,6 +128,6 @@ fn run_the_hints_and_kill_the_demo() {
 #[test]
 fn ci_runs_the_test_command_of_the_readme() {
     assert!(read("README.md").contains("| Run the tests | `cargo test` |"));
-    assert!(read("scripts/check").contains("step tests cargo test"));
+    assert!(read("scripts/check").contains("tests cargo test --locked --no-fail-fast\n"));
     assert!(read(".ci/run").contains("scripts/check"));
 }

@@ -11,6 +11,7 @@ use std::time::Duration;
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::support::cluster::{Cluster, Options, current_build};
+use crate::support::environment::isolated;
 use crate::support::run::{RunOutput, run, spawn};
 use crate::support::terminal::spawn_on_terminal;
 use crate::support::{package_dir, wait_until};
@@ -40,7 +41,7 @@ impl Tree {
     }
 
     fn command(&self, script: &str, args: &[&str]) -> Command {
-        let mut command = Command::new(self.root.join("scripts").join(script));
+        let mut command = isolated(self.root.join("scripts").join(script));
         // The scripts must work from any directory.
         command.args(args).current_dir("/").env("SYNCNET_BIN", current_build());
         command
@@ -114,7 +115,7 @@ fn the_scripts_work_through_a_symlink() {
     let tree = Tree::new();
     let link = tree.cluster.path("stop");
     symlink(tree.root.join("scripts/stop_all_servers.sh"), &link).expect("a writable directory");
-    let mut command = Command::new(link);
+    let mut command = isolated(link);
     command.env("CDPATH", tree.cluster.path(""));
     let ran = run(command, "").code(0);
     assert!(ran.stdout.starts_with("Nothing to stop"), "{ran:?}");
@@ -135,7 +136,7 @@ fn a_failed_start_is_rolled_back_and_reported() {
 #[test]
 fn a_stale_pid_file_does_not_kill_an_unrelated_process() {
     let tree = Tree::new();
-    let mut bystander = Command::new("sleep").arg("60").spawn().expect("sleep");
+    let mut bystander = isolated("sleep").arg("60").spawn().expect("sleep");
     fs::create_dir_all(tree.root.join("run")).expect("a writable directory");
     fs::write(tree.root.join("run/server1.pid"), bystander.id().to_string()).expect("a writable directory");
     tree.run("stop_all_servers.sh", &[]).code(0);
@@ -151,7 +152,7 @@ fn a_stale_pid_file_does_not_kill_an_unrelated_process() {
 fn another_cluster_on_the_same_ports_is_not_reported_as_started() {
     let mut tree = Tree::new();
     tree.cluster.launch_all();
-    tree.cluster.await_leader("server3");
+    tree.cluster.await_healthy();
     let failed = tree.run("start_all_servers.sh", &["--wait", "60"]).code(1);
     assert!(failed.stderr.contains("exited with code 3") && !failed.stdout.contains("HEALTHY"), "{failed:?}");
 }
@@ -166,7 +167,7 @@ fn closing_the_terminal_stops_only_a_foreground_server_without_nohup() {
     ] {
         let tree = Tree::new();
         // The tests themselves may run under nohup.
-        let mut shell = Command::new("env");
+        let mut shell = isolated("env");
         shell.args(["--default-signal=HUP", "bash", "--norc", "-i"]).current_dir(&tree.root);
         let (mut shell, mut terminal) =
             spawn_on_terminal(shell.env("SYNCNET_BIN", current_build()).env("HOME", &tree.root));

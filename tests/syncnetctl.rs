@@ -7,10 +7,12 @@ use std::process::{Command, Output, Stdio};
 use syncnet::model::Response;
 use syncnet::protocol::native::encode_response;
 
+use crate::support::environment::isolated;
+
 /// Returns a command that runs in `dir`, isolated from the user's settings.
 fn syncnetctl(dir: &tempfile::TempDir, args: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_syncnetctl"));
-    command.args(args).current_dir(dir).env_clear().env("HOME", dir.path());
+    let mut command = isolated(env!("CARGO_BIN_EXE_syncnetctl"));
+    command.args(args).current_dir(dir).env("HOME", dir.path());
     command
 }
 
@@ -90,9 +92,9 @@ fn usage_errors_raise_no_alarm_and_point_to_the_help() {
 
 #[test]
 fn send_with_an_id_needs_a_persistent_key() {
-    let mut send = Command::new(env!("CARGO_BIN_EXE_syncnet"));
+    let mut send = isolated(env!("CARGO_BIN_EXE_syncnet"));
     send.args(["send", "--id", "x", "--timeout", "0.1", "-u", "ann", "-s", &unused_address(), "ops", "hi"]);
-    expect(&send.env_clear().env("HOME", "/dev/null").output().unwrap(), 2, "", "SYNCNET_KEY_FILE");
+    expect(&send.env("HOME", "/dev/null").output().unwrap(), 2, "", "SYNCNET_KEY_FILE");
 }
 
 #[test]
@@ -127,8 +129,8 @@ fn an_idle_program_exits_when_its_pipe_closes() {
     drop(lines);
     assert_eq!(watch.wait().unwrap().code(), Some(0));
 
-    let mut tail = Command::new(env!("CARGO_BIN_EXE_syncnet"));
-    tail.args(["tail", "-s", &unused_address(), "ops"]).env_clear();
+    let mut tail = isolated(env!("CARGO_BIN_EXE_syncnet"));
+    tail.args(["tail", "-s", &unused_address(), "ops"]);
     let mut tail = tail.stdout(Stdio::piped()).spawn().unwrap();
     drop(tail.stdout.take());
     assert_eq!(tail.wait().unwrap().code(), Some(0));

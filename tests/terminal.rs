@@ -8,6 +8,7 @@ mod history;
 mod threads;
 
 use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
 use crate::support::terminal::Terminal;
 
 /// Starts the chat as the given user.
@@ -325,7 +326,7 @@ fn slash_commands_work() {
 
 /// Starts a chat with no reachable server, on the given terminal type.
 fn offline_chat(terminal: &str) -> Terminal {
-    let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_syncnet"));
+    let mut command = isolated(env!("CARGO_BIN_EXE_syncnet"));
     command.args(["-s", "127.0.0.1:1", "-u", "ann"]).env("TERM", terminal);
     Terminal::start(&command)
 }
@@ -333,8 +334,8 @@ fn offline_chat(terminal: &str) -> Terminal {
 #[test]
 fn the_chat_can_be_recorded_with_tee() {
     let cluster = cluster_with_room();
-    let chat = format!("{} ops | tee chat.log", env!("CARGO_BIN_EXE_syncnet"));
-    let mut command = cluster.command("/bin/sh", &["-c", &chat]);
+    let chat = r#""$0" ops | tee chat.log"#;
+    let mut command = cluster.command("/bin/sh", &["-c", chat, env!("CARGO_BIN_EXE_syncnet")]);
     command.env("TERM", "xterm").env("SYNCNET_USER", "ann").env("SYNCNET_KEY_FILE", cluster.path("ann.key"));
     let mut ann = Terminal::start(&command);
     ann.expect_text("you are in ops");
@@ -375,11 +376,11 @@ fn times_are_local_on_a_terminal_and_utc_in_a_pipe() {
 
 #[test]
 fn suspending_and_resuming_preserves_the_prompt() {
-    let mut command = std::process::Command::new("sh");
-    command.arg("-i").env("TERM", "xterm").env("PS1", "$ ");
+    let mut command = isolated("sh");
+    command.arg("-i").env("TERM", "xterm").env("PS1", "$ ").env("CHAT", env!("CARGO_BIN_EXE_syncnet"));
     let mut shell = Terminal::start(&command);
     shell.expect_text("$");
-    shell.send_keys(format!("{} -s 127.0.0.1:1 -u ann\r", env!("CARGO_BIN_EXE_syncnet")));
+    shell.send_keys("\"$CHAT\" -s 127.0.0.1:1 -u ann\r");
     for stops in 1..=5 {
         shell.expect_prompt(if stops == 1 { "" } else { "half a line" });
         if stops == 1 {

@@ -638,6 +638,25 @@ fn an_unlisted_unwrap_is_detected() {
     assert_eq!(panics(&File::new("src/x.rs", allowed)), Vec::<usize>::new());
 }
 
+// --- Programs that tests start --------------------------------------------------------------------
+
+/// The simulator shares no code with the other tests, and runs only Git.
+const MAY_CREATE_COMMANDS: &[&str] = &["tests/support/environment.rs", "tests/simulator.rs"];
+
+fn inherited_environment(file: &File) -> Vec<String> {
+    let lines = (1..).zip(file.code.lines()).filter(|(_, line)| line.contains("Command::new("));
+    let lines = lines.filter(|_| !MAY_CREATE_COMMANDS.contains(&&*file.path));
+    lines
+        .map(|(line, _)| format!("{}:{line}: use `isolated`, so that the user's environment has no effect", file.path))
+        .collect()
+}
+
+#[test]
+fn tests_start_programs_without_the_users_environment() {
+    assert_eq!(inherited_environment(&File::new("tests/x.rs", "fn f() { Command::new(\"curl\"); }")).len(), 1);
+    enforce(&files(&["tests"]), inherited_environment);
+}
+
 // --- The source scanner --------------------------------------------------------------------------
 
 #[test]

@@ -2,8 +2,9 @@
 
 use std::fs;
 
-use crate::support::checkout::{Checkout, commands, has_curl};
+use crate::support::checkout::{Checkout, commands};
 use crate::support::package_dir;
+use crate::support::skip::has_curl;
 use crate::support::terminal::Terminal;
 
 const START: &str = "scripts/start_all_servers.sh";
@@ -20,17 +21,17 @@ struct Shell {
 }
 
 impl Shell {
-    fn open() -> Shell {
-        let checkout = Checkout::create();
+    fn open() -> Option<Shell> {
+        let checkout = Checkout::create()?;
         let terminal =
             Terminal::start(checkout.command(&["bash", "-c", SHELL]).env("TERM", "xterm").env("NO_COLOR", "1"));
-        Shell { terminal, commands: 0, _checkout: checkout }
+        Some(Shell { terminal, commands: 0, _checkout: checkout })
     }
 
-    fn with_cluster() -> Shell {
-        let mut shell = Shell::open();
+    fn with_cluster() -> Option<Shell> {
+        let mut shell = Shell::open()?;
         shell.run(&format!("{START} && export PATH=$PWD/target/release:$PATH"), 0, &["HEALTHY"]);
-        shell
+        Some(shell)
     }
 
     /// Runs a command while `user` operates it. Checks its exit status and output, and returns the output.
@@ -62,7 +63,7 @@ fn the_workflow_of_the_readme_works_as_printed() {
     let [path, start, chat, pipe, open, kill, watch, alerts, resolve, tail, stop] = &lines[..] else {
         panic!("update the test to match the README: {lines:#?}")
     };
-    let mut shell = Shell::open();
+    let Some(mut shell) = Shell::open() else { return };
     // The quick start has built the demo, and nothing may build again.
     shell.run("cargo build --profile demo && echo 'exit 1' >tools/cargo", 0, &[]);
     shell.run(path, 0, &[]);
@@ -93,7 +94,7 @@ fn the_workflow_of_the_readme_works_as_printed() {
 
 #[test]
 fn the_failover_test_of_the_manual_works_as_printed() {
-    let mut shell = Shell::open();
+    let Some(mut shell) = Shell::open() else { return };
     let lines = commands("docs/operations.md", "Test a failover");
     let output: String = lines.iter().map(|line| shell.run(line, 0, &[])).collect();
     assert_eq!(output.matches("server3 started").count(), 3, "{output}");
@@ -105,7 +106,7 @@ fn the_crontab_line_of_the_manual_works_under_cron_through_a_leader_kill() {
     if !has_curl() {
         return;
     }
-    let mut shell = Shell::with_cluster();
+    let Some(mut shell) = Shell::with_cluster() else { return };
     let page = fs::read_to_string(package_dir().join("docs/monitors.md")).unwrap();
     let line = page
         .lines()
@@ -125,7 +126,7 @@ fn the_crontab_line_of_the_manual_works_under_cron_through_a_leader_kill() {
 
 #[test]
 fn settings_and_backups_work_on_the_cluster_of_the_start_scripts() {
-    let mut shell = Shell::with_cluster();
+    let Some(mut shell) = Shell::with_cluster() else { return };
     let set = "syncnetctl config set failure_timeout 10s && syncnetctl config set election lcr && syncnetctl status";
     let output = shell.run(set, 0, &["failure_timeout = 10s"]);
     assert!(!output.contains("in force"), "{output}");

@@ -1,10 +1,9 @@
 //! Compares the runs of cron schedules with those that Python's croniter and the system's time zone database give.
 
-use std::process::Command;
-
 use syncnet::internals::next_cron_run;
 
 use super::{PYTHON, is_installed};
+use crate::support::environment::isolated;
 use crate::support::run::run;
 
 /// Prints the runs of 2025 in Unix seconds, a line for each zone. Releases of croniter differ at clock changes, so it gets no
@@ -46,7 +45,7 @@ fn a_year_of_runs_agrees_with_croniter() {
     let monthly = ["0 0 1 * *", "30 4 31 * *", "0 6 1,15 * 5", "0 12 1 */3 *", "45 23 28-31 feb-apr *", "0 1 L * *"];
     let others = ["@daily", "@weekly", "@monthly", "30 2 * * *", "30 1,23 * * *", "10 */2 * * *"];
     for expression in weekdays.into_iter().chain(monthly).chain(others) {
-        let mut python = Command::new(PYTHON);
+        let mut python = isolated(PYTHON);
         python.args(["-c", SCRIPT, expression]).args(ZONES);
         let output = run(python, "").code(0);
         assert_eq!(output.stdout.lines().count(), ZONES.len(), "{output:?}");

@@ -1,7 +1,6 @@
 //! Other implementations receive what the cluster sends: the library of Standard Webhooks, and a real ntfy.
 
 use std::fs;
-use std::process::Command;
 
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -9,7 +8,8 @@ use sha2::{Digest, Sha256};
 use super::{PYTHON, is_installed};
 use crate::ntfy::servers::{command, find_ntfy};
 use crate::processes::delivery::{attach_ann, call, endpoint, single_server};
-use crate::support::cluster::tcp_port;
+use crate::support::environment::isolated;
+use crate::support::ports::tcp_port;
 use crate::support::receiver::Receiver;
 use crate::support::run::{run, spawn};
 use crate::support::{package_dir, wait_until};
@@ -31,7 +31,7 @@ fn the_standard_library_verifies_a_webhook_and_rejects_a_changed_one() {
     let request = receiver.expect("café", 200);
     let secret = fs::read_to_string(cluster.path("hook.secret")).unwrap();
     let verify = |body: &str| {
-        let mut python = Command::new(PYTHON);
+        let mut python = isolated(PYTHON);
         let check =
             "s, b, h = json.load(sys.stdin); print(ascii(standardwebhooks.Webhook(s).verify(b, h)['data']['text']))";
         python.args(["-c", &format!("{import}; {check}")]);
@@ -57,7 +57,7 @@ fn ntfy_relays_a_wake_up_call_and_shows_a_webhook() {
     let ann = attach_ann(&cluster, &json!({"endpoint": "iphone", "recipient": "https://Chat.example.org/"}));
 
     let hash = hex::encode(Sha256::digest(format!("https://Chat.example.org/{}", ann.topic)));
-    let mut curl = Command::new("curl");
+    let mut curl = isolated("curl");
     curl.args([
         "-sN",
         "--retry",

@@ -3,14 +3,15 @@
 use std::fs;
 use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt;
-use std::process::Command;
 
 use serde_json::{Value, json};
 
 use super::{PYTHON, is_installed};
 use crate::processes::delivery::{ctl, launch};
 use crate::processes::paging::Team;
-use crate::support::cluster::{Cluster, Options, tcp_port};
+use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
+use crate::support::ports::tcp_port;
 use crate::support::run::{run, spawn};
 use crate::support::{package_dir, wait_until};
 
@@ -46,8 +47,8 @@ fn start_server(url: &str) -> Cluster {
 fn await_pages(url: &str, expected: [&str; 4]) -> Vec<Value> {
     let mut pages = Vec::new();
     wait_until(&format!("the services have {expected:?}"), || {
-        let mut curl = Command::new("curl");
-        curl.args(["-sS", "--noproxy", "*", &format!("{url}/state")]);
+        let mut curl = isolated("curl");
+        curl.args(["-sS", &format!("{url}/state")]);
         let state: Value = serde_json::from_str(&run(curl, "").code(0).stdout).unwrap();
         assert_eq!(state["rejected"], json!([]));
         pages = state["pages"].as_array().unwrap().clone();
@@ -65,7 +66,7 @@ fn each_preset_pages_for_a_long_alert_and_ends_the_page_where_it_can() {
     if !is_installed(PYTHON, &["--version"]) || !is_installed("curl", &["--version"]) {
         return;
     }
-    let (port, mut mock) = (tcp_port(), Command::new(PYTHON));
+    let (port, mut mock) = (tcp_port(), isolated(PYTHON));
     mock.arg(package_dir().join("tests/foreign/paging_services.py")).args(["127.0.0.1", &port.to_string()]);
     let (_mock, url) = (spawn(mock), format!("http://127.0.0.1:{port}"));
     wait_until("the mock listens", || TcpStream::connect(("127.0.0.1", port)).is_ok());

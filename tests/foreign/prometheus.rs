@@ -1,13 +1,14 @@
 //! A real Prometheus and Alertmanager: the Watchdog as a job monitor, silences and inhibition.
 
 use std::fs;
-use std::process::Command;
 
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
 use super::{alertmanager, is_installed};
-use crate::support::cluster::{Cluster, Options, tcp_port};
+use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
+use crate::support::ports::tcp_port;
 use crate::support::run::{Running, run, spawn};
 use crate::support::{package_dir, wait_until};
 
@@ -18,7 +19,7 @@ fn start_alertmanager(cluster: &Cluster, configuration: &str) -> Option<(Running
     is_installed(argv[0], &[&argv[1..], &["--version"]].concat()).then_some(())?;
     fs::write(cluster.path("alertmanager.yml"), configuration).unwrap();
     let address = format!("127.0.0.1:{}", tcp_port());
-    let mut command = Command::new(argv[0]);
+    let mut command = isolated(argv[0]);
     command.current_dir(cluster.path("")).args(&argv[1..]);
     command.args(["--config.file=alertmanager.yml", "--storage.path=alertmanager", "--cluster.listen-address="]);
     command.arg(format!("--web.listen-address={address}"));
@@ -65,7 +66,7 @@ fn stopping_prometheus_opens_an_alert_and_starting_it_resolves_it_across_a_failo
     );
     fs::write(cluster.path("prometheus.yml"), configuration).unwrap();
     let start_prometheus = |cluster: &Cluster| {
-        let mut command = Command::new(&program);
+        let mut command = isolated(&program);
         command.current_dir(cluster.path("")).arg(format!("--web.listen-address=127.0.0.1:{}", tcp_port()));
         // An alert ends four resend delays after it was last sent.
         command.args([
@@ -107,7 +108,7 @@ fn silenced_and_inhibited_alerts_leave_no_alert_open() {
     );
     let Some((_alertmanager, address)) = start_alertmanager(&cluster, &configuration) else { return };
     let post = |path: &str, body: Value| {
-        let mut curl = Command::new("curl");
+        let mut curl = isolated("curl");
         curl.args(["-fsS", "--retry", "20", "--retry-connrefused", "--retry-delay", "1", "--json", &body.to_string()]);
         curl.arg(format!("http://{address}/api/v2/{path}"));
         run(curl, "").code(0);

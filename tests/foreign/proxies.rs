@@ -13,7 +13,9 @@ use std::time::{Duration, Instant};
 use rustix::process::Signal;
 
 use super::is_installed;
-use crate::support::cluster::{Cluster, Options, tcp_port};
+use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
+use crate::support::ports::tcp_port;
 use crate::support::relay::launch_with_relays;
 use crate::support::run::{RunOutput, Running, run, spawn};
 use crate::support::{TIMEOUT, package_dir, wait_until};
@@ -22,7 +24,7 @@ use crate::support::{TIMEOUT, package_dir, wait_until};
 fn proxy_command(name: &str) -> Option<Command> {
     let unpacked = package_dir().join("target/foreign/usr/sbin").join(name);
     let program = if unpacked.exists() { unpacked.to_string_lossy().into_owned() } else { format!("/usr/sbin/{name}") };
-    (is_installed("curl", &["--version"]) && is_installed(&program, &["-v"])).then(|| Command::new(program))
+    (is_installed("curl", &["--version"]) && is_installed(&program, &["-v"])).then(|| isolated(program))
 }
 
 /// Starts a proxy and waits until it listens.
@@ -53,8 +55,8 @@ fn configure_nginx(nginx: &mut Command, cluster: &Cluster, configuration: &str) 
 }
 
 fn curl_command(args: &[&str]) -> Command {
-    let mut curl = Command::new("curl");
-    curl.args(["-sS", "--noproxy", "*", "-m", "60"]).args(args);
+    let mut curl = isolated("curl");
+    curl.args(["-sS", "-m", "60"]).args(args);
     curl
 }
 
@@ -258,7 +260,7 @@ fn the_example_serves_the_cluster(name: &str) -> Option<(Cluster, Example)> {
     proxy_command(name)?;
     let mut cluster = cluster_for_the_examples();
     cluster.launch_all();
-    cluster.await_leader("server3");
+    cluster.await_healthy();
     let base = "https://www.example.org/chat";
     let (live, ops) = (format!("{base}/livez"), format!("{base}/ops"));
     let wrong_ca = Example::start(name, &cluster, "other/ca.crt");
@@ -295,7 +297,7 @@ fn the_example_serves_the_cluster(name: &str) -> Option<(Cluster, Example)> {
     let configuration = fs::read_to_string(cluster.path("cluster.toml")).unwrap();
     fs::write(cluster.path("cluster.toml"), configuration.replace(base, "https://chat.example.org")).unwrap();
     cluster.launch_all();
-    cluster.await_leader("server3");
+    cluster.await_healthy();
     cluster.kill("server1");
     let proxy = Example::start(name, &cluster, "tls/ca.crt");
     proxy.serves_the_api(&cluster, "https://chat.example.org", "root");

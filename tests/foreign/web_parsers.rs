@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::io::Write;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::sync::Once;
 
 use jiff::Timestamp;
@@ -21,7 +21,9 @@ use syncnet::types::{Lamport, RoomId};
 use syncnet::util::plain_text::without_sequences;
 use syncnet::util::rng::Rng;
 
-use crate::support::{package_dir, skip_outside_ci};
+use crate::support::environment::{isolated, toolchain};
+use crate::support::package_dir;
+use crate::support::skip::is_installed;
 
 const INPUTS_PER_PATTERN: usize = 600;
 const SPACE: &str = "{ | | |  |\t|\u{a0}}";
@@ -43,18 +45,18 @@ fn generate(pattern: &str, rng: &mut Rng) -> String {
 fn run_in_node(request: &Value) -> Vec<Value> {
     static DEFINITIONS: Once = Once::new();
     DEFINITIONS.call_once(|| {
-        assert!(Command::new(package_dir().join("scripts/test/web_definitions.sh")).status().unwrap().success());
+        assert!(toolchain(package_dir().join("scripts/test/web_definitions.sh")).status().unwrap().success());
     });
     let script = package_dir().join("tests/page/parsers.mjs");
-    let mut node = Command::new("node").arg(script).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+    let mut node = isolated("node").arg(script).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
     node.stdin.take().unwrap().write_all(request.to_string().as_bytes()).unwrap();
     serde_json::from_slice(&node.wait_with_output().unwrap().stdout).expect("results from Node.js")
 }
 
 /// Asserts that the web UI's `parser` returns the same as `rust`, which returns null for an input that it rejects.
 fn compare(parser: &str, context: Value, patterns: &[&str], rust: impl Fn(&str) -> Value) {
-    if Command::new("node").arg("--version").output().is_err() {
-        return skip_outside_ci("Node.js is not installed");
+    if !is_installed("node", &["--version"]) {
+        return;
     }
     let seed = std::env::var("SYNCNET_PARSER_SEED").map_or(1, |seed| seed.parse().expect("a numeric seed"));
     let (mut rng, mut inputs) = (Rng::new(seed), BTreeSet::new());

@@ -9,8 +9,11 @@ use std::process::Command;
 
 use tempfile::TempDir;
 
-use crate::support::cluster::{Cluster, Options, tcp_port};
+use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
+use crate::support::ports::tcp_port;
 use crate::support::run::{Running, run, spawn};
+use crate::support::skip::{Skip, skip};
 use crate::support::{package_dir, wait_until};
 
 /// Tokens in ntfy's format. The first is also SyncNet's cluster token.
@@ -108,14 +111,14 @@ pub fn find_ntfy() -> Option<PathBuf> {
     };
     let found = directories.map(|directory| directory.join("ntfy")).find(can_serve);
     if found.is_none() {
-        crate::support::skip("the comparison needs ntfy: scripts/test/install_ntfy.sh installs it");
+        skip(Skip::NoNtfy);
     }
     found
 }
 
 /// Returns a command that inherits none of the user's ntfy settings.
 pub fn command(program: &Path, directory: &Path) -> Command {
-    let mut command = Command::new(program);
-    command.env_clear().env("HOME", directory).current_dir(directory);
+    let mut command = isolated(program);
+    command.env("HOME", directory).current_dir(directory);
     command
 }

@@ -9,6 +9,8 @@ try {
     let result;
     try {
       const skipped = await (await import(`./${scene}.mjs`)).default();
+      if (skipped && process.env.CI === "true") throw new Error(`CI must not skip this scenario: ${skipped}`);
+      if (skipped) console.error(`SKIPPED ${scene}: ${skipped}`);
       result = skipped ? `skipped, because ${skipped}` : `ok, ${Math.round((Date.now() - began) / 1000)} s`;
     } catch (error) {
       console.error(error);

@@ -13,8 +13,8 @@ export const [modules, syncnetd, chromium, firefox, pictures] = process.argv.sli
 const PATIENCE = 20_000;
 
 // Below the ephemeral range, from which any client could take a port before its server binds it, or while it restarts.
-// Browsers block 10080.
-const PORTS = [10_100, 32_000];
+// The Rust tests use the ports below these.
+const PORTS = [28_000, 32_000];
 const assigned_ports = new Set();
 
 /** Returns free ports that no earlier call has returned. */

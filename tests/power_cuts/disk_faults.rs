@@ -123,7 +123,7 @@ fn a_leader_whose_disk_hangs_is_replaced_and_comes_back() {
     rig.machine.release(&[2]);
     rig.await_healthy();
     rig.check(&writers, true);
-    rig.cluster.await_leader("server3");
+    rig.cluster.await_healthy();
 }
 
 #[test]

@@ -2,7 +2,6 @@
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -14,6 +13,8 @@ use fuser::{
 
 use super::disk::{Directory, Disk, File, Node, PAGE};
 use super::machine::{DiskOperation, Machine};
+use crate::support::environment::isolated;
+use crate::support::skip::{Skip, skip};
 
 /// Disables kernel caching, which would return stale data after a power cut.
 const TTL: Duration = Duration::ZERO;
@@ -38,7 +39,8 @@ pub fn mount(machine: &Arc<Machine>, drive: usize, path: &Path) -> Option<Mount>
         Err(error) => {
             let reason = skip_reason();
             assert!(reason.is_some(), "mount failed although FUSE is available: {error}");
-            crate::support::skip_outside_ci(&format!("{}: {error}", reason.unwrap_or_default()));
+            println!("{}: {error}", reason.unwrap_or_default());
+            skip(Skip::NoFuse);
             None
         }
     }
@@ -54,7 +56,7 @@ impl Drop for Mount {
     fn drop(&mut self) {
         // The mount can be busy, because a process that another test is spawning holds copies of all descriptors. Without
         // root this fails, and the session detaches the mount through `fusermount3`.
-        let _ = Command::new("umount").args(["--lazy", "--no-canonicalize"]).arg(&self.path).output();
+        let _ = isolated("umount").args(["--lazy", "--no-canonicalize"]).arg(&self.path).output();
     }
 }
 

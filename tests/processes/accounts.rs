@@ -72,7 +72,7 @@ fn a_login_survives_the_failure_of_any_server() {
         let ann = TestUser { cluster: &cluster, name: "ann", server: "server1" };
         ann.run(&["send", "ops", &format!("without {server}")]).code(0);
         cluster.launch(server);
-        cluster.await_leader("server3");
+        cluster.await_healthy();
     }
     let bob = TestUser { cluster: &cluster, name: "bob", server: "server2" };
     let read = bob.run(&["tail", "--json", "--no-follow", "ops"]).code(0);

@@ -12,6 +12,7 @@ use syncnet::protocol::native::{decode_response, encode_request};
 use syncnet::protocol::wire::frame::{Split, split};
 
 use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
 use crate::support::run::{RunOutput, run, spawn};
 use crate::support::terminal::Terminal;
 use crate::support::wait_until;
@@ -193,9 +194,7 @@ fn a_closed_tls_cluster_requires_the_secret() {
 fn old_copies_and_other_clusters_do_not_continue_a_backup() {
     let mut cluster = Cluster::start(single_server(""));
     cluster.stop("server1");
-    assert!(
-        Command::new("cp").arg("-a").args([cluster.path("server1"), cluster.path("old")]).status().unwrap().success()
-    );
+    assert!(isolated("cp").arg("-a").args([cluster.path("server1"), cluster.path("old")]).status().unwrap().success());
     cluster.launch("server1");
     post(&cluster, 3, 10);
     create(&cluster);

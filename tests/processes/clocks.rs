@@ -1,21 +1,22 @@
 //! Servers whose wall clock is a year ahead, through libfaketime.
 
 use std::fs;
-use std::process::Command;
 use std::time::Duration;
 
 use jiff::Timestamp;
 
 use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
 use crate::support::run::{RunOutput, run};
+use crate::support::skip::{Skip, skip};
 use crate::support::wait_until;
 
 /// Returns the library that `faketime` preloads. The program itself would stay as the server's parent.
 pub fn libfaketime() -> Option<String> {
     // The program fails if a killed process with the same pid has left the library's semaphore behind.
     for _ in 0..20 {
-        let Ok(output) = Command::new("faketime").args(["-m", "-f", "+0", "printenv", "LD_PRELOAD"]).output() else {
-            crate::support::skip_outside_ci("faketime is not installed");
+        let Ok(output) = isolated("faketime").args(["-m", "-f", "+0", "printenv", "LD_PRELOAD"]).output() else {
+            skip(Skip::NotInstalled("faketime"));
             return None;
         };
         if output.status.success() {

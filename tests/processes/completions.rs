@@ -1,9 +1,10 @@
 //! Tests the completion scripts in real shells, by typing a line and pressing Tab.
 
 use std::fs;
-use std::process::Command;
 
+use crate::support::environment::isolated;
 use crate::support::run::run;
+use crate::support::skip::is_installed;
 
 /// What is typed before Tab, and the line after it, without a trailing space or slash.
 const CASES: &[(&str, &str)] = &[
@@ -45,10 +46,7 @@ zpty -d shell
 
 /// Checks the cases. `typist` is a command that appends each completed input line to the file `lines`.
 fn check(shell: &str, typist: &[&str]) {
-    if let Some(missing) =
-        [shell, typist[0]].into_iter().find(|name| Command::new(name).arg("--version").output().is_err())
-    {
-        crate::support::skip_outside_ci(&format!("{missing} is not installed"));
+    if ![shell, typist[0]].into_iter().all(|name| is_installed(name, &["--version"])) {
         return;
     }
     let directory = tempfile::tempdir().expect("a directory");
@@ -57,12 +55,12 @@ fn check(shell: &str, typist: &[&str]) {
         fs::write(directory.path().join(file), "").expect("a writable directory");
     }
     for program in ["syncnet", "syncnetctl", "syncnetd"] {
-        let mut generate = Command::new(env!("CARGO_BIN_EXE_syncnetctl"));
+        let mut generate = isolated(env!("CARGO_BIN_EXE_syncnetctl"));
         generate.args(["completions", shell, program]);
         fs::write(directory.path().join(format!("_{program}")), run(generate, "").code(0).stdout)
             .expect("a writable directory");
     }
-    let mut command = Command::new(typist[0]);
+    let mut command = isolated(typist[0]);
     command.args(&typist[1..]).current_dir(&directory).env("HOME", directory.path()).env("TERM", "xterm");
     run(command, &CASES.iter().map(|(typed, _)| format!("{typed}\n")).collect::<String>()).code(0);
     let lines = fs::read_to_string(directory.path().join("lines")).expect("the completed lines");
@@ -102,7 +100,7 @@ fn fish_completes_commands_options_and_values() {
 fn an_unknown_shell_or_program_is_a_usage_error() {
     for (args, cause) in [(&[][..], "missing shell"), (&["csh"], "unknown shell"), (&["bash", "ls"], "unknown program")]
     {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_syncnetctl"));
+        let mut command = isolated(env!("CARGO_BIN_EXE_syncnetctl"));
         command.arg("completions").args(args);
         let ran = run(command, "").code(2);
         assert!(ran.stderr.contains(cause) && ran.stdout.is_empty(), "{ran:?}");

@@ -9,7 +9,9 @@ use std::time::Duration;
 use serde_json::Value;
 
 use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
 use crate::support::run::{run, spawn};
+use crate::support::skip::{Skip, skip};
 use crate::support::wait_until;
 
 const KILL_ORDER: [&str; 3] = ["server1", "server2", "server3"];
@@ -125,7 +127,7 @@ fn without_a_quorum_writes_fail_and_stale_reads_work() {
     cluster.syncnet(&["tail", "--timeout", "1", "--no-follow", "ops"], "").code(3);
 
     cluster.launch_all();
-    cluster.await_leader("server3");
+    cluster.await_healthy();
     cluster.syncnet(&["send", "ops", "after"], "").code(0);
     assert_eq!(cluster.messages("server1", "ops").texts("text"), ["before", "after"]);
 }
@@ -357,7 +359,7 @@ fn a_server_that_its_peers_cannot_reach_does_not_start() {
 
 #[test]
 fn unwritable_output_is_handled() {
-    let syncnetd = || Command::new(env!("CARGO_BIN_EXE_syncnetd"));
+    let syncnetd = || isolated(env!("CARGO_BIN_EXE_syncnetd"));
     let full = fs::OpenOptions::new().write(true).open("/dev/full").expect("/dev/full");
     let output = syncnetd().arg("--version").stdout(full).output().expect("syncnetd");
     let text = String::from_utf8_lossy(&output.stderr);
@@ -370,7 +372,7 @@ fn unwritable_output_is_handled() {
     for program in [env!("CARGO_BIN_EXE_syncnetd"), env!("CARGO_BIN_EXE_syncnet")] {
         let (reader, writer) = std::io::pipe().expect("a pipe");
         drop(reader);
-        let status = Command::new(program).arg("--no-such-option").stderr(writer).status().expect("a program");
+        let status = isolated(program).arg("--no-such-option").stderr(writer).status().expect("a program");
         assert_eq!(status.code(), Some(2), "{program}");
     }
 }
@@ -380,14 +382,14 @@ fn unwritable_output_is_handled() {
 fn in_namespaces(hosts: &Path, script: &str, program: &str) -> Option<Command> {
     let command = |script: &str| {
         let script = format!("ip link set lo up && mount --bind \"$1\" /etc/hosts && {script}");
-        let mut command = Command::new("unshare");
+        let mut command = isolated("unshare");
         command.args(["-rnmpf", "--kill-child", "sh", "-c", &script, program]).arg(hosts);
         command
     };
     if command("true").output().is_ok_and(|tried| tried.status.success()) {
         return Some(command(script));
     }
-    crate::support::skip("cannot create namespaces");
+    skip(Skip::NoNamespaces);
     None
 }
 
@@ -434,9 +436,9 @@ fn the_demo_runs_a_cluster_until_it_is_stopped() {
 fn a_server_without_a_configuration_suggests_the_demo() {
     let dir = tempfile::tempdir().expect("a directory");
     if Path::new(syncnet::config::SYSTEM_CONFIG).exists() {
-        return crate::support::skip("this machine has a configuration");
+        return skip(Skip::InstalledCluster);
     }
-    let mut command = Command::new(env!("CARGO_BIN_EXE_syncnetd"));
+    let mut command = isolated(env!("CARGO_BIN_EXE_syncnetd"));
     command.current_dir(&dir);
     let ran = run(command, "").code(2);
     assert!(ran.stderr.contains("syncnetctl demo"), "{ran:?}");

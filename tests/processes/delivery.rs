@@ -246,7 +246,7 @@ fn an_alert_arrives_within_thirty_seconds_if_only_the_uplink_of_the_leader_is_cu
         assert!(acknowledged.elapsed() < Duration::from_secs(30), "{:?}", acknowledged.elapsed());
     });
     assert!(cluster.log("server3").contains("server1 sends to it instead"), "{}", cluster.log("server3"));
-    cluster.await_leader("server3");
+    cluster.await_healthy();
 }
 
 #[test]

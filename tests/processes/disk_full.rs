@@ -3,10 +3,11 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
 use crate::support::run::Running;
+use crate::support::skip::{Skip, skip};
 use crate::support::wait_until;
 
 /// Size of the data file system in MiB: a few 1 MiB segments, plus the reserve that the server leaves free.
@@ -20,10 +21,10 @@ fn mount_script(size_mib: u64) -> String {
 /// Checks whether this process may mount file systems, and prints a skip message if not.
 pub fn can_mount() -> bool {
     let dir = tempfile::tempdir().expect("a temporary directory");
-    let tried = Command::new("unshare").args(["-m", "sh", "-c", &mount_script(1)]).arg(dir.path()).arg("true").output();
+    let tried = isolated("unshare").args(["-m", "sh", "-c", &mount_script(1)]).arg(dir.path()).arg("true").output();
     let permitted = tried.is_ok_and(|tried| tried.status.success());
     if !permitted {
-        crate::support::skip("needs permission to mount a file system");
+        skip(Skip::NoNamespaces);
     }
     permitted
 }

@@ -137,7 +137,7 @@ impl Site {
             chown(root.join("lib/syncnet"), Some(SERVICE_USER), Some(SERVICE_USER)).unwrap();
             let mut shell = network.host(host).command(Path::new("unshare"));
             shell.args(["--mount", "--pid", "--fork", "--kill-child", "bash", "-c", SHELL, "bash"]).arg(&root);
-            shell.current_dir(self.directory.path()).env_clear().env("PROGRAMS", current_build()).env("HOME", &root);
+            shell.current_dir(self.directory.path()).env("PROGRAMS", current_build()).env("HOME", &root);
             shell.env("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
             self.machines.push(Machine { shell: spawn(shell), root });
         }
@@ -147,7 +147,7 @@ impl Site {
     fn command(&self, user: &str, line: &str) -> Command {
         let mut command = self.laptop.host("").command(Path::new("/bin/sh"));
         command.args(["-c", &format!("PATH=\"$0:$PATH\"; exec {line}")]).arg(current_build());
-        command.current_dir(self.directory.path()).env_clear();
+        command.current_dir(self.directory.path());
         command.env("PATH", "/usr/bin:/bin").env("TERM", "xterm").env("HOME", self.path(user));
         command
     }

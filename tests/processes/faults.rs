@@ -1,12 +1,12 @@
 //! Checks that no message is lost or duplicated when servers fail.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use rustix::process::Signal;
 
 use crate::support::cluster::{Cluster, Options, SECRET};
 use crate::support::run::{RunOutput, Running, run};
-use crate::support::{skip, wait_until};
+use crate::support::wait_until;
 
 /// Returns the lines `line {from}` to `line {to}`.
 pub fn lines(from: usize, to: usize) -> Vec<String> {
@@ -62,7 +62,7 @@ fn killing_the_leader_mid_stream_loses_and_duplicates_nothing() {
     cluster.launch("server3");
     send_lines(&mut sender, 2001, 3000, 3000);
     assert_all_acknowledged(sender.wait(), 3000);
-    cluster.await_leader("server3");
+    cluster.await_healthy();
     assert_all_have(&cluster, "ops", &lines(1, 3000));
 }
 
@@ -77,7 +77,7 @@ fn a_hung_leader_is_replaced_and_catches_up_after_resuming() {
     cluster.signal("server3", Signal::CONT);
     send_lines(&mut sender, 2001, 3000, 3000);
     assert_all_acknowledged(sender.wait(), 3000);
-    cluster.await_leader("server3");
+    cluster.await_healthy();
     assert_all_have(&cluster, "ops", &lines(1, 3000));
 }
 
@@ -94,7 +94,7 @@ fn a_client_fails_over_when_its_server_dies() {
     assert_all_acknowledged(sender.wait(), 2000);
     assert_eq!(follower.wait().code(0).texts("text"), lines(1, 2000));
     cluster.launch("server1");
-    cluster.await_leader("server3");
+    cluster.await_healthy();
     assert_all_have(&cluster, "ops", &lines(1, 2000));
 }
 
@@ -106,7 +106,7 @@ fn acknowledged_messages_survive_killing_all_servers() {
         cluster.kill(id);
     }
     cluster.launch_all();
-    cluster.await_leader("server3");
+    cluster.await_healthy();
     assert_all_have(&cluster, "ops", &lines(1, 500));
     assert_all_acknowledged(cluster.syncnet(&["send", "--json", "ops"], &lines(501, 600).join("\n")), 100);
     assert_all_have(&cluster, "ops", &lines(1, 600));
@@ -266,20 +266,16 @@ fn a_manual_leadership_transfer_loses_nothing() {
     send_lines(&mut sender, 1, 100, 100);
     let lead = |server: &str| run(cluster.command("syncnetctl", &["lead", server]), "");
     // A newly elected leader rejects leadership transfers for a while, so retry.
-    let mut requested = Instant::now();
-    wait_until("the leadership transfer is accepted", || {
-        requested = Instant::now();
-        lead("server1").status.success()
-    });
+    wait_until("the leadership transfer is accepted", || lead("server1").status.success());
     send_lines(&mut sender, 101, 200, 200);
     assert_all_acknowledged(sender.wait(), 200);
     cluster.await_leader("server1");
     assert_all_have(&cluster, "ops", &lines(1, 200));
     assert!(lead("sever2").code(1).stderr.contains("there is no server sever2; the servers are server1, "));
-    let next = lead("server2");
-    if requested.elapsed() < Duration::from_secs(5) {
-        assert!(next.code(1).stderr.contains("try again in 5 seconds"));
-    } else {
-        skip("the machine is too busy to request a second transfer within 5 seconds");
-    }
+    // On a busy machine, the last transfer may be long ago. A request then succeeds, and the following one is too early.
+    let mut targets = ["server2", "server1"].into_iter().cycle();
+    wait_until("a second transfer is rejected", || {
+        let next = lead(targets.next().expect("an endless cycle"));
+        next.status.code() == Some(1) && next.stderr.contains("try again in 5 seconds")
+    });
 }

@@ -12,6 +12,7 @@ use rustix::process::Signal;
 use serde_json::{Value, json};
 
 use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::in_own_process;
 use crate::support::run::{RunOutput, run};
 use crate::support::terminal::Terminal;
 use crate::support::{TIMEOUT, wait_until};
@@ -239,7 +240,7 @@ fn transfers_continue_where_their_killed_server_left_them() {
     sender.wait().code(0);
 
     cluster.launch("server1");
-    cluster.await_leader("server3");
+    cluster.await_healthy();
     let down = relays(&cluster, "server2");
     let reader = spawn(&cluster, &down, &["tail", "--json", "--no-follow", "--download", "in", "ops"]);
     down[0].await_stall();
@@ -330,16 +331,18 @@ fn search_finds_the_name_of_a_file_after_an_edit_but_not_the_old_text() {
 
 #[test]
 fn the_library_uploads_and_downloads() {
-    let cluster = single_server("");
-    let builder = syncnet::Client::builder().server(cluster.address("server1")).key_file(cluster.path("key"));
-    let mut client = builder.name("ann").tls("off").timeout(TIMEOUT).connect().unwrap();
-    fs::write(cluster.path("a.log"), contents(PIECE + 1)).unwrap();
-    assert!(matches!(client.upload("ops", cluster.path("missing"), ""), Err(syncnet::Error::File(_))));
-    assert_eq!(client.upload("ops", cluster.path("a.log"), syncnet::Post::new("").title("db1")).unwrap().seq, 1);
-    let event = client.subscribe("ops", syncnet::Start::After(0)).unwrap().next_timeout(TIMEOUT).unwrap();
-    let Some(syncnet::Event::Message(message)) = event else { panic!("{event:?}") };
-    let attachment = message.attachment.unwrap();
-    assert_eq!((message.title.as_deref(), &*message.text, attachment.name()), (Some("db1"), "", "a.log"));
-    let path = client.download(&attachment, cluster.path("in")).unwrap();
-    assert!(fs::read_to_string(path).unwrap() == contents(PIECE + 1));
+    in_own_process(|| {
+        let cluster = single_server("");
+        let builder = syncnet::Client::builder().server(cluster.address("server1")).key_file(cluster.path("key"));
+        let mut client = builder.name("ann").tls("off").timeout(TIMEOUT).connect().unwrap();
+        fs::write(cluster.path("a.log"), contents(PIECE + 1)).unwrap();
+        assert!(matches!(client.upload("ops", cluster.path("missing"), ""), Err(syncnet::Error::File(_))));
+        assert_eq!(client.upload("ops", cluster.path("a.log"), syncnet::Post::new("").title("db1")).unwrap().seq, 1);
+        let event = client.subscribe("ops", syncnet::Start::After(0)).unwrap().next_timeout(TIMEOUT).unwrap();
+        let Some(syncnet::Event::Message(message)) = event else { panic!("{event:?}") };
+        let attachment = message.attachment.unwrap();
+        assert_eq!((message.title.as_deref(), &*message.text, attachment.name()), (Some("db1"), "", "a.log"));
+        let path = client.download(&attachment, cluster.path("in")).unwrap();
+        assert!(fs::read_to_string(path).unwrap() == contents(PIECE + 1));
+    });
 }

@@ -3,7 +3,6 @@
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
-use std::process::Command;
 
 use serde_json::{Value, json};
 use syncnet::model::Operation;
@@ -11,7 +10,9 @@ use syncnet::model::Operation;
 use super::inbox_topic::{connect, new_account};
 use super::private_rooms::RawClient;
 use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
 use crate::support::run::run;
+use crate::support::skip::has_curl;
 use crate::support::{uninterrupted, wait_until};
 
 const PNG: &[u8] = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR\0\0\0\x02\0\0\0\x03\x08\x02\0\0\0";
@@ -41,8 +42,8 @@ impl Reply {
 }
 
 fn curl(cluster: &Cluster, args: &[&str]) -> Reply {
-    let mut command = Command::new("curl");
-    command.current_dir(cluster.path("")).args(["-qsS", "--noproxy", "*", "-o", "body", "-D", "head"]);
+    let mut command = isolated("curl");
+    command.current_dir(cluster.path("")).args(["-sS", "-o", "body", "-D", "head"]);
     command.args(["-w", "%{http_code}"]).args(args);
     fs::write(cluster.path("body"), "").unwrap();
     let status = run(command, "").code(0).stdout.trim().parse().unwrap();
@@ -96,6 +97,9 @@ fn read_to_end(mut socket: TcpStream) -> String {
 
 #[test]
 fn an_acknowledged_file_outlives_its_server_and_is_posted_once() {
+    if !has_curl() {
+        return;
+    }
     let mut cluster = start("", false);
     let (file, headers) = (data(2_700_000), ["Filename: core.bin", "Message: crashed", "Idempotency-Key: 1"]);
     let posted = upload(&cluster, "/ops", &file, &headers).json(200);
@@ -116,6 +120,9 @@ fn an_acknowledged_file_outlives_its_server_and_is_posted_once() {
 
 #[test]
 fn names_and_empty_or_chunked_bodies_survive_a_round_trip() {
+    if !has_curl() {
+        return;
+    }
     let cluster = start("", true);
     let (long, chunked) = (b"line\n".repeat(150_000), "Transfer-Encoding: chunked");
     for (path, headers, bytes, name) in [
@@ -145,6 +152,9 @@ fn names_and_empty_or_chunked_bodies_survive_a_round_trip() {
 
 #[test]
 fn a_download_honors_ranges_and_entity_tags() {
+    if !has_curl() {
+        return;
+    }
     let (cluster, file) = (start("", true), data(600_000));
     let url = upload(&cluster, "/ops?f=a", &file, &[]).url();
     let get = |headers: &[&str]| {
@@ -177,6 +187,9 @@ fn a_download_honors_ranges_and_entity_tags() {
 
 #[test]
 fn stalled_downloads_stay_within_the_output_budget_and_do_not_stop_others() {
+    if !has_curl() {
+        return;
+    }
     let cluster = start("", true);
     let file = data(2_000_000);
     let url = upload(&cluster, "/ops", &file, &["Filename: core.bin"]).url();
@@ -200,6 +213,9 @@ fn stalled_downloads_stay_within_the_output_budget_and_do_not_stop_others() {
 
 #[test]
 fn only_raster_images_are_displayed() {
+    if !has_curl() {
+        return;
+    }
     let cluster = start("", true);
     for (name, bytes, kind, content_type) in [
         ("a.html", &b"<!doctype html><script>alert(1)</script>"[..], "attachment", "text/plain; charset=utf-8"),
@@ -222,6 +238,9 @@ fn only_raster_images_are_displayed() {
 
 #[test]
 fn limits_are_named_and_an_abandoned_upload_frees_its_space() {
+    if !has_curl() {
+        return;
+    }
     let cluster = start("[files]\nsize_max = \"1MiB\"\nuser_quota = \"1MiB\"\ntotal_quota = \"1MiB\"", true);
     for header in ["Expect: 100-continue", "Expect:", "Transfer-Encoding: chunked"] {
         let reply = upload(&cluster, "/ops?f=a", &data(4 << 20), &[header]);
@@ -246,6 +265,9 @@ fn limits_are_named_and_an_abandoned_upload_frees_its_space() {
 
 #[test]
 fn without_uploads_the_text_is_posted_with_a_note() {
+    if !has_curl() {
+        return;
+    }
     let posted = upload(&start("[files]\nsize_max = \"0B\"", true), "/ops?f=a.png&m=motion", PNG, &[]).json(200);
     let text = format!("motion\n[The attached file \"a.png\" ({} bytes) was not stored.]", PNG.len());
     assert_eq!((&posted["message"], &posted["attachment"]), (&json!(text), &Value::Null));
@@ -253,6 +275,9 @@ fn without_uploads_the_text_is_posted_with_a_note() {
 
 #[test]
 fn a_file_has_the_permissions_of_its_room() {
+    if !has_curl() {
+        return;
+    }
     let cluster = start("", true);
     let (ann, bob) = (new_account(&cluster, "ann"), new_account(&cluster, "bob"));
     let as_ann = |args: &[&str]| {
@@ -291,6 +316,9 @@ fn a_file_has_the_permissions_of_its_room() {
 
 #[test]
 fn subscribers_get_the_file_under_the_name_that_they_use_for_the_server() {
+    if !has_curl() {
+        return;
+    }
     let cluster = start("", true);
     let ann = new_account(&cluster, "ann");
     let mut socket = connect(&cluster, "server1");

@@ -57,12 +57,11 @@ fn flip(cluster: &Cluster, path: &str, offset: u64) {
     file.write_all_at(&[byte[0] ^ 1], offset).unwrap();
 }
 
-/// Downloads a file with curl, and returns whether it has the bytes that were posted.
+/// Downloads a file, and returns whether it has the bytes that were posted.
 fn serves(cluster: &Cluster, server: &str, id: u64, name: &str) -> bool {
-    let mut curl = std::process::Command::new("curl");
-    curl.args(["-sf", "--noproxy", "*", &format!("http://{}/api/v1/files/{id}/{name}", cluster.http(server))]);
-    let output = curl.output().unwrap();
-    output.status.success() && output.stdout == fs::read(cluster.path(name)).unwrap()
+    let response = cluster.http_bytes(server, &format!("GET /api/v1/files/{id}/{name} HTTP/1.0\r\n"));
+    let body = [&b"\r\n\r\n"[..], &fs::read(cluster.path(name)).unwrap()].concat();
+    response.starts_with(b"HTTP/1.1 200 ") && response.ends_with(&body)
 }
 
 fn metric(cluster: &Cluster, server: &str, name: &str) -> Option<u64> {

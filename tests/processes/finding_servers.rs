@@ -10,15 +10,18 @@ use rustix::process::Signal;
 
 use super::accounts::operator;
 use super::remembered::{Laptop, SECURE, configure_secure, launch_with_ann};
-use crate::support::cluster::{Cluster, Host, Options, tcp_port};
+use crate::support::cluster::{Cluster, Host, Options};
+use crate::support::environment::isolated;
+use crate::support::ports::tcp_port;
 use crate::support::run::{RunOutput, run, spawn};
+use crate::support::skip::{Skip, skip};
 use crate::support::wait_until;
 
 /// Runs a command without privileges and with a directory mounted on `/etc`.
 fn with_etc(etc: &Path, inner: &Command) -> Command {
     let script = "mount --bind \"$0\" /etc && exec setpriv --bounding-set=-all --inh-caps=-all \"$@\"";
-    let mut command = Command::new("unshare");
-    command.args(["-rm", "sh", "-c", script]).arg(etc).arg(inner.get_program()).args(inner.get_args()).env_clear();
+    let mut command = isolated("unshare");
+    command.args(["-rm", "sh", "-c", script]).arg(etc).arg(inner.get_program()).args(inner.get_args());
     command.envs(inner.get_envs().filter_map(|(name, value)| Some((name, value?)))).env("PATH", "/usr/bin:/bin");
     command.current_dir(inner.get_current_dir().unwrap_or(etc));
     command
@@ -26,9 +29,9 @@ fn with_etc(etc: &Path, inner: &Command) -> Command {
 
 fn private_etc() -> Option<tempfile::TempDir> {
     let etc = tempfile::tempdir().unwrap();
-    let works = with_etc(etc.path(), &Command::new("true")).output().is_ok_and(|tried| tried.status.success());
+    let works = with_etc(etc.path(), &isolated("true")).output().is_ok_and(|tried| tried.status.success());
     if !works {
-        crate::support::skip("cannot create namespaces");
+        skip(Skip::NoNamespaces);
     }
     works.then_some(etc)
 }

@@ -2,7 +2,6 @@
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
-use std::process::Command;
 use std::time::Instant;
 
 use serde_json::{Value, json};
@@ -10,7 +9,9 @@ use syncnet::model::KeySecret;
 use tungstenite::WebSocket;
 
 use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
 use crate::support::run::{RunOutput, run, spawn};
+use crate::support::skip::{Skip, skip};
 use crate::support::{TIMEOUT, package_dir, read_message, wait_until};
 
 pub struct Account {
@@ -150,15 +151,15 @@ fn a_mixed_list_resumes_from_every_id_on_another_server() {
 fn the_ntfy_command_follows_an_inbox_and_resumes_after_a_crash() {
     let ntfy = package_dir().join("target/foreign/ntfy/bin/ntfy");
     if !ntfy.exists() {
-        return crate::support::skip("scripts/test/install_ntfy.sh installs ntfy's CLI");
+        return skip(Skip::NoNtfy);
     }
     let mut cluster = Cluster::start(Options { single_server: true, ..Options::default() });
     let Account { token, topic } = new_account(&cluster, "ann");
     let (server, home) = (format!("http://{}", cluster.http("server1")), cluster.path(""));
     std::fs::write(cluster.path("client.yml"), format!("default-host: {server}\n")).unwrap();
     let subscribe = |args: &[&str]| {
-        let mut command = Command::new(&ntfy);
-        command.current_dir(&home).env_clear().env("HOME", &home);
+        let mut command = isolated(&ntfy);
+        command.current_dir(&home).env("HOME", &home);
         command.args(["subscribe", "--config", "client.yml", "--user", &format!("phone:{token}")]);
         command.args(args).arg(format!("{server}/{topic}"));
         command

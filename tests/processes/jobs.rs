@@ -11,14 +11,15 @@ use serde_json::Value;
 use super::inbox_topic::{as_user, new_account};
 use super::monitors::{await_alert, await_no_alert, list, server};
 use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
 use crate::support::run::{RunOutput, run, spawn};
 use crate::support::wait_until;
 
 /// Returns a command that runs a script in the cluster's directory, with its programs in `PATH`.
 pub fn shell(cluster: &Cluster, program: &str, script: &str) -> Command {
     let client = cluster.command("syncnet", &[]);
-    let mut command = Command::new(program);
-    command.args(["-c", script]).current_dir(cluster.path("")).env_clear();
+    let mut command = isolated(program);
+    command.args(["-c", script]).current_dir(cluster.path(""));
     command.envs(client.get_envs().filter_map(|(name, value)| Some((name, value?))));
     command.env("PATH", format!("{}:/usr/bin:/bin", crate::support::cluster::current_build().display()));
     command

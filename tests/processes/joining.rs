@@ -4,7 +4,8 @@ use std::fs;
 
 use super::local_clients::{GATEWAY, SERVER, configure, network};
 use super::resize::{await_voters, member};
-use crate::support::cluster::{Cluster, Options, tcp_port};
+use crate::support::cluster::{Cluster, Options};
+use crate::support::ports::tcp_port;
 use crate::support::run::run;
 use crate::support::wait_until;
 

@@ -126,7 +126,7 @@ fn a_deletion_hides_what_only_an_expired_version_connects() {
     post(&cluster, "k", "foxtrot");
     chat.wait_until("only the new message is shown", |chat| texts(&chat.rows().concat()) == ["foxtrot"]);
     cluster.launch("server3");
-    cluster.await_leader("server3");
+    cluster.await_healthy();
     cluster.await_applied();
     for server in SERVERS {
         assert_current(&cluster, server, &["foxtrot"]);

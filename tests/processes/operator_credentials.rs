@@ -8,6 +8,7 @@ use syncnet::protocol::wire::auth::operator_key;
 use super::accounts::operator;
 use super::remembered::{Laptop, configure_secure, launch_with_ann};
 use crate::support::recorder::Recorder;
+use crate::support::skip::{Skip, skip};
 
 #[test]
 fn the_operator_proves_the_secret_instead_of_sending_a_key() {
@@ -61,7 +62,7 @@ fn an_implicit_configuration_of_another_user_is_refused_without_a_fallback() {
     fs::set_permissions(&file, fs::Permissions::from_mode(0o664)).unwrap();
     laptop.run("syncnetctl user list").code(0);
     if chown(&file, Some(4711), None).is_err() {
-        return crate::support::skip("only root can give a file to another user");
+        return skip(Skip::NotRoot);
     }
     assert_refused("another user (uid 4711)");
     laptop.run_with("SUDO_UID", "4711", "syncnetctl user list").code(0);

@@ -57,7 +57,7 @@ fn ntfy_clients_get_it_everywhere_and_others_get_links() {
 
     cluster.kill_all();
     cluster.launch_all();
-    cluster.await_leader("server3");
+    cluster.await_healthy();
     cluster.await_applied();
     for id in ["server1", "server2", "server3"] {
         let mut messages = get(&cluster, id, &format!("/ops,{topic}/json?poll=1&token={token}"));

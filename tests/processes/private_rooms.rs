@@ -184,7 +184,7 @@ fn a_private_room_survives_a_full_restart_and_is_visible_only_to_members() {
         cluster.kill(server);
     }
     cluster.launch_all();
-    cluster.await_leader("server3");
+    cluster.await_healthy();
 
     let events = syncnet(&cluster, "bob", &["tail", "--no-follow", "--events", "plans"]);
     assert!(["monday", "friday", "bob +1", "bob sees to"].iter().all(|text| events.contains(text)), "{events}");

@@ -1,14 +1,15 @@
 //! Runs the commands of `docs/scripting.md` and `docs/monitors.md` as they are printed, in the environment of a cron job.
 
 use std::fs;
-use std::process::Command;
 
 use super::inbox_topic::new_account;
 use super::jobs::write_program;
 use super::monitors::{list, server};
 use crate::support::cluster::{Cluster, current_build};
+use crate::support::environment::isolated;
 use crate::support::package_dir;
 use crate::support::run::{RunOutput, run};
+use crate::support::skip::has_curl;
 
 /// Returns the scripts of a page, in order: its `console`, `sh` and `crontab` blocks, and the commands in its task tables.
 fn scripts(page: &str) -> Vec<String> {
@@ -47,10 +48,10 @@ fn cron(cluster: &Cluster, script: &str) -> RunOutput {
     let stops = ["--no-follow", "--until", "--around", "--thread", "--pinned", "--export"];
     let follows = script.contains("tail ") && !stops.iter().any(|option| script.contains(option));
     let script = script.replace("10.0.0.1:8010", &cluster.http("server1"));
-    let mut command = Command::new("setsid");
+    let mut command = isolated("setsid");
     command.args(if follows { &["timeout", "1"][..] } else { &[] }).args(["/bin/sh", "-ec", &script]);
     let path = format!("{}:{}:/usr/bin:/bin", cluster.path("").display(), current_build().display());
-    command.current_dir(cluster.path("")).env_clear();
+    command.current_dir(cluster.path(""));
     command.env("PATH", path).env("HOME", cluster.path("")).env("LOGNAME", "bob").env("SHELL", "/bin/sh");
     let output = run(command, "");
     // Cron mails any output, so a recipe that works must not warn.
@@ -100,8 +101,8 @@ fn the_scripting_page_works_under_cron() {
 #[test]
 fn the_monitors_page_works_under_cron() {
     let cluster = prepare();
-    if Command::new("curl").arg("--version").output().is_err() {
-        return crate::support::skip_outside_ci("curl is not installed");
+    if !has_curl() {
+        return;
     }
     cron(&cluster, "syncnet token new --scope post --room ops cron > syncnet.token");
     let scripts = scripts("docs/monitors.md");

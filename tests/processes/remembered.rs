@@ -5,6 +5,7 @@ use std::process::Command;
 
 use super::accounts::operator;
 use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
 use crate::support::run::{RunOutput, run};
 
 pub const SECURE: &str =
@@ -35,8 +36,8 @@ impl Laptop {
 
     pub fn command(&self, line: &str) -> Command {
         let words: Vec<&str> = line.split(' ').collect();
-        let mut command = Command::new(crate::support::cluster::current_build().join(words[0]));
-        command.args(&words[1..]).current_dir(&self.0).env_clear().env("HOME", self.0.path());
+        let mut command = isolated(crate::support::cluster::current_build().join(words[0]));
+        command.args(&words[1..]).current_dir(&self.0).env("HOME", self.0.path());
         command.env("USER", "nobody").env("SYNCNET_PASSWORD", "correct horse");
         command
     }

@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use crate::support::checker::check;
 use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
 use crate::support::load::Load;
 use crate::support::run::{RunOutput, run, spawn};
 use crate::support::{package_dir, wait_until};
@@ -164,7 +165,7 @@ fn a_new_cluster_is_resized_and_replaced_without_losing_a_message() {
 fn resize_release(archive: &str, single_server: bool, old_room: &str) {
     let mut cluster = Cluster::configured(Options { cluster: LOG, secret: true, single_server, ..Options::default() });
     let archive = package_dir().join("tests/release").join(archive);
-    assert!(Command::new("tar").arg("-xzf").arg(archive).current_dir(cluster.path("")).status().unwrap().success());
+    assert!(isolated("tar").arg("-xzf").arg(archive).current_dir(cluster.path("")).status().unwrap().success());
     // The recorded users still hold their names.
     cluster.user = "newcomer";
     cluster.launch_all();

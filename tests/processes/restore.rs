@@ -5,6 +5,7 @@ use std::fs;
 use serde_json::Value;
 
 use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
 use crate::support::run::{RunOutput, run};
 use crate::support::wait_until;
 
@@ -154,7 +155,7 @@ fn a_failed_or_killed_restore_leaves_nothing_to_start_from() {
     // The first segment exceeds the file size limit, which fails the write or kills the process.
     let limited = |trap: &str| {
         let script = format!("{trap} ulimit -c 0; ulimit -f 100; exec \"$0\" {line} --config cluster.toml");
-        let mut command = std::process::Command::new("/bin/sh");
+        let mut command = isolated("/bin/sh");
         command.args(["-c", &script]).arg(cluster.programs.join("syncnetctl")).current_dir(cluster.path(""));
         run(command, "")
     };

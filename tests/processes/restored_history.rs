@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::net::TcpListener;
-use std::process::Command;
 use std::time::Duration;
 
 use rustix::process::Signal;
@@ -11,6 +10,7 @@ use syncnet::{Client, Event, Start};
 use super::accounts::operator;
 use super::remembered::Laptop;
 use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::{in_own_process, isolated};
 use crate::support::run::{Running, run, spawn};
 use crate::support::terminal::Terminal;
 use crate::support::{TIMEOUT, wait_until};
@@ -28,7 +28,7 @@ const SINGLE: Options = Options {
 /// Runs a shell command in the cluster's directory for each server, whose id is `$0`.
 fn for_each_server(cluster: &Cluster, line: &str) {
     for server in &cluster.servers {
-        let mut command = Command::new("sh");
+        let mut command = isolated("sh");
         command.current_dir(cluster.path("")).args(["-c", line, &server.id]);
         run(command, "").code(0);
     }
@@ -118,42 +118,44 @@ fn a_writer_never_posts_into_the_room_that_has_its_old_id() {
 
 #[test]
 fn the_chat_and_the_library_find_their_room_in_another_cluster() {
-    let mut cluster = Cluster::start(SINGLE);
-    let builder = Client::builder().server(cluster.address("server1")).key_file(cluster.path("key"));
-    let mut client = builder.name("ann").tls("off").timeout(TIMEOUT).connect().unwrap();
-    client.send("ops", "old").unwrap();
-    let mut subscription = client.subscribe("ops", Start::Now).unwrap();
-    let mut chat = cluster.command("syncnet", &["-u", "bob", "ops"]);
-    let mut chat = Terminal::start(chat.env("TERM", "xterm"));
-    chat.expect_text("ann: old");
-    let tail = cluster.spawn_syncnet(&["tail", "--json", "--count", "2", "ops"]);
-    await_output(&tail, "old");
+    in_own_process(|| {
+        let mut cluster = Cluster::start(SINGLE);
+        let builder = Client::builder().server(cluster.address("server1")).key_file(cluster.path("key"));
+        let mut client = builder.name("ann").tls("off").timeout(TIMEOUT).connect().unwrap();
+        client.send("ops", "old").unwrap();
+        let mut subscription = client.subscribe("ops", Start::Now).unwrap();
+        let mut chat = cluster.command("syncnet", &["-u", "bob", "ops"]);
+        let mut chat = Terminal::start(chat.env("TERM", "xterm"));
+        chat.expect_text("ann: old");
+        let tail = cluster.spawn_syncnet(&["tail", "--json", "--count", "2", "ops"]);
+        await_output(&tail, "old");
 
-    // The new cluster gets its rooms on another port, before any client can reach it.
-    cluster.kill_all();
-    let mut other = Cluster::start(SINGLE);
-    send(&other, "first", &numbered("first", 1));
-    send(&other, "ops", &numbered("new", 1));
-    other.kill_all();
-    fs::remove_dir_all(cluster.path("server1")).unwrap();
-    fs::rename(other.path("server1"), cluster.path("server1")).unwrap();
-    cluster.launch_all();
+        // The new cluster gets its rooms on another port, before any client can reach it.
+        cluster.kill_all();
+        let mut other = Cluster::start(SINGLE);
+        send(&other, "first", &numbered("first", 1));
+        send(&other, "ops", &numbered("new", 1));
+        other.kill_all();
+        fs::remove_dir_all(cluster.path("server1")).unwrap();
+        fs::rename(other.path("server1"), cluster.path("server1")).unwrap();
+        cluster.launch_all();
 
-    let mut next = || match subscription.next_timeout(TIMEOUT).unwrap().unwrap() {
-        Event::Message(message) => message.text,
-        event => format!("{event:?}"),
-    };
-    assert_eq!([next(), next()], ["HistoryChanged", "new1"]);
-    assert_eq!(tail.wait().code(0).json()[2]["text"], "new1");
-    chat.expect_text(NOTICE);
-    chat.expect_text("ann: new1");
-    chat.enter("from the chat");
-    assert_eq!(next(), "from the chat");
-    assert_eq!(client.send("ops", "rejected").unwrap_err().code(), Some("history_changed"));
-    client.send("ops", "from the library").unwrap();
-    assert_eq!(next(), "from the library");
-    assert_eq!(subscription.next_timeout(Duration::from_millis(100)).unwrap(), None);
-    assert_eq!(cluster.messages("server1", "first").texts("text"), ["first1"]);
+        let mut next = || match subscription.next_timeout(TIMEOUT).unwrap().unwrap() {
+            Event::Message(message) => message.text,
+            event => format!("{event:?}"),
+        };
+        assert_eq!([next(), next()], ["HistoryChanged", "new1"]);
+        assert_eq!(tail.wait().code(0).json()[2]["text"], "new1");
+        chat.expect_text(NOTICE);
+        chat.expect_text("ann: new1");
+        chat.enter("from the chat");
+        assert_eq!(next(), "from the chat");
+        assert_eq!(client.send("ops", "rejected").unwrap_err().code(), Some("history_changed"));
+        client.send("ops", "from the library").unwrap();
+        assert_eq!(next(), "from the library");
+        assert_eq!(subscription.next_timeout(Duration::from_millis(100)).unwrap(), None);
+        assert_eq!(cluster.messages("server1", "first").texts("text"), ["first1"]);
+    });
 }
 
 #[test]

@@ -46,7 +46,7 @@ fn an_idle_cluster_erases_expired_text_from_every_file_despite_a_restart() {
     assert_eq!(copies(&cluster, "confidential"), [true; 3]);
     cluster.kill_all();
     cluster.launch_all();
-    cluster.await_leader("server3");
+    cluster.await_healthy();
     cluster.syncnet(&["send", "--reply-to", "1", "ops", "recent"], "").code(0);
     while copies(&cluster, "confidential") != [false; 3] {
         assert!(posted.elapsed() < Duration::from_secs(60 + 6 + 60), "{:?}", copies(&cluster, "confidential"));
@@ -55,7 +55,7 @@ fn an_idle_cluster_erases_expired_text_from_every_file_despite_a_restart() {
     assert!(posted.elapsed() >= Duration::from_secs(60));
     cluster.kill_all();
     cluster.launch_all();
-    cluster.await_leader("server3");
+    cluster.await_healthy();
     for id in IDS {
         assert_eq!(cluster.get(id, "/ops/raw?poll=1"), "recent\n");
     }

@@ -7,7 +7,8 @@ use rustix::process::Signal;
 use super::joining::{assert_exits, await_log, edit, grown, options};
 use super::local_clients::{GATEWAY, SERVER, configure, network};
 use super::resize::{await_voters, member};
-use crate::support::cluster::{Cluster, Options, tcp_port};
+use crate::support::cluster::{Cluster, Options};
+use crate::support::ports::tcp_port;
 use crate::support::run::run;
 use crate::support::wait_until;
 

@@ -127,7 +127,11 @@ fn syncnetctl_manages_alerts_monitors_and_on_call_through_a_failover() {
     }
     ctl("oncall clear ops").code(0);
     assert_eq!(ctl("oncall list").code(0).stdout, "");
-    assert!(sh(&cluster, "syncnet -u guest alerts </dev/null").stderr.contains("syncnetctl"));
+    // The input ends before the missing room is reported, and then after it.
+    for input in ["/dev/null", "<(sleep 1)"] {
+        let mistaken = sh(&cluster, &format!("syncnet -u guest alerts < {input}"));
+        assert_eq!(mistaken.stderr.matches("syncnetctl").count(), 1, "{mistaken:?}");
+    }
     cluster.kill("server2");
     for line in ["alert list", "alert done ops disk", "oncall list"] {
         sh(&cluster, &format!("SYNCNET_TOKEN={token} syncnetctl {line} --timeout 5")).code(4);

@@ -89,7 +89,7 @@ fn a_setting_changes_on_all_servers_at_once_is_audited_and_survives_restarts() {
     assert_eq!(audit[1..], ["set chat.message_size_max to 128KiB", "set chat.auth to closed"]);
     cluster.kill_all();
     cluster.launch_all();
-    cluster.await_leader("server3");
+    cluster.await_healthy();
     assert!(IDS.iter().all(|id| !accepts(&cluster, id, 1) && publish(&cluster, id, "", 1) != "200"));
     let source = |line: &str| {
         if ["chat.explicit_rooms", "chat.edit_window", "limits.", "delivery.paused"]

@@ -10,8 +10,10 @@ use std::process::Command;
 use tempfile::TempDir;
 
 use crate::support::RENEWAL_WARNING;
-use crate::support::cluster::{current_build, tcp_port};
+use crate::support::cluster::current_build;
+use crate::support::environment::isolated;
 use crate::support::namespace::Namespace;
+use crate::support::ports::tcp_port;
 use crate::support::run::{RunOutput, run, spawn};
 use crate::support::wait_until;
 
@@ -29,8 +31,8 @@ impl Machine {
 
     /// Returns a shell command with a strict umask, which must not affect the modes of installed files.
     fn command(&self, line: &str) -> Command {
-        let mut command = Command::new("/bin/sh");
-        command.args(["-c", &format!("umask 077; exec {line}")]).current_dir(self.0.path()).env_clear();
+        let mut command = isolated("/bin/sh");
+        command.args(["-c", &format!("umask 077; exec {line}")]).current_dir(self.0.path());
         command.env("HOME", self.0.path()).env("PATH", format!("{}:/usr/bin:/bin", current_build().display()));
         command
     }

@@ -373,7 +373,7 @@ fn servers_connect_while_idle_handshakes_occupy_the_peer_port() {
     cluster.kill("server1");
     normal.post("normal");
     cluster.launch("server1");
-    cluster.await_leader("server3");
+    cluster.await_healthy();
     normal.post("normal");
     for port in &mut held {
         assert!(port[0].read().is_none(), "the oldest handshake must be evicted");

@@ -2,17 +2,18 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 use crate::support::cluster::current_build;
+use crate::support::environment::{isolated, toolchain};
 use crate::support::package_dir;
 use crate::support::run::run;
+use crate::support::skip::is_installed;
 
 #[test]
 fn every_program_reports_its_version_commit_and_optimization() {
     let git = |args: &[&str]| {
         let output =
-            Command::new("git").args(["--git-dir", ".git"]).args(args).current_dir(package_dir()).output().ok()?;
+            toolchain("git").args(["--git-dir", ".git"]).args(args).current_dir(package_dir()).output().ok()?;
         String::from_utf8(output.stdout).ok().filter(|text| output.status.success() && !text.is_empty())
     };
     let head = git(&["reflog", "-1"]).and_then(|_| git(&["rev-parse", "HEAD"]));
@@ -24,7 +25,7 @@ fn every_program_reports_its_version_commit_and_optimization() {
         (None, false) => String::new(),
     };
     for program in ["syncnet", "syncnetctl", "syncnetd"] {
-        let mut command = Command::new(current_build().join(program));
+        let mut command = isolated(current_build().join(program));
         command.arg("--version");
         assert_eq!(run(command, "").code(0).stdout, format!("{program} {}{details}\n", env!("CARGO_PKG_VERSION")));
     }
@@ -54,7 +55,7 @@ const SMALL_CRATE: &[(&str, &str)] = &[
 /// Runs a shell command in `directory` without the user's git and Cargo settings, and returns its output.
 #[track_caller]
 fn shell(directory: &Path, line: &str) -> String {
-    let mut command = Command::new("sh");
+    let mut command = toolchain("sh");
     command.args(["-ec", line]).current_dir(directory).env("CARGO", env!("CARGO")).env_remove("SYNCNET_COMMIT");
     command.env("GIT_CONFIG_GLOBAL", "/dev/null").env_remove("GIT_DIR").env_remove("GIT_INDEX_FILE");
     command.env("CARGO_TARGET_DIR", "target").env("CARGO_PROFILE_DEV_OPT_LEVEL", "0");
@@ -63,8 +64,7 @@ fn shell(directory: &Path, line: &str) -> String {
 
 #[test]
 fn the_commit_follows_the_source_without_recompiling_the_library() {
-    if Command::new("git").arg("--version").output().is_err() {
-        crate::support::skip("git is not installed");
+    if !is_installed("git", &["--version"]) {
         return;
     }
     let directory = tempfile::tempdir().expect("a directory");

@@ -2,12 +2,12 @@
 
 use std::fs;
 use std::os::unix::net::UnixDatagram;
-use std::process::Command;
 use std::time::Duration;
 
 use rustix::process::Signal;
 
 use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
 use crate::support::run::run;
 use crate::support::{TIMEOUT, uninterrupted, wait_until};
 
@@ -50,7 +50,7 @@ fn a_server_notifies_without_a_quorum_and_during_a_restart_but_not_while_it_hang
     // After losing its data, the server restarts within the process. It reads its configuration first, and a pipe in place
     // of that file makes the restart last.
     fs::remove_file(cluster.path("cluster.toml")).unwrap();
-    let mut mkfifo = Command::new("mkfifo");
+    let mut mkfifo = isolated("mkfifo");
     mkfifo.arg(cluster.path("cluster.toml"));
     run(mkfifo, "").code(0);
     fs::rename(cluster.path("server1"), cluster.path("moved")).unwrap();

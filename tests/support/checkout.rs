@@ -1,15 +1,17 @@
 //! A temporary checkout in which the manual's commands run as printed, with the shipped configuration and its ports.
+//! Private namespaces hide the ports and the configuration of any cluster that this machine has.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::process::Command;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use tempfile::TempDir;
 
 use super::cluster::current_build;
+use super::environment::isolated;
 use super::package_dir;
+use super::skip::{Skip, skip};
 
 /// Replaces `cargo build --profile PROFILE`, so that the tests need no second build. It provides the test's programs.
 const CARGO: &str = r#"#!/bin/sh
@@ -20,23 +22,28 @@ for program in syncnet syncnetctl syncnetd; do
 done
 "#;
 
-const STOP: &str = "scripts/stop_all_servers.sh";
-const FILES: [&str; 6] =
-    ["scripts/demo.sh", "scripts/common.sh", "scripts/start_all_servers.sh", STOP, "conf/cluster.toml", "Cargo.toml"];
-const UNSHARE: [&str; 3] = ["-rnpf", "--mount-proc", "--kill-child"];
+const FILES: [&str; 6] = [
+    "scripts/demo.sh",
+    "scripts/common.sh",
+    "scripts/start_all_servers.sh",
+    "scripts/stop_all_servers.sh",
+    "conf/cluster.toml",
+    "Cargo.toml",
+];
 
-static FIXED_PORTS: Mutex<()> = Mutex::new(());
+/// Prepares the namespaces, and runs its arguments.
+const ENTER: &str =
+    r#"ip link set lo up && { [ ! -d /etc/syncnet ] || mount -t tmpfs none /etc/syncnet; } && exec "$@""#;
 
 pub struct Checkout {
     /// A path that needs quoting.
     pub root: PathBuf,
-    /// Held if there are no private namespaces, because only one cluster can then run at a time.
-    ports: Option<MutexGuard<'static, ()>>,
     _directory: TempDir,
 }
 
 impl Checkout {
-    pub fn create() -> Checkout {
+    /// Reports that the test is skipped, and returns `None`, if namespaces cannot be created.
+    pub fn create() -> Option<Checkout> {
         let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a directory");
         let root = directory.path().join("ann's checkout");
         for name in ["scripts", "conf", "tools", "home", "tmp"] {
@@ -48,46 +55,23 @@ impl Checkout {
         }
         fs::write(root.join("tools/cargo"), CARGO).expect("a writable directory");
         fs::set_permissions(root.join("tools/cargo"), fs::Permissions::from_mode(0o755)).expect("our own file");
-        let is_isolated = succeeds(Command::new("unshare").args(UNSHARE).args(["ip", "link", "set", "lo", "up"]));
-        let ports = (!is_isolated).then(|| FIXED_PORTS.lock().unwrap_or_else(PoisonError::into_inner));
-        Checkout { root, ports, _directory: directory }
+        let checkout = Checkout { root, _directory: directory };
+        if !checkout.command(&["true"]).output().is_ok_and(|output| output.status.success()) {
+            skip(Skip::NoNamespaces);
+            return None;
+        }
+        Some(checkout)
     }
 
-    /// Returns a command that runs `words` in the checkout, in private namespaces if possible.
+    /// Returns a command that runs `words` in the checkout. Its child processes end with it.
     pub fn command(&self, words: &[&str]) -> Command {
-        let mut command = Command::new("env");
-        if self.ports.is_none() {
-            command.arg("unshare").args(UNSHARE).args(["sh", "-c", r#"ip link set lo up && exec "$@""#, "sh"]);
-        }
-        let path = format!("PATH={}:{}", self.root.join("tools").display(), std::env::var("PATH").expect("a PATH"));
-        command.args(["env", &path]).args(words).current_dir(&self.root);
-        // Keep the user's own settings, keys and proxies out of the test.
-        command.env_clear().envs(std::env::var_os("PATH").map(|path| ("PATH", path)));
-        command.env("PROGRAMS", current_build()).env("USER", "ann");
+        let mut command = isolated("unshare");
+        command.args(["-rnpf", "--mount-proc", "--kill-child", "sh", "-c", ENTER, "sh"]).args(words);
+        let path = format!("{}:{}", self.root.join("tools").display(), std::env::var("PATH").expect("a PATH"));
+        command.current_dir(&self.root).env("PATH", path).env("PROGRAMS", current_build()).env("USER", "ann");
         command.env("HOME", self.root.join("home")).env("TMPDIR", self.root.join("tmp"));
         command
     }
-}
-
-impl Drop for Checkout {
-    fn drop(&mut self) {
-        if self.ports.is_some() {
-            let _ = self.command(&[STOP]).output();
-        }
-    }
-}
-
-fn succeeds(command: &mut Command) -> bool {
-    command.output().is_ok_and(|output| output.status.success())
-}
-
-/// Returns whether curl is installed, and otherwise says that the test is skipped.
-pub fn has_curl() -> bool {
-    let is_installed = succeeds(Command::new("curl").arg("--version"));
-    if !is_installed {
-        crate::support::skip_outside_ci("curl is not installed");
-    }
-    is_installed
 }
 
 /// Returns the text under a second-level heading of a page.

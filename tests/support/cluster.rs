@@ -1,55 +1,26 @@
 //! A cluster of real servers.
 
-use std::collections::BTreeSet;
 use std::fs::{self, OpenOptions};
-use std::hash::{BuildHasher, RandomState};
 use std::io::{Read, Write};
-use std::net::{Ipv4Addr, Shutdown, SocketAddrV4, TcpStream, UdpSocket};
+use std::net::{Ipv4Addr, Shutdown, SocketAddrV4, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
-use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process};
 use syncnet::config::Secret;
+use syncnet::limits::TRANSFER_BACKOFF;
 use syncnet::model::KeySecret;
 use syncnet::protocol::wire::auth::operator_key;
 use tempfile::TempDir;
 
+use super::environment::isolated;
+use super::ports::{tcp_port, udp_port};
 use super::run::{RunOutput, Running, last_lines, run, spawn};
-use super::{TIMEOUT, wait_until};
-
-/// Ports already assigned to tests in this process. They must be tracked because a port appears free whenever its
-/// server is down.
-static ASSIGNED_PORTS: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
-
-/// Port range for tests, below the ephemeral range. Any client could take an ephemeral port before the server binds it,
-/// or while the server restarts.
-const PORTS: std::ops::Range<u16> = 10_000..32_000;
+use super::{TIMEOUT, wait_at_most, wait_until};
 
 /// The cluster secret used in tests, in hex.
 pub const SECRET: &str = "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff";
-
-/// Returns a free port that no other test in this process uses.
-fn port(is_free: impl Fn(u16) -> bool) -> u16 {
-    loop {
-        let random = RandomState::new().hash_one(0_u8);
-        let port = PORTS.start + (random % u64::from(PORTS.end - PORTS.start)) as u16;
-        if ASSIGNED_PORTS.lock().unwrap_or_else(|e| e.into_inner()).insert(port) && is_free(port) {
-            return port;
-        }
-    }
-}
-
-pub fn tcp_port() -> u16 {
-    // Probe by connecting rather than binding, because a listening socket could be briefly inherited by a process that
-    // another test is spawning.
-    port(|port| TcpStream::connect(("127.0.0.1", port)).is_err())
-}
-
-fn udp_port() -> u16 {
-    port(|port| UdpSocket::bind(("0.0.0.0", port)).is_ok())
-}
 
 pub struct Server {
     /// `server1`, `server2` …
@@ -110,9 +81,9 @@ impl Host {
     /// Returns a command that runs a program on this host. The child's PID is that of the program.
     pub fn command(&self, program: &Path) -> Command {
         let Some(namespace) = &self.namespace else {
-            return Command::new(program);
+            return isolated(program);
         };
-        let mut command = Command::new("nsenter");
+        let mut command = isolated("nsenter");
         command.arg(format!("--net={}", Path::new("/run/netns").join(namespace).display())).arg("--").arg(program);
         command
     }
@@ -330,7 +301,7 @@ impl Cluster {
     /// Starts a server through a wrapper command, which must `exec` it.
     pub fn launch_under(&mut self, id: &str, program: &[&str]) {
         let server = self.server_command(id);
-        let mut command = Command::new(program[0]);
+        let mut command = isolated(program[0]);
         command.current_dir(self.dir.path()).args(&program[1..]);
         command.arg(server.get_program()).args(server.get_args());
         self.launch_as(id, command);
@@ -447,12 +418,18 @@ impl Cluster {
     /// Sends an HTTP request head, half-closes the connection and returns the whole response.
     #[track_caller]
     pub fn http_request(&self, id: &str, head: &str) -> String {
+        String::from_utf8(self.http_bytes(id, head)).expect("a response in UTF-8")
+    }
+
+    /// Like [`Cluster::http_request`], for a response that may be binary.
+    #[track_caller]
+    pub fn http_bytes(&self, id: &str, head: &str) -> Vec<u8> {
         let mut stream = TcpStream::connect(self.http(id)).expect("connect to the HTTP listener");
         stream.set_read_timeout(Some(TIMEOUT)).expect("a nonzero timeout");
         stream.write_all(format!("{head}\r\n").as_bytes()).expect("write to the server");
         stream.shutdown(Shutdown::Write).expect("a connected socket");
-        let mut response = String::new();
-        stream.read_to_string(&mut response).expect("the server closes the connection");
+        let mut response = Vec::new();
+        stream.read_to_end(&mut response).expect("the server closes the connection");
         response
     }
 
@@ -479,7 +456,6 @@ impl Cluster {
         command
             .current_dir(self.dir.path())
             .args(args)
-            .env_clear()
             .env("HOME", self.dir.path())
             .env("SYNCNET_KEY_FILE", self.path("key"))
             .env("SYNCNET_USER", self.user);
@@ -531,18 +507,28 @@ impl Cluster {
         run(command, "")
     }
 
-    /// Waits until the cluster is healthy with the given leader, and has the highest feature level that all servers
-    /// support. A new cluster raises its level shortly after the first election.
+    /// Waits until the cluster is healthy with any leader, and has the highest feature level that all servers support. A
+    /// new cluster raises its level shortly after the first election.
+    #[track_caller]
+    pub fn await_healthy(&self) {
+        wait_until("the cluster is healthy", || self.healthy_leader().is_some());
+    }
+
+    /// Like [`Cluster::await_healthy`], for a test that depends on which server leads.
     #[track_caller]
     pub fn await_leader(&self, id: &str) {
-        wait_until(&format!("the cluster is healthy with leader {id}"), || {
-            let status = self.status(&["--json"]);
-            status.status.success() && {
-                let rows = status.json()[0]["servers"].as_array().cloned().unwrap_or_default();
-                let lowest = |field: &str| rows.iter().filter_map(|row| row[field].as_u64()).min();
-                rows[0]["leader"] == id && lowest("feature_level") >= lowest("supported_level")
-            }
-        });
+        // A server that has lost leadership repeatedly, as it can on a busy machine, must wait before it leads again.
+        let timeout = TIMEOUT + Duration::from_millis(TRANSFER_BACKOFF.1.as_ms());
+        let description = format!("the cluster is healthy with leader {id}");
+        wait_at_most(timeout, &description, || self.healthy_leader().is_some_and(|leader| leader == id));
+    }
+
+    fn healthy_leader(&self) -> Option<String> {
+        let status = Some(self.status(&["--json"])).filter(|status| status.status.success())?;
+        let rows = status.json()[0]["servers"].as_array()?.clone();
+        let lowest = |field: &str| rows.iter().filter_map(|row| row[field].as_u64()).min();
+        let has_level = lowest("feature_level") >= lowest("supported_level");
+        rows[0]["leader"].as_str().filter(|_| has_level).map(str::to_string)
     }
 
     /// Waits until every running server has applied everything that is committed now. Call it between a write and a

@@ -10,14 +10,17 @@ pub mod checkout;
 pub mod cluster;
 pub mod copies;
 pub mod data;
+pub mod environment;
 pub mod load;
 pub mod namespace;
+pub mod ports;
 pub mod provider;
 pub mod receiver;
 pub mod recorder;
 pub mod relay;
 pub mod run;
 pub mod screen;
+pub mod skip;
 pub mod terminal;
 pub mod watch;
 
@@ -35,8 +38,14 @@ pub fn package_dir() -> PathBuf {
 pub const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Polls until a condition holds, and panics after `TIMEOUT`.
-pub fn wait_until(description: &str, mut condition: impl FnMut() -> bool) {
-    let deadline = Instant::now() + TIMEOUT;
+#[track_caller]
+pub fn wait_until(description: &str, condition: impl FnMut() -> bool) {
+    wait_at_most(TIMEOUT, description, condition);
+}
+
+#[track_caller]
+fn wait_at_most(timeout: Duration, description: &str, mut condition: impl FnMut() -> bool) {
+    let deadline = Instant::now() + timeout;
     while !condition() {
         assert!(Instant::now() < deadline, "timed out waiting until {description}");
         std::thread::sleep(Duration::from_millis(30));
@@ -71,15 +80,4 @@ pub const RENEWAL_WARNING: &str = "syncnetctl: warning: an ntfy app that has acc
 /// Prints a line that the test harness shows even if the test passes.
 pub fn print_uncaptured(text: &str) {
     let _ = std::io::stderr().write_all(format!("{text}\n").as_bytes());
-}
-
-/// Reports that the current test, or a part of it, does not run on this machine.
-pub fn skip(reason: &str) {
-    print_uncaptured(&format!("SKIPPED {}: {reason}", std::thread::current().name().unwrap_or("a test")));
-}
-
-/// Like [`skip`], for something that CI must provide.
-pub fn skip_outside_ci(reason: &str) {
-    assert!(std::env::var("CI").as_deref() != Ok("true"), "{reason}");
-    skip(reason);
 }

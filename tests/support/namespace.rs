@@ -3,12 +3,13 @@
 use std::fs::File;
 use std::os::fd::AsFd;
 use std::path::Path;
-use std::process::Command;
 
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 
 use super::cluster::Host;
+use super::environment::isolated;
 use super::run::{Running, run, spawn};
+use super::skip::{Skip, skip};
 use super::wait_until;
 
 pub struct Namespace {
@@ -23,12 +24,12 @@ impl Namespace {
     /// Creates a namespace with only a loopback interface. Prints a skip message and returns `None` if that is not
     /// permitted.
     pub fn create() -> Option<Namespace> {
-        let tried = Command::new("unshare").args(["--net", "--mount", "ip", "link", "set", "lo", "up"]).output();
+        let tried = isolated("unshare").args(["--net", "--mount", "ip", "link", "set", "lo", "up"]).output();
         if !tried.is_ok_and(|tried| tried.status.success()) {
-            super::skip("needs `ip` and permission to create namespaces");
+            skip(Skip::NoNamespaces);
             return None;
         }
-        let mut command = Command::new("unshare");
+        let mut command = isolated("unshare");
         command.args(["--net", "sh", "-c", "ip link set lo up && echo $$ && exec cat"]);
         let holder = spawn(command);
         wait_until("the namespace exists", || !holder.output().is_empty());

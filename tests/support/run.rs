@@ -10,6 +10,7 @@ use std::time::Instant;
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::TIMEOUT;
+use super::environment::isolated;
 
 /// The result of a finished program.
 pub struct RunOutput {
@@ -114,7 +115,7 @@ fn text(of: &Lines) -> String {
 
 /// Clones a command.
 pub fn clone_command(command: &Command) -> Command {
-    let mut copy = Command::new(command.get_program());
+    let mut copy = isolated(command.get_program());
     copy.args(command.get_args()).env_clear();
     copy.envs(command.get_envs().filter_map(|(key, value)| Some((key, value?))));
     if let Some(dir) = command.get_current_dir() {

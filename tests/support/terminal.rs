@@ -13,6 +13,7 @@ use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use rustix::termios::{Winsize, tcsetwinsize};
 
 use super::TIMEOUT;
+use super::environment::isolated;
 use super::run::last_lines;
 use super::screen::{COLUMNS, ROWS, Screen};
 
@@ -68,15 +69,13 @@ pub fn spawn_on_terminal(program: &Command) -> (Child, File) {
         .open(OsStr::from_bytes(name.as_bytes()))
         .expect("a usable pseudo-terminal");
     // `setsid` execs the program, so the child's PID is that of the program.
-    let mut command = Command::new("setsid");
+    let mut command = isolated("setsid");
     command.arg("--ctty").arg(program.get_program()).args(program.get_args());
-    command.env_clear();
     for (key, value) in program.get_envs() {
         if let Some(value) = value {
             command.env(key, value);
         }
     }
-    command.env("PATH", std::env::var_os("PATH").unwrap_or_default());
     if let Some(dir) = program.get_current_dir() {
         command.current_dir(dir);
     }

@@ -77,7 +77,6 @@ fn alerts_of_other_rooms_are_announced_listed_and_handled() {
 #[test]
 fn each_inbox_item_is_shown_once_when_the_leader_dies() {
     let mut cluster = Cluster::start(Options::default());
-    cluster.await_leader("server3");
     register(&cluster, &["ann", "bob"]);
     let guest = run(as_user(&cluster, "eve", &["tail", "--inbox"]), "").code(5);
     assert!(guest.stderr.contains("log in with syncnet login"), "{}", guest.stderr);

@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 use std::fs;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
+use std::process::{Output, Stdio};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU32, Ordering};
 
@@ -16,6 +16,7 @@ use rustix::fs::{Mode, OFlags, open};
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 
 use crate::support::cluster::Host;
+use crate::support::environment::isolated;
 
 /// The prefix of all resource names.
 const PREFIX: &str = "syncnet-rig-";
@@ -91,7 +92,7 @@ impl Rules {
 fn run(program: &str, args: &[&str], stdin: &str) -> Result<Output, String> {
     let shown = format!("{program} {}", args.join(" "));
     let child =
-        Command::new(program).args(args).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn();
+        isolated(program).args(args).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn();
     let mut child = child.map_err(|error| format!("{shown}: {error}"))?;
     if let Some(mut input) = child.stdin.take() {
         // If the program has already exited, its error output explains why.

@@ -6,6 +6,7 @@ use std::process::Command;
 use super::rig::{Rig, skip_reason};
 use crate::support::cluster::{Cluster, Host, Options};
 use crate::support::run::{RunOutput, run, spawn};
+use crate::support::skip::{Skip, skip};
 use crate::support::wait_until;
 
 const SECURED: &str =
@@ -23,7 +24,8 @@ fn command_on(cluster: &Cluster, host: &Host, home: &str, program: &str, args: &
 /// Creates the virtual hosts, or prints a skip message and returns `None`.
 fn rig(servers: usize) -> Option<Rig> {
     if let Some(reason) = skip_reason() {
-        crate::support::skip(&format!("network namespaces are unavailable: {reason}"));
+        println!("{reason}");
+        skip(Skip::NoNamespaces);
         return None;
     }
     let rig = Rig::new(servers);

@@ -17,6 +17,7 @@ use super::table::FaultRecord;
 use crate::support::checker::check;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::load::{Load, ROOM};
+use crate::support::skip::{Skip, skip};
 use crate::support::wait_until;
 use crate::support::watch::StatusMonitor;
 
@@ -84,7 +85,8 @@ impl Trial {
     /// Starts a healthy cluster under load. Prints a skip message and returns `None` without the necessary privileges.
     pub fn start(servers: usize, mode: Mode) -> Option<Trial> {
         if let Some(reason) = skip_reason() {
-            crate::support::skip(&format!("network namespaces are unavailable: {reason}"));
+            println!("{reason}");
+            skip(Skip::NoNamespaces);
             return None;
         }
         let rig = Rig::new(servers);
@@ -199,7 +201,7 @@ impl Trial {
     /// Injects a fault and waits until the cluster has recovered.
     pub fn inject(&mut self, kind: Fault, rng: &mut Rng) -> Option<FaultRecord> {
         if kind.needs_freezing() && !self.disks.can_freeze {
-            crate::support::skip(&format!("{}: the disks cannot be frozen", kind.name()));
+            skip(Skip::NoLoopDevice);
             return None;
         }
         self.await_healthy();

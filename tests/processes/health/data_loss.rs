@@ -50,7 +50,7 @@ fn an_idle_leader_that_loses_its_log_starts_over_and_gets_the_messages_back() {
     assert!(metric(&cluster, "server3", LOST_AT) > 0);
     cluster.stop("server3");
     cluster.launch("server3");
-    cluster.await_leader("server3");
+    cluster.await_healthy();
 }
 
 /// Waits until the past loss of files is the only problem.

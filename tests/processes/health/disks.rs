@@ -2,12 +2,13 @@
 
 use std::fs;
 use std::os::unix::fs::{FileExt, MetadataExt};
-use std::process::Command;
 
 use super::{await_check, await_log, check, metric, readiness};
 use crate::processes::disk_full::{can_mount, data_of, launch_on_small_disk};
 use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
 use crate::support::run::{RunOutput, run};
+use crate::support::skip::{Skip, skip};
 use crate::support::wait_until;
 
 const SMALL_SEGMENTS: &str = "[log]\nsegment_size = \"1MiB\"";
@@ -81,17 +82,16 @@ fn the_frozen_disk_of_an_idle_server_is_reported() {
     let mount = "cd \"$0\" && mount -o loop image server1 && exec \"$@\"";
     let create = format!("cd \"$0\" && mkdir server1 && truncate -s 64M image && mkfs.ext4 -q image && {mount}");
     let dir = cluster.path("").display().to_string();
-    let created =
-        Command::new("unshare").args(["-m", "sh", "-c", &create, &dir, "rmdir", "server1/lost+found"]).output();
+    let created = isolated("unshare").args(["-m", "sh", "-c", &create, &dir, "rmdir", "server1/lost+found"]).output();
     if !created.is_ok_and(|output| output.status.success()) {
-        return crate::support::skip("needs permission to mount a loop device");
+        return skip(Skip::NoLoopDevice);
     }
     cluster.launch_under("server1", &["unshare", "-m", "sh", "-c", mount, &dir]);
     cluster.await_leader("server1");
     let device = |path| fs::metadata(path).unwrap().dev();
     assert_ne!(device(data_of(&cluster, "server1")), device(cluster.path("")), "not the test's own file system");
     // The shell thaws the file system when its input closes, even if this test is killed.
-    let mut freezer = Command::new("sh");
+    let mut freezer = isolated("sh");
     freezer.args(["-c", "fsfreeze -f \"$0\" && read -r _; fsfreeze -u \"$0\""]);
     let mut freezer = freezer.arg(data_of(&cluster, "server1")).stdin(std::process::Stdio::piped()).spawn().unwrap();
     wait_until("the stall is reported", || {

@@ -37,7 +37,7 @@ fn a_server_forgotten_in_a_rotation_of_the_secret_is_a_warning_but_a_restart_is_
     fs::write(cluster.path("cluster.secret"), format!("{SECRET}\nnext:\n{new}\n")).unwrap();
     cluster.stop("server3");
     cluster.launch("server3");
-    cluster.await_leader("server3");
+    cluster.await_healthy();
     assert!(["server1", "server2", "server3"].iter().all(|id| !cluster.log(id).contains("no link between")));
 
     fs::write(cluster.path("cluster.secret"), new).unwrap();

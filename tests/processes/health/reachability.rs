@@ -1,13 +1,15 @@
 //! Queries clusters that cannot be reached at their advertised addresses, or not without credentials.
 
 use std::fs;
-use std::process::Command;
 
 use rustix::process::Signal;
 
 use super::{check, configure};
-use crate::support::cluster::{Cluster, Host, Options, tcp_port};
+use crate::support::cluster::{Cluster, Host, Options};
+use crate::support::environment::isolated;
+use crate::support::ports::tcp_port;
 use crate::support::run::{RunOutput, run};
+use crate::support::skip::{Skip, skip};
 use crate::support::wait_until;
 
 /// Starts a cluster that advertises ports on which nothing listens.
@@ -54,9 +56,9 @@ fn a_running_server_is_unreachable_and_a_hung_one_is_offline() {
 #[test]
 #[ignore = "CI: needs root"]
 fn a_name_with_several_addresses_is_a_list_of_servers() {
-    let unshared = Command::new("unshare").args(["--map-root-user", "--mount", "true"]).status();
+    let unshared = isolated("unshare").args(["--map-root-user", "--mount", "true"]).status();
     if !unshared.is_ok_and(|status| status.success()) {
-        return crate::support::skip("replacing /etc/hosts needs a mount namespace");
+        return skip(Skip::NoNamespaces);
     }
     let hosts = [1, 2, 3].map(|n| Host { address: format!("127.0.0.{n}"), namespace: None });
     let options = Options { unicast: true, ..Options::default() };
@@ -69,7 +71,7 @@ fn a_name_with_several_addresses_is_a_list_of_servers() {
     let cluster = start_behind_port_mapping(cluster);
     fs::write(cluster.path("hosts"), "127.0.0.1 chat.test\n127.0.0.2 chat.test\n127.0.0.3 chat.test\n").unwrap();
     let by_name = |args: &[&str]| {
-        let mut command = Command::new("unshare");
+        let mut command = isolated("unshare");
         let script = "mount --bind hosts /etc/hosts && exec \"$0\" \"$@\"";
         command.args(["--map-root-user", "--mount", "sh", "-c", script, env!("CARGO_BIN_EXE_syncnetctl")]);
         command.args(args).args(["-s", &format!("chat.test:{port}")]).current_dir(cluster.path(""));

@@ -11,7 +11,7 @@ use super::{Company, employee};
 use crate::processes::accounts::operator;
 use crate::processes::delivery::call;
 use crate::processes::remembered::{Laptop, configure_secure, launch_with_ann};
-use crate::support::cluster::tcp_port;
+use crate::support::ports::tcp_port;
 use crate::support::provider::Provider;
 use crate::support::terminal::Terminal;
 use crate::support::wait_until;
