@@ -1,5 +1,5 @@
-//! Generates the web UI's files, tells the library whether it is optimized, and tells the programs where to read their
-//! commit (see `bin/commit.rs`).
+//! Generates the web UI's files, tells the library whether it is optimized and built for tests, and tells the programs
+//! where to read their commit (see `bin/commit.rs`).
 //!
 //! Cargo recompiles the library whenever this script runs, so the script must not depend on the commit. It only writes
 //! an expression that includes git's log of `HEAD`. The compiler then tracks that file for the programs alone.
@@ -20,6 +20,12 @@ fn main() -> io::Result<()> {
     println!("cargo::rustc-check-cfg=cfg(unoptimized)");
     if env::var("OPT_LEVEL").is_ok_and(|level| level == "0" || level == "1") {
         println!("cargo::rustc-cfg=unoptimized");
+    }
+    // Tests need this feature. If the package enabled it as its own development dependency, even the unit tests would
+    // have to wait for the optimized library.
+    println!("cargo::rerun-if-env-changed=SYNCNET_INTERNALS");
+    if env::var("SYNCNET_INTERNALS").is_ok_and(|value| value == "1") {
+        println!(r#"cargo::rustc-cfg=feature="internals""#);
     }
     let expression = published_commit().or_else(head_log).unwrap_or_else(|| "Source::Unknown".to_string());
     let out = env::var_os("OUT_DIR").ok_or_else(|| io::Error::other("OUT_DIR is not set"))?;

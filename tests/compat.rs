@@ -8,6 +8,9 @@
 mod adapters;
 #[allow(unused_imports)]
 #[rustfmt::skip]
+mod paths_045cf32;
+#[allow(unused_imports)]
+#[rustfmt::skip]
 mod paths_30973f4;
 #[allow(unused_imports)]
 #[rustfmt::skip]
@@ -28,6 +31,9 @@ mod signatures_8a66258;
 #[allow(unused, irrefutable_let_patterns, mismatched_lifetime_syntaxes, clippy::all)]
 #[rustfmt::skip]
 mod signatures_e88bea6;
+#[allow(unused, irrefutable_let_patterns, mismatched_lifetime_syntaxes, clippy::all)]
+#[rustfmt::skip]
+mod signatures_045cf32;
 
 #[test]
 fn no_released_path_is_removed_from_the_imports() {
@@ -36,6 +42,7 @@ fn no_released_path_is_removed_from_the_imports() {
     assert_eq!(imports(include_str!("compat/paths_30973f4.rs")), 1099);
     assert_eq!(imports(include_str!("compat/paths_8a66258.rs")), 2460);
     assert_eq!(imports(include_str!("compat/paths_e88bea6.rs")), 2476);
+    assert_eq!(imports(include_str!("compat/paths_045cf32.rs")), 2476);
 }
 
 #[test]

@@ -26,6 +26,7 @@ use syncnet::model::{Request, Response};
 use syncnet::types::FeatureLevel;
 
 use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
 use crate::support::package_dir;
 use crate::support::run::run;
 use crate::support::terminal::Terminal;
@@ -104,7 +105,7 @@ fn describe_contents(cluster: &Cluster, id: &str) -> String {
 fn assert_loads_without_loss(name: &str, single_server: bool) {
     let mut cluster = Cluster::configured(Options { single_server, ..Options::default() });
     let archive = recorded(&format!("{name}.tar.gz"));
-    let unpack = Command::new("tar").arg("-xzf").arg(archive).current_dir(cluster.path("")).status();
+    let unpack = isolated("tar").arg("-xzf").arg(archive).current_dir(cluster.path("")).status();
     assert!(unpack.expect("tar").success());
     let ids: Vec<String> = cluster.servers.iter().map(|server| server.id.clone()).collect();
     let verify = |cluster: &Cluster| {
@@ -114,7 +115,7 @@ fn assert_loads_without_loss(name: &str, single_server: bool) {
     };
     verify(&cluster);
     cluster.launch_all();
-    cluster.await_leader(ids.last().expect("a server"));
+    cluster.await_healthy();
     let expected = fs::read_to_string(recorded(&format!("{name}.txt"))).expect("a readable file");
     for id in &ids {
         let found = describe_contents(&cluster, id);
@@ -157,7 +158,7 @@ fn a_released_data_directory_restores_without_loss() {
     for (name, source) in [("alone", "server1"), ("three", "server2")] {
         let mut cluster = Cluster::configured(Options { single_server: true, secret: true, ..Options::default() });
         let archive = recorded(&format!("{name}.tar.gz"));
-        let unpack = Command::new("tar").arg("-xzf").arg(archive).current_dir(cluster.path("")).status();
+        let unpack = isolated("tar").arg("-xzf").arg(archive).current_dir(cluster.path("")).status();
         assert!(unpack.expect("tar").success());
         restore_server1(&cluster, source);
         cluster.launch("server1");
@@ -206,7 +207,7 @@ fn record() {
             assert_eq!(cluster.stop(id).0.code(), Some(0));
         }
         fs::write(recorded(&format!("{name}.txt")), text).expect("a writable directory");
-        let mut pack = Command::new("tar");
+        let mut pack = isolated("tar");
         pack.args(["-I", "gzip -9", "-cf"]).arg(recorded(&format!("{name}.tar.gz"))).args(&ids).arg("ci.key");
         assert!(pack.current_dir(cluster.path("")).status().expect("tar").success());
     }

@@ -25,8 +25,8 @@ if ! commit=$(git rev-parse --quiet --verify --end-of-options "$1^{commit}"); th
     exit 2
 fi
 release=${commit:0:7}
-if ! git merge-base --is-ancestor 8a66258 "$commit"; then
-    echo "cannot record $release: this script supports 8a66258 and later commits" >&2
+if ! git merge-base --is-ancestor 045cf32 "$commit"; then
+    echo "cannot record $release: this script supports 045cf32 and later commits" >&2
     exit 2
 fi
 
@@ -38,8 +38,8 @@ record_api() {
     # rustdoc's JSON output is unstable. Setting the variable for Cargo too would rebuild the dependencies.
     printf '#!/bin/sh\nRUSTC_BOOTSTRAP=1 exec rustdoc "$@"\n' >"$source/rustdoc"
     chmod +x "$source/rustdoc"
-    RUSTDOC=$source/rustdoc cargo rustdoc --locked --lib --manifest-path "$source/Cargo.toml" --target-dir "$target" \
-        -- -Z unstable-options --output-format json --document-hidden-items --cap-lints allow
+    SYNCNET_INTERNALS=0 RUSTDOC=$source/rustdoc cargo rustdoc --locked --lib --manifest-path "$source/Cargo.toml" \
+        --target-dir "$target" -- -Z unstable-options --output-format json --document-hidden-items --cap-lints allow
     node scripts/release/record_api.mjs "$target/doc/syncnet.json" "$release" tests/compat
 }
 

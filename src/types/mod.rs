@@ -212,7 +212,7 @@ impl FeatureLevel {
     /// A server that supports this level accepts the reads that a backup sends ahead.
     pub(crate) const BACKUP_READ_AHEAD: FeatureLevel = FeatureLevel(9);
     /// The highest level that this program supports.
-    pub(crate) const SUPPORTED: FeatureLevel = FeatureLevel(9);
+    pub(crate) const SUPPORTED: FeatureLevel = FeatureLevel(10);
 
     /// Returns the version of a checkpoint at this level, or `None` if it has the fixed version of the lower levels.
     pub(crate) fn format_version(self) -> Option<u16> {

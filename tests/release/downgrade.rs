@@ -2,7 +2,6 @@
 //! held, that release must read.
 
 use std::path::Path;
-use std::process::Command;
 
 use serde_json::{Value, json};
 use syncnet::chat::State;
@@ -16,6 +15,7 @@ use super::{await_highest_level, levels, released_programs};
 use crate::processes::delivery::{attach_ann, call, endpoint, launch};
 use crate::support::checker::check;
 use crate::support::cluster::{Cluster, Options, current_build};
+use crate::support::environment::isolated;
 use crate::support::load::{Load, ROOM};
 use crate::support::receiver::Receiver;
 use crate::support::run::{RunOutput, run};
@@ -124,7 +124,7 @@ impl OnCall {
 /// Restores the backup with `programs`, and starts the release on the result.
 fn restore_for_release(cluster: &Cluster, programs: &Path) -> Cluster {
     let mut restored = Cluster::configured(Options { single_server: true, secret: true, ..Options::default() });
-    let mut copy = Command::new("cp");
+    let mut copy = isolated("cp");
     copy.arg("-a").arg(cluster.path("backup")).arg(restored.path("backup"));
     run(copy, "").code(0);
     restored.programs = programs.to_path_buf();
@@ -245,7 +245,7 @@ fn after_the_hold_is_removed_the_release_halts_and_harms_nothing() {
     let sent = cluster.syncnet(&["send", "--timeout", "10", ROOM, "rejected"], "").code(4);
     assert!(sent.stderr.lines().last().is_some_and(|line| line.contains("too old")), "{}", sent.stderr);
     IDS.iter().for_each(|id| restart(&mut cluster, id, &current_build(), None));
-    cluster.await_leader("server3");
+    cluster.await_healthy();
     await_highest_level(&cluster);
     assert_eq!(cluster.messages("server1", ROOM).texts("text"), ["server1", "server2"]);
 

@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use syncnet::chat::State;
 use syncnet::storage::log::checkpoint;
@@ -11,6 +10,7 @@ use super::client::Client;
 use super::replay::{checkpoints, replay};
 use super::{conversation, history, recorded, transcript};
 use crate::support::cluster::{Cluster, Options, current_build};
+use crate::support::environment::isolated;
 use crate::support::run::run;
 
 /// The checkpoint interval is larger than the number of commands in one round of the recorded history.
@@ -35,7 +35,7 @@ fn start(mut cluster: Cluster, programs: &Path) -> Cluster {
 /// Unpacks the data directory, which has a checkpoint after each of the history's two rounds.
 fn unpacked() -> Cluster {
     let cluster = configured();
-    let tar = Command::new("tar").arg("-xzf").arg(fixture("data.tar.gz")).current_dir(cluster.path("")).status();
+    let tar = isolated("tar").arg("-xzf").arg(fixture("data.tar.gz")).current_dir(cluster.path("")).status();
     assert!(tar.expect("tar").success());
     cluster
 }
@@ -152,7 +152,7 @@ fn record_data_directory() {
         }
     }
     assert_eq!(cluster.stop("server1").0.code(), Some(0));
-    let mut tar = Command::new("tar");
+    let mut tar = isolated("tar");
     tar.args(["-I", "gzip -9", "-cf"]).arg(fixture("data.tar.gz")).arg("server1").current_dir(cluster.path(""));
     assert!(tar.status().expect("tar").success());
 }

@@ -2,7 +2,8 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
+
+use syncnet::chat::State;
 
 use super::recording::{
     LEADER, MEMBERS, Recording, four_servers, reserve_addresses, start, syncnet_at_home, syncnetctl,
@@ -10,10 +11,10 @@ use super::recording::{
 use super::replay::checkpoints;
 use super::{conversation, transcript};
 use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
 use crate::support::run::run;
 use crate::support::wait_until;
 
-/// The checkpoint interval is larger than the number of commands in the recorded activity.
 const SETTINGS: &str = "[cluster]\nname = \"test\"\nsecret_file = \"cluster.secret\"\n\
                         [log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 300\n";
 
@@ -43,20 +44,22 @@ fn record() {
 fn record_archives(recording: &Recording, programs: &Path) {
     let mut cluster = four_servers(programs);
     let sections: Vec<String> = cluster.servers.iter().enumerate().map(|(ring, server)| server.section(ring)).collect();
-    let configure = |cluster: &Cluster, rings: &[usize]| {
+    let settings = recording.settings_with_receiver();
+    let configure = |cluster: &Cluster, rings: &[usize], settings: &str| {
         let servers: String = rings.iter().map(|&ring| sections[ring].as_str()).collect();
-        fs::write(cluster.path("cluster.toml"), format!("{SETTINGS}{servers}{}", recording.settings()))
+        fs::write(cluster.path("cluster.toml"), format!("{SETTINGS}{servers}{settings}"))
             .expect("a writable directory");
     };
     let mut joiner = cluster.servers.pop().expect("a server");
-    configure(&cluster, &[0, 1, 2]);
+    configure(&cluster, &[0, 1, 2], &settings);
     start(&mut cluster);
     // Only the effects of the requests matter here, so the responses go into a copy.
     fs::copy(recording.file("activity.txt"), cluster.path("activity.txt")).expect("a writable directory");
     transcript::record(&cluster.path("activity.txt"), &cluster);
+    take_over(&mut cluster);
     syncnetctl(&cluster, "backup create --config cluster.toml backup");
 
-    configure(&cluster, &[0, 2, 3]);
+    configure(&cluster, &[0, 2, 3], &settings);
     joiner.arguments = vec!["--join".into(), cluster.address("server1"), "--replica".into()];
     cluster.servers.push(joiner);
     cluster.launch(LEADER);
@@ -68,21 +71,47 @@ fn record_archives(recording: &Recording, programs: &Path) {
     syncnetctl(&cluster, "room move --config cluster.toml ops server3");
     log_in(&cluster);
 
-    assert!(checkpoints(&cluster).is_empty(), "raise checkpoint_every");
+    // The last checkpoint must contain all of the activity.
+    let last_checkpoint = || checkpoints(&cluster).last().map(State::applied);
+    let before = last_checkpoint();
     wait_until("a checkpoint is written", || {
         cluster.syncnet(&["send", "filler"], &"until the checkpoint\n".repeat(20)).code(0);
-        !checkpoints(&cluster).is_empty()
+        last_checkpoint() > before
     });
     syncnetctl(&cluster, "backup create --config cluster.toml backup");
     for id in MEMBERS {
         assert_eq!(cluster.stop(id).0.code(), Some(0), "{id}");
     }
+    configure(&cluster, &[0, 2, 3], &recording.settings());
     let data = [&MEMBERS[..], &["cluster.toml", "home", "key"]].concat();
     for (archive, contents) in [("data.tar.gz", data), ("backup.tar.gz", vec!["backup", "key"])] {
-        let mut tar = Command::new("tar");
+        let mut tar = isolated("tar");
         tar.args(["-I", "gzip -9", "-cf"]).arg(recording.file(archive)).args(contents).current_dir(cluster.path(""));
         run(tar, "").code(0);
     }
+}
+
+/// Lets `server1` take over after the other two have failed, and lets those rejoin.
+fn take_over(cluster: &mut Cluster) {
+    let run_at = |cluster: &Cluster, id: &str, line: &str| {
+        let line = format!("{line} --config cluster.toml --server-id {id} --data-dir {id}");
+        run(cluster.bare_command("syncnetctl", &Vec::from_iter(line.split(' '))), "").code(0);
+    };
+    cluster.await_applied();
+    cluster.kill_all();
+    for (id, line) in [("server1", "restore --take-over"), ("server2", "rejoin"), ("server3", "rejoin")] {
+        if line == "rejoin" {
+            cluster.launch(id);
+            assert_eq!(cluster.await_exit(id), Some(2), "{id} should retire");
+        }
+        run_at(cluster, id, line);
+        cluster.launch(id);
+        cluster.await_serving(id);
+    }
+    wait_until("all three vote", || {
+        syncnetctl(cluster, "member list --config cluster.toml").stdout.contains("3 voters")
+    });
+    cluster.await_leader("server3");
 }
 
 /// Fills `clusters.toml` by logging in to a temporary cluster with a pinned certificate, and then to `cluster`.

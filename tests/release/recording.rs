@@ -4,7 +4,6 @@
 use std::fs;
 use std::net::UdpSocket;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use syncnet::chat::State;
 use syncnet::client::settings::{Environment, ExplicitSettings};
@@ -14,6 +13,8 @@ use syncnet::storage::log::checkpoint;
 use super::replay::{checkpoints, replay};
 use super::{conversation, recorded, transcript};
 use crate::support::cluster::{Cluster, Host, Options, Server, current_build};
+use crate::support::environment::isolated;
+use crate::support::receiver::Receiver;
 use crate::support::run::{RunOutput, run};
 use crate::support::wait_until;
 
@@ -21,6 +22,8 @@ use crate::support::wait_until;
 /// uses this loopback address or these ports.
 const HOST: &str = "127.83.78.1";
 const FIRST_PORT: u16 = 32_100;
+/// The endpoint in a recorded configuration. The recorded data has nothing left to send to it.
+const UNUSED_ENDPOINT: &str = "http://127.83.78.1:32098";
 
 /// The servers of a recorded cluster, after `server4` has replaced `server2`.
 pub const MEMBERS: [&str; 3] = ["server1", "server3", "server4"];
@@ -109,16 +112,21 @@ impl Recording {
         fs::read_to_string(self.file("settings.toml")).unwrap_or_default()
     }
 
+    /// Returns the same, with a receiver that accepts every page in place of [`UNUSED_ENDPOINT`].
+    pub fn settings_with_receiver(&self) -> String {
+        self.settings().replace(UNUSED_ENDPOINT, &Receiver::start().url)
+    }
+
     pub fn single_server(&self, programs: &Path) -> Cluster {
         let cluster = Cluster::configured(Options { single_server: true, secret: true, ..Options::default() });
         let file = cluster.path("cluster.toml");
-        fs::write(&file, fs::read_to_string(&file).expect("a readable file") + &self.settings())
+        fs::write(&file, fs::read_to_string(&file).expect("a readable file") + &self.settings_with_receiver())
             .expect("a writable file");
         prepare(cluster, programs)
     }
 
     fn extract(&self, archive: &str, cluster: &Cluster) {
-        let mut tar = Command::new("tar");
+        let mut tar = isolated("tar");
         tar.arg("-xzf").arg(self.file(archive)).current_dir(cluster.path(""));
         run(tar, "").code(0);
     }

@@ -10,6 +10,7 @@ use syncnet::types::{RoomId, Seq};
 
 use super::client::{Client, key};
 use crate::support::cluster::{Cluster, Options, current_build};
+use crate::support::skip::{Skip, skip};
 use crate::support::{data, wait_until};
 
 const SERVER: &str = "server1";
@@ -141,7 +142,7 @@ fn restart(cluster: &mut Cluster) {
 fn the_upgrade_repairs_reverted_edits_and_pins() {
     let is_affected = std::env::var("SYNCNET_RELEASE_COMMIT").is_ok_and(|commit| commit.starts_with("8a66258"));
     if !is_affected {
-        return crate::support::skip("this release does not revert edits");
+        return skip(Skip::NotInRelease);
     }
     // With a recent checkpoint, the new version cannot learn the texts by replaying the log.
     let log = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 100";

@@ -8,6 +8,8 @@
 //! | `http METHOD TARGET ¦ HEADER ¦ … ¦ BODY` | sends an HTTP request |
 //! | `run PROGRAM ARGUMENT…` | runs a program |
 //! | `sleep N ms` | waits |
+//! | `await TARGET N TEXT` | waits until the response to a GET request contains the text N times |
+//! | `reload with ¦ LINE ¦ …` | reloads the configuration with these lines in place of those of the last `reload` |
 //! | `< NAME JSON` | the next message on that WebSocket, or the result of the last `http` or `run` |
 //!
 //! `KEY(a1)` stands for a key of 32 `0xa1` bytes in hex, and `TOKEN(a1)` for the same key as a token. `"$room1"`,
@@ -20,18 +22,19 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
+use rustix::process::Signal;
 use serde_json::{Value, json};
 
 use super::client::key;
 use super::web::{WebSocket, http};
-use crate::support::TIMEOUT;
 use crate::support::cluster::Cluster;
 use crate::support::run::run;
+use crate::support::{TIMEOUT, wait_until};
 
 /// Fields whose values vary between runs, so only their types are compared.
 const VARIABLE: &str = "address applied clients commit cursor error expires first_time lag lamport last last_log \
                         last_time level messages now_ms ordered_by room_id since_ms supports term time uptime \
-                        uptime_ms used deadline last_ping";
+                        uptime_ms used deadline last_ping next_run";
 /// While recording, the responses are considered complete after this long without a message.
 const SILENCE: Duration = Duration::from_millis(250);
 
@@ -70,9 +73,28 @@ impl Player<'_> {
                 return Some(json!({"status": ran.status.code(), "output": lines(&ran.stdout)}));
             }
             "sleep" => std::thread::sleep(Duration::from_millis(name.parse().expect("milliseconds"))),
+            "await" => {
+                let (count, text) = argument.split_once(' ').expect("a number and a text");
+                wait_until(&line, || self.cluster.get("server1", name).matches(text).count().to_string() == count);
+            }
+            "reload" => self.reload(argument),
             _ => panic!("unknown verb in {line}"),
         }
         None
+    }
+
+    fn reload(&self, lines: &str) {
+        const MARKER: &str = "# Added by the transcript.";
+        let (cluster, file) = (self.cluster, self.cluster.path("cluster.toml"));
+        let text = fs::read_to_string(&file).expect("a readable file");
+        let original = text.split(MARKER).next().unwrap_or_default();
+        fs::write(file, format!("{original}{MARKER}{}\n", lines.replace('¦', "\n"))).expect("a writable file");
+        for id in cluster.servers.iter().map(|server| &server.id) {
+            let reloads = || cluster.log(id).matches("reloaded").count();
+            let before = reloads();
+            cluster.signal(id, Signal::HUP);
+            wait_until(&format!("{id} has reloaded its configuration"), || reloads() > before);
+        }
     }
 
     fn expand(&self, line: &str) -> String {

@@ -14,8 +14,9 @@ use crate::support::checker::check;
 use crate::support::cluster::{Cluster, Options, current_build};
 use crate::support::load::{Load, ROOM};
 use crate::support::run::run;
+use crate::support::skip::{Skip, skip};
+use crate::support::wait_until;
 use crate::support::watch::StatusMonitor;
-use crate::support::{skip, wait_until};
 
 /// The longest that a writer may wait for an acknowledgment. A server restart delays a writer by up to 1.5 s, which is
 /// how long its client needs to detect an unresponsive server. The rest is a margin for busy machines.
@@ -25,9 +26,7 @@ const GAP_MAX: Duration = Duration::from_secs(10);
 const MIXED_VERSION_ROUNDS: usize = 40;
 
 /// The feature level of this version, at which every upgrade must end.
-const FINAL_LEVEL: FeatureLevel = FeatureLevel(9);
-
-const NOT_RECORDED: &str = "this release has no such recording";
+const FINAL_LEVEL: FeatureLevel = FeatureLevel(10);
 
 fn has_level_5() -> bool {
     std::env::var("SYNCNET_RELEASE_COMMIT").is_ok_and(|commit| commit.starts_with("30973f4"))
@@ -138,14 +137,14 @@ fn the_release_itself_gives_the_recorded_responses() {
         recording.check_data(&release);
         recording.check_backup(&release);
     } else {
-        skip(NOT_RECORDED);
+        skip(Skip::NotInRelease);
     }
 }
 
 #[test]
 #[ignore = "run scripts/release/upgrade.sh"]
 fn released_programs_give_the_recorded_output_with_current_servers() {
-    let Some((recording, release)) = Recording::selected() else { return skip(NOT_RECORDED) };
+    let Some((recording, release)) = Recording::selected() else { return skip(Skip::NotInRelease) };
     recording.check_activity(&current_build(), &release);
 }
 
@@ -153,7 +152,7 @@ fn released_programs_give_the_recorded_output_with_current_servers() {
 #[test]
 #[ignore = "run scripts/release/upgrade.sh"]
 fn a_rolling_upgrade_keeps_the_recorded_data() {
-    let Some((recording, release)) = Recording::selected() else { return skip(NOT_RECORDED) };
+    let Some((recording, release)) = Recording::selected() else { return skip(Skip::NotInRelease) };
     let _addresses = recording::reserve_addresses();
     let mut cluster = recording.unpack(&release);
     recording::start(&mut cluster);

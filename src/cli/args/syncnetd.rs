@@ -44,7 +44,7 @@ pub static TABLE: Table = Table {
     ]],
     subcommands: &[],
     notes: "Environment: SYNCNETD_JOIN (like --join; comma- or space-separated), SYNCNETD_REPLICA (true or false),\n\
-            SYNCNETD_MAX_LEVEL (hold the feature level during an upgrade; 8 allows a downgrade to 0.3.0).\n\
+            SYNCNETD_MAX_LEVEL (hold the feature level during an upgrade; 9 allows a downgrade to 0.4.0).\n\
             Exit codes: 0 clean shutdown or removal, 2 usage or configuration error or rejected join, 3 address or\n\
             directory in use or not accessible, 5 data failed verification, 6 disk failure.",
     misuse: 2,
@@ -143,7 +143,7 @@ fn max_level(value: OsString) -> Result<FeatureLevel, String> {
             "{MAX_LEVEL_VARIABLE} is empty: set it to the feature level to hold, or remove it to finalize the upgrade"
         )),
         _ => Err(format!(
-            "{MAX_LEVEL_VARIABLE} {text:?} must be a feature level from {lowest} to {highest}, such as 8 for 0.3.0"
+            "{MAX_LEVEL_VARIABLE} {text:?} must be a feature level from {lowest} to {highest}, such as 9 for 0.4.0"
         )),
     }
 }
