@@ -47,7 +47,7 @@ build() {
         echo "Building SyncNet. The first release build takes several minutes; scripts/demo.sh starts sooner."
     fi
     # Override any custom target directory, so that the binaries end up where the scripts expect them.
-    (cd "$root" && cargo build --profile "$profile" --locked --bins --target-dir "$root/target")
+    (cd "$root" && SYNCNET_INTERNALS=0 cargo build --profile "$profile" --locked --bins --target-dir "$root/target")
 }
 
 # running_pid ID: prints the PID of the server if these scripts started it, and fails otherwise. The PID in the file may

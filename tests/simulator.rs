@@ -1,8 +1,9 @@
 //! Runs the simulator over many seeds. See `sim` for how it works.
 //!
-//! `cargo test` runs the first few seeds of each mix, and CI adds those in `sim/seeds.txt`. A long run has all fixed
-//! seeds, and a few derived from the commit hash, so that every commit tries something new. `scripts/simulate.sh` runs
-//! any number of seeds.
+//! `cargo test` runs the first few seeds of each mix, and CI some more. The full tier adds long runs of seeds that are derived
+//! from the commit hash, so that every commit tries something new. `scripts/simulate.sh` runs any number of seeds.
+//!
+//! Any change can alter what a seed does, so no test depends on a particular one. A test that needs a case searches for it.
 
 mod exhaustive;
 mod scenarios;
@@ -11,38 +12,53 @@ mod sim;
 #[path = "../src/util/test_length.rs"]
 mod test_length;
 
-use std::collections::BTreeMap;
 use std::ops::Range;
-use std::path::Path;
 use std::time::Instant;
 
 use sim::clock::{Clock, NOMINAL_RATE};
-use sim::coverage_minimums::minimums;
 use sim::mixes::Mix;
 use sim::run::{Case, Failure, Summary, run_many};
 use sim::sabotage::Sabotage;
 use sim::shrink;
+use sim::totals::LONG_RUN_SEEDS;
 use syncnet::types::Tick;
-use test_length::is_full;
 
-/// The number of seeds derived from the commit hash.
-const COMMIT_SEEDS: u64 = 5;
+/// How many seeds a test searches for its case. It stops at the first, so only a failing test runs them all.
+const SEARCH_BUDGET: u64 = 300;
 
-/// Returns the seeds that a mix's own test runs, and those that CI adds. A short run has too few for coverage minimums.
+/// The coverage marks and counters of cases that once had a bug. CI runs a seed that reaches each.
+const REGRESSION_CASES: &[(Mix, &[&str])] = &[
+    (Mix::Standard, &["iterations with a postponed checkpoint", "starts with a held level"]),
+    (Mix::Membership, &["membership changes requested at the leader"]),
+    (Mix::Delivery, &["dead servers reported"]),
+    (Mix::Paging, &["sender leases seen by a leader whose clock is behind"]),
+    (Mix::Alerts, &["schedules announced"]),
+    (
+        Mix::Authorization,
+        &[
+            "reminders moved from a quote to its original",
+            "reads that find a quote of an expired version",
+            "health alerts handled",
+            "posts with a stale room name",
+        ],
+    ),
+    (Mix::Links, &["slow routes to a well-placed leader"]),
+];
+
+/// Returns the seeds that a mix's own test runs, and those that CI adds.
 fn fixed_seeds(mix: Mix) -> [Range<u64>; 2] {
-    let count: u64 = match mix {
-        Mix::Standard => 200,
-        Mix::Health | Mix::Links => 100,
-        Mix::Membership => 60,
-        Mix::Authorization | Mix::Alerts => 50,
-        // Only a few seeds give up items, so a smaller sample can miss that minimum.
-        Mix::Delivery => 44,
-        Mix::Swarm | Mix::Homes | Mix::Aging | Mix::Paging | Mix::Ownership | Mix::Identity => 40,
-        Mix::Files => 30,
-        Mix::Integrations | Mix::Erasure | Mix::Library => 20,
-        Mix::FileAccess => 12,
+    let all: u64 = match mix {
+        Mix::Standard => 30,
+        Mix::Health | Mix::Links => 15,
+        Mix::Membership => 9,
+        Mix::Authorization | Mix::Alerts => 8,
+        Mix::Delivery => 7,
+        Mix::Swarm | Mix::Homes | Mix::Aging | Mix::Paging | Mix::Ownership | Mix::Identity => 6,
+        Mix::Files => 5,
+        Mix::Integrations | Mix::Erasure | Mix::Library => 3,
+        Mix::FileAccess => 2,
     };
-    let (own, all) = if is_full() { (count, count * 3 / 2) } else { (count.div_ceil(40), (count * 3).div_ceil(20)) };
+    let own = all.div_ceil(6);
     [1..own + 1, own + 1..all + 1]
 }
 
@@ -50,51 +66,32 @@ fn env_number(name: &str) -> Option<u64> {
     std::env::var(name).ok()?.trim().parse().ok()
 }
 
-fn fail_with(failures: &[Failure]) -> ! {
+fn describe(failures: &[Failure]) -> String {
     let lines: Vec<String> = failures.iter().map(Failure::line).collect();
-    panic!("{} seeds failed:\n{}", failures.len(), lines.join("\n"));
+    format!("{} seeds failed:\n{}", failures.len(), lines.join("\n"))
 }
 
-/// Returns the cases for a range of seeds, and for the mix's regression seeds.
-fn with_regression_seeds(mix: Mix, seeds: Range<u64>) -> Vec<Case> {
-    let mut cases: BTreeMap<_, _> = seeds.map(|seed| (seed, Case::new(mix, seed))).collect();
-    let listed = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/sim/seeds.txt")).unwrap().leak();
-    for line in listed.lines().filter(|line| !line.starts_with('#')) {
-        let [name, seed, "#", proof @ ("reaches" | "detects"), what] = Vec::from_iter(line.splitn(5, ' '))[..] else {
-            panic!("seeds.txt: a seed must reach a mark or detect a reverted fix: {line}");
-        };
-        let patch = format!("{}/tests/sim/{name}/reverted_fixes/{what}.patch", env!("CARGO_MANIFEST_DIR"));
-        assert!(proof == "reaches" || Path::new(&patch).exists(), "seeds.txt: {patch} does not exist");
-        if Mix::from_name(name).expect("a mix") == mix {
-            let seed = seed.parse().expect("a seed");
-            cases.entry(seed).or_insert(Case::new(mix, seed)).required.extend((proof == "reaches").then_some(what));
-        }
-    }
-    cases.into_values().collect()
-}
-
-/// Derives a few seeds from the commit hash. Returns an empty list outside a Git repository.
-fn commit_seeds() -> Vec<u64> {
+/// Derives a seed from the commit hash. Outside a Git repository, it is a fixed one that no other test runs.
+fn first_commit_seed() -> u64 {
     let from_git = || {
         let mut git = std::process::Command::new("git");
         let output = git.args(["rev-parse", "HEAD"]).current_dir(env!("CARGO_MANIFEST_DIR")).output().ok()?;
         String::from_utf8(output.stdout).ok()
     };
     let commit = std::env::var("SYNCNET_COMMIT").ok().or_else(from_git).unwrap_or_default();
-    let Some(first) = commit.get(..8).and_then(|head| u64::from_str_radix(head, 16).ok()) else {
-        return Vec::new();
-    };
-    (0..COMMIT_SEEDS).map(|n| (first << 8) + n).collect()
+    commit.get(..8).and_then(|head| u64::from_str_radix(head, 16).ok()).unwrap_or(1) << 16
 }
 
-/// Runs seeds of a mix and prints their coverage. Panics if a seed fails or coverage is too low.
-fn assert_cases_pass(mix: Mix, cases: &[Case], threads: usize, failures_max: usize) {
-    let count = cases.len() as u64;
+/// Runs seeds of a mix and prints their coverage. Fails if a seed does, or if a rate is outside its limits.
+fn check_seeds(mix: Mix, seeds: Range<u64>, threads: usize) -> Result<(), String> {
+    const FAILURES_MAX: usize = 10;
+    let cases = Vec::from_iter(seeds.map(|seed| Case::new(mix, seed)));
+    let count = cases.len();
     let started = Instant::now();
-    let Summary { coverage: counts, failures, cpu_seconds: core_seconds } = run_many(cases, threads, failures_max);
+    let Summary { totals, failures, cpu_seconds } = run_many(&cases, threads, FAILURES_MAX);
     let real = started.elapsed().as_secs_f64();
-    let seconds = counts.get("virtual milliseconds") as f64 / 1000.0;
-    print!("{}", counts.lines());
+    let seconds = totals.get("virtual milliseconds") as f64 / 1000.0;
+    print!("{}", totals.lines());
     println!(
         "{} mix: {count} seeds, {} failed; {seconds:.0} virtual seconds in {real:.1} s on {threads} threads: {:.1} seeds/s, \
          {:.0} times real time; {:.1} ms CPU per seed, {:.0} times real time per core",
@@ -102,31 +99,50 @@ fn assert_cases_pass(mix: Mix, cases: &[Case], threads: usize, failures_max: usi
         failures.len(),
         count as f64 / real,
         seconds / real,
-        core_seconds * 1000.0 / count as f64,
-        seconds / core_seconds
+        cpu_seconds * 1000.0 / count as f64,
+        seconds / cpu_seconds
     );
     if !failures.is_empty() {
-        fail_with(&failures);
+        return Err(describe(&failures));
     }
-    let missing = counts.missing(&minimums(mix, count));
-    assert!(missing.is_empty(), "{count} seeds of the {} mix missed coverage minimums: {missing:#?}", mix.name());
+    let violations = totals.violations(mix);
+    if violations.is_empty() {
+        Ok(())
+    } else {
+        Err(format!("{count} seeds of the {} mix: {violations:#?}", mix.name()))
+    }
+}
+
+/// Runs every mix to its end, so that the failure of one does not hide those of the others.
+fn assert_mixes_pass(mixes: &[Mix], seeds: impl Fn(Mix) -> Range<u64>, threads: usize) {
+    let errors = Vec::from_iter(mixes.iter().filter_map(|&mix| check_seeds(mix, seeds(mix), threads).err()));
+    assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
 fn assert_fixed_seeds_pass(mix: Mix) {
-    let [own, _] = fixed_seeds(mix);
-    let mut cases = with_regression_seeds(mix, own.clone());
-    cases.retain(|case| own.contains(&case.seed));
-    assert_cases_pass(mix, &cases, 1, 3);
+    assert_mixes_pass(&[mix], |mix| fixed_seeds(mix)[0].clone(), 1);
 }
 
 #[test]
-#[ignore = "CI: more seeds of every mix, and the regression seeds"]
+#[ignore = "CI: more seeds of every mix"]
 fn further_fixed_seeds_pass() {
-    for mix in Mix::ALL {
-        let [own, further] = fixed_seeds(mix);
-        let mut cases = with_regression_seeds(mix, further);
-        cases.retain(|case| !own.contains(&case.seed));
-        assert_cases_pass(mix, &cases, 2, 3);
+    assert_mixes_pass(&Mix::ALL, |mix| fixed_seeds(mix)[1].clone(), 2);
+}
+
+#[test]
+#[ignore = "CI: searches for rare cases"]
+fn the_regression_cases_are_reached_and_pass() {
+    for &(mix, names) in REGRESSION_CASES {
+        let mut missing = names.to_vec();
+        for seed in 1..=SEARCH_BUDGET {
+            let outcome = Case::new(mix, seed).run();
+            assert!(outcome.failure.is_none(), "{}", describe(outcome.failure.as_slice()));
+            missing.retain(|name| outcome.coverage.get(name) == 0);
+            if missing.is_empty() {
+                break;
+            }
+        }
+        assert!(missing.is_empty(), "none of {SEARCH_BUDGET} seeds of the {} mix reaches {missing:?}", mix.name());
     }
 }
 
@@ -223,13 +239,8 @@ fn invariants_hold_without_batching() {
 #[test]
 #[ignore = "full tier: the seeds differ for each commit"]
 fn the_seeds_of_this_commit_pass() {
-    let cases =
-        commit_seeds().into_iter().flat_map(|seed| [Case::new(Mix::Standard, seed), Case::new(Mix::Swarm, seed)]);
-    let cases = Vec::from_iter(cases);
-    let failures = run_many(&cases, 2, 3).failures;
-    if !failures.is_empty() {
-        fail_with(&failures);
-    }
+    let (first, threads) = (first_commit_seed(), std::thread::available_parallelism().map_or(1, usize::from));
+    assert_mixes_pass(&Mix::ALL, |mix| first..first + LONG_RUN_SEEDS.max(10 * (fixed_seeds(mix)[1].end - 1)), threads);
 }
 
 #[test]
@@ -261,61 +272,60 @@ fn clocks_are_monotonic_and_never_wake_early_at_any_rate() {
     }
 }
 
-/// Asserts that the sabotage is detected within the given number of seeds.
-fn assert_caught(mix: Mix, sabotage: Sabotage, within: u64) {
-    for seed in 1..=within {
+fn assert_caught(mix: Mix, sabotage: Sabotage) {
+    for seed in 1..=SEARCH_BUDGET {
         if let Some(failure) = Case::new(mix, seed).sabotaged(sabotage).run().failure {
             println!("{sabotage:?} is caught by {} seed {seed}, {}", mix.name(), failure.text);
             return;
         }
     }
-    panic!("{sabotage:?} was not detected within {within} seeds");
+    panic!("{sabotage:?} was not detected within {SEARCH_BUDGET} seeds");
 }
 
 #[test]
 fn skipped_syncs_are_caught() {
-    assert_caught(Mix::Swarm, Sabotage::LyingDisks, 5);
+    assert_caught(Mix::Swarm, Sabotage::LyingDisks);
 }
 
 #[test]
 fn forged_votes_are_caught() {
-    assert_caught(Mix::Swarm, Sabotage::ForgedVotes, 20);
+    assert_caught(Mix::Swarm, Sabotage::ForgedVotes);
 }
 
 #[test]
 fn forged_append_responses_are_caught() {
-    assert_caught(Mix::Swarm, Sabotage::ForgedAppends, 20);
+    assert_caught(Mix::Swarm, Sabotage::ForgedAppends);
 }
 
 #[test]
 fn renumbered_retries_are_caught() {
-    assert_caught(Mix::Swarm, Sabotage::RenumberedRetries, 3);
+    assert_caught(Mix::Swarm, Sabotage::RenumberedRetries);
 }
 
 #[test]
 fn disks_restored_from_a_backup_are_caught() {
-    assert_caught(Mix::Swarm, Sabotage::RestoredDisks, 20);
+    assert_caught(Mix::Swarm, Sabotage::RestoredDisks);
 }
 
 #[test]
 fn corrupted_reads_are_caught() {
-    assert_caught(Mix::Standard, Sabotage::AlteredItems, 5);
+    assert_caught(Mix::Standard, Sabotage::AlteredItems);
 }
 
 #[test]
 fn replicas_that_forget_a_session_are_caught() {
-    assert_caught(Mix::Standard, Sabotage::ForgottenSessions, 5);
+    assert_caught(Mix::Standard, Sabotage::ForgottenSessions);
 }
 
 #[test]
 fn unauthorized_deliveries_are_caught() {
-    assert_caught(Mix::Standard, Sabotage::MixedUpReaders, 30);
+    assert_caught(Mix::Standard, Sabotage::MixedUpReaders);
 }
 
 /// The server itself must detect the divergence before it has any effect.
 #[test]
 fn server_reports_live_state_that_diverges_from_the_log() {
-    for seed in 1..=10 {
+    for seed in 1..=SEARCH_BUDGET {
         let case = Case::new(Mix::Standard, seed).sabotaged(Sabotage::OtherStates);
         let Some(failure) = case.run().failure else { continue };
         assert!(failure.text.contains("differs from the state in memory"), "{}", failure.text);
@@ -349,7 +359,7 @@ fn replay() {
     let outcome = case.run();
     print!("{}", outcome.coverage.lines());
     if let Some(failure) = outcome.failure {
-        fail_with(&[failure]);
+        panic!("{}", describe(&[failure]));
     }
 }
 
@@ -363,8 +373,7 @@ fn shrink() {
     }
 }
 
-/// Runs `SYNCNET_SEEDS` seeds of `SYNCNET_MIX`, starting at `SYNCNET_FROM`, on `SYNCNET_JOBS` threads. With `SYNCNET_REACH`,
-/// prints the first that reaches this coverage mark instead.
+/// Runs `SYNCNET_SEEDS` seeds of `SYNCNET_MIX`, starting at `SYNCNET_FROM`, on `SYNCNET_JOBS` threads.
 #[test]
 #[ignore = "run scripts/simulate.sh"]
 fn many() {
@@ -378,30 +387,20 @@ fn many() {
     };
     let from = env_number("SYNCNET_FROM").unwrap_or(1);
     let threads = env_number("SYNCNET_JOBS").unwrap_or(1) as usize;
-    for mix in mixes {
-        let cases = Vec::from_iter((from..from + count).map(|seed| Case::new(mix, seed)));
-        match std::env::var("SYNCNET_REACH") {
-            Ok(name) => {
-                let found =
-                    cases.iter().find(|case| case.run().coverage.get(&name) > 0).expect("a seed that reaches it");
-                println!("{} {} # reaches {name}", mix.name(), found.seed);
-            }
-            Err(_) => assert_cases_pass(mix, &cases, threads, 10),
-        }
-    }
+    assert_mixes_pass(&mixes, |_| from..from + count, threads);
 }
 
 /// A failure shrinks to a few faults, and the shorter list still fails.
 #[test]
 fn shrinking_keeps_only_the_necessary_faults() {
-    let failing = (1..=5)
-        .map(|seed| Case::new(Mix::Swarm, seed).sabotaged(Sabotage::LyingDisks))
-        .find_map(|case| shrink::shrink(&case));
-    let shrunk = failing.expect("skipped syncs should be detected");
+    // Some failures need many faults.
+    let is_small = |shrunk: &shrink::Shrunk| {
+        shrunk.failure.case.only.as_ref().is_some_and(|kept| kept.len() < shrunk.before && kept.len() <= 3)
+    };
+    let cases = (1..=SEARCH_BUDGET).map(|seed| Case::new(Mix::Swarm, seed).sabotaged(Sabotage::LyingDisks));
+    let shrunk = cases.filter_map(|case| shrink::shrink(&case)).take(10).find(is_small);
+    let shrunk = shrunk.expect("one of ten failures should shrink to at most three faults");
     println!("{}", shrunk.lines());
-    let kept = shrunk.failure.case.only.as_ref().map_or(usize::MAX, |only| only.len());
-    assert!(kept < shrunk.before, "{kept} of {} faults", shrunk.before);
-    assert!(kept <= 3, "shrinking left {kept} faults, expected at most 3");
     let again = shrunk.failure.case.run().failure.expect("the minimized case should still fail");
     assert_eq!(again.text, shrunk.failure.text);
 }

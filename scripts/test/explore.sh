@@ -1,6 +1,6 @@
 #!/bin/sh
 #
-# Runs the model checker on three servers in a release build. It explores every order of frame deliveries, syncs,
+# Runs the model checker on three servers in the profile `checked`. It explores every order of frame deliveries, syncs,
 # timeouts, link failures and crashes.
 #
 #   scripts/test/explore.sh [--depth N] [--election highest|lcr] [--root NAME] [--bounds LIST] [--states N] [--seconds N]
@@ -42,7 +42,7 @@ while [ $# -gt 0 ]; do
 done
 if SYNCNET_EXPLORE_DEPTH=$depth SYNCNET_EXPLORE_STATES=$states SYNCNET_EXPLORE_ELECTION=$election SYNCNET_EXPLORE_ROOT=$root \
     SYNCNET_EXPLORE_BOUNDS=$bounds SYNCNET_EXPLORE_SECONDS=$seconds \
-    cargo test --release --quiet --test simulator exhaustive::deeper -- --exact --ignored --nocapture; then
+    cargo test --profile checked --quiet --test simulator exhaustive::deeper -- --exact --ignored --nocapture; then
     echo "passed: no invariant was violated"
 else
     echo "failed: an invariant was violated or the search could not run; see the output above" >&2

@@ -48,12 +48,12 @@ done
 if [[ -n $decoders ]]; then
     seed=$((RANDOM * 32768 * 1000 + RANDOM * 1000))
     echo "decoders: $decoders inputs each, starting at SYNCNET_DECODER_SEED=$seed"
-    SYNCNET_DECODER_RUNS=$decoders SYNCNET_DECODER_SEED=$seed cargo test --release --locked --test decoders
+    SYNCNET_DECODER_RUNS=$decoders SYNCNET_DECODER_SEED=$seed cargo test --profile checked --locked --test decoders
 fi
-SYNCNET_HOSTILE_MINUTES=$minutes cargo test --release --locked --test system -- \
+SYNCNET_HOSTILE_MINUTES=$minutes cargo test --profile checked --locked --test system -- \
     --ignored --exact processes::hostile::hostile_for_long --nocapture
 if ((tries > 0)); then
-    SYNCNET_TRIES=$tries cargo test --release --locked --test system -- \
+    SYNCNET_TRIES=$tries cargo test --profile checked --locked --test system -- \
         --ignored --exact processes::brute_force::a_hundred_thousand_tries_of_each_kind_gain_no_access --nocapture
-    SYNCNET_TRIES=$tries cargo test --release --locked --test system -- that_are_forged_replayed
+    SYNCNET_TRIES=$tries cargo test --profile checked --locked --test system -- that_are_forged_replayed
 fi

@@ -1,6 +1,6 @@
 #!/bin/sh
 #
-# Repeatedly simulates power loss under real servers (release build) while two clients post. After every few power cuts,
+# Repeatedly simulates power loss under real servers (profile `checked`) while two clients post. After every few power cuts,
 # checks that every server can read all acknowledged messages. Prints coverage at the end. Fails if a message is lost, if a
 # server exits or detects corruption, or if a run of 100 or more cuts does not cover every kind of cut and data loss.
 #
@@ -27,7 +27,7 @@ while [ $# -gt 0 ]; do
     shift 2
 done
 echo "$cuts power cuts, starting at seed $seed"
-if SYNCNET_CUTS=$cuts SYNCNET_SEED=$seed cargo test --release --quiet --locked --test faults power_cuts::many -- --exact --ignored --nocapture; then
+if SYNCNET_CUTS=$cuts SYNCNET_SEED=$seed cargo test --profile checked --quiet --locked --test faults power_cuts::many -- --exact --ignored --nocapture; then
     echo "passed: no acknowledged message was lost"
 else
     echo "failed: data was lost, coverage was too low, or FUSE is unavailable; see the output above" >&2

@@ -1,6 +1,6 @@
 #!/bin/sh
 #
-# Repeatedly injects every kind of fault into clusters of real processes (release build) in separate network namespaces,
+# Repeatedly injects every kind of fault into clusters of real processes (profile `checked`) in separate network namespaces,
 # while clients post and read. Prints the pause that each fault caused, and a summary table. Fails if an invariant is
 # violated or if a kind of fault never occurred; covering all kinds takes about three minutes.
 # Requires root, ip, nft, nsenter and loop devices.
@@ -44,7 +44,7 @@ esac
 rm -rf target/torture
 echo "$minutes minutes, $servers servers, seed $seed"
 if SYNCNET_MINUTES=$minutes SYNCNET_SEED=$seed SYNCNET_SERVERS=$servers SYNCNET_ONLY=$only SYNCNET_LOGS=$PWD/target/torture \
-    cargo test --release --locked --quiet --test faults torture::long -- --exact --ignored --nocapture; then
+    cargo test --profile checked --locked --quiet --test faults torture::long -- --exact --ignored --nocapture; then
     echo "passed: no invariant was violated in $minutes minutes"
 else
     echo "failed: see the output above. To repeat these faults: scripts/test/torture.sh --minutes $minutes --servers $servers --seed $seed" >&2

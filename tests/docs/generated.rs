@@ -1,6 +1,10 @@
 //! Generates the manual's reference lists from the source. Each is between a line with `BEGIN GENERATED NAME` and one with
 //! `END GENERATED`. The test fails if one is outdated, and rewrites it if `SYNCNET_UPDATE_DOCS` is set.
 
+#[allow(dead_code)]
+#[path = "../sim/tolerances.rs"]
+mod tolerances;
+
 use std::{env, fs};
 
 use syncnet::cli::args::{Opt, Table};
@@ -19,6 +23,7 @@ fn generated_lists_are_current() {
     check("man/syncnet.1", "chat-commands", &chat_commands());
     check("man/syncnet-protocol.7", "error-codes", &error_codes());
     check("docs/limits.md", "limits", &main_limits());
+    check("docs/test-models.md", "tolerances", &tolerances());
 }
 
 fn check(path: &str, name: &str, expected: &str) {
@@ -109,6 +114,14 @@ fn error_codes() -> String {
     let codes = (0..).map(ErrorCode::from).take_while(|code| !matches!(code, ErrorCode::Other(_)));
     let names = Vec::from_iter(codes.map(ErrorCode::name));
     Vec::from_iter(names.chunks(5).map(|line| line.join(", "))).join(",\n") + ".\n"
+}
+
+fn tolerances() -> String {
+    let row = |it: &tolerances::Tolerance| format!("| `{it:?}` | {} | {} |\n", it.description(), it.limit());
+    format!(
+        "\n| Tolerance | What a user could see | Limit |\n|---|---|---|\n{}\n",
+        String::from_iter(tolerances::Tolerance::ALL.iter().map(row))
+    )
 }
 
 fn main_limits() -> String {

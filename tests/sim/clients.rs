@@ -20,7 +20,6 @@ use super::world::{SimEvent, World};
 pub struct Conn {
     pub id: u64,
     pub client: usize,
-    pub incarnation: u64,
     pub server: usize,
     /// The incarnation of the server's process.
     pub server_incarnation: u64,
@@ -43,11 +42,10 @@ pub struct Conn {
 }
 
 impl Conn {
-    pub fn new(id: u64, client: usize, incarnation: u64, server: usize) -> Conn {
+    pub fn new(id: u64, client: usize, server: usize) -> Conn {
         Conn {
             id,
             client,
-            incarnation,
             server,
             server_incarnation: 0,
             client_open: true,

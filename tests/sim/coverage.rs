@@ -1,5 +1,5 @@
-//! Coverage counters. A run in which nothing happened proves nothing, so the fixed seeds together must reach a minimum
-//! for each counter.
+//! Coverage counters. A run in which nothing happened proves nothing, so the seeds of a long run together must reach
+//! a minimum for each counter.
 
 use std::collections::BTreeMap;
 
@@ -26,21 +26,8 @@ impl Coverage {
         *entry = value.max(*entry);
     }
 
-    /// Merges another run's counters. Those named "longest..." or "most..." are maxima; the others are summed.
-    pub fn merge(&mut self, other: &Coverage) {
-        for (&name, &count) in &other.0 {
-            if name.starts_with("longest") || name.starts_with("most") {
-                self.record_max(name, count);
-            } else {
-                self.add(name, count);
-            }
-        }
-    }
-
-    /// Describes the counters that are below their minimum.
-    pub fn missing(&self, minimums: &[(&'static str, u64)]) -> Vec<String> {
-        let short = minimums.iter().filter(|&&(name, minimum)| self.get(name) < minimum);
-        short.map(|&(name, minimum)| format!("{name}: {}, expected at least {minimum}", self.get(name))).collect()
+    pub fn counters(&self) -> impl Iterator<Item = (&'static str, u64)> {
+        self.0.iter().map(|(name, count)| (*name, *count))
     }
 
     pub fn lines(&self) -> String {

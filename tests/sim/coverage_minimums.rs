@@ -7,27 +7,6 @@ use super::mixes::Mix;
 /// Returns the minimum coverage counts for a number of seeds of a mix.
 pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
     let has_files = matches!(mix, Mix::Files | Mix::FileAccess | Mix::Integrations);
-    if seeds
-        < if has_files
-            || matches!(
-                mix,
-                Mix::Homes
-                    | Mix::Erasure
-                    | Mix::Aging
-                    | Mix::Delivery
-                    | Mix::Links
-                    | Mix::Paging
-                    | Mix::Ownership
-                    | Mix::Identity
-            )
-        {
-            FILE_SEEDS_MIN
-        } else {
-            SEEDS_MIN
-        }
-    {
-        return vec![("worlds", seeds)];
-    }
     let rates = match mix {
         Mix::Standard => STANDARD,
         Mix::Swarm => SWARM,
@@ -48,6 +27,7 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
             ("posts during a catch-up", 3_000),
             ("slow clusters", 100),
             ("slow clusters with a site down", 50),
+            ("slow routes to a well-placed leader", 10),
         ],
         Mix::Aging => AGING,
         Mix::Delivery => DELIVERY,
@@ -78,10 +58,7 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
         &[]
     };
     let share = |&(name, rate): &(&'static str, u64)| (name, rate * seeds / 1000);
-    // Allow three standard deviations, because rare events vary by chance.
-    let spread = |(name, minimum): (&'static str, u64)| (name, minimum.saturating_sub(3 * minimum.isqrt()));
-    let mut minimums: Vec<_> =
-        rates.iter().chain(repairs).map(share).filter(|&(_, minimum)| minimum >= EXPECTED_MIN).map(spread).collect();
+    let mut minimums: Vec<_> = rates.iter().chain(repairs).map(share).collect();
     if mix == Mix::Swarm {
         minimums.push(("worlds of seven servers", seeds / 100));
     }
@@ -89,16 +66,8 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
         // Require at least one long log that consists of many small segments.
         minimums.push(("most segments in a log", 20));
     }
-    minimums.push(("worlds", seeds));
     minimums
 }
-
-/// Runs with fewer seeds do not have enough variety for a coverage check.
-const SEEDS_MIN: u64 = 50;
-/// The same for the mixes with files or homes, whose minimums are lower.
-const FILE_SEEDS_MIN: u64 = 12;
-/// A counter is not checked if its scaled minimum is below this value.
-const EXPECTED_MIN: u64 = 10;
 
 /// Minimum coverage of self-repair, in the mixes that corrupt logs often.
 const REPAIRS: &[(&str, u64)] = &[

@@ -422,9 +422,4 @@ impl World {
         }
         Err(self.convergence_blocker().unwrap_or_default())
     }
-
-    /// Returns the time `span` from now.
-    pub fn horizon(&self, span: Span) -> Tick {
-        self.now.after(span)
-    }
 }

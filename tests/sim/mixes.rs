@@ -27,7 +27,7 @@ use syncnet::model::{AuthMode, RoomOrdering};
 use syncnet::types::Span;
 use syncnet::util::rng::Rng;
 
-use super::plan::{CORRUPTION_FAULTS, Delay, FAULTS, Fault, MORE_FAULTS, Plan, config};
+use super::plan::{CORRUPTION_FAULTS, Delay, FAULTS, Fault, HELD_LEVELS, MORE_FAULTS, Plan, config};
 
 /// The duration of the workload and of fault injection in the standard mix.
 pub const STANDARD_SPAN: Span = Span::from_ms(60_000);
@@ -134,8 +134,10 @@ impl Mix {
         let mut rng = Rng::new(seed ^ 0xB025_7ED0);
         plan.burst_threshold = rng.chance(40).then(|| rng.between(1, 4));
         // A hold ends with the membership of its server.
-        if rng.chance(25) && !plan.changes_members() && self != Mix::Paging {
+        if rng.chance(35) && !plan.changes_members() && self != Mix::Paging {
             plan.held_incarnations = *rng.pick(&[2, 4, u64::MAX]).expect("three");
+            // The older level differs far more from the current one.
+            plan.held_level = HELD_LEVELS[usize::from(rng.chance(30))];
         }
         plan
     }

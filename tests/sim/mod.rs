@@ -10,7 +10,7 @@
 //! - Workload: `clients`, `workload`, `client_hangs`, `http_clients` (clients without an outbox), `accounts`.
 //! - Fault injection: `faults`, `more_faults`, `fault_sequences`, `triggers` (faults at critical moments).
 //! - Invariants: `oracle`, `expiry`, `sequences`, `quorums`, `durability`, `timestamps`.
-//! - Coverage: `coverage`, `coverage_minimums`.
+//! - Coverage: `coverage`, `coverage_minimums`, `totals` (rates over many seeds), `tolerances` (accepted limitations).
 //! - Tools: `sabotage` (bugs that the oracle must detect), `shrink` (minimizes a failure), `script` (text scenarios).
 //! - `authorization`, `alerts`, `aging`, `delivery`, `paging` and `health` are mixes with their own clients and reference models.
 //! - `membership` adds operators and joining servers to the usual workload, for the mix of that name.
@@ -27,7 +27,7 @@
 //! ```
 //!
 //! With `SYNCNET_FAULTS=3,7`, a replay injects only those two faults. Each fault has its own RNG, so that omitting
-//! one does not change the others. `seeds.txt` has the regression seeds.
+//! one does not change the others.
 //!
 //! # Mutation testing
 //!
@@ -62,9 +62,6 @@
 //! | sequence numbers are not checked | `chat::state::commands` | an out-of-sequence command produces an event |
 //! | a read is served without a quorum round | `consensus::replication::read_index`, `flush_read_requests` | a read misses an acknowledged message |
 //! | events of trimmed entries are served after a restart | `storage::maintenance::open` | a trimmed event is read at startup |
-
-// Two test binaries share this module, and each uses only part of it.
-#![allow(dead_code)]
 
 /// Returns the formatted error unless the condition holds.
 macro_rules! ensure {
@@ -115,6 +112,8 @@ pub mod shrink;
 pub mod storage_workers;
 pub mod streams;
 pub mod timestamps;
+pub mod tolerances;
+pub mod totals;
 pub mod triggers;
 pub mod workload;
 pub mod world;

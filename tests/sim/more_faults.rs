@@ -14,6 +14,7 @@ use super::faults::Healing;
 use super::plan::{Fault, server_id};
 use super::run::compare_logs;
 use super::server::SCRUB_PERIOD;
+use super::tolerances::{Tolerance, tolerate};
 use super::world::{SimEvent, World};
 
 /// The number of datagrams kept for replay.
@@ -208,7 +209,11 @@ impl World {
             }
             self.recoverable_position(at, disk)
         };
-        recoverable(true) >= recoverable(false)
+        let is_detectable = recoverable(true) >= recoverable(false);
+        if !is_detectable {
+            tolerate(Tolerance::CorruptLastWrite);
+        }
+        is_detectable
     }
 
     /// Destroys a server's data directory.

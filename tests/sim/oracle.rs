@@ -25,6 +25,15 @@ use super::homes::order::HomeChecker;
 use super::membership::history::MembershipHistory;
 use super::plan::server_id;
 use super::sequences::SequenceChecker;
+use super::tolerances::{Tolerance, tolerate};
+
+/// Whether a text may be stored more than once.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Uniqueness {
+    Unique,
+    UntilKeyExpires,
+    Repeatable,
+}
 
 /// A room event according to the committed log.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -63,6 +72,8 @@ pub struct Oracle {
     digests: Vec<u64>,
     pub rooms: BTreeMap<RoomId, Vec<LoggedEvent>>,
     texts: BTreeMap<String, (RoomId, Position)>,
+    /// The texts of the messages with an idempotency key.
+    keyed_texts: BTreeSet<String>,
     rejected: BTreeSet<String>,
     /// Per session, the sequence number of the last command that produced an event.
     sessions: BTreeMap<SessionId, ClientSeq>,
@@ -94,6 +105,7 @@ impl Oracle {
             digests: Vec::new(),
             rooms: BTreeMap::new(),
             texts: BTreeMap::new(),
+            keyed_texts: BTreeSet::new(),
             rejected: BTreeSet::new(),
             sessions: BTreeMap::new(),
             lamport: Lamport(0),
@@ -384,11 +396,12 @@ impl Oracle {
         if syncnet::internals::is_identified(command) && self.model.level() < FeatureLevel(9) {
             return Err(format!("entry {index} records an identity, which an older server cannot decode"));
         }
-        let keyed = match command.operation().map(|operation| syncnet::internals::unnamed(&operation.act)) {
+        let uniqueness = match command.operation().map(|operation| syncnet::internals::unnamed(&operation.act)) {
             // These operations, and other commands such as an operator's, may repeat a text.
             Some(Operation::Report { .. } | Operation::SetEscalation { .. } | Operation::ConfigureAlerts { .. })
-            | None => true,
-            Some(operation) => expiry::key_of(operation).is_some(),
+            | None => Uniqueness::Repeatable,
+            Some(operation) if expiry::key_of(operation).is_some() => Uniqueness::UntilKeyExpires,
+            Some(_) => Uniqueness::Unique,
         };
         for &(room, position, seq) in applied.items.iter() {
             let item = command.event(stamp, (room, position, seq));
@@ -409,7 +422,7 @@ impl Oracle {
                     _ => None,
                 },
             };
-            self.record_event(room, position, logged, keyed)?;
+            self.record_event(room, position, logged, uniqueness)?;
         }
         Ok(())
     }
@@ -435,7 +448,7 @@ impl Oracle {
         room: RoomId,
         position: Position,
         logged: LoggedEvent,
-        keyed: bool,
+        uniqueness: Uniqueness,
     ) -> Result<(), String> {
         let items = self.rooms.entry(room).or_default();
         if position.0 != items.len() as u64 + 1 {
@@ -447,8 +460,14 @@ impl Oracle {
         {
             return Err(format!("time went backward in room {room} at {position}"));
         }
-        // A message with an idempotency key may be stored again after the key expires.
-        if logged.kind.is_message() && !keyed {
+        // `expiry` checks that the key has expired.
+        if logged.kind.is_message()
+            && uniqueness == Uniqueness::UntilKeyExpires
+            && !self.keyed_texts.insert(message_text(&logged.kind))
+        {
+            tolerate(Tolerance::RepostAfterKeyExpiry);
+        }
+        if logged.kind.is_message() && uniqueness == Uniqueness::Unique {
             let text = message_text(&logged.kind);
             if let Some((room, position)) = self.texts.insert(text.clone(), (room, position)) {
                 return Err(format!("\"{text}\" is stored twice, first in room {room} at {position}"));

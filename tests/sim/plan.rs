@@ -15,8 +15,8 @@ use syncnet::util::rng::Rng;
 /// The peer port of a server that has never moved.
 pub const PEER_PORT: u16 = 8030;
 
-/// The feature level of the previous release.
-pub const HELD_LEVEL: FeatureLevel = FeatureLevel(8);
+/// The feature levels of the releases to which a cluster can go back.
+pub const HELD_LEVELS: [FeatureLevel; 2] = [FeatureLevel(8), FeatureLevel(9)];
 
 /// A range of microseconds from which delays are drawn.
 #[derive(Clone, Copy, Debug)]
@@ -183,8 +183,9 @@ pub struct Plan {
     pub is_batching: bool,
     /// How many commands in a window postpone a checkpoint, if that is reduced.
     pub burst_threshold: Option<u64>,
-    /// The first server holds [`HELD_LEVEL`] up to this incarnation. Each start and each exit counts as one.
+    /// The first server holds `held_level` up to this incarnation. Each start and each exit counts as one.
     pub held_incarnations: u64,
+    pub held_level: FeatureLevel,
     /// The latency between servers.
     pub link: Delay,
     pub datagram: Delay,
@@ -308,6 +309,7 @@ impl Plan {
             is_batching: true,
             burst_threshold: None,
             held_incarnations: 0,
+            held_level: HELD_LEVELS[0],
             link: Delay::new(200, 300),
             datagram: Delay::new(200, 300),
             loss: 0,

@@ -17,14 +17,16 @@ pub struct Routes {
 }
 
 impl Routes {
-    /// Makes all servers equally distant, one of them distant, or each pair different.
+    /// Makes each pair of servers different, one server distant, one pair distant, or all equally distant.
     pub fn draw(rng: &mut Rng, servers: usize, longest_ms: u64) -> Routes {
-        let (shape, distant) = (rng.below(3), rng.below(servers as u64) as usize);
+        let (shape, distant) = (rng.below(4), rng.below(servers as u64) as usize);
+        let distant_pair = [distant, (distant + 1) % servers];
         let pairs = (0..servers).flat_map(|high| (0..high).map(move |low| (low, high)));
         let round_trip = |(low, high)| {
             let ms = match shape {
                 0 => rng.between(1, longest_ms),
                 1 if low != distant && high != distant => 10,
+                2 if !distant_pair.contains(&low) || !distant_pair.contains(&high) => 10,
                 _ => longest_ms,
             };
             ((low, high), Span::from_ms(ms))

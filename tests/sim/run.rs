@@ -17,6 +17,8 @@ use super::plan::{Fault, server_id};
 use super::routes::Routes;
 use super::sabotage::Sabotage;
 use super::server::{SCRUB_PERIOD, open_log, read_entries};
+use super::tolerances::take_uses;
+use super::totals::Totals;
 use super::world::{SimEvent, World};
 
 /// The time within which the cluster is designed to converge after the last fault, with default timeouts. It is scaled
@@ -56,8 +58,6 @@ pub struct Case {
     /// If set, only the faults with these numbers are injected.
     pub only: Option<BTreeSet<usize>>,
     pub trace: bool,
-    /// The coverage marks and counters that the run must reach.
-    pub required: Vec<&'static str>,
 }
 
 /// The result of a run.
@@ -69,7 +69,7 @@ pub struct Outcome {
 
 impl Case {
     pub fn new(mix: Mix, seed: u64) -> Case {
-        Case { mix, seed, sabotage: None, only: None, trace: false, required: Vec::new() }
+        Case { mix, seed, sabotage: None, only: None, trace: false }
     }
 
     pub fn sabotaged(self, sabotage: Sabotage) -> Case {
@@ -102,14 +102,9 @@ impl Case {
         let virtual_ms = world.now.since(started).as_ms();
         world.coverage.add("virtual milliseconds", virtual_ms);
         syncnet::internals::take_marks().into_iter().for_each(|(name, hits)| world.coverage.add(name, hits));
+        take_uses().into_iter().for_each(|tolerance| world.coverage.increment(tolerance.counter()));
         let text = match ended {
-            Ok(()) => world.failure.take().or_else(|| {
-                let missed = self.required.iter().find(|name| world.coverage.get(name) == 0)?;
-                let mix = self.mix.name();
-                Some(format!(
-                    "to reach its case; find another seed with: scripts/simulate.sh --mix {mix} --reach {missed:?}"
-                ))
-            }),
+            Ok(()) => world.failure.take(),
             Err(panic) => {
                 let text = panic.downcast_ref::<String>().cloned();
                 let text = text.or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string));
@@ -330,7 +325,7 @@ pub fn compare_logs(world: &mut World, at: usize, is_corrupt: bool) -> Result<()
 /// The combined result of many cases.
 #[derive(Debug, Default)]
 pub struct Summary {
-    pub coverage: Coverage,
+    pub totals: Totals,
     pub failures: Vec<Failure>,
     /// The CPU time of all threads, which does not depend on other load on the machine.
     pub cpu_seconds: f64,
@@ -346,7 +341,7 @@ pub fn run_many(cases: &[Case], threads: usize, failures_max: usize) -> Summary 
             let Some(case) = cases.get(at) else { return };
             let Outcome { coverage, failure } = case.run();
             let mut summary = summary.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-            summary.coverage.merge(&coverage);
+            summary.totals.add(&coverage);
             if let Some(failure) = failure {
                 println!("{}", failure.line());
                 summary.failures.push(failure);

@@ -26,7 +26,7 @@ use syncnet::client::core::calls::{Input, room_name, user_name};
 use syncnet::config::{Config, Election, LeaderMode, Routing};
 use syncnet::consensus::ReplicaRole;
 use syncnet::model::{EventKind, MemberChange, MemberRole, Operation, RoomOrdering, StartAt};
-use syncnet::types::{RingPosition, RoomId, Seq, Span, Tick};
+use syncnet::types::{RingPosition, RoomId, Seq, Span};
 
 use super::faults::Healing;
 use super::homes::script::ScriptedRequest;
@@ -596,6 +596,3 @@ impl Script {
 fn equal<T: PartialEq>(what: &str, actual: T, expected: T, found: &dyn std::fmt::Debug) -> Result<(), String> {
     if actual == expected { Ok(()) } else { Err(format!("{what}\n    found: {found:?}")) }
 }
-
-/// The virtual time at which a scenario starts.
-pub const START_TIME: Tick = Tick::from_ms(1_000);

@@ -286,6 +286,11 @@ impl World {
         }
         self.check_syncs(at, step.is_ok(), true);
         created.iter().for_each(|id| self.check_checkpoint(at, id));
+        // The worker has one checkpoint job, and the node does not know of the simulator's. A checkpoint that the node
+        // had postponed has then replaced it.
+        if !created.is_empty() && matches!(self.servers[at].pending_checkpoint, Some((_, None))) {
+            self.request_checkpoint(at);
+        }
         firsts.into_iter().for_each(|first| self.check_retention(at, first));
         match step {
             Ok(MaintenanceStep::More) => self.wake_maintenance(at),

@@ -23,7 +23,7 @@ impl World {
         };
         self.conn_count += 1;
         let id = self.conn_count;
-        let conn = Conn::new(id, client, self.clients[client].incarnation, server);
+        let conn = Conn::new(id, client, server);
         self.conns.insert(id, conn);
         self.clients[client].conn = Some(id);
         let delay = self.plan.client.draw(&mut self.rng);

@@ -12,10 +12,13 @@ use syncnet::types::RoomId;
 
 use super::clock::Clock;
 use super::script::{Script, parse_offset_ms, parse_span};
+use super::tolerances::{Tolerance, tolerate};
 use super::world::World;
 
 /// Covers the servers' tolerance, and readings that a monotonic clock at the wrong rate has advanced.
 const SLACK_MS: u64 = 60_000;
+/// Clients show times to the second.
+const PRECISION_MS: u64 = 1_000;
 
 #[derive(Debug, Default)]
 pub struct TimestampChecker {
@@ -53,7 +56,9 @@ impl World {
         let is_outvoted = is_outvoted && !self.has_old_server();
         let lead_ms = self.oracle.model().clock().time_ms.saturating_sub(self.true_time_ms());
         ensure!(
-            lead_ms <= SLACK_MS + if is_outvoted { 0 } else { *highest_skew_ms },
+            lead_ms <= PRECISION_MS
+                || (lead_ms <= SLACK_MS && tolerate(Tolerance::TimestampAhead))
+                || (!is_outvoted && lead_ms <= SLACK_MS + highest_skew_ms && tolerate(Tolerance::WrongClockFollowed)),
             "an entry is stamped {lead_ms} ms in the future, with wrong clocks at the machines {wrong:?}"
         );
         Ok(())

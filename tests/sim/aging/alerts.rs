@@ -11,6 +11,7 @@ use super::model::Model;
 use super::tables::Step;
 use super::timeline::{alert_priority, amendment_of, is_resolution, key_of};
 use crate::sim::coverage::Coverage;
+use crate::sim::tolerances::{Tolerance, tolerate};
 
 /// How far the state of a server may be behind when it admits an operation.
 const IN_FLIGHT_MS: u64 = 10_000;
@@ -93,7 +94,9 @@ impl Alerts {
         } else if !(message.is_legacy || is_resolution(event) || alert_priority(event).is_some()) {
             let closed = self.0.iter().find(|it| it.room == room.id && versions.contains(&it.first));
             ensure!(
-                closed.is_none_or(|it| event.time_ms < it.first_ms + IN_FLIGHT_MS),
+                closed.is_none_or(
+                    |it| event.time_ms < it.first_ms + IN_FLIGHT_MS && tolerate(Tolerance::UnrecordedResolution)
+                ),
                 "a resolution was not recorded; {closed:?}"
             );
         }

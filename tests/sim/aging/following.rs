@@ -11,10 +11,15 @@ use super::tables::{Step, Tables};
 use super::threads;
 use super::timeline::amendment_of;
 use crate::sim::coverage::Coverage;
+use crate::sim::tolerances::{Tolerance, tolerate};
 
 /// Returns the thread under which a message is listed. That is the message itself if its thread is no longer cached.
 pub fn listed_thread(replica: &State, room: &Room, seq: Seq) -> Seq {
-    known_thread(replica, room.id, seq).unwrap_or(seq)
+    let known = known_thread(replica, room.id, seq);
+    if known.is_none() && room.messages.get(&seq).is_some_and(|it| it.thread.is_some()) {
+        tolerate(Tolerance::UncachedThread);
+    }
+    known.unwrap_or(seq)
 }
 
 /// Applies an event, after its mentions have entered the inboxes. `number` returns the index of an account.

@@ -11,6 +11,7 @@ use super::readers::Query;
 use super::room::{Moment, Room};
 use super::tables::Step;
 use crate::sim::coverage::Coverage;
+use crate::sim::tolerances::{Tolerance, tolerate};
 
 /// Beyond this many own messages after a marker, some may count as unread.
 const EXACT_OWN_MESSAGES_MAX: usize = 31;
@@ -53,7 +54,11 @@ impl Markers {
     /// marker, depending on unread mentions, so `stored` decides within that range.
     pub fn advanced(&self, key: (usize, RoomId), seq: Seq, stored: Seq) -> Seq {
         let evicted = self.evicted.get(&key.1).filter(|_| self.losers.contains(&key.0)).copied().unwrap_or_default();
-        seq.max(self.markers.get(&key).copied().unwrap_or(stored.min(evicted)))
+        let marker = self.markers.get(&key).copied();
+        if marker.is_none() && seq < evicted {
+            tolerate(Tolerance::MarkerAfterEviction);
+        }
+        seq.max(marker.unwrap_or(stored.min(evicted)))
     }
 
     pub fn set(&mut self, key: (usize, RoomId), marker: Seq, index: LogIndex) {
@@ -82,10 +87,10 @@ impl Markers {
         counts.increment("read markers evicted");
     }
 
-    /// Applies a post that has not notified its own sender.
-    pub fn post(&mut self, &Step { room, event, sender, now, capacity, .. }: &Step<'_>) {
+    /// Applies a post that has not notified its own sender. `counts_unopened` holds from feature level 9 on.
+    pub fn post(&mut self, &Step { room, event, sender, now, capacity, .. }: &Step<'_>, counts_unopened: bool) {
         let Some(account) = sender.account.filter(|_| sender.kind != Kind::Bot) else { return };
-        let is_counted = !room.messages[&event.seq].is_legacy || self.last_read(account, room).is_some();
+        let is_counted = counts_unopened || self.last_read(account, room).is_some();
         let since = if is_counted { now.index } else { LogIndex(0) };
         let own = self.own.entry((account, room.id)).or_insert(OwnMessages { is_read: true, ..Default::default() });
         if std::mem::take(&mut own.is_read) {
@@ -133,7 +138,8 @@ impl Markers {
         let expected = later().filter(is_unread).count() as u64;
         let others = later().filter(|seq| query.may_still_count(room, *seq, at));
         let slack = (others.count() + inexact.count()) as u64;
-        let is_right = (expected..=expected + slack).contains(&actual);
+        let is_right = actual == expected
+            || ((expected..=expected + slack).contains(&actual) && tolerate(Tolerance::UnreadCountTooHigh));
         ensure!(is_right, "an unread count differs from the model: {actual} instead of {expected} in room {}", room.id);
         Ok(())
     }

@@ -111,6 +111,7 @@ impl Aging {
             world.start(at);
         }
         world.await_convergence(SETTLE_TIMEOUT).map_err(|text| format!("the cluster did not recover: {text}"))?;
+        self.readers.give_up_markers();
         for _ in 0..FINAL_STEPS {
             self.readers.send(world, &self.model, &mut self.rng);
             self.step(world, 20)?;
@@ -184,6 +185,7 @@ impl Aging {
             self.readers.receive(world, &self.model, &received)?;
         }
         self.readers.forget_closed(world);
+        self.readers.forget_stored_markers(&self.model);
         Ok(())
     }
 

@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 
 use super::room::{Moment, Room};
 use syncnet::model::{AccountRequest, ErrorCode, KeySecret, Request, Response, StartAt};
-use syncnet::types::{ConnId, Lamport, LogIndex, Seq};
+use syncnet::types::{ConnId, Lamport, LogIndex, RoomId, Seq};
 use syncnet::util::rng::Rng;
 
 use super::model::Model;
 use super::principals::{self, ACCOUNTS, PRINCIPALS, TRAVELER, TRAVELER_TOKEN};
 use super::{reads, workload};
 use crate::sim::alerts::connection::{Connection, Received};
+use crate::sim::tolerances::{Tolerance, tolerate};
 use crate::sim::world::World;
 
 const PENDING_PER_SERVER_MAX: usize = 4;
@@ -42,6 +43,8 @@ pub struct Readers {
     pending: BTreeMap<ConnId, Query>,
     /// The keys with which `TRAVELER` has tried to log in.
     logins: Vec<KeySecret>,
+    /// The read markers that were sent and are not in the log, by account and room.
+    unstored_markers: BTreeMap<(usize, RoomId), Seq>,
 }
 
 impl Readers {
@@ -51,6 +54,19 @@ impl Readers {
 
     pub fn forget_closed(&mut self, world: &World) {
         self.pending.retain(|_, query| query.connection.is_open(world));
+    }
+
+    pub fn forget_stored_markers(&mut self, model: &Model) {
+        let markers = &model.tables(model.now()).markers;
+        self.unstored_markers
+            .retain(|(account, room), seq| markers.last_read(*account, model.room(*room)) < Some(*seq));
+    }
+
+    /// Counts the read markers that will never be stored.
+    pub fn give_up_markers(&mut self) {
+        for _ in std::mem::take(&mut self.unstored_markers) {
+            tolerate(Tolerance::LostReadMarker);
+        }
     }
 
     pub fn send(&mut self, world: &mut World, model: &Model, rng: &mut Rng) {
@@ -72,7 +88,8 @@ impl Readers {
         let sent_at = world.applied(server);
         let connection = Connection::open(world, server, key);
         connection.send(world, request.clone());
-        if let Request::Seen { .. } | Request::SeenInTimeline { .. } = request {
+        if let Request::Seen { room, seq } | Request::SeenInTimeline { room, seq } = request {
+            self.unstored_markers.insert((account, room), seq);
             connection.close(world);
         } else {
             let counted_trim = world.servers[server].node().map(syncnet::internals::counted_trim).unwrap_or_default();

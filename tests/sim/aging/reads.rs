@@ -13,18 +13,20 @@ use super::model::Model;
 use super::pages::{self, without_text};
 use super::readers::Query;
 use super::room::{Moment, Room};
+use crate::sim::tolerances::{Tolerance, attempt, tolerate};
 
 /// Checks a response that a server has sent at the position `applied`. Returns the name of a coverage counter.
 pub fn check(model: &Model, query: &Query, response: &Response, applied: LogIndex) -> Result<&'static str, String> {
     let last = model.moment(applied);
     let mut differences = Vec::new();
-    for exact in (query.sent_at.0..=applied.0).map(|index| model.moment(LogIndex(index))) {
-        // A server also withholds what was deleted, or has expired, while it was reading.
-        for at in [exact, Moment { index: exact.index, ..last }] {
-            match compare(model, query, response, (at, last)) {
-                Ok(kind) => return Ok(kind),
+    // A server also withholds what was deleted, or has expired, while it was reading.
+    for withholds in [false, true] {
+        for exact in (query.sent_at.0..=applied.0).map(|index| model.moment(LogIndex(index))) {
+            let at = if withholds { Moment { index: exact.index, ..last } } else { exact };
+            match attempt(|| compare(model, query, response, (at, last))) {
+                Ok(kind) if !withholds || tolerate(Tolerance::ChangingMessageOmitted) => return Ok(kind),
                 Err(text) if !differences.contains(&text) => differences.push(text),
-                Err(_) => {}
+                _ => {}
             }
         }
     }
@@ -130,7 +132,8 @@ fn search_hits(
         let is_due = |it: &RoomEvent<'static>| {
             let posted = room.messages[&it.subject()].index;
             (room.current(it.subject(), last) == it && posted > last.trimmed)
-                || (actual.contains(it) && posted > model.moment(sent_at).trimmed)
+                || (posted > model.moment(sent_at).trimmed
+                    && (actual.contains(it) || !tolerate(Tolerance::ChangingMessageOmitted)))
         };
         expected.extend(current.filter(|it| it.session.0 > 0 && ids.contains(&it.lamport) && is_due(it)).cloned());
     }

@@ -7,6 +7,7 @@ use syncnet::types::{LogIndex, Position, RoomId, Seq};
 
 use super::principals::Principal;
 use super::timeline::{Timeline, amendment_of, key_of};
+use crate::sim::tolerances::{Tolerance, tolerate};
 
 #[derive(Debug)]
 pub struct Message {
@@ -162,7 +163,14 @@ impl Room {
         let (certain, mut deleted) = (covered(now), covered(Moment { trimmed: LogIndex(0), ..now }));
         deleted.retain(|seq| !self.is_deleted(*seq, now));
         if self.is_legacy(seq) {
-            deleted.retain(|seq| certain.contains(seq) || is_hidden(&self.messages[seq]));
+            deleted.retain(|seq| {
+                let message = &self.messages[seq];
+                let is_deleted = certain.contains(seq) || is_hidden(message);
+                if !is_deleted {
+                    tolerate(Tolerance::DeletedTextReadable);
+                }
+                is_deleted
+            });
         }
         for (_, message) in self.messages.iter_mut().filter(|(seq, _)| deleted.contains(seq)) {
             (message.deleted_at, message.deleted_event) = (Some(now.index), Some(Position(self.events.len() as u64)));
@@ -205,6 +213,7 @@ impl Room {
         let versions = self.legacy_versions(seq, at);
         let mut expired = versions.iter().filter_map(|seq| self.messages.get(seq)).filter(|it| it.index <= at.trimmed);
         expired.any(|it| it.links.iter().any(|later| key_of(&self.messages[later].event) == it.id))
+            && tolerate(Tolerance::ExpiredLinkMissed)
     }
 
     /// Returns whether only expired messages connect a hidden version with its deletion. The log then no longer shows
@@ -215,7 +224,7 @@ impl Room {
         messages.filter(|it| at.has(it.index) && it.quotes.is_none()).any(|it| {
             let deletion = it.deleted_event.and_then(|position| self.event(position));
             deletion.is_some_and(|deletion| !self.versions(deletion.subject(), at).contains(&it.event.seq))
-        })
+        }) && tolerate(Tolerance::ExpiredLinkMissed)
     }
 
     /// Returns whether a user has unpinned a version that has expired. Servers may or may not have known its later ones.
@@ -224,6 +233,7 @@ impl Room {
         versions.retain(|seq| self.messages[seq].index <= at.trimmed);
         self.retained(at)
             .any(|it| amendment_of(it) == Some(&Amendment::Pinned(false)) && versions.contains(&it.subject()))
+            && tolerate(Tolerance::ExpiredLinkMissed)
     }
 
     pub fn retained(&self, at: Moment) -> impl DoubleEndedIterator<Item = &RoomEvent<'static>> {

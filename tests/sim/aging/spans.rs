@@ -10,6 +10,7 @@ use syncnet::types::{LogIndex, RoomId, Seq};
 use super::room::{Moment, Room};
 use super::tables::Step;
 use super::timeline::{alert_priority, is_resolution};
+use crate::sim::tolerances::{Tolerance, tolerate};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 struct Span {
@@ -86,6 +87,8 @@ impl Spans {
                 is_open: all.last() == Some(&shown.latest),
                 renewed: LogIndex(0),
             });
+        } else if all.len() > 1 {
+            tolerate(Tolerance::ThreadAtAnyVersion);
         }
         let is_own = |span: Span| room.all_versions(span.latest, now).contains(&root);
         ensure!(span.is_none_or(is_own), "the thread of {root} reaches another message: {span:?}");

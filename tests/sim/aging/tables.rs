@@ -64,7 +64,7 @@ impl Tables {
         }
         self.inboxes.items.retain(|item| !replica.is_deleted(item.room, item.seq));
         if !self.inboxes.apply(step, is_alert, counts) && message.is_some_and(Message::is_post) {
-            self.markers.post(step);
+            self.markers.post(step, self.unread.is_active);
         }
         following::apply(self, step, replica, |id| accounts[&id], counts)?;
         let notified = Vec::from_iter(notified_accounts(replica, event).iter().map(|id| accounts[id]));

@@ -8,6 +8,7 @@ use super::principals::{ACCOUNTS, Kind, Principal};
 use super::room::{Message, Moment, Room};
 use super::tables::Step;
 use crate::sim::coverage::Coverage;
+use crate::sim::tolerances::{Tolerance, tolerate};
 
 #[derive(Clone, Default)]
 pub struct Threads {
@@ -41,7 +42,11 @@ pub fn connected(room: &Room, parent: Seq, at: Moment) -> Vec<Seq> {
 pub fn check_root(room: &Room, parent: Seq, root: Seq, at: Moment) -> Result<&'static str, String> {
     let connected = connected(room, parent, at);
     let is_exact = connected.iter().all(|seq| room.is_visible(*seq, at));
-    let is_right = if is_exact { root == root_of(room, parent, at) } else { connected.contains(&root) };
+    let is_right = if is_exact {
+        root == root_of(room, parent, at)
+    } else {
+        connected.contains(&root) && (connected.iter().min() == Some(&root) || tolerate(Tolerance::ThreadAtAnyVersion))
+    };
     ensure!(is_right, "a reply to {parent} is in the wrong thread {root}");
     Ok(if room.messages[&parent].thread.is_some() { "replies to replies" } else { "replies to first messages" })
 }
@@ -89,6 +94,11 @@ impl Threads {
             if is_certain || notified.contains(&account) {
                 followers.retain(|other| *other != account);
                 followers.push(account);
+            } else if is_member(message)
+                && Some(account) != writer(sender)
+                && !self.has_chosen((room.id, root), account)
+            {
+                tolerate(Tolerance::LostFollower);
             }
         }
         let has_chosen = |account, is_on| self.choices.contains_key(&(room.id, root, is_on, account));

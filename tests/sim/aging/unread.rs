@@ -10,6 +10,7 @@ use super::model::Model;
 use super::readers::Query;
 use super::room::{Moment, Room};
 use crate::sim::coverage::Coverage;
+use crate::sim::tolerances::{Tolerance, tolerate};
 
 #[derive(Clone, Default)]
 pub struct Unread {
@@ -83,7 +84,8 @@ fn is_unread(model: &Model, account: usize, (room, seq): (&Room, Seq), at: Momen
 
 pub fn compare_item(model: &Model, account: usize, item: &InboxItem, at: Moment) -> Result<(), String> {
     let expected = is_unread(model, account, (model.room(item.room_id), item.seq), at);
-    ensure!(expected != Some(!item.unread), "an inbox item's unread flag differs from the model: {item:?}");
+    let is_right = expected.map_or_else(|| tolerate(Tolerance::UnreadFlagUnchecked), |it| it == item.unread);
+    ensure!(is_right, "an inbox item's unread flag differs from the model: {item:?}");
     Ok(())
 }
 
@@ -122,10 +124,13 @@ fn compare_lists(model: &Model, query: &Query, room: &Room, actual: &UnreadRoom,
         BTreeMap::from_iter(actual.threads.iter().flat_map(|it| it.replies.iter().map(|seq| (*seq, it.thread))));
     for (_, seq) in tables.replies.unread(account).filter(|(id, _)| *id == room.id) {
         let root = room.messages[&seq].thread.expect("a reply").0;
-        expected.insert(seq, if replies.get(&seq) == Some(&seq) { seq } else { root });
+        expected.insert(
+            seq,
+            if replies.get(&seq) == Some(&seq) && tolerate(Tolerance::UncachedThread) { seq } else { root },
+        );
     }
     expected.retain(|seq, _| room.is_visible(*seq, at));
-    replies.retain(|seq, _| !query.may_still_count(room, *seq, at));
+    replies.retain(|seq, _| !(query.may_still_count(room, *seq, at) && tolerate(Tolerance::UnreadCountTooHigh)));
     ensure!(replies == expected, "unread replies differ from the model: {replies:?} instead of {expected:?}");
 
     let items = Vec::from_iter(tables.inboxes.shown(model, account, at).into_iter().filter(|it| it.room == room.id));

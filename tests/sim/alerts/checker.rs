@@ -23,10 +23,13 @@ use super::refires::Refires;
 use super::users::{Rooms, Targets};
 use super::webhooks::LINK_PREFIX;
 use crate::sim::coverage::Coverage;
+use crate::sim::tolerances::{Tolerance, tolerate};
 
 /// How much log age may pass between the due time of an escalation or a notice and its message. The leader proposes it again if the
 /// alert changes meanwhile, and a hung disk can delay that.
-const TIMER_SLACK_MS: u64 = 5_000;
+pub const TIMER_SLACK_MS: u64 = 5_000;
+/// The log age advances in steps of up to this length.
+const AGE_STEP_MS: u64 = 1_000;
 /// A start time that is later by more than this is another occurrence.
 const TIME_TOLERANCE_MS: u64 = 60_000;
 /// The monitors count as the sites from this number on.
@@ -95,9 +98,7 @@ impl Checker {
         for opened in entry::parse_commands(&entry.payload).map_err(|error| error.to_string())? {
             let (stamp, command) = opened.map_err(|error| error.to_string())?;
             let result = self.command(&stamp, &command, senders, (counts, trace));
-            result
-                .and_then(|()| self.check_timers(Some(TIMER_SLACK_MS)))
-                .map_err(|text| format!("entry {}: {text}", entry.index))?;
+            result.and_then(|()| self.check_punctuality()).map_err(|text| format!("entry {}: {text}", entry.index))?;
             if self.history.last().is_some_and(|(_, last)| *last != self.model) {
                 self.history.push((entry.index, self.model.clone()));
             }
@@ -270,7 +271,11 @@ impl Checker {
             it.hosts == message.hosts
                 && (senders.sites[site].muting == Muting::Never || message.episodes.is_subset(&it.episodes))
         };
-        let is_repeat = is_repeat && self.model.in_slot(&message).is_some_and(|it| it.is_certain && is_same(it));
+        let repeated = self.model.in_slot(&message).filter(|it| is_repeat && it.is_certain);
+        let is_repeat = repeated.is_some_and(is_same);
+        if repeated.is_some() && !is_repeat && state == Some(AlertState::Firing) {
+            tolerate(Tolerance::RepeatNotifies);
+        }
         let is_new = self.model.post(message, now)?;
         ensure!(!is_new || !is_repeat, "a repeat reopened an alert that was marked as done: {notification:?}");
         self.check_worsening(event, (has_new_host, is_repeat), counts)?;
@@ -414,8 +419,11 @@ impl Checker {
             self.targets.last_done = Some(target);
         }
         // Retention removes the links between an alert and its earlier messages.
-        if let Some(alert) = self.model.alert_of(target.0, target.1) {
-            alert.is_certain &= index > self.inboxes.trimmed || alert.messages.last() == Some(&target.1);
+        if let Some(alert) = self.model.alert_of(target.0, target.1)
+            && index <= self.inboxes.trimmed
+            && alert.messages.last() != Some(&target.1)
+        {
+            alert.stop_checking();
         }
         self.model.amend(target, user, amendment, self.replica.clock().age_ms)
     }
@@ -443,6 +451,13 @@ impl Checker {
         })
     }
 
+    fn check_punctuality(&self) -> Result<(), String> {
+        self.check_timers(Some(AGE_STEP_MS)).or_else(|_| {
+            tolerate(Tolerance::LateTimer);
+            self.check_timers(Some(TIMER_SLACK_MS))
+        })
+    }
+
     /// Checks that no escalation or notice is overdue by more than `slack_ms` of log age. `None` requires that none is
     /// pending, except for the punctual job's.
     pub fn check_timers(&self, slack_ms: Option<u64>) -> Result<(), String> {
@@ -458,7 +473,7 @@ impl Checker {
                 "the monitor of job {job} has not posted by the log age {now}: {monitor:?}"
             );
         }
-        self.refires.check_timers(now, TIMER_SLACK_MS)?;
+        self.refires.check_timers(now, slack_ms.unwrap_or(TIMER_SLACK_MS))?;
         let open = self.superseded.iter().find(|(_, at)| is_overdue(Some(**at)));
         open.map_or(Ok(()), |message| Err(format!("the superseded message {message:?} still fires")))
     }

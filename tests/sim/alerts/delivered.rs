@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::alertmanager::{Muting, Notification, Site};
+use crate::sim::tolerances::{Tolerance, tolerate};
 
 /// A notification that is delayed for this long may reopen its alert.
 const REORDER_WINDOW_MS: u64 = 30_000;
@@ -63,7 +64,11 @@ impl Delivered {
         let is_ambiguous = self.was_reordered && site.muting != Muting::Never;
         let is_ignored_copy = !arrival.is_posted && self.is_like_copy(notification, arrival.age_ms);
         let is_resolution = (is_newest || !self.is_firing) && !notification.is_firing && notification.truncated == 0;
-        let is_news = is_newest && notification.is_firing && !is_ignored_copy;
+        let is_news =
+            is_newest && notification.is_firing && !(is_ignored_copy && tolerate(Tolerance::FiringIgnoredAsCopy));
+        if is_news && is_ambiguous && !arrival.is_posted {
+            tolerate(Tolerance::MissingAlert);
+        }
         let evidence = Evidence {
             is_newest,
             has_new_host: is_newest && is_tracked && notification.firing().any(|it| !self.hosts.contains(&it.0)),

@@ -9,6 +9,7 @@ use syncnet::types::{ConnId, Origin};
 use syncnet::util::rng::Rng;
 
 use super::{ROOMS, wall_ms};
+use crate::sim::tolerances::{Tolerance, tolerate};
 use crate::sim::world::World;
 
 pub const JOBS: [&str; 5] = ["punctual", "backup", "export", "cleanup", "report"];
@@ -153,8 +154,11 @@ impl Monitor {
             PingSignal::Start => self.arm(job),
             _ => {
                 (self.is_down, self.deadline) = (true, None);
-                // The manual allows a fifth outage that has not been posted to be merged with the fourth.
-                if self.owed.len() < 8 { self.owed.push_back((now, true)) } else { self.owed.truncate(7) }
+                if self.owed.len() >= 8 && tolerate(Tolerance::MergedOutages) {
+                    self.owed.truncate(7);
+                } else {
+                    self.owed.push_back((now, true));
+                }
             }
         }
         Ok(())

@@ -27,6 +27,7 @@ use syncnet::types::{Lamport, LogIndex, Span};
 use syncnet::util::rng::Rng;
 
 use super::world::{SimEvent, World};
+use crate::sim::tolerances::{Tolerance, tolerate};
 use alertmanager::Site;
 use checker::{Checker, FIRST_JOB_SITE, Senders};
 use escalation::Policy;
@@ -159,6 +160,9 @@ impl Workload {
             }
             self.step(world, false)?;
         }
+        if wall_ms(world) - pinged_ms > period_ms + checker::TIMER_SLACK_MS {
+            tolerate(Tolerance::LateTimerAfterFailover);
+        }
         Ok(())
     }
 
@@ -222,7 +226,8 @@ impl Workload {
         for (number, site) in self.sites.iter().enumerate() {
             let (count, expected) = (listed.iter().filter(|it| **it == number).count(), usize::from(site.is_firing()));
             let is_decidable = self.checker.is_decidable(number, site);
-            let is_correct = count == expected || (count > expected && !is_decidable);
+            let is_correct =
+                count == expected || (count > expected && !is_decidable && tolerate(Tolerance::ExtraAlert));
             ensure!(is_correct, "site {number} has {count} open alerts instead of {expected}: {site:?}");
             world.coverage.add(["resolved sites compared", "firing sites compared"][expected], u64::from(is_decidable));
         }

@@ -11,6 +11,7 @@ use syncnet::model::{AlertState, Amendment, OpenAlert};
 use syncnet::types::{RoomId, Seq};
 
 use super::escalation::Policy;
+use crate::sim::tolerances::{Tolerance, tolerate};
 
 /// An alert that its source has not resolved.
 #[derive(Clone, Debug, PartialEq)]
@@ -61,6 +62,13 @@ pub struct Model {
 impl Alert {
     pub fn is_active(&self) -> bool {
         matches!(self.state, Some(AlertState::Firing | AlertState::Taken))
+    }
+
+    /// Leaves all but the site unchecked from now on.
+    pub fn stop_checking(&mut self) {
+        if std::mem::take(&mut self.is_certain) {
+            tolerate(Tolerance::MergedAlertUnchecked);
+        }
     }
 
     pub fn escalation_due(&self, policy: Policy) -> Option<u64> {
@@ -129,11 +137,13 @@ impl Model {
         let mut is_ambiguous = assignees.len() > 1;
         for other in self.alerts.iter_mut().filter(|other| other.site == site) {
             is_ambiguous |= other.assignee.is_some() && (other.is_active() || !other.is_certain);
-            other.is_certain = false;
+            other.stop_checking();
         }
         if alert.assignee.is_none() {
             alert.assignee = assignees.pop_first();
-            alert.is_certain &= !is_ambiguous;
+            if is_ambiguous {
+                alert.stop_checking();
+            }
         }
     }
 

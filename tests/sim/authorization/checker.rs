@@ -40,8 +40,6 @@ pub struct Checker {
     pub index: LogIndex,
     /// Retention has removed the entries up to this index.
     pub trimmed: LogIndex,
-    /// The strictest mode in the servers' current files.
-    pub strictest_file_auth: AuthMode,
     /// The model after each command that changed it.
     history: Vec<(LogIndex, Model)>,
     replica: State,
@@ -68,7 +66,6 @@ impl Checker {
             notices: BTreeMap::new(),
             index: LogIndex(0),
             trimmed: LogIndex(0),
-            strictest_file_auth: AuthMode::Open,
             replica: State::new(),
             sessions: BTreeMap::new(),
             done_operations: BTreeSet::new(),
@@ -338,6 +335,8 @@ impl Checker {
                 if let Some(account) = actor.account {
                     names::confirm(&mut self.model, item.room, account);
                     self.model.rooms.entry(item.room).and_modify(|room| room.users.extend([account]));
+                } else if let Credential::Key(number) = credential {
+                    self.model.guest_posts.insert((number, item.room));
                 }
                 let key = match operation {
                     // The server chooses the key of an alert group.

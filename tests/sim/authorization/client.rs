@@ -6,7 +6,9 @@
 
 use std::collections::BTreeMap;
 
-use syncnet::model::{AccountRequest, FileRequest, Operation, OperationHeader, Request, RoomEvent, SequencedOperation};
+use syncnet::model::{
+    AccountRequest, AuthMode, FileRequest, Operation, OperationHeader, Request, RoomEvent, SequencedOperation,
+};
 use syncnet::protocol::native::encode_request;
 use syncnet::types::{ClientSeq, FileId, Lamport, LogIndex, RoomId};
 
@@ -97,18 +99,19 @@ impl Client {
         if !self.send(&request) {
             return;
         }
-        if let Request::Account { ask, .. } = &request {
+        let mut since = self.sender.applied;
+        if let Request::Account { once, ask, .. } = &request {
             if let AccountRequest::Login { key, .. } | AccountRequest::Register { key, .. } = &**ask {
                 self.present(Credential::Key(key.secret.0[0]));
             }
-            requests.accounts.push((self.sender.clone(), (**ask).clone()));
+            since = requests.record_account_request(&self.sender, *once, ask);
         }
         let is_stream = match request {
             Request::Alerts { watch, .. } | Request::AlertChunks { watch, .. } | Request::Inbox { watch, .. } => watch,
             Request::Unread { query, .. } => query.watch,
             _ => matches!(request, Request::Subscribe { .. }),
         };
-        let (pending, sent) = (&mut self.pending.entry(id).or_default().requests, (self.sender.applied, request));
+        let (pending, sent) = (&mut self.pending.entry(id).or_default().requests, (since, request));
         if is_stream || self.streams.contains_key(&id) {
             self.streams.entry(id).or_insert_with(|| pending.clone()).push(sent.clone());
         }
@@ -151,7 +154,13 @@ impl Client {
         }
     }
 
-    pub fn receive(&mut self, bytes: &[u8], applied: (LogIndex, LogIndex), time_ms: u64) -> Vec<Read> {
+    pub fn receive(
+        &mut self,
+        bytes: &[u8],
+        applied: (LogIndex, LogIndex),
+        time_ms: u64,
+        heard_auth: AuthMode,
+    ) -> Vec<Read> {
         let responses = match self.protocol {
             Protocol::Native => codecs::decode_native(bytes),
             Protocol::WebSocket => codecs::decode_websocket(bytes),
@@ -171,18 +180,7 @@ impl Client {
                     });
                     requests = self.streams.get(&id).cloned().unwrap_or(requests);
                 }
-                // A search collects its hits over several loop iterations, so a hit may reflect any state since the
-                // request was sent.
-                let is_hit = matches!(disclosure, Disclosure::Text { is_search_hit: true, .. });
-                let search = requests.iter().find(|(_, request)| {
-                    is_hit
-                        && matches!(
-                            request,
-                            Request::Search { .. } | Request::SearchFiles { .. } | Request::Messages { .. }
-                        )
-                });
-                let applied = (search.map_or(applied.0, |(sent, _)| *sent), applied.1);
-                Read { disclosure, credentials, context, applied, requests }
+                Read { disclosure, credentials, context, heard_auth, applied, requests }
             }));
             pending.responses += 1;
             if pending.responses >= pending.requests.len() {

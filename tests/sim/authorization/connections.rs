@@ -142,6 +142,7 @@ impl World {
         let at = self.connection(id)?.server;
         let (applied, time_ms) = (self.applied(at), self.servers[at].clock.now(self.now).wall_ms);
         let since = if is_streamed { applied } else { self.servers[at].applied_before_iteration.min(applied) };
+        let heard_auth = self.authorization().heard_auth(at);
         let client = &mut self.connection(id)?.client;
         let counter = match client.protocol {
             Protocol::Native => "reads over the native protocol",
@@ -151,7 +152,7 @@ impl World {
             // Other HTTP responses only echo the request.
             Protocol::Http => return None,
         };
-        let reads = client.receive(bytes, (since, applied), time_ms);
+        let reads = client.receive(bytes, (since, applied), time_ms, heard_auth);
         self.coverage.add(counter, reads.len() as u64);
         self.authorization().checker.requests.flows.extend(reads.iter().filter_map(super::identities::started_flow));
         self.authorization().reads.extend(reads.into_iter().map(|read| (id, read)));

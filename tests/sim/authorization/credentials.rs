@@ -14,6 +14,7 @@ use super::names::{self, Resolution};
 use super::requests::{Requests, key_number};
 use super::{destinations, identities, operations, ownership};
 use crate::sim::server::password_hash;
+use crate::sim::tolerances::{Tolerance, attempt, tolerate};
 
 /// Checks an account change and applies it to the model. Returns the name of the coverage counter to increment.
 pub fn apply(
@@ -31,7 +32,7 @@ pub fn apply(
     for (sender, request) in requests.accounts.iter().rev() {
         if sender.credentials.contains(&credential) && is_request_for(model, request, &command.change) {
             let context = Context { file_auth: sender.file_auth, time_ms };
-            let checked = match request {
+            let checked = attempt(|| match request {
                 AccountRequest::Identity(request) => identities::authorize(
                     model,
                     (requests, sender),
@@ -39,7 +40,7 @@ pub fn apply(
                     request,
                 ),
                 _ => authorize(model, request, (credential, context), &command.change, sender.applied),
-            };
+            });
             match checked {
                 Ok(()) => return execute(model, request, (credential, context), &command.change, index),
                 Err(text) => error = error.or(Some(text)),
@@ -139,9 +140,10 @@ fn authorize(
     // Servers check for confusable names before a request enters the log, so the check can miss concurrent account
     // changes. Compare only with accounts that the server knew when the request was sent.
     let is_free = |name: &str| {
-        let mut known =
-            model.accounts.range(..=AccountId(sent_at.0)).filter(|_| model.last_account_deletion <= sent_at);
-        model.account_named(name).is_none() && known.all(|(_, account)| !are_confusable(&account.name, name))
+        let was_known = |id: &AccountId| id.0 <= sent_at.0 && model.last_account_deletion <= sent_at;
+        let mut similar = model.accounts.iter().filter(|(_, account)| are_confusable(&account.name, name));
+        model.account_named(name).is_none()
+            && similar.all(|(id, _)| !was_known(id) && tolerate(Tolerance::LookAlikeAccounts))
     };
     match (request, change) {
         (AccountRequest::Login { name, password, .. }, _) => {
@@ -185,9 +187,11 @@ fn authorize(
         // a change, so it survives a demotion that overtakes it.
         (AccountRequest::Administer(_), Change::Password { account, .. })
             if model.level_9_at.is_none_or(|at| sent_at < at)
-                && model.demoted_at.get(account).is_some_and(|at| sent_at < *at) =>
+                && model.demoted_at.get(account).is_some_and(|at| sent_at < *at)
+                && require(Permission::Administer).is_err() =>
         {
-            require(Permission::Administer).or_else(|_| require(Permission::ManageAccount(*account)))?;
+            require(Permission::ManageAccount(*account))?;
+            tolerate(Tolerance::ResetSurvivesDemotion);
         }
         (AccountRequest::Administer(AdminRequest::Add { name, password, rank }), _) => {
             require(Permission::Administer)?;
@@ -367,6 +371,8 @@ pub fn issue(
         kind = if issuer.is_token { "tokens issued by tokens" } else { "tokens issued" };
     }
     model.former_logins.remove(&number);
+    let posted = model.guest_posts.iter().filter(|(guest, _)| *guest == number);
+    model.thread_followers.extend(posted.map(|(_, room)| (account, *room)));
     // By naming a room in a token, its issuer confirms the name.
     for name in key.rooms.keys() {
         if let Resolution::Room(room) = names::resolve(model, Some(account), name) {

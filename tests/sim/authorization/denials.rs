@@ -2,7 +2,8 @@
 
 use syncnet::internals::{AlertChange, PersonalChange};
 use syncnet::model::{
-    AccountRequest, AdminRequest, Amendment, ErrorCode, Name, Operation, Request, RoomChange, RoomRole, Scope,
+    AccountChange, AccountRequest, AdminRequest, Amendment, ErrorCode, Name, Operation, Request, RoomChange, RoomRole,
+    Scope,
 };
 use syncnet::types::{LogIndex, RoomId, Seq};
 
@@ -13,6 +14,7 @@ use super::operations::Actor;
 use super::reads::Read;
 use super::timeline::Author;
 use super::{identities, monitors, ownership};
+use crate::sim::tolerances::{Tolerance, tolerate};
 
 /// Returns whether the error with this name says that the caller lacks a permission, or hides a room.
 pub fn is_denial(code: &str) -> bool {
@@ -97,11 +99,13 @@ fn posts_to(operation: &Operation<'_>) -> Option<RoomId> {
     }
 }
 
-/// Resolves a name, which is ambiguous if it may also lead to a renamed room, or to a private room of a former login.
+/// Resolves a name, which is ambiguous if it may also lead to a renamed room, or to a private room of a former login. An
+/// adopted bot also inherits the ambiguous names of its owner.
 fn resolve(model: &Model, actor: Actor, name: &str) -> Resolution {
     let resolution = names::resolve(model, actor.account, &name.to_lowercase());
     let mut others = model.rooms.keys().filter(|room| resolution != Resolution::Room(**room));
     let is_ambiguous = others.any(|room| names::means(model, actor.credential, name, *room, actor.context))
+        || actor.account.is_some_and(|account| model.doubtful_names.contains(&(account, name.to_lowercase())))
         || matches!(actor.credential, Credential::Key(number) if model.former_logins.contains_key(&number));
     if is_ambiguous { Resolution::Ambiguous } else { resolution }
 }
@@ -149,18 +153,25 @@ fn may_assign(model: &Model, actor: Actor, id: RoomId, name: &Name, role: Option
 /// Checks a denied read or account change. One of the requests with its id must have lacked a permission, with one of the
 /// connection's credentials, at some time since it was sent.
 pub fn check_response(checker: &Checker, read: &Read) -> Result<&'static str, String> {
-    // A server enforces the mode in another's file as soon as it hears of it.
-    let context = Context { file_auth: checker.strictest_file_auth, ..read.context };
-    let was_permitted = |(sent, request): &(LogIndex, Request)| {
-        let mut models = checker.models(read.applied.0.min(*sent), read.applied.1);
-        models.try_fold(true, |so_far, model| {
-            let mut actors = read.credentials.iter().map(|it| Actor::new(model, *it, context));
-            actors.try_fold(so_far, |so_far, actor| Some(permits_request(model, actor, request)? && so_far))
-        })
+    let lacks_permission = |is_since_sent: bool, context: Context| {
+        let was_permitted = |(sent, request): &(LogIndex, Request)| {
+            let from = if is_since_sent { read.applied.0.min(*sent) } else { read.applied.0 };
+            checker.models(from, read.applied.1).try_fold(true, |so_far, model| {
+                let mut actors = read.credentials.iter().map(|it| Actor::new(model, *it, context));
+                actors.try_fold(so_far, |so_far, actor| Some(permits_request(model, actor, request)? && so_far))
+            })
+        };
+        let verdicts: Option<Vec<bool>> = read.requests.iter().map(was_permitted).collect();
+        verdicts.filter(|it| !it.is_empty()).map(|it| it.contains(&false))
     };
-    let verdicts: Option<Vec<bool>> = read.requests.iter().map(was_permitted).collect();
-    let Some(verdicts) = verdicts.filter(|it| !it.is_empty()) else { return Ok("denials without a rule") };
-    ensure!(verdicts.contains(&false), "a permitted request was denied");
+    let strictest = Context { file_auth: read.context.file_auth.max(read.heard_auth), ..read.context };
+    let Some(is_justified) = lacks_permission(true, strictest) else { return Ok("denials without a rule") };
+    ensure!(is_justified, "a permitted request was denied");
+    if lacks_permission(true, read.context) == Some(false) {
+        tolerate(Tolerance::DeniedByAnotherFile);
+    } else if lacks_permission(false, read.context) == Some(false) {
+        tolerate(Tolerance::DeniedWhilePending);
+    }
     Ok(match (&read.requests[..], &read.credentials[..]) {
         ([(_, Request::Account { .. })], [_]) => "denied account requests checked",
         ([_], [_]) => "denied reads checked",
@@ -221,6 +232,14 @@ fn permits_account_request(model: &Model, actor: Actor, request: &AccountRequest
         AccountRequest::Administer(AdminRequest::Configure { .. } | AdminRequest::ResetTime { .. }) => return None,
         AccountRequest::Ownership(request) => ownership::permits(model, actor, request),
         AccountRequest::Identity(request) => identities::permits(model, actor, request)?,
+        // The holder of a token could otherwise log in with the new password.
+        AccountRequest::Administer(AdminRequest::Change {
+            name,
+            change: AccountChange::Password(_) | AccountChange::PasswordAndRevoke(_),
+        }) => {
+            let token = model.key(actor.credential, actor.context).filter(|key| key.is_token);
+            administers && token.is_none_or(|token| Some(token.account) != model.account_named(name))
+        }
         AccountRequest::Administer(_) => administers,
         _ => return None,
     })

@@ -11,6 +11,7 @@ use super::model::{Context, Credential, Model, Permission, RoomKind};
 use super::operations::Actor;
 use super::reads::Read;
 use super::timeline::DELETED;
+use crate::sim::tolerances::{Tolerance, tolerate};
 
 pub const FILE_NAME: &str = "report.txt";
 pub const FILE_SIZE: u64 = 16;
@@ -90,7 +91,12 @@ pub fn apply(
             ensure!(is_own, "{actor:?} cancelled a file that is not its upload");
             Ok("uploads cancelled")
         }
-        (Operation::CancelFile { .. }, Outcome::Done) => Ok("cancellations without effect"),
+        (Operation::CancelFile { file }, Outcome::Done) => {
+            if model.files.get(file).is_some_and(|it| it.owner == actor.credential && it.seq.is_none()) {
+                tolerate(Tolerance::CancellationWithoutEffect);
+            }
+            Ok("cancellations without effect")
+        }
         _ => Err(format!("the model has no rule for this operation with {outcome:?}")),
     }
 }
@@ -139,7 +145,8 @@ pub fn check(checker: &Checker, disclosure: &FileDisclosure, read: &Read) -> Res
     let (kind, is_permitted) = match disclosure {
         FileDisclosure::Progress => {
             let earlier = Context { time_ms: context.time_ms.saturating_sub(DISK_WAIT_MS), ..context };
-            ("upload steps permitted", may_write(*sent, earlier))
+            let was_permitted = || may_write(*sent, earlier) && tolerate(Tolerance::RevokedPermissionUsed);
+            ("upload steps permitted", may_write(read.applied.0, context) || was_permitted())
         }
         FileDisclosure::Stored => ("uploads finished", may_write(read.applied.0, context)),
         FileDisclosure::Info => ("files described", may_read(false) || may_read(true)),

@@ -9,6 +9,7 @@ use super::model::{Account, Credential, Key, KeyNumber, Model, RoomKind};
 use super::names::{self, Resolution};
 use super::operations::Actor;
 use super::timeline::{Author, Timeline};
+use crate::sim::tolerances::{Tolerance, tolerate};
 
 pub fn bot_name(label: &str) -> String {
     format!("{} [bot]", label.trim_end_matches(" [bot]"))
@@ -144,8 +145,14 @@ pub fn join_rooms(
         let mut messages = timelines.get(id).into_iter().flat_map(|it| it.messages.values());
         let may_be_needed = messages.any(|it| it.author == author && !it.key.is_empty())
             || model.monitors.get(id).is_some_and(|it| it.last_sender.is_none());
-        ensure!(is_owners && (is_needed || may_be_needed), "an adopted bot has joined {room:?}");
+        ensure!(
+            is_owners && (is_needed || (may_be_needed && tolerate(Tolerance::AdoptedBotRoom))),
+            "an adopted bot has joined {room:?}"
+        );
         room.roles.insert(account, room.roles[&owner].min(RoomRole::Member));
+        if room.unconfirmed.contains(&owner) {
+            model.doubtful_names.insert((account, room.name.clone()));
+        }
         kind = "bots adopted with private rooms";
     }
     Ok(kind)

@@ -45,9 +45,7 @@ pub fn endpoint_test() -> Request {
 }
 
 pub fn check(checker: &Checker, response: MemberResponse, read: &Read) -> Result<&'static str, String> {
-    // A change is authorized before it is passed to the leader, so any state since the request was sent may have done so.
-    let sent = read.requests.iter().map(|(sent, _)| *sent).min().unwrap_or(read.applied.0).min(read.applied.0);
-    let mut models = checker.models(sent, read.applied.1);
+    let mut models = checker.models(read.applied.0, read.applied.1);
     let (context, credentials) = (read.context, || read.credentials.iter().copied());
     let (kind, is_permitted) = match response {
         MemberResponse::List => (

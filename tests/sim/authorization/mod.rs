@@ -51,7 +51,7 @@ use std::sync::Arc;
 use syncnet::config::Config;
 use syncnet::model::{AuthMode, KeySecret, Operation, Request};
 use syncnet::protocol::wire::auth::operator_key;
-use syncnet::types::{ConnId, SessionId, Span};
+use syncnet::types::{ConnId, ServerId, SessionId, Span};
 use syncnet::util::rng::Rng;
 
 use super::delivery::receivers::Receivers;
@@ -80,14 +80,20 @@ pub struct Authorization {
     checker: Checker,
     /// The `auth` setting in each server's configuration file.
     file_auths: Vec<AuthMode>,
+    /// The last mode that each server has received from each other one.
+    announced_auths: BTreeMap<(usize, ServerId), AuthMode>,
     connections: BTreeMap<ConnId, Connection>,
     /// Reads that cannot be checked until the checker has reached their log position.
     reads: Vec<(ConnId, Read)>,
 }
 
 impl Authorization {
-    fn record_file_auths(&mut self) {
-        self.checker.strictest_file_auth = self.file_auths.iter().copied().max().expect("a server");
+    pub fn on_auth_announced(&mut self, at: usize, from: ServerId, auth: AuthMode) {
+        self.announced_auths.insert((at, from), auth);
+    }
+
+    fn heard_auth(&self, at: usize) -> AuthMode {
+        self.announced_auths.iter().filter(|((to, _), _)| *to == at).map(|(_, auth)| *auth).max().unwrap_or_default()
     }
 
     /// Returns a server's configuration.
@@ -121,10 +127,15 @@ pub fn run(world: &mut World) {
         &AUTHS
     };
     let file_auths = world.servers.iter().map(|_| *rng.pick(auths).expect("an auth")).collect();
-    let (connections, reads) = Default::default();
-    world.authorization =
-        Some(Authorization { rng: rng.child(), checker: Checker::new(), file_auths, connections, reads });
-    world.authorization().record_file_auths();
+    let (announced_auths, connections, reads) = Default::default();
+    world.authorization = Some(Authorization {
+        rng: rng.child(),
+        checker: Checker::new(),
+        file_auths,
+        announced_auths,
+        connections,
+        reads,
+    });
     world.authorization().checker.requests.includes_settings = world.plan.seed.is_multiple_of(4);
     world.authorization().checker.requests.includes_schedules = world.plan.seed.is_multiple_of(5);
     world.authorization().checker.requests.includes_ownership = world.plan.has_ownership;
@@ -157,7 +168,6 @@ pub fn run(world: &mut World) {
                 let at = rng.below(world.servers.len() as u64) as usize;
                 world.kill(at);
                 world.authorization().file_auths[at] = *rng.pick(auths).expect("an auth");
-                world.authorization().record_file_auths();
                 world.start(at);
                 world.coverage.increment("restarts with another auth");
             }

@@ -196,9 +196,13 @@ pub struct Model {
     /// Former names of public rooms. An invitation to a private room with such a name does not make the name refer to
     /// the private room.
     pub former_public_names: BTreeSet<String>,
+    /// The names that an adopted bot has inherited from an owner for whom they may have been ambiguous.
+    pub doubtful_names: BTreeSet<(AccountId, String)>,
     pub levels: BTreeMap<(AccountId, RoomId), NotificationLevel>,
     /// The accounts that have chosen to follow a thread of the room, or have posted a message by changing its settings.
     pub thread_followers: BTreeSet<(AccountId, RoomId)>,
+    /// The rooms in which each key has posted as a guest. If it logs in, its account follows those threads.
+    pub guest_posts: BTreeSet<(KeyNumber, RoomId)>,
     /// The delay and the users of each room's escalation.
     pub escalations: BTreeMap<RoomId, (u64, Vec<AccountId>)>,
     pub on_call: BTreeMap<RoomId, Vec<AccountId>>,

@@ -7,7 +7,7 @@ use syncnet::protocol::wire::auth::{invitation_id, key_id};
 use syncnet::types::{AccountId, LogIndex, RoomId};
 
 use super::integrations::{self, bot_name, token_number};
-use super::model::{Credential, Invitation, Model, Permission, RoomKind};
+use super::model::{Credential, Invitation, Model, Permission, Room, RoomKind};
 use super::operations::Actor;
 use super::requests::key_number;
 use crate::sim::server::password_hash;
@@ -153,7 +153,9 @@ fn offboard(model: &mut Model, leaver: AccountId, successor: Option<AccountId>, 
 
 /// Returns who gets a room of which the leaver is the only owner. `successor` can read it.
 fn heir(model: &Model, id: RoomId, leaver: AccountId, successor: Option<AccountId>) -> Option<AccountId> {
-    let room = model.rooms.get(&id).filter(|room| room.roles.get(&leaver) == Some(&RoomRole::Owner))?;
+    // The lobby needs no owner, because it cannot be renamed, archived or deleted.
+    let is_owned = |room: &&Room| id != RoomId::LOBBY && room.roles.get(&leaver) == Some(&RoomRole::Owner);
+    let room = model.rooms.get(&id).filter(is_owned)?;
     let mut members = room.roles.iter().filter(|(it, role)| **role > RoomRole::Muted && model.is_reader(**it, id));
     match members.clone().rev().max_by_key(|(_, role)| **role) {
         Some((_, RoomRole::Owner)) => None,

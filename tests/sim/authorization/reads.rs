@@ -1,7 +1,7 @@
 //! Checks what a server has disclosed to a client against the model at that server's applied position.
 
 use syncnet::internals::{IdentityResponse, OwnershipResponse};
-use syncnet::model::{AccountRequest, AccountRole, AdminRequest, BackupResponse, Request, RoomEvent};
+use syncnet::model::{AccountRequest, AccountRole, AdminRequest, AuthMode, BackupResponse, Request, RoomEvent};
 use syncnet::types::{Lamport, LogIndex, RoomId, Seq};
 
 use super::checker::Checker;
@@ -13,6 +13,7 @@ use super::notifications::Notification;
 use super::operations::Actor;
 use super::timeline::{Author, DELETED};
 use super::{denials, destinations, identities, names, ownership_reads, selections};
+use crate::sim::tolerances::{Tolerance, attempt, tolerate};
 
 /// A piece of information that a response reveals, independent of the protocol.
 #[derive(Clone, Debug)]
@@ -69,6 +70,8 @@ pub struct Read {
     pub disclosure: Disclosure,
     pub credentials: Vec<Credential>,
     pub context: Context,
+    /// The strictest mode that the other servers' files had when they last told this server. It enforces that too.
+    pub heard_auth: AuthMode,
     /// The range of applied log positions during which the server produced the response. For streamed events, both ends
     /// are equal.
     pub applied: (LogIndex, LogIndex),
@@ -77,8 +80,34 @@ pub struct Read {
     pub requests: Vec<(LogIndex, Request)>,
 }
 
+impl Read {
+    /// Returns the position at which the request was sent, if the server may have authorized it long before the response.
+    fn authorized_since(&self) -> Option<LogIndex> {
+        let is_slow = |request: &Request| match self.disclosure {
+            // A search collects its hits over several loop iterations.
+            Disclosure::Text { is_search_hit: true, .. } => {
+                matches!(request, Request::Search { .. } | Request::SearchFiles { .. } | Request::Messages { .. })
+            }
+            // It may have waited for a password hash and the provider.
+            Disclosure::SignOn(_) => matches!(request, Request::Account { .. }),
+            // A change is authorized before it is passed to the leader.
+            Disclosure::Membership(_) => true,
+            _ => false,
+        };
+        self.requests.iter().filter(|(_, request)| is_slow(request)).map(|(sent, _)| *sent).min()
+    }
+}
+
 /// Checks a read. Returns the name of the coverage counter to increment.
 pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
+    attempt(|| check_at_response(checker, read)).or_else(|text| {
+        let sent = read.authorized_since().ok_or(text)?;
+        tolerate(Tolerance::RevokedPermissionUsed);
+        check_at_response(checker, &Read { applied: (sent.min(read.applied.0), read.applied.1), ..read.clone() })
+    })
+}
+
+fn check_at_response(checker: &Checker, read: &Read) -> Result<&'static str, String> {
     let context = read.context;
     let holds_since = |from, rule: &dyn Fn(&Model, Credential) -> bool| {
         checker.models(from, read.applied.1).any(|model| read.credentials.iter().any(|it| rule(model, *it)))
@@ -178,16 +207,10 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
             ownership_reads::counter(response),
             holds(&|model, it| ownership_reads::is_permitted(model, Actor::new(model, it, context), response, read)),
         ),
-        // It may have waited for a password hash and the provider.
-        Disclosure::SignOn(response) => {
-            let sent = account_requests.map(|(sent, _)| sent).fold(read.applied.0, Ord::min);
-            (
-                "sign-on responses read",
-                holds_since(sent, &|model, it| {
-                    identities::may_read(model, Actor::new(model, it, context), response, read)
-                }),
-            )
-        }
+        Disclosure::SignOn(response) => (
+            "sign-on responses read",
+            holds(&|model, it| identities::may_read(model, Actor::new(model, it, context), response, read)),
+        ),
         Disclosure::Denial => return denials::check_response(checker, read),
         Disclosure::Backup(response) => return checker.backups.check_response(response, read),
         Disclosure::File(disclosure) => return files::check(checker, disclosure, read),
@@ -231,6 +254,9 @@ fn check_text(
         ensure!(is_deleted, "a message is hidden although it was not deleted: {message:?}");
     } else {
         ensure!(!message.is_deleted(applied.0), "a deleted text is readable: {message:?}");
+        if message.maybe_deleted_at.is_some_and(|index| index <= applied.0) {
+            tolerate(Tolerance::DeletedTextReadable);
+        }
         ensure!(super::codecs::text_of(event) == Some(text), "the text differs from {event:?}");
     }
     Ok(event.room)

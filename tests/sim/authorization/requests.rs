@@ -53,10 +53,32 @@ pub struct Requests {
     /// The logins at the identity provider that clients have started.
     pub flows: Vec<Flow>,
     pub accounts: Vec<(Sender, AccountRequest)>,
+    /// The first attempts of the account requests, by their retry key.
+    first_attempts: BTreeMap<u64, Vec<(Sender, AccountRequest)>>,
     /// The messages and edits that were sent, keyed by their text. Every text is unique.
     pub texts: BTreeMap<String, SentText>,
     /// The room that a client has just requested to rename, archive or delete.
     pub changing_room: Option<RoomId>,
+}
+
+impl Requests {
+    /// Records an account request, and returns the earliest position from which its result may be. The workload reuses
+    /// retry keys, and a retry gets the result of the first attempt.
+    pub fn record_account_request(&mut self, sender: &Sender, once: u64, request: &AccountRequest) -> LogIndex {
+        self.accounts.push((sender.clone(), request.clone()));
+        let attempts = self.first_attempts.entry(once).or_default();
+        let is_repeated = |(other, earlier): &&(Sender, AccountRequest)| match (earlier, request) {
+            (AccountRequest::Login { name, key, .. }, AccountRequest::Login { name: again, key: offer, .. }) => {
+                name.to_lowercase() == again.to_lowercase() && key.secret == offer.secret
+            }
+            _ => earlier == request && other.credentials.iter().any(|it| sender.credentials.contains(it)),
+        };
+        let first = attempts.iter().filter(|_| once != 0).find(is_repeated).map(|(other, _)| other.applied);
+        if first.is_none() {
+            attempts.push((sender.clone(), request.clone()));
+        }
+        first.map_or(sender.applied, |first| first.min(sender.applied))
+    }
 }
 
 /// Finds the pool key that has this hash.

@@ -9,6 +9,7 @@ use syncnet::types::{AccountId, LogIndex, Position, Seq};
 use super::files::own_text;
 use super::model::{Context, Credential, Key, KeyNumber, Model, Permission, RoomKind};
 use super::operations::Actor;
+use crate::sim::tolerances::{Tolerance, tolerate};
 
 /// The placeholder that readers receive instead of a deleted text.
 pub const DELETED: &str = "(deleted)";
@@ -345,7 +346,9 @@ impl Timeline {
         let now = if creator.account.is_some() { now } else { Actor::new(&model, Credential::Anonymous, now.context) };
         let may_write = now.account == creator.account && now.require(&model, Permission::Write(item.room)).is_ok();
         ensure!(may_write, "a reminder fired although its creator may no longer write: {creator:?}");
-        let is_current = item.what.text().is_some_and(|posted| texts.iter().any(|text| posted.ends_with(text)));
+        let is_posted = |text: &String| item.what.text().is_some_and(|posted| posted.ends_with(text));
+        let is_current = texts.last().is_some_and(is_posted)
+            || (texts.iter().any(is_posted) && tolerate(Tolerance::ExpiredLinkMissed));
         ensure!(is_current, "a reminder fired with an outdated text instead of {texts:?}");
         self.messages
             .insert(item.seq, Message { repeats: Some(seq), ..Message::new(item, (*creator).into(), "", index) });

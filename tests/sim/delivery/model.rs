@@ -13,6 +13,7 @@ use syncnet::types::{AccountId, FeatureLevel, Lamport, LogIndex, RoomId, Seq};
 use super::receivers::Sent;
 use super::{OPEN_ENDPOINT, PUSH_ORIGIN, READERS};
 use crate::sim::coverage::Coverage;
+use crate::sim::tolerances::{Tolerance, tolerate};
 
 #[derive(Debug)]
 struct Item {
@@ -369,10 +370,10 @@ impl Model {
                     cursors.iter().find(|(cursor, _)| *cursor >= item.id && !item.is_paged).map(|(_, index)| *index);
                 let mut situations = self.situations(item.index, passed.unwrap_or(self.index).max(item.index));
                 if situations.all(|situation| self.is_due(situation, id, item)) {
-                    // The page of an alert that has left the full list can be evicted.
                     if item.is_paged
                         && self.has_small_tables
                         && open_alert(&self.replica, item.room, item.seq).is_none()
+                        && tolerate(Tolerance::LostPage)
                     {
                         continue;
                     }
@@ -386,8 +387,9 @@ impl Model {
                 }
             }
             // The servers cannot count the items that the inbox has dropped.
-            let reported = if self.is_lossy && missed > 0 { usize::MAX } else { missed as usize };
-            ensure!(lost.len() <= reported, "destination {id} reports {missed} missed items, but lacks {lost:?}");
+            let is_reported =
+                lost.len() <= missed as usize || (self.is_lossy && missed > 0 && tolerate(Tolerance::UncountedMisses));
+            ensure!(is_reported, "destination {id} reports {missed} missed items, but lacks {lost:?}");
             counts.add(if self.is_lossy { "items dropped or given up" } else { "items given up" }, lost.len() as u64);
         }
         Ok(())

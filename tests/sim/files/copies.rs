@@ -13,6 +13,7 @@ use syncnet::types::{DirectoryId, FileId};
 use super::PIECE;
 use crate::sim::plan::{server_id, server_index};
 use crate::sim::server::Server;
+use crate::sim::tolerances::{Tolerance, tolerate};
 use crate::sim::world::World;
 
 const HASH_BYTES: usize = 32;
@@ -127,8 +128,7 @@ impl World {
         for (file, when) in due {
             self.check_majority(file, when);
             if self.image(file).is_some() && !self.is_recoverable(file, &self.reliable_disks(None)) {
-                let is_new = self.is_exposed(file) && self.files.copies.forfeited.insert(file);
-                self.coverage.add("files forfeited", u64::from(is_new));
+                self.forfeit_if_exposed(file);
             }
         }
     }
@@ -141,14 +141,18 @@ impl World {
         let is_reachable = |directory: &DirectoryId| self.server_with(*directory).is_some_and(is_linked);
         let unreachable = node.state().file_holders().filter(|(_, holders)| !holders.iter().any(is_reachable));
         let files = unreachable.map(|(file, _)| file).filter(|file| node.state().is_file_durable(*file));
-        for file in files.filter(|file| self.is_exposed(*file)).collect::<Vec<_>>() {
-            self.coverage.add("files forfeited", u64::from(self.files.copies.forfeited.insert(file)));
+        for file in files.collect::<Vec<_>>() {
+            self.forfeit_if_exposed(file);
         }
     }
 
-    /// Returns whether a fault has destroyed a copy of the file, or may still do so.
-    fn is_exposed(&self, file: FileId) -> bool {
-        self.files.copies.ever_damaged.contains(&file) || self.servers.iter().any(|server| server.corrupted)
+    /// Stops checking a file if a fault has destroyed one of its copies, or may still do so.
+    fn forfeit_if_exposed(&mut self, file: FileId) {
+        let copies = &mut self.files.copies;
+        let is_exposed = copies.ever_damaged.contains(&file) || self.servers.iter().any(|server| server.corrupted);
+        if is_exposed && copies.forfeited.insert(file) {
+            tolerate(Tolerance::LostFile);
+        }
     }
 
     /// Returns the disks of the voters, except those that may be quarantined because their log is corrupt.

@@ -9,6 +9,7 @@ use syncnet::types::{Blob, FileId, RoomId, Span};
 use super::FileStep;
 use super::source::Source;
 use crate::sim::clients::PendingRequest;
+use crate::sim::tolerances::{Tolerance, tolerate};
 use crate::sim::world::{SimEvent, World};
 
 #[derive(Clone, Copy, Debug)]
@@ -181,8 +182,10 @@ impl World {
     }
 
     pub(super) fn check_download(&mut self, file: FileId, offset: u64, bytes: &[u8]) -> Result<(), String> {
-        // A server that lags may still serve a file that was removed.
-        let Some((image, size)) = self.image(file) else { return Ok(()) };
+        let Some((image, size)) = self.image(file) else {
+            tolerate(Tolerance::RemovedFileServed);
+            return Ok(());
+        };
         let is_right = bytes.is_empty() || image[..size].get(offset as usize..).is_some_and(|it| it.starts_with(bytes));
         ensure!(is_right, "a download returned wrong bytes of file {file} at offset {offset}");
         self.coverage.increment("ranges downloaded");

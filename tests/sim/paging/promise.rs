@@ -7,6 +7,7 @@ use syncnet::types::{Lamport, RoomId, Span, Tick};
 use super::situation::{AlertId, Call, Situation};
 use super::{PROMISE, Stage};
 use crate::sim::coverage::Coverage;
+use crate::sim::tolerances::{Tolerance, tolerate};
 
 /// While a page is pending, a working cluster commits an entry at least this often.
 const ENTRY_INTERVAL_MS: u64 = 2_000;
@@ -120,7 +121,8 @@ impl Promise {
         let overdue: Vec<_> = overdue.map(|((alert, _), it)| (*alert, it.start, it.is_exempt)).collect();
         let unrecorded = self.unrecorded.iter().filter(|(alert, until)| alert.0 == room && self.now <= *until);
         let unrecorded: Vec<_> = unrecorded.map(|(alert, _)| *alert).filter(|alert| marked.contains(alert)).collect();
-        ensure!(!overdue.is_empty() || !unrecorded.is_empty(), "room {room} was told of a missed page without cause");
+        let has_cause = !overdue.is_empty() || (!unrecorded.is_empty() && tolerate(Tolerance::AcceptedPageReported));
+        ensure!(has_cause, "room {room} was told of a missed page without cause");
         for &(_, start, _) in overdue.iter().filter(|(.., is_exempt)| !is_exempt) {
             self.untold = self.untold.map(|oldest| oldest.or(Some(start)));
         }
@@ -148,16 +150,24 @@ impl Promise {
         start.stage >= from && self.now.since(start.at) > PROMISE
     }
 
+    /// Like `is_late`, but counts a miss before that stage as a use of the tolerance.
+    fn misses_deadline(&self, start: &Start, from: Stage, tolerance: Tolerance) -> bool {
+        self.now.since(start.at) > PROMISE && (start.stage >= from || !tolerate(tolerance))
+    }
+
     pub fn check_deadlines(&self) -> Result<(), String> {
         for (id, Pending { start, .. }) in self.pending.iter().filter(|(_, it)| !it.is_exempt) {
-            let is_late =
-                self.is_late(start, Stage::FailingServices) || self.working_ms - start.working_ms > PROMISE.as_ms();
+            let is_late = self.misses_deadline(start, Stage::FailingServices, Tolerance::LatePageDuringFailures)
+                || self.working_ms - start.working_ms > PROMISE.as_ms();
             ensure!(!is_late, "a page was neither accepted nor reported: {id:?}, {start:?}");
         }
-        // The outage endpoint's previous request may hang.
-        for (start, from) in self.untold.iter().zip([Stage::FailingServices, Stage::Deliverable]) {
+        let rules = [
+            (Stage::FailingServices, Tolerance::LatePageDuringFailures),
+            (Stage::Deliverable, Tolerance::LateOutageReport),
+        ];
+        for (start, (from, tolerance)) in self.untold.iter().zip(rules) {
             ensure!(
-                start.is_none_or(|it| !self.is_late(&it, from)),
+                start.is_none_or(|it| !self.misses_deadline(&it, from, tolerance)),
                 "the operators were not told in time: {:?}",
                 self.untold
             );

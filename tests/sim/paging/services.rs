@@ -10,6 +10,7 @@ use super::situation::{AlertId, Situation};
 use super::{Stage, USERS};
 use crate::sim::coverage::Coverage;
 use crate::sim::delivery::receivers::Sent;
+use crate::sim::tolerances::{Tolerance, tolerate};
 
 /// Ten pages, and then one summary a minute.
 const PAGES_PER_TWO_MINUTES_MAX: usize = 13;
@@ -24,12 +25,53 @@ pub struct Services {
     keys: BTreeMap<Round, String>,
     /// The end of the last request that hangs, or of its `Retry-After`.
     pub busy_until: Tick,
-    /// The round of each incident by destination and key, and whether it is acknowledged. A summary has no round.
-    open: BTreeMap<(u64, String), (Option<Round>, bool)>,
+    /// By destination and key.
+    open: BTreeMap<(u64, String), Incident>,
+    pacing: Pacing,
+    /// The same while servers fail, which must not affect the later stages.
+    pacing_during_failures: Pacing,
+}
+
+/// An incident at a service.
+#[derive(Clone, Copy)]
+struct Incident {
+    /// `None` for a summary.
+    round: Option<Round>,
+    is_acknowledged: bool,
+    /// Whether it was paged only while servers failed. Only the sender knows of a request until it has recorded it.
+    may_be_unrecorded: bool,
+}
+
+/// Checks how often requests are sent.
+#[derive(Default)]
+struct Pacing {
     /// When each destination's latest `Retry-After` starts and ends.
     throttled: BTreeMap<u64, (Tick, Tick)>,
     /// When each destination has accepted pages.
     accepted: BTreeMap<u64, Vec<Tick>>,
+}
+
+impl Pacing {
+    fn check(&mut self, id: u64, sent: &Sent, summarizes: bool, counts: &mut Coverage) -> Result<(), String> {
+        if let Some((from, to)) = self.throttled.get(&id).filter(|(from, to)| *from < sent.at && sent.at < *to) {
+            let is_marginal = sent.at <= from.after(THROTTLE_SLACK) || sent.at.after(THROTTLE_SLACK) >= *to;
+            ensure!(
+                is_marginal && tolerate(Tolerance::RetryAfterMargin),
+                "Retry-After was ignored: {from:?} to {to:?}"
+            );
+        }
+        if let Err(DeliveryError::Throttled(_, delay)) = sent.result {
+            self.throttled.insert(id, (sent.at, sent.at.after(delay)));
+            counts.increment("requests throttled");
+        }
+        let times = self.accepted.entry(id).or_default();
+        times.retain(|at| sent.at.since(*at) < Span::from_ms(120_000));
+        times.extend(
+            (summarizes && sent.is_accepted() && !sent.notification.incident.alerts.is_empty()).then_some(sent.at),
+        );
+        ensure!(times.len() <= PAGES_PER_TWO_MINUTES_MAX, "a storm was not summarized: {times:?}");
+        Ok(())
+    }
 }
 
 impl Services {
@@ -38,8 +80,12 @@ impl Services {
         let (seen, incident) = (model.at(sent.applied), &sent.notification.incident);
         let destination = seen.destinations.get(&id).ok_or("the destination does not exist")?;
         ensure!(sent.notification.account == USERS[destination.user], "misdirected: {destination:?}");
-        if model.promise.stage > Stage::FailingServers {
-            self.check_rate(id, sent, destination.endpoint() != Some("incidents"), counts)?;
+        let summarizes = destination.endpoint() != Some("incidents");
+        let are_servers_failing = model.promise.stage <= Stage::FailingServers;
+        if !are_servers_failing {
+            self.pacing.check(id, sent, summarizes, counts)?;
+        } else if self.pacing_during_failures.check(id, sent, summarizes, counts).is_err() {
+            tolerate(Tolerance::UnpacedDuringFailures);
         }
         let (gets_ends, key) =
             (matches!(destination.endpoint(), Some("incidents" | "rings")), (id, incident.key.clone()));
@@ -68,9 +114,8 @@ impl Services {
         if !sent.is_accepted() || incident.alerts.is_empty() {
             return Ok(());
         }
-        // Only the sender knows of a request until it has recorded it.
-        if gets_ends && model.promise.stage > Stage::FailingServers {
-            self.open.entry(key).or_insert((round, false));
+        if gets_ends && self.open.get(&key).is_none_or(|it| it.may_be_unrecorded) {
+            self.open.insert(key, Incident { round, is_acknowledged: false, may_be_unrecorded: are_servers_failing });
         }
         counts.increment(match (count, sent.notification.is_brief) {
             (_, true) => "brief pages accepted",
@@ -94,34 +139,19 @@ impl Services {
         let round = self.keys.iter().find(|(_, other)| **other == key.1).map(|(round, _)| *round);
         ensure!(!round.is_some_and(|round| is_ringing(seen, round)), "the page of an unanswered alert was ended");
         match sent.notification.subject {
-            Subject::Taken if sent.is_accepted() => self.open.get_mut(&key).into_iter().for_each(|it| it.1 = true),
+            Subject::Taken if sent.is_accepted() => {
+                self.open.get_mut(&key).into_iter().for_each(|it| it.is_acknowledged = true)
+            }
             Subject::Resolved if sent.is_accepted() => drop(self.open.remove(&key)),
             _ => {}
         }
         Ok(())
     }
 
-    fn check_rate(&mut self, id: u64, sent: &Sent, summarizes: bool, counts: &mut Coverage) -> Result<(), String> {
-        let is_early =
-            |(from, to): &(Tick, Tick)| sent.at > from.after(THROTTLE_SLACK) && sent.at.after(THROTTLE_SLACK) < *to;
-        ensure!(!self.throttled.get(&id).is_some_and(is_early), "Retry-After was ignored: {:?}", self.throttled[&id]);
-        if let Err(DeliveryError::Throttled(_, delay)) = sent.result {
-            self.throttled.insert(id, (sent.at, sent.at.after(delay)));
-            counts.increment("requests throttled");
-        }
-        let times = self.accepted.entry(id).or_default();
-        times.retain(|at| sent.at.since(*at) < Span::from_ms(120_000));
-        times.extend(
-            (summarizes && sent.is_accepted() && !sent.notification.incident.alerts.is_empty()).then_some(sent.at),
-        );
-        ensure!(times.len() <= PAGES_PER_TWO_MINUTES_MAX, "a storm was not summarized: {times:?}");
-        Ok(())
-    }
-
     /// Checks that only unanswered alerts ring, and that only open ones have an incident.
     pub fn check_settled(&self, now: &Situation, time: Tick) -> Result<(), String> {
         ensure!(time >= self.busy_until, "a request still hangs or is throttled");
-        for ((id, key), (round, is_acknowledged)) in
+        for ((id, key), Incident { round, is_acknowledged, may_be_unrecorded }) in
             self.open.iter().filter(|(it, _)| now.destinations.contains_key(&it.0))
         {
             let is_right = match *round {
@@ -131,6 +161,7 @@ impl Services {
                 }
                 None => now.alerts.values().any(|alert| !alert.is_answered),
             };
+            let is_right = is_right || (*may_be_unrecorded && tolerate(Tolerance::RingingAfterFailures));
             ensure!(is_right, "destination {id} still has the incident {key} (acknowledged: {is_acknowledged})");
         }
         Ok(())

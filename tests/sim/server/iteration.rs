@@ -8,7 +8,7 @@ use syncnet::types::{ConnId, Span, Tick};
 
 use super::read_entries;
 use super::schedule::ITERATIONS_MAX;
-use crate::sim::plan::{HELD_LEVEL, server_id};
+use crate::sim::plan::server_id;
 use crate::sim::world::{SimEvent, World};
 
 impl World {
@@ -83,6 +83,9 @@ impl World {
             Input::Peer(_, PeerMessage::Home(message)) => {
                 self.oracle.homes.on_received(server_id(at), message, &mut self.coverage)
             }
+            &Input::Peer(from, PeerMessage::ConfiguredAuth(auth)) => {
+                self.authorization.iter_mut().for_each(|it| it.on_auth_announced(at, from, auth))
+            }
             Input::Client(_, Request::Act(operation)) => {
                 self.oracle.homes.on_client_operation(server_id(at), &operation.head)
             }
@@ -148,7 +151,9 @@ impl World {
         let counted = self.quorums.observe(at, process.node.cluster(), &mut self.coverage);
         let authorized = self.check_authorization();
         self.check(authorized.and(result).and(counted).and(self.check_timestamps()));
-        if self.servers[0].incarnation <= self.plan.held_incarnations && self.oracle.model().level() > HELD_LEVEL {
+        if self.servers[0].incarnation <= self.plan.held_incarnations
+            && self.oracle.model().level() > self.plan.held_level
+        {
             self.fail("the feature level rose while it was held".to_string());
         }
         let has_membership_changed = self.oracle.members.current_index() != membership_index;

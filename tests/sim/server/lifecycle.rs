@@ -13,7 +13,7 @@ use syncnet::types::{AppendId, Boot, DirectoryId, Lsn, Span};
 
 use super::{Process, SCRUB_PERIOD, open_log};
 use crate::sim::files::worker::FileWorker;
-use crate::sim::plan::{HELD_LEVEL, server_id};
+use crate::sim::plan::server_id;
 use crate::sim::storage_workers::DiskStep;
 use crate::sim::world::{SimEvent, World};
 
@@ -99,7 +99,7 @@ impl World {
         node.set_burst_threshold(self.plan.burst_threshold);
         if at == 0 && server.incarnation <= self.plan.held_incarnations {
             self.coverage.increment("starts with a held level");
-            syncnet::internals::hold_level(&mut node, HELD_LEVEL);
+            syncnet::internals::hold_level(&mut node, self.plan.held_level);
         }
         let mut own = [at as u8; 16];
         own[8..].copy_from_slice(&server.incarnation.to_le_bytes());
