@@ -5,11 +5,11 @@ mod markdown;
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::process::Command;
 
 use syncnet::cli::args::{PROGRAMS, Table};
 use syncnet::limits;
 
+use crate::support::environment::isolated;
 use crate::support::package_dir;
 
 fn read(path: &str) -> String {
@@ -96,7 +96,7 @@ fn programs_print_the_help_from_their_option_tables() {
         };
         let subcommand: Vec<&str> = words.collect();
         let run = |option: &str| {
-            let output = Command::new(program).args(&subcommand).arg(option).output();
+            let output = isolated(program).args(&subcommand).arg(option).output();
             let output = output.unwrap_or_else(|error| panic!("{program}: {error}"));
             assert!(output.status.success(), "{} {option}: {output:?}", table.name);
             String::from_utf8(output.stdout).expect("UTF-8")

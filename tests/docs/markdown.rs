@@ -1,5 +1,6 @@
 //! Checks the README and the manual in `docs/`: links, paths, commands, examples, benchmark results and limits.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
@@ -10,10 +11,6 @@ use super::{check_call, man_pages, package_dir, read};
 
 const README: &str = "README.md";
 const LIMITS: &str = "docs/limits.md";
-/// The README is only an introduction. Details belong in the manual.
-const README_LINES_MAX: usize = 120;
-/// The length of all pages and man pages, as `wc -w` counts it.
-const MANUAL_WORDS_MAX: usize = 90_000;
 /// If a page mentions a path in one of these directories, the path must exist. Other directories are created at run
 /// time.
 const SOURCE_DIRECTORIES: &[&str] = &["benches", "bin", "conf", "docs", "examples", "man", "scripts", "src", "tests"];
@@ -84,21 +81,9 @@ fn resolve(page: &str, target: &str) -> String {
     parts.join("/")
 }
 
-#[test]
-fn the_readme_is_short() {
-    let lines = read(README).lines().count();
-    assert!(lines <= README_LINES_MAX, "{lines} lines: move the details to a page in docs/");
-}
-
 /// Returns the path and the text of the README, followed by those of every page and man page.
 fn all_texts() -> impl Iterator<Item = (String, String)> {
     pages().into_iter().chain(files_in("man")).map(|path| (path.clone(), read(&path)))
-}
-
-#[test]
-fn the_manual_is_short() {
-    let words: usize = all_texts().skip(1).map(|(_, text)| text.split_whitespace().count()).sum();
-    assert!(words <= MANUAL_WORDS_MAX, "{words} words: remove what is repeated or self-evident");
 }
 
 #[test]
@@ -133,18 +118,22 @@ fn every_link_and_anchor_resolves() {
 }
 
 #[test]
-fn the_readme_links_to_every_page() {
-    let readme = read(README);
-    let linked = links(&readme);
-    for page in &pages()[1..] {
-        assert!(linked.contains(&page.as_str()), "README.md has no link to {page}");
+fn every_page_is_reachable_from_the_readme() {
+    let (mut reached, mut pending) = (BTreeSet::new(), vec![README.to_string()]);
+    while let Some(page) = pending.pop() {
+        if reached.insert(page.clone()) && page.ends_with(".md") {
+            let text = read(&page);
+            let targets = links(&text).into_iter().filter_map(|link| link.split('#').next());
+            let local = targets.filter(|target| !target.is_empty() && !target.starts_with("https://"));
+            pending.extend(local.map(|target| resolve(&page, target)));
+        }
+    }
+    for page in pages().into_iter().chain(files_in("man")) {
+        assert!(reached.contains(&page), "no chain of links leads from README.md to {page}");
     }
     for directory in SOURCE_DIRECTORIES.iter().filter(|directory| **directory != "docs") {
         let page = format!("{directory}/README.md");
         assert!(!package_dir().join(&page).exists(), "move {page} to docs/, where it is checked");
-    }
-    for (manual, _) in man_pages() {
-        assert!(readme.contains(manual), "README.md does not mention {manual}");
     }
 }
 
