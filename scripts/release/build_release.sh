@@ -12,9 +12,9 @@ cd "$(dirname "$script")/../.."
 # shellcheck source=../test/cache.sh
 source scripts/test/cache.sh
 
-releases=(655b252 30973f4 8a66258 e88bea6)
+releases=(655b252 30973f4 8a66258 e88bea6 045cf32)
 # The first two are both called 0.1.0.
-declare -A commit_of=([0.2.0]=${releases[2]} [0.3.0]=${releases[3]})
+declare -A commit_of=([0.2.0]=${releases[2]} [0.3.0]=${releases[3]} [0.4.0]=${releases[4]})
 
 case $#:${1:-} in
 1:--list) exec printf '%s\n' "${releases[@]}" ;;
@@ -42,12 +42,14 @@ if [[ ! -e $work/$commit.complete ]] && ! cache_restore release "$key"; then
     # Releases share their compiled dependencies. Reset the modification times, or Cargo could mistake another commit's
     # build output for up to date.
     git archive "$commit" | tar -x --touch -C "$work/source"
-    settings=()
-    # Unoptimized password hashing would make a login take about ten times as long.
-    for setting in debug=0 debug-assertions=false strip=true package.argon2.opt-level=2; do
-        settings+=(--config "profile.dev.$setting")
+    # With the profile of the tests, the latest release can reuse most of their dependencies. Unoptimized password hashing
+    # would make a login take about ten times as long.
+    copy_dependencies "$work/build"
+    settings=(--profile test)
+    for setting in debug=false debug-assertions=false package.argon2.opt-level=3 package.syncnet.{opt-level=0,strip=true}; do
+        settings+=(--config "profile.test.$setting")
     done
-    SYNCNET_COMMIT=$commit CARGO_INCREMENTAL=0 cargo build --locked --bins "${settings[@]}" \
+    SYNCNET_COMMIT=$commit SYNCNET_INTERNALS=0 CARGO_INCREMENTAL=0 cargo build --locked --bins "${settings[@]}" \
         --manifest-path "$work/source/Cargo.toml" --target-dir "$work/build" >&2
     cp "$work"/build/debug/{syncnet,syncnetctl,syncnetd} "$work/$commit"
     touch "$work/$commit.complete"

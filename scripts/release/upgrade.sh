@@ -5,10 +5,10 @@
 # those clients against a cluster that orders rooms by their homes, and upgrades a data directory with reverted edits.
 # With SYNCNET_FULL=1, also downgrades to the latest release, with and without a held feature level.
 #
-#   scripts/release/upgrade.sh [--from COMMIT] [--build-only]
+#   scripts/release/upgrade.sh [--latest | --from COMMIT] [--build-only]
 #
-# Gets the programs of each release (or only COMMIT) from scripts/release/build_release.sh. --build-only prints their directories
-# and stops. Exits with 77 if a commit is missing from the history.
+# Gets the programs of each release, or only of the latest one or COMMIT, from scripts/release/build_release.sh. --build-only
+# prints their directories and stops. Exits with 77 if a commit is missing from the history.
 
 set -euo pipefail
 script=$(readlink -f "${BASH_SOURCE[0]}")
@@ -23,6 +23,7 @@ while (($# > 0)); do
         from=${2:?--from requires a commit}
         shift
         ;;
+    --latest) from=$latest ;;
     --build-only) build_only=true ;;
     -h | --help)
         sed -n '3,/^$/s/^# \{0,1\}//p' "$script"
