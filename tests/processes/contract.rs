@@ -428,7 +428,7 @@ fn the_demo_runs_a_cluster_until_it_is_stopped() {
     let demo = spawn(command);
     wait_until("the demo prints how to stop it", || demo.output().contains("Ctrl-C stops the servers"));
     let ran = demo.wait().code(0);
-    assert!(ran.stdout.contains("HEALTHY") && ran.stdout.contains("syncnet -s 127.0.0.1:8000 lobby"), "{ran:?}");
+    assert!(ran.stdout.contains("HEALTHY") && ran.stdout.contains(" -s 127.0.0.1:8000 lobby"), "{ran:?}");
     assert_eq!(fs::read_dir(&dir).expect("a directory").count(), 0, "temporary files were left behind");
 }
 

@@ -100,7 +100,11 @@ impl OnCall {
 
     fn look_up(&self, cluster: &Cluster, room: &str) -> (Client, RoomInfo) {
         let mut client = Client::identified(&cluster.address("server1"), KeySecret::from_token(&self.token).unwrap());
-        match client.request(Request::Lookup { id: 1, name: room.into(), fresh: true }) {
+        let response = match client.request(Request::Lookup { id: 1, name: room.into(), fresh: true }) {
+            Response::WithOwnMessages(response, _) => *response,
+            other => other,
+        };
+        match response {
             Response::Room { room: Some(info), .. } => (client, info),
             other => panic!("{other:?}"),
         }

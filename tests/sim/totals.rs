@@ -137,7 +137,7 @@ mod tests {
     #[test]
     fn a_minimum_has_a_margin_that_grows_with_the_bursts() {
         let is_short = |seeds, count| totals("events", seeds, count).shortfall("events", 1_000).is_some();
-        assert!(is_short(0, 0) && is_short(800, 1) && is_short(4, 100));
+        assert!(is_short(0, 0) && is_short(800, 1) && is_short(4, 50));
         assert!(!is_short(900, 1) && !is_short(16, 50));
     }
 }
