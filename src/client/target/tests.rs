@@ -1,11 +1,15 @@
 //! Tests the choice of cluster, trust and key, without servers.
 
 use std::fs;
+use std::path::PathBuf;
 
 use super::*;
 use crate::client::invitation::Invitation;
 use crate::client::settings::LOCAL_SERVERS;
 use crate::model::{KeySecret, SecretString};
+
+/// Choosing a key can contact the servers, so these are on ports that no installed cluster uses.
+const CONFIGURED: [&str; 3] = ["127.0.0.1:2", "127.0.0.1:3", "127.0.0.1:4"];
 
 struct Machine {
     home: tempfile::TempDir,
@@ -48,6 +52,17 @@ impl Machine {
                 ..Environment::default()
             },
         }
+    }
+
+    /// Writes the configuration of a cluster with the addresses in `CONFIGURED`, and returns its path.
+    fn configure_cluster(&self) -> PathBuf {
+        let mut text = include_str!("../../../conf/cluster.toml").to_string();
+        for (usual, port) in [(8000, 2), (8001, 3), (8002, 4)] {
+            text = text.replace(&format!("client_port = {usual}"), &format!("client_port = {port}"));
+        }
+        let path = self.home.path().join("cluster.toml");
+        fs::write(&path, text).unwrap();
+        path
     }
 
     fn try_resolve(&self, given: &ExplicitSettings) -> Result<Target, SettingsError> {
@@ -201,19 +216,18 @@ fn a_corrupt_file_does_not_turn_tls_off() {
 #[test]
 fn the_operator_key_goes_only_to_the_configured_cluster() {
     let machine = Machine::new();
-    let config = machine.home.path().join("cluster.toml");
-    fs::write(&config, include_str!("../../../conf/cluster.toml")).unwrap();
+    let config = machine.configure_cluster();
     let resolve =
         |is_given| Operator::resolve_with(&given(&[], None), &machine.environment, config.clone(), is_given).unwrap();
     let operator_key = resolve(false).key().unwrap();
     assert!(operator_key.is_some());
     // The second has the configuration's address, but the configuration has no certificate.
-    for (server, tls) in [("a:1", TlsMode::Off), (LOCAL_SERVERS[0], pin(1))] {
+    for (server, tls) in [("a:1", TlsMode::Off), (CONFIGURED[0], pin(1))] {
         let key = machine.log_in(&[server], tls, &[]);
         assert_eq!((resolve(false).key(), sorted(&resolve(false).target)), (Ok(Some(key)), vec![server.to_string()]));
         assert_eq!(
             (resolve(true).key(), sorted(&resolve(true).target)),
-            (Ok(operator_key), LOCAL_SERVERS.map(String::from).into())
+            (Ok(operator_key), CONFIGURED.map(String::from).into())
         );
     }
 }
@@ -221,12 +235,11 @@ fn the_operator_key_goes_only_to_the_configured_cluster() {
 #[test]
 fn a_cluster_that_advertises_the_configured_addresses_gets_no_operator_key() {
     let machine = Machine::new();
-    let config = machine.home.path().join("cluster.toml");
-    fs::write(&config, include_str!("../../../conf/cluster.toml")).unwrap();
-    let key = machine.log_in(&["localhost:1"], TlsMode::Off, &LOCAL_SERVERS);
+    let config = machine.configure_cluster();
+    let key = machine.log_in(&["localhost:1"], TlsMode::Off, &CONFIGURED);
     let resolve = |server| Operator::resolve_with(&given(&[server], None), &machine.environment, config.clone(), false);
     assert_eq!(resolve("localhost:1").unwrap().key(), Ok(Some(key)));
-    let operator = resolve(LOCAL_SERVERS[0]).unwrap();
+    let operator = resolve(CONFIGURED[0]).unwrap();
     assert_ne!(operator.key(), Ok(Some(key)));
-    assert_eq!(sorted(&operator.target), [LOCAL_SERVERS[0]]);
+    assert_eq!(sorted(&operator.target), [CONFIGURED[0]]);
 }
