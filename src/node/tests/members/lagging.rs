@@ -85,11 +85,13 @@ fn a_query_waits_for_the_key_that_precedes_it() {
 
 #[test]
 fn a_server_without_a_quorum_is_busy_while_it_looks_up_a_key() {
-    let mut servers = closed_with_unnoticed_login();
-    (2..=3).for_each(|n| servers.kill(id(n)));
-    servers.run(3_000);
-    let who = Request::Who { id: 1, room: RoomId::LOBBY };
-    assert_eq!(rejection_at_server1(&mut servers, 1, who), Some(ErrorCode::Busy));
+    for outage_ms in [0, 100, 500, 1_000, 2_000, 3_000] {
+        let mut servers = closed_with_unnoticed_login();
+        (2..=3).for_each(|n| servers.kill(id(n)));
+        servers.run(outage_ms);
+        let who = Request::Who { id: 1, room: RoomId::LOBBY };
+        assert_eq!(rejection_at_server1(&mut servers, 1, who), Some(ErrorCode::Busy), "after {outage_ms} ms");
+    }
 }
 
 #[test]
