@@ -20,7 +20,7 @@ use sim::mixes::Mix;
 use sim::run::{Case, Failure, Summary, run_many};
 use sim::sabotage::Sabotage;
 use sim::shrink;
-use sim::totals::LONG_RUN_SEEDS;
+use sim::totals::{LONG_RUN_SEEDS, Totals};
 use syncnet::types::Tick;
 
 /// How many seeds a test searches for its case. It stops at the first, so only a failing test runs them all.
@@ -83,7 +83,7 @@ fn first_commit_seed() -> u64 {
 }
 
 /// Runs seeds of a mix and prints their coverage. Fails if a seed does, or if a rate is outside its limits.
-fn check_seeds(mix: Mix, seeds: Range<u64>, threads: usize) -> Result<(), String> {
+fn check_seeds(mix: Mix, seeds: Range<u64>, threads: usize) -> Result<Totals, String> {
     const FAILURES_MAX: usize = 10;
     let cases = Vec::from_iter(seeds.map(|seed| Case::new(mix, seed)));
     let count = cases.len();
@@ -107,43 +107,42 @@ fn check_seeds(mix: Mix, seeds: Range<u64>, threads: usize) -> Result<(), String
     }
     let violations = totals.violations(mix);
     if violations.is_empty() {
-        Ok(())
+        Ok(totals)
     } else {
         Err(format!("{count} seeds of the {} mix: {violations:#?}", mix.name()))
     }
 }
 
-/// Runs every mix to its end, so that the failure of one does not hide those of the others.
-fn assert_mixes_pass(mixes: &[Mix], seeds: impl Fn(Mix) -> Range<u64>, threads: usize) {
-    let errors = Vec::from_iter(mixes.iter().filter_map(|&mix| check_seeds(mix, seeds(mix), threads).err()));
+/// Checks every mix, so that the failure of one does not hide those of the others.
+fn assert_mixes_pass<T>(mixes: &[Mix], check: impl Fn(Mix) -> Result<T, String>) {
+    let errors = Vec::from_iter(mixes.iter().filter_map(|&mix| check(mix).err()));
     assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
 fn assert_fixed_seeds_pass(mix: Mix) {
-    assert_mixes_pass(&[mix], |mix| fixed_seeds(mix)[0].clone(), 1);
+    assert_mixes_pass(&[mix], |mix| check_seeds(mix, fixed_seeds(mix)[0].clone(), 1));
+}
+
+/// Runs a mix's further seeds, and then as many more as it takes to reach each of its regression cases.
+fn check_further_seeds(mix: Mix) -> Result<(), String> {
+    let [_, mut seeds] = fixed_seeds(mix);
+    let mut missing =
+        Vec::from_iter(REGRESSION_CASES.iter().filter(|(of, _)| *of == mix).flat_map(|(_, names)| *names));
+    while seeds.start <= SEARCH_BUDGET {
+        let totals = check_seeds(mix, seeds.clone(), 2)?;
+        missing.retain(|name| totals.get(name) == 0);
+        if missing.is_empty() {
+            return Ok(());
+        }
+        seeds = seeds.end..seeds.end + 2;
+    }
+    Err(format!("none of {SEARCH_BUDGET} seeds of the {} mix reaches {missing:?}", mix.name()))
 }
 
 #[test]
 #[ignore = "CI: more seeds of every mix"]
-fn further_fixed_seeds_pass() {
-    assert_mixes_pass(&Mix::ALL, |mix| fixed_seeds(mix)[1].clone(), 2);
-}
-
-#[test]
-#[ignore = "CI: searches for rare cases"]
-fn the_regression_cases_are_reached_and_pass() {
-    for &(mix, names) in REGRESSION_CASES {
-        let mut missing = names.to_vec();
-        for seed in 1..=SEARCH_BUDGET {
-            let outcome = Case::new(mix, seed).run();
-            assert!(outcome.failure.is_none(), "{}", describe(outcome.failure.as_slice()));
-            missing.retain(|name| outcome.coverage.get(name) == 0);
-            if missing.is_empty() {
-                break;
-            }
-        }
-        assert!(missing.is_empty(), "none of {SEARCH_BUDGET} seeds of the {} mix reaches {missing:?}", mix.name());
-    }
+fn further_seeds_pass_and_reach_the_regression_cases() {
+    assert_mixes_pass(&Mix::ALL, check_further_seeds);
 }
 
 #[test]
@@ -240,7 +239,8 @@ fn invariants_hold_without_batching() {
 #[ignore = "full tier: the seeds differ for each commit"]
 fn the_seeds_of_this_commit_pass() {
     let (first, threads) = (first_commit_seed(), std::thread::available_parallelism().map_or(1, usize::from));
-    assert_mixes_pass(&Mix::ALL, |mix| first..first + LONG_RUN_SEEDS.max(10 * (fixed_seeds(mix)[1].end - 1)), threads);
+    let count = |mix| LONG_RUN_SEEDS.max(10 * (fixed_seeds(mix)[1].end - 1));
+    assert_mixes_pass(&Mix::ALL, |mix| check_seeds(mix, first..first + count(mix), threads));
 }
 
 #[test]
@@ -387,7 +387,7 @@ fn many() {
     };
     let from = env_number("SYNCNET_FROM").unwrap_or(1);
     let threads = env_number("SYNCNET_JOBS").unwrap_or(1) as usize;
-    assert_mixes_pass(&mixes, |_| from..from + count, threads);
+    assert_mixes_pass(&mixes, |mix| check_seeds(mix, from..from + count, threads));
 }
 
 /// A failure shrinks to a few faults, and the shorter list still fails.
