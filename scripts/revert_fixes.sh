@@ -56,7 +56,8 @@ find_patch() {
 
 # fails_as_expected PROGRAM [SEED]: runs the patch's test, and prints the line that matches the patch's pattern.
 fails_as_expected() {
-    ! SYNCNET_REVERTED=$name SYNCNET_MIX=$mix SYNCNET_SEED=${2:-} "$1" "$test" --exact --include-ignored >"$log" 2>&1 &&
+    # With a bug, a seed can run forever. The search then goes on to the next one.
+    ! SYNCNET_REVERTED=$name SYNCNET_MIX=$mix SYNCNET_SEED=${2:-} timeout 120 "$1" "$test" --exact --include-ignored >"$log" 2>&1 &&
         { if (($# > 1)); then grep -m 1 "^$mix seed $2 failed" "$log" | cut -d ';' -f 1; else cat "$log"; fi; } |
         grep -E "$(sed -n 's/^Expect: //p' "$file")" | sed -n 1p
 }
