@@ -219,7 +219,8 @@ fn errors_name_the_file_or_the_limit() {
 
 #[test]
 fn transfers_continue_where_their_killed_server_left_them() {
-    const SIZE: usize = 12 * PIECE;
+    // The second half must exceed the window of 8 pieces, or the killed server may already have sent all of it.
+    const SIZE: usize = 24 * PIECE;
     let mut cluster = Cluster::start(Options::default());
     let relays = |cluster: &Cluster, first: &str| {
         [(first, SIZE / 2), ("server3", usize::MAX)].map(|(id, allowance)| Relay::start(cluster.address(id), allowance))
