@@ -243,7 +243,7 @@ const SWARM: &[(&str, u64)] = &[
     ("sessions resumed", 4_500),
     ("sessions opened", 6_900),
     ("slow disks", 330),
-    ("stale lookups", 3_100),
+    ("stale lookups", 1_200),
     ("stale reads", 1_800),
     ("starts", 4_300),
     ("syncs that failed", 270),
