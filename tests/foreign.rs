@@ -18,7 +18,7 @@ use crate::support::cluster::{Cluster, Options};
 use crate::support::environment::isolated;
 use crate::support::ports::tcp_port;
 use crate::support::run::{run, spawn};
-use crate::support::skip::{Skip, is_installed, skip};
+use crate::support::skip::{Skip, has_curl, is_installed, skip};
 use crate::support::{package_dir, wait_until};
 
 /// The system Python, which can import Debian's Python packages.
@@ -32,7 +32,7 @@ fn texts(cluster: &Cluster, id: &str, room: &str) -> Vec<String> {
 /// Models a script that needs exactly-once delivery: it tries each server in turn until one acknowledges the post.
 #[test]
 fn a_curl_loop_posts_each_number_once_and_in_order_while_servers_are_killed_in_turn() {
-    if !is_installed("curl", &["--version"]) {
+    if !has_curl() {
         return;
     }
     let mut cluster = Cluster::start(Options::default());
@@ -71,7 +71,7 @@ fn a_curl_loop_posts_each_number_once_and_in_order_while_servers_are_killed_in_t
 
 #[test]
 fn curl_trusts_the_generated_certificate_authority() {
-    if !is_installed("curl", &["--version"]) {
+    if !has_curl() {
         return;
     }
     let tls = "[tls]\ncertificate_file = \"tls/server.crt\"\nkey_file = \"tls/server.key\"";

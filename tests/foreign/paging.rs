@@ -6,7 +6,7 @@ use std::os::unix::fs::PermissionsExt;
 
 use serde_json::{Value, json};
 
-use super::{PYTHON, is_installed};
+use super::{PYTHON, has_curl, is_installed};
 use crate::processes::delivery::{ctl, launch};
 use crate::processes::paging::Team;
 use crate::support::cluster::{Cluster, Options};
@@ -63,7 +63,7 @@ fn await_pages(url: &str, expected: [&str; 4]) -> Vec<Value> {
 #[test]
 #[ignore = "CI: needs other programs"]
 fn each_preset_pages_for_a_long_alert_and_ends_the_page_where_it_can() {
-    if !is_installed(PYTHON, &["--version"]) || !is_installed("curl", &["--version"]) {
+    if !is_installed(PYTHON, &["--version"]) || !has_curl() {
         return;
     }
     let (port, mut mock) = (tcp_port(), isolated(PYTHON));

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use rustix::process::Signal;
 
-use super::is_installed;
+use super::{has_curl, is_installed};
 use crate::support::cluster::{Cluster, Options};
 use crate::support::environment::isolated;
 use crate::support::ports::tcp_port;
@@ -24,7 +24,7 @@ use crate::support::{TIMEOUT, package_dir, wait_until};
 fn proxy_command(name: &str) -> Option<Command> {
     let unpacked = package_dir().join("target/foreign/usr/sbin").join(name);
     let program = if unpacked.exists() { unpacked.to_string_lossy().into_owned() } else { format!("/usr/sbin/{name}") };
-    (is_installed("curl", &["--version"]) && is_installed(&program, &["-v"])).then(|| isolated(program))
+    (has_curl() && is_installed(&program, &["-v"])).then(|| isolated(program))
 }
 
 /// Starts a proxy and waits until it listens.
