@@ -260,15 +260,16 @@ impl Oracle {
                 self.servers[at].compared = index;
                 continue;
             }
-            // Past the durable index, the disk may still hold entries that are being overwritten.
-            let entries = read_older(index, commit.min(cluster.durable()))?;
+            // Past the applicable index, the disk may still hold entries that are being overwritten. The durable index would
+            // be too low: it stops before a corrupt entry, while the server goes on applying and acknowledging.
+            let entries = read_older(index, commit.min(cluster.applicable()))?;
             if entries.first().is_none_or(|first| first.index != index) && index < cluster.base().index.next() {
                 // The entry is covered by a checkpoint.
                 self.servers[at].compared = cluster.base().index;
                 continue;
             }
             let missing = entries.first().is_none_or(|first| first.index != index);
-            if missing && index <= cluster.durable() && index.0 <= self.entries.len() as u64 {
+            if missing && index <= cluster.applicable() && index.0 <= self.entries.len() as u64 {
                 // This server's copy of the entry is corrupt, which it will notice only when it reads the entry. Skip
                 // the entry, since another server has already reported it.
                 self.servers[at].compared = index;
