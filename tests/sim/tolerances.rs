@@ -87,6 +87,9 @@ tolerances! {
     AdoptedBotRoom, PercentOfSeeds(12),
         "An adopted bot can join a private room of its former owner in which the model cannot tell that it still has \
          an alert or a monitor.";
+    AdoptedBotName, PercentOfSeeds(2),
+        "An adopted bot can be refused the plain name of a private room that its former owner was invited to and never \
+         used. The model cannot tell whether that name was ambiguous for the owner.";
 
     MissingAlert, PercentOfSeeds(2),
         "**A firing alert can be missing** if its source uses silences and its notifications have arrived out of \

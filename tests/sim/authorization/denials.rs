@@ -105,8 +105,9 @@ fn resolve(model: &Model, actor: Actor, name: &str) -> Resolution {
     let resolution = names::resolve(model, actor.account, &name.to_lowercase());
     let mut others = model.rooms.keys().filter(|room| resolution != Resolution::Room(**room));
     let is_ambiguous = others.any(|room| names::means(model, actor.credential, name, *room, actor.context))
-        || actor.account.is_some_and(|account| model.doubtful_names.contains(&(account, name.to_lowercase())))
-        || matches!(actor.credential, Credential::Key(number) if model.former_logins.contains_key(&number));
+        || matches!(actor.credential, Credential::Key(number) if model.former_logins.contains_key(&number))
+        || (actor.account.is_some_and(|account| model.doubtful_names.contains(&(account, name.to_lowercase())))
+            && tolerate(Tolerance::AdoptedBotName));
     if is_ambiguous { Resolution::Ambiguous } else { resolution }
 }
 
