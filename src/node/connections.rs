@@ -36,8 +36,6 @@ pub(super) struct Connection {
     pub bound: Option<BoundSession>,
     /// The connection's identity, if it authenticated without opening a session.
     pub caller: Option<Box<Caller>>,
-    /// Whether it has presented a key that is still being looked up.
-    pub awaits_key: bool,
     /// The client's network.
     pub origin: Origin,
     /// Present only while something is pending.
@@ -177,23 +175,16 @@ impl Connections {
         match self.conns.get_mut(&conn) {
             // An HTTP connection can carry successive requests in different formats, each with its own identity.
             Some(entry) => (entry.codec, entry.caller, entry.origin) = (codec, None, origin),
-            None => drop(self.conns.insert(
-                conn,
-                Connection { codec, bound: None, caller: None, awaits_key: false, origin, pending: None },
-            )),
-        }
-    }
-
-    pub fn await_key(&mut self, conn: ConnId) {
-        if let Some(entry) = self.conns.get_mut(&conn) {
-            entry.awaits_key = true;
+            None => {
+                drop(self.conns.insert(conn, Connection { codec, bound: None, caller: None, origin, pending: None }))
+            }
         }
     }
 
     /// Records the identity that the connection authenticated as.
     pub fn identify(&mut self, conn: ConnId, caller: Caller) {
         if let Some(entry) = self.conns.get_mut(&conn) {
-            (entry.caller, entry.awaits_key) = (Some(Box::new(caller)), false);
+            entry.caller = Some(Box::new(caller));
         }
     }
 

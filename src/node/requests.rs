@@ -7,6 +7,7 @@ use super::inbox::InboxStart;
 use super::members::{check_member_change, list_members, request_member_change};
 use super::rooms::{list_own_rooms, list_rooms};
 use super::{Effect, Node, search};
+use crate::chat::accounts::Principal;
 use crate::chat::admission;
 use crate::chat::authorization::Permission;
 use crate::limits;
@@ -83,7 +84,7 @@ impl Node {
             return;
         }
         // Without a quorum, the key cannot be looked up, and guests must still be able to read.
-        let personal = personal_read(&request).filter(|_| self.view.is_current() && self.view.awaits_key(conn));
+        let personal = personal_read(&request).filter(|_| self.view.is_current() && self.view.has_unknown_key(conn));
         if let Some(id) = cluster_request(&request).or(personal).filter(|_| self.queries.is_identifying(conn)) {
             return self.start_fresh_query(conn, FreshQuery::AfterIdentify { id, request: request.into() });
         }
@@ -274,7 +275,10 @@ impl Node {
             return self.welcome(conn);
         }
         // The key may have just been issued through another server.
-        self.view.connections.await_key(conn);
+        // A guest loses nothing by using it at once, and is not denied if the key arrives before the lookup ends.
+        if self.view.principal_of(conn) == Principal::Guest {
+            self.set_caller(conn, Caller::Key(id));
+        }
         self.start_fresh_query(conn, FreshQuery::Identify(id));
     }
 

@@ -31,11 +31,6 @@ impl View {
         self.principal_of(conn) == Principal::Guest && self.key_of(conn).is_some_and(|key| !is_invalid_token(key))
     }
 
-    /// Returns whether the connection is a guest only until its key has been looked up.
-    pub fn awaits_key(&self, conn: ConnId) -> bool {
-        self.principal_of(conn) == Principal::Guest && self.connections.get(conn).is_some_and(|it| it.awaits_key)
-    }
-
     /// Returns whether the connection's key has expired only by a clock that the cluster has not confirmed.
     fn has_doubtful_expiry(&self, conn: ConnId) -> bool {
         let is_valid_in_log =
@@ -51,9 +46,7 @@ impl View {
             return None;
         }
         // The key may have been issued while this server was without a quorum.
-        let may_be_new = code == ErrorCode::LoginNeeded
-            && !self.is_current()
-            && (self.has_unknown_key(conn) || self.awaits_key(conn));
+        let may_be_new = code == ErrorCode::LoginNeeded && !self.is_current() && self.has_unknown_key(conn);
         self.provisional_reason().or((may_be_new || self.has_doubtful_expiry(conn)).then_some(UNKNOWN_KEY))
     }
 

@@ -51,8 +51,8 @@ fn closed(me: u16) -> Setup {
     setup
 }
 
-/// Returns a closed cluster in which ann has logged in with key 1, which server1 has not noticed.
-pub(super) fn closed_with_unnoticed_login() -> Servers {
+/// Returns a closed cluster in which ann has asked server3 for a login with key 1.
+fn closed_with_pending_login() -> Servers {
     let mut servers = Servers::new(3, VERSIONS.1);
     let (password, invitation) = (SecretString("ann-password".into()), SecretString::default());
     let register = AccountRequest::Register { name: "ann".into(), password: password.clone(), key: key(2), invitation };
@@ -61,6 +61,12 @@ pub(super) fn closed_with_unnoticed_login() -> Servers {
     servers.inputs.extend((1..=3).map(|n| (id(n), Input::Reload(Some(closed(n).config)))));
     servers.run(100);
     servers.send(3, ANN, account(AccountRequest::Login { name: "ann".into(), password, key: key(1) }));
+    servers
+}
+
+/// Returns a closed cluster in which ann has logged in with key 1, which server1 has not noticed.
+pub(super) fn closed_with_unnoticed_login() -> Servers {
+    let mut servers = closed_with_pending_login();
     servers.run_with_loss(50, |_, to| to == id(1));
     assert!(matches!(servers.response(), Response::Account { .. }));
     servers
@@ -81,6 +87,19 @@ fn a_query_waits_for_the_key_that_precedes_it() {
             assert_eq!(rejection_at_server1(servers, key_number, request.clone()), expected, "{request:?}");
         }
     }
+}
+
+#[test]
+fn a_key_counts_if_it_arrives_before_its_lookup_ends() {
+    let mut servers = closed_with_pending_login();
+    servers.send(1, ANN, Request::Identify { key: key(1).secret });
+    servers.run_with_loss(50, |from, _| from == id(1));
+    assert!(matches!(servers.response(), Response::Account { .. }));
+    assert!(servers.node(1).queries.is_identifying(ANN) && !servers.node(1).view.has_unknown_key(ANN));
+
+    servers.send(1, ANN, Request::Lookup { id: 1, name: "lobby".into(), fresh: true });
+    let response = servers.response();
+    assert!(matches!(response, Response::Room { room: Some(_), .. }), "{response:?}");
 }
 
 #[test]
