@@ -99,11 +99,25 @@ impl PageQueue {
                 draft: Some(self.end_draft(cx, id, end)),
             });
         };
-        // The text of one alert must not make every summary fail.
-        let shown = *calls.iter().max_by_key(|it| (it.item.priority, Reverse(self.retry(Some(it.event)).shown)))?;
-        let item = self.text_of(cx, recipient.destination.account, shown, sources);
+        let shown = self.call_to_show(&calls)?;
+        let priority = calls.iter().map(|it| it.item.priority).max()?;
+        let item =
+            self.text_of(cx, recipient.destination.account, shown, sources).map(|item| InboxItem { priority, ..item });
         let draft = item.and_then(|item| self.call_draft(cx, id, &calls, (shown, item)));
         Some(Offer { precedence, first: calls.first()?.event.1, draft })
+    }
+
+    /// Returns the call whose text stands for all, which is normally the most urgent one. A text that the service rejects must
+    /// not make every summary fail, so from the third attempt on, every other one has the text that has failed least.
+    fn call_to_show(&self, calls: &[DueCall]) -> Option<DueCall> {
+        let failures = |call: &DueCall| self.retry(Some(call.event)).shown;
+        let total: u64 = calls.iter().map(|call| u64::from(failures(call))).sum();
+        let calls = calls.iter().copied();
+        if total > 0 && total.is_multiple_of(2) {
+            calls.max_by_key(|call| (Reverse(failures(call)), call.item.priority))
+        } else {
+            calls.max_by_key(|call| (call.item.priority, Reverse(failures(call))))
+        }
     }
 
     /// Returns the calls for one request: new ones, or else those whose retry has waited longest.
@@ -156,7 +170,7 @@ impl PageQueue {
         call: DueCall,
         sources: &mut Sources<'_>,
     ) -> Option<InboxItem> {
-        let DueItem { id, reference, priority, .. } = call.item;
+        let DueItem { id, reference, .. } = call.item;
         let is_gone =
             call.index <= cx.state.trimmed() || cx.state.message_tables().is_deleted(reference.room, reference.seq);
         let text =
@@ -167,7 +181,7 @@ impl PageQueue {
             ItemText::Pending | ItemText::Gone => item_without_text(cx, account, (id, &reference))?,
         };
         self.text_wait = TextWait::default();
-        Some(InboxItem { priority, ..item })
+        Some(item)
     }
 
     fn call_draft(
@@ -220,4 +234,39 @@ fn page_key(view: &View, ((room, number), round): PageId) -> String {
 
 fn summary_key(view: &View, destination: DestinationId) -> String {
     format!("{}-summary-{destination}", view.state.unread().paging_prefix())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::chat::unread::inbox::{Reference, Routing};
+    use crate::model::InboxReason;
+    use crate::types::{LogIndex, Position, RoomId, Seq};
+
+    fn call(priority: u8) -> DueCall {
+        let (id, room, seq) = (Lamport(priority.into()), RoomId::LOBBY, Seq(priority.into()));
+        let reference = Reference {
+            room,
+            position: Position(1),
+            seq,
+            quotes: seq,
+            reason: InboxReason::Alert,
+            author: None,
+            time_ms: 0,
+            routing: Routing::default(),
+        };
+        let item = DueItem { id, reference, priority, is_alert: true };
+        DueCall { event: (((room, seq), id), id), item, index: LogIndex(1), has_failed: false, is_new: true }
+    }
+
+    #[test]
+    fn a_failing_summary_prefers_the_most_urgent_text_and_tries_every_other() {
+        let (mut queue, calls) = (PageQueue::default(), [3, 5, 4].map(call));
+        let shown = [(); 6].map(|()| {
+            let shown = queue.call_to_show(&calls).unwrap();
+            queue.fail(Tick(0), Some(shown.event), true);
+            shown.item.priority
+        });
+        assert_eq!(shown, [5, 5, 4, 5, 3, 5]);
+    }
 }
