@@ -24,6 +24,8 @@ use crate::types::{FeatureLevel, Lamport, ServerId, Span, Tick};
 use crate::util::truncate::shorten;
 use timers::{Timers, key_of, servers_in};
 
+const OFFLINE: &str = "offline";
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct ProblemAlerts {
     scanned_at: Option<Tick>,
@@ -85,11 +87,9 @@ impl ProblemAlerts {
     fn compare(&mut self, view: &View, elapsed: Span) {
         let reports = self.reports.iter().filter(|(id, _)| view.quorum.member(**id).is_some());
         let present: Vec<_> = reports.flat_map(|(_, report)| &report.0).collect();
-        let is_offline =
-            |id: &ServerId| view.quorum.member(*id).is_some_and(|it| it.condition == Condition::Disconnected);
         for (problem, _) in present.iter().filter(|(_, is_lasting)| *is_lasting) {
             let key = key_of(problem);
-            let is_explained = problem.servers.len() == 2 && problem.servers.iter().any(is_offline);
+            let is_explained = problem.servers.len() == 2 && problem.servers.iter().any(|id| is_offline(view, *id));
             if !is_explained && self.lasting.get(&key).is_none_or(|other| other.severity < problem.severity) {
                 self.lasting.insert(key, problem.clone());
             }
@@ -97,7 +97,7 @@ impl ProblemAlerts {
         // A missing report is no evidence of a recovery.
         let is_silent = |name: &str| {
             let mut members = view.quorum.members.iter().map(|member| member.id);
-            members.any(|id| id.as_str() == name && (is_offline(&id) || !self.reports.contains_key(&id)))
+            members.any(|id| id.as_str() == name && (is_offline(view, id) || !self.reports.contains_key(&id)))
         };
         let open = view.state.alerts().health().all().filter(|(_, alert)| alert.is_open).map(|(key, _)| key);
         let absent =
@@ -115,14 +115,22 @@ impl ProblemAlerts {
         let (alerts, Some(age_ms)) = (cx.state.alerts().health(), cx.output.proposer.age_ms()) else { return false };
         let over = self.absent.iter().filter(|(_, absent)| **absent >= limits::PROBLEM_RESOLVE_DELAY);
         let mut resolutions = over.filter_map(|(key, _)| resolution(cx, key, alerts.get(key)?));
+        // The last scan may predate a server's return, which is also what lets the feature level rise.
+        let has_returned =
+            |problem: &Problem| problem.code == OFFLINE && !problem.servers.iter().any(|id| is_offline(cx, *id));
         let notice = self
             .lasting
             .iter()
+            .filter(|(_, problem)| !has_returned(problem))
             .find_map(|(key, problem)| alert(cx, key, problem, age_ms))
             .or_else(|| resolutions.next());
         let Some(notice) = notice else { return false };
         cx.propose_alone(LeaderCommand::Notice(notice.into()))
     }
+}
+
+fn is_offline(view: &View, id: ServerId) -> bool {
+    view.quorum.member(id).is_some_and(|it| it.condition == Condition::Disconnected)
 }
 
 /// Returns whether a problem can become an alert. A server that copies the data makes progress, or else it is stalled.
@@ -138,7 +146,7 @@ fn member_problem(view: &View, member: &MemberHealth) -> Option<Problem> {
             let is_running = view.cluster.running_peers().contains(&member.id);
             let cause =
                 format!("{} {}", member.id, if is_running { "is cut off from the leader" } else { "is offline" });
-            Some(Problem { code: "offline".to_string(), cause, ..problem })
+            Some(Problem { code: OFFLINE.to_string(), cause, ..problem })
         }
         _ => Some(problem),
     }

@@ -46,6 +46,20 @@ fn the_level_waits_for_a_member_that_may_have_been_downgraded() {
 }
 
 #[test]
+#[ignore = "CI: takes several seconds of processor time"]
+fn a_member_whose_return_raises_the_level_is_not_reported_as_offline() {
+    let mut servers = Servers::new(3, 8);
+    servers.link(3, 2, VERSIONS.1);
+    let absent = servers.nodes.remove(&id(1)).unwrap();
+    servers.kill(id(1));
+    (0..31).for_each(|_| servers.run(10_000));
+    servers.nodes.insert(id(1), absent);
+    (2..=3).for_each(|n| servers.connect(n));
+    assert_eq!(levels(&servers), [VERSIONS.1; 3]);
+    assert_eq!(servers.node(3).view.state.alerts().health().all().count(), 0);
+}
+
+#[test]
 fn the_last_member_that_holds_the_level_cannot_be_removed() {
     let mut servers = Servers::new(4, 8);
     (1..=2).for_each(|n| servers.nodes.get_mut(&id(n)).unwrap().hold_level(FeatureLevel(8)));
