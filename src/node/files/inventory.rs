@@ -16,7 +16,7 @@ use crate::model::FileContent;
 use crate::node::context::Context;
 use crate::node::view::View;
 use crate::storage::files::FileJob;
-use crate::types::{FileId, Span, Tick};
+use crate::types::{DirectoryId, FileId, Span, Tick};
 use crate::util::ordered_table::OrderedTable;
 use crate::util::rng::mix;
 
@@ -43,6 +43,9 @@ struct Sweep {
 pub(super) struct Inventory {
     copies: OrderedTable<FileId, LocalCopy>,
     is_scanned: bool,
+    /// Whether the scan that is being reported, and the last complete one, could not read some copies.
+    is_scan_failing: bool,
+    has_unreadable_copies: bool,
     /// What the first scan has found and is not in `copies` yet. Adding it all at once would hold the event loop.
     unloaded: Vec<(FileId, Option<FileContent>)>,
     /// Whether there has been a file since the start. A failed removal may have left a copy of it.
@@ -99,7 +102,19 @@ impl Inventory {
         self.copies.range((Bound::Excluded(file), Bound::Unbounded)).map(|(file, _)| *file)
     }
 
+    /// Returns whether this server may have an intact copy of a file for which the table does not list it. Visits every copy.
+    pub fn may_have_unlisted_copy(&self, state: &State, directory: DirectoryId) -> bool {
+        let is_unlisted = |file| state.files().get(file).is_some_and(|record| !record.holders.contains(&directory));
+        self.has_unreadable_copies
+            || self.after(FileId(0)).any(|file| self.content(file).is_some() && is_unlisted(file))
+    }
+
+    pub fn on_unreadable(&mut self) {
+        self.is_scan_failing = true;
+    }
+
     pub fn on_scanned(&mut self, now: Tick, found: Vec<(FileId, Option<FileContent>)>, missing: &[FileId]) {
+        self.has_unreadable_copies = std::mem::take(&mut self.is_scan_failing);
         let interval = for_files(limits::FILE_SCAN_INTERVAL_PER_FILE, self.copies.len() + found.len());
         self.scan_at = Some(now.after(interval.max(limits::FILE_SCAN_INTERVAL)));
         missing.iter().for_each(|file| self.on_removed(*file));

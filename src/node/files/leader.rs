@@ -2,6 +2,7 @@
 //! change must wait for copies.
 
 use super::FileService;
+use super::inventory::Inventory;
 use crate::chat::command::LeaderCommand;
 use crate::chat::{LeaderFileCommand, State};
 use crate::consensus::{Cluster, ReplicaRole};
@@ -22,7 +23,7 @@ impl FileService {
     ) -> Result<Option<LogIndex>, ChangeError> {
         let (now, is_known, quorum) = (cx.now, knows_durable_files(cx), cx.quorum.clone());
         let (cluster, state) = cx.consensus();
-        let mut gate = FileGate::new(state, is_known);
+        let mut gate = FileGate { state, inventory: &self.inventory, is_complete: is_known, unreachable: 0 };
         let check =
             |cluster: &Cluster, next: &Membership| quorum.check_change(next).and_then(|()| gate.check(cluster, next));
         let result = cluster.change_members_if(now, base, (change, author), check);
@@ -85,6 +86,7 @@ fn knows_durable_files(cx: &Context<'_>) -> bool {
 /// would keep the log and lose the files.
 struct FileGate<'a> {
     state: &'a State,
+    inventory: &'a Inventory,
     /// Whether `state` lists every file that is or will be durable under the active membership.
     is_complete: bool,
     /// The number of files that the check skipped, because no connected server could supply them.
@@ -92,10 +94,6 @@ struct FileGate<'a> {
 }
 
 impl FileGate<'_> {
-    fn new(state: &State, is_complete: bool) -> FileGate<'_> {
-        FileGate { state, is_complete, unreachable: 0 }
-    }
-
     fn check(&mut self, cluster: &Cluster, next: &Membership) -> Result<(), ChangeError> {
         let (_, active) = cluster.membership().ok_or(ChangeError::Busy)?;
         let directory = |member: &Member| member.directory;
@@ -124,6 +122,10 @@ impl FileGate<'_> {
         let connected: Vec<_> = active.voters().filter_map(|voter| cluster.connected_directory(voter.id)).collect();
         if self.unreachable > 0 && !has_majority(cluster, active, &connected) {
             return Err(ChangeError::Busy);
+        }
+        // Nor is a file lost because its last copy could not be read for a while.
+        if self.unreachable > 0 && self.inventory.may_have_unlisted_copy(self.state, cluster.sender().directory) {
+            waiting += std::mem::take(&mut self.unreachable);
         }
         if waiting == 0 { Ok(()) } else { Err(ChangeError::CopyingFiles(waiting as u64)) }
     }

@@ -168,6 +168,7 @@ impl FileService {
                 self.reconcile_file(cx, file);
             }
             FileReport::Unreadable { cause } => {
+                self.inventory.on_unreadable();
                 let text = format!("cannot read the directory \"files\": {cause}");
                 if self.monitor.on_unreadable(cx.now.tick, &text) {
                     cx.output.log_event(LogLevel::Error, text);

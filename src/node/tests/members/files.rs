@@ -4,6 +4,7 @@ use super::*;
 use crate::chat::ServerFileCommand;
 use crate::chat::command::ServerCommand;
 use crate::model::FileContent;
+use crate::storage::files::FileReport;
 use crate::types::FileId;
 
 impl Servers {
@@ -135,6 +136,27 @@ fn a_removal_waits_for_the_files_of_a_running_server_only() {
         servers.change(1, remove()).unwrap();
         assert_eq!(servers.roles(1), ["voter"; 2]);
         assert_eq!(servers.holders(file), if is_running { vec![1, 3] } else { vec![] });
+    }
+}
+
+#[test]
+fn a_change_waits_for_a_last_copy_that_the_leader_could_not_read() {
+    for is_intact in [true, false] {
+        let mut servers = Servers::new(3, VERSIONS.1);
+        let file = servers.share(&[2, 3]);
+        servers.lose(file, 2);
+        let scanned = |found| (id(3), Input::File(FileReport::Scanned { found, missing: Vec::new() }));
+        servers.inputs.push_back((id(3), Input::File(FileReport::Unreadable { cause: "denied".into() })));
+        servers.inputs.push_back(scanned(Vec::new()));
+        servers.run(3_000);
+        assert_eq!(servers.holders(file), [0; 0]);
+        let remove = || MemberChange::Remove(vec![id(1)]);
+        assert_eq!(servers.change(3, remove()), Err(ChangeError::CopyingFiles(1)));
+
+        // The table has not heard of this scan when the next request arrives.
+        servers.inputs.push_back(scanned(vec![(file, is_intact.then(FileContent::default))]));
+        let expected = if is_intact { Err(ChangeError::CopyingFiles(1)) } else { Ok(()) };
+        assert_eq!(servers.change(3, remove()).map(drop), expected);
     }
 }
 
