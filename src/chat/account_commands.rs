@@ -40,6 +40,11 @@ pub(super) fn authorize_account_command(access: Access<'_>, command: &AccountCom
         admin_check.is_err()
             || (access.env.is_hardened() && matches!(principal, Principal::Account(own, _) if own.id == account))
     };
+    // A key can be logged out, and then logged in to an administrator's account, while its request is pending.
+    let has_switched = |account| {
+        access.env.level >= FeatureLevel::OWN_CHANGES
+            && matches!(principal, Principal::Account(own, _) if own.id != account)
+    };
     match &command.change {
         change
             if admin_check.is_ok() && user_changed_by(change).is_some_and(|it| access.accounts.is_integration(it)) =>
@@ -65,7 +70,12 @@ pub(super) fn authorize_account_command(access: Access<'_>, command: &AccountCom
         Change::AddKey { account, generation, .. } if command.by == Actor::Anonymous => {
             check_generation(*account, *generation)
         }
-        Change::Password { account, generation, .. } if own(*account).is_ok() && needs_password_check(*account) => {
+        Change::AddKey { account, .. } | Change::AddBot { account, .. } if has_switched(*account) => {
+            own(*account).and(Err(ErrorCode::NotPermitted))
+        }
+        Change::Password { account, generation, .. }
+            if own(*account).is_ok() && (needs_password_check(*account) || has_switched(*account)) =>
+        {
             check_generation(*account, *generation)
         }
         Change::ResetPassword { account, generation, .. } if admin_check.is_ok() && needs_password_check(*account) => {

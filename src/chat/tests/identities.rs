@@ -556,6 +556,29 @@ fn a_delayed_reset_of_the_own_password_does_not_undo_another_reset() {
 }
 
 #[test]
+fn a_delayed_change_of_the_own_account_gains_nothing_from_an_administrators_login() {
+    let rejections = [Err(ErrorCode::WrongPassword), Err(ErrorCode::NotPermitted), Err(ErrorCode::NotPermitted)];
+    for (level, expected) in [(FeatureLevel(9), [Ok(()); 3]), (FeatureLevel::OWN_CHANGES, rejections)] {
+        let (mut log, _) = hardened();
+        log.apply(&Command::Leader(LeaderCommand::Raise { level }));
+        let promotion = Change::Rank { account: log.account("ann").id, rank: AccountRole::Administrator };
+        log.change(Actor::Operator, "ann", promotion).0.unwrap();
+        let (account, hash) = (log.account("bob").id, |text: &str| Some(PasswordHash(text.into())));
+        log.change(Actor::Operator, "bob", Change::ResetPassword { account, generation: 0, hash: hash("reset") })
+            .0
+            .unwrap();
+
+        // Bob requested these with key 1, which now belongs to ann.
+        let changes = [
+            Change::Password { account, generation: 0, hash: hash("delayed") },
+            Change::AddKey { account, generation: 0, key: new_key(10) },
+            Change::AddBot { account, key: new_key(11), name: name("cron [bot]") },
+        ];
+        assert_eq!(changes.map(|change| log.change(Actor::Key(key(1)), "bob", change).0), expected, "{level:?}");
+    }
+}
+
+#[test]
 fn revoking_all_keys_ends_the_reminders_of_the_account() {
     let (mut log, [ann, ..]) = hardened();
     log.post_text(ann, LOBBY, "old");

@@ -101,8 +101,11 @@ impl Checker {
             }
             counts.increment(kind.map_err(|text| format!("{text}; entry {}: {command:?}", entry.index))?);
             self.files.listed = self.replica.file_holders().map(|(file, _)| file).collect();
-            self.model.level_9_at =
-                (self.replica.level() >= FeatureLevel(9)).then(|| self.model.level_9_at.unwrap_or(entry.index));
+            if self.model.level_9_at.is_none() && self.replica.level() >= FeatureLevel(9) {
+                self.model.level_9_at = Some(entry.index);
+                self.timelines.values_mut().for_each(|timeline| timeline.identify_assignees(&self.model));
+            }
+            self.model.has_level_10 = self.replica.level() >= FeatureLevel(10);
             names::pin_tokens(&mut self.model);
             let [invitations, links] = self.model.end_grants();
             counts.add("invitations ended with their issuer", invitations as u64);

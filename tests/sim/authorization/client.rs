@@ -29,6 +29,8 @@ pub enum Protocol {
 struct Pending {
     requests: Vec<(LogIndex, Request)>,
     responses: usize,
+    /// The server's time when the first request was sent.
+    sent_ms: Option<u64>,
 }
 
 pub struct Client {
@@ -43,6 +45,8 @@ pub struct Client {
     pub is_identified: bool,
     /// Whether its only request is a download over HTTP.
     pub is_download: bool,
+    /// The server's time at the client's latest step.
+    pub time_ms: u64,
     /// Bytes that the server has not consumed yet.
     pub sent: Vec<u8>,
     pending: BTreeMap<u64, Pending>,
@@ -72,6 +76,7 @@ impl Client {
             has_session_failed: false,
             is_identified: false,
             is_download: false,
+            time_ms: 0,
             sent,
             pending,
             streams,
@@ -111,7 +116,9 @@ impl Client {
             Request::Unread { query, .. } => query.watch,
             _ => matches!(request, Request::Subscribe { .. }),
         };
-        let (pending, sent) = (&mut self.pending.entry(id).or_default().requests, (since, request));
+        let Pending { requests: pending, sent_ms, .. } = self.pending.entry(id).or_default();
+        sent_ms.get_or_insert(self.time_ms);
+        let sent = (since, request);
         if is_stream || self.streams.contains_key(&id) {
             self.streams.entry(id).or_insert_with(|| pending.clone()).push(sent.clone());
         }
@@ -180,7 +187,8 @@ impl Client {
                     });
                     requests = self.streams.get(&id).cloned().unwrap_or(requests);
                 }
-                Read { disclosure, credentials, context, heard_auth, applied, requests }
+                let sent_ms = pending.sent_ms.unwrap_or(time_ms);
+                Read { disclosure, credentials, context, heard_auth, applied, requests, sent_ms }
             }));
             pending.responses += 1;
             if pending.responses >= pending.requests.len() {

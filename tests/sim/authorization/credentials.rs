@@ -145,6 +145,12 @@ fn authorize(
         model.account_named(name).is_none()
             && similar.all(|(id, _)| !was_known(id) && tolerate(Tolerance::LookAlikeAccounts))
     };
+    let has_switched_to_administrator = |account: &AccountId| {
+        !model.has_level_10
+            && model.key(credential, context).is_some_and(|key| key.account != *account)
+            && require(Permission::Administer).is_ok()
+            && tolerate(Tolerance::KeySwitchesAccount)
+    };
     match (request, change) {
         (AccountRequest::Login { name, password, .. }, _) => {
             ensure!(accepts_password(model, name, password), "login as {name} with a wrong password");
@@ -162,7 +168,9 @@ fn authorize(
             ensure!(is_free(name), "registration of the taken or confusable name {name}");
         }
         (AccountRequest::AddKey(_), Change::AddKey { account, .. }) | (_, Change::AddBot { account, .. }) => {
-            require(Permission::ManageAccount(*account))?
+            if !has_switched_to_administrator(account) {
+                require(Permission::ManageAccount(*account))?
+            }
         }
         (_, Change::Destination(_)) => require(Permission::ManageAccount(
             model.key(credential, context).ok_or("a guest has a destination")?.account,
@@ -181,7 +189,8 @@ fn authorize(
             // The key may have been logged in to an administrator's account since the request.
             require(Permission::Administer).or_else(|_| require(Permission::ManageAccount(*account)))?;
             let current = &model.accounts[account].password;
-            ensure!(current.is_empty() || *current == old.0, "password change with a wrong old password");
+            let is_verified = current.is_empty() || *current == old.0;
+            ensure!(is_verified || has_switched_to_administrator(account), "password change with a wrong old password");
         }
         // A known issue of the released levels: their log does not distinguish a reset of the caller's own password from
         // a change, so it survives a demotion that overtakes it.

@@ -203,6 +203,7 @@ fn step(world: &mut World, rng: &mut Rng) -> Option<()> {
     };
     let (at, client) = (connection.server, &mut connection.client);
     let time_ms = world.servers[at].clock.now(world.now).wall_ms;
+    client.time_ms = time_ms;
     client.sender.applied = world.servers[at].node()?.state().applied();
     if rng.chance(if client.has_session_failed || client.is_download {
         50
@@ -222,10 +223,10 @@ fn step(world: &mut World, rng: &mut Rng) -> Option<()> {
     } else if connection.is_streaming {
         connection.conversation.keepalive_tick(time_ms, &mut Vec::new());
     } else if client.protocol == Protocol::Http {
-        let mut workload = Workload { rng, checker, client, time_ms };
+        let mut workload = Workload { rng, checker, client };
         connection.is_streaming = (0..2).any(|_| workload.send_http_request(connection.address.is_loopback()));
     } else {
-        Workload { rng, checker, client, time_ms }.send_requests();
+        Workload { rng, checker, client }.send_requests();
         if rng.chance(if client.sender.credentials.contains(&Credential::Operator) { 25 } else { 5 }) {
             let (id, request) = members::request(rng, &world.plan.config.servers[0]);
             client.query(id, request, &mut checker.requests);
@@ -282,7 +283,8 @@ fn connect(world: &mut World, rng: &mut Rng, resumed: Option<(KeyNumber, [u8; 16
     let mut client = Client::new(protocol, sender, 0, u128::from(world.conn_count).to_le_bytes());
     let (is_operator, has_account) =
         (rng.chance(if checker.model.accounts.len() < 2 { 30 } else { 6 }), rng.chance(75));
-    let mut workload = Workload { rng, checker, client: &mut client, time_ms: server.clock.now(world.now).wall_ms };
+    client.time_ms = server.clock.now(world.now).wall_ms;
+    let mut workload = Workload { rng, checker, client: &mut client };
     workload.client.key = workload.key(has_account);
     let has_secret = !world.plan.config.secrets.is_empty();
     match resumed {

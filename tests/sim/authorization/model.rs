@@ -168,6 +168,7 @@ pub struct Model {
     /// When each former administrator last lost the role.
     pub demoted_at: BTreeMap<AccountId, LogIndex>,
     pub level_9_at: Option<LogIndex>,
+    pub has_level_10: bool,
     pub keys: BTreeMap<KeyNumber, Key>,
     /// Keys that must never belong to an account again, oldest first.
     pub revoked: Vec<KeyNumber>,

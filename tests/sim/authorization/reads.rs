@@ -78,6 +78,8 @@ pub struct Read {
     /// The pending requests with the same id as the response, each with the server's applied position at the time it
     /// was sent.
     pub requests: Vec<(LogIndex, Request)>,
+    /// The server's time when the first of these requests was sent.
+    pub sent_ms: u64,
 }
 
 impl Read {
@@ -103,7 +105,11 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
     attempt(|| check_at_response(checker, read)).or_else(|text| {
         let sent = read.authorized_since().ok_or(text)?;
         tolerate(Tolerance::RevokedPermissionUsed);
-        check_at_response(checker, &Read { applied: (sent.min(read.applied.0), read.applied.1), ..read.clone() })
+        let since_sent = Read { applied: (sent.min(read.applied.0), read.applied.1), ..read.clone() };
+        // A token loses its permissions with time, too.
+        let context = Context { time_ms: read.sent_ms, ..read.context };
+        attempt(|| check_at_response(checker, &since_sent))
+            .or_else(|_| check_at_response(checker, &Read { context, ..since_sent }))
     })
 }
 

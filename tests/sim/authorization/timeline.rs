@@ -53,6 +53,8 @@ pub struct Message {
     pub pingers: Vec<Option<AccountId>>,
     /// The account that has last taken it.
     pub taken_by: Option<AccountId>,
+    /// The user name under which it was last taken, also by a guest.
+    pub assignee: Option<String>,
     /// The original text and every edit.
     pub texts: BTreeMap<Position, String>,
     /// Links to other versions of this message: those that it replaces and those that replace it.
@@ -91,6 +93,7 @@ impl Message {
             texts,
             pingers: Vec::new(),
             taken_by: None,
+            assignee: None,
             links: Vec::new(),
             replaced_at: None,
             repeats: None,
@@ -250,6 +253,7 @@ impl Timeline {
             *amendment == Amendment::Deleted && moderates.is_err() && message.pingers.contains(&actor.account);
         if *amendment == Amendment::Taken {
             message.taken_by = actor.account;
+            message.assignee = Some(item.user.to_string());
         }
         match amendment {
             Amendment::Deleted if is_own || is_by_pinger => require(Permission::DeleteOwn { room: item.room, is_old })?,
@@ -354,6 +358,13 @@ impl Timeline {
             .insert(item.seq, Message { repeats: Some(seq), ..Message::new(item, (*creator).into(), "", index) });
         self.messages.entry(seq).and_modify(|message| message.quoted_at = index);
         Ok(if *is_text_updated { "reminders fired with an updated text" } else { "reminders fired" })
+    }
+
+    /// Gives each take to the account that has its user name now. Below feature level 9, a take records only that name.
+    pub fn identify_assignees(&mut self, model: &Model) {
+        for message in self.messages.values_mut() {
+            message.taken_by = message.assignee.as_ref().and_then(|name| model.account_named(name));
+        }
     }
 
     /// Checks that the cluster may release an alert, whose first message is `first`.

@@ -58,7 +58,6 @@ pub struct Workload<'a> {
     pub rng: &'a mut Rng,
     pub checker: &'a mut Checker,
     pub client: &'a mut Client,
-    pub time_ms: u64,
 }
 
 impl Workload<'_> {
@@ -82,7 +81,7 @@ impl Workload<'_> {
     }
 
     fn context(&self) -> Context {
-        Context { file_auth: self.client.sender.file_auth, time_ms: self.time_ms }
+        Context { file_auth: self.client.sender.file_auth, time_ms: self.client.time_ms }
     }
 
     pub(super) fn permits(&self, permission: Permission<'_>) -> bool {
@@ -109,7 +108,11 @@ impl Workload<'_> {
         if self.bots_chance(4) {
             return format!("@{}", self.pick(GUESTS));
         }
-        format!("{}{}", self.prefer(&[ROOM_PREFIX], &["Pay"]), (self.time_ms / 3_000 + ahead + self.rng.below(2)) % 100)
+        format!(
+            "{}{}",
+            self.prefer(&[ROOM_PREFIX], &["Pay"]),
+            (self.client.time_ms / 3_000 + ahead + self.rng.below(2)) % 100
+        )
     }
 
     pub(super) fn room(&mut self, permission: fn(RoomId) -> Permission<'static>) -> RoomId {
@@ -176,7 +179,7 @@ impl Workload<'_> {
                 };
                 // Change the `once` values over time. Otherwise servers would treat most requests as retries and return
                 // the stored result.
-                let once = self.time_ms / 2_000 + self.rng.below(2);
+                let once = self.client.time_ms / 2_000 + self.rng.below(2);
                 self.client.query(id, Request::Account { id, once, ask: ask.into() }, &mut self.checker.requests);
             } else if self.client.session.is_some() && self.rng.chance(78) {
                 let operation = if self.rng.chance(65) { self.message_operation() } else { self.room_operation() };
@@ -254,7 +257,8 @@ impl Workload<'_> {
             _ => {
                 let scope = self.pick(&[Scope::Read, Scope::Write, Scope::Write, Scope::All, Scope::All]);
                 let rooms = self.rng.chance(45).then(|| self.room_name(1).into()).into_iter().collect();
-                let expires_ms = if self.rng.chance(30) { self.time_ms + self.rng.between(500, 8_000) } else { 0 };
+                let expires_ms =
+                    if self.rng.chance(30) { self.client.time_ms + self.rng.between(500, 8_000) } else { 0 };
                 let key = self.key(false);
                 let add = if self.bots_chance(60) { AccountRequest::AddBot } else { AccountRequest::AddKey };
                 add(KeySpec { reach: TokenScope { scope, rooms }, expires_ms, ..self.offer(key) })
@@ -287,7 +291,7 @@ impl Workload<'_> {
             _ if self.client.sender.credentials.iter().all(|it| *it != Credential::Operator)
                 && self.bots_chance(30) =>
             {
-                AdminRequest::Invite { code, uses: 3, expires_ms: self.time_ms + 60_000 }
+                AdminRequest::Invite { code, uses: 3, expires_ms: self.client.time_ms + 60_000 }
             }
             _ if self.bots_chance(4) => AdminRequest::Configure {
                 key: "chat.explicit_rooms".into(),
@@ -305,7 +309,9 @@ impl Workload<'_> {
                 AdminRequest::Change { name, change: AccountChange::PasswordAndRevoke(password) }
             }
             12..14 => AdminRequest::Change { name, change: AccountChange::Password(password) },
-            14..18 => AdminRequest::Invite { code, uses: 1, expires_ms: self.time_ms + self.rng.between(500, 8_000) },
+            14..18 => {
+                AdminRequest::Invite { code, uses: 1, expires_ms: self.client.time_ms + self.rng.between(500, 8_000) }
+            }
             18 => AdminRequest::Uninvite { which: invitation_id(&code.0).short() },
             19 if self.rng.chance(50) => AdminRequest::ResetTime { force: true },
             19 => AdminRequest::Invitations,
