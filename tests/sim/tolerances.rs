@@ -75,9 +75,12 @@ tolerances! {
     ResetSurvivesDemotion, PercentOfSeeds(1),
         "Below feature level 9, an administrator's reset of their own password succeeds even if they are demoted while \
          it is pending.";
+    KeySwitchesAccount, PercentOfSeeds(1),
+        "Below feature level 10, a pending password change or token request is treated as an administrator's if its key \
+         logs in to an administrator's account meanwhile.";
     RevokedPermissionUsed, PercentOfSeeds(35),
-        "A search, a sign-on, a membership change or a file write can use a permission that was revoked while it was \
-         pending.";
+        "A search, a sign-on, a membership change or a file write can use a permission that was revoked, or a token \
+         that expired, while it was pending.";
     DeniedWhilePending, PercentOfSeeds(3),
         "A read or an account change can be denied if the permission was missing at any time while it was pending.";
     DeniedByAnotherFile, PercentOfSeeds(5),
@@ -103,7 +106,8 @@ tolerances! {
         "The assignee and the escalation time are not checked for an alert that may have been merged with another \
          one, or whose earlier messages have expired.";
     RepeatNotifies, UsesPerSeed(5),
-        "A repeated notification can notify users if it differs from the alert's last message.";
+        "A repeated notification can notify users if it differs from the alert's last message, or if that message \
+         has ended a silence but looked like a delayed copy.";
     LateTimer, PercentOfSeeds(5), "An escalation or a monitor's alert can be up to 5 seconds late.";
     LateTimerAfterFailover, PercentOfSeeds(50), "A monitor's alert can be up to 15 seconds late if the leader fails.";
     MergedOutages, PercentOfSeeds(2),

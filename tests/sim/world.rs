@@ -327,7 +327,7 @@ impl World {
             | SimEvent::Read { server, .. }
             | SimEvent::FileJob { server, .. }
             | SimEvent::Maintenance { server, .. } => server,
-            SimEvent::IdleCheck { at, .. } => at,
+            SimEvent::IdleCheck { at, .. } | SimEvent::Dial { from: at, .. } => at,
             _ => return None,
         };
         self.servers[server].paused.then_some(server)

@@ -21,6 +21,8 @@ pub struct Writer {
     connection: Option<Connection>,
     deadline: Tick,
     session: SessionId,
+    /// A closed session whose remaining operations were dropped. Their sequence numbers must not be used again.
+    abandoned: Option<SessionId>,
     /// The session's user name, once the session is open on this connection.
     name: Option<String>,
     acknowledged: ClientSeq,
@@ -32,7 +34,7 @@ pub struct Writer {
 impl Writer {
     pub fn new(principal: &'static Principal) -> Writer {
         let (connection, deadline, session, name, acknowledged, queue) = Default::default();
-        Writer { principal, connection, deadline, session, name, acknowledged, queue, sent: 0 }
+        Writer { principal, connection, deadline, session, abandoned: None, name, acknowledged, queue, sent: 0 }
     }
 
     pub fn is_idle(&self) -> bool {
@@ -82,6 +84,7 @@ impl Writer {
             return Ok(());
         }
         match &received.response {
+            Response::Opened { session, .. } if Some(*session) == self.abandoned => self.disconnect(world),
             Response::Opened { session, name, .. } if *session >= self.session => {
                 if *session != self.session {
                     if model.is_closed(self.session) {
@@ -95,6 +98,7 @@ impl Writer {
                 if self.session == SessionId(0) || model.is_closed(self.session) =>
             {
                 self.queue.clear();
+                self.abandoned = Some(self.session);
                 self.disconnect(world);
             }
             Response::Resend { .. } => self.sent = 0,

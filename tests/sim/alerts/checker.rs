@@ -227,8 +227,16 @@ impl Checker {
         let (site, is_tracked) = (notification.site, senders.sites[notification.site].is_fully_tracked());
         let now = self.replica.clock().age_ms;
         let arrival = Arrival { number, time_ms: stamp.time_ms, age_ms: now, is_posted: event.is_some() };
-        let Evidence { is_newest, has_new_host, is_repeat, is_all_new, must_resolve, omits_firing, requires_alert } =
-            self.delivered.entry(site).or_default().record(&senders.sites[site], notification, &arrival);
+        let Evidence {
+            is_newest,
+            has_new_host,
+            is_repeat,
+            may_confirm_return,
+            is_all_new,
+            must_resolve,
+            omits_firing,
+            requires_alert,
+        } = self.delivered.entry(site).or_default().record(&senders.sites[site], notification, &arrival);
         if requires_alert == Some(true) {
             self.model.firing_sites.insert(site);
         } else if requires_alert == Some(false) {
@@ -272,7 +280,7 @@ impl Checker {
                 && (senders.sites[site].muting == Muting::Never || message.episodes.is_subset(&it.episodes))
         };
         let repeated = self.model.in_slot(&message).filter(|it| is_repeat && it.is_certain);
-        let is_repeat = repeated.is_some_and(is_same);
+        let is_repeat = repeated.is_some_and(is_same) && !may_confirm_return;
         if repeated.is_some() && !is_repeat && state == Some(AlertState::Firing) {
             tolerate(Tolerance::RepeatNotifies);
         }

@@ -24,6 +24,8 @@ pub struct Delivered {
     appeared_at: BTreeMap<u64, u64>,
     /// The log age of the last complete resolution.
     resolved_at: Option<u64>,
+    /// Whether a silenced host has returned in a notification that looked like a delayed copy, as have all since.
+    has_doubtful_return: bool,
 }
 
 /// The arrival of a notification in the log.
@@ -40,6 +42,8 @@ pub struct Evidence {
     pub is_newest: bool,
     pub has_new_host: bool,
     pub is_repeat: bool,
+    /// Whether it may be the first to convince the servers that a silence has ended.
+    pub may_confirm_return: bool,
     /// Whether it names only occurrences that the servers have not heard of, and all notifications were in order.
     pub is_all_new: bool,
     pub must_resolve: bool,
@@ -73,12 +77,17 @@ impl Delivered {
             is_newest,
             has_new_host: is_newest && is_tracked && notification.firing().any(|it| !self.hosts.contains(&it.0)),
             is_repeat: is_tracked && !self.was_late && self.knows(notification),
+            may_confirm_return: self.has_doubtful_return,
             is_all_new: is_clear && is_all_new,
             must_resolve: is_clear && !notification.is_firing && ends_group,
             omits_firing: self.firing.iter().any(|(host, _)| omits(notification, *host)),
             requires_alert: if is_ambiguous || is_resolution { Some(false) } else { is_news.then_some(true) },
         };
 
+        let has_return = notification.firing().any(|it| self.episodes.contains(&it) && !self.firing.contains(&it));
+        self.has_doubtful_return = site.muting != Muting::Never
+            && (self.has_doubtful_return || has_return)
+            && self.omits_recent(notification, arrival.age_ms);
         if is_newest {
             for (host, episode) in &notification.listed {
                 if episode.end.is_some() {
@@ -102,14 +111,19 @@ impl Delivered {
         notification.firing().all(|it| self.episodes.contains(&it))
     }
 
+    /// Returns whether a notification lacks a host that has just appeared. That host is silenced, or its resolution is still
+    /// on its way, or the notification is older.
+    fn omits_recent(&self, notification: &Notification, now: u64) -> bool {
+        self.appeared_at.iter().any(|(host, at)| omits(notification, *host) && now < at + REORDER_WINDOW_MS)
+    }
+
     /// Returns whether a notification cannot be told from a delayed copy of an earlier one.
     fn is_like_copy(&self, notification: &Notification, now: u64) -> bool {
         let is_recent = |at: u64| now < at + REORDER_WINDOW_MS;
-        // The missing host is silenced, or its resolution is still on its way.
-        let omits_recent = self.appeared_at.iter().any(|(host, at)| omits(notification, *host) && is_recent(*at));
         // `max_alerts` has cut off all firing alerts.
         let is_like_resolution = notification.firing().next().is_none() && self.resolved_at.is_some_and(is_recent);
-        (self.knows(notification) && omits_recent && notification.truncated == 0) || is_like_resolution
+        (self.knows(notification) && self.omits_recent(notification, now) && notification.truncated == 0)
+            || is_like_resolution
     }
 }
 

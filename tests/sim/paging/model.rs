@@ -13,7 +13,7 @@ use syncnet::types::{AccountId, LogIndex, RoomId, Seq};
 
 use super::USERS;
 use super::promise::Promise;
-use super::situation::{Alert, AlertId, Call, Destination, Situation, UserSet};
+use super::situation::{Alert, AlertId, Call, Destination, Situation};
 use crate::sim::coverage::Coverage;
 use crate::sim::delivery::receivers::REJECTED_TITLE;
 
@@ -190,14 +190,14 @@ impl Model {
                 _ = self.now.steps.insert(room, user_named(&users[0].shown))
             }
             Operation::ConfigureAlerts { room, ref change } if let AlertChange::OnCall(users) = &**change => {
-                let users = BTreeSet::from_iter(users.iter().filter_map(|name| user_named(&name.shown)));
+                let users = Vec::from_iter(users.iter().filter_map(|name| user_named(&name.shown)));
                 self.set_on_call(room, users, counts);
             }
             _ => {}
         }
     }
 
-    fn set_on_call(&mut self, room: RoomId, users: UserSet, counts: &mut Coverage) {
+    fn set_on_call(&mut self, room: RoomId, users: Vec<usize>, counts: &mut Coverage) {
         let is_new = self.now.on_call.insert(room, users.clone()).unwrap_or_default() != users;
         let waiting =
             self.now.alerts.iter().filter(|(id, it)| is_new && id.0 == room && !it.is_answered && it.priority > 2);
@@ -218,8 +218,12 @@ impl Model {
                 self.now.steps.insert(room, Some(successor));
             }
             let mut users = self.now.on_call.get(&room).cloned().unwrap_or_default();
-            if users.remove(&leaver) {
-                users.insert(successor);
+            if let Some(at) = users.iter().position(|user| *user == leaver) {
+                if users.contains(&successor) {
+                    users.remove(at);
+                } else {
+                    users[at] = successor;
+                }
                 counts.increment("successors put on call");
                 self.set_on_call(room, users, counts);
             }

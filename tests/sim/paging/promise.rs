@@ -34,6 +34,16 @@ struct Pending {
     accepted: BTreeSet<u64>,
 }
 
+/// A call that was accepted, but may be reported all the same.
+#[derive(Debug)]
+struct Acceptance {
+    alert: AlertId,
+    at: Tick,
+    age_ms: u64,
+    /// Whether it may never count. Its deadline then passes with the log age, which stands still without a quorum.
+    may_be_lost: bool,
+}
+
 #[derive(Default)]
 pub struct Promise {
     pub stage: Stage,
@@ -45,8 +55,7 @@ pub struct Promise {
     pending: BTreeMap<(AlertId, Lamport), Pending>,
     /// The alerts whose rooms have been told.
     reported: BTreeSet<AlertId>,
-    /// The calls that were accepted, but may be reported all the same, and until when.
-    unrecorded: Vec<(AlertId, Tick)>,
+    unrecorded: Vec<Acceptance>,
     /// The calls that each destination has yet to accept.
     undelivered: BTreeMap<(AlertId, u64, Lamport), Start>,
     /// When each of them was first left out of a request that a working service has accepted.
@@ -83,9 +92,8 @@ impl Promise {
             now.calls(*alert).iter().any(|call| call.id == *id && now.addresses(alert.0, call, *destination))
         });
         // A user who is no longer responsible when an acceptance is recorded does not count.
-        let recent =
-            self.unrecorded.iter_mut().filter(|(_, until)| until.since(self.now) <= RECORDING && *until >= self.now);
-        recent.for_each(|(_, until)| *until = until.after(PROMISE));
+        let recent = self.unrecorded.iter_mut().filter(|it| self.now.since(it.at) <= RECORDING);
+        recent.for_each(|it| it.may_be_lost = true);
     }
 
     /// Records that a destination has accepted the calls of an alert up to `last`. `counts` says whether that keeps the promise,
@@ -98,8 +106,8 @@ impl Promise {
         }
         if counts == [true; 2] {
             self.pending.retain(|(other, call), _| *other != alert || *call > last);
-            self.unrecorded
-                .push((alert, self.now.after(if self.stage == Stage::FailingServers { PROMISE } else { RECORDING })));
+            let may_be_lost = self.stage == Stage::FailingServers;
+            self.unrecorded.push(Acceptance { alert, at: self.now, age_ms: self.age_ms, may_be_lost });
         }
     }
 
@@ -119,8 +127,11 @@ impl Promise {
             .iter()
             .filter(|(id, it)| id.0.0 == room && self.age_ms - it.start.age_ms >= EARLIEST_NOTICE_MS);
         let overdue: Vec<_> = overdue.map(|((alert, _), it)| (*alert, it.start, it.is_exempt)).collect();
-        let unrecorded = self.unrecorded.iter().filter(|(alert, until)| alert.0 == room && self.now <= *until);
-        let unrecorded: Vec<_> = unrecorded.map(|(alert, _)| *alert).filter(|alert| marked.contains(alert)).collect();
+        let may_be_reported = |it: &&Acceptance| {
+            self.now.since(it.at) <= RECORDING || (it.may_be_lost && self.age_ms - it.age_ms <= PROMISE.as_ms())
+        };
+        let unrecorded = self.unrecorded.iter().filter(may_be_reported).map(|it| it.alert);
+        let unrecorded = Vec::from_iter(unrecorded.filter(|alert| alert.0 == room && marked.contains(alert)));
         let has_cause = !overdue.is_empty() || (!unrecorded.is_empty() && tolerate(Tolerance::AcceptedPageReported));
         ensure!(has_cause, "room {room} was told of a missed page without cause");
         for &(_, start, _) in overdue.iter().filter(|(.., is_exempt)| !is_exempt) {

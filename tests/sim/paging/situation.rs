@@ -54,7 +54,8 @@ pub struct Situation {
     pub suspended: UserSet,
     pub members: UserSet,
     pub muted: BTreeSet<(usize, RoomId)>,
-    pub on_call: BTreeMap<RoomId, UserSet>,
+    /// In the order in which they are listed. Any change of a list is a handover.
+    pub on_call: BTreeMap<RoomId, Vec<usize>>,
     /// The user of each room's escalation, or `None` for those on call.
     pub steps: BTreeMap<RoomId, Option<usize>>,
     /// The open ones.
