@@ -2,7 +2,6 @@
 //! change must wait for copies.
 
 use super::FileService;
-use super::inventory::Inventory;
 use crate::chat::command::LeaderCommand;
 use crate::chat::{LeaderFileCommand, State};
 use crate::consensus::{Cluster, ReplicaRole};
@@ -23,7 +22,8 @@ impl FileService {
     ) -> Result<Option<LogIndex>, ChangeError> {
         let (now, is_known, quorum) = (cx.now, knows_durable_files(cx), cx.quorum.clone());
         let (cluster, state) = cx.consensus();
-        let mut gate = FileGate { state, inventory: &self.inventory, is_complete: is_known, unreachable: 0 };
+        let may_have_unlisted_copy = &|directory| self.inventory.may_have_unlisted_copy(state, directory);
+        let mut gate = FileGate { state, may_have_unlisted_copy, is_complete: is_known, unreachable: 0 };
         let check =
             |cluster: &Cluster, next: &Membership| quorum.check_change(next).and_then(|()| gate.check(cluster, next));
         let result = cluster.change_members_if(now, base, (change, author), check);
@@ -86,7 +86,8 @@ fn knows_durable_files(cx: &Context<'_>) -> bool {
 /// would keep the log and lose the files.
 struct FileGate<'a> {
     state: &'a State,
-    inventory: &'a Inventory,
+    /// Returns whether this server, with that data directory, may have a copy that `state` does not list.
+    may_have_unlisted_copy: &'a dyn Fn(DirectoryId) -> bool,
     /// Whether `state` lists every file that is or will be durable under the active membership.
     is_complete: bool,
     /// The number of files that the check skipped, because no connected server could supply them.
@@ -124,7 +125,7 @@ impl FileGate<'_> {
             return Err(ChangeError::Busy);
         }
         // Nor is a file lost because its last copy could not be read for a while.
-        if self.unreachable > 0 && self.inventory.may_have_unlisted_copy(self.state, cluster.sender().directory) {
+        if self.unreachable > 0 && (self.may_have_unlisted_copy)(cluster.sender().directory) {
             waiting += std::mem::take(&mut self.unreachable);
         }
         if waiting == 0 { Ok(()) } else { Err(ChangeError::CopyingFiles(waiting as u64)) }
