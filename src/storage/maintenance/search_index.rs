@@ -1,5 +1,6 @@
 //! Incrementally builds the search indexes of full segments, newest first.
 
+use std::collections::BTreeSet;
 use std::io;
 
 use super::worker::MaintenanceWorker;
@@ -7,7 +8,7 @@ use crate::consensus::message::EntryKind;
 use crate::limits;
 use crate::storage::log::disk::{Disk, is_full};
 use crate::storage::log::index::entries::IndexedSegment;
-use crate::storage::log::index::search::{SearchIndexFile, SearchIndexWriter, file_name};
+use crate::storage::log::index::search::{SearchIndexFile, SearchIndexWriter, base_of};
 use crate::storage::log::segment::DIR_NAME;
 use crate::storage::log::{ReadRequest, ReadResponse};
 use crate::types::{GroupId, LogIndex, Span};
@@ -34,13 +35,13 @@ impl<D: Disk> MaintenanceWorker<D> {
         if self.search_indexing.generation != Some(generation) {
             let indexed = self.shared.read().indexed_after(GroupId::ROOT, LogIndex(0));
             let names = self.disk.list(DIR_NAME)?;
+            let on_disk = BTreeSet::from_iter(names.iter().filter_map(|name| base_of(name)));
+            let unfinished = BTreeSet::from_iter(self.search_indexing.remaining.iter().map(|it| it.segment));
             let has_search_index = |indexed: &IndexedSegment| {
-                let name = file_name(indexed.segment.base);
                 // A file from before this startup may use an older format version, so check that it can be opened.
                 let is_current = || SearchIndexFile::open(&self.disk, self.directory, indexed.segment).is_ok();
-                let is_checked =
-                    self.search_indexing.generation.is_some() && !self.search_indexing.remaining.contains(indexed);
-                names.iter().any(|other| name.ends_with(other.as_str())) && (is_checked || is_current())
+                let is_checked = self.search_indexing.generation.is_some() && !unfinished.contains(&indexed.segment);
+                on_disk.contains(&indexed.segment.base) && (is_checked || is_current())
             };
             let current = self.search_indexing.current.as_ref().map(|(indexed, ..)| *indexed);
             self.search_indexing.remaining =
