@@ -156,7 +156,7 @@ impl Inventory {
     fn due(&self, state: &State) -> [Option<Tick>; 2] {
         let has_files = !self.copies.is_empty() || state.files().len() > 0;
         [
-            self.scan_at.filter(|_| has_files || self.has_had_files),
+            self.scan_at.filter(|_| has_files || self.has_had_files || self.has_unreadable_copies),
             (self.sweep.is_some() || !self.is_swept).then_some(self.sweep_at),
         ]
     }
@@ -303,6 +303,16 @@ fn file_fingerprint(view: &View) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_failed_scan_is_repeated_even_if_no_file_is_listed() {
+        let (mut inventory, state) = (Inventory::default(), State::new());
+        inventory.on_unreadable();
+        inventory.on_scanned(Tick(0), Vec::new(), &[]);
+        assert_eq!(inventory.due(&state)[0], Some(Tick(0).after(limits::FILE_SCAN_INTERVAL)));
+        inventory.on_scanned(Tick(0), Vec::new(), &[]);
+        assert_eq!(inventory.due(&state)[0], None);
+    }
 
     #[test]
     fn a_large_directory_is_loaded_in_steps_and_scanned_less_often() {
