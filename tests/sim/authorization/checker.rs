@@ -108,6 +108,8 @@ impl Checker {
             self.model.has_level_10 = self.replica.level() >= FeatureLevel(10);
             names::pin_tokens(&mut self.model);
             let [invitations, links] = self.model.end_grants();
+            let valid = self.model.invitations.iter().filter(|(_, it)| stamp.time_ms < it.expires_ms);
+            self.requests.invitation_valid_at.extend(valid.map(|(code, _)| (code.clone(), entry.index)));
             counts.add("invitations ended with their issuer", invitations as u64);
             counts.add("reset links ended with their issuer", links as u64);
             integrations::check_post_only(&self.model)

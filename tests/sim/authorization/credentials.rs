@@ -31,7 +31,10 @@ pub fn apply(
     let mut error = None;
     for (sender, request) in requests.accounts.iter().rev() {
         if sender.credentials.contains(&credential) && is_request_for(model, request, &command.change) {
-            let context = Context { file_auth: sender.file_auth, time_ms };
+            // A server's own file decides when the request arrives. After that, only the replicated mode counts.
+            let was_invited = matches!(request, AccountRequest::Register { invitation, .. }
+                if requests.invitation_valid_at.get(&invitation.0).is_some_and(|at| sender.applied <= *at));
+            let context = Context { file_auth: if was_invited { AuthMode::Open } else { sender.file_auth }, time_ms };
             let checked = attempt(|| match request {
                 AccountRequest::Identity(request) => identities::authorize(
                     model,

@@ -53,6 +53,8 @@ pub struct Requests {
     /// The logins at the identity provider that clients have started.
     pub flows: Vec<Flow>,
     pub accounts: Vec<(Sender, AccountRequest)>,
+    /// For each invitation's code, the last entry after which it was valid.
+    pub invitation_valid_at: BTreeMap<String, LogIndex>,
     /// The first attempts of the account requests, by their retry key.
     first_attempts: BTreeMap<u64, Vec<(Sender, AccountRequest)>>,
     /// The messages and edits that were sent, keyed by their text. Every text is unique.
