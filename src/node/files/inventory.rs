@@ -43,8 +43,9 @@ struct Sweep {
 pub(super) struct Inventory {
     copies: OrderedTable<FileId, LocalCopy>,
     is_scanned: bool,
-    /// Whether the scan that is being reported, and the last complete one, could not read some copies.
+    /// Whether the current scan has reported an error. The store reports that before the scan's result.
     is_scan_failing: bool,
+    /// Whether the last finished scan could not read some copies.
     has_unreadable_copies: bool,
     /// What the first scan has found and is not in `copies` yet. Adding it all at once would hold the event loop.
     unloaded: Vec<(FileId, Option<FileContent>)>,
