@@ -88,9 +88,17 @@ pub fn introduce(model: &mut Model, id: RoomId, member: AccountId, actor: Option
     room.unconfirmed.insert(member);
     if visible_rooms(model, Some(member), &name) == [id] && !model.former_public_names.contains(&name) {
         model.private_names.entry((member, name)).or_insert(id);
-    } else if resolve(model, Some(member), &name) == Resolution::Ambiguous {
-        // Keep the name blocked. Only an explicit action by the account itself can make it usable again.
-        model.private_names.entry((member, name)).or_insert(RoomId(0));
+    } else {
+        block_if_ambiguous(model, id, member);
+    }
+}
+
+/// Keeps the name of a private room blocked if it is ambiguous for `member`, so that it cannot lead to a later public room.
+/// Only an explicit action by the account itself can make it usable again.
+pub fn block_if_ambiguous(model: &mut Model, id: RoomId, member: AccountId) {
+    let room = &model.rooms[&id];
+    if room.kind == RoomKind::Private && resolve(model, Some(member), &room.name) == Resolution::Ambiguous {
+        model.private_names.entry((member, room.name.clone())).or_insert(RoomId(0));
     }
 }
 

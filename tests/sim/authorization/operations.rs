@@ -269,6 +269,8 @@ fn change_room(model: &mut Model, actor: Actor, id: RoomId, change: &RoomChange)
             for member in before.roles.keys().filter(|member| before.has_member(**member)) {
                 if is_new || actor.account == Some(*member) {
                     names::introduce(model, id, *member, actor.account);
+                } else {
+                    names::block_if_ambiguous(model, id, *member);
                 }
             }
             Ok("rooms renamed")
