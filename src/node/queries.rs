@@ -73,6 +73,12 @@ impl PendingQueries {
 }
 
 impl Node {
+    /// Returns whether the connection's reads have to wait, because it may be a guest only until its key is looked up.
+    pub(super) fn awaits_key(&self, conn: ConnId) -> bool {
+        // Without a quorum, the key cannot be looked up, and guests must still be able to read.
+        self.view.is_current() && self.view.has_unknown_key(conn) && self.queries.is_identifying(conn)
+    }
+
     pub(super) fn handle_lookup(&mut self, conn: ConnId, id: u64, name: &str, fresh: bool) {
         // Validate the name first, so that a waiting query never stores an oversized name.
         let is_direct = name.len() <= limits::DIRECT_NAME_BYTES_MAX && is_direct_name(name) && !self.view.is_bot(conn);
@@ -81,7 +87,11 @@ impl Node {
             _ if is_direct => Ok(Name::from(name)),
             _ => admission::fold_room(name),
         };
-        if let Err(code) = look_up(&self.view, conn, folded.as_ref().map_or("", |name| &name.folded)) {
+        let valid_name = folded.as_ref().map_or("", |name| &name.folded);
+        if self.awaits_key(conn) {
+            return self.start_fresh_query(conn, FreshQuery::Lookup { id, name: valid_name.into() });
+        }
+        if let Err(code) = look_up(&self.view, conn, valid_name) {
             self.accounts.rejected_tokens.check_room(&self.view, conn);
             self.housekeeping.request();
             return self.deny_read(conn, id, code);
@@ -102,6 +112,9 @@ impl Node {
         let ends = until != StopAt::Forever;
         self.queries.forget_subscribe(conn, room);
         self.continuity.forget_subscribe(conn, room);
+        if self.awaits_key(conn) && !matches!(self.view.room_for(conn, room), Ok(Some(_))) {
+            return self.start_fresh_query(conn, FreshQuery::Subscribe { id, room, from, ends });
+        }
         if let Err(code) = self.view.authorize_any_read(conn) {
             return self.deny_read(conn, id, code);
         }

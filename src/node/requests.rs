@@ -11,7 +11,9 @@ use crate::chat::accounts::Principal;
 use crate::chat::admission;
 use crate::chat::authorization::Permission;
 use crate::limits;
-use crate::model::{AccountRequest, AuthMode, ErrorCode, KeySecret, MessageQuery, Request, Response, Selection};
+use crate::model::{
+    AccountRequest, AuthMode, ErrorCode, FileRequest, KeySecret, MessageQuery, Request, Response, Selection,
+};
 use crate::protocol::Codec;
 use crate::protocol::wire::{auth, command};
 use crate::types::{ConnId, Origin, ServerId};
@@ -67,7 +69,11 @@ fn cluster_request(request: &Request) -> Option<u64> {
 /// Returns the request's id if it would be answered at once with what a guest may read, and is small enough to wait.
 fn personal_read(request: &Request) -> Option<u64> {
     match request {
-        Request::Rooms { id, .. } | Request::OwnRooms { id } | Request::Who { id, .. } => Some(*id),
+        Request::Rooms { id, .. }
+        | Request::OwnRooms { id }
+        | Request::Who { id, .. }
+        | Request::CheckHistory { id, .. }
+        | Request::File { id, request: FileRequest::Info { .. } | FileRequest::Read { .. } } => Some(*id),
         Request::ChangedRooms { id, include, .. } if include.len() <= limits::INCLUDED_ROOMS_MAX => Some(*id),
         Request::Profiles { id, names }
             if names.len() <= limits::PROFILES_MAX && names.iter().all(|it| it.len() <= 2 * limits::NAME_BYTES_MAX) =>
@@ -83,8 +89,7 @@ impl Node {
         if immediate_read(&request).is_some_and(|id| self.reject_if_stale(conn, id)) {
             return;
         }
-        // Without a quorum, the key cannot be looked up, and guests must still be able to read.
-        let personal = personal_read(&request).filter(|_| self.view.is_current() && self.view.has_unknown_key(conn));
+        let personal = personal_read(&request).filter(|_| self.awaits_key(conn));
         if let Some(id) = cluster_request(&request).or(personal).filter(|_| self.queries.is_identifying(conn)) {
             return self.start_fresh_query(conn, FreshQuery::AfterIdentify { id, request: request.into() });
         }

@@ -81,7 +81,10 @@ fn rejection_at_server1(servers: &mut Servers, key_number: u8, request: Request)
 #[test]
 fn a_query_waits_for_the_key_that_precedes_it() {
     let (who, profiles) = (Request::Who { id: 1, room: RoomId::LOBBY }, Request::Profiles { id: 1, names: Vec::new() });
-    for request in [Request::Status { id: 1 }, who, profiles] {
+    let lookup = |fresh| Request::Lookup { id: 1, name: "lobby".into(), fresh };
+    let subscribe = |until| Request::Subscribe { id: 1, room: RoomId::LOBBY, from: StartAt::Last(1), until };
+    let room_reads = [lookup(true), lookup(false), subscribe(StopAt::Now), subscribe(StopAt::Forever)];
+    for request in [Request::Status { id: 1 }, who, profiles].into_iter().chain(room_reads) {
         for (key_number, expected) in [(1, None), (9, Some(ErrorCode::LoginNeeded))] {
             let servers = &mut closed_with_unnoticed_login();
             assert_eq!(rejection_at_server1(servers, key_number, request.clone()), expected, "{request:?}");
