@@ -23,6 +23,9 @@ use sim::shrink;
 use sim::totals::{LONG_RUN_SEEDS, Totals};
 use syncnet::types::Tick;
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// How many seeds a test searches for its case. It stops at the first, so only a failing test runs them all.
 const SEARCH_BUDGET: u64 = 300;
 
