@@ -15,15 +15,20 @@ fail() {
 }
 
 create_base_image() {
-    local suite mirror
+    local suite mirror new
     suite=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
     # shellcheck disable=SC2016  # apt expands this
     mirror=${MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' "Codename: $suite" 'Label: Debian' | sed -n 1p)}
     [[ -n $mirror ]] || fail "apt knows no Debian mirror for $suite: run apt-get update, or set MIRROR"
-    rm -rf --one-file-system "$base_image.new"
-    mkdir -p "$base_image.new"
+    # debootstrap fails in a path with a space, which the checkout's may have.
+    new=$(mktemp --directory /var/tmp/syncnet-image.XXXXXX)
+    chmod 755 "$new"
     debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,sudo,openssh-server,openssh-client,iproute2 \
-        "$suite" "$base_image.new" "$mirror"
+        "$suite" "$new" "$mirror" || fail "debootstrap has failed: see $new/debootstrap/debootstrap.log"
+    mkdir -p "${base_image%/*}"
+    rm -rf --one-file-system "$base_image.new"
+    # A move to another file system can be interrupted, so only a rename completes the image.
+    mv "$new" "$base_image.new"
     mv "$base_image.new" "$base_image"
 }
 
