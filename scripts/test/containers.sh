@@ -117,10 +117,11 @@ on() {
 type_on() {
     local text='' char from to
     echo "$1\$ $2"
-    coproc terminal { on "$1" "timeout --foreground 120 script --quiet --return --command ${2@Q} /dev/null"; }
-    # shellcheck disable=SC2154  # coproc sets it
-    local pid=$terminal_PID
+    # Bash closes the descriptors of a coprocess when it ends, so it waits for a line until they have been copied.
+    coproc terminal { read -r && on "$1" "timeout --foreground 120 script --quiet --return --command ${2@Q} /dev/null"; }
+    local pid=$!
     exec {from}<&"${terminal[0]}" {to}>&"${terminal[1]}"
+    echo >&"$to"
     while IFS= read -r -N 1 -u "$from" char; do
         printf %s "$char"
         text=${text#*$'\n'}$char
