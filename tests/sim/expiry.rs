@@ -75,7 +75,11 @@ impl ExpiryChecker {
                 counts.increment("reports of live sessions");
                 self.last_active.extend(sessions.iter().map(|&session| (session, age)));
             }
-            Command::Leader(LeaderCommand::ForgetKeys) => counts.increment("idempotency key purges"),
+            Command::Leader(LeaderCommand::ForgetKeys) => {
+                counts.increment("idempotency key purges");
+                // A longer expiry that is set later does not bring these keys back.
+                self.keys.retain(|_, (at, _)| *at + before.expiry_ms > age);
+            }
             Command::Leader(LeaderCommand::Settings(_)) => counts.increment("settings changes"),
             _ => {
                 if let Some(head) = command.head() {
