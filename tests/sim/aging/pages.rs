@@ -77,7 +77,7 @@ pub fn compare(
         let mut replies: Vec<_> = listed.flat_map(|(_, replies)| replies).copied().collect();
         replies.sort_unstable();
 
-        let expected = room.replies(&[spans.expired_roots(room, versions.last(), at), versions].concat(), at);
+        let expected = room.replies(&[spans.expired_roots(room, &versions, at), versions].concat(), at);
         ensure!(replies == expected, "the replies to {seq} differ from the model: {replies:?} instead of {expected:?}");
     }
     Ok(if page.events.iter().all(|event| is_inside(&event)) {

@@ -90,7 +90,7 @@ fn selection(model: &Model, query: &MessageQuery, page: &MessagePage, at: Moment
         Selection::Thread(parent) => {
             let mut versions = spans.versions(room, *parent, at);
             let ends = versions.last().copied().into_iter().chain([*parent]);
-            versions.extend(spans.expired_roots(room, versions.last(), at));
+            versions.extend(spans.expired_roots(room, &versions, at));
             versions.push(*parent);
             ("threads read", ends.chain(room.replies(&versions, at)).collect())
         }

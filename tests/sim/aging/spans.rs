@@ -41,9 +41,12 @@ fn replicated(replica: &State, room: &Room, root: Seq) -> Option<Span> {
 }
 
 impl Spans {
-    /// Returns the expired roots whose threads continue in the message that has this latest version.
-    pub fn expired_roots(&self, room: &Room, latest: Option<&Seq>, at: Moment) -> Vec<Seq> {
-        let spans = self.0.iter().filter(|((id, _), span)| *id == room.id && Some(&span.latest) == latest);
+    /// Returns the expired roots whose threads continue in the message that has these versions.
+    pub fn expired_roots(&self, room: &Room, versions: &[Seq], at: Moment) -> Vec<Seq> {
+        // Once the event that has ended a message expires, later versions join that message. It keeps an open thread.
+        let continues =
+            |span: &Span| versions.last() == Some(&span.latest) || (span.is_open && versions.contains(&span.latest));
+        let spans = self.0.iter().filter(|((id, _), span)| *id == room.id && continues(span));
         spans.map(|((_, root), _)| *root).filter(|root| !at.has(room.messages[root].index)).collect()
     }
 
@@ -51,7 +54,7 @@ impl Spans {
     pub fn versions(&self, room: &Room, parent: Seq, at: Moment) -> Vec<Seq> {
         let timeline = room.timeline(at);
         let continued = self.0.get(&(room.id, parent)).map(|span| timeline.versions(span.latest));
-        let continued = continued.filter(|it| self.expired_roots(room, it.last(), at).contains(&parent));
+        let continued = continued.filter(|it| self.expired_roots(room, it, at).contains(&parent));
         continued.unwrap_or_else(|| timeline.versions(parent))
     }
 
@@ -79,7 +82,7 @@ impl Spans {
         if is_exact {
             let timeline = room.timeline(now);
             let shown = timeline.get(root).ok_or("a visible message is not shown")?;
-            let earlier = self.expired_roots(room, Some(&shown.latest), now);
+            let earlier = self.expired_roots(room, &[shown.latest], now);
             ensure!(earlier.is_empty(), "message {root} has a second thread beside {earlier:?}");
             span = Some(Span {
                 latest: shown.latest,
