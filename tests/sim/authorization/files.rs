@@ -177,7 +177,8 @@ pub fn check(checker: &Checker, disclosure: &FileDisclosure, read: &Read) -> Res
                     .is_some_and(|room| room.kind == RoomKind::Public || account.is_some_and(|it| room.has_member(it)));
                 sees_room || file.owner == it
             });
-            if is_visible {
+            // A backup may read every file.
+            if is_visible || (!is_upload && may_read(true)) {
                 return Ok("requests for visible files rejected");
             }
             // These are the rejections that do not depend on the file.

@@ -69,11 +69,16 @@ impl Requests {
     pub fn record_account_request(&mut self, sender: &Sender, once: u64, request: &AccountRequest) -> LogIndex {
         self.accounts.push((sender.clone(), request.clone()));
         let attempts = self.first_attempts.entry(once).or_default();
+        let is_same_sender = |other: &Sender| other.credentials.iter().any(|it| sender.credentials.contains(it));
         let is_repeated = |(other, earlier): &&(Sender, AccountRequest)| match (earlier, request) {
             (AccountRequest::Login { name, key, .. }, AccountRequest::Login { name: again, key: offer, .. }) => {
                 name.to_lowercase() == again.to_lowercase() && key.secret == offer.secret
             }
-            _ => earlier == request && other.credentials.iter().any(|it| sender.credentials.contains(it)),
+            (AccountRequest::AddKey(key), AccountRequest::AddKey(again))
+            | (AccountRequest::AddBot(key), AccountRequest::AddBot(again)) => {
+                key.secret == again.secret && is_same_sender(other)
+            }
+            _ => earlier == request && is_same_sender(other),
         };
         let first = attempts.iter().filter(|_| once != 0).find(is_repeated).map(|(other, _)| other.applied);
         if first.is_none() {
