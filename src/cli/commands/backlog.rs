@@ -1,12 +1,13 @@
 //! Buffers a room's history before it is printed, so that edits and deletions are applied and replaced messages are
 //! dropped. Does no I/O.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 pub use super::timeline::{edit, replaces};
+use crate::limits;
 use crate::model::replacement::{Folding, Identities, Slot};
 use crate::model::{Amendment, EventKind, RoomEvent};
-use crate::types::Position;
+use crate::types::{Lamport, Position};
 
 /// Maximum number of buffered events. Beyond this, the oldest events are shown even though a later event may still
 /// change them.
@@ -20,6 +21,8 @@ pub struct Backlog {
     /// Each event with the identity of its message, if it has a key.
     buffered: VecDeque<(RoomEvent<'static>, Option<Slot>)>,
     pub(crate) identities: Identities,
+    /// The authors of the latest messages with a key, including those that have left the buffer.
+    authors: BTreeMap<Lamport, String>,
     /// Whether to keep messages that were later replaced, so that a timeline can show both when an alert fired and when
     /// it was resolved.
     pub keeps_replaced: bool,
@@ -28,7 +31,13 @@ pub struct Backlog {
 impl Backlog {
     #[must_use]
     pub fn new(until: Position) -> Backlog {
-        Backlog { until, buffered: VecDeque::new(), identities: Identities::default(), keeps_replaced: false }
+        Backlog {
+            until,
+            buffered: VecDeque::new(),
+            identities: Identities::default(),
+            authors: BTreeMap::new(),
+            keeps_replaced: false,
+        }
     }
 
     /// Adds the next event and returns those that are ready to be shown.
@@ -57,11 +66,14 @@ impl Backlog {
         if event.key().is_empty() {
             return None;
         }
-        let is_own =
-            |slot: &Slot| self.buffered.iter().all(|(it, other)| *other != Some(*slot) || it.user == event.user);
-        let named = || self.identities.0.get(&event.named_id()?).map(|it| it.identity).filter(is_own);
+        let is_own = |id: &Lamport| self.authors.get(id).is_none_or(|author| *author == event.user);
+        let named = || self.identities.0.get(&event.named_id().filter(is_own)?).map(|it| it.identity);
         let identity = self.identities.of(event).or_else(named).unwrap_or_else(|| Slot::of(&event.user, event.key()));
         self.identities.remember(event.lamport, Folding { identity, resolves: false });
+        if self.authors.len() >= limits::CLIENT_IDENTITIES_MAX {
+            self.authors.pop_first();
+        }
+        self.authors.insert(event.lamport, event.user.to_string());
         Some(identity)
     }
 
@@ -91,7 +103,7 @@ impl Backlog {
 mod tests {
     use super::*;
     use crate::model::Notice;
-    use crate::types::{ClientSeq, Lamport, RoomId, Seq, SessionId};
+    use crate::types::{ClientSeq, RoomId, Seq, SessionId};
 
     fn make_event(n: u64, user: &'static str, text: &'static str, key: &str) -> RoomEvent<'static> {
         let notice = Notice { text: text.into(), key: key.to_string().into(), ..Notice::default() };
@@ -146,6 +158,15 @@ mod tests {
         let second = make_event(2, "ann", "mine", &first.id());
         let third = make_event(3, "web", "unrelated", &second.id());
         assert_eq!(shown(3, &[first, second, third]), [1, 2, 3]);
+    }
+
+    #[test]
+    fn another_user_does_not_take_over_the_key_of_a_deleted_message() {
+        let first = make_event(1, "web", "disk full", "disk");
+        let deleted = EventKind::Amended(first.seq, Amendment::Deleted.into());
+        let deletion = RoomEvent { seq: Seq(0), what: deleted, ..make_event(2, "web", "", "") };
+        let [foreign, own] = [(3, "ann"), (4, "web")].map(|(n, user)| make_event(n, user, "again", &first.id()));
+        assert_eq!(shown(5, &[first, deletion, foreign, own, make_event(5, "web", "disk free", "disk")]), [3, 5]);
     }
 
     #[test]
