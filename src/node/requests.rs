@@ -90,7 +90,7 @@ impl Node {
             return;
         }
         let personal = personal_read(&request).filter(|_| self.awaits_key(conn));
-        if let Some(id) = cluster_request(&request).or(personal).filter(|_| self.queries.is_identifying(conn)) {
+        if let Some(id) = cluster_request(&request).filter(|_| self.queries.is_identifying(conn)).or(personal) {
             return self.start_fresh_query(conn, FreshQuery::AfterIdentify { id, request: request.into() });
         }
         if let Some(query) = self.dispatch(conn, request) {

@@ -1,7 +1,9 @@
 //! Tests of requests at a server that lags behind the leader, or has to wait for it.
 
 use super::*;
-use crate::model::{AccountRequest, AccountResponse, AdminRequest, KeySpec, SecretString, StartAt};
+use crate::model::{AccountRequest, AccountResponse, AdminRequest, FileRequest, KeySpec, SecretString, StartAt};
+use crate::storage::files::FileReport;
+use crate::types::FileId;
 
 pub(super) fn key(n: u8) -> KeySpec {
     KeySpec { secret: KeySecret([n; 32]), label: "test".into(), ..KeySpec::default() }
@@ -88,6 +90,20 @@ fn a_query_waits_for_the_key_that_precedes_it() {
         for (key_number, expected) in [(1, None), (9, Some(ErrorCode::LoginNeeded))] {
             let servers = &mut closed_with_unnoticed_login();
             assert_eq!(rejection_at_server1(servers, key_number, request.clone()), expected, "{request:?}");
+        }
+    }
+}
+
+#[test]
+fn a_file_read_waits_for_the_key_that_precedes_it() {
+    let file = FileId(1);
+    for request in [FileRequest::Info { file }, FileRequest::Read { file, offset: 0, length: 1 }] {
+        for (key_number, expected) in [(1, ErrorCode::NoSuchFile), (9, ErrorCode::LoginNeeded)] {
+            let servers = &mut closed_with_unnoticed_login();
+            let scanned = FileReport::Scanned { found: Vec::new(), missing: Vec::new() };
+            servers.inputs.push_back((id(1), Input::File(scanned)));
+            let read = Request::File { id: 1, request: request.clone() };
+            assert_eq!(rejection_at_server1(servers, key_number, read), Some(expected), "{request:?}");
         }
     }
 }
