@@ -59,7 +59,8 @@ fn a_learner_waits_until_it_replaces_the_leader() {
     assert!(!status.stdout.contains("\nserver3") && status.stderr.is_empty(), "{status:?}");
     wait_until("watch shows the removal", || watch.output().contains("member server3 removed"));
     wait_until("watch shows the transfer", || watch.output().contains("event server3 Transferred leadership"));
-    assert_has(&watch.output(), " before its removal");
+    let transfers = Vec::from_iter(watch.output().lines().filter(|line| line.contains("leadership")).map(String::from));
+    assert!(transfers.iter().any(|line| line.contains(" before its removal")), "{transfers:?}");
     let audit = operate(&cluster, "audit --json").code(0).texts("text");
     let expected = [
         "added server4 (127.0.0.1) as a learner",

@@ -22,7 +22,6 @@ const POLL_INTERVAL: Span = Span::from_ms(100);
 const MIN_OUTAGE: Span = Span::from_ms(300);
 /// The maximum time between a leader being replaced and this server detecting that the old leader has failed.
 const DETECTION_DELAY_MAX: Span = Span::from_ms(5_000);
-const BEFORE_REMOVAL: &str = " before its removal";
 
 /// This server's current view of the cluster.
 struct ClusterView {
@@ -51,6 +50,10 @@ impl ClusterView {
     fn is_leaving(&self, server: ServerId) -> bool {
         self.non_voters.contains(&server)
             || self.upcoming_voters.as_ref().is_some_and(|voters| !voters.contains(&server))
+    }
+
+    fn is_stopping(&self, server: ServerId) -> bool {
+        self.peers.iter().any(|peer| peer.server == server && peer.is_stopping)
     }
 }
 
@@ -327,14 +330,11 @@ impl HistoryRecorder {
             successor.get_or_insert((leader, pause));
             return;
         }
-        let is_stopping = view.peers.iter().any(|peer| peer.server == old && peer.is_stopping);
         let is_fresh = |at: Tick| now.tick.since(at) < DETECTION_DELAY_MAX;
         let requested = self.requested_transfer.take().filter(|(to, _, at)| *to == leader && is_fresh(*at));
         let reason = match requested {
             Some((_, requester, _)) => Some(format!(" at the request of {requester}")),
-            None if is_stopping => Some(" before shutting down".to_string()),
-            None if view.is_leaving(old) => Some(BEFORE_REMOVAL.to_string()),
-            None if view.was_transferred => {
+            None if view.is_leaving(old) || view.is_stopping(old) || view.was_transferred => {
                 self.unexplained_transfer = Some(LeaderChange { from: old, to: leader, pause });
                 return self.explain_transfer(now, view);
             }
@@ -343,14 +343,21 @@ impl HistoryRecorder {
         self.push(now, old, ClusterEventKind::LeadershipMoved { to: leader, reason, pause });
     }
 
-    /// Records a transfer once the new leader's log shows whether the old leader is being removed. If that log does not
-    /// arrive within an election timeout, the event names no reason.
+    /// Records a transfer once the new leader's log shows whether the old leader is being removed. A removed server also
+    /// shuts down, and a slow server can learn that first. If the log does not arrive in time, the event may name no reason.
     fn explain_transfer(&mut self, now: Now, view: &ClusterView) {
         let has_log = view.upcoming_voters.is_some();
-        let is_due = |change: &mut LeaderChange| has_log || !view.was_transferred || view.leader != Some(change.to);
+        let is_late = now.tick.since(self.leader_changed_at) >= DETECTION_DELAY_MAX;
+        let is_due = |LeaderChange { from, to, .. }: &mut LeaderChange| {
+            // The event must precede the one about the old leader's exit.
+            let is_gone = view.peers.iter().any(|peer| peer.server == *from && !peer.is_here);
+            has_log || is_late || is_gone || view.is_leaving(*from) || view.leader != Some(*to)
+        };
         let Some(LeaderChange { from, to, pause }) = self.unexplained_transfer.take_if(is_due) else { return };
         let reason = if view.is_leaving(from) {
-            BEFORE_REMOVAL
+            " before its removal"
+        } else if view.is_stopping(from) {
+            " before shutting down"
         } else if has_log && view.ring.get(&to) > view.ring.get(&from) {
             ", which has a higher ring position"
         } else {

@@ -116,19 +116,25 @@ fn records_leader_failure_successor_and_recovery() {
 
 #[test]
 fn the_reason_for_a_transfer_waits_for_the_new_leaders_log() {
-    for (voters, reason) in [
-        (Some(vec![1, 2, 3]), ", which has a higher ring position"),
-        (Some(vec![1, 3]), " before its removal"),
-        (None, ""),
+    for (voters, is_stopping, reason) in [
+        (Some(vec![1, 2, 3]), false, ", which has a higher ring position"),
+        (Some(vec![1, 2, 3]), true, " before shutting down"),
+        (Some(vec![1, 3]), false, " before its removal"),
+        (Some(vec![1, 3]), true, " before its removal"),
+        (None, false, ""),
     ] {
         let mut cluster = ObservedCluster::new();
         cluster.leader = Some(2);
         cluster.after(100);
         (cluster.leader, cluster.was_transferred, cluster.upcoming_voters) = (Some(3), true, None);
+        cluster.stopping[0] = is_stopping;
         cluster.after(100);
+        // On a busy machine, the log can take longer than the transfer's own timeout.
+        cluster.was_transferred = false;
+        cluster.after(2_000);
         assert_eq!(cluster.event_texts().len(), 1, "only the first change of leader is recorded so far");
-        (cluster.was_transferred, cluster.upcoming_voters) = (voters.is_some(), voters);
-        cluster.after(100);
+        cluster.upcoming_voters = voters;
+        cluster.after(3_000);
         let expected =
             format!("server2 Transferred leadership to server3{reason}. Time without a leader: less than 1 ms.");
         assert_eq!(cluster.event_texts()[1..], [expected]);
