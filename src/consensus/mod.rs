@@ -555,6 +555,11 @@ impl Cluster {
         self.peers.iter().filter(|(_, peer)| peer.is_listed).map(|(&server, peer)| peer.status(server))
     }
 
+    /// Returns when a peer last sent a heartbeat, or any data on its current link.
+    pub(crate) fn last_contact(&self, server: ServerId) -> Option<Tick> {
+        self.peer(server)?.last_contact()
+    }
+
     fn is_linked(&self, server: ServerId) -> bool {
         self.peer(server).is_some_and(|peer| peer.link.is_some())
     }

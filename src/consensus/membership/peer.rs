@@ -109,6 +109,11 @@ impl PeerState {
         }
     }
 
+    pub(in crate::consensus) fn last_contact(&self) -> Option<Tick> {
+        let heartbeat = self.last_heartbeat.as_ref().map(|heartbeat| heartbeat.at);
+        heartbeat.max(self.link.as_ref().map(|link| link.last_received_at))
+    }
+
     /// Returns what a timeout grows by if it waits for this peer.
     pub(in crate::consensus) fn allowance(&self) -> Span {
         self.round_trip.median().map_or(Span(0), allowance)

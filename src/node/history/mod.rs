@@ -68,6 +68,10 @@ pub(super) struct HistoryRecorder {
     last_leader: Option<ServerId>,
     /// When the leader last changed or was lost.
     leader_changed_at: Tick,
+    /// When this server last heard from `leader`, if that is another server.
+    leader_contact: Option<Tick>,
+    /// When the last leader stopped serving, as far as this server can tell.
+    leaderless_since: Tick,
     servers: BTreeMap<ServerId, ObservedServer>,
     changes: VecDeque<ActivityChange>,
     events: VecDeque<RecordedEvent>,
@@ -318,7 +322,12 @@ impl HistoryRecorder {
 
     /// Records that the leader has changed or was lost.
     fn on_leader_changed(&mut self, now: Now, view: &ClusterView) {
-        let pause = if self.leader.is_none() { now.tick.since(self.leader_changed_at) } else { Span(0) };
+        if let Some(old) = self.leader {
+            // Users also wait while a failure is still undetected. A silence that this server has caused does not count.
+            let has_failed = !view.was_transferred && !view.is_stopping(old) && now.tick >= self.resumed_until;
+            self.leaderless_since = self.leader_contact.take().filter(|_| has_failed).unwrap_or(now.tick);
+        }
+        let pause = now.tick.since(self.leaderless_since);
         (self.leader, self.leader_changed_at) = (view.leader, now.tick);
         let Some(leader) = view.leader else { return };
         let Some(old) = self.last_leader.replace(leader).filter(|old| *old != leader) else { return };
@@ -428,6 +437,8 @@ impl HistoryRecorder {
     /// Updates the cluster history.
     pub fn update(&mut self, cx: &mut Context<'_>) {
         let leader = cx.cluster.leader();
+        // The time of a link's last data is gone with the link, so this cannot wait for a poll.
+        self.leader_contact = self.leader_contact.max(self.leader.and_then(|leader| cx.cluster.last_contact(leader)));
         if !self.is_due(cx.now.tick, leader) {
             return;
         }

@@ -142,6 +142,19 @@ fn the_reason_for_a_transfer_waits_for_the_new_leaders_log() {
 }
 
 #[test]
+fn an_outage_counts_from_the_last_contact_unless_the_leader_has_handed_over() {
+    for (was_transferred, expected) in [(false, "508 ms"), (true, " 8 ms")] {
+        let mut cluster = ObservedCluster::new();
+        cluster.history.leader_contact = Some(Tick(cluster.ms * 1_000));
+        (cluster.leader, cluster.was_transferred) = (None, was_transferred);
+        cluster.after(500);
+        cluster.leader = Some(2);
+        cluster.after(8);
+        assert!(cluster.event_texts()[0].contains(expected), "{:?}", cluster.event_texts());
+    }
+}
+
+#[test]
 fn leader_can_be_replaced_before_its_failure_is_detected() {
     let mut cluster = ObservedCluster::new();
     cluster.leader = None;
