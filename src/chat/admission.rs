@@ -195,8 +195,8 @@ pub(crate) fn check_ping(ping: &mut Ping) -> Result<bool, ErrorCode> {
     {
         check_text(output, limits::MONITOR_OUTPUT_BYTES_MAX)?;
     }
-    let PingDetails { schedule, next, .. } = &mut ping.details;
-    if next.is_some() {
+    let PingDetails { schedule, next, host, .. } = &mut ping.details;
+    if next.is_some() || host.as_deref().is_some_and(|host| !is_host_name(host)) {
         return Err(ErrorCode::Malformed);
     }
     if let Some(schedule) = schedule {
@@ -205,6 +205,12 @@ pub(crate) fn check_ping(ping: &mut Ping) -> Result<bool, ErrorCode> {
     }
     let folded = fold_monitor(&ping.monitor.shown)?;
     Ok(std::mem::replace(&mut ping.monitor, folded) != ping.monitor || schedule.is_some())
+}
+
+/// Returns whether a ping may name this host. It becomes part of a sentence, and must not be able to continue that.
+pub(crate) fn is_host_name(host: &str) -> bool {
+    (1..=limits::MONITOR_HOST_BYTES_MAX).contains(&host.len())
+        && host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_".contains(&byte))
 }
 
 /// Validates the parts of a monitor's schedule that are given.

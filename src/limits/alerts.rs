@@ -79,6 +79,8 @@ pub(crate) const MONITORS_MAX: usize = 4096;
 pub(crate) const LISTED_ALERTS_MAX: usize = ALERTS_MAX + MONITORS_MAX + super::HEALTH_ALERTS_MAX;
 /// Maximum length of a monitor's name, which leaves space for the prefix of its alert's key.
 pub(crate) const MONITOR_NAME_BYTES_MAX: usize = 56;
+/// The length of the host name in a ping, which is the longest that Linux allows.
+pub(crate) const MONITOR_HOST_BYTES_MAX: usize = 64;
 /// Minimum and maximum period of a monitor. The maximum also applies to its grace time.
 pub(crate) const MONITOR_PERIOD_RANGE: (Span, Span) = (Span::from_ms(10_000), Span::from_ms(366 * 24 * 3_600_000));
 /// The default grace time is a tenth of the period, within this range, and at most the period.

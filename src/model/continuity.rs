@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{InboxItem, MemberRole, RoomEvent};
-use crate::types::{ClusterId, Lamport, LogIndex, Position, RoomId, ServerId};
+use crate::types::{ClusterId, FeatureLevel, Lamport, LogIndex, Position, RoomId, ServerId};
 
 /// The cluster as one server knows it. A client that may not view the cluster gets only `id`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -21,6 +21,8 @@ pub struct ClusterInfo {
     /// a client knows without having seen an event.
     pub mark: Option<EventMark>,
     pub(crate) pins: Option<KeyPins>,
+    /// The cluster's feature level, unless the server is older than 0.5.0. A token that may only post cannot ask for the status.
+    pub(crate) level: Option<FeatureLevel>,
 }
 
 /// The fingerprints of a server's TLS key, and of the key that is going to replace it.

@@ -26,7 +26,7 @@ pub struct Ping {
     pub details: PingDetails,
 }
 
-/// The parts of a ping that need feature level 9. The order of the fields is part of the log format.
+/// The parts of a ping that need feature level 9 or later. The order of the fields is part of the log format.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct PingDetails {
@@ -35,6 +35,9 @@ pub struct PingDetails {
     pub run: Option<RunId>,
     /// Set by admission if the monitor has a schedule.
     pub next: Option<NextRun>,
+    /// The machine on which the job runs. A ping that has one needs feature level 10, and is a command kind of its own.
+    #[serde(skip)]
+    pub host: Option<String>,
 }
 
 /// Pairs the start of a job's run with its end.
@@ -72,7 +75,18 @@ impl Ping {
 
     /// Returns the feature level that the cluster needs for this ping. A server of a lower level cannot decode it.
     pub(crate) fn level(&self) -> FeatureLevel {
-        if self.details == PingDetails::default() { FeatureLevel::ALERTING } else { FeatureLevel::SCHEDULES }
+        match &self.details {
+            PingDetails { host: Some(_), .. } => FeatureLevel::PING_HOSTS,
+            details if *details == PingDetails::default() => FeatureLevel::ALERTING,
+            _ => FeatureLevel::SCHEDULES,
+        }
+    }
+
+    /// Removes the optional parts that a cluster at `level` cannot store, so that the ping still counts during an upgrade.
+    /// Returns whether it had any.
+    pub(crate) fn reduce_to(&mut self, level: FeatureLevel) -> bool {
+        let had_run = self.details.run.take_if(|_| level < FeatureLevel::SCHEDULES).is_some();
+        self.details.host.take_if(|_| level < FeatureLevel::PING_HOSTS).is_some() || had_run
     }
 
     /// Returns the period that the ping gives its monitor. Only a ping that has one can create the monitor.
@@ -82,7 +96,8 @@ impl Ping {
 
     pub(crate) fn text_bytes(&self) -> usize {
         let output = if let PingSignal::Failure { output, .. } = &self.signal { output.len() } else { 0 };
-        output + self.details.schedule.as_ref().map_or(0, CronSchedule::text_bytes)
+        let host = self.details.host.as_ref().map_or(0, String::len);
+        output + host + self.details.schedule.as_ref().map_or(0, CronSchedule::text_bytes)
     }
 
     pub(crate) fn is_failure(&self) -> bool {

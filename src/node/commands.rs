@@ -151,11 +151,8 @@ impl Node {
         {
             changed |= !std::mem::take(&mut group.subjects).is_empty();
         }
-        // During an upgrade, a run id is ignored, as it is by older servers.
-        if let Operation::Ping { ping, .. } = operation
-            && self.view.state.level() < FeatureLevel::SCHEDULES
-        {
-            changed |= ping.details.run.take().is_some();
+        if let Operation::Ping { ping, .. } = operation {
+            changed |= ping.reduce_to(self.view.state.level());
         }
         if operation.level() > self.view.state.level() {
             let text = self.view.upgrade_needed_message(operation.level());

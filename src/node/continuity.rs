@@ -116,6 +116,7 @@ impl Continuity {
             (info.version, info.servers) = (version, cx.config.servers.iter().map(describe).collect());
             info.applied = EventTime { time_ms: clock.time_ms, lamport: clock.lamport };
             (info.mark, info.pins) = (self.last_entry, self.pins);
+            info.level = Some(cx.state.level());
         }
         cx.reply(conn, Response::Cluster(info));
     }

@@ -213,6 +213,8 @@ impl FeatureLevel {
     pub(crate) const BACKUP_READ_AHEAD: FeatureLevel = FeatureLevel(9);
     /// Starting at this level, a pending change of the caller's own account gains nothing from a login to another one.
     pub(crate) const OWN_CHANGES: FeatureLevel = FeatureLevel(10);
+    /// Starting at this level, a ping can name the host of its job.
+    pub(crate) const PING_HOSTS: FeatureLevel = FeatureLevel(10);
     /// The highest level that this program supports.
     pub(crate) const SUPPORTED: FeatureLevel = FeatureLevel(10);
 

@@ -21,13 +21,15 @@ pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
             ];
             return lines.map(Vec::from).into();
         }
-        // A failed job's ping, escalation steps, a monitor's notice, and a ping and a change with a cron schedule.
+        // A failed job's ping, escalation steps, a monitor's notice, and a ping and a change with a cron schedule, and
+        // a ping with a host.
         "command" => &[
             "1d000100 15000000 01070501 03416e6e 01 014a016a 02 0103 016f 0109 00",
             "1e000100 13000000 01070501 03416e6e 01 00 01 07 01014a016a 0108",
             "3c000100 0e000000 01 00 016a 05 0175 016b 0154 0174 01",
             "41000100 20000000 01070501 03416e6e 01 014a016a 00 00 00 01 06406461696c79 00 09 0107 01 05 0a 09",
             "1e000100 1a000000 01070501 03416e6e 01 03 014a016a 06406461696c79 00 09 0102 00",
+            "46000100 15000000 01070501 03416e6e 01 014a016a 00 00 00 00 00 00 0168",
         ],
         "request" => &["25 01 0102 0102016a"],
         "response" => &[

@@ -72,7 +72,8 @@ impl Alerts {
                 None => monitor.set_period(ping.every_ms, ping.grace_ms, now),
             }
             monitor.ping(ping, has_open_alert, now);
-            if let Some(sender) = sender {
+            if let Some(mut sender) = sender {
+                sender.host = ping.details.host.as_deref().map(Into::into);
                 let changes_schedule = !is_new && schedule_of(monitor) != before;
                 monitor.details.senders.record(now.lamport, sender, changes_schedule);
             }
@@ -221,7 +222,7 @@ fn describe_lateness(env: &Env, monitor: &Monitor) -> (&'static str, String) {
         text +=
             &format!(" The cluster was unavailable for up to {lost} in that time, so it may have rejected the ping.");
     }
-    text.extend(monitor.senders().last().map(|sender| format!(" Last pinged by {sender}.")));
+    text.extend(monitor.senders().last().map(|sender| format!(" Last pinged by {}.", sender.with_host())));
     (what, text)
 }
 
@@ -236,7 +237,7 @@ fn next_cause(monitor: &Monitor) -> (Lamport, bool) {
 /// Returns the end of a notice's title, and its text.
 fn describe(transition: &Transition, sender: Option<&PingSender>) -> (&'static str, String) {
     // The sender precedes the output, which could name another.
-    let by = sender.map(|sender| format!(" Pinged by {sender}.")).unwrap_or_default();
+    let by = sender.map(|sender| format!(" Pinged by {}.", sender.with_host())).unwrap_or_default();
     match transition {
         Transition::Failed { exit_code, output } => {
             let status = match exit_code {

@@ -19,6 +19,9 @@ pub(crate) struct PingSender {
     pub name: Arc<str>,
     /// The owner of a personal bot.
     owner: Option<Arc<str>>,
+    /// The host that its ping has named. A checkpoint has it in a record of feature level 10.
+    #[serde(skip)]
+    pub(super) host: Option<Arc<str>>,
 }
 
 impl PingSender {
@@ -27,7 +30,7 @@ impl PingSender {
         Ok(match author.account.and_then(|account| access.accounts.get(account)) {
             // On an open cluster, the session of an account may have another name.
             Some(account) => PingSender::new(author, account, if is_bot(&name.shown) { name } else { &account.name }),
-            None => PingSender { author, name: name.shown.clone(), owner: None },
+            None => PingSender { author, name: name.shown.clone(), owner: None, host: None },
         })
     }
 
@@ -37,6 +40,11 @@ impl PingSender {
         let user = || accounts.named(&name.folded).map(|it| (holder_of(it.id), it, &it.name));
         let (id, account, name) = bot.or_else(user).ok_or(ErrorCode::NoSuchAccount)?;
         Ok(PingSender::new(Authorship { id, account: Some(account.id) }, account, name))
+    }
+
+    /// Returns its name, and the host if its ping has named one.
+    pub(super) fn with_host(&self) -> String {
+        self.host.as_ref().map_or_else(|| self.to_string(), |host| format!("{self} on {host}"))
     }
 
     /// Returns its name, with a remark if that now means another user or bot, or none.
@@ -52,7 +60,7 @@ impl PingSender {
 
     fn new(author: Authorship, account: &Account, name: &Name) -> PingSender {
         let owner = (account.name.folded != name.folded).then(|| account.name.shown.clone());
-        PingSender { author, name: name.shown.clone(), owner }
+        PingSender { author, name: name.shown.clone(), owner, host: None }
     }
 }
 
@@ -95,9 +103,10 @@ impl Senders {
     /// Records the sender of the ping with this Lamport time.
     pub(super) fn record(&mut self, id: Lamport, sender: PingSender, changes_schedule: bool) {
         if changes_schedule {
+            let sender = PingSender { host: None, ..sender.clone() };
             self.changers.retain(|(_, other)| *other != sender);
             self.changers.truncate(limits::MONITOR_SENDERS_MAX - 1);
-            self.changers.push((id, sender.clone()));
+            self.changers.push((id, sender));
         }
         self.pending.push((id, sender.clone()));
         self.last = Some(sender);
@@ -116,6 +125,11 @@ impl Senders {
     pub(super) fn record_schedule_notice(&mut self, until: Lamport, age_ms: u64) {
         self.changers.retain(|(id, _)| *id > until);
         self.quiet_until_ms = age_ms.saturating_add(limits::SCHEDULE_NOTICE_INTERVAL.as_ms());
+    }
+
+    /// Returns the hosts of the last ping and of the pending ones, in the order of a checkpoint.
+    pub(super) fn hosts_mut(&mut self) -> impl Iterator<Item = &mut Option<Arc<str>>> {
+        self.last.iter_mut().chain(self.pending.iter_mut().map(|(_, sender)| sender)).map(|sender| &mut sender.host)
     }
 
     pub(super) fn is_valid(&self) -> bool {

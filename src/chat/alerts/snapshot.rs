@@ -5,6 +5,7 @@ use super::escalations::EscalationPolicy;
 use super::monitors::MonitorDetails;
 use super::table::Alert;
 use crate::chat::access::Access;
+use crate::chat::admission::is_host_name;
 use crate::chat::snapshot::records::Record;
 use crate::chat::snapshot::writer::SnapshotWriter;
 use crate::limits;
@@ -36,7 +37,11 @@ impl Alerts {
         }));
         out.large(self.monitors.all().map(|(id, monitor)| {
             let mut monitor = monitor.clone();
+            let hosts = Vec::from_iter(monitor.details.senders.hosts_mut().map(Option::take));
             vec![match std::mem::take(&mut monitor.details) {
+                details if hosts.iter().any(Option::is_some) => {
+                    Record::MonitorWithHosts(id.clone(), (monitor, details).into(), hosts)
+                }
                 details if details == MonitorDetails::default() => Record::Monitor(id.clone(), monitor.into()),
                 details => Record::DetailedMonitor(id.clone(), (monitor, details).into()),
             }]
@@ -85,6 +90,14 @@ impl Alerts {
                 let fits = self.monitors.len() < limits::MONITORS_MAX && id.1.len() <= limits::MONITOR_NAME_BYTES_MAX;
                 (fits && access.rooms.has_reached((id.0, Seq(0))) && monitor.is_valid())
                     .then(|| self.monitors.insert(id, *monitor))
+            }
+            Record::MonitorWithHosts(id, mut parts, hosts) => {
+                let is_valid = access.env.level >= FeatureLevel::PING_HOSTS
+                    && parts.1.senders.hosts_mut().count() == hosts.len()
+                    && hosts.iter().any(Option::is_some)
+                    && hosts.iter().flatten().all(|host| is_host_name(host));
+                parts.1.senders.hosts_mut().zip(hosts).for_each(|(slot, host)| *slot = host);
+                self.restore_record(access, is_valid.then_some(Record::DetailedMonitor(id, parts))?)
             }
             Record::DetailedMonitor(id, parts) => {
                 let (mut monitor, details) = Some(*parts).filter(|_| access.env.level >= FeatureLevel::SCHEDULES)?;

@@ -121,6 +121,7 @@ pub(in crate::chat) enum Record {
     Lineage(KeyId, u64),
     Identity(AccountId, IdentityLink),
     Pairing(AccountId, SingleUseLink),
+    MonitorWithHosts(MonitorId, Box<(Monitor, MonitorDetails)>, Vec<Option<Arc<str>>>),
 }
 
 /// The part of the state that writes and validates a record.
@@ -196,7 +197,7 @@ impl Record {
             Record::Alert(..) | Record::AlertSource(..) | Record::AlertDetails(..) | Record::AlertPaging(..) => {
                 (52, Part::Alerts)
             }
-            Record::Monitor(..) | Record::DetailedMonitor(..) => (53, Part::Alerts),
+            Record::Monitor(..) | Record::DetailedMonitor(..) | Record::MonitorWithHosts(..) => (53, Part::Alerts),
             Record::Destination(..) => (54, Part::Delivery),
             Record::Thread(..) => (55, Part::Messages),
             Record::FullName(..) => (56, Part::Accounts),

@@ -149,6 +149,7 @@ fn random_operation(
                 (ping.details.run, ping.details.next) = (Some(RunId(rng.below(3))), Some(schedule.next_run(0)));
                 ping.details.schedule = ping.every_ms.take().and(Some(schedule));
             }
+            ping.details.host = (state.level() >= FeatureLevel::PING_HOSTS && rng.chance(50)).then(|| "db1".into());
             Operation::Ping { room, ping: ping.into() }
         }
         62 | 63 if state.env().has_alerting() => {

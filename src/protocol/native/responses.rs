@@ -154,7 +154,11 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
             Response::Cluster(info) => {
                 out.field((CLUSTER, info.id, info.version, info.applied, info.mark))
                     .records(&info.servers, write_value);
-                if info.pins.is_some() { out.field(info.pins) } else { out }
+                match (info.pins, info.level) {
+                    (None, None) => out,
+                    (pins, None) => out.field(pins),
+                    (pins, level) => out.field(pins).field(level),
+                }
             }
             Response::Item(_) => out,
             Response::Status { id, row, servers, cluster } => out
@@ -355,7 +359,8 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
         CLUSTER => {
             let (id, version, applied, mark) = fields.field()?;
             let servers = fields.records(FieldReader::field)?;
-            Response::Cluster(ClusterInfo { id, version, applied, mark, servers, pins: fields.field()? })
+            let (pins, level) = (fields.field()?, fields.field()?);
+            Response::Cluster(ClusterInfo { id, version, applied, mark, servers, pins, level })
         }
         EVENT => read_event(&mut fields)?,
         STATUS => Response::Status {

@@ -368,6 +368,7 @@ fn cluster_information_and_history_checks_match_the_golden_bytes() {
         (
             Response::Cluster(ClusterInfo {
                 pins: None,
+                level: None,
                 id: ClusterId(1),
                 version: LogIndex(2),
                 servers,
@@ -375,6 +376,10 @@ fn cluster_information_and_history_checks_match_the_golden_bytes() {
                 mark: None,
             }),
             "20 01 02 0304 00 01 0d 027331 03613a31 0103613a32 02",
+        ),
+        (
+            Response::Cluster(ClusterInfo { level: Some(crate::types::FeatureLevel(10)), ..ClusterInfo::default() }),
+            "20 00 00 0000 00 00 00 010a",
         ),
         (checked(HistoryCheck::Unknown), "21 05 00"),
         (checked(HistoryCheck::Intact), "21 05 01"),

@@ -64,6 +64,7 @@ command_kinds! {
     QUOTE = 67,
     TOKEN_REJECTED = 68,
     RELEASE_ALERT = 69,
+    HOST_PING = 70,
 }
 
 /// Encodes a command.
@@ -181,6 +182,9 @@ fn encode_parts(head: &OperationHeader, user: &str, operation: &Operation<'_>, o
         Operation::SetNotificationLevel { room, level } => write_command(kind, (head, user, room, level), out),
         Operation::SetEscalation { room, after_ms, users } => {
             write_command(kind, (head, user, room, after_ms, users), out)
+        }
+        Operation::Ping { room, ping } if let Some(host) = &ping.details.host => {
+            write_command(HOST_PING, (head, user, room, ping, &ping.details, host), out)
         }
         Operation::Ping { room, ping } if ping.details != PingDetails::default() => {
             write_command(DETAILED_PING, (head, user, room, ping, &ping.details), out)
@@ -360,7 +364,7 @@ fn read_operation<'a, T: Deserialize<'a>>(body: &'a [u8], what: &'static str) ->
 /// Decodes the operation in a command body. Returns `None` if `kind` is not a session operation.
 fn parse_operation(kind: u16, body: &[u8]) -> Result<Option<SequencedOperation<'_>>, Error> {
     let Some(kind) = OperationKind::from_number(kind) else {
-        return (kind == DETAILED_PING).then(|| parse_detailed_ping(body)).transpose();
+        return matches!(kind, DETAILED_PING | HOST_PING).then(|| parse_detailed_ping(kind, body)).transpose();
     };
     let (head, user, operation): (_, &str, _) = match kind {
         OperationKind::Post => {
@@ -456,8 +460,13 @@ fn parse_operation(kind: u16, body: &[u8]) -> Result<Option<SequencedOperation<'
     Ok(Some(SequencedOperation { head, user: user.into(), act: operation }))
 }
 
-fn parse_detailed_ping(body: &[u8]) -> Result<SequencedOperation<'_>, Error> {
-    let (head, user, room, ping, details): (_, &str, _, _, _) = read_operation(body, "ping")?;
+fn parse_detailed_ping(kind: u16, body: &[u8]) -> Result<SequencedOperation<'_>, Error> {
+    let (head, user, room, ping, details): (_, &str, _, _, _) = if kind == HOST_PING {
+        let (head, user, room, ping, details, host) = read_operation(body, "ping")?;
+        (head, user, room, ping, PingDetails { host: Some(host), ..details })
+    } else {
+        read_operation(body, "ping")?
+    };
     // It would count as an operation of feature level 8, and enter the log as a kind that halts the servers of that level.
     if details == PingDetails::default() {
         return Err(Error::Malformed { what: "ping", why: "its details are empty".to_string() });

@@ -403,7 +403,7 @@ impl Checker {
             return Ok("superseded messages closed");
         };
         ensure!(job != PUNCTUAL || self.has_punctual_stopped, "a punctual job has an alert");
-        let counter = self.monitors[job].post(notice.is_firing, now)?;
+        let counter = self.monitors[job].post(notice.is_firing, &notice.text, now)?;
         let (site, state) = (FIRST_JOB_SITE + job, notice.is_firing.then_some(AlertState::Firing));
         self.messages.insert((room, event.seq), (site, notice.is_firing, self.index));
         let (hosts, episodes) = Default::default();

@@ -73,6 +73,7 @@ impl Jobs {
                 ping.details.schedule = (ping.every_ms.is_none() && rng.chance(40)).then(|| draw_schedule(rng));
                 ping.details.run = rng.chance(85).then(|| RunId(rng.below(3)));
             }
+            ping.details.host = rng.chance(70).then(|| format!("db{}", rng.below(3)));
             let (room, key, origin) = (ROOMS[room(job)].to_string(), KeySecret::default(), Origin(0xFF << 56));
             let message =
                 ProxyMessage { author: "web", room, notice: Notice::default(), report: None, dedup: None, key, origin };
@@ -109,14 +110,23 @@ impl Jobs {
     }
 }
 
+#[derive(Debug)]
+pub struct OwedNotice {
+    /// The log age of its cause.
+    caused_at: u64,
+    is_firing: bool,
+    /// The host of the ping that caused it.
+    host: Option<String>,
+}
+
 /// The reference model of one monitor. Times are log ages.
 #[derive(Debug, Default)]
 pub struct Monitor {
     /// When the job is late. `None` if that was reported, or the monitor is paused or missing.
     pub deadline: Option<u64>,
     pub is_down: bool,
-    /// The notices that must follow, each with its cause's time and whether it fires.
-    pub owed: VecDeque<(u64, bool)>,
+    /// The notices that must follow.
+    pub owed: VecDeque<OwedNotice>,
     exists: bool,
     /// Whether a ping has changed the schedule since the last announcement, and when that was posted.
     is_rescheduled: bool,
@@ -146,7 +156,7 @@ impl Monitor {
         }
         match ping.signal {
             PingSignal::Success => {
-                self.end_outage(now);
+                self.end_outage(now, ping.details.host.clone());
                 self.next_run = now + self.wait_ms(ping.details.next)?;
                 self.arm(job);
             }
@@ -157,7 +167,11 @@ impl Monitor {
                 if self.owed.len() >= 8 && tolerate(Tolerance::MergedOutages) {
                     self.owed.truncate(7);
                 } else {
-                    self.owed.push_back((now, true));
+                    self.owed.push_back(OwedNotice {
+                        caused_at: now,
+                        is_firing: true,
+                        host: ping.details.host.clone(),
+                    });
                 }
             }
         }
@@ -194,7 +208,7 @@ impl Monitor {
 
     /// Pauses or removes the monitor.
     pub fn stop(&mut self, change: MonitorChange, now: u64) {
-        self.end_outage(now);
+        self.end_outage(now, None);
         (self.deadline, self.runs) = (None, Vec::new());
         self.exists &= change != MonitorChange::Remove;
         self.announced_at.take_if(|_| !self.exists);
@@ -234,14 +248,17 @@ impl Monitor {
         self.is_down && self.deadline.is_none() && (has_open_alert || !self.owed.is_empty())
     }
 
-    fn end_outage(&mut self, now: u64) {
-        self.owed.extend(std::mem::take(&mut self.is_down).then_some((now, false)));
+    fn end_outage(&mut self, now: u64, host: Option<String>) {
+        let notice = OwedNotice { caused_at: now, is_firing: false, host };
+        self.owed.extend(std::mem::take(&mut self.is_down).then_some(notice));
     }
 
     /// Checks a notice. Returns the name of the coverage counter to increment.
-    pub fn post(&mut self, is_firing: bool, now: u64) -> Result<&'static str, String> {
-        if let Some((_, expected)) = self.owed.pop_front() {
-            ensure!(is_firing == expected, "a monitor's notice is out of order: {self:?}");
+    pub fn post(&mut self, is_firing: bool, text: &str, now: u64) -> Result<&'static str, String> {
+        if let Some(expected) = self.owed.pop_front() {
+            ensure!(is_firing == expected.is_firing, "a monitor's notice is out of order: {self:?}");
+            let host = text.split_once(" on ").and_then(|(_, rest)| rest.split('.').next());
+            ensure!(host == expected.host.as_deref(), "{text:?} does not name the host of {expected:?}");
             return Ok(if is_firing { "failed jobs reported" } else { "outages of jobs ended" });
         }
         ensure!(
@@ -255,6 +272,6 @@ impl Monitor {
 
     /// Returns the earliest time from which a notice is due.
     pub fn due_at(&self) -> Option<u64> {
-        self.owed.front().map(|(at, _)| *at).or(self.deadline)
+        self.owed.front().map(|notice| notice.caused_at).or(self.deadline)
     }
 }

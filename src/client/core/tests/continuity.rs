@@ -24,6 +24,7 @@ pub(super) fn cluster_info(id: u64, version: u64, addresses: &[&str]) -> Respons
     let (servers, applied) = (addresses.iter().map(describe).collect(), time(CONNECTED_MS));
     Response::Cluster(ClusterInfo {
         pins: None,
+        level: None,
         id: ClusterId(id),
         version: LogIndex(version),
         servers,

@@ -458,7 +458,7 @@ fn golden_bytes_of_schedules() {
     let next = schedule.next_run(1);
     let ping = |details| Operation::Ping { room, ping: Ping { monitor: name("J"), details, ..Ping::default() }.into() };
     let configure = |change: AlertChange| Operation::ConfigureAlerts { room, change: change.into() };
-    let all = PingDetails { schedule: Some(schedule.clone()), run: Some(RunId(7)), next: Some(next) };
+    let all = PingDetails { schedule: Some(schedule.clone()), run: Some(RunId(7)), next: Some(next), host: None };
     let cron = AlertChange::MonitorCron { name: name("J"), schedule, grace_ms: Some(2), next: Some(next) };
     let encoded = |kind: u8, body: &str| {
         let body =
@@ -475,6 +475,10 @@ fn golden_bytes_of_schedules() {
         assert_eq!(hex::encode(&*encode(&command)), hex::encode(encoded(kind, body)));
         assert_eq!(decode(&encode(&command)), Ok(command));
     }
+    let with_host = ping(PingDetails { host: Some("h".into()), ..PingDetails::default() });
+    assert_eq!(with_host.level(), FeatureLevel(10));
+    let (command, bytes) = (operation_command(with_host), encoded(70, "014a016a 00 00 00 00 00 00 0168"));
+    assert_eq!((hex::encode(&*encode(&command)), decode(&bytes)), (hex::encode(&bytes), Ok(command)));
     let without_details = encoded(65, "014a016a 00 00 00 00 00 00");
     assert!(matches!(decode(&without_details), Err(Error::Malformed { .. })), "it would be admitted at level 8");
 }
