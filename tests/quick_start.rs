@@ -6,6 +6,7 @@ use std::path::Path;
 use crate::support::checkout::{Checkout, commands};
 use crate::support::run::{Running, spawn};
 use crate::support::skip::has_curl;
+use crate::support::terminal::{STANDARD, Terminal as Window};
 use crate::support::{package_dir, wait_until};
 
 const DEMO: &str = "scripts/demo.sh";
@@ -122,6 +123,31 @@ fn the_hints_of_the_demo_work_and_its_servers_end_with_it() {
         // curl exits with 7 if it cannot connect.
         wait_until("the servers exit", || terminal.try_run(&format!("curl -s 127.0.0.1:{port}/healthz")).1 == "7");
     }
+}
+
+#[test]
+#[ignore = "CI: waits for the demo to restart a server"]
+fn on_a_terminal_the_demo_has_a_tour_and_restarts_the_server_in_use() {
+    let Some(checkout) = Checkout::create() else { return };
+    let window = |words: &[&str]| Window::with_size(checkout.command(words).env("TERM", "xterm"), STANDARD);
+    let mut demo = window(&[DEMO]);
+    demo.expect_text("Ctrl-C stops");
+    assert!(demo.screen().iter().any(|row| row.starts_with("HEALTHY")), "{demo:?}");
+    let [path, chat, kill] = ["export PATH=", "take the tour", "  kill -9"].map(|text| demo.expect_text(text));
+    let open = |line: &str| Window::with_size(checkout.beside(demo.id(), line).env("TERM", "xterm"), STANDARD);
+    let mut chat = open(&format!("{path}; exec {chat}"));
+    chat.expect_text("guide: Welcome!");
+    chat.expect_text("open alert: db1 (/take db1)");
+    let server = kill.split(['#', ';']).nth(1).and_then(|comment| comment.split_whitespace().last()).unwrap();
+    assert_eq!(open(&kill).wait_for_exit(), Some(0));
+    chat.expect_text(&format!("connection to {server} lost"));
+    chat.enter("/take db1");
+    chat.expect_text("you took");
+    demo.expect_text(&format!("{server} has stopped"));
+    demo.expect_text(&format!("{server} is running again"));
+    demo.send_keys("\x03");
+    assert_eq!(demo.wait_for_exit(), Some(0), "{demo:?}");
+    assert!(is_empty(&checkout.root.join("tmp")), "temporary files were left behind");
 }
 
 /// Running the README's test command from a test would recurse, so only check that CI runs the same command.

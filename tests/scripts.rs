@@ -13,7 +13,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use crate::support::cluster::{Cluster, Options, current_build};
 use crate::support::environment::isolated;
 use crate::support::run::{RunOutput, run, spawn};
-use crate::support::terminal::spawn_on_terminal;
+use crate::support::terminal::{WIDE, spawn_on_terminal};
 use crate::support::{package_dir, wait_until};
 
 /// A copy of the scripts, with the configuration of a cluster that is not running.
@@ -170,7 +170,7 @@ fn closing_the_terminal_stops_only_a_foreground_server_without_nohup() {
         let mut shell = isolated("env");
         shell.args(["--default-signal=HUP", "bash", "--norc", "-i"]).current_dir(&tree.root);
         let (mut shell, mut terminal) =
-            spawn_on_terminal(shell.env("SYNCNET_BIN", current_build()).env("HOME", &tree.root));
+            spawn_on_terminal(shell.env("SYNCNET_BIN", current_build()).env("HOME", &tree.root), WIDE);
         writeln!(terminal, "{line}").unwrap();
         wait_until(line, || tree.log("server3").contains("listening on"));
         let survives_a_reload = || {

@@ -2,10 +2,15 @@
 //! must not be able to inject escape sequences.
 
 mod alerts;
+mod attention;
+mod dashboard;
+mod editing;
 mod feedback;
 mod files;
 mod history;
 mod threads;
+
+use std::process::Command;
 
 use crate::support::cluster::{Cluster, Options};
 use crate::support::environment::isolated;
@@ -17,16 +22,22 @@ fn start_chat(cluster: &Cluster, name: &str, args: &[&str]) -> Terminal {
 }
 
 fn start_chat_with_color(cluster: &Cluster, name: &str, args: &[&str], color: bool) -> Terminal {
+    let mut command = as_user(cluster, name, args);
+    if !color {
+        command.env("NO_COLOR", "1");
+    }
+    Terminal::start(&command)
+}
+
+/// Returns a `syncnet` command with the home directory and the key of `name`.
+fn as_user(cluster: &Cluster, name: &str, args: &[&str]) -> Command {
     let mut command = cluster.command("syncnet", args);
     command
         .env("TERM", "xterm")
         .env("SYNCNET_USER", name)
         .env("HOME", cluster.path(name))
         .env("SYNCNET_KEY_FILE", cluster.path(&format!("{name}.key")));
-    if !color {
-        command.env("NO_COLOR", "1");
-    }
-    Terminal::start(&command)
+    command
 }
 
 /// Starts a cluster with an empty room `ops`.
@@ -304,12 +315,14 @@ fn slash_commands_work() {
     assert!(ann.expect_text("pong from server").ends_with(" ms"), "{ann:?}");
     ann.enter("/status");
     ann.expect_text("leader server3, term");
-    ann.enter("/help");
+    ann.enter("/help all");
     ann.expect_text("//TEXT ");
     ann.expect_text("/whereami   ");
     ann.expect_text("Alerts (example: /take disk)");
     ann.enter("/jion ops");
-    ann.expect_text("unknown command /jion; /help lists the commands");
+    ann.expect_text("unknown command /jion; did you mean /join?");
+    ann.enter("/archive Nowhere");
+    ann.expect_text("nothing was done: /archive takes no arguments");
     ann.enter("//etc is full");
     bob.expect_text("anna: /etc is full");
     ann.enter("/leave nowhere");
@@ -481,13 +494,12 @@ fn messages_cannot_inject_escape_sequences() {
     let malicious = "a\x1b[7mb\x1b]0;title\x07c\rd\u{9b}7me\u{202e}f";
     let mut mallory = cluster.command("syncnet", &["send", "ops", malicious]);
     mallory.env("SYNCNET_USER", "mallory");
-    let sent = crate::support::run::run(mallory, "");
-    let rejected = sent.status.code() != Some(0);
+    crate::support::run::run(mallory, "").code(0);
     let mut end = cluster.command("syncnet", &["send", "ops", "the end"]);
     end.env("SYNCNET_USER", "mallory");
     crate::support::run::run(end, "").code(0);
     ann.expect_text("mallory: the end");
-    assert!(rejected || ann.count("mallory: a\u{FFFD}[7mb") == 1, "{sent:?} {ann:?}");
+    assert_eq!(["mallory: abc", "| de\u{FFFD}f"].map(|text| ann.count(text)), [1, 1], "{ann:?}");
     let raw = ann.raw();
     for sequence in ["\x1b[7m", "\x1b]", "\x07", "c\rd", "\u{9b}", "\u{202e}"] {
         assert!(!raw.contains(sequence), "{sequence:?} arrived: {raw:?}");
@@ -515,29 +527,6 @@ fn no_color_disables_colors() {
     assert!(!has_color(&ann.raw()), "{:?}", ann.raw());
     // As a sanity check, `has_color` must find colors when they are enabled.
     assert!(has_color(&bob.raw()), "{:?}", bob.raw());
-}
-
-#[test]
-fn watch_redraws_until_ctrl_c() {
-    let mut cluster = Cluster::start(Options::default());
-    let mut command = cluster.command("syncnetctl", &["watch", "-i", "1"]);
-    command.env("TERM", "xterm");
-    let mut watch = Terminal::start(&command);
-    watch.expect_text("HEALTHY");
-    watch.expect_text("server3  online  leader");
-    watch.wait_until("the screen is redrawn", |watch| watch.raw().contains("\x1b[H\x1b[J"));
-    let plain = Terminal::start(command.env("TERM", "dumb"));
-    plain.expect_text("health HEALTHY");
-    assert!(!plain.raw().contains('\x1b'), "{:?}", plain.raw());
-    cluster.kill("server1");
-    watch.expect_text("DEGRADED");
-    watch.wait_until("the previous output is cleared", |watch| {
-        watch.count("DEGRADED") == 1 && watch.count("HEALTHY") == 0
-    });
-    assert_eq!(watch.count("server2  online"), 1, "{watch:?}");
-    watch.expect_text("server1  Became unreachable.");
-    watch.send_keys("\x03");
-    assert_eq!(watch.wait_for_exit(), Some(0), "{watch:?}");
 }
 
 /// Registers an account and starts its chat on the given server.

@@ -288,9 +288,10 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("client", &["client::core", "protocol", "protocol::wire"]),
     ("client::api", &["client", "client::core", "chat::admission"]),
     ("cli", &[]),
+    ("cli::tty", &[]),
     ("cli::args", &["client::settings"]),
     ("cli::backup", &["cli::args", "cli::commands", "client", "storage::backup", "storage::files"]),
-    ("cli::commands", &["cli::args", "client", "client::core", "chat"]),
+    ("cli::commands", &["cli::args", "cli::tty", "client", "client::core", "chat"]),
     (
         "cli::setup",
         &[
@@ -318,6 +319,7 @@ const LAYERS: &[(&str, &[&str])] = &[
             "cli::commands",
             "cli::setup",
             "cli::status",
+            "cli::tty",
             "chat::authorization",
             "client",
             "client::core",
@@ -326,7 +328,7 @@ const LAYERS: &[(&str, &[&str])] = &[
             "storage::maintenance",
         ],
     ),
-    ("cli::status", &["cli::args", "cli::commands", "client", "protocol", "protocol::wire"]),
+    ("cli::status", &["cli::args", "cli::commands", "cli::tty", "client", "protocol", "protocol::wire"]),
     (
         "cli::benchmark",
         &["cli::args", "cli::status", "cli::commands", "client", "client::core", "protocol", "protocol::wire", "chat"],

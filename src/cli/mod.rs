@@ -7,6 +7,7 @@ pub mod commands;
 mod programs;
 pub mod setup;
 pub mod status;
+mod tty;
 
 pub use programs::syncnet::main as syncnet_main;
 pub use programs::syncnetctl::main as syncnetctl_main;

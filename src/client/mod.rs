@@ -16,7 +16,7 @@ pub(crate) mod operator_codec;
 pub(crate) mod probe;
 pub(crate) mod reachability;
 mod rebalancer;
-mod remembered;
+pub(crate) mod remembered;
 pub(crate) mod resolver;
 pub mod settings;
 pub mod socket;

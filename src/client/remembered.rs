@@ -177,7 +177,7 @@ struct Contents {
 
 /// The user's state directory.
 #[derive(Clone, Debug)]
-pub(super) struct StateDirectory(PathBuf);
+pub(crate) struct StateDirectory(PathBuf);
 
 impl StateDirectory {
     pub fn of(environment: &Environment) -> Option<StateDirectory> {

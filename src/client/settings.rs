@@ -66,6 +66,8 @@ pub struct Settings {
 pub(super) struct Configured {
     pub tls: bool,
     pub key_file: bool,
+    /// Whether `SYNCNET_SERVERS` names any.
+    pub servers_in_environment: bool,
 }
 
 /// The relevant parts of the process environment.
@@ -241,6 +243,7 @@ impl Settings {
         }
         let local = LOCAL_SERVERS.map(str::to_string).to_vec();
         let explicit = !given.servers.is_empty();
+        let servers_in_environment = !from_environment.is_empty();
         let named = [given.servers.clone(), from_environment, raw.servers];
         let named = named.into_iter().find(|servers| !servers.is_empty());
         let (is_local, servers) = (named.is_none(), named.unwrap_or(local));
@@ -258,7 +261,7 @@ impl Settings {
         let tls = tls.map_err(|e| SettingsError(format!("SYNCNET_TLS: {e}")))?;
         let tls = given.tls.clone().or(tls).or(file_tls);
         let key_file = environment.key_file.clone().or(raw.key_file);
-        let configured = Configured { tls: tls.is_some(), key_file: key_file.is_some() };
+        let configured = Configured { tls: tls.is_some(), key_file: key_file.is_some(), servers_in_environment };
         let settings = Settings {
             servers,
             explicit,

@@ -305,6 +305,30 @@ impl Target {
         Ok(self)
     }
 
+    /// Says where the servers' addresses came from, and what to do if none responds.
+    pub(crate) fn advice_if_unreachable(&self) -> String {
+        let check = "check that a server runs there, and that the port is its client port (8000 by default)";
+        match &self.cluster {
+            _ if self.settings.explicit => format!("the address comes from -s; {check}"),
+            _ if self.configured.servers_in_environment => format!("the addresses come from SYNCNET_SERVERS; {check}"),
+            _ if !self.named.is_empty() => format!("the addresses come from client.toml; {check}"),
+            Some(cluster) => format!(
+                "the addresses come from your login to {}; start its servers or, if they have moved, run \
+                 `syncnet login -s HOST:PORT{}`",
+                cluster.title(),
+                if cluster.tls == TlsMode::Off { "" } else { " --tls MODE" }
+            ),
+            None if self.settings.is_local => {
+                "no cluster is set up, so ports 8000 to 8002 of this machine were tried; \
+                 name a server with -s HOST:PORT, or start a trial cluster with `syncnetctl demo`"
+                    .to_string()
+            }
+            None => {
+                format!("the addresses come from {SYSTEM_CONFIG}; check `systemctl status syncnetd` on the servers")
+            }
+        }
+    }
+
     /// Fails if the chosen token or key file belongs to another cluster.
     pub(crate) fn check_credential(&self) -> Result<(), SettingsError> {
         self.refusal.clone().map_or(Ok(()), |text| Err(SettingsError(text)))

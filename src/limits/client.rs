@@ -109,10 +109,8 @@ pub(crate) const CLIENT_HISTORY_PAGE: u32 = 500;
 pub(crate) const CLIENT_HISTORY_PAGES_MAX: usize = 40;
 /// The messages that the terminal shows as context: one, and ten on each side, which fills a small screen.
 pub(crate) const CLIENT_CONTEXT_MESSAGES: u32 = 21;
-/// How long the search for the start of `--last` may keep a following `tail` from showing new messages.
-pub(crate) const CLIENT_LAST_SEARCH_TIMEOUT: Span = Span::from_ms(5000);
-/// How many replaced and deleted messages `tail --last` passes before it explains the delay, which is about a second.
-pub(crate) const CLIENT_LAST_SKIPPED_QUIETLY: u64 = 10_000;
+/// The events that `tail --last` reads at once behind many replaced or deleted messages. It keeps about 200 bytes of each.
+pub(crate) const CLIENT_LAST_SPAN_EVENTS: u64 = 20_000;
 /// Maximum lines that the interactive client buffers for a room that it is still joining. All are sent at once after
 /// the join.
 pub const CLIENT_HELD_TEXTS_MAX: usize = CLIENT_CALLS_MAX;
@@ -123,6 +121,8 @@ pub(crate) const CLIENT_TOKEN_RETRIES: [Span; 2] = [Span::from_ms(300); 2];
 /// Maximum messages per room that the terminal tracks, so that later events and commands can refer to them. This is
 /// several screens.
 pub(crate) const CLIENT_TIMELINE_MESSAGES_MAX: usize = 200;
+/// The latest inbox items among which the chat counts the unread ones for its prompt.
+pub(crate) const CLIENT_UNREAD_ITEMS_MAX: u32 = 100;
 /// Maximum versions tracked per message. Users amend the version that they see, which is a recent one.
 pub(crate) const CLIENT_TIMELINE_VERSIONS_MAX: usize = 64;
 /// Maximum message identities that a client remembers per room, at 24 bytes each. It exceeds the events that it holds back.

@@ -17,6 +17,8 @@ pub(crate) struct Ends {
     head: Vec<u8>,
     /// The last bytes after `head`. Once any were discarded, it has at least `KEPT`.
     tail: Vec<u8>,
+    /// Whether bytes between `head` and `tail` were discarded.
+    is_cut: bool,
 }
 
 impl Ends {
@@ -32,6 +34,7 @@ impl Ends {
         self.tail.extend_from_slice(rest);
         if self.tail.len() > 2 * KEPT {
             self.tail.drain(..self.tail.len() - KEPT);
+            self.is_cut = true;
         }
     }
 
@@ -52,14 +55,26 @@ impl Ends {
         if self.tail.len() < KEPT { [self.head, self.tail].concat() } else { self.tail }
     }
 
-    /// Returns the output as message text. With `repairs`, this never fails: invalid text is cleaned as it is over HTTP,
-    /// and may still have to be cut.
-    pub fn into_text(self, repairs: bool) -> Result<PlainText, InvalidText> {
-        match (self.tail.is_empty(), repairs) {
-            (true, false) => PlainText::read(self.head),
-            (false, false) => Err(InvalidText::TooLong),
-            (true, true) => PlainText::read(self.head.clone()).or_else(|_| Ok(repaired(&[self.head]))),
-            (false, true) => Ok(repaired(&[self.head, self.tail])),
+    /// Returns what was kept of the output, with a mark in place of a discarded middle.
+    pub fn into_bytes(self) -> Vec<u8> {
+        [self.head, if self.is_cut { OMISSION.into() } else { Vec::new() }, self.tail].concat()
+    }
+
+    /// Returns the output as message text. Other encodings and control characters are cleaned as they are over HTTP. Text
+    /// that is too long or binary is rejected, unless it is that of an alert, which may then still have to be cut.
+    pub fn into_text(self, is_alert: bool) -> Result<PlainText, InvalidText> {
+        if !self.tail.is_empty() {
+            return if is_alert { Ok(repaired(&[self.head, self.tail])) } else { Err(InvalidText::TooLong) };
+        }
+        match PlainText::read(self.head.clone()) {
+            Err(_) if is_alert => Ok(repaired(&[self.head])),
+            Err(InvalidText::NotUtf8 | InvalidText::CarriageReturn | InvalidText::Control(_)) => {
+                let text = charset::decode(&self.head);
+                // A repair also removes the indentation, which a text in another encoding keeps.
+                PlainText::read(text.as_bytes().to_vec())
+                    .or_else(|_| PlainText::read(repair(&text).as_bytes().to_vec()))
+            }
+            result => result,
         }
     }
 }

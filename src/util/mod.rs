@@ -27,3 +27,4 @@ pub(crate) mod tcp;
 #[cfg(test)]
 pub(crate) mod test_length;
 pub(crate) mod truncate;
+pub(crate) mod wrap;

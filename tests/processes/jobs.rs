@@ -36,6 +36,10 @@ pub fn write_program(cluster: &Cluster, name: &str, text: &str) {
     sh(cluster, &format!("cp -p program.new {name}")).code(0);
 }
 
+pub fn host() -> String {
+    fs::read_to_string("/proc/sys/kernel/hostname").unwrap().trim().to_string()
+}
+
 /// Returns shell code that waits for a file, or for the end of the test.
 pub fn await_file(name: &str) -> String {
     format!("while [ ! -e {name} ] && [ -e cluster.toml ]; do sleep 0.02; done")
@@ -132,6 +136,7 @@ fn check_reports(cluster: &Cluster, name: &str, code: i32, end: &str) {
     for message in messages() {
         let text = message["text"].as_str().unwrap();
         assert!(text.starts_with(&format!("The job exited with {code}")) && text.contains(end), "{message}");
+        assert!(text.lines().next().unwrap().ends_with(&format!(" on {}.", host())), "{message}");
         assert_eq!(message["priority"], if code == 0 { 3 } else { 4 });
     }
 }
@@ -173,7 +178,7 @@ fn a_signal_reaches_the_job_and_its_death_is_reported() {
     assert_eq!(ended.status.signal(), Some(Signal::TERM.as_raw()), "{ended:?}");
     assert_eq!(
         await_alert(&cluster)["text"],
-        "The job exited with 143. Pinged by ann.\nready\nreloaded\nKilled by SIGTERM."
+        format!("The job exited with 143. Pinged by ann on {}.\nready\nreloaded\nKilled by SIGTERM.", host())
     );
     sh(&cluster, "syncnet send --run --monitor job ops -- true").code(0);
     await_no_alert(&cluster);
@@ -206,7 +211,8 @@ fn a_job_runs_as_it_would_from_a_shell() {
         ("--run ops text -- echo ran", 2, ""),
         ("--run --json ops -- echo ran", 2, ""),
         ("ops -- echo ran", 0, ""),
-        ("ops --run -- echo ran", 0, ""),
+        ("ops --run -- echo ran", 2, ""),
+        ("--quiet ops hello", 2, ""),
     ] {
         assert_eq!(sh(&cluster, &format!("syncnet send {line}")).code(code).stdout, stdout, "{line}");
     }
@@ -231,7 +237,10 @@ fn a_report_has_the_output_that_the_job_logs_through_another_process() {
         "#!/bin/bash\nexec > >(read -r line; sleep 0.05; echo $line)\necho disk full\nexit 1\n",
     );
     sh(&cluster, "syncnet send --run --monitor job --every 1h ops -- ./job").code(1);
-    assert_eq!(await_alert(&cluster)["text"], "The job exited with 1. Pinged by ann.\ndisk full");
+    assert_eq!(
+        await_alert(&cluster)["text"],
+        format!("The job exited with 1. Pinged by ann on {}.\ndisk full", host())
+    );
 }
 
 #[test]
@@ -268,6 +277,53 @@ fn a_schedule_that_cannot_be_set_does_not_cost_a_job_its_alert() {
 }
 
 #[test]
+fn a_failed_job_opens_an_alert_even_without_its_monitor() {
+    let cluster = server();
+    for (options, cause) in [
+        // The room does not exist at first.
+        ("--monitor dump", "add --every"),
+        ("--monitor dump", "add --every"),
+        ("--monitor dump --every 1s", "between 10 seconds and 366 days"),
+        ("--monitor dump --schedule @daily --tz Berlin", "unknown time zone"),
+        ("--monitor 'no name' --every 1h", "name"),
+    ] {
+        let line = format!("syncnet send --run {options} ops -- sh -c");
+        let stderr = sh(&cluster, &format!("{line} 'echo no space; exit 7'")).code(7).stderr;
+        assert_eq!(stderr.matches("got no ping").count(), 1, "{stderr}");
+        let text = await_alert(&cluster)["text"].as_str().unwrap().to_string();
+        assert!([cause, "exited with 7", &host()].iter().all(|part| text.contains(part)), "{text}");
+        sh(&cluster, &format!("{line} true")).code(0);
+        await_no_alert(&cluster);
+    }
+    // The user corrects the command after the failure.
+    sh(&cluster, "syncnet send --run --monitor dump ops -- false").code(1);
+    await_alert(&cluster);
+    let corrected = "syncnet send --run --monitor dump --every 1h ops -- true";
+    assert_eq!(sh(&cluster, corrected).code(0).stderr, "");
+    await_no_alert(&cluster);
+    let last = || cluster.messages("server1", "ops").numbers("seq").pop();
+    let resolution = last();
+    sh(&cluster, corrected).code(0);
+    assert_eq!(last(), resolution, "a ping posts no message");
+}
+
+#[test]
+fn a_quiet_job_prints_its_output_only_if_it_fails() {
+    let cluster = server();
+    sh(&cluster, "syncnet send ops hello").code(0);
+    let job =
+        |end: &str| sh(&cluster, &format!("syncnet send --run --quiet ops -- sh -c 'echo out; echo err >&2; {end}'"));
+    for (end, code, stdout, stderr) in [("true", 0, "", ""), ("exit 3", 3, "out\n", "err\n")] {
+        let ended = job(end).code(code);
+        assert_eq!((&*ended.stdout, &*ended.stderr), (stdout, stderr));
+    }
+    let long = job("seq 1000000; false").code(1).stdout;
+    assert!(
+        long.starts_with("out\n1\n") && long.contains("[…]") && long.ends_with("\n1000000\n") && long.len() < 4 << 20
+    );
+}
+
+#[test]
 fn a_ping_neither_takes_a_command_for_text_nor_ends_its_producer() {
     let cluster = server();
     let ping = "syncnet send --monitor job --every 1h";
@@ -291,8 +347,12 @@ fn a_ping_neither_takes_a_command_for_text_nor_ends_its_producer() {
             cluster.path(&format!("{program}.done")).exists() && piped.stderr.contains("exit code is unknown"),
             "{piped:?}"
         );
-        let looped = script(&format!("seq 3 | while read -r n; do {ping} ops; echo $n; done"));
-        assert_eq!((&*looped.stdout, &*looped.stderr), ("1\n2\n3\n", ""));
+        for (n, wrapper) in ["", "timeout 60", "flock lock timeout 60"].into_iter().enumerate() {
+            script(&format!("{{ sleep 0.3; seq 100000 && touch {program}{n}; }} | {wrapper} {ping} ops"));
+            assert!(cluster.path(&format!("{program}{n}")).exists(), "the job was cut off behind {wrapper:?}");
+            let looped = script(&format!("seq 3 | while read -r n; do {wrapper} {ping} ops; echo $n; done"));
+            assert_eq!((&*looped.stdout, &*looped.stderr), ("1\n2\n3\n", ""));
+        }
     }
     // Like ssh, this process keeps the pipe open.
     let mut held = cluster.spawn_syncnet(&["send", "--monitor", "job", "ops"]);

@@ -206,7 +206,7 @@ fn a_resolution_stays_apart_from_the_next_incident_when_its_alert_has_expired() 
     expire_alpha(&cluster);
     assert_eq!(page(&mut ann)["history"]["replies"], json!([[3, [2, 4]], [5, [6]]]));
     for (seq, expected) in [("3", &TEXTS[1..4]), ("5", &TEXTS[4..])] {
-        let thread = syncnet(&cluster, &["tail", "--thread", seq, "lobby"]).code(0);
+        let thread = cluster.syncnet(&["tail", "--thread", seq, "lobby"], "").code(0);
         assert_eq!((&texts(&thread.stdout)[..], &*thread.stderr), (expected, ""));
     }
 }

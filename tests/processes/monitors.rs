@@ -237,7 +237,8 @@ fn send_pings_through_a_failover() {
     cluster.kill("server3");
     let output = format!("{}the end\n", "line\n".repeat(100_000));
     send(&cluster, &["--exit-code", "2", "--multiline"], &output).code(0);
-    assert!(await_alert(&cluster)["text"].as_str().unwrap().starts_with("The job exited with 2. Pinged by ann.\n…"));
+    let start = format!("The job exited with 2. Pinged by ann on {}.\n…", super::jobs::host());
+    assert!(await_alert(&cluster)["text"].as_str().unwrap().starts_with(&start));
     assert!(cluster.messages("server1", "ops").texts("text")[1].ends_with("line\nthe end"));
     send(&cluster, &["--exit-code", "0"], "").code(0);
     await_no_alert(&cluster);

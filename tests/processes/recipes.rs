@@ -117,7 +117,7 @@ fn the_monitors_page_works_under_cron() {
     cron(&cluster, &format!("{} || [ $? = 3 ]", reports[0]));
     assert_eq!(
         super::monitors::await_alert(&cluster)["text"],
-        "The job exited with 3. Pinged by cron [bot] of bob.\ndisk full"
+        format!("The job exited with 3. Pinged by cron [bot] of bob on {}.\ndisk full", super::jobs::host())
     );
     changes.iter().for_each(|script| drop(cron(&cluster, script)));
     assert_eq!(list(&cluster, "monitors", "").len(), 1);

@@ -52,6 +52,7 @@ fn text_stays_text_and_mistakes_are_reported() {
     let syncnet = |line: &str, stdin: &str| cluster.syncnet(&line.split(' ').collect::<Vec<_>>(), stdin);
     for (line, text, hint) in [
         ("send ops full --priority 5", "full --priority 5", "--priority is sent as text"),
+        ("send ops -p 5 leak", "-p 5 leak", "-p is sent as text"),
         ("send ops --title=x", "--title=x", "--title is sent as text"),
         ("send ops --multiline", "--multiline", "--multiline is sent as text"),
         ("send ops -", "-", "to send stdin, omit it"),
@@ -64,6 +65,7 @@ fn text_stays_text_and_mistakes_are_reported() {
     }
     for (line, stdin, code, cause) in [
         ("send --priority 6 ops x", "", 2, "use 1 to 5"),
+        ("send ops --replace db9 -p 5 full", "", 2, "would close the alert"),
         ("send --priority= ops x", "", 2, "use 1 to 5"),
         ("send --to bob --title x", "", 2, "must precede --to"),
         ("send --multiline ops x", "", 2, "takes no TEXT"),
@@ -75,15 +77,26 @@ fn text_stays_text_and_mistakes_are_reported() {
         let sent = syncnet(line, stdin).code(code);
         assert!(sent.stderr.contains(cause), "{sent:?}");
     }
-    assert_eq!(cluster.messages("server1", "ops").json().len(), 6);
+    assert_eq!(cluster.messages("server1", "ops").json().len(), 7);
     assert!(cluster.syncnet(&["send", "disk is full"], "").code(0).stderr.contains("the first argument is the room"));
     assert_eq!(syncnet("send --priority 5 ops", "a\nb\nc\n").code(0).stderr.matches("--multiline").count(), 1);
 }
 
 #[test]
+fn a_pipe_accepts_progress_bars_and_latin_1() {
+    let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
+    for options in ["", "--multiline"] {
+        for (input, text) in [(r"10%%\rfatal: early EOF\n", "10%\nfatal: early EOF"), (r"M\374ller\n", "Müller")] {
+            super::jobs::sh(&cluster, &format!("printf '{input}' | syncnet send {options} ops")).code(0);
+            assert_eq!(last_message(&cluster)[1], text);
+        }
+    }
+}
+
+#[test]
 fn the_last_messages_are_the_end_of_the_whole_history() {
     let cluster = Cluster::start(Options::default());
-    for (key, updates) in [("a", 3), ("b", 250), ("a", 12)] {
+    for (key, updates) in [("a", 3), ("b", 21_000), ("a", 12)] {
         cluster.syncnet(&["send", "ops"], "one\ntwo\n").code(0);
         cluster.syncnet(&["send", "--replace", key, "ops"], &"update\n".repeat(updates)).code(0);
     }

@@ -67,6 +67,29 @@ impl Checkout {
     pub fn command(&self, words: &[&str]) -> Command {
         let mut command = isolated("unshare");
         command.args(["-rnpf", "--mount-proc", "--kill-child", "sh", "-c", ENTER, "sh"]).args(words);
+        self.with_environment(command)
+    }
+
+    /// Returns a command that runs a shell line in the namespaces of the running [`Checkout::command`] with this process ID.
+    pub fn beside(&self, process: u32, line: &str) -> Command {
+        let mut command = isolated("nsenter");
+        let processes = format!("--pid=/proc/{process}/ns/pid_for_children");
+        command.args([
+            "-t",
+            &process.to_string(),
+            "-U",
+            "-n",
+            "-m",
+            "--preserve-credentials",
+            &processes,
+            "bash",
+            "-c",
+            line,
+        ]);
+        self.with_environment(command)
+    }
+
+    fn with_environment(&self, mut command: Command) -> Command {
         let path = format!("{}:{}", self.root.join("tools").display(), std::env::var("PATH").expect("a PATH"));
         command.current_dir(&self.root).env("PATH", path).env("PROGRAMS", current_build()).env("USER", "ann");
         command.env("HOME", self.root.join("home")).env("TMPDIR", self.root.join("tmp"));

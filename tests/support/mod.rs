@@ -19,7 +19,6 @@ pub mod receiver;
 pub mod recorder;
 pub mod relay;
 pub mod run;
-pub mod screen;
 pub mod skip;
 pub mod terminal;
 pub mod watch;

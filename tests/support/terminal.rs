@@ -1,12 +1,13 @@
-//! Runs a program on its own controlling pseudo-terminal, so that Ctrl-C can raise a signal. A thread drains the
-//! output, so the program never blocks on the test.
+//! Runs a program on its own controlling pseudo-terminal, so that Ctrl-C can raise a signal. A thread feeds the output to
+//! a terminal emulator, so the program never blocks on the test.
 
 use std::ffi::OsStr;
 use std::fs::{File, OpenOptions};
 use std::io::{Read, Write};
+use std::os::fd::AsFd;
 use std::os::unix::ffi::OsStrExt;
 use std::process::{Child, Command};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
@@ -15,18 +16,31 @@ use rustix::termios::{Winsize, tcsetwinsize};
 use super::TIMEOUT;
 use super::environment::isolated;
 use super::run::last_lines;
-use super::screen::{COLUMNS, ROWS, Screen};
 
-/// The prefix of the chat prompt.
-const PROMPT: &str = ">";
+#[derive(Clone, Copy, Debug)]
+pub struct Size {
+    pub columns: u16,
+    pub rows: u16,
+}
+
+/// The default size, at which few lines wrap.
+pub const WIDE: Size = Size { columns: 200, rows: 50 };
+pub const STANDARD: Size = Size { columns: 80, rows: 24 };
+pub const SMALL: Size = Size { columns: 44, rows: 12 };
+
+impl Size {
+    fn apply(self, terminal: impl AsFd) {
+        let size = Winsize { ws_row: self.rows, ws_col: self.columns, ws_xpixel: 0, ws_ypixel: 0 };
+        tcsetwinsize(terminal, size).expect("a usable pseudo-terminal");
+    }
+}
 
 /// The program's output so far.
-#[derive(Default)]
 struct Captured {
     raw: Vec<u8>,
-    /// Number of bytes of `raw` passed to the screen. The rest is an incomplete UTF-8 character.
+    /// Number of bytes of `raw` passed to the emulator. The rest is an incomplete UTF-8 character.
     shown: usize,
-    screen: Screen,
+    emulator: avt::Terminal,
 }
 
 impl Captured {
@@ -38,7 +52,7 @@ impl Captured {
             Err(error) if error.error_len().is_none() => error.valid_up_to(),
             Err(_) => new.len(),
         };
-        self.screen.write(&String::from_utf8_lossy(&new[..complete]));
+        self.emulator.feed(&*String::from_utf8_lossy(&new[..complete]));
         self.shown += complete;
     }
 }
@@ -53,13 +67,12 @@ pub struct Terminal {
 
 /// Starts a program on a new terminal. Dropping the returned file closes the terminal.
 #[track_caller]
-pub fn spawn_on_terminal(program: &Command) -> (Child, File) {
+pub fn spawn_on_terminal(program: &Command, size: Size) -> (Child, File) {
     let flags = OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC;
     let master = openpt(flags).expect("the system has pseudo-terminals");
     grantpt(&master).expect("a usable pseudo-terminal");
     unlockpt(&master).expect("a usable pseudo-terminal");
-    let size = Winsize { ws_row: ROWS, ws_col: COLUMNS, ws_xpixel: 0, ws_ypixel: 0 };
-    tcsetwinsize(&master, size).expect("a usable pseudo-terminal");
+    size.apply(&master);
     let name = ptsname(&master, Vec::new()).expect("a usable pseudo-terminal");
     use std::os::unix::fs::OpenOptionsExt;
     let slave = OpenOptions::new()
@@ -89,10 +102,17 @@ impl Terminal {
     /// Starts a program on a new terminal.
     #[track_caller]
     pub fn start(program: &Command) -> Terminal {
+        Terminal::with_size(program, WIDE)
+    }
+
+    #[track_caller]
+    pub fn with_size(program: &Command, size: Size) -> Terminal {
         let shown = format!("{program:?}");
-        let (child, keyboard) = spawn_on_terminal(program);
+        let (child, keyboard) = spawn_on_terminal(program, size);
         let mut from = keyboard.try_clone().expect("a free file descriptor");
-        let captured = Arc::new(Mutex::new(Captured::default()));
+        let emulator =
+            avt::Terminal::with_scrollback(size.columns.into(), size.rows.into(), None).expect("a valid size");
+        let captured = Arc::new(Mutex::new(Captured { raw: Vec::new(), shown: 0, emulator }));
         let shared = Arc::clone(&captured);
         // The thread exits when the program does.
         std::thread::spawn(move || {
@@ -109,13 +129,38 @@ impl Terminal {
         self.keyboard.write_all(send_keys.as_ref()).expect("write to the terminal");
     }
 
-    /// Returns all output, including escape sequences.
-    pub fn raw(&self) -> String {
-        String::from_utf8_lossy(&self.captured.lock().expect("an unpoisoned lock").raw).into_owned()
+    /// Changes the size of the window. Like most terminals, the emulator wraps long rows anew.
+    pub fn resize(&self, size: Size) {
+        let mut captured = self.captured();
+        captured.emulator.resize(size.columns.into(), size.rows.into());
+        size.apply(&self.keyboard);
     }
 
+    fn captured(&self) -> MutexGuard<'_, Captured> {
+        self.captured.lock().expect("an unpoisoned lock")
+    }
+
+    /// Returns all output, including escape sequences.
+    pub fn raw(&self) -> String {
+        String::from_utf8_lossy(&self.captured().raw).into_owned()
+    }
+
+    /// Returns the lines of the scrollback and the screen. Rows that the terminal has wrapped count as one.
     pub fn rows(&self) -> Vec<String> {
-        self.captured.lock().expect("an unpoisoned lock").screen.rows()
+        let mut rows =
+            Vec::from_iter(self.captured().emulator.screen().text().iter().map(|row| row.trim_end().to_string()));
+        rows.truncate(rows.iter().rposition(|row| !row.is_empty()).map_or(0, |last| last + 1));
+        rows
+    }
+
+    /// Returns the rows that the user sees.
+    pub fn screen(&self) -> Vec<String> {
+        self.captured().emulator.screen().visible_rows().map(|row| row.text().trim_end().to_string()).collect()
+    }
+
+    /// Returns how often the bell has rung.
+    pub fn bells(&self) -> usize {
+        self.captured().raw.iter().filter(|byte| **byte == 0x07).count()
     }
 
     /// Counts the rows that contain `text`.
@@ -123,8 +168,15 @@ impl Terminal {
         self.rows().iter().filter(|row| row.contains(text)).count()
     }
 
-    fn cursor_row(&self) -> String {
-        self.captured.lock().expect("an unpoisoned lock").screen.cursor_row()
+    pub fn cursor_row(&self) -> String {
+        let emulator = &self.captured().emulator;
+        let row = emulator.cursor().position().and_then(|(_, row)| emulator.screen().row(row));
+        row.map(|row| row.text().trim_end().to_string()).unwrap_or_default()
+    }
+
+    /// Returns what follows the chat's prompt in the cursor's row.
+    fn input(&self) -> Option<String> {
+        self.cursor_row().split_once('>').map(|(_, input)| input.strip_prefix(' ').unwrap_or(input).to_string())
     }
 
     /// Waits until a condition holds.
@@ -145,17 +197,22 @@ impl Terminal {
         rows.into_iter().rfind(|row| row.contains(text)).unwrap_or_default()
     }
 
+    pub fn id(&self) -> u32 {
+        self.child.id()
+    }
+
     /// Waits until the input line is exactly `text`.
     #[track_caller]
     pub fn expect_prompt(&self, text: &str) {
-        let row = format!("{PROMPT} {text}");
-        self.wait_until(&format!("{row:?} is the prompt"), |terminal| terminal.cursor_row() == row.trim_end());
+        self.wait_until(&format!("{text:?} is the input"), |terminal| {
+            terminal.input().as_deref() == Some(text.trim_end())
+        });
     }
 
     /// Appends to the input line without pressing Enter, and waits for the echo.
     #[track_caller]
     pub fn type_text(&mut self, text: &str) {
-        self.wait_until("the prompt appears", |terminal| terminal.cursor_row().starts_with(PROMPT));
+        self.wait_until("the prompt appears", |terminal| terminal.input().is_some());
         self.send_keys(text);
         self.wait_until(&format!("{text:?} appears at the prompt"), |terminal| {
             terminal.cursor_row().ends_with(text.trim_end())

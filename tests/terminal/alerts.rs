@@ -1,18 +1,9 @@
 //! Tests alerts, the inbox and notification settings in the chat and in `tail --inbox`.
 
-use std::process::Command;
-
-use super::{member, register, start_chat};
+use super::{as_user, member, register, start_chat};
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::{run, spawn};
 use crate::support::wait_until;
-
-/// Returns a `syncnet` command that uses the key of `name`.
-fn as_user(cluster: &Cluster, name: &str, args: &[&str]) -> Command {
-    let mut command = cluster.command("syncnet", args);
-    command.env("SYNCNET_USER", name).env("SYNCNET_KEY_FILE", cluster.path(&format!("{name}.key")));
-    command
-}
 
 /// Posts a message that replaces the earlier one with the same title.
 fn publish(cluster: &Cluster, room: &str, title: &str, query: &str) {
@@ -35,7 +26,7 @@ fn alerts_of_other_rooms_are_announced_listed_and_handled() {
     }
     publish(&cluster, "prod", "DiskFull", "priority=4&message=db1");
     publish(&cluster, "staging", "DiskSlow", "priority=5&message=db2");
-    ann.expect_text("[staging] alert from web: DiskSlow: db2");
+    ann.expect_text("[staging] alert from web: !! DiskSlow: db2");
     ann.enter("/alerts");
     assert!(ann.expect_text("[prod] (firing) ! DiskFull: db1").starts_with("  1. "));
     ann.enter("/take 1");
@@ -56,10 +47,10 @@ fn alerts_of_other_rooms_are_announced_listed_and_handled() {
 
     bob.enter("/join staging");
     bob.enter("/escalate 1s @ann");
-    ann.expect_text("[staging] escalation from web: @ann no one has taken this alert for 1s: DiskSlow");
+    ann.expect_text("[staging] escalation from web: !! @ann no one has taken this alert for 1s: DiskSlow");
     bob.enter("/escalate");
     bob.wait_until("the setting is shown", |bob| bob.count("alerts in staging escalate to ann if no one") == 2);
-    assert_eq!([ann.count("alert from web: DiskSlow"), ann.count("escalation from")], [1, 1], "{ann:?}");
+    assert_eq!([ann.count("alert from web: !! DiskSlow"), ann.count("escalation from")], [1, 1], "{ann:?}");
 
     bob.enter("/notify muted");
     bob.expect_text("notification level of staging: muted");
@@ -105,7 +96,7 @@ fn each_inbox_item_is_shown_once_when_the_leader_dies() {
     chat.enter("/inbox");
     chat.wait_until("the inbox is listed", |chat| chat.count("(unread) ") == 20);
     let announced =
-        |text: &str| chat.rows().iter().filter(|row| row.ends_with(text) && !row.contains("(unread)")).count();
+        |text: &str| chat.rows().iter().filter(|row| row.contains(text) && !row.contains("(unread)")).count();
     assert!(texts.iter().map(String::as_str).chain(["the last"]).all(|text| announced(text) == 1), "{chat:?}");
 
     let read = |args: &[&str]| {
@@ -118,7 +109,7 @@ fn each_inbox_item_is_shown_once_when_the_leader_dies() {
 
     // A server without a quorum still lists the alerts that it knows.
     publish(&cluster, "ops", "DiskFull", "priority=4&message=db1");
-    chat.expect_text("alert from web: DiskFull");
+    chat.expect_text("alert from web: ! DiskFull");
     cluster.kill("server2");
     chat.expect_text("no reachable server has a quorum");
     chat.enter("/alerts");

@@ -5,7 +5,7 @@ use syncnet::limits;
 use super::member;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::run;
-use crate::support::screen::COLUMNS;
+use crate::support::terminal::WIDE;
 
 /// No page of the room list is longer.
 const PAGE_ROOMS_MAX: usize =
@@ -72,7 +72,7 @@ fn tail_finds_a_conversation_beyond_the_first_page_of_rooms() {
 fn a_wrapped_message_keeps_its_words_and_is_updated_in_place() {
     let cluster = Cluster::start(Options::default());
     let ann = member(&cluster, "ann", "server1");
-    let words = usize::from(COLUMNS) / 4;
+    let words = usize::from(WIDE.columns) / 4;
     for (word, end) in [("deploying ", "started"), ("deployed ", "finished")] {
         cluster.syncnet(&["send", "-u", "ci", "--replace", "k", "lobby", &(word.repeat(words) + end)], "").code(0);
         assert!(ann.expect_text(end).starts_with(&format!("         {word}")), "{ann:?}");

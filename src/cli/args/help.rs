@@ -1,6 +1,18 @@
 //! Renders `--help`. Headings and examples are listed here, because the released [`Table`] cannot gain a field.
 
+use std::io::IsTerminal;
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use super::{Opt, Table};
+use crate::util::wrap::wrap_line;
+
+const COLUMNS: usize = 80;
+/// The rows of a screen, without that of the shell's next prompt.
+const ROWS: usize = 23;
+/// How many usage lines the short help of a command with examples has.
+const SHORT_USAGES: usize = 2;
+
+static IS_SHORT: AtomicBool = AtomicBool::new(false);
 
 /// A command, and the heading that precedes one of its subcommands or options.
 const HEADINGS: &[(&str, &str, &str)] = &[
@@ -32,7 +44,7 @@ const EXAMPLES: &[(&str, &str)] = &[
     ("syncnet send", "--tee builds < build.log"),
     ("syncnet send", "--replace disk -p 5 -t 'db1 is full' ops ''"),
     ("syncnet send", "--replace disk --tag resolved ops ''"),
-    ("syncnet send", "--run --monitor backup --every 24h ops -- backup.sh"),
+    ("syncnet send", "--run --quiet --monitor backup --every 24h ops -- backup.sh"),
     ("syncnet tail", "--last 100 --no-follow ops"),
     ("syncnet tail", "--since 02:10 --until 04:00 --markdown ops"),
     ("syncnet search", "disk in:ops after:2h"),
@@ -48,23 +60,100 @@ const EXAMPLES: &[(&str, &str)] = &[
     ("syncnetctl test-endpoint", "sms +15550100"),
 ];
 
-pub(super) fn render(table: &Table) -> String {
-    let mut text = format!("{}: {}\n", table.name, table.summary);
-    for (n, usage) in table.usage.iter().enumerate() {
-        let lead = if n == 0 { "\nUsage: " } else { "       " };
-        text += &format!("{lead}{} {usage}\n", table.name);
-    }
-    let commands = table.subcommands.iter().map(|(name, what)| (name.to_string(), name.to_string(), *what));
-    text += &list(table, "Commands", commands.collect());
-    text +=
-        &list(table, "Options", table.all_options().map(|it| (format!("--{}", it.long), label(it), it.help)).collect());
-    for (n, (name, arguments)) in EXAMPLES.iter().filter(|(name, _)| *name == table.name).enumerate() {
-        text += &format!("{}  {name} {arguments}\n", if n == 0 { "\nExamples:\n" } else { "" });
-    }
-    if !table.notes.is_empty() {
-        text += &format!("\n{}\n", table.notes);
+/// Makes `--help` fit one screen if a person reads it. A program that reads it gets all of it.
+pub(crate) fn shorten_on_a_terminal() {
+    IS_SHORT.store(std::io::stdout().is_terminal(), Ordering::Relaxed);
+}
+
+pub(super) fn for_reader(table: &Table, wants_all: bool) -> String {
+    if wants_all || !IS_SHORT.load(Ordering::Relaxed) { complete(table) } else { short(table) }
+}
+
+pub(super) fn complete(table: &Table) -> String {
+    header(table, table.usage) + &described(&entries(table)) + &examples(table) + &notes(table)
+}
+
+/// Returns the most detailed help that fits one screen. Entries that have no space for a description are only named.
+fn short(table: &Table) -> String {
+    let (entries, examples) = (entries(table), examples(table));
+    let usages = table.usage.get(..SHORT_USAGES).filter(|_| !examples.is_empty()).unwrap_or(table.usage);
+    let footer = format!("\nMore: {} --help all\n", table.name);
+    let with = |count: usize, notes: &str| {
+        let (first, rest) = entries.split_at(count);
+        format!("{}{}{}{examples}{notes}{footer}", header(table, usages), described(first), named(rest, first.last()))
+    };
+    // The notes matter less than the command's own entries, and more than those that all commands share.
+    let own = if table.subcommands.is_empty() {
+        table.options.first().map_or(0, |it| it.len())
+    } else {
+        table.subcommands.len()
+    };
+    // A group with a heading of its own is either described or named, so that the heading appears once.
+    let splits_group = |count: usize| {
+        matches!(entries.get(count.wrapping_sub(1)..=count), Some([last, next])
+            if last.heading == next.heading && HEADINGS.iter().any(|(.., own)| *own == next.heading))
+    };
+    let counts = |least: usize| (least..=entries.len()).rev().filter(|count| !splits_group(*count));
+    let with_notes = counts(own).map(|count| with(count, &notes(table)));
+    let without_notes = counts(0).map(|count| with(count, ""));
+    let mut versions = [complete(table)].into_iter().chain(with_notes).chain(without_notes);
+    versions.find(|text| text.lines().count() <= ROWS).unwrap_or_else(|| with(0, ""))
+}
+
+fn header(table: &Table, usages: &[&str]) -> String {
+    let mut text = wrap_line(&format!("{}: {}", table.name, table.summary), COLUMNS, "  ") + "\n\n";
+    for (n, usage) in usages.iter().enumerate() {
+        let lead = if n == 0 { "Usage: " } else { "       " };
+        text += &(wrap_line(&format!("{lead}{} {usage}", table.name), COLUMNS, "         ") + "\n");
     }
     text
+}
+
+fn examples(table: &Table) -> String {
+    let own = EXAMPLES.iter().filter(|(name, _)| *name == table.name);
+    let lines = String::from_iter(own.map(|(name, arguments)| format!("  {name} {arguments}\n")));
+    if lines.is_empty() { lines } else { format!("\nExamples:\n{lines}") }
+}
+
+/// Wraps the notes anew. A line that ends in a word or a comma continues on the next one.
+fn notes(table: &Table) -> String {
+    let ending = |line: &str| if line.ends_with(['.', ':', '}']) { "\n" } else { " " };
+    let paragraphs = String::from_iter(table.notes.lines().flat_map(|line| [line, ending(line)]));
+    let text = String::from_iter(paragraphs.lines().map(|line| wrap_line(line, COLUMNS, "  ") + "\n"));
+    if text.is_empty() { text } else { format!("\n{text}") }
+}
+
+/// A subcommand or an option.
+struct Entry {
+    heading: &'static str,
+    name: String,
+    label: String,
+    description: &'static str,
+}
+
+fn entries(table: &Table) -> Vec<Entry> {
+    let commands = table.subcommands.iter().map(|(name, description)| Entry {
+        heading: "Commands",
+        name: name.to_string(),
+        label: name.to_string(),
+        description,
+    });
+    let options = table.all_options().map(|option| Entry {
+        heading: "Options",
+        name: format!("--{}", option.long),
+        label: label(option),
+        description: option.help,
+    });
+    let mut entries = Vec::from_iter(commands.chain(options));
+    for list in entries.chunk_by_mut(|one, other| one.heading == other.heading) {
+        let mut heading = None;
+        for entry in list {
+            let own = HEADINGS.iter().find(|(command, first, _)| *command == table.name && *first == entry.name);
+            heading = own.map(|(_, _, heading)| *heading).or(heading);
+            entry.heading = heading.unwrap_or(entry.heading);
+        }
+    }
+    entries
 }
 
 fn label(opt: &Opt) -> String {
@@ -73,18 +162,31 @@ fn label(opt: &Opt) -> String {
     format!("{short}--{}{value}", opt.long)
 }
 
-/// Formats entries of a name, a label and a description. The first heading defaults to `title`.
-fn list(table: &Table, title: &str, entries: Vec<(String, String, &str)>) -> String {
-    let width = entries.iter().map(|(_, label, _)| label.len()).max().unwrap_or(0);
+fn described(entries: &[Entry]) -> String {
     let mut text = String::new();
-    for (name, label, description) in entries {
-        let heading = HEADINGS.iter().find(|(command, first, _)| *command == table.name && *first == name);
-        if let Some(heading) = heading.map(|(_, _, heading)| *heading).or(text.is_empty().then_some(title)) {
-            text += &format!("\n{heading}:\n");
+    for group in entries.chunk_by(|one, other| one.heading == other.heading) {
+        let width = group.iter().map(|entry| entry.label.len()).max().unwrap_or(0);
+        text.extend(group.first().map(|entry| format!("\n{}:\n", entry.heading)));
+        for Entry { label, description, .. } in group {
+            text += &(wrap_line(&format!("  {label:width$}  {description}"), COLUMNS, &" ".repeat(width + 4)) + "\n");
         }
-        text += &format!("  {label:width$}  {description}\n");
     }
     text
+}
+
+/// Lists the names of the entries that follow the last `described` one.
+fn named(entries: &[Entry], described: Option<&Entry>) -> String {
+    let line = |group: &[Entry]| {
+        let names = Vec::from_iter(group.iter().map(|entry| entry.name.as_str())).join(", ");
+        let heading = group.first().map_or("", |entry| entry.heading);
+        let text = match described.is_some_and(|last| last.heading == heading) {
+            true => format!("Other {}: {names}", heading.to_lowercase()),
+            false => format!("{heading}: {names}"),
+        };
+        wrap_line(&text, COLUMNS, "  ") + "\n"
+    };
+    let text = String::from_iter(entries.chunk_by(|one, other| one.heading == other.heading).map(line));
+    if text.is_empty() { text } else { format!("\n{text}") }
 }
 
 #[cfg(test)]
@@ -102,6 +204,15 @@ mod tests {
     fn every_heading_is_shown() {
         for (command, _, heading) in HEADINGS {
             assert!(help_of(command).contains(&format!("\n{heading}:\n")), "{command}: {heading}");
+        }
+    }
+
+    #[test]
+    fn the_short_help_fits_a_screen_and_names_every_command_and_option() {
+        for table in PROGRAMS.into_iter().flatten() {
+            let text = short(table);
+            assert!(text.lines().count() <= ROWS && text.lines().all(|line| line.chars().count() <= COLUMNS), "{text}");
+            assert!(entries(table).iter().all(|entry| text.contains(&entry.name)), "{text}");
         }
     }
 

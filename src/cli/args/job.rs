@@ -13,7 +13,7 @@ const EXCLUDED: [&str; 7] = ["exit-code", "start", "multiline", "file", "tee", "
 /// Removes the command from the positional arguments, and returns it. Returns `None` without `--run`.
 pub(super) fn take_command(table: &Table, matches: &mut Matches) -> Result<Option<Vec<OsString>>, UsageError> {
     if !matches.flag("run") {
-        return Ok(None);
+        return if matches.flag("quiet") { Err(table.usage_error("--quiet requires --run")) } else { Ok(None) };
     }
     if let Some(other) = EXCLUDED.into_iter().find(|name| matches.flag(name)) {
         return Err(table.usage_error(format!("--run cannot be used with --{other}")));

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStrExt;
 
-use super::{LEADING_OPTIONS, Matches, Table, UsageError};
+use super::{Matches, Table, UsageError};
 use crate::limits;
 use crate::model::{Notice, Ping, RESOLVED_TAG, decoration, with_reply_tag};
 use crate::types::Seq;
@@ -28,6 +28,8 @@ pub(crate) struct MessageOptions {
     pub is_tee: bool,
     /// The command to run and report.
     pub job: Option<Vec<OsString>>,
+    /// Whether to print the job's output only if it fails.
+    pub is_quiet: bool,
     /// Whether the ping is the result of `--exit-code`.
     pub has_exit_code: bool,
     /// The ping to send instead of messages.
@@ -53,13 +55,9 @@ impl MessageOptions {
             return Err(table.usage_error("--tee and --json both write to stdout; use one of them"));
         }
         let template = parse_template(table, matches, parent)?;
-        let mut hints: Vec<String> = matches.dashed_text.iter().filter_map(misplaced_option).collect();
+        let mut hints = super::late_options::check(table, matches)?;
         let ping = super::ping::parse(table, matches, &mut hints)?;
         let has_exit_code = matches.flag("exit-code");
-        // As text, `--exit-code 1` would report a failed job as a success.
-        if ping.is_some() && matches.dashed_text.iter().any(|word| misplaced_option(word).is_some()) {
-            return Err(table.usage_error("with --monitor, all options must precede ROOM"));
-        }
         if ping.is_some() && !has_exit_code && text.iter().any(|word| !word.is_empty()) {
             if super::job::text_is_command(matches) {
                 return Err(
@@ -78,14 +76,21 @@ impl MessageOptions {
         if matches.last("replace").is_some_and(|key| key.len() > limits::NOTICE_KEY_BYTES_MAX) {
             hints.push(format!("the --replace KEY is longer than {} bytes", limits::NOTICE_KEY_BYTES_MAX));
         }
-        let has_priority = matches.flag("priority");
-        let options =
-            MessageOptions { template, has_priority, parent, is_multiline, is_tee, job, has_exit_code, ping, hints };
         // The text is often a command's output.
-        if options.is_alert() || options.ping.is_some() {
-            matches.positional.iter_mut().for_each(|word| *word = decode(word).into());
-        }
-        Ok(options)
+        let rooms = matches.positional.len() - text.len();
+        matches.positional.iter_mut().skip(rooms).for_each(|word| *word = decode(word).into());
+        Ok(MessageOptions {
+            template,
+            has_priority: matches.flag("priority"),
+            parent,
+            is_multiline,
+            is_tee,
+            job,
+            is_quiet: matches.flag("quiet"),
+            has_exit_code,
+            ping,
+            hints,
+        })
     }
 
     pub fn has_title(&self) -> bool {
@@ -166,12 +171,4 @@ fn parse_template(table: &Table, matches: &Matches, parent: Option<Seq>) -> Resu
     let tags = lists.split(',').map(str::trim).filter(|tag| !tag.is_empty()).collect::<Vec<_>>().join(",");
     let tags = with_reply_tag(parent, decoration::tags(&tags, &mut text)).into();
     Ok(Notice { title, text: text.into(), link: link.into(), tags, priority, ..Notice::default() })
-}
-
-fn misplaced_option(word: &OsString) -> Option<String> {
-    let name = word.to_str()?.strip_prefix("--")?.split([' ', '=']).next()?;
-    let purpose = if name == "file" { "to attach a file" } else { "to apply it" };
-    LEADING_OPTIONS
-        .contains(&name)
-        .then(|| format!("--{name} is sent as text here; {purpose}, put the option before ROOM"))
 }

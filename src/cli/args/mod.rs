@@ -7,9 +7,11 @@ pub mod backup;
 pub mod bench;
 mod completions;
 pub(crate) mod endpoint;
-mod help;
+pub(crate) mod help;
 pub(crate) mod identity;
+mod ignored;
 mod job;
+mod late_options;
 pub mod member;
 pub(crate) mod message;
 pub(crate) mod ownership;
@@ -104,6 +106,7 @@ const LEADING_OPTIONS: &[&str] = &[
     "exit-code",
     "start",
     "run",
+    "quiet",
     "tee",
 ];
 
@@ -118,8 +121,10 @@ Exit codes: 0 success, 1 request rejected, 2 usage error, 3 no server reachable,
 password rejected, 6 outcome unknown (sent but not acknowledged in time).";
 
 /// Options that every command accepts.
-pub const GLOBAL_OPTIONS: &[Opt] =
-    &[Opt::flag("help", "Print help").or('h'), Opt::flag("version", "Print version").or('V')];
+pub const GLOBAL_OPTIONS: &[Opt] = &[
+    Opt::flag("help", "Print help; on a terminal one screen of it, unless all follows").or('h'),
+    Opt::flag("version", "Print version").or('V'),
+];
 
 /// The option tables of each program, top-level command first, so that tests can check all of them.
 pub static PROGRAMS: [&[&Table]; 3] = [
@@ -289,7 +294,7 @@ impl Table {
     /// Renders the `--help` text.
     #[must_use]
     pub fn help(&self) -> String {
-        help::render(self)
+        help::complete(self)
     }
 
     /// Turns `help COMMAND` into `COMMAND --help`. Without a command, `syncnet help` names a room.
@@ -400,7 +405,10 @@ impl Table {
             }
             let opt = table.option(&arg)?;
             match opt.long {
-                "help" => return Ok((table, Parsed::Print(table.help()))),
+                "help" => {
+                    let wants_all = parser.value().is_ok_and(|word| word == "all");
+                    return Ok((table, Parsed::Print(help::for_reader(table, wants_all))));
+                }
                 "version" => {
                     let program = table.name.split(' ').next().unwrap_or(table.name);
                     let text = format!("{program} {}\n", build::version());
@@ -505,7 +513,7 @@ mod tests {
                     assert_eq!(table.option(&Arg::Short(short)), Ok(opt));
                 }
             }
-            assert!(help.lines().all(|line| line.chars().count() <= 110), "{help}");
+            assert!(help.lines().all(|line| line.chars().count() <= 80), "{help}");
         }
     }
 

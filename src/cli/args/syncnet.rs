@@ -27,7 +27,13 @@ pub static CHAT: Table = Table {
         "login|logout|password [OPTIONS]",
         "token new|list|revoke [OPTIONS]",
     ],
-    options: &[&[Opt::flag("rooms", "List the rooms that you can read, and exit")], CLIENT_OPTIONS],
+    options: &[
+        &[
+            Opt::flag("rooms", "List the rooms that you can read, and exit"),
+            Opt::flag("no-bell", "Do not ring the terminal's bell for mentions, direct messages and alerts"),
+        ],
+        CLIENT_OPTIONS,
+    ],
     subcommands: &[
         ("send", "Send TEXT, or each line of stdin"),
         ("tail", "Print a room's recent messages and follow new ones"),
@@ -69,6 +75,7 @@ pub static SEND: Table = Table {
             Opt::value("to", "NAME", "Send a direct message to NAME, or to several users: ann,bob"),
             Opt::value("id", "KEY", "Idempotency key: a rerun with the same KEY never posts a line twice"),
             Opt::flag("run", "Run COMMAND, report its result, and exit with its exit code"),
+            Opt::flag("quiet", "With --run: print the output of COMMAND only if it fails"),
             Opt::value("monitor", "NAME", "Report to the job monitor NAME instead of posting a message"),
             Opt::value("every", "TIME", "Period of the job, such as 24h; creates the monitor"),
             Opt::value("schedule", "CRON", "Cron schedule of the job instead, such as '30 2 * * 1-5' or @daily"),
@@ -249,6 +256,8 @@ pub const SEARCH_COUNT_DEFAULT: u64 = 20;
 pub(crate) struct CommandLine {
     pub args: Args,
     pub message: MessageOptions,
+    /// Whether the chat may ring the bell.
+    pub rings: bool,
 }
 
 /// Parses the arguments that follow the program name.
@@ -276,7 +285,7 @@ pub(crate) fn parse_line(args: impl IntoIterator<Item = OsString>) -> Result<Par
         config: matches.last("config").map(PathBuf::from),
     };
     let reply_to = message_number(table, &matches, "reply-to")?;
-    let message =
+    let mut message =
         if table == &SEND { MessageOptions::parse(table, &mut matches, reply_to)? } else { MessageOptions::default() };
     let command = if let Some(account) = accounts::parse_account(table, &matches)? {
         Command::Own(account)
@@ -295,7 +304,8 @@ pub(crate) fn parse_line(args: impl IntoIterator<Item = OsString>) -> Result<Par
     };
     let listing = parse_listing(table, &matches, &command)?;
     let args = Args { common, command, files: parse_files(table, &matches)?, reply_to, listing };
-    Ok(Parsed::Run(CommandLine { args, message }))
+    message.hints.extend(super::ignored::warnings(table, &matches));
+    Ok(Parsed::Run(CommandLine { args, message, rings: !matches.flag("no-bell") }))
 }
 
 fn message_number(table: &Table, matches: &Matches, name: &str) -> Result<Option<Seq>, UsageError> {

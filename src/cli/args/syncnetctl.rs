@@ -119,7 +119,7 @@ pub static DEMO: Table = Table {
 /// `syncnetctl watch`.
 pub static WATCH: Table = Table {
     name: "syncnetctl watch",
-    summary: "Show cluster status and refresh it periodically until Ctrl-C",
+    summary: "Show cluster status and refresh it periodically",
     usage: &["[OPTIONS]"],
     options: &[
         &[
@@ -130,7 +130,7 @@ pub static WATCH: Table = Table {
         COMMON,
     ],
     subcommands: &[],
-    notes: "On a terminal, the table is redrawn in place. Otherwise, each change is printed as a line.",
+    notes: "On a terminal, it is a dashboard, which q or Ctrl-C closes. Otherwise, each change is printed as a line.",
     misuse: 2,
 };
 
@@ -243,6 +243,8 @@ pub struct Invocation {
     pub(crate) http: bool,
     /// Whether `--timeout` was left out.
     pub(crate) has_default_timeout: bool,
+    /// Warnings about words that have no effect.
+    pub(crate) warnings: Vec<String>,
 }
 
 /// A `syncnetctl` subcommand.
@@ -498,7 +500,8 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
     };
     table.reject_extra(rest)?;
     let (config, json, http) = (matches.last("config").map(PathBuf::from), matches.flag("json"), matches.flag("http"));
-    Ok(Parsed::Run(Invocation { args, config, json, http, has_default_timeout: matches.last("timeout").is_none() }))
+    let (has_default_timeout, warnings) = (!matches.flag("timeout"), super::ignored::warnings(table, &matches));
+    Ok(Parsed::Run(Invocation { args, config, json, http, has_default_timeout, warnings }))
 }
 
 #[cfg(test)]

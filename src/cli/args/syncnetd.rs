@@ -76,6 +76,8 @@ pub(crate) struct CommandLine {
     pub join: Option<JoinOptions>,
     pub allows_second_cluster: bool,
     pub max_level: Option<FeatureLevel>,
+    /// Warnings about words that have no effect.
+    pub warnings: Vec<String>,
 }
 
 /// Parses the arguments that follow the program name. `variable` looks up an environment variable.
@@ -123,8 +125,9 @@ pub(crate) fn parse_line(
     // The container image always passes `--init`, but a joiner must never get the configuration of a new cluster.
     let args = Args { init: args.init && join.is_none(), ..args };
     let allows_second_cluster = matches.flag("allow-second-cluster");
+    let warnings = super::ignored::warnings(table, &matches);
     table.reject_extra(matches.positional.into_iter())?;
-    Ok(Parsed::Run(CommandLine { args, join, allows_second_cluster, max_level }))
+    Ok(Parsed::Run(CommandLine { args, join, allows_second_cluster, max_level, warnings }))
 }
 
 /// Returns the text of an environment variable. `docker run --env-file` keeps quotes and carriage returns.

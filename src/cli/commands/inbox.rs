@@ -19,6 +19,16 @@ pub(super) const LOGIN_NEEDED: &str = "only accounts have an inbox; log in with 
 
 /// Formats an item as `13:00:00 [ops] mention from ann: text`.
 pub(super) fn line(time: &str, item: &InboxItem, style: render::Style) -> String {
+    line_of(time, item, style, Notice::DEFAULT_PRIORITY)
+}
+
+/// Like [`line`], with the `!` or `!!` of an alert. This is for human readers, because scripts rely on the other form.
+pub(super) fn line_with_priority(time: &str, item: &InboxItem, style: render::Style) -> String {
+    let is_alert = matches!(item.reason, InboxReason::Alert | InboxReason::Escalation);
+    line_of(time, item, style, if is_alert { item.priority } else { Notice::DEFAULT_PRIORITY })
+}
+
+fn line_of(time: &str, item: &InboxItem, style: render::Style, priority: u8) -> String {
     let reason = match item.reason {
         InboxReason::Message => "message",
         InboxReason::Mention => "mention",
@@ -28,7 +38,7 @@ pub(super) fn line(time: &str, item: &InboxItem, style: render::Style) -> String
         InboxReason::Escalation => "escalation",
     };
     let [title, text, link] = [&item.title, &item.text, &item.link].map(Into::into);
-    let content = style.notice(&Notice { title, text, link, ..Notice::default() });
+    let content = style.notice(&Notice { title, text, link, priority, ..Notice::default() });
     format!("{time} [{}] {reason} from {}: {content}", render::sanitize(&item.room), style.name(&item.user))
 }
 
@@ -190,7 +200,8 @@ impl InboxReader {
         if let Some(day) = day {
             self.out.line(&self.tail.style.dim(&day))?;
         }
-        self.out.line(&line(&time, item, self.tail.style))
+        let format = if self.tail.clock.is_some() { line_with_priority } else { line };
+        self.out.line(&format(&time, item, self.tail.style))
     }
 }
 

@@ -21,8 +21,8 @@ pub struct InputLine {
 #[derive(Clone, Debug, Default)]
 pub struct LineSplitter {
     line: Ends,
-    /// Whether invalid lines are cleaned instead of rejected.
-    repairs: bool,
+    /// Whether the lines are alerts, which are never rejected.
+    is_alert: bool,
     number: u64,
 }
 
@@ -55,7 +55,7 @@ impl LineSplitter {
 
     fn end_line(&mut self, emit: &mut impl FnMut(u64, Result<PlainText, InvalidText>) -> bool) -> bool {
         self.number += 1;
-        let text = std::mem::take(&mut self.line).into_text(self.repairs);
+        let text = std::mem::take(&mut self.line).into_text(self.is_alert);
         text.as_ref().is_ok_and(PlainText::is_blank) || emit(self.number, text)
     }
 }
@@ -74,22 +74,22 @@ pub fn stdin() -> io::Result<Receiver<io::Result<InputLine>>> {
 }
 
 /// Reads one text, or `None` if it is blank. Even a text that is too long is read to its end, so that its producer can finish.
-pub(super) fn read_whole(reader: impl Read, repairs: bool) -> io::Result<Option<Result<PlainText, InvalidText>>> {
+pub(super) fn read_whole(reader: impl Read, is_alert: bool) -> io::Result<Option<Result<PlainText, InvalidText>>> {
     let mut bytes = Ends::default();
     io::copy(&mut reader.take(limits::CLIENT_DISCARDED_BYTES_MAX), &mut bytes)?;
     // The first line keeps its indentation.
     let trim = |text: &str| text.trim_end().split_inclusive('\n').skip_while(|line| is_blank(line)).collect();
-    let text = bytes.trim_end().into_text(repairs).map(|plain| PlainText { text: trim(&plain.text), ..plain });
+    let text = bytes.trim_end().into_text(is_alert).map(|plain| PlainText { text: trim(&plain.text), ..plain });
     Ok((!text.as_ref().is_ok_and(PlainText::is_blank)).then_some(text))
 }
 
 /// Passes each line to `emit`, until that returns false. After an error, the incomplete line is dropped.
 pub(super) fn read(
     mut reader: impl Read,
-    repairs: bool,
+    is_alert: bool,
     mut emit: impl FnMut(u64, Result<PlainText, InvalidText>) -> bool,
 ) -> io::Result<()> {
-    let mut splitter = LineSplitter { repairs, ..LineSplitter::default() };
+    let mut splitter = LineSplitter { is_alert, ..LineSplitter::default() };
     let mut buffer = vec![0; 64 * 1024];
     loop {
         match reader.read(&mut buffer) {
@@ -157,10 +157,16 @@ mod tests {
     }
 
     #[test]
+    fn progress_bars_and_latin_1_are_cleaned() {
+        let lines = split(&[b"10%\rfatal: early EOF\n  M\xfcller\r\n \r \r \n\x08back\n"]);
+        assert_eq!(lines, [ok(1, "10%\nfatal: early EOF"), ok(2, "  Müller"), ok(4, "back")]);
+    }
+
+    #[test]
     fn invalid_or_oversized_line_does_not_affect_the_next() {
         let long = vec![b'x'; limits::MESSAGE_BYTES_CEILING * 3];
-        let lines = split(&[b"\xff\n", &long, b"\nnext\n"]);
-        assert_eq!(lines, [(1, Err(InvalidText::NotUtf8)), (2, Err(InvalidText::TooLong)), ok(3, "next")]);
+        let lines = split(&[b"a\0\n", &long, b"\nnext\n"]);
+        assert_eq!(lines, [(1, Err(InvalidText::Utf16)), (2, Err(InvalidText::TooLong)), ok(3, "next")]);
     }
 
     #[test]

@@ -30,6 +30,7 @@ pub mod time;
 mod time_limits;
 pub mod timeline;
 mod transfer;
+pub(crate) mod unreachable;
 
 use std::io::{self, Write};
 use std::time::{Duration, Instant};
@@ -210,9 +211,7 @@ impl ConnectionStatus {
         if let Event::HistoryChanged(_) = event {
             print_error(HISTORY_CHANGED);
         }
-        if let Some(text) = self.check(event)? {
-            print_error(&text);
-        }
+        self.check(event)?.into_iter().chain(unreachable::observe(event)).for_each(|text| print_error(&text));
         Ok(())
     }
 

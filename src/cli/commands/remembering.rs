@@ -29,6 +29,7 @@ struct Remembered {
 
 /// Makes the commands of this process keep the target's files in the state directory up to date.
 pub fn keep_up_to_date(target: &Target) {
+    super::unreachable::prepare(target);
     if let Ok(mut remembered) = REMEMBERED.lock() {
         let (login, ids) = (target.remembered_entry(), ClusterIds::of(target));
         let name = target.settings.user.clone().filter(|_| !target.settings.is_guess);

@@ -43,13 +43,6 @@ pub fn padded(text: &str, columns: usize) -> String {
     text.to_string() + &" ".repeat(columns.saturating_sub(text.width()))
 }
 
-/// Breaks a line at spaces, and indents its further rows. A word that is wider than `columns` is left to the terminal, so
-/// that a URL can still be clicked and copied.
-pub(crate) fn wrap_line(line: &str, columns: usize, indent: &str) -> String {
-    let options = textwrap::Options::new(columns).subsequent_indent(indent).break_words(false);
-    textwrap::fill(line, options.word_splitter(textwrap::WordSplitter::NoHyphenation))
-}
-
 /// Sanitizes untrusted multi-line text. Continuation lines are indented so that they cannot imitate other output.
 #[must_use]
 pub fn sanitize_lines(text: &str) -> String {

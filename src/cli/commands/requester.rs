@@ -9,7 +9,7 @@ use super::{ConnectionStatus, EXIT_REJECTED, EXIT_UNKNOWN, cannot_start, open_fa
 use crate::client::core::calls::{DeliveryStatus, Event, Options, Query, Ticket};
 use crate::client::core::notifications::NotificationEvent;
 use crate::client::link::Client;
-use crate::model::{ClusterInfo, ErrorCode, INVALID_TOKEN, Operation, Outcome, StartAt, StopAt};
+use crate::model::{ClusterInfo, ErrorCode, INVALID_TOKEN, Operation, Outcome, RoomEvent, StartAt, StopAt};
 use crate::tls::trust::TlsConnector;
 use crate::types::{FeatureLevel, Position, RoomId, Seq};
 
@@ -73,7 +73,7 @@ impl Requester {
                 Err((EXIT_REJECTED, format!("{} does not support `{command}`: {remedy}", row.id)))
             }
             Ok(Event::Status { row, .. }) => Ok(Some(row.level)),
-            _ => Ok(None),
+            _ => Ok(self.info.level),
         }
     }
 
@@ -137,29 +137,42 @@ impl Requester {
         self.wait(false)?.map_err(|(code, text)| (rejection_code(code), text))
     }
 
-    /// Returns the position and number of a room's first message from `time_ms` on. Unlike a page of history, this needs no
-    /// quorum, and every release supports it. `timeout` applies to each event.
+    /// Returns the position and number of a room's first message from `time_ms` on.
     pub(super) fn first_message_since(
         &mut self,
         room: RoomId,
         time_ms: u64,
         timeout: Option<Duration>,
     ) -> Result<Option<(Position, Seq)>, Failure> {
-        self.client
-            .subscribe(room, StartAt::Time(time_ms), StopAt::Here, true)
-            .map_err(|error| cannot_start(&error))?;
+        let mut first = None;
+        self.scan(room, StartAt::Time(time_ms), timeout, |event| {
+            // Servers of the first release cannot seek by time.
+            first = (event.seq > Seq(0) && event.time_ms >= time_ms).then_some((event.position, event.seq));
+            first.is_none()
+        })?;
+        Ok(first)
+    }
+
+    /// Passes a room's events to `visit`, until it returns false or the room ends. Returns whether some had expired. Unlike
+    /// a page of history, this needs no quorum, and every release supports it. `timeout` applies to each event.
+    pub(super) fn scan(
+        &mut self,
+        room: RoomId,
+        from: StartAt,
+        timeout: Option<Duration>,
+        mut visit: impl FnMut(&RoomEvent<'_>) -> bool,
+    ) -> Result<bool, Failure> {
+        self.client.subscribe(room, from, StopAt::Here, true).map_err(|error| cannot_start(&error))?;
         let deadline = || timeout.map(|timeout| Instant::now() + timeout);
         self.deadline = deadline();
+        let mut has_expired = false;
         loop {
             let event = self.next_event().ok_or_else(|| self.status.failure())?;
             self.status.watch(&event)?;
             match event {
-                // Servers of the first release cannot seek by time.
-                Event::Item(event) if event.seq > Seq(0) && event.time_ms >= time_ms => {
-                    return Ok(Some((event.position, event.seq)));
-                }
-                Event::Item(_) => self.deadline = deadline(),
-                Event::End { .. } | Event::HistoryChanged(_) => return Ok(None),
+                Event::Item(event) if visit(&event) => self.deadline = deadline(),
+                Event::Item(_) | Event::End { .. } | Event::HistoryChanged(_) => return Ok(has_expired),
+                Event::Gap { .. } => has_expired = true,
                 Event::SubscribeRefused { code, text, .. } => return Err((rejection_code(code), sanitize(&text))),
                 _ => {}
             }

@@ -1,6 +1,5 @@
 //! The `syncnet tail` command: prints and follows a room, showing each message exactly once across reconnects.
 
-use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -9,7 +8,7 @@ use crossbeam_channel::{Receiver, RecvTimeoutError};
 use super::backlog::Backlog;
 use super::downloads::Downloads;
 use super::export::Export;
-use super::last_messages::LastMessages;
+use super::last_messages::{LastMessages, Step, Trace};
 use super::late_changes::LateChanges;
 use super::render;
 use super::requester::{Failure, Requester};
@@ -80,7 +79,6 @@ pub(crate) fn print_room(options: Options, trust: TlsConnector, tail: TailOption
         room: None,
         resume_point: None,
         search: None,
-        search_start: Instant::now(),
         time_limits: TimeLimits::default(),
         start: None,
         has_omitted: false,
@@ -127,7 +125,6 @@ struct TailReader {
     resume_point: Option<ResumePoint>,
     /// Set while the start of `--last` is being determined. Nothing is printed meanwhile.
     search: Option<LastMessages>,
-    search_start: Instant,
     time_limits: TimeLimits,
     /// Where to start printing, while the time limits are being placed.
     start: Option<(RoomId, model::StartAt)>,
@@ -314,7 +311,7 @@ impl TailReader {
             return Err(TailExit::Code(commands::EXIT_OK));
         }
         if fresh && !self.tail.wait {
-            print_error(&format!("room {room} does not exist"));
+            print_error(&format!("room {room} does not exist; `syncnet --rooms` lists the rooms"));
             return Err(TailExit::Code(commands::EXIT_REJECTED));
         }
         if !fresh && !self.tail.follow && !self.tail.wait {
@@ -344,7 +341,7 @@ impl TailReader {
             && !(self.was_awaited || self.tail.stale || self.tail.events || self.backlog.keeps_replaced)
             && let Some((search, range)) = LastMessages::start(count, info)
         {
-            (self.search, self.search_start) = (Some(search), Instant::now());
+            self.search = Some(search);
             self.read_page(info.room, range);
             return Ok(());
         }
@@ -396,8 +393,7 @@ impl TailReader {
     /// There is no page if the server does not know the request.
     fn on_page(&mut self, page: Option<&MessagePage>) -> Result<(), TailExit> {
         let Some((room, from)) = self.start.take() else {
-            self.continue_search(page);
-            return Ok(());
+            return self.continue_search(page).map_err(fail);
         };
         if self.time_limits.push(page.unwrap_or(&MessagePage::default())) {
             print_error(time_limits::EXPIRED);
@@ -413,31 +409,27 @@ impl TailReader {
     }
 
     /// Continues the search for the start of `--last`.
-    fn continue_search(&mut self, page: Option<&MessagePage>) {
-        let Some((room, mut search)) = self.room.zip(self.search.take()) else { return };
-        let Some(page) = page else { return self.print_from(room, model::StartAt::Last(search.count)) };
-        let skipped = search.skipped;
-        let is_late = self.search_start.elapsed() > Duration::from_micros(limits::CLIENT_LAST_SEARCH_TIMEOUT.0);
-        match search.push(page) {
-            ControlFlow::Break(from) => self.print_from(room, from),
-            ControlFlow::Continue(_) if self.tail.follow && is_late => {
-                if search.skipped > 0 {
-                    print_error(
-                        "starting with fewer messages, because many were replaced or deleted; --no-follow finds all",
-                    );
-                }
-                self.print_from(room, model::StartAt::AfterSeq(search.after));
-            }
-            ControlFlow::Continue(range) => {
-                if (skipped..search.skipped).contains(&limits::CLIENT_LAST_SKIPPED_QUIETLY) {
-                    print_error(
-                        "reading past many replaced or deleted messages; --since or a smaller --last is faster",
-                    );
-                }
-                self.search = Some(search);
-                self.read_page(room, range);
-            }
+    fn continue_search(&mut self, page: Option<&MessagePage>) -> Result<(), Failure> {
+        let Some((room, mut search)) = self.room.zip(self.search.take()) else { return Ok(()) };
+        let mut step = page.map_or(Step::Start(model::StartAt::Last(search.count)), |page| search.push_page(page));
+        while let Step::Span(span) = step {
+            // A new connection for each span leaves no events of the previous one to be told apart.
+            let (options, trust) = self.servers.clone();
+            let mut traces = Vec::new();
+            let from = model::StartAt::Position(span.start);
+            let has_expired = Requester::start(options, trust, None)?.scan(room, from, self.tail.timeout, |event| {
+                traces.extend(Trace::of(event).filter(|_| span.contains(&event.position)));
+                event.position.next() < span.end
+            })?;
+            step = search.push_span(span.start, traces, has_expired);
         }
+        if let Step::Start(from) = step {
+            self.print_from(room, from);
+        } else if let Step::Page(range) = step {
+            self.search = Some(search);
+            self.read_page(room, range);
+        }
+        Ok(())
     }
 
     fn print_from(&self, room: RoomId, from: model::StartAt) {

@@ -4,17 +4,19 @@ use std::io::{IsTerminal, Write};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use crate::cli::args::Parsed;
 use crate::cli::args::accounts::AccountCommand;
 use crate::cli::args::message::MessageOptions;
 use crate::cli::args::syncnet::{Args, Command, CommandLine, Listing, TailStart, parse_line};
+use crate::cli::args::{Parsed, help};
 use crate::cli::commands::chat::terminal;
 use crate::cli::commands::listing::{self, Format};
 use crate::cli::commands::render::Style;
 use crate::cli::commands::time::{LocalClock, time_warning};
 use crate::cli::commands::{self, accounts, print_error};
 use crate::cli::commands::{search, send, tail};
+use crate::cli::tty;
 use crate::client::core::calls::Options;
+use crate::client::remembered::StateDirectory;
 use crate::client::settings::{Environment, ExplicitSettings};
 use crate::client::target::Target;
 use crate::tls::trust::TlsConnector;
@@ -30,7 +32,8 @@ pub fn main(commit: Option<&str>) -> ExitCode {
     if let Some(commit) = commit {
         build::set_commit(commit);
     }
-    let CommandLine { args, message } = match parse_line(std::env::args_os().skip(1)) {
+    help::shorten_on_a_terminal();
+    let CommandLine { args, message, rings } = match parse_line(std::env::args_os().skip(1)) {
         Ok(Parsed::Run(line)) => line,
         Ok(Parsed::Print(text)) => {
             // A closed stdout is not an error.
@@ -47,10 +50,10 @@ pub fn main(commit: Option<&str>) -> ExitCode {
         }
     };
     message.hints.iter().for_each(|hint| print_error(hint));
-    ExitCode::from(run(args, message))
+    ExitCode::from(run(args, message, rings))
 }
 
-fn run(mut args: Args, message: MessageOptions) -> u8 {
+fn run(mut args: Args, message: MessageOptions, rings: bool) -> u8 {
     let environment = Environment::from_process();
     crate::client::resolver::remember_addresses(&environment);
     match args.command.clone() {
@@ -71,8 +74,7 @@ fn run(mut args: Args, message: MessageOptions) -> u8 {
     };
     let common = args.common;
     let terminal = std::io::stdout().is_terminal();
-    let supports_ansi = terminal && std::env::var_os("TERM").is_none_or(|term| term != "dumb");
-    let style = Style::new(supports_ansi, std::env::var_os("NO_COLOR").as_deref());
+    let style = Style::new(terminal && tty::can_draw(), std::env::var_os("NO_COLOR").as_deref());
     if commands::remembering::uses_token() {
         let timeout = commands::timeout(common.timeout, Some(SEND_TIMEOUT));
         if let Err(failure) = accounts::check_token(&options, &trust, timeout) {
@@ -89,7 +91,7 @@ fn run(mut args: Args, message: MessageOptions) -> u8 {
     match args.command {
         // Handled above.
         Command::Own(_) | Command::Send { .. } => commands::EXIT_OK,
-        Command::Chat { room } => run_chat(context, room, environment),
+        Command::Chat { room } => run_chat(context, room, &environment, rings),
         Command::Search { words, count } => run_search(context, &words, count),
         Command::Tail { room, from, count, follow, wait, stale, events, until, markdown } => {
             let (begin, until) = match time_range(from, until.as_deref()) {
@@ -153,14 +155,21 @@ fn run_account(command: AccountCommand, given: &ExplicitSettings, environment: &
     }
 }
 
-fn run_chat(context: Context, room: Option<String>, environment: Environment) -> u8 {
+fn run_chat(context: Context, room: Option<String>, environment: &Environment, rings: bool) -> u8 {
     let room = room.unwrap_or_else(|| LOBBY.to_string());
     let (json, timeout) = (context.common.json, context.timeout(None));
     // `--json` with redirected output means that a program is reading it, so skip the interactive UI even if stdin is a
     // terminal.
     if terminal::is_interactive() && (context.is_terminal || !json) {
-        let history = environment.state_home.map(|home| home.join("syncnet/history"));
-        return terminal::run(context.options, context.trust, room, context.style, history);
+        let unused = [("--json", json), ("--timeout", timeout.is_some())].into_iter().filter(|(_, is_given)| *is_given);
+        unused.for_each(|(option, _)| print_error(&format!("warning: {option} has no effect on lines that are typed")));
+        let history = environment.state_home.as_ref().map(|home| home.join("syncnet/history"));
+        let state = StateDirectory::of(environment);
+        let settings = terminal::ChatSettings { room, style: context.style, history, state, rings };
+        return terminal::run_with(context.options, context.trust, settings);
+    }
+    if !rings {
+        print_error("warning: --no-bell has no effect on lines that are piped in");
     }
     let send =
         send::SendOptions { room, to: Vec::new(), text: None, id: None, replace: None, create: false, json, timeout };

@@ -12,20 +12,21 @@ use crate::cli::args::bench::Bench;
 use crate::cli::args::endpoint::EndpointTest;
 use crate::cli::args::member::MemberCommand;
 use crate::cli::args::syncnetctl::{Args, Command, Invocation, StatusFormat, parse_invocation};
-use crate::cli::args::{Parsed, UsageError};
+use crate::cli::args::{Parsed, UsageError, help};
 use crate::cli::commands::render::{Style, sanitize};
 use crate::cli::commands::time::{LocalClock, now_ms};
 use crate::cli::commands::{
     EXIT_AUTH, accounts, alerts, remembering, reset_time, rooms, set_program_name, settings, stdout_is_closed, tail,
+    unreachable,
 };
 use crate::cli::setup;
 use crate::cli::status::query::{QueryError, StatusClient, Survey, survey, transfer_leadership};
 use crate::cli::status::report::ClusterReport;
 use crate::cli::status::sso_test;
 use crate::cli::status::watch::{Watch, WatchFormat};
-use crate::cli::status::{demo, members, ready};
+use crate::cli::status::{dashboard_terminal, demo, members, ready};
 use crate::cli::status::{endpoint_test, http_ports};
-use crate::cli::{backup, benchmark};
+use crate::cli::{backup, benchmark, tty};
 use crate::client::settings::{Environment, ExplicitSettings};
 use crate::client::target::{Operator, Target};
 use crate::model::KeySecret;
@@ -45,13 +46,18 @@ pub fn main(commit: Option<&str>) -> ExitCode {
     if let Some(commit) = commit {
         build::set_commit(commit);
     }
+    help::shorten_on_a_terminal();
     set_program_name("syncnetctl");
-    let Invocation { args, config, json, http, has_default_timeout } =
+    let Invocation { args, config, json, http, has_default_timeout, mut warnings } =
         match parse_invocation(std::env::args_os().skip(1)) {
             Ok(Parsed::Run(invocation)) => invocation,
             Ok(Parsed::Print(text)) => return exit_code(print(&text), 0),
             Err(UsageError { text, code }) => return fail(&text, code),
         };
+    let is_check = args.command == Command::Status { form: StatusFormat::Check };
+    if !is_check {
+        warnings.drain(..).for_each(|warning| eprintln_quietly(&format!("syncnetctl: {warning}")));
+    }
     crate::client::resolver::remember_addresses(&Environment::from_process());
     let given =
         ExplicitSettings { servers: args.servers.clone(), tls: args.tls.clone(), ..ExplicitSettings::default() };
@@ -85,7 +91,6 @@ pub fn main(commit: Option<&str>) -> ExitCode {
         | Command::ResetTime { .. }
         | Command::Admin { .. } => {}
     }
-    let is_check = args.command == Command::Status { form: StatusFormat::Check };
     let found = Operator::resolve(&given, &Environment::from_process(), config.as_deref());
     let is_foreign = found.as_ref().is_ok_and(|operator| operator.target.check_credential().is_err());
     let (operator, mut trust) = match found.and_then(|operator| operator.connector().map(|trust| (operator, trust))) {
@@ -101,7 +106,7 @@ pub fn main(commit: Option<&str>) -> ExitCode {
         }
     };
     trust.has_default_timeout = has_default_timeout;
-    let mut warnings = operator.target.warnings.clone();
+    warnings.extend_from_slice(&operator.target.warnings);
     // Some clusters report their status to guests, so only an administration command fails without a key.
     let key = operator.key().unwrap_or_else(|error| {
         warnings.extend(Some(error.0).filter(|_| {
@@ -404,24 +409,24 @@ fn member(args: &Args, (servers, client): &(Vec<String>, StatusClient), command:
 
 fn report_failures(survey: &Survey) {
     survey.notes().iter().for_each(|note| eprintln_quietly(&sanitize(&format!("syncnetctl: {note}"))));
+    if let Some(advice) = unreachable::take().filter(|_| survey.is_silent()) {
+        eprintln_quietly(&format!("syncnetctl: {advice}"));
+    }
 }
 
 fn watch(args: &Args, (servers, client): (Vec<String>, StatusClient), interval: Span, json: bool) -> ExitCode {
+    let mut watch = Watch::new(servers, client, args.timeout);
+    if !json && std::io::stdout().is_terminal() && tty::can_draw() {
+        let shown = dashboard_terminal::run(watch, interval);
+        return shown
+            .map_or_else(|e| fail(&format!("syncnetctl: cannot show the dashboard: {e}"), 3), |()| ExitCode::SUCCESS);
+    }
     if let Err(e) = exit_on_signal() {
         return fail(&format!("syncnetctl: cannot install signal handler: {e}"), 3);
     }
-    let terminal = std::io::stdout().is_terminal() && std::env::var_os("TERM").is_none_or(|term| term != "dumb");
-    let mut watch = Watch::new(servers, client, args.timeout);
+    let format = if json { WatchFormat::Json } else { WatchFormat::Changes };
     loop {
         let started = Instant::now();
-        let format = match (json, terminal) {
-            (true, _) => WatchFormat::Json,
-            (false, true) => {
-                let size = rustix::termios::tcgetwinsize(std::io::stdout()).ok().filter(|size| size.ws_col > 0);
-                WatchFormat::Table { columns: size.map_or(usize::MAX, |size| size.ws_col.into()) }
-            }
-            (false, false) => WatchFormat::Changes,
-        };
         if let Err(code) = print(&watch.refresh(format)) {
             // A closed pipe is a normal way to stop.
             return exit_code(Err(code), 0);

@@ -5,7 +5,7 @@ use std::io::{ErrorKind, Write};
 use std::path::Path;
 use std::process::ExitCode;
 
-use crate::cli::args::{Parsed, syncnetd};
+use crate::cli::args::{Parsed, help, syncnetd};
 use crate::cli::setup::{self, SetupError};
 use crate::config::{self, Config};
 use crate::model::RoomOrdering;
@@ -23,6 +23,7 @@ pub fn main(commit: Option<&str>) -> ExitCode {
     if let Some(commit) = commit {
         build::set_commit(commit);
     }
+    help::shorten_on_a_terminal();
     let line = match syncnetd::parse_line(std::env::args_os().skip(1), |name| std::env::var_os(name)) {
         Ok(Parsed::Run(line)) => line,
         Ok(Parsed::Print(text)) => {
@@ -33,6 +34,7 @@ pub fn main(commit: Option<&str>) -> ExitCode {
             return ExitCode::from(usage_error.code);
         }
     };
+    line.warnings.iter().for_each(|warning| print_error(warning));
     exit_code(run(&line))
 }
 

@@ -60,6 +60,16 @@ impl Survey {
         self.rejection().filter(|error| error.denial().is_some()).map(QueryError::cause)
     }
 
+    /// Returns whether servers have responded, but none with its status.
+    pub(super) fn is_rejected(&self) -> bool {
+        self.rejection().is_some()
+    }
+
+    /// Returns whether no server has responded, not even with a rejection.
+    pub(crate) fn is_silent(&self) -> bool {
+        !self.is_rejected() && self.rows.iter().all(|row| row.answer.is_none())
+    }
+
     /// Returns the verdict, unless the cluster is healthy.
     pub(crate) fn trouble(&self) -> Option<String> {
         Some(self.verdict()).filter(|verdict| verdict.health != Health::Healthy).map(|verdict| verdict.to_string())

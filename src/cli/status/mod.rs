@@ -2,7 +2,10 @@
 //! commands, which use the same queries, and the local demo cluster.
 
 mod config_issues;
+mod dashboard;
+pub(crate) mod dashboard_terminal;
 pub mod demo;
+mod demo_tour;
 mod discovery;
 pub(crate) mod endpoint_test;
 mod exchange;

@@ -16,7 +16,7 @@ use crate::cli::commands::render::{columns, sanitize};
 use crate::cli::commands::time;
 use crate::model::{
     CertificateValidity, ClusterEvent, HomesJson, LinkStatus, MemberRole, Problem, QuorumJson, Role, Severity,
-    StatusRow, format_bytes,
+    StatusRow,
 };
 use crate::types::ServerId;
 
@@ -24,7 +24,6 @@ use crate::types::ServerId;
 const EVENTS_SHOWN: usize = 6;
 
 const COLUMNS: [&str; 7] = ["Server", "Status", "Leader", "Uptime", "Clients", "Messages", "Ports"];
-const WATCH_COLUMNS: [&str; 8] = ["Server", "Status", "Role", "Lag", "Disk free", "Uptime", "Clients", "Messages"];
 
 /// A survey with its health verdict.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,19 +68,8 @@ impl ClusterReport {
     pub fn table(&self, now_ms: u64) -> String {
         let mut cells = vec![COLUMNS.map(str::to_string)];
         cells.extend(self.survey.rows.iter().map(|row| table_row(row, self.survey.state_of(row))));
-        self.table_of(&cells, now_ms)
-    }
-
-    /// Like [`ClusterReport::table`], with the columns of `watch`. Scripts parse those of `status`, so they stay.
-    pub(super) fn watch_table(&self, free: &FreeSpace, now_ms: u64) -> String {
-        let mut cells = vec![WATCH_COLUMNS.map(str::to_string)];
-        cells.extend(self.survey.rows.iter().map(|row| watch_row(&self.survey, row, free)));
-        self.table_of(&cells, now_ms)
-    }
-
-    fn table_of<const N: usize>(&self, cells: &[[String; N]], now_ms: u64) -> String {
         let rows = &self.survey.rows;
-        let (lines, width) = columns(cells);
+        let (lines, width) = columns(&cells);
         let cluster = self.survey.cluster.as_deref().map_or(String::new(), |name| format!(": {}", sanitize(name)));
         let mut text = format!("SyncNet cluster status{cluster}\n{}\n\n", time::format_utc(now_ms));
         for (n, line) in lines.iter().enumerate() {
@@ -92,7 +80,7 @@ impl ClusterReport {
                 text.push('\n');
             }
         }
-        let Assessment { problems, quorum, tolerated_failures, .. } = self.survey.assessment();
+        let problems = self.survey.assessment().problems;
         // These precede the summary, because scripts look for the verdict at the end.
         let round_trips = round_trips::summary(rows);
         if !round_trips.is_empty() {
@@ -108,14 +96,7 @@ impl ClusterReport {
             0 => {}
             unreachable => text += &format!(", {unreachable} unreachable from here"),
         }
-        // The summary says enough if all servers vote, and those that are online count.
-        let running = rows.iter().filter(|row| self.survey.state_of(row) != "offline").count();
-        if online > 0 && (quorum.voters() < all || tolerated_failures + quorum.needed() < running) {
-            let roles = quorum.members.iter().map(|member| (member.id, voters::role_of(rows, member.id.as_str())));
-            text += &format!("\nMembers: {}", voters::describe_voters(roles, tolerated_failures));
-        }
-        text.extend(files::summary(rows).map(|line| format!("\n{line}")));
-        text.extend(homes::summary(rows).iter().map(|(label, line)| format!("\n{label}: {line}")));
+        text.extend(self.summaries().iter().map(|line| format!("\n{line}")));
         text += &format!("\n{}\n", sanitize(&self.verdict.to_string()));
         if let Some(advice) = self.outage_advice() {
             text += &format!("If the offline servers are lost for good, {advice}\n");
@@ -128,6 +109,34 @@ impl ClusterReport {
         text
     }
 
+    /// Returns a line each about the members, the files and the homes, if there is something to say.
+    fn summaries(&self) -> Vec<String> {
+        let (rows, Assessment { quorum, tolerated_failures, .. }) = (&self.survey.rows, self.survey.assessment());
+        let mut lines = Vec::new();
+        // The count of servers says enough if all of them vote, and those that are online count.
+        let running = rows.iter().filter(|row| self.survey.state_of(row) != "offline").count();
+        if online(rows).next().is_some()
+            && (quorum.voters() < rows.len() || tolerated_failures + quorum.needed() < running)
+        {
+            let roles = quorum.members.iter().map(|member| (member.id, voters::role_of(rows, member.id.as_str())));
+            lines.push(format!("Members: {}", voters::describe_voters(roles, tolerated_failures)));
+        }
+        lines.extend(files::summary(rows));
+        lines.extend(homes::summary(rows).iter().map(|(label, line)| format!("{label}: {line}")));
+        lines
+    }
+
+    /// Returns the lines of the table that are neither about one server nor about a problem, most important first.
+    pub(super) fn details(&self) -> Vec<String> {
+        let notes = self.notes(&self.survey.assessment().problems).into_iter().map(|note| format!("Note: {note}"));
+        self.upgrade()
+            .into_iter()
+            .chain(self.summaries())
+            .chain(notes)
+            .chain(round_trips::summary(&self.survey.rows))
+            .collect()
+    }
+
     /// Lists what an operator should know, although it leaves the cluster healthy.
     fn notes(&self, problems: &[Problem]) -> Vec<String> {
         let notes = problems.iter().filter(|it| it.severity == Severity::Note);
@@ -135,7 +144,7 @@ impl ClusterReport {
     }
 
     /// Returns the way back from an outage that offline servers cause, unless the verdict already has it.
-    fn outage_advice(&self) -> Option<String> {
+    pub(super) fn outage_advice(&self) -> Option<String> {
         let rows = &self.survey.rows;
         let is_outage = self.verdict.health == Health::NoQuorum && voters::lost_majority(rows).is_none();
         let voting = || rows.iter().filter(|row| voters::is_voter(rows, &row.name));
@@ -210,6 +219,7 @@ impl ClusterReport {
         JsonReport {
             cluster: self.survey.cluster.as_deref(),
             health: self.verdict.health.name(),
+            error: self.survey.is_rejected().then_some(&self.verdict.reason),
             servers: self.survey.rows.iter().map(|row| JsonRow::new(&self.survey, row)).collect(),
             warnings: reported.filter(|it| it.severity > Severity::Note).map(|it| it.cause).collect(),
             notes: self.notes(&problems),
@@ -295,7 +305,7 @@ impl ClusterReport {
 }
 
 /// Groups the causes of the problems by their remedy. Notes are left out.
-fn by_remedy(problems: &[Problem]) -> Vec<(&str, Vec<&str>)> {
+pub(super) fn by_remedy(problems: &[Problem]) -> Vec<(&str, Vec<&str>)> {
     let mut groups: Vec<(&str, Vec<&str>)> = Vec::new();
     for Problem { cause, remedy, .. } in problems.iter().filter(|it| it.severity > Severity::Note) {
         match groups.iter_mut().find(|(known, _)| known == remedy) {
@@ -339,18 +349,6 @@ fn table_row(row: &ServerRow, state: &str) -> [String; 7] {
     }
 }
 
-fn watch_row(survey: &Survey, row: &ServerRow, free: &FreeSpace) -> [String; 8] {
-    let [name, state, _, uptime, clients, messages, _] = table_row(row, survey.state_of(row));
-    let status = row.answer.as_ref();
-    let [role, lag, free] = [
-        status.map(|status| status.role_name().to_string()),
-        status.map(|status| lag(&survey.rows, status).to_string()),
-        status.and_then(|status| free.get(&status.id)).map(|bytes| format_bytes(*bytes)),
-    ]
-    .map(|cell| cell.unwrap_or_else(|| "-".to_string()));
-    [name, state, role, lag, free, uptime, clients, messages]
-}
-
 #[derive(Serialize)]
 struct JsonRefresh<'a> {
     time: String,
@@ -376,6 +374,9 @@ struct JsonWatchedRow {
 struct JsonReport<'a> {
     cluster: Option<&'a str>,
     health: &'static str,
+    /// Why the servers that responded did not report their status, such as a rejected credential.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    error: Option<&'a str>,
     servers: Vec<JsonRow<'a>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
@@ -473,13 +474,17 @@ impl<'a> JsonRow<'a> {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
     use crate::cli::status::query::QueryError;
     use crate::model::ServerAddress;
     use crate::types::FeatureLevel;
 
     fn report(online: [bool; 3], leader: usize, term: u64) -> ClusterReport {
+        report_of(&online, leader, term)
+    }
+
+    pub fn report_of(online: &[bool], leader: usize, term: u64) -> ClusterReport {
         let id = |n: usize| ServerId::new(&format!("server{}", n + 1)).unwrap();
         let row = |n: usize| {
             let address = format!("127.0.0.1:{}", 8000 + n);
@@ -511,7 +516,7 @@ mod tests {
         };
         ClusterReport::new(Survey {
             cluster: Some("sync\u{1b}\u{202E}net".to_string()),
-            rows: vec![row(0), row(1), row(2)],
+            rows: (0..online.len()).map(row).collect(),
             failures: vec![],
         })
     }
@@ -542,18 +547,10 @@ DEGRADED - server1 is offline
     }
 
     #[test]
-    fn watch_shows_role_lag_and_free_space() {
+    fn the_json_of_watch_has_lag_and_free_space() {
         let mut report = report([false, true, true], 2, 2);
         report.survey.rows[1].answer.as_mut().unwrap().applied = 12;
         let free = FreeSpace::from([(ServerId::new("server3").unwrap(), 3 << 29)]);
-        let expected = "\
-Server   Status   Role      Lag  Disk free  Uptime  Clients  Messages
----------------------------------------------------------------------
-server1  offline  -         -    -          -       -        -
-server2  online   follower  5    -          41s     1        15
-server3  online   leader    0    1.5 GiB    41s     2        15
-";
-        assert!(report.watch_table(&free, 0).contains(expected), "{}", report.watch_table(&free, 0));
         let json: serde_json::Value = serde_json::from_str(&report.watch_json(&free, &[], 0)).unwrap();
         let fields = [0, 1, 2].map(|n| ["lag", "disk_free_bytes"].map(|key| json["servers"][n][key].as_u64()));
         assert_eq!(fields, [[None, None], [Some(5), None], [Some(0), Some(3 << 29)]]);

@@ -2,21 +2,21 @@
 
 use std::collections::BTreeMap;
 
+use super::dashboard::Snapshot;
 use super::discovery::discover;
 use super::query::{StatusClient, Survey, event_source};
-use super::report::{ClusterReport, format_events};
+use super::report::ClusterReport;
 use super::rows::FreeSpace;
-use crate::cli::commands::render::{sanitize, wrap_line};
+use crate::cli::commands::render::sanitize;
 use crate::cli::commands::time::{now_ms, rfc3339};
+use crate::cli::commands::unreachable;
 use crate::limits;
 use crate::model::ClusterEvent;
 use crate::types::{ServerId, Span};
 
-/// What a refresh prints.
+/// What a refresh prints if it is not shown as a dashboard.
 #[derive(Clone, Copy)]
 pub(crate) enum WatchFormat {
-    /// The table, redrawn on a terminal of this width.
-    Table { columns: usize },
     /// One line per change.
     Changes,
     /// One JSON object.
@@ -32,6 +32,9 @@ pub(crate) struct Watch {
     upgrade: Option<String>,
     filter: EventFilter,
     event_source: Option<ServerId>,
+    /// The dashboard's events, which stay on the screen while no server responds.
+    shown_events: Vec<ClusterEvent>,
+    advice: Option<String>,
 }
 
 impl Watch {
@@ -44,21 +47,17 @@ impl Watch {
             upgrade: None,
             filter: EventFilter::new(now_ms()),
             event_source: None,
+            shown_events: Vec::new(),
+            advice: unreachable::take(),
         }
     }
 
     /// Queries the servers, and returns the text to print.
     pub fn refresh(&mut self, format: WatchFormat) -> String {
-        let (survey, free, events) = self.query(format);
+        let (survey, free, events) = self.query(self.filter.since_ms());
         let report = ClusterReport::next(survey, self.previous.as_ref());
         let now_ms = now_ms();
         let text = match format {
-            WatchFormat::Table { columns } => {
-                // Move the cursor home and clear below it, which redraws without flicker.
-                let clear = if self.previous.is_none() { "\x1b[2J\x1b[H" } else { "\x1b[H\x1b[J" };
-                let table = report.watch_table(&free, now_ms);
-                clear.to_string() + &wrap(&(table + &format_events(&events)), columns)
-            }
             WatchFormat::Changes => {
                 let events = self.new_events(events).into_iter();
                 let events =
@@ -72,11 +71,22 @@ impl Watch {
         text
     }
 
-    fn query(&mut self, format: WatchFormat) -> (Survey, FreeSpace, Vec<ClusterEvent>) {
+    /// Queries the servers for the dashboard.
+    pub(super) fn snapshot(&mut self) -> Snapshot {
+        let (survey, free, events) = self.query(0);
+        self.advice.take_if(|_| !survey.is_silent());
+        if !events.is_empty() {
+            self.shown_events = events;
+        }
+        let report = ClusterReport::next(survey, self.previous.as_ref());
+        self.previous = Some(report.clone());
+        Snapshot { report, free, events: self.shown_events.clone(), advice: self.advice.clone(), time_ms: now_ms() }
+    }
+
+    fn query(&mut self, since_ms: u64) -> (Survey, FreeSpace, Vec<ClusterEvent>) {
         let mut addresses = self.servers.clone();
         // Also query discovered servers, in case the configured ones go down.
         addresses.extend(self.previous.iter().flat_map(ClusterReport::addresses));
-        let since_ms = if let WatchFormat::Table { .. } = format { 0 } else { self.filter.since_ms() };
         let (survey, mut histories) = discover(&addresses, Some(since_ms), self.timeout, &self.client);
         let free = histories.iter().filter(|(_, it)| it.disk.1 > 0).map(|(id, it)| (*id, it.disk.0)).collect();
         self.event_source = event_source(&survey, self.event_source).map(|(row, _)| row.id);
@@ -118,11 +128,6 @@ impl EventFilter {
     }
 }
 
-/// Breaks lines that are wider than `columns` at spaces, and indents their continuations.
-fn wrap(text: &str, columns: usize) -> String {
-    text.lines().map(|line| wrap_line(line, columns, "    ") + "\n").collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -142,10 +147,5 @@ mod tests {
             let event = ClusterEvent { at_ms, server: ServerId::new(server).unwrap(), text: text.to_string() };
             assert_eq!((filter.admit(&event), filter.since_ms()), (is_new, at_ms));
         }
-    }
-
-    #[test]
-    fn long_lines_break_between_words() {
-        assert_eq!(wrap("a   table\n\none two three four five\n", 13), "a   table\n\none two three\n    four five\n");
     }
 }

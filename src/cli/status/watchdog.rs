@@ -5,8 +5,8 @@ use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-/// Reads process IDs until the pipe closes, which the kernel does when this process dies.
-const SCRIPT: &str = r#"pids=; while read -r pid; do pids="$pids $pid"; done; kill -KILL $pids; rm -rf -- "$1""#;
+/// Reads lists of process IDs until the pipe closes, which the kernel does when this process dies.
+const SCRIPT: &str = r#"pids=; while read -r line; do pids=$line; done; kill -KILL $pids; rm -rf -- "$1""#;
 
 /// A shell that outlives this process. Dropping it ends the shell without any cleanup.
 pub(super) struct Watchdog(Child);
@@ -21,10 +21,11 @@ impl Watchdog {
         shell.spawn().ok().map(Watchdog)
     }
 
-    /// Adds a process to kill. Do not reap it while the watchdog runs, or its ID could be reused.
-    pub(super) fn watch(&mut self, child: &Child) {
+    /// Sets the processes to kill. Call it again soon after reaping one, because its ID can then be reused.
+    pub(super) fn watch(&mut self, processes: impl Iterator<Item = u32>) {
         if let Some(pipe) = &mut self.0.stdin {
-            let _ = pipe.write_all(format!("{}\n", child.id()).as_bytes());
+            let list = String::from_iter(processes.map(|id| format!("{id} ")));
+            let _ = pipe.write_all((list + "\n").as_bytes());
         }
     }
 }

@@ -1,6 +1,6 @@
 // Tells commands from messages. This module has no DOM dependencies.
 
-import { ALIASES, COMMANDS, LIMITS } from "../base/definitions.js";
+import { ALIASES, COMMANDS, LIMITS, WORDS_MAX } from "../base/definitions.js";
 import { duration_warning, parse_duration } from "../base/parse_time.js";
 
 /** @typedef {keyof typeof COMMANDS} CommandName */
@@ -77,6 +77,15 @@ export function parse_direct_message(rest) {
 }
 
 /**
+ * Returns whether more words follow a command than it takes. The name of a bot or a conversation counts as one.
+ * @type {(name: CommandName, rest: string) => boolean}
+ */
+function has_extra_words(name, rest) {
+  const count = rest.includes(" & ") ? 1 : join_bot_names(rest.split(/\s+/)).length;
+  return count > (WORDS_MAX[name] ?? Infinity);
+}
+
+/**
  * A text that starts with a slash is never a message, unless it starts with two. Neither is a known command after
  * spaces, which may have been typed by accident.
  * @param {string} input
@@ -88,6 +97,9 @@ export function parse_input(input) {
   const command = word.startsWith("/") ? command_named(word.slice(1) || "help") : undefined;
   if (command) {
     const is_incomplete = !rest && /^[A-Z]/.test(COMMANDS[command][0]);
+    if (has_extra_words(command, rest)) {
+      return { error: `Nothing was done: too many words. Usage: ${usage(command)}` };
+    }
     return is_incomplete ? { error: `Usage: ${usage(command)}` } : { command, rest };
   }
   if (!input.startsWith("/")) return { text: input };

@@ -67,10 +67,7 @@ const fail = (message) => {
 const misused = ({ name }) => fail(`Usage: ${usage(name)}`);
 
 /** @type {(call: Call) => string} */
-const one_word = (call) => (/\s/.test(call.rest) ? misused(call) : call.rest);
-
-/** @type {(call: Call) => string} */
-const new_room_name = (call) => one_word(call).replace(/^#(?=.)/, "");
+const new_room_name = (call) => call.rest.replace(/^#(?=.)/, "");
 
 /** @type {(call: Call, count: number) => string[]} */
 const arguments_of = (call, count) => {
@@ -297,8 +294,8 @@ const ALERT_COMMANDS = {
   "done-all": (call) => close_alerts(call.chat, call.chat.alerts.in_room(named_room(call).id), call.views.print),
   inbox: ({ views }) => views.show_inbox(),
   notify,
-  mute: (call) => notify({ ...call, rest: call.rest ? misused(call) : "muted" }),
-  unmute: (call) => notify({ ...call, rest: call.rest ? misused(call) : "default" }),
+  mute: (call) => notify({ ...call, rest: "muted" }),
+  unmute: (call) => notify({ ...call, rest: "default" }),
   escalate: (call) => {
     const { chat, room, rest } = call;
     if (!rest) return report(call, { type: "alert_settings", room: room.id }, describe_escalation);
@@ -341,12 +338,12 @@ const HANDLERS = {
     const server = chat.link.is_up ? `connected to ${chat.server}` : "not connected";
     views.print(`You are ${chat.me}, in ${room.title(chat.me)} (${room.audience}), ${server}.`);
   },
-  name: (call) => call.chat.operations.submit({ rename: { name: user_name(one_word(call)) } }),
+  name: (call) => call.chat.operations.submit({ rename: { name: user_name(call.rest) } }),
   ping: ({ chat: { link, server }, views }) =>
     views.print(link.is_up ? `The last round trip to ${server} took ${span(link.round_trip)}.` : "Not connected."),
   status: ({ views }) => views.show_cluster(),
   help: ({ views, rest }) => {
-    if (!rest) return show_commands();
+    if (!rest || rest.toLowerCase() === "all") return show_commands();
     const name = command_named(rest.replace(/^\//, "")) ?? fail(`Unknown command ${rest}. /help lists the commands.`);
     return views.print(`${usage(name)}\n${COMMANDS[name][1]}.`);
   },

@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::chat::admission::fold_user;
 use crate::cli::commands::render::sanitize;
 use crate::cli::commands::requester::{Failure, Requester};
-use crate::cli::commands::{EXIT_USAGE, print_error, rejection_code};
+use crate::cli::commands::{EXIT_USAGE, print_error, rejection_code, unreachable};
 use crate::client::core::calls::{Event, Options, Query};
 use crate::client::invitation::Invitation;
 use crate::client::key::Key;
@@ -47,6 +47,7 @@ pub(super) fn log_in(
     environment: &Environment,
     timeout: Option<Duration>,
 ) -> Result<(), Failure> {
+    unreachable::prepare(&target);
     let options = target.options(target.previous_key().unwrap_or_default(), "syncnet");
     let mut cluster = Requester::start(options, trust.clone(), timeout)?;
     let login_key = send_login(&mut cluster, &target, name, request)?;
@@ -118,7 +119,13 @@ fn send_login(
         key = other;
         result = cluster.try_query(with_key(request, key.key))?;
     }
-    result.map(|_| key).map_err(|(code, text)| (rejection_code(code), text))
+    result.map(|_| key).map_err(|(code, mut text)| {
+        // The server does not reveal whether the account exists.
+        if code == ErrorCode::WrongPassword {
+            text += &sanitize(&format!(". If you have no account yet, run `syncnet login --new {name}`"));
+        }
+        (rejection_code(code), text)
+    })
 }
 
 /// Returns whether the connection's key is logged in to this account. Fails if it is logged in to another.

@@ -1,33 +1,29 @@
-//! Tab completion for commands and for the user and room names seen so far.
+//! Tab completion for commands, paths, and the user and room names seen so far.
 
-use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use rustyline::completion::Completer;
-use rustyline::highlight::Highlighter;
-use rustyline::hint::Hinter;
-use rustyline::validate::Validator;
-use rustyline::{Context, Helper};
-
-use super::input::HELP;
+use super::input::canonical;
 use super::paths;
-use crate::chat::mentions;
+use super::table::COMMANDS;
+use crate::chat::mentions::{self, GroupMention};
 use crate::cli::commands::render::sanitize;
 use crate::client::core::calls::Event;
+use crate::client::core::notifications::NotificationEvent;
 use crate::model::Outcome;
 use crate::util::folding::fold;
 
 /// Maximum number of user names to remember. The same limit applies separately to room names.
 const NAMES_MAX: usize = 10_000;
 /// Commands whose first argument is a room.
-const ROOM_COMMANDS: [&str; 5] = ["/join", "/who", "/leave", "/delete", "/create"];
+const ROOM_COMMANDS: [&str; 6] = ["join", "who", "leave", "delete", "create", "done-all"];
+/// Characters other than spaces after which a name can start.
+const BEFORE_NAME: &str = "#,:([{\"'";
 
 #[derive(Debug, Default)]
 struct SeenNames {
     known_users: BTreeSet<String>,
     rooms: BTreeSet<String>,
-    was_used: bool,
 }
 
 /// The user and room names available for completion. The chat records them and the line editor reads them.
@@ -38,7 +34,7 @@ impl Completions {
     /// Records the user and room names that appear in `event`.
     pub fn record(&self, event: &Event) {
         let mut seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let SeenNames { known_users, rooms, .. } = &mut *seen;
+        let SeenNames { known_users, rooms } = &mut *seen;
         let add = |names: &mut BTreeSet<String>, name: &str| {
             if names.len() < NAMES_MAX && !names.contains(name) {
                 names.insert(sanitize(name));
@@ -51,14 +47,17 @@ impl Completions {
             Event::Rooms { rooms: all, .. } => all.iter().for_each(|info| add(rooms, &info.name)),
             Event::Room { room: Some(info), .. } | Event::Invited(info) => add(rooms, &info.name),
             Event::Done { outcome: Outcome::Room { name, .. }, .. } => add(rooms, name),
+            Event::Notifications(NotificationEvent::Inbox { page, .. }) => {
+                for item in &page.items {
+                    add(rooms, &item.room);
+                    add(known_users, &item.user);
+                }
+            }
+            Event::Notifications(NotificationEvent::Alerts { alerts, .. }) => {
+                alerts.iter().for_each(|alert| add(rooms, &alert.room))
+            }
             _ => {}
         }
-    }
-
-    /// Returns true if Tab or Ctrl-R was pressed since the last call, in which case the editor may have printed lines.
-    #[must_use]
-    pub fn take_was_used(&self) -> bool {
-        std::mem::take(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner).was_used)
     }
 
     /// Returns the start of the word before the cursor and its possible completions.
@@ -69,31 +68,37 @@ impl Completions {
             let paths = paths::complete(path).into_iter().filter(|path| is_upload || path.ends_with('/'));
             return (line.len() - path.len(), paths.collect());
         }
-        let (command, is_first) = match line.split_once(' ') {
-            Some((command, rest)) => (command, !rest.trim_start().contains(' ')),
-            None => ("", true),
-        };
-        let word = || line.rsplit(|c: char| c.is_whitespace() || "#,:".contains(c)).next().unwrap_or(line);
-        let typed = mentions::unfinished(line).unwrap_or_else(word);
-        let (start, prefix) = (line.len() - typed.len(), fold(typed));
+        let mention = mentions::unfinished(line);
+        let word = || line.rsplit(|c: char| c.is_whitespace() || BEFORE_NAME.contains(c)).next().unwrap_or(line);
+        let typed = mention.unwrap_or_else(word);
+        let (before, prefix) = (&line[..line.len() - typed.len()], fold(typed));
         let has_prefix = |name: &String| fold(name).starts_with(&*prefix);
-        if start == 0 && line.starts_with('/') {
-            let commands = HELP.lines().filter_map(|line| line.split_whitespace().next()).map(str::to_string);
-            return (
-                0,
-                commands
-                    .filter(|command| !command.starts_with("//") && has_prefix(command))
-                    .map(|name| name + " ")
-                    .collect(),
-            );
+        if before.is_empty() && line.starts_with('/') {
+            return (0, COMMANDS.iter().map(|command| format!("/{} ", command.name)).filter(has_prefix).collect());
         }
         let seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_room = (is_first && ROOM_COMMANDS.contains(&command))
-            || ["in:", "#"].iter().any(|sign| line[..start].ends_with(sign));
-        let names = if is_room { &seen.rooms } else { &seen.known_users };
-        // An empty prefix would match every name.
-        (start, names.iter().filter(|name| !prefix.is_empty() && has_prefix(name)).cloned().collect())
+        let mut names = if expects_room(before) {
+            seen.rooms.clone()
+        } else if mention.is_some() {
+            seen.known_users.iter().cloned().chain(GroupMention::NAMES.map(String::from)).collect()
+        } else if !before.contains(char::is_alphanumeric) && !typed.is_empty() {
+            // A name at the start of a message addresses that user, who is notified only by a mention.
+            let users = seen.known_users.iter().filter(|name| has_prefix(name));
+            return (before.len(), users.map(|name| format!("@{name} ")).collect());
+        } else {
+            seen.known_users.iter().filter(|_| !typed.is_empty()).cloned().collect()
+        };
+        names.retain(has_prefix);
+        (before.len(), names.into_iter().collect())
     }
+}
+
+/// Returns whether the next word after this start of a line is a room.
+pub(super) fn expects_room(before: &str) -> bool {
+    let command = before.strip_prefix('/').filter(|rest| rest.ends_with(' ')).map(|rest| canonical(rest.trim_end()));
+    command.is_some_and(|name| ROOM_COMMANDS.contains(&name.as_str()))
+        || before.ends_with('#')
+        || before.ends_with("in:")
 }
 
 /// Returns the end of a line if that is the unfinished path of `/upload` or `/download`.
@@ -108,31 +113,6 @@ fn path_argument(line: &str) -> Option<&str> {
     // Another character would still belong to the first word.
     paths::split(&format!("{path}x")).is_none_or(|(_, rest)| rest.is_empty()).then_some(path)
 }
-
-impl Completer for Completions {
-    type Candidate = String;
-
-    fn complete(&self, line: &str, pos: usize, _: &Context<'_>) -> rustyline::Result<(usize, Vec<String>)> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).was_used = true;
-        Ok(self.completions(line.get(..pos).unwrap_or(line)))
-    }
-}
-
-impl Hinter for Completions {
-    type Hint = String;
-}
-
-impl Highlighter for Completions {
-    /// Detects Ctrl-R (history search), which is the only time the prompt is not the default. The editor delays output
-    /// during a search, possibly until after the line is entered.
-    fn highlight_prompt<'b, 's: 'b, 'p: 'b>(&'s self, prompt: &'p str, default: bool) -> Cow<'b, str> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).was_used |= !default;
-        prompt.into()
-    }
-}
-
-impl Validator for Completions {}
-impl Helper for Completions {}
 
 #[cfg(test)]
 mod tests {
@@ -170,7 +150,11 @@ mod tests {
                 0,
                 &["/react ", "/release ", "/remind ", "/remove ", "/rename ", "/reopen ", "/reply ", "/reply-to "],
             ),
-            ("an", 0, &["Ann", "anton"]),
+            ("an", 0, &["@Ann ", "@anton "]),
+            ("(bo", 1, &["@bob "]),
+            ("ask (bo", 5, &["bob"]),
+            ("@onc", 1, &["oncall"]),
+            ("/j ", 3, &["annex", "ops"]),
             ("ask @zo", 5, &["Zoë"]),
             ("/msg bob,an", 9, &["Ann", "anton"]),
             ("/join an", 6, &["annex"]),

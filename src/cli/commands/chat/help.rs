@@ -1,6 +1,12 @@
 //! Formats the table of commands for `/help`.
 
+use std::sync::LazyLock;
+
 use super::table::{COMMANDS, ESCAPE, GROUPS};
+use crate::util::wrap::wrap_line;
+
+/// The commands that the overview describes.
+const ESSENTIAL: [&str; 7] = ["join", "rooms", "msg", "inbox", "alerts", "take", "quit"];
 
 const DESCRIPTION_COLUMN: usize = 22;
 const LINE_BYTES_MAX: usize = 80;
@@ -37,8 +43,28 @@ const fn write_at(text: &mut [u8], offset: usize, part: &str) -> usize {
     offset + part.len()
 }
 
-/// Returns the output of `/help`.
-pub(super) fn grouped() -> String {
+/// Returns the output of `/help`, which fits a screen of 80 columns and 24 rows together with two prompts.
+pub(super) fn overview() -> String {
+    let mut text = "Text goes to the room in the prompt. Tab completes. » marks what concerns you.\n".to_string();
+    for name in ESSENTIAL {
+        text.extend(LINES.split_inclusive('\n').find(|line| line.starts_with(&format!("/{name} "))));
+    }
+    text += "\n/help COMMAND describes one of these, and /help all describes them all:\n";
+    let is_first = |name: &str| GROUPS.iter().any(|(first, ..)| *first == name);
+    for (commands, (_, title, _)) in COMMANDS.chunk_by(|_, next| !is_first(next.name)).zip(GROUPS) {
+        let names = String::from_iter(commands.iter().map(|command| format!(" /{}", command.name)));
+        text += &(wrap_line(&format!("{title}:{names}"), LINE_BYTES_MAX, "  ") + "\n");
+    }
+    text
+}
+
+/// Returns the output of `/help all`.
+pub(super) fn complete() -> &'static str {
+    static TEXT: LazyLock<String> = LazyLock::new(grouped);
+    &TEXT
+}
+
+fn grouped() -> String {
     let mut text = String::new();
     for line in LINES.lines() {
         let name = line.split(' ').next().and_then(|word| word.strip_prefix('/'));
@@ -54,6 +80,13 @@ pub(super) fn grouped() -> String {
 mod tests {
     use super::super::input::{ChatInput, parse};
     use super::*;
+
+    #[test]
+    fn the_overview_fits_a_screen_and_names_every_command() {
+        let text = overview();
+        assert!(text.lines().count() <= 22 && text.lines().all(|line| line.chars().count() <= 80), "{text}");
+        assert!(COMMANDS.iter().all(|it| text.split_whitespace().any(|word| word == format!("/{}", it.name))));
+    }
 
     #[test]
     fn each_group_has_a_valid_example_of_one_of_its_commands() {

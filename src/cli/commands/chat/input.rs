@@ -1,16 +1,17 @@
 //! Parses a line of chat input: a message or a slash command.
 
-use super::table::{ALIASES, HISTORY_DEFAULT};
+use super::table::{ALIASES, COMMANDS, HISTORY_DEFAULT};
 use super::{alert_input, help, paths};
 use crate::cli::commands::search;
 use crate::cli::commands::time::time_warning;
 use crate::limits;
 use crate::model::{
     AlertChange, Amendment, DestinationRequest, NotificationLevel, RoomRole, bot_label, duration_warning,
-    parse_duration,
+    is_direct_name, parse_duration,
 };
 use crate::types::{Seq, Span};
 use crate::util::plain_text::{AT_SIGNS, is_blank};
+use crate::util::spelling::edit_distance;
 
 /// A parsed line of input.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -76,7 +77,7 @@ pub enum ChatInput {
     Status,
     /// `/help`
     Help,
-    /// `/help COMMAND`, with the command's description.
+    /// `/help COMMAND` or `/help all`, with the text to show.
     HelpOn(&'static str),
     /// `/quit`
     Quit,
@@ -211,8 +212,14 @@ impl ChatInput {
 
     /// Describes where later lines go, if the input switches rooms.
     pub(super) fn destination(&self) -> Option<String> {
+        let prefix = if let ChatInput::Tell(..) = self { "the conversation with " } else { "" };
+        self.target().map(|target| format!("{prefix}{target}"))
+    }
+
+    /// Returns the room or the users that the input switches to.
+    pub(super) fn target(&self) -> Option<String> {
         match self {
-            ChatInput::Tell(to, text) if text.is_empty() => Some(format!("the conversation with {}", to.join(","))),
+            ChatInput::Tell(to, text) if text.is_empty() => Some(to.join(",")),
             ChatInput::Create(room) | ChatInput::Private(room) | ChatInput::Join(room) => Some(room.clone()),
             _ => None,
         }
@@ -251,7 +258,11 @@ pub fn parse(line: &str) -> ChatInput {
     let argument = || (!rest.is_empty()).then(|| rest.to_string());
     let usage = |arguments: &str| ChatInput::Wrong(format!("usage: /{word} {arguments}"));
     let (new_room, user) = (without_sign(rest, &['#']), without_sign(rest, &AT_SIGNS));
-    match canonical(word).as_str() {
+    let name = canonical(word);
+    if let Some(error) = extra_words(&name, rest) {
+        return ChatInput::Wrong(error);
+    }
+    match name.as_str() {
         "create" => new_room.map_or_else(|| usage("ROOM"), ChatInput::Create),
         "join" => argument().map_or_else(|| usage("ROOM"), ChatInput::Join),
         "leave" => ChatInput::Leave(argument()),
@@ -261,6 +272,8 @@ pub fn parse(line: &str) -> ChatInput {
         "history" => parse_history(rest),
         "topic" => ChatInput::Topic(argument()),
         "private" => new_room.map_or_else(|| usage("ROOM"), ChatInput::Private),
+        // IRC clients take `/q NAME` for a query, and editors take `/q` alone for quitting.
+        "msg" if rest.is_empty() && word.eq_ignore_ascii_case("q") => ChatInput::Quit,
         "msg" if rest.is_empty() => usage("NAME"),
         "msg" => match parse_recipients(first, more) {
             Some(recipients) => ChatInput::Tell(recipients, more.to_string()),
@@ -309,7 +322,6 @@ pub fn parse(line: &str) -> ChatInput {
         "notify" => {
             parse_notify(rest).map_or_else(|| usage("[all|mentions|left|muted|default]"), ChatInput::Notifications)
         }
-        "mute" | "unmute" if !rest.is_empty() => usage("(it applies to the current room)"),
         "mute" => parse("/notify muted"),
         "unmute" => parse("/notify default"),
         "escalate" if rest.is_empty() => ChatInput::Notifications(NotificationCommand::ShowEscalation),
@@ -343,12 +355,36 @@ pub fn parse(line: &str) -> ChatInput {
         "name" => argument().map_or_else(|| usage("NAME"), ChatInput::Name),
         "ping" => ChatInput::Ping,
         "status" => ChatInput::Status,
+        "help" if rest.eq_ignore_ascii_case("all") => ChatInput::HelpOn(help::complete()),
         "help" if !rest.is_empty() => help_on(first.trim_start_matches('/')),
         "help" | "" => ChatInput::Help,
         "quit" => ChatInput::Quit,
-        _ => ChatInput::Wrong(format!(
-            "unknown command /{word}; /help lists the commands, //{word} sends it as a message"
-        )),
+        _ => ChatInput::Wrong(format!("{} (//{word} sends it as a message)", unknown_command(word))),
+    }
+}
+
+/// Returns an error if more words follow a command than it takes. The name of a bot or a conversation counts as one.
+fn extra_words(name: &str, arguments: &str) -> Option<String> {
+    let command = COMMANDS.iter().find(|command| command.name == name)?;
+    let words = arguments.split_whitespace().filter(|word| *word != "[bot]");
+    let count = if is_direct_name(arguments) { 1 } else { words.count() };
+    (count > command.words_max(command.terminal)?).then(|| match command.terminal.arguments {
+        "" => format!("nothing was done: /{name} takes no arguments ({})", command.terminal.description.to_lowercase()),
+        expected => format!("nothing was done: too many words; usage: /{name} {expected}"),
+    })
+}
+
+fn unknown_command(word: &str) -> String {
+    let typed = word.to_lowercase();
+    let is_anagram =
+        |name: &str| name.len() == typed.len() && name.chars().all(|c| name.matches(c).eq(typed.matches(c)));
+    // Swapped letters are the most common typo, but count as two edits.
+    let distance = |name: &str| if is_anagram(name) { 0 } else { edit_distance(&typed, name) };
+    let names = COMMANDS.iter().map(|command| command.name);
+    let closest = names.clone().min_by_key(|name| distance(name)).filter(|name| distance(name) <= name.len() / 3);
+    match closest.or_else(|| names.clone().find(|name| name.starts_with(&typed))) {
+        Some(name) => format!("unknown command /{word}; did you mean /{name}?"),
+        None => format!("unknown command /{word}; /help lists the commands"),
     }
 }
 
@@ -363,7 +399,8 @@ fn is_direct_message(line: &str) -> bool {
 pub(super) fn mistyped_command(line: &str) -> Option<String> {
     let word = line.split_whitespace().next().filter(|word| !word.starts_with(['/', '`', '"', '\'', '(']))?;
     let (prefix, name) = word.split_at(word.find(char::is_alphanumeric)?);
-    let name = canonical(name);
+    // A single letter after a sign is more likely an option, as in `-m`, or an escape, as in `\t`.
+    let name = Some(name).filter(|name| name.len() > 1).map(canonical)?;
     let is_command = prefix == "\\" && matches!(help_on(&name), ChatInput::HelpOn(_));
     (is_command || (name == "msg" && !prefix.is_empty())).then_some(name)
 }
@@ -383,7 +420,7 @@ pub(super) fn unit_warning(line: &str) -> Option<String> {
 }
 
 /// Returns a command's name in lower case, and resolves the aliases that the help does not list.
-fn canonical(word: &str) -> String {
+pub(super) fn canonical(word: &str) -> String {
     let word = word.to_ascii_lowercase();
     ALIASES.into_iter().find(|(alias, _)| *alias == word).map_or(word, |(_, name)| name.to_string())
 }
@@ -404,7 +441,7 @@ fn parse_recipients(names: &str, text: &str) -> Option<Vec<String>> {
 
 fn help_on(word: &str) -> ChatInput {
     let start = format!("/{} ", canonical(word));
-    let unknown = || ChatInput::Wrong(format!("unknown command /{word}; /help lists the commands"));
+    let unknown = || ChatInput::Wrong(unknown_command(word));
     HELP.lines().find(|line| line.starts_with(&start)).map_or_else(unknown, ChatInput::HelpOn)
 }
 
@@ -499,7 +536,35 @@ mod tests {
         assert_eq!(parse("  "), ChatInput::Nothing);
         assert!(matches!(parse("/join"), ChatInput::Wrong(_)));
         assert!(matches!(parse("/history x"), ChatInput::Wrong(_)));
-        assert!(matches!(parse("/jion ops"), ChatInput::Wrong(text) if text.contains("/help")));
+    }
+
+    #[test]
+    fn an_unknown_command_gets_a_suggestion() {
+        for (line, expected) in [
+            ("/jion ops", "/join?"),
+            ("/mgs bob hi", "/msg?"),
+            ("/ALERT", "/alerts?"),
+            ("/hist", "/history?"),
+            ("/help tkae", "/take?"),
+            ("/etc/passwd is odd", "/help lists"),
+        ] {
+            assert!(matches!(parse(line), ChatInput::Wrong(text) if text.contains(expected)), "{line}");
+        }
+        assert_eq!([parse("/q"), parse("/q bob")], [ChatInput::Quit, parse("/msg bob")]);
+    }
+
+    #[test]
+    fn no_command_ignores_a_word() {
+        for (line, is_extra) in shared_cases()["extra_words"].as_object().unwrap() {
+            assert_eq!(matches!(parse(line), ChatInput::Wrong(_)), is_extra.as_bool().unwrap(), "{line}");
+        }
+        for command in COMMANDS {
+            for start in ["", " 1", " ann", " 5m", " more", " off", " ann muted", " 5m ann", " job 1h", " test 1"] {
+                let line = format!("/{}{start}", command.name);
+                let (before, after) = (parse(&line), parse(&format!("{line} extra")));
+                assert!(before != after || matches!(after, ChatInput::Wrong(_)), "{line}");
+            }
+        }
     }
 
     fn shared_cases() -> serde_json::Value {
@@ -508,7 +573,7 @@ mod tests {
 
     #[test]
     fn handles_every_command_of_the_table() {
-        let names = super::super::table::COMMANDS.iter().map(|command| command.name);
+        let names = COMMANDS.iter().map(|command| command.name);
         for name in names.chain(ALIASES.map(|(alias, _)| alias)) {
             assert!(
                 !matches!(parse(&format!("/{name}")), ChatInput::Wrong(text) if text.contains("unknown")),

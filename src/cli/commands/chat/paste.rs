@@ -8,6 +8,8 @@ use crate::util::plain_text::without_sequences;
 const ESCAPE: u8 = 0x1b;
 const BELL: u8 = 0x07;
 const CTRL_C: u8 = 0x03;
+/// More than this many bytes do not arrive at once by typing, even over a slow link.
+const TYPED_BYTES_MAX: usize = 32;
 const PASTE_START: &[u8] = b"\x1b[200~";
 const PASTE_END: &[u8] = b"\x1b[201~";
 
@@ -98,10 +100,13 @@ impl PasteFilter {
     }
 }
 
-/// Brackets the tabs that one read has returned together with later text, because those were pasted. As keys, they would
-/// complete a word and vanish. `filtered` is the filter's output for that read.
+/// Brackets the tabs that were pasted. As keys, they would complete a word and vanish. `filtered` is the filter's output for
+/// the bytes that have arrived together. A tab at their end is the Tab key, unless the bytes before it show a paste.
 pub(super) fn with_pasted_tabs(filtered: &[u8]) -> Vec<u8> {
-    let text_end = filtered.iter().rposition(|byte| *byte != b'\t').unwrap_or(0);
+    let last = filtered.iter().rposition(|byte| *byte != b'\t').unwrap_or(0);
+    let is_paste =
+        (last > TYPED_BYTES_MAX && !filtered[..=last].ends_with(PASTE_END)) || filtered[..last].contains(&b'\t');
+    let text_end = if is_paste { filtered.len() } else { last };
     let (mut output, mut is_bracketed) = (Vec::new(), false);
     for (at, &byte) in filtered.iter().enumerate() {
         is_bracketed =
@@ -170,9 +175,15 @@ mod tests {
     }
 
     #[test]
-    fn a_tab_is_a_key_only_at_the_end_of_a_read() {
-        let bracketed = b"a\x1b[200~\t\x1b[201~b\t\t";
-        assert_eq!([with_pasted_tabs(b"a\tb\t\t"), with_pasted_tabs(bracketed)], [bracketed; 2]);
+    fn a_tab_is_a_key_only_after_what_could_have_been_typed() {
+        let text = |input: &str| String::from_utf8(with_pasted_tabs(input.as_bytes())).unwrap();
+        for keys in ["\t", "bo\t\t", "/search disk from:an\t"] {
+            assert_eq!(text(keys), keys);
+        }
+        for pasted in ["a\tb", "a\tb\t", "this is more than anyone types at once: bo\t"] {
+            let bracketed = pasted.replace('\t', "\x1b[200~\t\x1b[201~");
+            assert_eq!([text(pasted), text(&bracketed)], [bracketed.as_str(); 2]);
+        }
     }
 
     #[test]

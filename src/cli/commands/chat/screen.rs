@@ -3,12 +3,15 @@
 
 use std::collections::VecDeque;
 
+use unicode_width::UnicodeWidthChar;
+
 use super::wrap::wrap;
+use crate::cli::tty::Size;
 use crate::types::{RoomId, Seq};
 use crate::util::plain_text::without_sequences;
 
 /// Rows reserved for the prompt and the input.
-const PROMPT_ROWS: usize = 4;
+pub(super) const PROMPT_ROWS: usize = 4;
 
 #[derive(Debug)]
 struct PrintedLine {
@@ -20,8 +23,7 @@ struct PrintedLine {
 /// The lines above the prompt. The default value has a terminal size of zero and tracks no lines.
 #[derive(Debug, Default)]
 pub struct AbovePrompt {
-    /// Rows and columns of the terminal.
-    size: (usize, usize),
+    size: Size,
     lines: VecDeque<PrintedLine>,
 }
 
@@ -31,7 +33,7 @@ impl AbovePrompt {
         self.lines.clear();
     }
 
-    pub fn resize(&mut self, size: (usize, usize)) {
+    pub fn resize(&mut self, size: Size) {
         if std::mem::replace(&mut self.size, size) != size {
             self.forget();
         }
@@ -39,13 +41,13 @@ impl AbovePrompt {
 
     /// Wraps text to the width of the terminal.
     pub fn wrapped(&self, text: &str) -> String {
-        wrap(text, self.size.1)
+        wrap(text, self.size.columns)
     }
 
     pub fn printed(&mut self, message: Option<(RoomId, Seq)>, text: &str) {
         let Some(rows) = self.rows(text) else { return self.forget() };
         self.lines.push_back(PrintedLine { message, text: text.to_string(), rows });
-        while self.lines.iter().map(|line| line.rows).sum::<usize>() > self.size.0.saturating_sub(PROMPT_ROWS) {
+        while self.lines.iter().map(|line| line.rows).sum::<usize>() > self.size.rows.saturating_sub(PROMPT_ROWS) {
             self.lines.pop_front();
         }
     }
@@ -62,13 +64,15 @@ impl AbovePrompt {
     }
 
     /// Returns the number of rows that `text` occupies, or `None` if that is uncertain. Terminals disagree on the width
-    /// of non-ASCII characters, so a line containing them has a known height only if it fits in one row even when each
+    /// of most non-ASCII characters, so a line containing them has a known height only if it fits in one row even when each
     /// takes two columns.
     fn rows(&self, text: &str) -> Option<usize> {
-        let columns = Some(self.size.1).filter(|columns| *columns > 0)?;
+        let columns = Some(self.size.columns).filter(|columns| *columns > 0)?;
         let rows = |line: &str| {
-            let widest: usize = line.chars().map(|c| if c.is_ascii() { 1 } else { 2 }).sum();
-            (line.is_ascii() || widest < columns).then(|| widest.div_ceil(columns).max(1))
+            // These Latin characters are narrow even in an East Asian locale.
+            let is_narrow = |c: char| c.is_ascii() || (c < '\u{250}' && c.width_cjk() == Some(1));
+            let widest: usize = line.chars().map(|c| if is_narrow(c) { 1 } else { 2 }).sum();
+            (line.chars().all(is_narrow) || widest < columns).then(|| widest.div_ceil(columns).max(1))
         };
         without_sequences(text).split('\n').map(rows).sum()
     }
@@ -82,7 +86,7 @@ mod tests {
 
     fn rewritten_above(below: &[&str]) -> Option<String> {
         let mut screen = AbovePrompt::default();
-        screen.resize((10, 10));
+        screen.resize(Size { rows: 10, columns: 10 });
         screen.printed(Some(FIRST), "old");
         below.iter().for_each(|line| screen.printed(None, line));
         screen.rewrite(FIRST, "new")

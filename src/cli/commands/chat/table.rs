@@ -9,10 +9,16 @@ pub(crate) struct SlashCommand {
 
 #[derive(Clone, Copy)]
 pub(crate) struct Usage {
-    /// Optional arguments are in brackets.
+    /// Optional arguments are in brackets. Each is one word, unless it is among [`OPEN_ENDED`].
     pub arguments: &'static str,
     pub description: &'static str,
 }
+
+/// The arguments that can have any number of words. The command's own parser checks those.
+const OPEN_ENDED: [&str; 7] = ["TEXT", "WORDS", "...", "ACTION", "TIME", "DIR", "RECIPIENT"];
+
+/// The commands that reject unexpected words themselves, with advice for the likely mistake.
+const SELF_CHECKING: [&str; 2] = ["delete", "upload"];
 
 const fn command(name: &'static str, arguments: &'static str, description: &'static str) -> SlashCommand {
     let usage = Usage { arguments, description };
@@ -20,6 +26,12 @@ const fn command(name: &'static str, arguments: &'static str, description: &'sta
 }
 
 impl SlashCommand {
+    /// Returns how many words may follow the command in one of its usages, or `None` for any number.
+    pub fn words_max(&self, usage: Usage) -> Option<usize> {
+        let is_open = SELF_CHECKING.contains(&self.name) || OPEN_ENDED.iter().any(|it| usage.arguments.contains(it));
+        (!is_open).then(|| usage.arguments.split_whitespace().count())
+    }
+
     /// Sets another usage for the web UI, where the command works differently or its help has more space.
     const fn in_web_ui(self, arguments: &'static str, description: &'static str) -> SlashCommand {
         SlashCommand { web_ui: Usage { arguments, description }, ..self }
@@ -77,8 +89,8 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
     command("inbox", "", "Show your latest mentions, direct messages and alerts").in_web_ui("", "Open your inbox"),
     command("notify", "[LEVEL]", "Show or set the level: all, mentions, left, muted, default")
         .in_web_ui("[all|mentions|muted|left|default]", "Show or set the room’s notification level"),
-    command("mute", "", "Same as /notify muted"),
-    command("unmute", "", "Same as /notify default"),
+    command("mute", "", "Silence the room, and hide it while you are elsewhere").in_web_ui("", "Same as /notify muted"),
+    command("unmute", "", "Undo /mute; same as /notify default").in_web_ui("", "Same as /notify default"),
     command("escalate", "TIME NAME", "Escalate untaken alerts: 5m ann, 15m bob, repeat 15m; off")
         .in_web_ui("[TIME NAME...|off]", "Show or set who is notified of untaken alerts: 5m ann, 15m bob, repeat 15m"),
     command("oncall", "[NAME...]", "Show or replace the users on call; /oncall off clears it")
@@ -97,7 +109,7 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
         .in_web_ui("NAME owner|moderator|member|muted|banned", "Set a user’s role"),
     command("remove", "NAME", "Remove a user from the room"),
     command("rename", "ROOM", "Rename the room"),
-    command("archive", "", "Make the room read-only"),
+    command("archive", "", "Make the current room read-only"),
     command("reopen", "[WORDS]", "Reopen the done alert with WORDS, or the archived room")
         .in_web_ui("[WORDS]", "Reopen the done alert that contains WORDS; without WORDS, the archived room"),
     command("delete", "ROOM", "Delete the room and all its messages")
@@ -106,7 +118,7 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
     command("ping", "", "Measure the round-trip time to the server")
         .in_web_ui("", "Show the round-trip time to the server"),
     command("status", "", "Show server status").in_web_ui("", "Open the cluster view"),
-    command("help", "[COMMAND]", "Show this help, or that of one command")
+    command("help", "[COMMAND|all]", "Show an overview, one command, or all commands")
         .in_web_ui("[COMMAND]", "List the commands, or describe one"),
     command("quit", "", "Exit (or press Ctrl-D, or Ctrl-C twice)").in_web_ui("", "Explain how to quit"),
 ];
@@ -115,7 +127,22 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
 pub(crate) const ESCAPE: SlashCommand = command("/TEXT", "", "Send a message that starts with a slash");
 
 /// Names that the help does not list, each with its command.
-pub(crate) const ALIASES: [(&str, &str); 4] = [("tell", "msg"), ("dm", "msg"), ("nick", "name"), ("exit", "quit")];
+pub(crate) const ALIASES: [(&str, &str); 14] = [
+    ("j", "join"),
+    ("part", "leave"),
+    ("list", "rooms"),
+    ("names", "who"),
+    ("m", "msg"),
+    ("q", "msg"),
+    ("query", "msg"),
+    ("tell", "msg"),
+    ("dm", "msg"),
+    ("t", "topic"),
+    ("nick", "name"),
+    ("h", "help"),
+    ("?", "help"),
+    ("exit", "quit"),
+];
 
 /// The first command of each group in [`COMMANDS`], the group's title, and an example.
 pub(crate) const GROUPS: [(&str, &str, &str); 9] = [

@@ -1,24 +1,19 @@
-//! Terminal I/O for the chat: a prompt with line editing and history. Incoming messages appear above it without
-//! disturbing the input.
+//! The chat's event loop, which connects its model to the terminal and to the client.
 
-use std::io::{ErrorKind, IsTerminal, Write};
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::io::{IsTerminal, Write};
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded, select};
-use nix::sys::signal::{SigSet, Signal};
-use rustix::termios::tcgetwinsize;
-use rustyline::config::{ColorMode, CompletionType, Config};
-use rustyline::error::ReadlineError;
-use rustyline::history::FileHistory;
-use rustyline::{Editor, EventHandler, ExternalPrinter};
+use crossbeam_channel::{Receiver, Sender, at, bounded, select};
+use signal_hook::consts::{SIGCONT, SIGWINCH};
+use signal_hook::iterator::Signals;
 
-use super::completion::Completions;
-use super::keyboard::{ESCAPE_WAIT_MS, Keyboard, set_bracketed_paste};
+use super::completion::{Completions, expects_room};
+use super::console::Console;
+use super::editor::{self, TerminalInput};
+use super::keyboard::Keyboard;
 use super::model::{ChatModel, Effect};
-use super::screen::AbovePrompt;
+use super::saved_rooms::RoomFile;
 use super::transfers::{ChatTransfers, Report};
 use crate::cli::commands::render::Style;
 use crate::cli::commands::time::LocalClock;
@@ -26,36 +21,27 @@ use crate::cli::commands::{self, print_error};
 use crate::client::core::calls::{Call, Event, Options};
 use crate::client::key;
 use crate::client::link::Client;
-use crate::limits;
+use crate::client::remembered::StateDirectory;
 use crate::tls::trust::TlsConnector;
-use crate::types::{RoomId, Seq};
+use crate::types::{ClusterId, RoomId, Seq};
 
 /// An acknowledgment that takes longer than this is reported as pending.
 const SLOW_ACK: Duration = Duration::from_secs(1);
 
-/// How long to wait for the previous line's output before showing the next prompt. An unbounded wait could deadlock:
-/// while no prompt is active the editor buffers only one line of output, so printing a second line blocks until the
-/// prompt appears.
-const PROMPT_WAIT: Duration = Duration::from_millis(200);
+/// How often to ask whether the unread mentions have been read on another device.
+const UNREAD_CHECK_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Capacity of the input queue, in lines.
-const INPUT_QUEUE_MAX: usize = 1024;
+/// Capacity of the input queue. Each edit is an entry with a copy of the line.
+const INPUT_QUEUE_MAX: usize = 64;
+
+/// How many completions Tab lists.
+const CANDIDATES_SHOWN_MAX: usize = 60;
 
 /// Stands in for the room when the line of a transfer is tracked like that of a message.
 const TRANSFER_LINES: RoomId = RoomId(u64::MAX);
 
-/// Input from the prompt thread.
-enum TerminalInput {
-    Line(String),
-    /// Ctrl-C.
-    Interrupt,
-    /// Invalid UTF-8, which makes the editor discard the line typed so far.
-    InvalidUtf8,
-    /// The rest of a line with invalid UTF-8. It was put back into the editor instead of being sent.
-    Incomplete,
-    /// Ctrl-D, or the terminal was closed.
-    End,
-}
+/// The values of `TERM` with which the line editor does not work.
+const UNSUPPORTED_TERMINALS: [&str; 3] = ["dumb", "cons25", "emacs"];
 
 /// Returns true if stdin is a terminal. Otherwise each line of stdin is a message (see `send`).
 #[must_use]
@@ -63,296 +49,243 @@ pub fn is_interactive() -> bool {
     std::io::stdin().is_terminal()
 }
 
-/// Prints plain lines to a stdout that is not a terminal, such as a pipe to `tee`.
-struct PipePrinter;
-
-impl ExternalPrinter for PipePrinter {
-    fn print(&mut self, lines: String) -> rustyline::Result<()> {
-        let mut out = std::io::stdout().lock();
-        out.write_all(lines.as_bytes())?;
-        Ok(out.flush()?)
-    }
-}
-
-/// How long to wait for a prompt that is just starting to finish configuring the terminal.
-const PROMPT_SETUP: Duration = Duration::from_millis(20);
-
-/// Restores the terminal settings when dropped. At that point the prompt thread may still be reading a line, or be
-/// about to start reading one.
-struct TerminalGuard(Option<Keyboard>);
-
-impl Drop for TerminalGuard {
-    fn drop(&mut self) {
-        if let Some(keyboard) = &self.0 {
-            std::thread::sleep(PROMPT_SETUP);
-            // Erase any new prompt and turn off bracketed paste, which the editor enabled.
-            let _ = write!(std::io::stdout(), "\r\x1b[K");
-            set_bracketed_paste(false);
-            keyboard.restore();
-        }
-    }
-}
-
-/// Returns the signal set for Ctrl-Z. Only the prompt thread may receive this signal, because it handles the key by
-/// restoring the terminal, stopping the process and redrawing the prompt on resume. If another thread received it, the
-/// prompt would be redrawn before the process stopped.
-fn stop_signal() -> SigSet {
-    SigSet::from(Signal::SIGTSTP)
+pub(crate) struct ChatSettings {
+    /// The room to join first.
+    pub room: String,
+    pub style: Style,
+    /// The file of the input history.
+    pub history: Option<PathBuf>,
+    /// Where to remember the joined rooms.
+    pub state: Option<StateDirectory>,
+    /// Whether to ring the bell for what concerns the user.
+    pub rings: bool,
 }
 
 /// Runs the interactive chat and returns the exit code. `history` is the input history file.
 #[must_use]
 pub fn run(options: Options, trust: TlsConnector, room: String, style: Style, history: Option<PathBuf>) -> u8 {
-    let (name, names) = (options.name.clone(), Completions::default());
-    let transfers = ChatTransfers::new(options.clone(), trust.clone());
-    let keyboard = Keyboard::open().ok();
-    let original = keyboard.clone();
-    let is_piped = !std::io::stdout().is_terminal();
-    if !is_piped {
-        // Threads spawned from here on inherit the signal mask.
-        let _ = stop_signal().thread_block();
-    }
-    let screen_changed = Arc::new(AtomicBool::new(false));
-    let started = (|| {
-        signal_hook::flag::register(signal_hook::consts::SIGCONT, Arc::clone(&screen_changed))?;
-        let (editor, printer): (_, Box<dyn ExternalPrinter>) = if is_piped {
-            (None, Box::new(PipePrinter))
-        } else {
-            let (editor, printer) = prompt(names.clone())?;
-            (Some(editor), Box::new(printer))
-        };
-        let interrupts = commands::interrupts(move || original.iter().for_each(Keyboard::restore))?;
-        let (client, events) = Client::start(options, trust)?;
-        client.show_attachments();
-        Ok::<_, ReadlineError>((editor, printer, interrupts, client, events))
-    })();
-    let (editor, printer, interrupts, client, events) = match started {
-        Ok(started) => started,
+    run_with(options, trust, ChatSettings { room, style, history, state: None, rings: true })
+}
+
+pub(crate) fn run_with(options: Options, trust: TlsConnector, settings: ChatSettings) -> u8 {
+    match TerminalChat::start(options, trust, settings) {
+        Ok(mut chat) => {
+            let code = chat.event_loop();
+            chat.shut_down(code)
+        }
         Err(error) => {
             print_error(&format!("cannot start the chat: {error}"));
-            return commands::EXIT_REJECTED;
+            commands::EXIT_REJECTED
         }
-    };
-    let _restore = (!is_piped).then(|| TerminalGuard(keyboard.clone()));
+    }
+}
+
+/// Takes over the terminal, and starts the threads that report what happens at it.
+fn open_console(
+    keyboard: Keyboard,
+    names: Completions,
+    history: Option<PathBuf>,
+    inputs: Sender<TerminalInput>,
+) -> Result<Console, Box<dyn std::error::Error>> {
+    let term = std::env::var("TERM").unwrap_or_default();
+    if UNSUPPORTED_TERMINALS.contains(&term.to_lowercase().as_str()) {
+        let remedy = "set TERM, or use syncnet send and syncnet tail";
+        return Err(format!("cannot show a prompt on this terminal (TERM={term}); {remedy}").into());
+    }
+    let console = Console::open(keyboard.clone())?;
     // If no pseudo-terminal is available, the editor reads the terminal itself, and pastes are not filtered.
-    let keyboard = keyboard.filter(|keyboard| !is_piped && keyboard.filter_stdin().is_ok());
-    let (ready_tx, ready) = bounded(1);
-    let (input_tx, input_rx) = bounded(INPUT_QUEUE_MAX);
-    let changed_flag = Arc::clone(&screen_changed);
-    let spawned = std::thread::Builder::new().name("syncnet-prompt".to_string()).spawn(move || match editor {
-        Some(editor) => run_prompt(editor, keyboard.as_ref(), history.as_deref(), &ready, &input_tx, &changed_flag),
-        None => read_lines(&input_tx),
-    });
-    if let Err(error) = spawned {
-        print_error(&format!("cannot spawn thread: {error}"));
-        return commands::EXIT_REJECTED;
-    }
-    let mut model = ChatModel::new(name, room.clone(), style, LocalClock::local());
-    model.is_recorded = is_piped;
-    let screen = AbovePrompt::default();
-    let mut chat = TerminalChat {
-        model,
-        names,
-        client,
-        transfers,
-        printer,
-        screen,
-        screen_changed,
-        ready_tx,
-        interrupted: false,
-        is_piped,
-        is_exiting: false,
-    };
-    chat.event_loop(events, &room, &input_rx, &interrupts)
-}
-
-/// Creates the line editor and the printer for output above its prompt.
-fn prompt(names: Completions) -> rustyline::Result<(Editor<Completions, FileHistory>, impl ExternalPrinter + 'static)> {
-    let config = Config::builder().max_history_size(limits::CLIENT_HISTORY_LINES_MAX)?;
-    // By default, the editor waits forever for the rest of a sequence after Escape, and shows no messages meanwhile.
-    let config = config.keyseq_timeout(Some(ESCAPE_WAIT_MS));
-    // Force color mode so that the editor calls the highlighter. `Completions` highlights nothing, but uses that hook
-    // to detect Ctrl-R.
-    let config =
-        config.color_mode(ColorMode::Forced).auto_add_history(true).completion_type(CompletionType::List).build();
-    let mut editor: Editor<Completions, FileHistory> = Editor::with_config(config)?;
-    editor.set_helper(Some(names));
-    let printer = editor.create_external_printer().map_err(|error| {
-        std::io::Error::other(format!(
-            "cannot show a prompt on this terminal ({error}); set TERM, or use syncnet send and syncnet tail"
-        ))
-    })?;
-    Ok((editor, printer))
-}
-
-/// Reads typed lines without a prompt.
-fn read_lines(input_tx: &Sender<TerminalInput>) {
-    for line in std::io::stdin().lines() {
-        let input = match line {
-            Ok(line) => TerminalInput::Line(line),
-            Err(error) if error.kind() == ErrorKind::InvalidData => TerminalInput::InvalidUtf8,
-            Err(_) => break,
-        };
-        if input_tx.send(input).is_err() {
-            return;
-        }
-    }
-    let _ = input_tx.send(TerminalInput::End);
-}
-
-/// Runs the prompt. Waits for a signal on `ready` before each line so that the previous line's output is printed first.
-fn run_prompt(
-    mut editor: Editor<Completions, FileHistory>,
-    keyboard: Option<&Keyboard>,
-    history: Option<&Path>,
-    ready: &Receiver<()>,
-    input_tx: &Sender<TerminalInput>,
-    changed_flag: &AtomicBool,
-) {
-    let _ = stop_signal().thread_unblock();
-    if let Some(file) = history {
-        // Ignore errors: without the file, history still works until the program exits.
-        let _ = file.parent().map(std::fs::create_dir_all);
-        let _ = editor.load_history(file);
-    }
-    if let Some(keyboard) = keyboard {
-        editor.bind_sequence(rustyline::Event::Any, EventHandler::Conditional(Box::new(keyboard.clone())));
-    }
-    let (mut was_invalid, mut rest) = (false, String::new());
-    while ready.recv_timeout(PROMPT_WAIT) != Err(RecvTimeoutError::Disconnected) {
-        keyboard.into_iter().for_each(Keyboard::enter_raw_mode);
-        let line = editor.readline_with_initial("> ", (&std::mem::take(&mut rest), ""));
-        keyboard.into_iter().for_each(Keyboard::restore);
-        changed_flag.store(true, Ordering::Relaxed);
-        let input = match line {
-            Ok(line) => {
-                // Let commands through, since they are not posted as messages.
-                if std::mem::take(&mut was_invalid) && !line.starts_with('/') {
-                    rest = line;
-                    TerminalInput::Incomplete
-                } else {
-                    // Save immediately, because the program may exit at any time.
-                    if let Some(file) = history {
-                        let _ = editor.append_history(file);
-                    }
-                    TerminalInput::Line(line)
-                }
-            }
-            Err(ReadlineError::Interrupted) => TerminalInput::Interrupt,
-            Err(ReadlineError::Io(error)) if error.kind() == ErrorKind::InvalidData => {
-                was_invalid = true;
-                TerminalInput::InvalidUtf8
-            }
-            Err(_) => TerminalInput::End,
-        };
-        if input_tx.send(input).is_err() {
-            return;
-        }
-    }
+    let _ = keyboard.filter_stdin();
+    editor::start(keyboard, names, history, inputs.clone())?;
+    let mut signals = Signals::new([SIGWINCH, SIGCONT])?;
+    let input = |signal| if signal == SIGWINCH { TerminalInput::Resized } else { TerminalInput::Continued };
+    let thread = std::thread::Builder::new().name("syncnet-window".to_string());
+    thread.spawn(move || signals.forever().try_for_each(|signal| inputs.send(input(signal))))?;
+    Ok(console)
 }
 
 struct TerminalChat {
     model: ChatModel,
+    settings: ChatSettings,
     names: Completions,
     client: Client,
+    events: Receiver<Event>,
     transfers: ChatTransfers,
-    printer: Box<dyn ExternalPrinter>,
-    screen: AbovePrompt,
-    /// Set when the screen changed outside the chat's control: a line was entered, or the process was suspended.
-    screen_changed: Arc<AtomicBool>,
-    ready_tx: Sender<()>,
-    interrupted: bool,
-    /// Stdout is not a terminal.
-    is_piped: bool,
-    /// Whether the program is about to exit. If so, output is written directly, since the prompt thread may never print
-    /// it.
+    inputs: Receiver<TerminalInput>,
+    interrupts: Receiver<()>,
+    /// `None` if stdout is not a terminal, as in a pipe to `tee`. The output is then a plain transcript.
+    console: Option<Console>,
+    cluster: ClusterId,
+    /// Set once the cluster and the user are known.
+    room_file: Option<RoomFile>,
+    /// Whether the last key was Ctrl-C.
+    is_interrupted: bool,
     is_exiting: bool,
 }
 
 impl TerminalChat {
-    fn event_loop(
-        &mut self,
-        mut events: Receiver<Event>,
-        first_room: &str,
-        input_rx: &Receiver<TerminalInput>,
-        interrupts: &Receiver<()>,
-    ) -> u8 {
-        if let Some(code) = self.drain() {
-            return self.shut_down(code, &events);
-        }
-        let _ = self.ready_tx.try_send(());
-        let (reports, mut key_checked) = (self.transfers.reports.clone(), Instant::now());
+    fn start(
+        options: Options,
+        trust: TlsConnector,
+        settings: ChatSettings,
+    ) -> Result<TerminalChat, Box<dyn std::error::Error>> {
+        let (names, (sender, inputs)) = (Completions::default(), bounded(INPUT_QUEUE_MAX));
+        let keyboard = std::io::stdout().is_terminal().then(Keyboard::open).transpose()?;
+        let modes = keyboard.as_ref().map(|keyboard| keyboard.modes.clone());
+        let interrupts = commands::interrupts(move || modes.iter().for_each(|modes| modes.restore()))?;
+        let mut model =
+            ChatModel::new(options.name.clone(), settings.room.clone(), settings.style, LocalClock::local());
+        let console = match keyboard {
+            Some(keyboard) => Some(open_console(keyboard, names.clone(), settings.history.clone(), sender)?),
+            None => editor::start_plain(sender).map(|()| None)?,
+        };
+        (model.is_recorded, model.has_prompt) = (console.is_none(), console.is_some());
+        let transfers = ChatTransfers::new(options.clone(), trust.clone());
+        let (client, events) = Client::start(options, trust)?;
+        client.show_attachments();
+        Ok(TerminalChat {
+            model,
+            settings,
+            names,
+            client,
+            events,
+            transfers,
+            inputs,
+            interrupts,
+            console,
+            cluster: ClusterId::default(),
+            room_file: None,
+            is_interrupted: false,
+            is_exiting: false,
+        })
+    }
+
+    /// Runs until the user quits or the chat fails, and returns the exit code.
+    fn event_loop(&mut self) -> u8 {
+        let [mut active_at, mut key_checked_at, mut unread_checked_at] = [Instant::now(); 3];
         loop {
-            let mut new_events = None;
+            if let Some(code) = self.drain() {
+                return code;
+            }
+            self.save_rooms();
+            // A paste is drawn once, not after each of its characters.
+            if let Some(console) = self.console.as_mut().filter(|_| self.inputs.is_empty()) {
+                console.flush();
+            }
+            let mut is_typing = false;
             select! {
-                recv(events) -> event => match event {
-                    Ok(event) => {
-                        self.names.record(&event);
-                        if let Some(warning) = commands::remembering::observe(&event) { self.model.note(&warning); }
-                        if let Event::HistoryChanged(_) = event {
-                            // A transfer that has not connected yet would not notice that its ids are void.
-                            self.transfers.cancel_all();
-                        }
-                        self.model.handle_event(event);
-                    }
+                recv(self.events) -> event => match event {
+                    Ok(event) => self.on_event(event),
                     Err(_) => return commands::EXIT_REJECTED,
                 },
-                recv(input_rx) -> input => {
-                    match input {
-                        Ok(TerminalInput::Line(line)) => {
-                            self.interrupted = false;
-                            new_events = self.switch_login(first_room);
-                            self.model.handle_line(&line);
-                        }
-                        Ok(TerminalInput::Interrupt) if !self.interrupted && !self.transfers.is_idle() => {
-                            self.transfers.cancel_all();
-                        }
-                        Ok(TerminalInput::Interrupt) if !self.interrupted => {
-                            self.interrupted = true;
-                            self.print("-- press Ctrl-C again, Ctrl-D or type /quit to exit");
-                        }
-                        Ok(TerminalInput::InvalidUtf8) => {
-                            self.print("-- input discarded: not valid UTF-8; set your terminal's encoding to UTF-8");
-                        }
-                        Ok(TerminalInput::Incomplete) => self.print("-- not sent: part of the line was lost; check the rest and press Enter"),
-                        Ok(TerminalInput::Interrupt | TerminalInput::End) | Err(_) => self.model.quit(),
-                    }
-                    if let Some(code) = self.drain() {
-                        return self.shut_down(code, &events);
-                    }
-                    let _ = self.ready_tx.try_send(());
+                recv(self.inputs) -> input => {
+                    is_typing = matches!(input, Ok(TerminalInput::Edited(_)));
+                    self.on_input(input.unwrap_or(TerminalInput::End));
                 }
-                recv(reports) -> report => report.into_iter().for_each(|report| self.show_report(report)),
-                recv(interrupts) -> _ => self.model.quit(),
-                default(SLOW_ACK + self.client.allowance()) => self.model.report_slow(),
+                recv(self.transfers.reports) -> report => report.into_iter().for_each(|report| self.show_report(report)),
+                recv(self.interrupts) -> _ => self.model.quit(),
+                recv(at(active_at + SLOW_ACK + self.client.allowance())) -> _ => self.model.report_slow(),
             }
-            events = new_events.unwrap_or(events);
-            if key_checked.elapsed() >= SLOW_ACK {
-                key_checked = Instant::now();
-                events = self.switch_login(first_room).unwrap_or(events);
+            if !is_typing {
+                active_at = Instant::now();
             }
-            if let Some(code) = self.drain() {
-                return self.shut_down(code, &events);
+            if key_checked_at.elapsed() >= SLOW_ACK {
+                key_checked_at = Instant::now();
+                self.switch_login();
+            }
+            if unread_checked_at.elapsed() >= UNREAD_CHECK_INTERVAL {
+                unread_checked_at = Instant::now();
+                self.model.recheck_unread();
             }
         }
     }
 
-    /// Replaces the client if the user has logged in with a new key. Returns the events of the new client.
-    fn switch_login(&mut self, first_room: &str) -> Option<Receiver<Event>> {
+    fn on_event(&mut self, event: Event) {
+        self.names.record(&event);
+        let warning = commands::remembering::observe(&event);
+        warning.or_else(|| commands::unreachable::observe(&event)).inspect(|warning| self.model.note(warning));
+        match &event {
+            // A transfer that has not connected yet would not notice that its ids are void.
+            Event::HistoryChanged(_) => self.transfers.cancel_all(),
+            Event::Cluster(info) if info.id != self.cluster => (self.cluster, self.room_file) = (info.id, None),
+            _ => {}
+        }
+        self.model.handle_event(event);
+    }
+
+    fn on_input(&mut self, input: TerminalInput) {
+        use TerminalInput::{End, Incomplete, Interrupt, InvalidUtf8, Line, Suspend};
+        let ends_line = matches!(input, Line(_) | Interrupt | End | InvalidUtf8 | Incomplete);
+        let pauses_keyboard = ends_line || matches!(input, Suspend);
+        self.with_console(|console| ends_line.then(|| console.commit_line()));
+        match input {
+            TerminalInput::Edited(line) => {
+                self.is_interrupted &= line.text.is_empty();
+                if expects_room(&line.text) {
+                    self.model.list_rooms_quietly();
+                }
+                self.with_console(|console| console.set_line(line));
+            }
+            Line(line) => {
+                self.is_interrupted = false;
+                self.switch_login();
+                self.model.handle_line(&line);
+            }
+            TerminalInput::Candidates(candidates) => self.show_candidates(&candidates),
+            Interrupt if !self.is_interrupted && !self.transfers.is_idle() => self.transfers.cancel_all(),
+            Interrupt if !self.is_interrupted => {
+                self.is_interrupted = true;
+                self.print("-- press Ctrl-C again, Ctrl-D or type /quit to exit");
+            }
+            Interrupt | End => self.model.request_quit(),
+            Suspend => _ = self.with_console(Console::suspend),
+            TerminalInput::ClearScreen => _ = self.with_console(Console::clear_screen),
+            TerminalInput::Resized => _ = self.with_console(Console::erase_input),
+            TerminalInput::Continued => _ = self.with_console(Console::take_terminal),
+            InvalidUtf8 => self.print("-- input discarded: not valid UTF-8; set your terminal's encoding to UTF-8"),
+            Incomplete => self.print("-- not sent: part of the line was lost; check the rest and press Enter"),
+        }
+        if pauses_keyboard && !self.model.is_quitting() {
+            self.with_console(|console| console.resume_keyboard());
+        }
+    }
+
+    fn with_console<T>(&mut self, act: impl FnOnce(&mut Console) -> T) -> Option<T> {
+        self.console.as_mut().map(act)
+    }
+
+    fn show_candidates(&mut self, candidates: &[String]) {
+        let shown = Vec::from_iter(candidates.iter().take(CANDIDATES_SHOWN_MAX).map(|candidate| candidate.trim_end()));
+        let more = if shown.len() < candidates.len() { "  …" } else { "" };
+        self.model.note(&format!("{}{more}", commands::render::sanitize(&shown.join("  "))));
+    }
+
+    /// Rejoins the rooms of the last chat as soon as the cluster and the user are known. After that, saves any change.
+    fn save_rooms(&mut self) {
+        if let Some(file) = &mut self.room_file {
+            self.model.rooms_to_save().into_iter().for_each(|rooms| file.save(rooms));
+        } else if let (Some(state), Some(user), Some(_)) = (&self.settings.state, self.model.user(), &self.console)
+            && self.cluster != ClusterId::default()
+        {
+            let file = self.room_file.insert(RoomFile::open(state.clone(), self.cluster, user));
+            self.model.rejoin(file.rooms().clone());
+            self.drain();
+        }
+    }
+
+    /// Replaces the client if the user has logged in with a new key.
+    fn switch_login(&mut self) {
         let old = &self.transfers.options;
-        let key = commands::remembering::latest_key().filter(|key| *key != old.key)?;
+        let Some(key) = commands::remembering::latest_key().filter(|key| *key != old.key) else { return };
         let options = Options { key, secret: key::session_secret(), is_guess: true, ..old.clone() };
-        let (client, events) = Client::start(options.clone(), self.transfers.trust.clone()).ok()?;
+        let Ok((client, events)) = Client::start(options.clone(), self.transfers.trust.clone()) else { return };
         client.show_attachments();
         let _ = std::mem::replace(&mut self.client, client).close();
-        self.transfers.options = options;
-        self.model.restart(first_room);
-        Some(events)
+        (self.events, self.transfers.options, self.room_file) = (events, options, None);
+        self.model.restart(&self.settings.room);
     }
 
     /// Performs the model's effects. Returns the exit code if the model quits.
     fn drain(&mut self) -> Option<u8> {
-        self.is_exiting |= self.model.is_quitting();
         while let Some(request) = self.model.next_transfer() {
             if let Err(text) = self.transfers.handle(request) {
                 self.print(&format!("-- {text}"));
@@ -364,10 +297,7 @@ impl TerminalChat {
             match effect {
                 Effect::Print(line) => self.print(&line),
                 Effect::Message(of, line) => self.print_as(Some(of), &line),
-                Effect::Rewrite { of, line, or } => match self.screen().rewrite(of, &line) {
-                    Some(lines) => self.write(&lines),
-                    None => fallback = Some(*or),
-                },
+                Effect::Rewrite { of, line, or } => fallback = (!self.rewrite(of, &line)).then_some(*or),
                 Effect::Call(call) => {
                     let ticket = match &call {
                         Call::Submit { ticket, .. } => Some(*ticket),
@@ -383,8 +313,12 @@ impl TerminalChat {
             }
         }
         for (of, line) in std::mem::take(&mut self.model.redrawn) {
-            if let Some(lines) = self.screen().rewrite(of, &line) {
-                self.write(&lines);
+            self.rewrite(of, &line);
+        }
+        if let Some(console) = &mut self.console {
+            console.set_prompt(self.model.prompt());
+            if self.model.take_bell() && self.settings.rings {
+                console.ring();
             }
         }
         None
@@ -395,16 +329,12 @@ impl TerminalChat {
         let (number, text, has_ended) = match report {
             Report::Warning(text) => return self.print(&format!("-- {text}")),
             Report::Posted(outcome) => return self.model.record_own(&outcome),
-            Report::Progress(..) if self.is_piped || self.is_exiting => return,
+            Report::Progress(..) if self.console.is_none() || self.is_exiting => return,
             Report::Progress(number, text) => (number, text, false),
             Report::Ended(number, text) => (number, text, true),
         };
         let (key, line) = ((TRANSFER_LINES, Seq(number)), format!("-- {text}"));
-        if !self.is_exiting
-            && let Some(lines) = self.screen().rewrite(key, &line)
-        {
-            self.write(&lines);
-        } else if has_ended || self.transfers.try_reprint(number) {
+        if !self.rewrite(key, &line) && (has_ended || self.transfers.try_reprint(number)) {
             self.print_as(Some(key), &line);
         }
         if has_ended {
@@ -423,60 +353,49 @@ impl TerminalChat {
         }
     }
 
-    /// Closes the session, giving pending messages a last chance to be acknowledged.
-    fn shut_down(&mut self, code: u8, events: &Receiver<Event>) -> u8 {
-        if code == commands::EXIT_OK {
-            let deadline = Instant::now() + self.client.close_timeout();
-            while self.model.has_deferred()
-                && let Ok(event) = events.recv_deadline(deadline)
-            {
-                self.model.handle_event(event);
-                self.drain();
-            }
+    /// Closes the session, and returns the exit code.
+    fn shut_down(&mut self, code: u8) -> u8 {
+        self.is_exiting = true;
+        self.with_console(Console::close);
+        // Pending messages get a last chance, unless the user has chosen to discard them.
+        let is_patient = code == commands::EXIT_OK && !self.model.discards_unsent();
+        let deadline = Instant::now() + self.client.close_timeout();
+        while is_patient
+            && self.model.has_deferred()
+            && let Ok(event) = self.events.recv_deadline(deadline)
+        {
+            self.model.handle_event(event);
+            self.drain();
         }
         self.end_transfers();
-        if code == commands::EXIT_OK && self.client.close().is_ok() {
-            let grace = 2 * self.client.close_timeout();
-            let deadline = Instant::now() + grace;
-            while let Ok(event) = events.recv_deadline(deadline) {
-                if event == Event::Closed {
-                    break;
-                }
-                if matches!(event, Event::Done { .. } | Event::Unknown { .. }) {
-                    self.model.handle_event(event);
-                    while let Some(effect) = self.model.poll() {
-                        if let Effect::Print(line) = effect {
-                            self.print(&line);
-                        }
-                    }
-                }
-            }
+        if is_patient && self.client.close().is_ok() {
+            self.await_close();
         }
         if let changes @ 1.. = self.model.pending_changes() {
             self.print(&format!("-- unacknowledged commands: {changes}; they may not have taken effect"));
         }
-        match self.model.pending() {
-            0 => code,
-            pending => {
-                self.print(&format!("-- unacknowledged messages: {pending}"));
-                self.print("-- they may not have been posted, and will not be sent again");
-                match code {
-                    commands::EXIT_OK => self.model.abort_code(),
-                    code => code,
+        let pending @ 1.. = self.model.pending() else { return code };
+        self.print(&format!("-- unacknowledged messages: {pending}"));
+        self.print("-- they may not have been posted, and will not be sent again");
+        if code == commands::EXIT_OK { self.model.abort_code() } else { code }
+    }
+
+    fn await_close(&mut self) {
+        let deadline = Instant::now() + 2 * self.client.close_timeout();
+        while let Some(event) = self.events.recv_deadline(deadline).ok().filter(|event| *event != Event::Closed) {
+            if matches!(event, Event::Done { .. } | Event::Unknown { .. }) {
+                self.model.handle_event(event);
+                while let Some(effect) = self.model.poll() {
+                    if let Effect::Print(line) = effect {
+                        self.print(&line);
+                    }
                 }
             }
         }
     }
 
-    /// Returns the tracked lines above the prompt, after discarding them if they may no longer match the screen. If
-    /// stdout is a pipe, the size is zero and nothing is tracked.
-    fn screen(&mut self) -> &mut AbovePrompt {
-        let size = tcgetwinsize(std::io::stdout()).map(|size| (size.ws_row.into(), size.ws_col.into()));
-        self.screen.resize(size.unwrap_or_default());
-        if self.names.take_was_used() | self.screen_changed.swap(false, Ordering::Relaxed) {
-            self.screen.forget();
-        }
-        &mut self.screen
+    fn rewrite(&mut self, message: (RoomId, Seq), line: &str) -> bool {
+        !self.is_exiting && self.with_console(|console| console.rewrite(message, line)) == Some(true)
     }
 
     fn print(&mut self, line: &str) {
@@ -484,21 +403,17 @@ impl TerminalChat {
     }
 
     fn print_as(&mut self, message: Option<(RoomId, Seq)>, line: &str) {
-        let rows = self.screen().wrapped(line);
-        self.screen.printed(message, &rows);
-        self.write(&rows);
-    }
-
-    fn write(&mut self, line: &str) {
-        if self.is_exiting && !self.is_piped {
-            // Overwrite the prompt, in a way that works in both raw and cooked mode.
-            let _ = write!(std::io::stdout(), "\r\x1b[K{}\r\n", line.replace('\n', "\r\n"));
-            let _ = std::io::stdout().flush();
+        if let Some(console) = &mut self.console {
+            console.print(message, line);
+            if self.is_exiting {
+                console.flush();
+            }
             return;
         }
-        // The prompt thread detects a closed terminal, but a closed pipe is only noticed here.
-        if self.printer.print(format!("{line}\n")).is_err() && self.is_piped && !self.is_exiting {
-            self.is_exiting = true;
+        let mut out = std::io::stdout().lock();
+        // A closed pipe is only noticed here.
+        if writeln!(out, "{line}").and_then(|()| out.flush()).is_err() && !std::mem::replace(&mut self.is_exiting, true)
+        {
             self.model.quit();
         }
     }

@@ -137,17 +137,17 @@ impl Input {
         input
     }
 
-    /// Reads each line of stdin as an item. With `repairs`, no line is invalid.
-    pub fn lines_of_stdin(repairs: bool, is_patient: bool) -> io::Result<Input> {
+    /// Reads each line of stdin as an item. No line of an alert is invalid.
+    pub fn lines_of_stdin(is_alert: bool, is_patient: bool) -> io::Result<Input> {
         Input::reading(is_patient, move |producer| {
-            lines::read(io::stdin().lock(), repairs, |number, text| producer.push(number, Content::Text(text)))
+            lines::read(io::stdin().lock(), is_alert, |number, text| producer.push(number, Content::Text(text)))
         })
     }
 
     /// Reads all of stdin as one item, unless it is blank.
-    pub fn whole_stdin(repairs: bool, is_patient: bool) -> io::Result<Input> {
+    pub fn whole_stdin(is_alert: bool, is_patient: bool) -> io::Result<Input> {
         Input::reading(is_patient, move |producer| {
-            let text = lines::read_whole(io::stdin().lock(), repairs)?;
+            let text = lines::read_whole(io::stdin().lock(), is_alert)?;
             text.into_iter().for_each(|text| _ = producer.push(1, Content::Text(text)));
             Ok(())
         })

@@ -18,11 +18,8 @@ use signal_hook::consts::{SIGALRM, SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SI
 use signal_hook::iterator::SignalsInfo;
 use signal_hook::iterator::exfiltrator::WithRawSiginfo;
 
-use super::input::Input;
 use super::job_report::{JobReport, JobResult};
-use super::relay::Relay;
-use crate::cli::args::message::MessageOptions;
-use crate::cli::commands::requester::Failure;
+use super::relay::{HeldOutput, Relay};
 use crate::cli::commands::{EXIT_REJECTED, print_error, render};
 use crate::limits;
 use crate::util::ends::Ends;
@@ -54,18 +51,13 @@ impl ExitRequests {
     }
 }
 
-/// Runs the command, reports it with `deliver`, and returns its exit code. If a signal has ended the command, the same
-/// signal ends this process. `timeout` counts from the end of the command.
-pub(super) fn run(
-    command: &[OsString],
-    report: JobReport,
-    timeout: Option<Duration>,
-    deliver: impl Fn(&Input, MessageOptions) -> Result<u8, Failure> + Send + 'static,
-) -> u8 {
+/// Runs and reports the command, and returns its exit code. If a signal has ended the command, the same signal ends this
+/// process. `timeout` counts from the end of the command. If it `is_quiet`, its output is printed only after a failure.
+pub(super) fn run(command: &[OsString], report: JobReport, timeout: Option<Duration>, is_quiet: bool) -> u8 {
     let inherited = inherited_descriptors();
     let signals = catch_signals().unwrap_or_else(|_| never());
-    let job = Job::start(command);
-    let reporter = report.start(deliver);
+    let job = Job::start(command, is_quiet);
+    let reporter = report.start();
     let mut requests = ExitRequests::default();
     let (result, signal) = match job.and_then(|job| job.wait(&signals, &mut requests, &inherited)) {
         Ok(ended) => ended,
@@ -141,18 +133,23 @@ struct Job {
     child: Child,
     relays: Vec<JoinHandle<io::Result<Option<Relay>>>>,
     output: Arc<Mutex<Ends>>,
+    /// What the relays have not passed on, because it is wanted only if the job fails.
+    held: Vec<HeldOutput>,
     /// Closing this tells the relays that the job has exited.
     running: PipeWriter,
 }
 
 impl Job {
-    fn start(words: &[OsString]) -> io::Result<Job> {
+    fn start(words: &[OsString], is_quiet: bool) -> io::Result<Job> {
         let (program, arguments) = words.split_first().ok_or(io::ErrorKind::NotFound)?;
         let (output, (exited, running)) = (Arc::<Mutex<Ends>>::default(), io::pipe()?);
         let mut relays = Vec::new();
+        let mut held = Vec::new();
         let mut relay_to = |to: BorrowedFd| {
             let ((from, writer), exited) = (io::pipe()?, exited.try_clone()?);
-            let relay = Relay { from, to: File::from(to.try_clone_to_owned()?), output: Arc::clone(&output) };
+            let to = File::from(to.try_clone_to_owned()?);
+            let relay = Relay { from, to, output: Arc::clone(&output), held: is_quiet.then(Arc::default) };
+            held.extend(relay.held_output()?);
             relays
                 .push(std::thread::Builder::new().name("syncnet-relay".to_string()).spawn(move || relay.run(&exited))?);
             Ok::<_, io::Error>(writer)
@@ -168,7 +165,7 @@ impl Job {
             }
             spawned => spawned,
         }?;
-        Ok(Job { child, relays, output, running })
+        Ok(Job { child, relays, output, held, running })
     }
 
     /// Forwards signals until the job exits. Returns its result, and the signal that has ended it.
@@ -199,6 +196,10 @@ impl Job {
                 Err(error) if error.kind() == io::ErrorKind::BrokenPipe => {}
                 Err(error) => lost = Some(error),
             }
+        }
+        if !status.success() {
+            // The report has the end of the output even if this fails.
+            self.held.into_iter().for_each(|output| _ = output.print());
         }
         // A detached relay would hold them for as long as the background processes run.
         if !unfinished.is_empty() {

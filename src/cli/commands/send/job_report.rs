@@ -6,13 +6,14 @@ use std::time::Instant;
 
 use crossbeam_channel::{Receiver, Sender, bounded};
 
+use super::SendCommand;
+use super::fallback::FallbackAlert;
 use super::input::{Content, Input, Producer};
-use crate::cli::args::message::MessageOptions;
-use crate::cli::commands::requester::Failure;
 use crate::cli::commands::time::format_duration;
-use crate::cli::commands::{EXIT_OK, EXIT_REJECTED, EXIT_USAGE, report};
+use crate::cli::commands::{EXIT_REJECTED, EXIT_USAGE, print_error, render};
 use crate::model::{PingSignal, end_of_output};
 use crate::util::ends::Ends;
+use crate::util::machine;
 
 pub(super) struct JobResult {
     /// As a shell has it: 128 plus the number of a fatal signal.
@@ -21,11 +22,23 @@ pub(super) struct JobResult {
     pub output: Vec<u8>,
 }
 
+/// Why a report was not stored.
+pub(super) enum Undelivered {
+    /// The monitor does not take the ping, for this reason, but a message may still get through.
+    NoMonitor(String),
+    /// The cause has been printed, and has this exit code.
+    Failed(u8),
+}
+
+/// Sends an input as the command describes.
+type Deliver = dyn Fn(&Input, SendCommand) -> Result<(), Undelivered> + Send;
+
 pub(super) struct JobReport {
-    message: MessageOptions,
+    command: SendCommand,
     /// The name of the program. Its arguments are not posted, because they may hold secrets.
     name: String,
     started: Instant,
+    deliver: Box<Deliver>,
 }
 
 /// The thread that reports.
@@ -37,42 +50,64 @@ pub(super) struct Reporter {
 }
 
 impl JobReport {
-    pub fn new(message: MessageOptions, command: &[OsString]) -> JobReport {
-        let name = command.first().and_then(|program| Path::new(program).file_name()).unwrap_or_default();
-        JobReport { message, name: name.to_string_lossy().into_owned(), started: Instant::now() }
+    pub fn new(
+        command: SendCommand,
+        job: &[OsString],
+        deliver: impl Fn(&Input, SendCommand) -> Result<(), Undelivered> + Send + 'static,
+    ) -> JobReport {
+        let name = job.first().and_then(|program| Path::new(program).file_name()).unwrap_or_default();
+        let name = name.to_string_lossy().into_owned();
+        JobReport { command, name, started: Instant::now(), deliver: Box::new(deliver) }
     }
 
-    /// Starts the thread. `deliver` sends an input, and returns the exit code of that.
-    pub fn start(self, deliver: impl Fn(&Input, MessageOptions) -> Result<u8, Failure> + Send + 'static) -> Reporter {
+    /// Starts the thread.
+    pub fn start(self) -> Reporter {
         let ((result, ended), (stored, is_stored)) = (bounded(1), bounded(1));
         // One session sends both pings, so that a delayed start cannot follow the end.
-        let (mut pings, input) = self.message.ping.as_ref().map(|_| Input::open(false)).unzip();
+        let (mut pings, input) = self.command.message.ping.as_ref().map(|_| Input::open(false)).unzip();
         pings.iter_mut().for_each(|pings| _ = pings.push(1, Content::Ping(PingSignal::Start)));
-        let _ = std::thread::Builder::new().name("syncnet-report".to_string()).spawn(move || {
-            let deliver = |input: &Input, message| deliver(input, message).unwrap_or_else(report);
-            let early = input.map(|input| (deliver(&input, self.message.clone()), input.has_ended()));
-            let code = match early {
-                Some((code, true) | (code @ EXIT_USAGE, _)) => code,
-                // Whatever has rejected the start may be over when the job is.
-                _ => ended.recv().map_or(EXIT_REJECTED, |result| {
-                    let (content, message) = self.describe(&result);
-                    deliver(&Input::of([content]), message)
-                }),
-            };
-            stored.send(code == EXIT_OK)
-        });
+        let thread = std::thread::Builder::new().name("syncnet-report".to_string());
+        let _ = thread.spawn(move || stored.send(self.run(input, &ended).is_ok()));
         Reporter { pings, result, is_stored }
     }
 
-    fn describe(self, result: &JobResult) -> (Content, MessageOptions) {
-        if self.message.ping.is_some() {
-            return (ping(result), self.message);
+    fn run(self, pings: Option<Input>, ended: &Receiver<JobResult>) -> Result<(), Undelivered> {
+        let early = pings.map(|pings| ((self.deliver)(&pings, self.command.clone()), pings.has_ended()));
+        let result = ended.recv().map_err(|_| Undelivered::Failed(EXIT_REJECTED))?;
+        let Some(monitor) = self.command.message.ping.as_ref().map(|ping| ping.monitor.shown.to_string()) else {
+            return self.post(self.command.clone(), &result, "");
+        };
+        let pinged = match early {
+            Some((pinged, true) | (pinged @ Err(Undelivered::Failed(EXIT_USAGE)), _)) => pinged,
+            // Whatever has rejected the start may be over now.
+            _ => (self.deliver)(&Input::of([ping(&result)]), self.command.clone()),
+        };
+        let fallback = FallbackAlert::of(&self.command.send.room, &monitor);
+        let note = match pinged {
+            Err(Undelivered::NoMonitor(cause)) => {
+                let note = render::sanitize(&format!("The monitor {monitor} got no ping: {cause}."));
+                print_error(&format!("{note} Posting a message instead."));
+                note + "\n"
+            }
+            Ok(()) if result.exit_code == 0 && fallback.is_open() => String::new(),
+            other => return other,
+        };
+        let mut command = self.command.clone();
+        (command.message.ping, command.send.replace) = (None, Some(fallback.key()));
+        // A report that is not acknowledged may still be stored.
+        if result.exit_code != 0 {
+            fallback.set_open(true);
         }
+        self.post(command, &result, &note).map(|()| fallback.set_open(result.exit_code != 0))
+    }
+
+    /// Posts the result as a message. `note` precedes the job's output.
+    fn post(&self, mut command: SendCommand, result: &JobResult, note: &str) -> Result<(), Undelivered> {
         let duration = format_duration(self.started.elapsed().as_millis() as u64);
-        let text =
-            format!("The job exited with {} after {duration}.\n{}", result.exit_code, end_of_output(&result.output));
-        let content = Content::Text(Ends::of(text.trim_end().as_bytes()).into_text(true));
-        (content, self.message.for_job(&self.name, result.exit_code == 0))
+        let (host, output) = (machine::hostname(), end_of_output(&result.output));
+        let text = format!("The job exited with {} after {duration} on {host}.\n{note}{output}", result.exit_code);
+        command.message = command.message.for_job(&self.name, result.exit_code == 0);
+        (self.deliver)(&Input::of([Content::Text(Ends::of(text.trim_end().as_bytes()).into_text(true))]), command)
     }
 }
 

@@ -1,6 +1,7 @@
 //! The `syncnet send` command, also used by the chat when stdin is not a terminal. It starts to read its input, or to run
 //! its job, before it contacts the cluster, so that the state of the cluster does not affect the program that reports.
 
+mod fallback;
 mod input;
 mod job;
 mod job_report;
@@ -18,6 +19,7 @@ use std::time::Duration;
 use crossbeam_channel::Receiver;
 
 use self::input::{Content, Input};
+use self::job_report::{JobReport, Undelivered};
 pub(super) use self::options::POSTED_ELSEWHERE;
 pub use self::options::SendOptions;
 use self::relay::Tee;
@@ -25,8 +27,8 @@ use self::sender::LineSender;
 use super::requester::{Failure, Requester};
 use super::time::LocalClock;
 use super::{
-    EXIT_NO_QUORUM, EXIT_UNKNOWN, EXIT_UNREACHABLE, EXIT_USAGE, accounts, cannot_start, interrupts, listing,
-    print_error, remembering, report, send_file,
+    EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, EXIT_UNKNOWN, EXIT_UNREACHABLE, EXIT_USAGE, accounts, cannot_start,
+    interrupts, listing, print_error, remembering, report, send_file,
 };
 use crate::chat::admission;
 use crate::cli::args::message::MessageOptions;
@@ -37,6 +39,7 @@ use crate::model::{PingSignal, RunId};
 use crate::tls::trust::TlsConnector;
 use crate::types::FeatureLevel;
 use crate::util::ends::Ends;
+use crate::util::machine;
 
 released_paths!(cli::commands::send);
 
@@ -64,18 +67,17 @@ pub(crate) struct SendCommand {
 impl SendCommand {
     /// Runs the command and returns its exit code. `find_cluster` reads the settings.
     pub fn run(mut self, find_cluster: impl Fn() -> Result<Cluster, Failure> + Send + 'static) -> u8 {
+        if let Some(ping) = &mut self.message.ping {
+            ping.details.host = Some(machine::hostname()).filter(|host| admission::is_host_name(host));
+        }
         if let Some(command) = self.message.job.clone() {
             // With an id, the success of a later run does not hide that this one hangs.
             self.message.ping.iter_mut().for_each(|ping| ping.details.run = getrandom::u64().ok().map(RunId));
-            let report = job_report::JobReport::new(self.message.clone(), &command);
-            let timeout = self.send.timeout.take();
-            return job::run(&command, report, timeout, move |input, message| {
-                // Signals belong to the job.
-                let (command, interrupts) = (SendCommand { message, ..self.clone() }, crossbeam_channel::never());
-                let cluster = find_cluster()?;
-                let SendCommand { send, message, .. } = command.verified_for_job(&cluster)?;
-                Ok(LineSender::run(cluster, send, message, input, &interrupts))
+            let (timeout, is_quiet) = (self.send.timeout.take(), self.message.is_quiet);
+            let report = JobReport::new(self, &command, move |input, command| {
+                command.deliver_report(find_cluster().map_err(|failure| Undelivered::Failed(report(failure)))?, input)
             });
+            return job::run(&command, report, timeout, is_quiet);
         }
         // A file has no producer that an early exit could harm.
         let is_patient = self.has_default_timeout && !stdin::is_file();
@@ -96,14 +98,9 @@ impl SendCommand {
         // With nothing to verify but the token, one connection is enough.
         if self.message.ping.is_none() && !self.send.room.starts_with('#') {
             let checks_token = remembering::uses_token();
-            return Ok(LineSender::run_checked(
-                cluster,
-                self.send,
-                self.message,
-                &input,
-                &catch_interrupts()?,
-                checks_token,
-            ));
+            let interrupts = catch_interrupts()?;
+            let sent = LineSender::run_checked(cluster, self.send, self.message, &input, &interrupts, checks_token);
+            return Ok(sent.exit_code);
         }
         let SendCommand { send, message, .. } =
             input.persist(self.send.timeout, |timeout| self.clone().verified(&cluster, timeout))?;
@@ -137,17 +134,31 @@ impl SendCommand {
         code
     }
 
-    /// Like [`SendCommand::verified`], but a period or schedule that cannot be set does not cost the job its report.
-    fn verified_for_job(mut self, cluster: &Cluster) -> Result<SendCommand, Failure> {
-        self.clone().verified(cluster, None).or_else(|failure| {
-            let Some(ping) = &mut self.message.ping else { return Err(failure) };
-            if let (None, None, None) = (ping.every_ms.take(), ping.grace_ms.take(), ping.details.schedule.take()) {
-                return Err(failure);
+    /// Sends the report of a job. A period or schedule that cannot be set does not cost the job its ping.
+    fn deliver_report(mut self, cluster: Cluster, input: &Input) -> Result<(), Undelivered> {
+        let is_ping = self.message.ping.is_some();
+        let mut verified = self.clone().verified(&cluster, None);
+        let mut schedule_failure = None;
+        if let (Err((_, cause)), Some(ping)) = (&verified, &mut self.message.ping)
+            && (ping.every_ms.take(), ping.grace_ms.take(), ping.details.schedule.take()) != (None, None, None)
+        {
+            schedule_failure = Some(cause.clone());
+            verified = self.verified(&cluster, None);
+        }
+        let SendCommand { send, message, .. } = verified.map_err(|failure| match failure {
+            (EXIT_USAGE | EXIT_REJECTED, cause) if is_ping => Undelivered::NoMonitor(cause),
+            failure => Undelivered::Failed(report(failure)),
+        })?;
+        // Signals belong to the job.
+        let sent = LineSender::run_checked(cluster, send, message, input, &crossbeam_channel::never(), false);
+        match (sent.exit_code, sent.ping_rejection) {
+            (EXIT_OK, _) => {
+                schedule_failure.inspect(|cause| print_error(&format!("the monitor's schedule was not set: {cause}")));
+                Ok(())
             }
-            let verified = self.verified(cluster, None)?;
-            print_error(&format!("the monitor's schedule was not set: {}", failure.1));
-            Ok(verified)
-        })
+            (EXIT_REJECTED, Some(cause)) => Err(Undelivered::NoMonitor(schedule_failure.unwrap_or(cause))),
+            (code, _) => Err(Undelivered::Failed(code)),
+        }
     }
 
     /// Checks the token and the ping, and resolves a room name such as `#ops`, before anything is created or posted.
@@ -167,24 +178,25 @@ impl SendCommand {
         }
         if let Some(ping) = &mut self.message.ping {
             let option = if ping.details.schedule.is_some() { "schedule" } else { "monitor" };
-            let run = ping.details.run.take();
+            let mut required = ping.clone();
+            required.reduce_to(FeatureLevel::ALERTING);
             let level = Requester::start(Options { shows_key: true, ..options.clone() }, trust.clone(), timeout)?
-                .require_level(ping.level(), &format!("syncnet send --{option}"))?;
-            ping.details.run = run.filter(|_| level >= Some(FeatureLevel::SCHEDULES));
+                .require_level(required.level(), &format!("syncnet send --{option}"))?;
+            ping.reduce_to(level.unwrap_or(FeatureLevel::ALERTING));
         }
         Ok(self)
     }
 }
 
 fn open_input(send: &SendOptions, message: &MessageOptions, is_patient: bool) -> Result<Input, Failure> {
-    let (text, repairs) = (send.text.as_deref().map(str::as_bytes), message.is_alert());
+    let (text, is_alert) = (send.text.as_deref().map(str::as_bytes), message.is_alert());
     let input = match (&message.ping, text) {
         (Some(ping), _) => {
             read_ping(ping.signal.clone(), text, message).map(|signal| Input::of([Content::Ping(signal)]))
         }
-        (None, Some(text)) => Ok(Input::of([Content::Text(Ends::of(text).into_text(repairs))])),
-        (None, None) if message.is_multiline => Input::whole_stdin(repairs, is_patient),
-        (None, None) => Input::lines_of_stdin(repairs, is_patient),
+        (None, Some(text)) => Ok(Input::of([Content::Text(Ends::of(text).into_text(is_alert))])),
+        (None, None) if message.is_multiline => Input::whole_stdin(is_alert, is_patient),
+        (None, None) => Input::lines_of_stdin(is_alert, is_patient),
     };
     input.map_err(|error| cannot_start(&error))
 }

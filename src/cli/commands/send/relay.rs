@@ -2,7 +2,7 @@
 
 use std::fs::File;
 use std::io::{self, PipeReader, Read, Write};
-use std::os::fd::{AsFd, BorrowedFd};
+use std::os::fd::AsFd;
 use std::os::unix::process::CommandExt;
 use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex};
@@ -10,26 +10,14 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
-use rustix::io::{Errno, ioctl_fionread, retry_on_intr};
+use rustix::io::{ioctl_fionread, retry_on_intr};
 
 use crate::cli::commands::{EXIT_OK, EXIT_REJECTED, OutputError, print_error};
+use crate::cli::tty::write_all;
 use crate::limits;
 use crate::util::ends::Ends;
 
 const BUFFER_BYTES: usize = 64 * 1024;
-
-/// Writes without a buffer, also to a descriptor that another program has made non-blocking.
-fn write_all(to: BorrowedFd, mut bytes: &[u8]) -> io::Result<()> {
-    while !bytes.is_empty() {
-        match rustix::io::write(to, bytes) {
-            Ok(count) => bytes = &bytes[count..],
-            Err(Errno::AGAIN) => _ = poll(&mut [PollFd::new(&to, PollFlags::OUT)], None),
-            Err(Errno::INTR) => {}
-            Err(error) => return Err(error.into()),
-        }
-    }
-    Ok(())
-}
 
 /// Copies stdin to stdout. The rest of the process reads a second copy, through a pipe that has replaced stdin.
 pub(super) struct Tee {
@@ -76,9 +64,28 @@ pub(super) struct Relay {
     pub from: PipeReader,
     pub to: File,
     pub output: Arc<Mutex<Ends>>,
+    /// If set, it collects this output in place of `to`.
+    pub held: Option<Arc<Mutex<Ends>>>,
+}
+
+/// The output that a relay has held back.
+pub(super) struct HeldOutput {
+    bytes: Arc<Mutex<Ends>>,
+    to: File,
+}
+
+impl HeldOutput {
+    pub fn print(self) -> io::Result<()> {
+        let bytes = self.bytes.lock().map(|mut bytes| std::mem::take(&mut *bytes)).unwrap_or_default();
+        write_all(self.to.as_fd(), &bytes.into_bytes())
+    }
 }
 
 impl Relay {
+    pub fn held_output(&self) -> io::Result<Option<HeldOutput>> {
+        self.held.clone().map(|bytes| Ok(HeldOutput { bytes, to: self.to.try_clone()? })).transpose()
+    }
+
     /// Copies until the output ends, or until shortly after `exited` is closed. Returns the relay if a process that the job
     /// has left running still holds the pipe. After a failed write, the pipe is closed, so that the job's next write fails
     /// too.
@@ -121,9 +128,9 @@ impl Relay {
 
     fn copy(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let count = retry_on_intr(|| rustix::io::read(&self.from, &mut *buffer))?;
-        if let Ok(mut output) = self.output.lock() {
-            output.push(&buffer[..count]);
+        for mut record in self.held.iter().chain([&self.output]).filter_map(|record| record.lock().ok()) {
+            record.push(&buffer[..count]);
         }
-        write_all(self.to.as_fd(), &buffer[..count]).map(|()| count)
+        if self.held.is_some() { Ok(count) } else { write_all(self.to.as_fd(), &buffer[..count]).map(|()| count) }
     }
 }

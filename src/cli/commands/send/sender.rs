@@ -44,6 +44,13 @@ enum RoomLookup {
     Resolved(RoomId),
 }
 
+/// How the sending has ended.
+pub(super) struct SendResult {
+    pub exit_code: u8,
+    /// Why the last ping of a job was rejected. This has not been printed.
+    pub ping_rejection: Option<String>,
+}
+
 pub(super) struct LineSender<'a> {
     send: SendOptions,
     message: MessageOptions,
@@ -64,6 +71,7 @@ pub(super) struct LineSender<'a> {
     expired: Option<Ticket>,
     /// The most severe exit code so far.
     exit_code: u8,
+    ping_rejection: Option<String>,
     connection: ConnectionStatus,
     /// Whether stderr has reported an outage, and not yet its end.
     is_in_outage: bool,
@@ -84,7 +92,7 @@ impl LineSender<'_> {
         input: &Input,
         interrupts: &Receiver<()>,
     ) -> u8 {
-        LineSender::run_checked(cluster, send, message, input, interrupts, false)
+        LineSender::run_checked(cluster, send, message, input, interrupts, false).exit_code
     }
 
     /// Like [`LineSender::run`]. With `checks_token`, it fails unless the key is a valid token.
@@ -95,13 +103,16 @@ impl LineSender<'_> {
         input: &Input,
         interrupts: &Receiver<()>,
         checks_token: bool,
-    ) -> u8 {
+    ) -> SendResult {
         // Without the key, a lookup would find a public room instead of a private one with the same name.
         options.shows_key |= checks_token || send.can_look_up_first();
         let (client, events) = match Client::start_with(options, trust, ClientCore::close_early) {
             Ok(started) => started,
             Err(error) => {
-                return commands::report(commands::cannot_start(&error));
+                return SendResult {
+                    exit_code: commands::report(commands::cannot_start(&error)),
+                    ping_rejection: None,
+                };
             }
         };
         let mut sender = LineSender {
@@ -118,6 +129,7 @@ impl LineSender<'_> {
             awaits_returns: false,
             expired: None,
             exit_code: commands::EXIT_OK,
+            ping_rejection: None,
             connection: ConnectionStatus::default(),
             is_in_outage: false,
             message_bytes_max: limits::MESSAGE_BYTES_CEILING,
@@ -149,7 +161,7 @@ impl LineSender<'_> {
         if matches!(code, commands::EXIT_OK | commands::EXIT_REJECTED) {
             sender.client.close_and_wait(&events);
         }
-        code
+        SendResult { exit_code: code, ping_rejection: sender.ping_rejection }
     }
 
     /// Opens the session and resolves the room without waiting for input, so that a rejection of either fails at once.
@@ -465,7 +477,7 @@ impl LineSender<'_> {
     fn room_rejected(&mut self, code: ErrorCode) -> u8 {
         match self.waiting_line.take() {
             Some((item, _)) => self.reject(item.number, code),
-            None if self.send.json => self.reject(1, code),
+            None if self.send.json || self.message.ping.is_some() => self.reject(1, code),
             None => print_error(&format!("{}: {}", render::sanitize(&self.send.room), self.send.explain(code))),
         }
         commands::EXIT_REJECTED
@@ -541,13 +553,23 @@ impl LineSender<'_> {
 
     fn reject(&mut self, line: u64, code: ErrorCode) {
         self.exit_code = self.exit_code.max(commands::EXIT_REJECTED);
-        self.report_rejected(line, code.name(), &self.send.explain(code));
+        // A ping with a period would have created the room.
+        let lacks_period = self.message.ping.as_ref().is_some_and(|ping| ping.period_ms().is_none());
+        let message = match code {
+            ErrorCode::NoSuchRoom if lacks_period => {
+                "no such room; check its name, or add --every to create the room and the monitor".to_string()
+            }
+            _ => self.send.explain(code),
+        };
+        self.report_rejected(line, code.name(), &message);
     }
 
     fn report_rejected(&mut self, line: u64, code: &str, message: &str) {
         if self.send.json {
             let text = json::rejected(line, &self.send.room, code, message);
             self.print(&text);
+        } else if self.message.ping.is_some() && self.message.job.is_some() {
+            self.ping_rejection = Some(message.to_string());
         } else if self.message.ping.is_some() {
             print_error(&format!("{}: {message}", render::sanitize(&self.send.room)));
         } else if self.message.is_multiline {

@@ -1,7 +1,7 @@
 //! Finds out what stdin is, and who else uses it.
 
 use std::io::{self, Read};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use rustix::fs::{FileType, fstat};
@@ -17,13 +17,13 @@ pub(super) fn is_file() -> bool {
     fstat(io::stdin()).is_ok_and(|stat| FileType::from_raw_mode(stat.st_mode).is_file())
 }
 
-/// Returns whether stdin is a pipe of which the parent process holds neither end, as in `job | syncnet send`. In a
-/// `while read` loop the parent reads from it, and under ssh it writes to it. A parent that cannot be inspected counts as
+/// Returns whether stdin is a pipe of which the caller holds neither end, as in `job | syncnet send`. In a
+/// `while read` loop the caller reads from it, and under ssh it writes to it. A caller that cannot be inspected counts as
 /// holding it.
 pub(super) fn is_own_pipe() -> bool {
     let pipe = std::fs::read_link("/proc/self/fd/0").ok().filter(|link| link.to_string_lossy().starts_with("pipe:"));
     let Some(pipe) = pipe else { return false };
-    let parent = Path::new("/proc").join(std::os::unix::process::parent_id().to_string());
+    let parent = caller();
     for _ in 0..PARENT_CHECKS {
         let stat = std::fs::read_to_string(parent.join("stat")).unwrap_or_default();
         let is_waiting = stat.rsplit_once(") ").is_some_and(|(_, state)| state.starts_with('S'));
@@ -41,6 +41,19 @@ pub(super) fn is_own_pipe() -> bool {
         std::thread::sleep(Duration::from_millis(1));
     }
     false
+}
+
+/// Returns the directory in `/proc` of the nearest ancestor that is not a wrapper such as `timeout` or `flock`. A wrapper's
+/// command line ends with that of this process, and it holds the pipe without ever reading it.
+fn caller() -> PathBuf {
+    let own = [&b"\0"[..], &std::fs::read("/proc/self/cmdline").unwrap_or_default()].concat();
+    let parent_of = |process: &PathBuf| {
+        let status = std::fs::read_to_string(process.join("status")).ok()?;
+        Some(Path::new("/proc").join(status.lines().find_map(|line| line.strip_prefix("PPid:"))?.trim()))
+    };
+    let is_wrapper = |process: &PathBuf| std::fs::read(process.join("cmdline")).is_ok_and(|line| line.ends_with(&own));
+    let parent = Path::new("/proc").join(std::os::unix::process::parent_id().to_string());
+    std::iter::successors(Some(parent.clone()), parent_of).find(|process| !is_wrapper(process)).unwrap_or(parent)
 }
 
 /// Returns whether this process leads its session, which no command of a pipeline does.

@@ -126,12 +126,17 @@ fn exported_limits() -> String {
 pub(crate) fn module() -> String {
     let usage = |usage: table::Usage| format!("{:?}", [usage.arguments, usage.description]);
     let commands = object(table::COMMANDS.iter().map(|command| (command.name, usage(command.web_ui))));
+    let words_max = table::COMMANDS.iter().filter_map(|it| Some((it.name, it.words_max(it.web_ui)?.to_string())));
     let aliases = object(table::ALIASES.map(|(alias, name)| (alias, name.literal())));
     let groups = table::GROUPS.map(<[&str; 3]>::from);
     let units = util::quantity::DURATION_UNITS.map(|(names, ms)| format!("{{ names: {names:?}, ms: {ms} }}"));
     let exports = [
         ("COMMANDS", commands),
         ("ALIASES", format!("/** @type {{Record<string, keyof typeof COMMANDS>}} */ ({aliases})")),
+        (
+            "WORDS_MAX",
+            format!("/** @type {{Partial<Record<keyof typeof COMMANDS, number>>}} */ ({})", object(words_max)),
+        ),
         ("GROUPS", format!("/** @type {{const}} */ ({groups:?})")),
         ("ESCAPE_HELP", format!("[\"/{}\", {:?}]", table::ESCAPE.name, table::ESCAPE.web_ui.description)),
         ("HISTORY_DEFAULT", table::HISTORY_DEFAULT.literal()),

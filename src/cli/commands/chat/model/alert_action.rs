@@ -24,12 +24,17 @@ pub(super) enum Selector {
     Nothing,
 }
 
+/// Returns the text in which words select an alert, in lower case.
+pub(super) fn searched_text(alert: &OpenAlert) -> String {
+    format!("{} {}: {}", alert.room, alert.title, alert.text).to_lowercase()
+}
+
 impl AlertAction {
     pub fn selects(&self, alert: &OpenAlert, own_name: &str) -> bool {
         match &self.selector {
             Selector::Listed(id) => *id == (alert.room_id, alert.first_seq),
             Selector::Words(words) => {
-                let text = format!("{} {}: {}", alert.room, alert.title, alert.text).to_lowercase();
+                let text = searched_text(alert);
                 words.split_whitespace().all(|word| text.contains(word)) || self.selects_message_of(alert)
             }
             Selector::Nothing if self.amendment == Amendment::Released => {

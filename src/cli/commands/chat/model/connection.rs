@@ -51,6 +51,16 @@ impl ChatConnection {
         self.quorum
     }
 
+    /// Returns a word for the prompt if messages cannot be stored.
+    pub fn trouble(&self) -> Option<&'static str> {
+        match self.current {
+            _ if !self.quorum => Some("offline"),
+            None if !self.was_connected && self.failures.is_empty() => Some("connecting"),
+            None if !self.is_routine_reconnect => Some("offline"),
+            _ => None,
+        }
+    }
+
     pub fn connected(&mut self, endpoint: ConnectedServer, leader: Option<ServerId>, quorum: bool) -> Option<String> {
         let verb = match (&self.current, self.was_connected) {
             (Some(old), _) if *old == endpoint => None,

@@ -24,13 +24,13 @@ impl DeferredLines {
         self.0.is_empty()
     }
 
-    /// Counts the lines that post a message.
-    pub fn messages(&self) -> usize {
+    /// Returns the lines that post a message.
+    pub fn messages(&self) -> impl Iterator<Item = &str> {
         let is_message = |line: &&String| match input::parse(line) {
             ChatInput::Tell(_, text) => !text.is_empty(),
             input => matches!(input, ChatInput::Text(_) | ChatInput::Me(_)),
         };
-        self.0.iter().filter(is_message).count()
+        self.0.iter().filter(is_message).map(String::as_str)
     }
 
     /// Removes the lines before the next one that switches rooms.

@@ -2,6 +2,7 @@
 
 use std::collections::btree_map::Entry;
 
+use super::attention::marked;
 use super::connection::ConnectedServer;
 use super::joined::SHOWN_AT_JOIN;
 use super::{ChatModel, Effect, JoinedRoom, PendingRequest, Skipped};
@@ -21,6 +22,7 @@ impl ChatModel {
     pub fn handle_event(&mut self, event: Event) {
         let is_announcement = matches!(event, Event::OwnMessages(_));
         self.dispatch_event(event);
+        self.show_untaken_alerts();
         if !is_announcement {
             self.own_after_marker.clear();
         }
@@ -51,6 +53,7 @@ impl ChatModel {
             Event::QuorumBack => {
                 self.connection.quorum_restored();
                 self.note("quorum restored");
+                self.recheck_alerts();
             }
             Event::Leader(leader) => {
                 let change = leader.and_then(|leader| self.connection.leader_reported(leader));
@@ -141,9 +144,9 @@ impl ChatModel {
                 self.report_unsent(&text, "the conversation could not be opened")
             }
             Some(PendingRequest::CloseAlert) => self.on_alert_closed(Err("the session ended; repeat the command")),
-            Some(PendingRequest::Confirm(text) | PendingRequest::Configure(_, text, _)) => {
-                self.note(&format!("? this may or may not have happened: {text}"))
-            }
+            Some(
+                PendingRequest::Confirm(text) | PendingRequest::SetLevel(text) | PendingRequest::Configure(_, text, _),
+            ) => self.note(&format!("? this may or may not have happened: {text}")),
             Some(PendingRequest::Delete(_, name)) => {
                 self.note(&format!("? {} may or may not have been deleted", render::sanitize(&name)));
             }
@@ -167,7 +170,10 @@ impl ChatModel {
                 self.note(&unconfirmed_room(&name));
                 self.on_switch_rejected();
             }
-            (Some(request @ (PendingRequest::Join(_) | PendingRequest::Reopen(_))), info) => {
+            (
+                Some(request @ (PendingRequest::Join(_) | PendingRequest::Reopen(_) | PendingRequest::JoinSaved(_))),
+                info,
+            ) => {
                 let found = info.map(|RoomInfo { room, name, topic, position, .. }| Outcome::Room {
                     room,
                     name: name.into(),
@@ -207,10 +213,11 @@ impl ChatModel {
     }
 
     fn show_users(&mut self, ticket: Ticket, users: &[UserInfo], more: bool) {
+        let is_shown = self.requests.get_mut(ticket).is_some_and(|request| !request.is_background());
         if !more {
             self.requests.remove(ticket);
         }
-        for user in users {
+        for user in users.iter().filter(|_| is_shown) {
             self.print(format!("  {}{}", self.style.name(&user.name), if user.online { " (online)" } else { "" }));
         }
     }
@@ -285,6 +292,7 @@ impl ChatModel {
             (PendingRequest::CloseAlert, outcome) => self.on_alert_closed(Ok(outcome)),
             // If it is rejected, the inbox still shows the replies as unread.
             (PendingRequest::ReadReplies, _) => {}
+            (PendingRequest::JoinSaved(room), outcome) => self.on_saved_room_joined(room, outcome),
             (PendingRequest::Reopen(lost), outcome) => self.on_reopened(lost, outcome),
             // Naming the recipients also reveals a second name that was taken for the start of the text.
             (PendingRequest::Post { announced, to, text }, _) if announced || !to.is_empty() => {
@@ -350,6 +358,10 @@ impl ChatModel {
                 self.note(&format!("✓ deleted {}; /rooms lists the other rooms", render::sanitize(&name)));
             }
             (PendingRequest::Confirm(text), Outcome::Done) => self.note(&text),
+            (PendingRequest::SetLevel(text), Outcome::Done) => {
+                self.note(&text);
+                self.query_muted_rooms();
+            }
             (PendingRequest::Configure(room, text, change), Outcome::Done) => self.on_configured(room, &text, &change),
             (PendingRequest::Name(name), Outcome::Done) => {
                 self.note(&format!("you are now {}", render::sanitize(&name)));
@@ -396,17 +408,22 @@ impl ChatModel {
         };
         self.note(&format!("you are in {shown}{topic}"));
         self.rooms.switch_to(room);
-        if let Some(known) = self.rooms.joined.get_mut(&room) {
+        if self.has_prompt {
+            self.query(PendingRequest::Names, Query::Who { room });
+        }
+        if let Some(known) = self.rooms.joined.get_mut(&room).filter(|known| !known.has_hidden) {
             known.name = name;
             // Messages that were displayed while another room was current count as read from now on.
             self.mark_read(room);
         } else {
-            self.rooms.joined.insert(room, JoinedRoom::new(name, position, false));
+            let is_direct = self.rooms.joined.get(&room).is_some_and(|known| known.is_direct);
+            self.rooms.joined.insert(room, JoinedRoom::new(name, position, is_direct));
             self.follow(room, StartAt::Last(SHOWN_AT_JOIN));
         }
     }
 
     fn on_room_event(&mut self, event: RoomEvent<'static>) {
+        let is_displayed = self.is_displayed(event.room);
         let Some(room) = self.rooms.joined.get_mut(&event.room) else {
             return;
         };
@@ -418,6 +435,11 @@ impl ChatModel {
             _ => false,
         };
         room.seen = room.seen.max(event.position);
+        room.has_history |= event.position >= room.history;
+        if !is_displayed {
+            room.has_hidden = true;
+            return;
+        }
         room.received = room.received.max(event.seq);
         if event.what.is_message() {
             room.first_shown = room.first_shown.min(event.seq);
@@ -434,6 +456,9 @@ impl ChatModel {
         room.backlog.keeps_replaced = !self.is_recorded;
         let (shown, history) = (room.backlog.push(event), room.history);
         shown.iter().for_each(|event| self.show(event));
+        if shown.iter().rfind(|event| event.what.is_message()).is_some_and(|last| last.user != self.name) {
+            self.explain_answer(id);
+        }
         self.read_replies(id, shown.iter().filter(|event| event.position <= history));
         if is_read {
             self.mark_read(id);
@@ -446,13 +471,16 @@ impl ChatModel {
 
     fn show(&mut self, event: &RoomEvent<'static>) {
         let prefix = self.rooms.prefix(event.room);
-        let Some(room) = self.rooms.joined.get_mut(&event.room) else { return };
-        let history = event.position <= room.history;
+        let history = self.rooms.joined.get(&event.room).is_some_and(|room| event.position <= room.history);
         let message = event.what.is_message();
         if message && Some(event.session) != self.session {
             self.rooms.last_received = Some(event.room);
             self.rooms.has_message_elsewhere |= self.rooms.current != Some(event.room);
+            if !history {
+                self.notice_guest_mention(event);
+            }
         }
+        let Some(room) = self.rooms.joined.get_mut(&event.room) else { return };
         let mut target = room.timeline.describe_target(event);
         if let Some(user) = room.timeline.taken_from(event) {
             target += &format!(", taking over from {}", render::sanitize(user));
@@ -463,13 +491,21 @@ impl ChatModel {
         if let Some(paged) = &mut room.paged {
             paged.record(event);
         }
+        let changed = room.timeline.record(event).cloned();
+        let deleted = Vec::from_iter(room.timeline.deleted_by(event).cloned());
         let mut new_line = |changed: &Message| {
-            let (_, time) = self.clock.clone().format(changed.item.time_ms);
-            let hint = self.files.hint(&changed.item, self.style);
-            ((event.room, changed.first), format!("{prefix}{}{hint}", changed.line(time, self.style)))
+            let (first, line) = ((event.room, changed.first), self.message_line(changed));
+            // A hint at the next step is shown only until the message changes.
+            let line = match message && self.attention.is_marked((event.room, event.seq)) {
+                true => self.attention.decorate((event.room, event.seq), line, self.style),
+                false if self.attention.is_marked(first) => marked(&line, self.style),
+                false => line,
+            };
+            (first, line)
         };
-        let changed = room.timeline.record(event).map(&mut new_line);
-        self.redrawn.extend(room.timeline.deleted_by(event).map(new_line).filter(|it| Some(it) != changed.as_ref()));
+        let changed = changed.as_ref().map(&mut new_line);
+        let redrawn = Vec::from_iter(deleted.iter().map(new_line).filter(|it| Some(it) != changed.as_ref()));
+        self.redrawn.extend(redrawn);
         // Do not echo events caused by this session if the user's typed input already shows them.
         let is_typed = !matches!(
             event.what,
@@ -485,12 +521,20 @@ impl ChatModel {
         }
         let hint = self.files.hint(event, self.style);
         let line = format!("{prefix}{}{hint}", self.style.interactive_line(time, event, &target));
+        let line = if message { self.attention.decorate((event.room, event.seq), line, self.style) } else { line };
         let message_id = changed.as_ref().map_or((event.room, event.seq), |(message_id, _)| *message_id);
         let fallback = if message { Effect::Message(message_id, line) } else { Effect::Print(line) };
         self.effects.push_back(match changed {
             Some((message_id, line)) => Effect::Rewrite { of: message_id, line, or: fallback.into() },
             None => fallback,
         });
+    }
+
+    /// Formats a message in its current state.
+    pub(super) fn message_line(&mut self, message: &Message) -> String {
+        let (_, time) = self.clock.clone().format(message.item.time_ms);
+        let hint = self.files.hint(&message.item, self.style);
+        format!("{}{}{hint}", self.rooms.prefix(message.item.room), message.line(time, self.style))
     }
 
     /// Handles the response to `Query::OwnRooms`, which lists the user's private rooms and the rooms where the user has
@@ -514,6 +558,16 @@ impl ChatModel {
         if let Some(PendingRequest::OwnRooms) = self.requests.get_mut(ticket) {
             self.requests.remove(ticket);
             return self.on_own_rooms(rooms);
+        }
+        if let Some(request @ (PendingRequest::SavedRooms | PendingRequest::RoomNames)) = self.requests.get_mut(ticket)
+        {
+            let is_rejoining = *request == PendingRequest::SavedRooms;
+            if !more {
+                self.requests.remove(ticket);
+            }
+            return if is_rejoining {
+                self.on_rooms_to_rejoin(rooms, more)
+            };
         }
         let Some(PendingRequest::Rooms { first }) = self.requests.get_mut(ticket) else {
             return;
@@ -544,6 +598,9 @@ impl ChatModel {
         let name = render::sanitize(&info.name);
         match info.privacy {
             Privacy::Direct => self.note(&format!("new direct message: {name}")),
+            _ if self.has_prompt => {
+                self.print(marked(&format!("you were invited to {name} (/join {name})"), self.style))
+            }
             _ => self.note(&format!("you were invited to {name}; type /join {name} to open it")),
         }
         if info.privacy == Privacy::Direct {

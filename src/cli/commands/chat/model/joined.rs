@@ -32,6 +32,8 @@ pub(super) struct JoinedRoom {
     /// Events up to this position are displayed as history. Unlike live output, history includes the user's own
     /// messages.
     pub history: Position,
+    /// Whether all of those events have arrived.
+    pub has_history: bool,
     pub backlog: Backlog,
     /// Recent messages that commands can refer to.
     pub timeline: Timeline,
@@ -54,6 +56,8 @@ pub(super) struct JoinedRoom {
     pub displayed: Seq,
     /// Whether this is a direct conversation. The chat subscribes to those without joining them.
     pub is_direct: bool,
+    /// Whether messages were not printed, because the room is muted or was joined in the background.
+    pub has_hidden: bool,
 }
 
 impl JoinedRoom {
@@ -66,6 +70,7 @@ impl JoinedRoom {
             renamed: Position(0),
             seen: position,
             history: position,
+            has_history: position == Position(0),
             backlog,
             timeline,
             received,
@@ -78,6 +83,7 @@ impl JoinedRoom {
             skipped: Skipped::Unknown,
             has_skipped_replies: false,
             has_posted: false,
+            has_hidden: false,
         }
     }
 

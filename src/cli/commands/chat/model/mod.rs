@@ -4,6 +4,8 @@
 mod alert_action;
 mod alert_settings;
 mod alerts;
+mod announcements;
+mod attention;
 mod connection;
 mod deferred;
 mod destinations;
@@ -12,6 +14,8 @@ mod files;
 mod history;
 mod joined;
 mod notifications;
+mod quitting;
+mod rejoining;
 mod requests;
 mod restore;
 mod search;
@@ -24,7 +28,6 @@ use std::collections::{BTreeMap, VecDeque};
 
 use super::input::{self, ChatInput};
 use crate::chat::authorization::is_cluster_room;
-use crate::cli::commands;
 use crate::cli::commands::backlog::Backlog;
 use crate::cli::commands::render::{self, Style};
 use crate::cli::commands::time::{LocalClock, now_ms};
@@ -37,12 +40,14 @@ use crate::model::{
 use crate::types::{RoomId, Seq, SessionId, Span};
 use crate::util::plain_text::{PlainText, SEQUENCES_REMOVED};
 use alert_action::ClosingAlerts;
+use attention::Attention;
 use connection::ChatConnection;
 use deferred::DeferredLines;
 use files::ChatFiles;
 pub(super) use files::TransferRequest;
 use joined::{ChatRooms, JoinedRoom, Skipped};
 use notifications::InboxFollower;
+use rejoining::Rejoining;
 use requests::{PendingRequest, PendingRequests};
 
 const OUTBOX_FULL: &str = "too many pending messages; try again later";
@@ -68,6 +73,8 @@ pub struct ChatModel {
     /// Whether the output is a transcript rather than a terminal. A transcript must include the user's own messages,
     /// whereas a terminal already shows them as typed input.
     pub is_recorded: bool,
+    /// Whether the caller shows a prompt. Only then does the chat call for attention, and confirm before it quits.
+    pub(super) has_prompt: bool,
     style: Style,
     clock: LocalClock,
     name: String,
@@ -84,6 +91,16 @@ pub struct ChatModel {
     unconfirmed_deletion: Option<(RoomId, Seq)>,
     /// The destination of a room switch in progress, until the user has been told that it is delayed.
     unannounced_switch: Option<String>,
+    /// What the prompt names during a room switch.
+    switch_target: Option<String>,
+    /// The conversation for which the chat has said how to answer, since the user last typed a line.
+    explained_answer: Option<RoomId>,
+    /// Whether the last input was a request to quit, which has listed what is not sent yet.
+    is_quit_announced: bool,
+    attention: Attention,
+    rejoining: Rejoining,
+    /// The rooms of the last chat that have been joined again, until they are reported.
+    rejoined: Vec<RoomId>,
     /// For each room that had unread messages at startup, the last message that had been read. `None` until a server
     /// has reported the read markers.
     read_markers: Option<BTreeMap<RoomId, Seq>>,
@@ -112,6 +129,7 @@ impl ChatModel {
     pub fn new(name: String, room: String, style: Style, clock: LocalClock) -> ChatModel {
         let mut model = ChatModel {
             is_recorded: false,
+            has_prompt: false,
             style,
             clock,
             name,
@@ -122,6 +140,12 @@ impl ChatModel {
             unconfirmed_line: None,
             unconfirmed_deletion: None,
             unannounced_switch: None,
+            switch_target: Some(room.clone()),
+            explained_answer: None,
+            is_quit_announced: false,
+            attention: Attention::default(),
+            rejoining: Rejoining::default(),
+            rejoined: Vec::new(),
             read_markers: None,
             own_after_marker: OwnMessages::new(),
             resumed_rooms: Vec::new(),
@@ -154,7 +178,7 @@ impl ChatModel {
             model
                 .note(&format!("✗ pending lines may not have been sent ({}); press Up to recall them", self.pending()));
         }
-        *self = ChatModel { is_recorded: self.is_recorded, ..model };
+        *self = ChatModel { is_recorded: self.is_recorded, has_prompt: self.has_prompt, ..model };
     }
 
     /// Records the outcome of an operation or an upload of this chat.
@@ -162,6 +186,12 @@ impl ChatModel {
         if let Outcome::Posted { room, seq, .. } = *outcome {
             self.own_messages.truncate(limits::CLIENT_OWN_MESSAGES_MAX - 1);
             self.own_messages.push_front((room, seq));
+            // An answer with `/msg` shows that the user has read the conversation.
+            if let Some(direct) = self.rooms.joined.get(&room).filter(|it| it.is_direct && self.has_prompt)
+                && self.rooms.current != Some(room)
+            {
+                self.send_read_marker(room, direct.displayed);
+            }
             if let Some(joined) = self
                 .rooms
                 .joined
@@ -179,28 +209,10 @@ impl ChatModel {
         self.effects.pop_front()
     }
 
-    /// Returns true if a `Quit` is among the queued effects.
-    #[must_use]
-    pub fn is_quitting(&self) -> bool {
-        self.effects.iter().any(|effect| matches!(effect, Effect::Quit(_)))
-    }
-
-    /// Returns the exit code for quitting while messages are still pending.
-    #[must_use]
-    pub fn abort_code(&self) -> u8 {
-        if self.session.is_some() && self.requests.posts() > 0 {
-            commands::EXIT_UNKNOWN
-        } else if self.connection.server().is_some() || !self.connection.has_quorum() {
-            commands::EXIT_NO_QUORUM
-        } else {
-            commands::EXIT_UNREACHABLE
-        }
-    }
-
     /// Counts unacknowledged messages, including those that are waiting for a room switch or for their conversation.
     #[must_use]
     pub fn pending(&self) -> usize {
-        self.requests.messages() + self.deferred.messages()
+        self.requests.messages() + self.deferred.messages().count()
     }
 
     /// Counts unacknowledged commands that change something, such as `/take`.
@@ -210,7 +222,7 @@ impl ChatModel {
 
     /// Handles a line of input.
     pub fn handle_line(&mut self, line: &str) {
-        self.last_rejection = None;
+        (self.last_rejection, self.explained_answer) = (None, None);
         let plain = match PlainText::read(line.into()) {
             Ok(plain) => plain,
             Err(error) => return self.report_unsent(line, error),
@@ -231,6 +243,8 @@ impl ChatModel {
             self.note(&warning);
         }
         let input = input::parse(&plain.text);
+        self.is_quit_announced &= input == ChatInput::Quit;
+        self.switch_target = input.target().or(self.switch_target.take());
         self.unannounced_switch = input.destination().or(self.unannounced_switch.take());
         if input.needs_room() && self.is_switching() {
             self.defer(&plain.text);
@@ -275,6 +289,7 @@ impl ChatModel {
             ChatInput::Tell(recipients, text) => self.direct_message(recipients, text, was_deferred),
             ChatInput::Place(user, role) => self.set_role(&user, role),
             ChatInput::Title(name) => self.change_room(RoomChange::Name(room_name(&name))),
+            ChatInput::Archive(true) if self.has_prompt => self.archive(),
             ChatInput::Archive(is_archived) => self.change_room(RoomChange::Archived(is_archived)),
             ChatInput::Delete(name) => self.delete_room(&name),
             ChatInput::Amend(amendment @ (Amendment::Taken | Amendment::Released | Amendment::Settled), words) => {
@@ -306,19 +321,15 @@ impl ChatModel {
             }
             ChatInput::Ping => self.query(PendingRequest::Ping, Query::Ping),
             ChatInput::Status => self.query(PendingRequest::Status, Query::Status),
-            ChatInput::Help => self.print_lines(&super::help::grouped()),
+            ChatInput::Help if self.has_prompt => self.print_lines(&super::help::overview()),
+            ChatInput::Help => self.print_lines(super::help::complete()),
             ChatInput::HelpOn(line) => self.print_lines(line),
-            ChatInput::Quit => self.quit(),
+            ChatInput::Quit => self.request_quit(),
             ChatInput::Wrong(text) => {
                 self.has_unsent_line = true;
                 self.note(&text);
             }
         }
-    }
-
-    /// Handles a request to quit.
-    pub fn quit(&mut self) {
-        self.effects.push_back(Effect::Quit(commands::EXIT_OK));
     }
 
     /// Handles an operation that was rejected because the outbox is full.
@@ -328,7 +339,7 @@ impl ChatModel {
             self.on_alert_closed(Err(OUTBOX_FULL));
         } else if let Some(PendingRequest::Post { text, .. } | PendingRequest::DirectMessage { text, .. }) = request {
             self.report_unsent(&text, OUTBOX_FULL);
-        } else if request != Some(PendingRequest::ReadReplies) {
+        } else if !matches!(request, Some(PendingRequest::ReadReplies | PendingRequest::JoinSaved(_))) {
             self.note(&format!("✗ {OUTBOX_FULL}"));
             if !self.is_switching() {
                 self.drop_deferred();
@@ -381,7 +392,7 @@ impl ChatModel {
             self.execute(input, true);
         }
         if !self.is_switching() {
-            self.unannounced_switch = None;
+            (self.unannounced_switch, self.switch_target) = (None, None);
         }
     }
 
@@ -486,6 +497,17 @@ impl ChatModel {
     fn change_room(&mut self, change: RoomChange) {
         let Some(room) = self.rooms.current else { return self.report_no_room(None) };
         self.submit(PendingRequest::Change, Operation::Change { room, change });
+    }
+
+    fn archive(&mut self) {
+        let Some((room, name)) = self.rooms.current.zip(self.rooms.current_name()) else {
+            return self.report_no_room(None);
+        };
+        let confirmation = format!("you archived {}, which is read-only until you /reopen it", render::sanitize(&name));
+        self.submit(
+            PendingRequest::Confirm(confirmation),
+            Operation::Change { room, change: RoomChange::Archived(true) },
+        );
     }
 
     /// Deletes the current room. This is irreversible, so the user must confirm it by naming the room.
@@ -651,13 +673,7 @@ impl ChatModel {
     }
 
     fn query(&mut self, pending_request: PendingRequest, query: Query) {
-        let is_background = matches!(
-            pending_request,
-            PendingRequest::OwnRooms
-                | PendingRequest::FollowInbox
-                | PendingRequest::UnreadRooms(_)
-                | PendingRequest::ShownReplies(..)
-        );
+        let is_background = pending_request.is_background();
         let ticket = self.requests.track(pending_request);
         self.effects.push_back(Effect::Call(Call::Ask { ticket, question: query }));
         if self.connection.server().is_none() && !is_background {

@@ -10,8 +10,8 @@ use crate::client::core::calls::{Query, Ticket, user_name};
 use crate::client::core::notifications::{NotificationEvent, NotificationQuery};
 use crate::limits;
 use crate::model::{
-    AlertChange, ErrorCode, Escalation, InboxItem, InboxPage, InboxReason, NotificationLevel, NotificationSettings,
-    Operation, Outcome, StartAt,
+    AlertChange, ErrorCode, Escalation, InboxItem, InboxPage, NotificationLevel, NotificationSettings, Operation,
+    Outcome, StartAt,
 };
 use crate::types::{Lamport, RoomId, Seq};
 
@@ -33,6 +33,13 @@ impl InboxFollower {
     /// Returns whether a server has sent a page of the inbox, which only an account has.
     pub fn is_available(&self) -> bool {
         self.cursor.is_some()
+    }
+
+    pub fn record_announced(&mut self, message: (RoomId, Seq)) {
+        if self.announced.len() == limits::CLIENT_TIMELINE_MESSAGES_MAX {
+            self.announced.pop_front();
+        }
+        self.announced.push_back(message);
     }
 
     /// Returns whether a message was announced, and forgets it.
@@ -78,6 +85,7 @@ impl ChatModel {
     /// Starts following the inbox, unless the chat already does.
     pub(super) fn follow_inbox(&mut self) {
         self.inbox.awaits_upgrade = false;
+        self.watch_concerns();
         if !self.requests.contains(&PendingRequest::FollowInbox) {
             let from = self.inbox.cursor.map_or(StartAt::Last(0), StartAt::After);
             let query = NotificationQuery::Inbox { from, watch: true };
@@ -88,16 +96,21 @@ impl ChatModel {
     pub(super) fn on_notification_event(&mut self, event: NotificationEvent) {
         match event {
             NotificationEvent::Alerts { ticket, alerts, fresh } => match self.requests.remove(ticket) {
+                Some(PendingRequest::WatchAlerts) => {
+                    self.requests.put_back(ticket, PendingRequest::WatchAlerts);
+                    self.on_alerts_changed(alerts, fresh);
+                }
+                Some(PendingRequest::RecheckAlerts) => self.on_alerts_changed(alerts, fresh),
                 Some(PendingRequest::AlertAction(action)) => self.finish_alert_action(action, alerts, fresh),
                 Some(PendingRequest::CloseAlertsOf(room)) => self.close_alerts(&room, alerts, fresh),
                 _ => self.show_alerts(alerts, fresh),
             },
             NotificationEvent::Inbox { ticket, page } => self.on_inbox_page(ticket, page),
-            NotificationEvent::Settings { ticket, settings } => {
-                if let Some(PendingRequest::Settings(room, command)) = self.requests.remove(ticket) {
-                    self.on_settings(room, command, &settings);
-                }
-            }
+            NotificationEvent::Settings { ticket, settings } => match self.requests.remove(ticket) {
+                Some(PendingRequest::Settings(room, command)) => self.on_settings(room, command, &settings),
+                Some(PendingRequest::MutedRooms) => self.on_muted_rooms(Some(&settings)),
+                _ => {}
+            },
             NotificationEvent::AlertSettings { ticket, settings } => self.on_alert_settings(ticket, &settings),
             NotificationEvent::Unread { ticket, rooms, fresh } => self.on_unread(ticket, &rooms, fresh),
             NotificationEvent::Unmatched { room, mentions } => {
@@ -111,16 +124,14 @@ impl ChatModel {
 
     pub(super) fn on_query_rejected(&mut self, ticket: Ticket, code: ErrorCode, text: &str) {
         match (self.requests.remove(ticket), code) {
-            // These are background queries, so their failure is not shown.
+            // The user has not asked for these, so their failure is not shown.
             (
                 Some(
-                    PendingRequest::OwnRooms
-                    | PendingRequest::ShownReplies(..)
-                    | PendingRequest::Since(_)
-                    | PendingRequest::AlertSettings(_, NotificationCommand::CheckDestinations),
+                    PendingRequest::Since(_) | PendingRequest::AlertSettings(_, NotificationCommand::CheckDestinations),
                 ),
                 _,
             ) => {}
+            (Some(PendingRequest::MutedRooms), _) => self.on_muted_rooms(None),
             (Some(request @ (PendingRequest::Join(_) | PendingRequest::Rejoin | PendingRequest::Reopen(_))), _) => {
                 self.on_outcome(request, Outcome::Refused(code));
             }
@@ -146,6 +157,7 @@ impl ChatModel {
             ) => self.query_settings(room, NotificationCommand::ShowEscalation),
             (Some(PendingRequest::AlertAction(action)), ErrorCode::NotYet) => self.finish_without_alerts(action, text),
             (Some(PendingRequest::History(request)), ErrorCode::NotYet) => self.on_history_unsupported(&request, text),
+            (Some(request), _) if request.is_background() => {}
             _ => self.note(&render::sanitize(text)),
         }
     }
@@ -153,38 +165,21 @@ impl ChatModel {
     fn on_inbox_page(&mut self, ticket: Ticket, page: InboxPage) {
         match self.requests.get_mut(ticket) {
             Some(PendingRequest::FollowInbox) => {
-                self.inbox.cursor = Some(page.cursor);
+                if self.inbox.cursor.replace(page.cursor).is_none() {
+                    self.query_unread_items();
+                }
                 page.items.iter().for_each(|item| self.announce(item));
             }
-            Some(PendingRequest::Inbox(items)) => {
+            Some(PendingRequest::Inbox(items) | PendingRequest::CountUnread(items)) => {
                 items.extend(page.items);
-                if page.more {
-                    return;
+                match (!page.more).then(|| self.requests.remove(ticket)).flatten() {
+                    Some(PendingRequest::Inbox(items)) => self.show_inbox(&items, page.fresh),
+                    Some(PendingRequest::CountUnread(items)) => self.attention.set_inbox(&items, page.cursor),
+                    _ => {}
                 }
-                let items = std::mem::take(items);
-                self.requests.remove(ticket);
-                self.show_inbox(&items, page.fresh);
             }
             _ => {}
         }
-    }
-
-    /// Shows a new inbox item, unless it reaches the user through a subscription or as an invitation.
-    fn announce(&mut self, item: &InboxItem) {
-        if self.rooms.joined.contains_key(&item.room_id) || item.reason == InboxReason::Invitation {
-            return;
-        }
-        if self.inbox.announced.len() == limits::CLIENT_TIMELINE_MESSAGES_MAX {
-            self.inbox.announced.pop_front();
-        }
-        self.inbox.announced.push_back((item.room_id, item.seq));
-        // `/reply` must not answer in the current room if the user means this message.
-        self.rooms.has_message_elsewhere = true;
-        let (day, time) = self.clock.format(item.time);
-        if let Some(day) = day {
-            self.print(self.style.dim(&day));
-        }
-        self.print(inbox::line(&time, item, self.style));
     }
 
     fn show_inbox(&mut self, items: &[InboxItem], fresh: bool) {
@@ -197,7 +192,11 @@ impl ChatModel {
             let mark = if item.unread { "(unread) " } else { "" };
             let number =
                 if item.seq > Seq(0) { self.style.dim(&format!(" (message {})", item.seq)) } else { String::new() };
-            self.print(format!("  {mark}{}{number}", inbox::line(&time, item, self.style)));
+            let line = if self.has_prompt { inbox::line_with_priority } else { inbox::line };
+            self.print(format!("  {mark}{}{number}", line(&time, item, self.style)));
+        }
+        if self.has_prompt && items.iter().any(|item| item.unread) {
+            self.note("an item counts as read once you open its room, with /join ROOM or /msg NAME");
         }
         if !fresh {
             self.note("no quorum; newer items may exist");
@@ -215,13 +214,22 @@ impl ChatModel {
             format!("notification level of {name}: {}{suffix}", level.unwrap_or(default).name())
         };
         match (command, &settings.topic) {
+            // The cluster stores no levels for a guest.
+            (NotificationCommand::SetLevel(Some(NotificationLevel::Muted)), None) if self.has_prompt => {
+                self.attention.muted.insert(room);
+                self.note(&format!("{name} is muted on this machine; /unmute undoes that"));
+            }
+            (NotificationCommand::SetLevel(None), None) if self.has_prompt => {
+                self.attention.muted.remove(&room);
+                self.note(&format!("{name} is not muted"));
+            }
             (NotificationCommand::ShowLevel | NotificationCommand::SetLevel(_), None) => self.note(inbox::LOGIN_NEEDED),
             (NotificationCommand::ShowLevel, Some(topic)) => {
                 self.note(&describe(settings.levels.iter().find(|(id, _)| *id == room).map(|(_, level)| *level)));
                 self.note(&format!("your inbox as an ntfy topic: {}", render::sanitize(topic)));
             }
             (NotificationCommand::SetLevel(level), _) => {
-                self.submit(PendingRequest::Confirm(describe(level)), Operation::SetNotificationLevel { room, level });
+                self.submit(PendingRequest::SetLevel(describe(level)), Operation::SetNotificationLevel { room, level });
             }
             (NotificationCommand::SetEscalation(after, users), _) => {
                 let step =

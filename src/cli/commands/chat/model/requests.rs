@@ -98,9 +98,43 @@ pub(super) enum PendingRequest {
     /// Finds out whether the cluster can mark these replies as read.
     ShownReplies(RoomId, Vec<Seq>),
     ReadReplies,
+    /// Sets a room's notification level, whose success is reported with this text.
+    SetLevel(String),
+    WatchAlerts,
+    RecheckAlerts,
+    MutedRooms,
+    /// The latest inbox items for the prompt's count, with those received so far.
+    CountUnread(Vec<InboxItem>),
+    /// Lists the rooms in order to find those of the last chat.
+    SavedRooms,
+    /// Joins one of them.
+    JoinSaved(RoomId),
+    /// Lists rooms for completion.
+    RoomNames,
+    /// Lists users for completion.
+    Names,
 }
 
 impl PendingRequest {
+    /// Returns true for a query that the user has not asked for, and whose delay or failure is therefore not shown.
+    pub fn is_background(&self) -> bool {
+        matches!(
+            self,
+            Self::OwnRooms
+                | Self::FollowInbox
+                | Self::UnreadRooms(_)
+                | Self::ShownReplies(..)
+                | Self::WatchAlerts
+                | Self::RecheckAlerts
+                | Self::MutedRooms
+                | Self::CountUnread(_)
+                | Self::SavedRooms
+                | Self::JoinSaved(_)
+                | Self::RoomNames
+                | Self::Names
+        )
+    }
+
     /// Returns true for a command that changes something that outlasts this chat, other than by posting a message.
     pub fn is_change(&self) -> bool {
         use NotificationCommand::{Configure, ReopenMessage};
@@ -111,6 +145,7 @@ impl PendingRequest {
                 | Self::Delete(..)
                 | Self::Topic
                 | Self::Confirm(_)
+                | Self::SetLevel(_)
                 | Self::Configure(..)
                 | Self::Schedule(..)
                 | Self::AlertAction(_)
@@ -232,7 +267,27 @@ impl PendingRequests {
 
     /// Counts the messages, including those that wait for their conversation.
     pub fn messages(&self) -> usize {
-        self.count(|request| matches!(request, PendingRequest::Post { .. } | PendingRequest::DirectMessage { .. }))
+        self.message_texts().count()
+    }
+
+    /// Returns the texts of those messages, in order.
+    pub fn message_texts(&self) -> impl Iterator<Item = &str> {
+        self.table.values().filter_map(|request| match request {
+            PendingRequest::Post { text, .. } | PendingRequest::DirectMessage { text, .. } => Some(text.as_str()),
+            _ => None,
+        })
+    }
+
+    /// Returns whether the user has been told that a message is pending.
+    pub fn has_slow_message(&self) -> bool {
+        use PendingRequest::{DirectMessage, Post};
+        self.count(|request| matches!(request, Post { announced: true, .. } | DirectMessage { announced: true, .. }))
+            > 0
+    }
+
+    /// Returns whether a room of the last chat or of a lost history is being joined again.
+    pub fn is_rejoining(&self) -> bool {
+        self.count(|request| matches!(request, PendingRequest::JoinSaved(_) | PendingRequest::Reopen(_))) > 0
     }
 
     /// Counts the messages that have been submitted.

@@ -16,6 +16,7 @@ impl ChatModel {
         let displayed = self.rooms.joined.values().filter(|room| !matches!(room.skipped, Skipped::After(_)));
         self.resumed_rooms = displayed.map(|room| room.name.clone()).collect();
         self.listed_alerts.clear();
+        self.attention = Default::default();
         self.closing = None;
         self.files.forget();
         self.own_messages.clear();

@@ -4,6 +4,7 @@ mod alerts;
 mod history;
 
 use super::*;
+use crate::cli::commands;
 use crate::client::core::calls::Event;
 use crate::limits;
 use crate::model::{ErrorCode, EventKind, Hit, Hits, Outcome, RoomEvent, RoomInfo};

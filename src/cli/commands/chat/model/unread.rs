@@ -86,8 +86,16 @@ impl ChatModel {
             Skipped::After(marker) if marker < omitted && (!room.has_posted || room.has_skipped_replies) => {}
             Skipped::Unknown | Skipped::After(_) | Skipped::Nothing => {
                 room.skipped = Skipped::Nothing;
-                self.effects.push_back(Effect::Call(Call::Seen(id, room.displayed)));
+                let last = room.displayed;
+                self.send_read_marker(id, last);
             }
+        }
+    }
+
+    pub(super) fn send_read_marker(&mut self, room: RoomId, last: Seq) {
+        if last > Seq(0) {
+            self.attention.mark_read(room, last);
+            self.effects.push_back(Effect::Call(Call::Seen(room, last)));
         }
     }
 
