@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { browser, cluster, person, pictures, syncnetd, until } from "./stage.mjs";
 
-const COLUMNS = 100;
+const COLUMNS = 80;
 /** Delay between messages, so that the failover is visible on the cluster view's time axis. */
 const PAUSE_MS = 25_000;
 /** The colors of the SGR codes 30 to 37. */
@@ -39,7 +39,7 @@ export default async function failover_pictures() {
   try {
     const eve = await person("eve", http[0], { timezoneId: "UTC", viewport: { width: 1360, height: 860 } });
     for (const [name, command] of Object.entries(commands)) {
-      tmux("new-session", "-d", "-s", name, "-x", `${COLUMNS}`, "-y", "40", command);
+      tmux("new-session", "-d", "-s", name, "-x", `${COLUMNS}`, "-y", name === "watch" ? "16" : "24", command);
     }
     try {
       await shows("terminal", "you are in ops");
