@@ -72,6 +72,8 @@ pub(super) struct HistoryRecorder {
     leader_contact: Option<Tick>,
     /// When the last leader stopped serving, as far as this server can tell.
     leaderless_since: Tick,
+    /// Whether an event may report a loss of the quorum that has not ended.
+    is_in_outage: bool,
     servers: BTreeMap<ServerId, ObservedServer>,
     changes: VecDeque<ActivityChange>,
     events: VecDeque<RecordedEvent>,
@@ -129,6 +131,8 @@ enum ClusterEventKind {
         successor: Option<(ServerId, Span)>,
         /// The number of voters that count, minus the size of a majority. Negative if the quorum is lost.
         spare_servers: i64,
+        /// How long the quorum was lost, once it is back.
+        outage: Option<Span>,
     },
     Recovered {
         downtime: Span,
@@ -186,6 +190,10 @@ impl HistoryRecorder {
         if view.leader != self.leader {
             self.on_leader_changed(now, view);
         }
+        self.is_in_outage |= spare_servers < 0;
+        if self.is_in_outage && spare_servers >= 0 && view.leader.is_some() {
+            self.end_outage(now.tick);
+        }
         let leads = |server, otherwise| if view.leader == Some(server) { ServerActivity::Leads } else { otherwise };
         self.record_activity(now, view.me, leads(view.me, view.own_activity));
         for peer in &view.peers {
@@ -200,6 +208,16 @@ impl HistoryRecorder {
                 peer.server,
                 if observed.unreachable_since.is_some() { otherwise } else { leads(peer.server, otherwise) },
             );
+        }
+    }
+
+    /// Adds the duration to the events that report a loss of the quorum, so that they no longer describe the present.
+    fn end_outage(&mut self, now: Tick) {
+        self.is_in_outage = false;
+        for RecordedEvent { at, kind, .. } in &mut self.events {
+            if let ClusterEventKind::Down { spare_servers: ..0, outage: outage @ None, .. } = kind {
+                *outage = Some(now.since(at.tick));
+            }
         }
     }
 
@@ -309,6 +327,7 @@ impl HistoryRecorder {
                 was_home,
                 successor: Some((*to, *pause)),
                 spare_servers,
+                outage: None,
             };
             return;
         }
@@ -316,7 +335,7 @@ impl HistoryRecorder {
         self.push(
             now,
             server,
-            ClusterEventKind::Down { was_stopped, was_leader, was_home, successor: None, spare_servers },
+            ClusterEventKind::Down { was_stopped, was_leader, was_home, successor: None, spare_servers, outage: None },
         );
     }
 
@@ -535,12 +554,13 @@ impl std::fmt::Display for ClusterEventKind {
             ClusterEventKind::Started => f.write_str("Started. Earlier history is not available."),
             ClusterEventKind::Paused(pause) => write!(f, "Resumed after hanging for {}.", format_duration(*pause)),
             ClusterEventKind::Removed => f.write_str("Was removed from the cluster."),
-            ClusterEventKind::Down { was_stopped, was_leader, was_home, successor, spare_servers } => {
+            ClusterEventKind::Down { was_stopped, was_leader, was_home, successor, spare_servers, outage } => {
                 f.write_str(if *was_stopped { "Shut down. " } else { "Became unreachable. " })?;
                 match successor {
                     Some((successor, pause)) => {
                         write!(f, "{successor} became the leader after {} without one. ", format_duration(*pause))?
                     }
+                    None if *was_leader && outage.is_some() => f.write_str("It was the leader. ")?,
                     None if *was_leader => f.write_str("It was the leader, and no new leader has been elected. ")?,
                     None if *spare_servers >= 0 && *was_home => {
                         f.write_str("It was a follower, and its rooms paused until the leader stood in. ")?
@@ -549,6 +569,9 @@ impl std::fmt::Display for ClusterEventKind {
                     None => {}
                 }
                 match spare_servers {
+                    ..0 if let Some(outage) = outage => {
+                        write!(f, "No messages could be stored for the next {}.", format_duration(*outage))
+                    }
                     ..0 => f.write_str("No new messages can be stored until another server is back."),
                     0 => f.write_str("The cluster cannot tolerate another failure."),
                     1 => f.write_str("The cluster can tolerate 1 more failure."),

@@ -203,6 +203,12 @@ fn records_graceful_shutdown_and_quorum_loss() {
     let lost = "server2 Became unreachable. It was the leader, and no new leader has been elected. No new messages \
              can be stored until another server is back.";
     assert_eq!(cluster.event_texts()[2..], [lost]);
+    cluster.after(2_900);
+    cluster.reachable[0] = true;
+    cluster.leader = Some(2);
+    cluster.after(100);
+    let over = "server2 Became unreachable. It was the leader. No messages could be stored for the next 3 s.";
+    assert_eq!(cluster.event_texts()[2], over);
 }
 
 #[test]
