@@ -134,7 +134,9 @@ assert.deepEqual(find_terms("Größe  der Straße", ["strasse", "grösse der", "
 ]);
 
 const { unit_warnings, extra_words, direct_messages, alert_settings } = load("commands");
-for (const [line, has_extra] of Object.entries(extra_words)) assert.equal("error" in parse_input(line), has_extra, line);
+for (const [line, has_extra] of Object.entries(extra_words)) {
+  assert.equal("error" in parse_input(line), has_extra, line);
+}
 for (const [line, is_warned] of Object.entries(unit_warnings)) {
   const input = parse_input(line);
   assert.equal("command" in input && unit_warning(input.command, input.rest) !== undefined, is_warned, line);

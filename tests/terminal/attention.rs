@@ -167,3 +167,38 @@ fn a_transcript_has_no_marks_and_no_announcements() {
     chat.expect_text("bob: @dora look");
     assert_eq!((marked(&chat), chat.bells(), chat.count("disk")), (0, 0, 0), "{chat:?}");
 }
+
+#[test]
+fn a_command_without_an_argument_selects_the_waiting_alert_or_asks() {
+    let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
+    send(&cluster, "bob", &["lobby", "morning"]);
+    send(&cluster, "bob", &["-p", "5", "-t", "db1", "ops", "the disk is full"]);
+    let mut dora = open(&cluster, "dora", &[], STANDARD);
+    expect_prompt(&dora, "lobby (1 alert)>");
+    dora.enter("/take");
+    dora.expect_text("you took \"db1\" in ops");
+    send(&cluster, "bob", &["lobby", "who orders lunch?"]);
+    dora.expect_text("lunch");
+    dora.enter("/done");
+    expect_on_screen(&dora, "nothing was done; add the number of one of these alerts");
+    dora.enter("/done 1");
+    dora.expect_text("you marked \"db1\" in ops as done");
+    dora.enter("/take");
+    dora.expect_text("dora took on \"who orders lunch?\"");
+}
+
+#[test]
+fn a_guest_is_told_what_needs_an_account() {
+    let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
+    register(&cluster, &["bob"]);
+    let [mut dora, mut bob] = ["dora", "bob"].map(|name| open(&cluster, name, &[], STANDARD));
+    dora.enter("/msg bob psst");
+    expect_on_screen(&dora, "need an account; run `syncnet login NAME` in another terminal, or add --new");
+    dora.enter("oops");
+    dora.enter("/undo");
+    expect_on_screen(&dora, "this needs an account; run `syncnet login NAME`");
+    bob.enter("/join alerts");
+    expect_on_screen(&bob, "did you mean /alerts, or in a shell `syncnetctl alert list`?");
+    bob.enter("/msg dora psst");
+    expect_on_screen(&bob, "a guest must first run `syncnet login --new NAME`");
+}

@@ -15,7 +15,8 @@ use crate::client::link::Client;
 use crate::model::{ErrorCode, InboxItem, InboxPage, InboxReason, Notice, StartAt};
 use crate::types::Lamport;
 
-pub(super) const LOGIN_NEEDED: &str = "only accounts have an inbox; log in with syncnet login";
+pub(super) const LOGIN_NEEDED: &str =
+    "only accounts have an inbox; log in with syncnet login, or add --new to create an account";
 
 /// Formats an item as `13:00:00 [ops] mention from ann: text`.
 pub(super) fn line(time: &str, item: &InboxItem, style: render::Style) -> String {

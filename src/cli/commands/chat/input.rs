@@ -13,6 +13,9 @@ use crate::types::{Seq, Span};
 use crate::util::plain_text::{AT_SIGNS, is_blank};
 use crate::util::spelling::edit_distance;
 
+/// How a guest who is chatting gets an account. The chat then continues with that login.
+pub(super) const LOG_IN: &str = "run `syncnet login NAME` in another terminal, or add --new to create the account";
+
 /// A parsed line of input.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ChatInput {
@@ -359,6 +362,7 @@ pub fn parse(line: &str) -> ChatInput {
         "help" if !rest.is_empty() => help_on(first.trim_start_matches('/')),
         "help" | "" => ChatInput::Help,
         "quit" => ChatInput::Quit,
+        "login" | "register" | "identify" => ChatInput::Wrong(format!("the chat has no /{word}; {LOG_IN}")),
         _ => ChatInput::Wrong(format!("{} (//{word} sends it as a message)", unknown_command(word))),
     }
 }

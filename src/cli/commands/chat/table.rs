@@ -80,7 +80,7 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
         .in_web_ui("", "List and delete your files"),
     command("alerts", "", "List the open alerts of all rooms")
         .in_web_ui("", "List the open alerts of all rooms, with numbers"),
-    command("take", "[N|WORDS]", "Take alert N, the one matching WORDS, or the last message"),
+    command("take", "[N|WORDS]", "Take alert N, or the matching or latest alert or message"),
     command("ack", "[N|WORDS]", "Same as /take"),
     command("release", "[N|WORDS]", "Release an alert, so that it is untaken again"),
     command("done", "[N|WORDS]", "Mark an alert or a message as done"),

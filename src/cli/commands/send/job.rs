@@ -104,7 +104,7 @@ fn await_report(
             recv(reported) -> is_stored => return if is_stored == Ok(true) { Ok(()) } else { Err("was not reported") },
             recv(signals) -> caught => caught.iter().for_each(|caught| requests.count(caught)),
             recv(deadline.map_or_else(never, crossbeam_channel::at)) -> _ => {
-                return Err("was not reported: the cluster did not acknowledge it in time");
+                return Err("was not reported: the cluster did not acknowledge it in time (--timeout sets the wait)");
             }
         }
     }

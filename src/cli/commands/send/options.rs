@@ -43,6 +43,9 @@ impl SendOptions {
     pub(in crate::cli::commands) fn explain(&self, code: ErrorCode) -> String {
         match code {
             ErrorCode::LoginNeeded if commands::remembering::uses_token() => INVALID_TOKEN.to_string(),
+            ErrorCode::LoginNeeded if !self.to.is_empty() => {
+                format!("{code}, or add --new to create an account, which direct messages need")
+            }
             ErrorCode::NoSuchMonitor => {
                 "no such monitor in that room; check the name, or add --every to create it (--schedule needs feature \
                  level 9)"

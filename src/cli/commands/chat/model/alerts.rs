@@ -78,7 +78,11 @@ impl ChatModel {
 
     /// Completes an action once the open alerts are known.
     pub(super) fn finish_alert_action(&mut self, action: AlertAction, mut alerts: Vec<OpenAlert>, fresh: bool) {
-        alerts.retain(|alert| action.selects(alert, &self.name));
+        let is_selected = |alert: &OpenAlert| action.selects(alert, &self.name);
+        if self.has_prompt && action.selector == Selector::Nothing && !alerts.iter().any(is_selected) {
+            return self.finish_unspecific_action(action, alerts, fresh);
+        }
+        alerts.retain(is_selected);
         let is_here = |alert: &OpenAlert| Some(alert.room_id) == action.room;
         if alerts.iter().any(is_here) {
             alerts.retain(is_here);
@@ -93,6 +97,28 @@ impl ChatModel {
         match alerts.first() {
             Some(alert) => self.amend_alert(action.amendment, alert),
             None => self.amend_shown_message(action),
+        }
+    }
+
+    /// Completes a command without an argument if the last message is not an alert. The user may still mean an alert that is
+    /// waiting, so the chat asks unless that alert is the only one, and newer than the message.
+    fn finish_unspecific_action(&mut self, action: AlertAction, mut alerts: Vec<OpenAlert>, fresh: bool) {
+        alerts.retain(|alert| match action.amendment {
+            Amendment::Taken => self.attention.is_waiting(alert),
+            Amendment::Settled => self.attention.is_waiting(alert) || alert.assignee.as_ref() == Some(&self.name),
+            _ => false,
+        });
+        let message_time = action.message.as_ref().map_or(0, |message| message.item.time_ms);
+        match &alerts[..] {
+            [] => self.amend_shown_message(action),
+            [alert] if alert.last_time >= message_time => self.amend_alert(action.amendment, alert),
+            _ => {
+                self.note("nothing was done; add the number of one of these alerts, or a word of a message");
+                return self.show_alerts(alerts, fresh);
+            }
+        }
+        if !fresh {
+            self.note(OUT_OF_DATE);
         }
     }
 
@@ -162,6 +188,7 @@ impl ChatModel {
             (Amendment::Released, Some(other)) => format!("you released {subject}, which {other} had taken"),
             (Amendment::Released, None) => format!("you released {subject}"),
             (Amendment::Taken, Some(other)) => format!("you took over {subject} from {other}"),
+            (Amendment::Taken, None) if self.has_prompt => format!("you took {subject}; it stays open until /done"),
             (Amendment::Taken, None) => format!("you took {subject}"),
             _ => format!("you marked {subject} as done"),
         };

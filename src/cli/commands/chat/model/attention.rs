@@ -111,8 +111,12 @@ impl Attention {
     }
 
     pub fn untaken_alerts(&self) -> impl Iterator<Item = &OpenAlert> {
-        let alerts = self.alerts.iter().flat_map(BTreeMap::values);
-        alerts.filter(|alert| is_untaken(alert) && !self.muted.contains(&alert.room_id))
+        self.alerts.iter().flat_map(BTreeMap::values).filter(|alert| self.is_waiting(alert))
+    }
+
+    /// Returns whether an alert concerns the user, and needs someone to take it.
+    pub fn is_waiting(&self, alert: &OpenAlert) -> bool {
+        is_untaken(alert) && !self.muted.contains(&alert.room_id)
     }
 
     /// Returns the command that takes an alert: with a word of its own that no other open alert has, if there is one.
@@ -126,8 +130,9 @@ impl Attention {
         let subject = format!("{} {}", item.title, item.text.lines().next().unwrap_or_default());
         let words = subject.split(|c: char| !c.is_alphanumeric() && !"-_".contains(c));
         // A number would select an alert of the last list.
-        let mut words = Vec::from_iter(words.filter(|word| word.len() >= 3 && word.starts_with(char::is_alphabetic)));
+        let words = words.filter(|word| word.starts_with(char::is_alphabetic));
         // A word with a digit is probably a host, and a longer word says more than "the".
+        let mut words = Vec::from_iter(words.filter(|word| word.len() >= 3 || word.contains(char::is_numeric)));
         words.sort_by_key(|word| (!word.contains(char::is_numeric), word.len() < 4));
         let is_unique =
             |word: &&str| *word != "FIRING" && !others.iter().any(|text| text.contains(&word.to_lowercase()));
@@ -199,12 +204,13 @@ mod tests {
     #[test]
     fn the_hint_selects_only_its_own_alert() {
         let mut attention = Attention::default();
-        let alerts =
-            [alert(1, 1, "the disk of db1"), alert(1, 2, "the disk of db12"), alert(1, 3, "FIRING: the backup, 503")];
+        let titles =
+            [(1, "the disk of db1"), (2, "the disk of db12"), (3, "FIRING: the backup, 503"), (4, "a2 failed")];
+        let alerts = titles.map(|(seq, title)| alert(1, seq, title));
         attention.set_alerts(alerts.to_vec());
         assert_eq!(
             alerts.map(|alert| attention.take_hint(&as_item(&alert))),
-            ["see /alerts", "/take db12", "/take backup"]
+            ["see /alerts", "/take db12", "/take backup", "/take a2"]
         );
     }
 

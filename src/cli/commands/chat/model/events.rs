@@ -2,6 +2,7 @@
 
 use std::collections::btree_map::Entry;
 
+use super::super::input::LOG_IN;
 use super::attention::marked;
 use super::connection::ConnectedServer;
 use super::joined::SHOWN_AT_JOIN;
@@ -16,6 +17,18 @@ use crate::types::{Position, RoomId, Seq, SessionId};
 
 /// Maximum number of unread direct messages shown automatically.
 const UNREAD_SHOWN_MAX: u64 = 50;
+
+fn direct_message_rejection(code: ErrorCode, users: &[String]) -> String {
+    match code {
+        ErrorCode::LoginNeeded => format!("direct messages need an account; {LOG_IN}"),
+        ErrorCode::NoSuchAccount => render::sanitize(&format!(
+            "{}: no such account; a guest must first run `syncnet login --new NAME`; /users lists the accounts, \
+             which keep their names after /name",
+            users.join(",")
+        )),
+        _ => commands::account_rejection(code, users),
+    }
+}
 
 impl ChatModel {
     /// Handles an event from the client.
@@ -317,7 +330,7 @@ impl ChatModel {
             // The room's subscription will be rejected too, and that rejection is shown to the user.
             (PendingRequest::Rejoin, Outcome::Refused(ErrorCode::NoSuchRoom | ErrorCode::NotPermitted)) => {}
             (PendingRequest::DirectMessage { text, to, .. }, Outcome::Refused(code)) => {
-                self.report_unsent(&text, commands::account_rejection(code, &to))
+                self.report_unsent(&text, direct_message_rejection(code, &to))
             }
             (PendingRequest::Join(_), Outcome::Room { room, name, topic, position, .. }) => {
                 self.on_joined(room, name.to_string(), &topic, position);
@@ -369,9 +382,12 @@ impl ChatModel {
             }
             (pending_request, Outcome::Refused(code)) => {
                 self.note(&match &pending_request {
-                    PendingRequest::OpenDirect(users) => commands::account_rejection(code, users),
+                    PendingRequest::OpenDirect(users) => direct_message_rejection(code, users),
                     PendingRequest::Role(user) => commands::account_rejection(code, std::slice::from_ref(user)),
                     PendingRequest::Configure(_, _, change) => render::sanitize(&change.rejection(code)),
+                    _ if code == ErrorCode::LoginNeeded && !self.inbox.is_available() => {
+                        format!("this needs an account; {LOG_IN}")
+                    }
                     _ => code.to_string(),
                 });
                 if matches!(pending_request, PendingRequest::OpenDirect(_) | PendingRequest::CreatePrivate(_)) {
@@ -647,6 +663,10 @@ fn missing_room(room: &str) -> String {
     match room {
         _ if let Some(text) = commands::describe_empty_cluster_room(room) => text.to_string(),
         "help" | "rooms" => format!("room {room} does not exist; did you mean /{room}, or `syncnet --{room}`?"),
+        "alerts" | "monitors" | "oncall" | "status" => format!(
+            "room {room} does not exist; did you mean /{room}, or in a shell `syncnetctl {}`? /create {room} creates the room",
+            if room == "status" { room.to_string() } else { format!("{} list", room.trim_end_matches('s')) }
+        ),
         _ => format!("room {room} does not exist; /create {room} creates it"),
     }
 }

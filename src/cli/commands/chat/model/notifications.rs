@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use super::super::input::NotificationCommand;
+use super::super::input::{LOG_IN, NotificationCommand};
 use super::alert_settings::describe_escalation;
 use super::{ChatModel, PendingRequest};
 use crate::cli::commands::{self, inbox, render};
@@ -143,10 +143,10 @@ impl ChatModel {
             (Some(PendingRequest::ReadMarker(room)), _) => self.on_read_marker(room, None),
             (Some(PendingRequest::FollowInbox), _) => self.inbox.awaits_upgrade = code == ErrorCode::NotYet,
             (Some(PendingRequest::Users), ErrorCode::LoginNeeded) => {
-                self.note("the list of users requires an account: run `syncnet login`")
+                self.note(&format!("the list of users requires an account; {LOG_IN}"))
             }
             (Some(PendingRequest::OwnFiles), ErrorCode::LoginNeeded) => {
-                self.note("listing and deleting files requires an account: run `syncnet login`")
+                self.note(&format!("listing and deleting files requires an account; {LOG_IN}"))
             }
             (Some(PendingRequest::Inbox(_) | PendingRequest::Destinations(_)), ErrorCode::LoginNeeded) => {
                 self.note(inbox::LOGIN_NEEDED)
