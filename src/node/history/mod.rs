@@ -350,7 +350,11 @@ impl HistoryRecorder {
         (self.leader, self.leader_changed_at) = (view.leader, now.tick);
         let Some(leader) = view.leader else { return };
         let Some(old) = self.last_leader.replace(leader).filter(|old| *old != leader) else { return };
-        let last_event = self.events.iter_mut().rev().find(|event| event.server == old);
+        // If the old leader has returned before the election, the new one still belongs to the event of its failure.
+        let is_return = |event: &RecordedEvent| {
+            matches!(event.kind, ClusterEventKind::Recovered { .. }) && event.at.tick > self.leaderless_since
+        };
+        let last_event = self.events.iter_mut().rev().find(|event| event.server == old && !is_return(event));
         if let Some(RecordedEvent { kind: ClusterEventKind::Down { was_leader: true, successor, .. }, .. }) = last_event
         {
             // Keep the first successor. If the successor also fails, the next leader is recorded in the event for that

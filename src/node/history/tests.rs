@@ -212,6 +212,21 @@ fn records_graceful_shutdown_and_quorum_loss() {
 }
 
 #[test]
+fn a_leader_that_returns_before_the_election_has_one_event_for_its_failure() {
+    let mut cluster = ObservedCluster::new();
+    (cluster.reachable, cluster.leader) = ([false; 2], None);
+    cluster.after(100);
+    cluster.reachable = [true; 2];
+    cluster.after(5_000);
+    cluster.leader = Some(2);
+    cluster.after(100);
+    let events = Vec::from_iter(cluster.event_texts().into_iter().filter(|text| text.starts_with("server3")));
+    let failure = "server3 Became unreachable. server2 became the leader after 5 s without one. No messages could be \
+        stored for the next 5 s.";
+    assert_eq!(events, [failure, "server3 Reconnected after 5 s."]);
+}
+
+#[test]
 fn quick_reconnect_is_not_recorded() {
     let mut cluster = ObservedCluster::new();
     cluster.reachable[0] = false;
