@@ -319,8 +319,8 @@ impl Target {
                 if cluster.tls == TlsMode::Off { "" } else { " --tls MODE" }
             ),
             None if self.settings.is_local => {
-                "no cluster is set up, so ports 8000 to 8002 of this machine were tried; \
-                 name a server with -s HOST:PORT, or start a trial cluster with `syncnetctl demo`"
+                "by default, ports 8000 to 8002 of this machine are used; start those servers, name another with \
+                 -s HOST:PORT, or start a trial cluster with `syncnetctl demo`"
                     .to_string()
             }
             None => {
