@@ -28,6 +28,8 @@ async function commands_and_people(mara, jonas, aiko) {
   await mara.says("/mgs jonas secret 1");
   await mara.shows("#advice", /^Unknown command \/mgs/);
   assert.equal(await page.inputValue("#text"), "/mgs jonas secret 1");
+  await mara.says("/archive old");
+  await mara.shows("#advice", /^Nothing was done: too many words/);
   await mara.says("/msg nobody secret 2");
   await mara.shows("#pending", /Not sent.*secret 2 \(to @nobody\).*account/);
   await page.fill("#text", "a draft for the room");
