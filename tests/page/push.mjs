@@ -76,6 +76,9 @@ export default async function push() {
     });
     await firefox_sends("hello");
     program("syncnet", ["login", "--new", "mara"]);
+    // Firefox cannot open a tab while a notification is its topmost window, so this one is opened before any is allowed. It
+    // stays blank until the push has arrived.
+    const probe = await browser.newPage();
     const page = await browser.newPage();
     await page.goto(`http://127.0.0.1:${http[0]}/#lobby`);
     await shows(page, "dialog.welcome[open]", /Choose a username/);
@@ -86,8 +89,6 @@ export default async function push() {
       return page.click("#offer button").then(() => true);
     });
     await until("the cluster has the subscription", () => log().includes('turned on Web Push for "Firefox on Linux"'));
-    // Firefox cannot open a tab while a notification is its topmost window. This one stays blank until the push has arrived.
-    const probe = await browser.newPage();
     await page.close();
 
     running[2].kill("SIGKILL");
