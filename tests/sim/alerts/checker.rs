@@ -345,7 +345,7 @@ impl Checker {
             it.site == message.site
                 && it.slot != message.slot
                 && (it.state.is_some() || !it.is_certain)
-                && open_alert(&self.replica, it.room, it.messages[0]).is_none()
+                && !self.is_open(it)
         };
         let (gone, now) =
             (Vec::from_iter(self.model.alerts.iter().filter(|it| is_gone(it)).cloned()), self.replica.clock().age_ms);
@@ -374,6 +374,14 @@ impl Checker {
             self.superseded.insert((alert.room, alert.slot), now);
         }
         Ok(())
+    }
+
+    /// Returns whether the servers list an alert. One that is not certain may have begun with an earlier message of its site.
+    fn is_open(&self, alert: &Alert) -> bool {
+        let latest_of = |first: Seq| open_alert(&self.replica, alert.room, first).map(|(latest, _)| latest);
+        let mut earlier = self.messages.range((alert.room, Seq(0))..(alert.room, alert.messages[0]));
+        latest_of(alert.messages[0]).is_some()
+            || (!alert.is_certain && earlier.any(|((_, first), _)| latest_of(*first) == alert.messages.last().copied()))
     }
 
     fn has_alert(&self, job: usize) -> bool {
