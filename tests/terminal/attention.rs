@@ -194,8 +194,7 @@ fn a_guest_is_told_what_needs_an_account() {
     let [mut dora, mut bob] = ["dora", "bob"].map(|name| open(&cluster, name, &[], STANDARD));
     dora.enter("/msg bob psst");
     expect_on_screen(&dora, "need an account; run `syncnet login NAME` in another terminal, or add --new");
-    dora.enter("oops");
-    dora.enter("/undo");
+    dora.enter("/private plans");
     expect_on_screen(&dora, "this needs an account; run `syncnet login NAME`");
     bob.enter("/join alerts");
     expect_on_screen(&bob, "did you mean /alerts, or in a shell `syncnetctl alert list`?");
