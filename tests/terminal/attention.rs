@@ -175,12 +175,14 @@ fn a_command_without_an_argument_selects_the_waiting_alert_or_asks() {
     send(&cluster, "bob", &["-p", "5", "-t", "db1", "ops", "the disk is full"]);
     let mut dora = open(&cluster, "dora", &[], STANDARD);
     expect_prompt(&dora, "lobby (1 alert)>");
+    dora.enter("/done");
+    dora.expect_text("nothing was done");
     dora.enter("/take");
     dora.expect_text("you took \"db1\" in ops");
     send(&cluster, "bob", &["lobby", "who orders lunch?"]);
     dora.expect_text("lunch");
     dora.enter("/done");
-    expect_on_screen(&dora, "nothing was done; add the number of one of these alerts");
+    dora.wait_until("it asks again", |dora| dora.count("nothing was done; add the number") == 2);
     dora.enter("/done 1");
     dora.expect_text("you marked \"db1\" in ops as done");
     dora.enter("/take");

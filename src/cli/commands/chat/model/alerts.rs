@@ -109,9 +109,12 @@ impl ChatModel {
             _ => false,
         });
         let message_time = action.message.as_ref().map_or(0, |message| message.item.time_ms);
+        // Closing an alert by mistake would end its escalation with no one working on it.
+        let is_safe =
+            |alert: &OpenAlert| action.amendment == Amendment::Taken || alert.assignee.as_ref() == Some(&self.name);
         match &alerts[..] {
             [] => self.amend_shown_message(action),
-            [alert] if alert.last_time >= message_time => self.amend_alert(action.amendment, alert),
+            [alert] if alert.last_time >= message_time && is_safe(alert) => self.amend_alert(action.amendment, alert),
             _ => {
                 self.note("nothing was done; add the number of one of these alerts, or a word of a message");
                 return self.show_alerts(alerts, fresh);
