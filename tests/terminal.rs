@@ -596,6 +596,11 @@ fn users_on_different_servers_share_a_private_room() {
     ann.enter("@bob the disk is empty again");
     let posted = ["tail", "--json", "--after", "1", "--count", "1", "plans"];
     assert_eq!(read("ann", &posted).code(0).texts("text"), ["@bob the disk is empty again"]);
+    // A server collects read markers for a moment before it stores them.
+    crate::support::wait_until("the first message counts as read", || {
+        let rooms = read("bob", &["-s", &cluster.address("server3"), "--rooms", "--json"]).code(0).json();
+        rooms.iter().any(|room| room["room"] == "plans" && room["unread"] == 1)
+    });
     let mut bob = start_chat(&cluster, "bob", &["-s", &cluster.address("server3"), "lobby"]);
     // The direct messages were displayed, but not in the current room.
     bob.expect_text("unread: plans 1, 1 mentioning you; ann & bob 1; ann & bob & cy 1; use /since in a room to read");
