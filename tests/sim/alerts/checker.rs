@@ -229,7 +229,6 @@ impl Checker {
         let arrival = Arrival { number, time_ms: stamp.time_ms, age_ms: now, is_posted: event.is_some() };
         let Evidence {
             is_newest,
-            is_late,
             has_new_host,
             is_repeat,
             may_confirm_return,
@@ -273,7 +272,7 @@ impl Checker {
             hosts,
             episodes: notification.firing().collect(),
         };
-        self.check_incident(&message, is_all_new, is_late, counts)?;
+        self.check_incident(&message, is_all_new, counts)?;
         // The servers can forget hosts that are no longer reported, so a repeat must match the alert's last message.
         // If that one was delayed and shows a silenced host as resolved, the end of the silence may notify.
         let is_same = |it: &Alert| {
@@ -323,13 +322,7 @@ impl Checker {
     }
 
     /// Checks whether a message continues the site's open alert or supersedes it. See [`Evidence::is_all_new`].
-    fn check_incident(
-        &mut self,
-        message: &Message,
-        is_all_new: bool,
-        is_late: bool,
-        counts: &mut Coverage,
-    ) -> Result<(), String> {
+    fn check_incident(&mut self, message: &Message, is_all_new: bool, counts: &mut Coverage) -> Result<(), String> {
         if let Some(alert) = self.model.in_slot(message) {
             let has_restarted = |(host, start): &(u64, u64)| {
                 message.episodes.iter().any(|(other, later)| other == host && *later > start + TIME_TOLERANCE_MS)
@@ -362,9 +355,7 @@ impl Checker {
                 self.superseded.insert((alert.room, alert.slot), now);
                 continue;
             }
-            // The message that opened the alert may have named hosts that the servers still ignored as just ended.
-            let is_new = message.state == Some(AlertState::Firing)
-                && (alert.episodes.is_disjoint(&message.episodes) || (is_late && tolerate(Tolerance::ExtraAlert)));
+            let is_new = message.state == Some(AlertState::Firing) && alert.episodes.is_disjoint(&message.episodes);
             ensure!(is_new, "a message with {:?} superseded {alert:?}", message.episodes);
             counts.increment(if alert.assignee.is_some() {
                 "taken alerts superseded"

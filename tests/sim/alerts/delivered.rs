@@ -40,8 +40,6 @@ pub struct Arrival {
 /// What a notification adds to the earlier ones.
 pub struct Evidence {
     pub is_newest: bool,
-    /// Whether it was delayed for so long that the servers take alerts that have ended for new ones.
-    pub is_late: bool,
     pub has_new_host: bool,
     pub is_repeat: bool,
     /// Whether it may be the first to convince the servers that a silence has ended.
@@ -58,8 +56,7 @@ pub struct Evidence {
 impl Delivered {
     pub fn record(&mut self, site: &Site, notification: &Notification, arrival: &Arrival) -> Evidence {
         let (is_tracked, is_newest) = (site.is_fully_tracked(), arrival.number >= self.newest);
-        let is_late = arrival.time_ms >= notification.created_ms + REORDER_WINDOW_MS;
-        self.was_late |= is_late;
+        self.was_late |= arrival.time_ms >= notification.created_ms + REORDER_WINDOW_MS;
         self.was_reordered |= !is_newest;
         let is_clear = is_tracked && !self.was_reordered;
         let last_start = self.episodes.iter().map(|(_, start)| *start).max();
@@ -78,7 +75,6 @@ impl Delivered {
         }
         let evidence = Evidence {
             is_newest,
-            is_late,
             has_new_host: is_newest && is_tracked && notification.firing().any(|it| !self.hosts.contains(&it.0)),
             is_repeat: is_tracked && !self.was_late && self.knows(notification),
             may_confirm_return: self.has_doubtful_return,
