@@ -122,7 +122,7 @@ password rejected, 6 outcome unknown (sent but not acknowledged in time).";
 
 /// Options that every command accepts.
 pub const GLOBAL_OPTIONS: &[Opt] = &[
-    Opt::flag("help", "Print help; on a terminal one screen of it, unless all follows").or('h'),
+    Opt::flag("help", "Print help; on a terminal, --help all prints the long version").or('h'),
     Opt::flag("version", "Print version").or('V'),
 ];
 
