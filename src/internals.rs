@@ -15,7 +15,7 @@ use crate::consensus::{JoinPlan, JoinStage};
 use crate::limits;
 use crate::model::presentation::{Button, ExternalFile, Presentation};
 use crate::model::proxy::{NewFile, ProxyMessage, ProxyOperation, Submission, UploadStep};
-use crate::model::{AuthMode, Membership, MessagePage, Operation, RoomEvent};
+use crate::model::{AuthMode, BackupJob, BackupJobKind, Membership, MessagePage, Operation, ReportContent, RoomEvent};
 use crate::node::{JoinEvent, Node, Setup};
 pub use crate::protocol::wire::clocks::ClockMessage;
 use crate::protocol::wire::links::Slot;
@@ -36,6 +36,7 @@ pub use crate::model::monitor::{MonitorChange, MonitorState, Ping, PingSignal, R
 pub use crate::model::notification::{
     Address, DeliveryError, DeliveryJob, DeliveryReport, Notification, Subject, VapidKey,
 };
+pub use crate::model::operator_report::{BackupResult, OperatorReport};
 pub use crate::model::ownership::{
     Departure, Dependent, DependentEffect, DependentKind, IntegrationToken, OwnershipRequest, OwnershipResponse,
     PlannedChange, TokenState,
@@ -65,7 +66,7 @@ pub fn format_period(ms: u64) -> String {
 /// # Errors
 /// Fails like [`Node::joining`].
 pub fn start_with_join(setup: Setup, told: Option<(LogIndex, Membership)>, now: Now) -> Result<Node, String> {
-    Node::start(setup, JoinPlan { told, requests: true, listens: false }, None, now)
+    Node::start(setup, JoinPlan { told, requests: true, ..JoinPlan::default() }, None, now)
 }
 
 pub fn is_requesting_join(node: &Node) -> bool {
@@ -331,4 +332,14 @@ pub fn is_directory_export(text: &str) -> bool {
 #[must_use]
 pub fn is_signed_token(keys: &serde_json::Value, token: &str) -> bool {
     crate::server::workers::oidc::signature::KeySet::parse(keys).is_ok_and(|keys| keys.verify(token).is_ok())
+}
+
+/// Returns the report of a scheduled backup on `host`.
+pub fn backup_report(host: &str, failure: Option<&str>) -> OperatorReport {
+    let job = BackupJob { kind: BackupJobKind::Create, host: host.to_string() };
+    OperatorReport(ReportContent::Backup(BackupResult { job, failure: failure.map(str::to_string) }))
+}
+
+pub fn host_of_backup(result: &BackupResult) -> &str {
+    &result.job.host
 }

@@ -320,6 +320,8 @@ pub enum ServerCommand {
     SeenInTimeline { marks: Vec<(AccountId, RoomId, Seq)> },
     /// Records that a client has used a disabled token, or that a room has rejected a team token. Requires feature level 9.
     TokenRejected(KeyId),
+    /// Records that a scheduled backup has failed, or works again. Requires feature level 10.
+    BackupResult(Box<crate::model::BackupResult>),
 }
 
 /// A command that only the leader submits.
@@ -450,6 +452,7 @@ impl<'a> Command<'a> {
                 | ServerCommand::Seen { .. }
                 | ServerCommand::SeenInTimeline { .. }
                 | ServerCommand::BackedUp { .. }
+                | ServerCommand::BackupResult(_)
                 | ServerCommand::TokenRejected(_)
                 | ServerCommand::Files(_)
                 | ServerCommand::Delivery(_)

@@ -39,6 +39,9 @@ pub(crate) struct RememberedCluster {
     /// The addresses that the servers advertise.
     #[serde(default)]
     pub advertised: Vec<String>,
+    /// The addresses that a takeover or a restore has dropped. Their servers may rejoin before this client connects again.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub former: Vec<String>,
     /// The addresses that the user typed, or whose server has shown that it belongs to the cluster.
     #[serde(default)]
     pub verified: Vec<String>,
@@ -79,12 +82,12 @@ impl RememberedCluster {
     }
 
     pub fn has_address(&self, address: &str) -> bool {
-        contains(&self.servers, address) || contains(&self.advertised, address)
+        contains(&self.servers, address) || contains(&self.advertised, address) || contains(&self.former, address)
     }
 
     pub fn addresses(&self) -> Vec<String> {
         let others = self.advertised.iter().filter(|address| !contains(&self.servers, address));
-        self.servers.iter().chain(others).cloned().collect()
+        self.servers.iter().chain(others).chain(&self.former).cloned().collect()
     }
 
     pub fn has_verified(&self, address: &str) -> bool {
@@ -209,7 +212,7 @@ impl StateDirectory {
             if cluster.servers.is_empty() {
                 return Err(format!("{}: a cluster has no servers", path.display()));
             }
-            for address in cluster.servers.iter().chain(&cluster.advertised) {
+            for address in cluster.servers.iter().chain(&cluster.advertised).chain(&cluster.former) {
                 host_port(address).map_err(|error| format!("{}: {error}", path.display()))?;
             }
         }

@@ -241,6 +241,7 @@ impl Target {
         // An address that no server advertises, such as a mapped port, may be the only kind that is reachable from here.
         self.add_fallbacks(cluster.servers.into_iter().filter(|address| !contains(&cluster.advertised, address)));
         self.add_fallbacks(cluster.advertised);
+        self.add_fallbacks(cluster.former);
     }
 
     fn set_servers(&mut self, servers: Vec<String>) {

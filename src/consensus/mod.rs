@@ -174,6 +174,10 @@ pub struct Cluster {
     transfer_until: Tick,
     /// We do not campaign before this time, to avoid competing with the target of a transfer that has yet to win.
     defer_campaign_until: Tick,
+    /// Whether we wait with our first campaign until we have tried to reach every member. One may have taken over.
+    awaits_first_contact: bool,
+    /// Whether we neither vote nor campaign, because we may be about to retire.
+    abstains: bool,
     /// The last leader, or the target of its transfer. If another server leads next, this one has failed.
     expected_leader: Option<ServerId>,
     /// The candidacies that have timed out since there was a leader, up to `limits::ELECTION_BACKOFF_MAX`.
@@ -261,6 +265,8 @@ impl Cluster {
             members_digest: members::configured_digest(&config),
             peers: BTreeMap::new(),
             roster: Roster::default(),
+            awaits_first_contact: plan.awaits_first_contact,
+            abstains: false,
             join: JoinState::new(plan, &config, now.tick),
             is_removed: false,
             replaced,
@@ -395,7 +401,7 @@ impl Cluster {
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {
         let by_role = match &self.role {
-            RoleState::Leaderless(leaderless) if self.may_campaign() => {
+            RoleState::Leaderless(leaderless) if self.may_campaign() && !self.is_campaign_held() => {
                 Some(self.campaign_deadline(leaderless).max(self.pause_grace_until))
             }
             RoleState::Following(following) => {

@@ -43,3 +43,11 @@ const _: () = assert!(BACKUP_READ_BYTES_MAX + 15 * READ_ENTRIES_MAX + 64 <= CLIE
 const _: () = assert!(BACKUP_FILES_PER_PAGE * 160 + 256 <= CLIENT_FRAME_BYTES_MAX);
 const _: () = assert!(PAYLOAD_BYTES_MAX + 15 + 64 <= CLIENT_FRAME_BYTES_MAX);
 const _: () = assert!(CLIENT_FRAME_BYTES_MAX <= BACKUP_BLOCK_BYTES_MAX);
+/// Maximum scheduled jobs whose failure the cluster remembers. Another one displaces the oldest.
+pub(crate) const FAILED_BACKUPS_MAX: usize = 8;
+/// Maximum bytes of the host name and of the cause in the report of a scheduled backup.
+pub(crate) const BACKUP_REPORT_BYTES_MAX: usize = 300;
+/// How long a repeated failure of a scheduled backup needs no log entry.
+pub(crate) const BACKUP_FAILURE_REFRESH: Span = Span::from_ms(1_800_000);
+/// How long a failed job must not have run before another machine's success replaces it. It covers a daily job.
+pub(crate) const BACKUP_JOB_ABANDONED: Span = Span::from_ms(26 * 3_600_000);

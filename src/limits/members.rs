@@ -15,3 +15,5 @@ pub(crate) const JOIN_RETRY_SPAN: Span = Span::from_ms(5_000);
 pub(crate) const MEMBER_CHANGE_PATIENCE: Span = Span::from_ms(10_000);
 /// Minimum interval between the progress lines of `syncnetctl member`.
 pub(crate) const MEMBER_PROGRESS_INTERVAL: Span = Span::from_ms(1_000);
+/// How long the leader reports a change that waits for files, and trusts the verification for it, after the last attempt.
+pub(crate) const WAITING_CHANGE_LIFETIME: Span = Span::from_ms(5_000);

@@ -35,3 +35,23 @@ pub(crate) const STANDING_TIMEOUT: Span = Span::from_ms(8_000);
 pub(crate) const SUCCESSOR_START_TIMEOUT: Span = Span::from_ms(10_000);
 /// How long `retire` and `rejoin` wait for the running server to exit. It may be in the middle of three such requests.
 pub(crate) const RETIREMENT_TIMEOUT: Span = Span::from_ms(40_000);
+/// How long after its start a server waits with a campaign for the handshake of a member that has accepted its connection. For
+/// one that has not, it waits an election timeout, which passes anyway if a voter is missing.
+pub(crate) const FIRST_HANDSHAKE_TIMEOUT: Span = Span::from_ms(2_000);
+/// How long a server does not vote after it has found another cluster at a member's address, unless it learns sooner that it
+/// will not retire. It covers reading the log, and two rounds of requests to members that do not respond.
+pub(crate) const ABSTENTION_MAX: Span = Span::from_ms(10_000);
+/// Maximum former members that a cluster awaits, including those of earlier takeovers.
+pub(crate) const AWAITED_MEMBERS_MAX: usize = 2 * super::SERVERS_MAX;
+/// Maximum ids from before the last takeover that a cluster remembers. A client that knows none of them has to log in again.
+pub(crate) const EARLIER_CLUSTERS_MAX: usize = 8;
+/// The number of voters with which a cluster tolerates a failure.
+pub(crate) const TOLERANT_VOTERS_MIN: usize = 3;
+/// How often the data that was set aside is measured while the disk is nearly full.
+pub(crate) const SET_ASIDE_INTERVAL: Span = Span::from_ms(60_000);
+/// That data is no problem while the disk's size divided by this is free, even if the largest file would not fit.
+pub(crate) const SET_ASIDE_FREE_DIVISOR: u64 = 4;
+/// Nor is it one if it takes less than the disk's size divided by this.
+pub(crate) const SET_ASIDE_SHARE_DIVISOR: u64 = 20;
+/// `restore --skip-history` uses the free space divided by this for the log, so that the rest is left for new messages.
+pub(crate) const SHORTENED_LOG_DIVISOR: u64 = 2;

@@ -23,6 +23,8 @@ pub struct ClusterInfo {
     pub(crate) pins: Option<KeyPins>,
     /// The cluster's feature level, unless the server is older than 0.5.0. A token that may only post cannot ask for the status.
     pub(crate) level: Option<FeatureLevel>,
+    /// The ids that the cluster had before its takeovers, latest first.
+    pub(crate) former_ids: Vec<ClusterId>,
 }
 
 /// The fingerprints of a server's TLS key, and of the key that is going to replace it.

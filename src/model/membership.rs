@@ -4,7 +4,10 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::types::{ClusterId, DirectoryId, RingPosition, ServerId};
+use crate::types::{ClusterId, DirectoryId, FileId, RingPosition, ServerId};
+
+/// The code of the leader's problem that says why a change of the members waits for files.
+pub(crate) const CHANGE_WAITING: &str = "change_waiting";
 
 /// The contents of a membership entry in the log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -128,6 +131,10 @@ pub enum MemberChange {
         id: ServerId,
         address: MemberAddress,
     },
+    /// Removes those of the files that no connected member has, so that other changes need not wait for them. Their messages
+    /// remain. It changes no member, and fails with [`ChangeError::MissingFiles`] as long as there are such files. A server
+    /// before 0.5.0 closes the connection.
+    AbandonFiles(Vec<FileId>),
 }
 
 /// Why the leader did not start a [`MemberChange`].
@@ -145,6 +152,8 @@ pub enum ChangeError {
     Rejected(String),
     /// This many files are not at a majority of the new voters yet. Retry while the servers copy them.
     CopyingFiles(u64),
+    /// No connected member has these files, and possibly more. Only [`MemberChange::AbandonFiles`] fails in this way.
+    MissingFiles(Vec<FileId>),
 }
 
 impl fmt::Display for ChangeError {
@@ -157,6 +166,9 @@ impl fmt::Display for ChangeError {
             ChangeError::Rejected(reason) => f.write_str(reason),
             ChangeError::CopyingFiles(count) => {
                 write!(f, "{count} file(s) must first be copied to a majority of the new voters")
+            }
+            ChangeError::MissingFiles(files) => {
+                write!(f, "no connected server has {}", super::list_files(files.len() as u64, files))
             }
         }
     }

@@ -45,6 +45,7 @@ mod name;
 mod notice;
 pub(crate) mod notification;
 mod operation;
+pub(crate) mod operator_report;
 mod own_files;
 pub(crate) mod ownership;
 pub(crate) mod personal;
@@ -101,6 +102,7 @@ pub(crate) use identity::{
 pub use inbox::{Escalation, InboxItem, InboxPage, InboxReason, NotificationLevel, NotificationSettings};
 pub(crate) use inbox::{INBOX_TOPIC_PREFIX, format_delay};
 pub use member_list::{MemberList, MemberState, MembershipStatus};
+pub(crate) use membership::CHANGE_WAITING;
 pub use membership::{ChangeError, ChangeRecord, Member, MemberAddress, MemberChange, MemberRole, Membership};
 pub(crate) use monitor::{
     CronInfo, MonitorChange, MonitorInfo, MonitorState, Ping, PingDetails, PingSignal, RunId, end_of_output,
@@ -113,6 +115,7 @@ pub(crate) use notification::{
 };
 pub use operation::{IdempotencyKey, Operation, OperationHeader, SequencedOperation};
 pub(crate) use operation::{OperationKind, RoomUse, Weight};
+pub(crate) use operator_report::{BackupJob, BackupJobKind, BackupResult, OperatorReport, ReportContent};
 pub(crate) use own_files::{FileCursor, OwnFile, OwnFiles};
 pub(crate) use ownership::{
     Departure, Dependent, DependentEffect, DependentKind, IntegrationToken, OwnershipRequest, OwnershipResponse,
@@ -137,5 +140,8 @@ pub use secret_string::SecretString;
 pub(crate) use selection::{HistoryAnchor, HistoryInfo, HistoryRange};
 pub use selection::{MessagePage, MessageQuery, Selection, UserInfo};
 pub use settings::{ConfigIssue, ConfigIssueKind, SettingInfo};
-pub(crate) use succession::{Consent, Fork, Standing, StandingReply, SuccessionStatus, Takeover};
+pub(crate) use succession::{
+    AWAITS_MEMBERS, CHOOSE_A_CLUSTER, Consent, Fork, Introduction, RUNNING_ALONE, Standing, StandingReply,
+    SuccessionStatus, Takeover, TakeoverDetails, TakeoverRecord,
+};
 pub(crate) use unread::{InboxFilter, UnreadPage, UnreadQuery, UnreadRoom, UnreadThread};

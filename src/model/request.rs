@@ -114,6 +114,9 @@ pub enum Request {
     Unread { id: u64, query: UnreadQuery },
     /// Like `Inbox`, but the newest item comes first, and the page's cursor is the next `before`.
     EarlierInbox { id: u64, filter: InboxFilter },
+    /// Tells the server of a scheduled backup's result, or of a server of another cluster. The connection must have proved
+    /// the cluster secret. The response is `Done`.
+    Report { id: u64, report: Box<super::OperatorReport> },
 }
 
 /// Where a subscription starts.

@@ -9,7 +9,7 @@ use super::view::View;
 use crate::chat::State;
 use crate::chat::command::LeaderCommand;
 use crate::consensus::Cluster;
-use crate::model::{ErrorCode, Response};
+use crate::model::{ErrorCode, Response, TakeoverRecord};
 use crate::types::{ClientSeq, ConnId, ServerId, SessionId, Tick};
 
 /// Lets a feature read the [`View`] and add to the [`Output`]. The methods here are the only changes that it can make to
@@ -77,6 +77,11 @@ impl<'a> Context<'a> {
     /// Returns consensus in order to change the members or the leader, and the state to check such a change against.
     pub fn consensus(&mut self) -> (&mut Cluster, &State) {
         (&mut self.view.cluster, &self.view.state)
+    }
+
+    /// Replaces what this server remembers of a takeover.
+    pub fn set_takeover(&mut self, record: TakeoverRecord) {
+        self.view.takeover = Some(record);
     }
 
     /// Returns the lane and the first pending operation of a connection that has any.

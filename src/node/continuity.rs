@@ -20,6 +20,7 @@ use crate::consensus::message::EntryKind;
 use crate::limits;
 use crate::model::{
     ClusterInfo, ErrorCode, EventMark, EventTime, HistoryCheck, KeyPins, MemberRole, Response, ServerInfo, StartAt,
+    TakeoverRecord,
 };
 use crate::protocol::wire::entry;
 use crate::storage::log::{ReadFrom, ReadRequest, ReadResponse};
@@ -117,6 +118,7 @@ impl Continuity {
             info.applied = EventTime { time_ms: clock.time_ms, lamport: clock.lamport };
             (info.mark, info.pins) = (self.last_entry, self.pins);
             info.level = Some(cx.state.level());
+            info.former_ids = cx.takeover().map(TakeoverRecord::former_clusters).unwrap_or_default();
         }
         cx.reply(conn, Response::Cluster(info));
     }

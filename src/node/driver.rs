@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use super::context::context;
 use super::fairness::{extra_weight, query_cost};
+use super::joining::renounce_unused_cluster;
 use super::rejections::CredentialKind;
-use super::succession::{Situation, situation};
-use super::{JoinEvent, Node};
+use super::succession::Situation;
+use super::{JoinEvent, Node, ReportedOutage};
 use crate::chat::State;
 use crate::chat::accounts::Principal;
 use crate::config::Config;
@@ -15,10 +16,10 @@ use crate::consensus::{Cluster, ReplicaRole};
 use crate::limits;
 use crate::model::{
     AuthMode, BackupRequest, CertificateStatus, ClusterHistory, FileRequest, KeyPins, Operation, Problem, Request,
-    Scope, SuccessionStatus,
+    Scope, SuccessionStatus, TakeoverRecord,
 };
 use crate::protocol::http::RejectedRequest;
-use crate::types::{AccountId, ConnId, FeatureLevel, Lamport, LogIndex, Now, Origin, RoomId, ServerId, Span, Tick};
+use crate::types::{AccountId, ConnId, FeatureLevel, Lamport, LogIndex, Now, Origin, RoomId, ServerId, Tick};
 use crate::util::rng::mix;
 
 impl Node {
@@ -92,9 +93,9 @@ impl Node {
         self.view.level_hold = Some(level).filter(|level| *level < FeatureLevel::SUPPORTED);
     }
 
-    /// Records that an earlier process has reported an outage, which has lasted this long, but not its end.
-    pub(crate) fn resume_outage(&mut self, lasted: Span) {
-        self.delivery.resume_outage(self.view.now.tick, lasted);
+    /// Records that an earlier process has reported an outage, but not its end.
+    pub(crate) fn resume_outage(&mut self, reported: ReportedOutage) {
+        self.delivery.resume_outage(self.view.now.tick, reported);
     }
 
     /// Sets whether responses must be short.
@@ -144,6 +145,12 @@ impl Node {
     #[cfg(feature = "internals")]
     pub fn clock_problems(&self) -> Vec<String> {
         self.clocks.problems().map(|it| it.servers.iter().fold(it.code, |text, id| format!("{text}:{id}"))).collect()
+    }
+
+    /// Returns whether this leader has the voters verify their files for a membership change.
+    #[cfg(feature = "internals")]
+    pub fn is_verifying_files(&self) -> bool {
+        self.files.is_verifying(self.view.now.tick)
     }
 
     /// Returns the replicated state.
@@ -199,7 +206,11 @@ impl Node {
             }
             JoinEvent::Failed(reason) => self.joining.on_failure(reason),
             JoinEvent::ClusterHeard => self.view.cluster.expect_members(),
-            JoinEvent::OtherCluster(sender) => self.joining.on_other_cluster(context!(self), sender),
+            JoinEvent::OtherCluster(sender) => {
+                if !renounce_unused_cluster(context!(self), &sender) {
+                    self.succession.on_outsider(context!(self), sender.server, None);
+                }
+            }
         }
     }
 
@@ -279,13 +290,33 @@ impl Node {
         (self.health.local_problems, self.view.shared_name) = (problems, shared_name);
     }
 
+    /// Sets the takeover that the data directory records. Must precede the first input.
+    pub(crate) fn set_takeover(&mut self, record: TakeoverRecord) {
+        self.view.succession.stored = record.awaited().collect();
+        context!(self).set_takeover(record);
+    }
+
     pub(crate) fn set_succession(&mut self, status: SuccessionStatus) {
         self.view.succession = status;
+        self.dirty = true;
+        self.housekeeping.request();
     }
 
     /// Returns what the rules of a takeover need to know.
     pub(crate) fn situation(&self) -> (Arc<Config>, Situation) {
-        (Arc::clone(&self.view.config), situation(&self.view, &self.joining.outsiders(&self.view)))
+        (Arc::clone(&self.view.config), self.succession.situation(&self.view))
+    }
+
+    /// Returns whether a server of another cluster has appeared since the last call.
+    pub(crate) fn take_succession_news(&mut self) -> bool {
+        std::mem::take(&mut self.succession.has_news)
+    }
+
+    /// Records that the server has tried to reach every member, and may campaign.
+    pub(crate) fn end_first_contact(&mut self, now: Now) {
+        self.clocks.set_time(&mut self.view, now);
+        self.dirty = true;
+        self.view.cluster.end_first_contact(now);
     }
 
     /// Records that this node replaces one whose data files were deleted or replaced while it ran.

@@ -1,17 +1,13 @@
-//! Tells operators what keeps a server from being a member, and notices a second cluster with the same name and secret.
-
-use std::collections::BTreeMap;
+//! Tells operators what keeps a server from being a member.
 
 use super::Effect;
 use super::context::Context;
 use super::view::View;
-use crate::config::ServerConfig;
 use crate::consensus::JoinStage;
 use crate::consensus::members::{ANY_SERVERS, JOIN_INSTEAD};
 use crate::consensus::message::SenderIdentity;
-use crate::limits;
 use crate::model::{AuthMode, Member, Membership, Problem, Severity};
-use crate::types::{LogIndex, ServerId, Tick};
+use crate::types::{LogIndex, ServerId};
 
 /// What the server has found out about its cluster other than through peer links.
 #[derive(Clone, Debug)]
@@ -29,8 +25,6 @@ pub(crate) enum JoinEvent {
 #[derive(Clone, Debug, Default)]
 pub(super) struct JoinMonitor {
     last_failure: Option<String>,
-    /// The servers of other clusters, each with the time until which it is reported.
-    outsiders: BTreeMap<ServerId, Tick>,
 }
 
 impl JoinMonitor {
@@ -38,28 +32,9 @@ impl JoinMonitor {
         self.last_failure = Some(reason);
     }
 
-    pub fn on_other_cluster(&mut self, cx: &mut Context<'_>, sender: SenderIdentity) {
-        // A lone server dials no one, so the sender's cluster lists it as a member.
-        if sender.members == ANY_SERVERS && is_unused_lone_founder(cx) {
-            return cx.output.emit(Effect::Renounce(format!(
-                "this server formed a new cluster, which is still unused, but {} knows it as a member of an existing one",
-                sender.server
-            )));
-        }
-        let now = cx.now.tick;
-        self.outsiders.retain(|server, until| *until > now && *server != sender.server);
-        if self.outsiders.len() < limits::SERVERS_MAX {
-            let memory = limits::OTHER_CLUSTER_MEMORY.max(cx.config.timing.heartbeat_interval.times(3));
-            self.outsiders.insert(sender.server, now.after(memory));
-        }
-    }
-
     pub fn problems(&self, view: &View) -> impl Iterator<Item = Problem> {
-        let own = [lost_majority(view), self.other_cluster(view), self.own_stage(view), other_address(view)];
-        own.into_iter()
-            .flatten()
-            .chain(view.succession.problems.clone())
-            .chain(view.cluster.obsolete_peers().into_iter().map(obsolete_directory))
+        let own = [lost_majority(view), self.own_stage(view)];
+        own.into_iter().flatten().chain(view.cluster.obsolete_peers().into_iter().map(obsolete_directory))
     }
 
     fn own_stage(&self, view: &View) -> Option<Problem> {
@@ -88,24 +63,19 @@ impl JoinMonitor {
         };
         Some(Problem::new(code, Severity::Warning, [me], cause, remedy))
     }
+}
 
-    /// Returns the servers that have recently shown that they belong to another cluster.
-    pub fn outsiders(&self, view: &View) -> Vec<ServerId> {
-        // A link shows that the server has changed sides.
-        let is_current = |server, until| until > view.now.tick && view.cluster.link_directory(server).is_none();
-        let servers = self.outsiders.iter().filter(|&(&server, &until)| is_current(server, until));
-        servers.map(|(&server, _)| server).collect()
+/// Gives up a cluster that this server has formed by mistake, if a server of another one shows that. Returns whether it did.
+pub(super) fn renounce_unused_cluster(cx: &mut Context<'_>, sender: &SenderIdentity) -> bool {
+    // A lone server dials no one, so the sender's cluster lists it as a member.
+    let is_mistake = sender.members == ANY_SERVERS && is_unused_lone_founder(cx);
+    if is_mistake {
+        cx.output.emit(Effect::Renounce(format!(
+            "this server formed a new cluster, which is still unused, but {} knows it as a member of an existing one",
+            sender.server
+        )));
     }
-
-    fn other_cluster(&self, view: &View) -> Option<Problem> {
-        let mut servers = self.outsiders(view);
-        // A takeover has a more specific cause.
-        servers.retain(|server| !view.succession.problems.iter().any(|problem| problem.servers.contains(server)));
-        let cause = format!("a second cluster with the same name and secret runs on {}", ServerId::list(&servers));
-        let remedy =
-            "run `syncnetctl retire` and then `syncnetctl rejoin` on each server of the cluster that you do not want";
-        (!servers.is_empty()).then(|| Problem::new("other_cluster", Severity::Critical, servers, cause, remedy))
-    }
+    is_mistake
 }
 
 /// Returns whether this server has formed a cluster alone, and that cluster holds nothing that users would miss.
@@ -121,23 +91,6 @@ fn new_lone_cluster(view: &View) -> Option<Problem> {
     is_unused_lone_founder(view).then(|| {
         let cause = format!("{} has formed a new cluster by itself", view.me);
         Problem::new("new_cluster", Severity::Note, [view.me], cause, JOIN_INSTEAD)
-    })
-}
-
-/// Links and local commands hide a wrong address in the log, because they also use the addresses in the files.
-fn other_address(view: &View) -> Option<Problem> {
-    let me = view.me;
-    let describe = |it: &ServerConfig| format!("{} (peer port {})", it.address(it.client_port), it.peer_port);
-    let file = view.file.server(me)?;
-    let (logged, own) = (describe(view.config.server(me)?), describe(file));
-    (!logged.eq_ignore_ascii_case(&own)).then(|| {
-        let cause = format!("the cluster advertises {me} at {logged}, but it runs at {own}");
-        let ServerConfig { host, client_port, peer_port, .. } = file;
-        let remedy = format!(
-            "correct the file of {me} and restart it, or run `syncnetctl member set-address {me} {host} --client-port \
-             {client_port} --peer-port {peer_port}`"
-        );
-        Problem::new("address_differs", Severity::Warning, [me], cause, remedy)
     })
 }
 

@@ -7,12 +7,13 @@
 //! The leader posts each committed change to the audit log, and starts no other until that is applied. The next leader
 //! does the same, so a change is audited exactly once.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::Effect;
 use super::context::Context;
-use super::files::FileService;
+use super::files::{FileService, abandon_files};
 use super::fresh_query::FreshQuery;
+use super::succession;
 use super::view::View;
 use crate::chat::accounts::Principal;
 use crate::chat::authorization::Permission;
@@ -23,7 +24,7 @@ use crate::metrics::MetricsPage;
 use crate::model::{
     ChangeError, ErrorCode, MemberAddress, MemberChange, MemberList, MemberRole, MemberState, Membership, Response,
 };
-use crate::protocol::wire::peer::PeerMessage;
+use crate::protocol::wire::peer::{PeerMessage, VERIFIES_FILES};
 use crate::types::{ConnId, FeatureLevel, LogIndex, ServerId, Term};
 use crate::util::marks::mark;
 
@@ -94,6 +95,14 @@ impl MemberRequests {
             Ok(leader) => leader,
             Err(error) => return cx.reply(conn, Response::MembersChanged { id, result: Err(error) }),
         };
+        // An older leader cannot decode it, and does not wait for such files either.
+        if matches!(*change, MemberChange::AbandonFiles(_))
+            && leader != cx.me
+            && !cx.peers.supports(leader, VERIFIES_FILES)
+        {
+            let result = member_list(cx).ok_or(ChangeError::Busy);
+            return cx.reply(conn, Response::MembersChanged { id, result });
+        }
         let author = match cx.principal_of(conn) {
             Principal::Account(account, _) | Principal::Bot(account, _) => account.name.shown.to_string(),
             Principal::Operator | Principal::Proxy | Principal::Guest => format!("operator of {}", cx.me),
@@ -137,11 +146,15 @@ impl MemberRequests {
             }
             check_member_change(change)?;
             let removed = match change {
+                MemberChange::AbandonFiles(ids) => return abandon_files(cx, ids, author).map(|()| None),
                 MemberChange::Remove(ids) => &ids[..],
                 MemberChange::Replace { old, .. } => std::slice::from_ref(old),
                 _ => &[],
             };
             cx.check_hold_remains(removed).map_err(ChangeError::Rejected)?;
+            if matches!(change, MemberChange::Remove(_)) && !succession::dismiss(cx, removed) {
+                return Err(ChangeError::Busy);
+            }
             // A joining server has not seen any membership. A delayed join cannot undo a removal, because the removed
             // data directory is retired.
             let base = if matches!(change, MemberChange::Join { .. }) { index } else { base };
@@ -293,12 +306,14 @@ fn member_list(view: &View) -> Option<Box<MemberList>> {
         let address = member.address.clone().or_else(|| view.config.server(member.id).map(MemberAddress::of))?;
         Some(MemberState { id: member.id, address, lag: view.lag_of(member.id) })
     });
-    let known = view.state.cluster().member_audit().known.iter().copied();
+    let mut known = view.state.cluster().member_audit().known.clone();
+    let former = view.takeover().into_iter().flat_map(|record| record.details.former_ids.iter().copied());
+    known.extend(BTreeSet::from_iter(former.chain(view.awaited()).filter(|id| !known.contains(id))));
     Some(Box::new(MemberList {
         index,
         membership: membership.clone(),
         states: states.collect(),
-        removed: known.filter(|id| membership.member(*id).is_none()).collect(),
+        removed: known.into_iter().filter(|id| membership.member(*id).is_none()).collect(),
         leader: view.cluster.leader(),
         level: view.state.level(),
     }))
@@ -332,7 +347,11 @@ pub(super) fn check_member_change(change: &MemberChange) -> Result<(), ChangeErr
         MemberChange::Promote(ids) | MemberChange::Remove(ids) if ids.len() > limits::SERVERS_MAX => {
             Err(format!("a change can name at most {} servers", limits::SERVERS_MAX))
         }
+        MemberChange::AbandonFiles(ids) if ids.len() > limits::FILES_PER_COMMAND_MAX => {
+            Err(format!("a change can name at most {} files", limits::FILES_PER_COMMAND_MAX))
+        }
         MemberChange::Promote(_) | MemberChange::Remove(_) | MemberChange::Replace { .. } => Ok(()),
+        MemberChange::AbandonFiles(_) => Ok(()),
         MemberChange::Admit { .. } => Err("only the leader admits a new data directory".to_string()),
     };
     checked.map_err(ChangeError::Rejected)

@@ -119,6 +119,9 @@ impl Node {
         problems.extend(self.maintenance.low_space_problem(self.view.me).filter(|_| !self.appender.is_disk_full));
         problems.extend(self.maintenance.index_problem(self.view.me));
         problems.extend(self.joining.problems(&self.view));
+        problems.extend(self.succession.problems(&self.view));
+        problems.extend(super::backup_jobs::problem(&self.view));
+        problems.extend(self.files.change_problem(&self.view));
         problems.extend(displacement_note(&self.view));
         problems.extend(self.delivery.problems(&self.view));
         problems.extend(super::accounts::integration_problems(&self.view));

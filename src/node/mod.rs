@@ -25,7 +25,7 @@
 //!
 //! - `accounts`, `rooms`, `search`, `selections`, `alerts`, `inbox`, `members`: requests on these topics.
 //! - `continuity`: what clients learn about new servers and a restored history.
-//! - `backup`: copying the log to a client.
+//! - `backup`: copying the log to a client. `backup_jobs`: the results of scheduled backups.
 //! - `retention`: deleting history by age.
 //! - `files`: uploads, downloads and the copies of files.
 //! - `delivery`: sending inboxes to push services and webhooks.
@@ -33,7 +33,7 @@
 //! - `history`, `health`, `quorum_monitor`: cluster history, problems to report to operators, and which members count.
 //! - `problem_alerts`: raising those problems as alerts.
 //! - `joining`: what keeps a server from being a member.
-//! - `succession`: what the node contributes to a takeover.
+//! - `succession`: what the cluster remembers of its takeover, and servers of other clusters.
 //! - `clocks`: which server's wall clock counts. `links`: round trips, and the leader's placement.
 //! - `presence`: who is connected.
 
@@ -46,6 +46,7 @@ mod apply_progress;
 mod auth_mode;
 mod availability;
 mod backup;
+mod backup_jobs;
 mod bursts;
 mod clocks;
 mod command_metadata;
@@ -107,6 +108,7 @@ mod view;
 mod watchers;
 
 pub use crate::types::LogLevel;
+pub(crate) use delivery::ReportedOutage;
 pub use interface::{Effect, HashJob, HashResult, Input, LogEvent, Setup};
 pub(crate) use joining::JoinEvent;
 pub(crate) use rejections::CredentialKind;
@@ -170,6 +172,7 @@ pub struct Node {
     searches: search::Searches,
     selections: selections::Selections,
     settings: settings::SettingsMonitor,
+    succession: succession::Succession,
     typing: typing::Typing,
     watchers: watchers::Watchers,
 }
@@ -241,6 +244,7 @@ impl Node {
             searches: search::Searches::default(),
             selections: selections::Selections::default(),
             settings: settings::SettingsMonitor::default(),
+            succession: succession::Succession::default(),
             typing: typing::Typing::default(),
             watchers: watchers::Watchers::default(),
         };
@@ -271,6 +275,7 @@ impl Node {
                 self.homes.on_link_changed(context!(self), server);
                 self.quorum.on_link_up(context!(self), server);
                 self.problem_alerts.on_link_up(context!(self), server);
+                succession::send_record(context!(self), server);
                 self.announce_auth(server, version);
                 self.announce_settings(server, version);
                 if self.announced.0 == Some(server) {
@@ -436,6 +441,9 @@ impl Node {
             }
             PeerMessage::Health(message) => self.quorum.on_message(from, *message),
             PeerMessage::Problems(report) => self.problem_alerts.on_report(from, report),
+            PeerMessage::Takeover(record) => succession::on_record(context!(self), *record),
+            PeerMessage::VerifyFiles { token } => self.files.on_verification_request(&self.view, from, token),
+            PeerMessage::FilesVerified { token, applied } => self.files.on_verified(&self.view, from, token, applied),
             PeerMessage::MaxLevel(hold) => _ = self.view.peers.holds.insert(from, hold),
             PeerMessage::ConfiguredAuth(auth) => self.record_peer_auth(from, auth),
             PeerMessage::Settings(settings) => self.record_peer_settings(from, *settings),
@@ -546,6 +554,7 @@ impl Node {
         self.history.update(context!(self));
         self.health.update(context!(self));
         self.settings.update(context!(self));
+        self.succession.update(context!(self));
         if self.problem_alerts.is_scan_due(self.view.now.tick) {
             let status = self.status_row(ConnId(0));
             self.view.has_invalid_certificate =

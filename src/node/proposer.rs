@@ -106,6 +106,7 @@ impl Proposer {
             Ok(Command::Server(ServerCommand::Delivery(command))) if level < command.level() => return,
             Ok(Command::Server(ServerCommand::Homes(_))) if level < FeatureLevel::HOMES => return,
             Ok(Command::Server(ServerCommand::TokenRejected(_))) if level < FeatureLevel::OWNERSHIP => return,
+            Ok(Command::Server(ServerCommand::BackupResult(_))) if level < FeatureLevel::BACKUP_RESULTS => return,
             Ok(Command::Account(command)) if command.level() > level => return,
             Ok(Command::Leader(_) | Command::Server(ServerCommand::Delivery(DeliveryCommand::Rewind(_)))) | Err(_) => {
                 return;

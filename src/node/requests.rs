@@ -1,5 +1,6 @@
 //! Dispatches the requests of clients, and handles their arrival and departure.
 
+use super::backup_jobs;
 use super::connections::Caller;
 use super::context::context;
 use super::fresh_query::FreshQuery;
@@ -11,6 +12,7 @@ use crate::chat::accounts::Principal;
 use crate::chat::admission;
 use crate::chat::authorization::Permission;
 use crate::limits;
+use crate::model::ReportContent;
 use crate::model::{
     AccountRequest, AuthMode, ErrorCode, FileRequest, KeySecret, MessageQuery, Request, Response, Selection,
 };
@@ -191,6 +193,16 @@ impl Node {
             Request::TestEndpoint { id, name, recipient } => {
                 self.delivery.test_endpoint(context!(self), (conn, id), (&name, &recipient))
             }
+            Request::Report { id, .. } if let Err(code) = self.view.authorize(conn, Permission::CopyData) => {
+                self.reject(conn, id, code)
+            }
+            Request::Report { id, report } => match report.0 {
+                ReportContent::Backup(result) => backup_jobs::record(context!(self), conn, id, result),
+                ReportContent::Introduction(introduction) => {
+                    self.succession.on_introduction(context!(self), introduction);
+                    self.reply(conn, Response::Done { id });
+                }
+            },
             Request::Members { id } => list_members(context!(self), conn, id),
             Request::ChangeMembers { id, base, change } => {
                 return request_member_change(context!(self), conn, id, base, change);

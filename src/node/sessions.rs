@@ -138,7 +138,9 @@ impl Node {
     /// Attaches the connection to an existing session. Returns false if this server cannot decide yet.
     pub(super) fn attach(&mut self, conn: ConnId, session: SessionId, secret: [u8; 16], fresh: bool) -> bool {
         // Do not attach during log replay, because clients start reading as soon as they have their session.
-        if !fresh && self.view.is_replaying() {
+        // Nor while this server only assumes a quorum after its start, because clients then send what they have queued.
+        let assumes_quorum = self.announced == (None, true) && self.view.cluster.leader().is_none();
+        if !fresh && (self.view.is_replaying() || assumes_quorum) {
             return false;
         }
         let Some(known) = self.view.state.session(session) else {

@@ -259,6 +259,8 @@ impl Server {
         if self.is_late(wake) {
             self.catch_up(events)?;
         }
+        // This must follow the peers, which may have shown that another cluster has replaced this one.
+        self.succession.advance(self.now, &mut self.node, &self.network.links)?;
         while let Some(timer) = self.timers.due(self.now.tick) {
             self.on_timer(timer);
         }
@@ -443,7 +445,6 @@ impl Server {
             }
             self.node.set_surroundings(found.problems, found.shared_name);
         }
-        self.succession.advance(self.now.tick, &mut self.node)?;
         self.network.collect_lookups(context!(self));
         let sender = self.node.sender();
         self.joiner.advance((&mut self.node, &mut self.network.links), &mut self.membership, context!(self, sender))

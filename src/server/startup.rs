@@ -51,7 +51,7 @@ use crate::storage::log::data_loss::WorstLoss;
 use crate::storage::log::disk::RealDisk;
 use crate::storage::log::threads;
 use crate::storage::maintenance::thread as maintenance_thread;
-use crate::types::{FeatureLevel, ServerId, Span};
+use crate::types::{FeatureLevel, ServerId};
 use crate::util::{dns, machine};
 
 impl Server {
@@ -124,9 +124,9 @@ impl Server {
             log::info!("{MAX_LEVEL_VARIABLE} is set: this server does not let the feature level rise above {level}");
             node.hold_level(level);
         }
-        let (outage, now_ms) = (OutageFile::new(dir.path()), clock.now().wall_ms);
-        if let Some(since_ms) = outage.read(now_ms) {
-            node.resume_outage(Span::from_ms(now_ms.saturating_sub(since_ms)));
+        let outage = OutageFile::new(dir.path());
+        if let Some(reported) = outage.read(clock.now().wall_ms) {
+            node.resume_outage(reported);
         }
         if loss.is_some() {
             node.record_data_loss();
@@ -143,7 +143,7 @@ impl Server {
         let provider = ProviderWorkers::new(&config, notify.clone());
         let store = FileStore::new(RealDisk::new(dir.path()), config.log.segment_size);
         let files = FileWorker::spawn(store, notifier(&waker)).map_err(system_error("cannot spawn file thread"))?;
-        let watcher = SurroundingsWatcher::spawn((Arc::clone(&config), me), dir.path().into(), notifier(&waker))
+        let watcher = SurroundingsWatcher::spawn(Arc::clone(&config), own.clone(), dir.path().into(), notifier(&waker))
             .map_err(system_error("cannot spawn monitoring thread"))?;
         let hashing =
             HashWorker::spawn(move || notify()).map_err(system_error("cannot spawn password hashing thread"))?;
@@ -153,7 +153,7 @@ impl Server {
         log_addresses(&config, own, &listeners)?;
         log::info!("data directory id {:016x}, boot {}, client limit {clients_max}", dir.directory.0, dir.boot);
         let http = HttpSettings::new(&config, addresses.unadvertised(), node.auth());
-        let succession = SuccessionWatcher::spawn(dir.path(), &mut node, notifier(&waker))?;
+        let succession = SuccessionWatcher::spawn(dir.path(), &mut node, clock.now().tick, notifier(&waker))?;
         let joiner = Joiner::start((&config, own), join, (&node, &mut peers), notifier(&waker))?;
         Ok(Some(Server::new(ServerParts {
             poll,

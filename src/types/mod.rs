@@ -215,6 +215,8 @@ impl FeatureLevel {
     pub(crate) const OWN_CHANGES: FeatureLevel = FeatureLevel(10);
     /// Starting at this level, a ping can name the host of its job.
     pub(crate) const PING_HOSTS: FeatureLevel = FeatureLevel(10);
+    /// The cluster remembers which scheduled backups have failed.
+    pub(crate) const BACKUP_RESULTS: FeatureLevel = FeatureLevel(10);
     /// The highest level that this program supports.
     pub(crate) const SUPPORTED: FeatureLevel = FeatureLevel(10);
 

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use syncnet::util::rng::Rng;
 
 use crate::support::cluster::{Cluster, Options};
-use crate::support::run::{RunOutput, run};
+use crate::support::run::{RunOutput, run, spawn};
 use crate::support::wait_until;
 
 /// More than one piece.
@@ -253,28 +253,53 @@ fn a_lost_file_degrades_the_cluster_and_fails_the_backup_until_it_is_put_back() 
     ctl(&cluster, "backup verify backup").code(0);
 }
 
-#[test]
-fn removing_a_stopped_server_with_the_last_copy_says_to_keep_its_data() {
+/// Returns a stopped cluster in which every server has the file `last`, and the file's id.
+fn stopped_cluster_with_a_file() -> (Cluster, u64) {
     let mut cluster = Cluster::start(Options { secret: true, ..Options::default() });
-    let file = post(&cluster, "last", 100);
+    let file = post(&cluster, "last", LARGE);
     wait_until("all have the file", || {
         ["server1", "server2", "server3"].iter().all(|id| copies(&cluster, id) == [file])
     });
     cluster.await_applied();
     cluster.kill_all();
+    (cluster, file)
+}
+
+#[test]
+fn a_removal_waits_for_the_last_copy_on_a_stopped_server_unless_the_loss_is_accepted() {
+    for accepts_loss in [false, true] {
+        let (mut cluster, file) = stopped_cluster_with_a_file();
+        for id in ["server2", "server3"] {
+            fs::remove_file(cluster.path(&format!("{id}/files/{file}"))).unwrap();
+            cluster.launch(id);
+        }
+        let remove = ["member", "remove", "server1", "--config", "cluster.toml"];
+        let waiting = spawn(cluster.command("syncnetctl", &remove));
+        wait_until("the command says what it waits for", || {
+            waiting.errors().contains("start server1, or") && waiting.errors().contains(&file.to_string())
+        });
+        assert!(cluster.status(&[]).stdout.contains("a membership change is waiting for"));
+        if accepts_loss {
+            let removed = ctl(&cluster, &format!("{} --accept-file-loss --json", remove.join(" "))).code(0);
+            assert_eq!(removed.json()[0]["abandoned_files"], json!([file]));
+        } else {
+            cluster.launch("server1");
+        }
+        waiting.wait().code(0);
+        assert_eq!(serves(&cluster, "server2", file, "last"), !accepts_loss);
+        assert_eq!(cluster.messages("server2", "ops").lines().len(), 1);
+    }
+}
+
+#[test]
+fn a_removal_repairs_corruption_that_no_server_has_noticed() {
+    let (mut cluster, file) = stopped_cluster_with_a_file();
+    cluster.launch_all();
+    cluster.await_healthy();
     for id in ["server2", "server3"] {
-        fs::remove_file(cluster.path(&format!("{id}/files/{file}"))).unwrap();
-        cluster.launch(id);
+        flip(&cluster, &format!("{id}/files/{file}"), LARGE as u64 - 1);
     }
-    wait_until("the copies are missed", || {
-        let status = cluster.status(&[]).stdout;
-        status.contains("no majority of the voters has") || status.contains("no server has")
-    });
-    for _ in 0..2 {
-        let removed = ctl(&cluster, "member remove server1 --config cluster.toml").code(0);
-        assert!(
-            removed.stdout.contains("keep its data directory") && !removed.stdout.contains("switched off"),
-            "{removed:?}"
-        );
-    }
+    ctl(&cluster, "member remove server1 --config cluster.toml").code(0);
+    cluster.kill("server1");
+    assert!(serves(&cluster, "server2", file, "last") && serves(&cluster, "server3", file, "last"));
 }

@@ -58,9 +58,6 @@ macro_rules! tolerances {
 
 // Each limit is about one and a half times the rate of the mix that needs the tolerance most often.
 tolerances! {
-    LostFile, PercentOfSeeds(5),
-        "**An acknowledged file can be lost** if the voters change while faults have destroyed one of its copies and \
-         hidden or cut off the others.";
     RemovedFileServed, PercentOfSeeds(5), "A server that lags behind can still serve a file that was removed.";
     CorruptLastWrite, PercentOfSeeds(3),
         "Corruption of a server's last write looks like a torn write, so the server would discard that write. The \

@@ -1,15 +1,18 @@
 //! What the cluster records about itself: backups, retention, membership changes and resets of its time.
 
+pub(crate) mod failed_backups;
 pub(crate) mod retention;
 mod snapshot;
 pub(crate) mod time_resets;
 
 use serde::{Deserialize, Serialize};
 
+use self::failed_backups::FailedBackups;
 use self::retention::{RetentionCommand, RetentionState};
 use self::time_resets::{TimeReset, TimeResets};
 use crate::chat::env::Env;
 use crate::limits;
+use crate::model::BackupResult;
 use crate::types::{FeatureLevel, LogIndex, ServerId};
 
 /// The latest successful backup. Both fields are 0 if there has been none.
@@ -42,6 +45,7 @@ pub(crate) struct ClusterState {
     time_resets: TimeResets,
     retention: RetentionState,
     last_backup: LastBackup,
+    failed_backups: FailedBackups,
 }
 
 impl ClusterState {
@@ -59,6 +63,16 @@ impl ClusterState {
 
     pub fn last_backup(&self) -> &LastBackup {
         &self.last_backup
+    }
+
+    pub fn failed_backups(&self) -> &FailedBackups {
+        &self.failed_backups
+    }
+
+    pub(super) fn record_backup_result(&mut self, env: &Env, result: &BackupResult) {
+        if env.level >= FeatureLevel::BACKUP_RESULTS && result.is_valid() {
+            self.failed_backups.record(result, env.clock.age_ms);
+        }
     }
 
     /// Records a successful backup up to `index`, unless a later one is known.

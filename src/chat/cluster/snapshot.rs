@@ -14,6 +14,7 @@ impl ClusterState {
         out.records((self.member_audit.audited > LogIndex(0)).then(|| Record::MemberAudit(self.member_audit.clone())));
         out.records(self.time_resets.all().map(Record::TimeReset));
         out.unless_default(self.retention.clone(), Record::Retention);
+        out.records(self.failed_backups.all().map(|(job, failure)| Record::FailedBackup(job.clone(), failure.clone())));
     }
 
     /// Returns `None` if the record is invalid.
@@ -30,6 +31,9 @@ impl ClusterState {
                 && retention.is_valid(env.applied, env.clock.age_ms)
                 && self.retention == RetentionState::default())
             .then(|| self.retention = retention),
+            Record::FailedBackup(job, failure) => {
+                (env.level >= FeatureLevel::BACKUP_RESULTS && self.failed_backups.restore(job, failure)).then_some(())
+            }
             _ => None,
         }
     }

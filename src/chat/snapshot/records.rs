@@ -122,6 +122,7 @@ pub(in crate::chat) enum Record {
     Identity(AccountId, IdentityLink),
     Pairing(AccountId, SingleUseLink),
     MonitorWithHosts(MonitorId, Box<(Monitor, MonitorDetails)>, Vec<Option<Arc<str>>>),
+    FailedBackup(crate::model::BackupJob, crate::chat::cluster::failed_backups::Failure),
 }
 
 /// The part of the state that writes and validates a record.
@@ -212,6 +213,7 @@ impl Record {
             | Record::Identity(..)
             | Record::Pairing(..) => (60, Part::Accounts),
             Record::Announcement(..) => (61, Part::Alerts),
+            Record::FailedBackup(..) => (62, Part::Cluster),
         }
     }
 }

@@ -41,6 +41,7 @@ impl State {
             }
             ServerCommand::TokenRejected(key) => self.accounts.record_rejection(&self.env, *key),
             ServerCommand::BackedUp { index } => self.cluster.record_backup(&self.env, *index),
+            ServerCommand::BackupResult(result) => self.cluster.record_backup_result(&self.env, result),
             ServerCommand::Seen { marks } | ServerCommand::SeenInTimeline { marks } => {
                 let skips_replies = matches!(command, ServerCommand::SeenInTimeline { .. });
                 marks.iter().for_each(|marker| self.unread.mark_read(access!(self), *marker, skips_replies));

@@ -90,6 +90,12 @@ pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
         39 if rng.chance(20) => {
             Command::Server(ServerCommand::BackedUp { index: LogIndex(rng.below(state.applied().0 + 3)) })
         }
+        39 if rng.chance(20) => {
+            let job =
+                crate::model::BackupJob { kind: crate::model::BackupJobKind::Create, host: rng.below(12).to_string() };
+            let result = crate::model::BackupResult { job, failure: rng.chance(70).then(|| "full".to_string()) };
+            Command::Server(ServerCommand::BackupResult(result.into()))
+        }
         39 => {
             let account_id = state.accounts().after("").next().map_or(AccountId(3), |account| account.id);
             Command::Server(ServerCommand::Seen { marks: vec![(account_id, room, Seq(rng.below(9)))] })

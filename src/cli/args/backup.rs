@@ -7,6 +7,7 @@ use crate::config::parse_duration;
 use crate::types::Span;
 
 const JSON: Opt = Opt::flag("json", "Print the result as a JSON object");
+const SCHEDULED: Opt = Opt::flag("scheduled", "Make a failure a health problem of the cluster, until a run succeeds");
 
 /// The shortest interval for `--every`. Each run adds an entry to the cluster's log.
 const INTERVAL_MIN: Span = Span::from_ms(1_000);
@@ -15,7 +16,7 @@ const INTERVAL_MIN: Span = Span::from_ms(1_000);
 pub static BACKUP: Table = Table {
     name: "syncnetctl backup",
     summary: "Back up the cluster, and check or shrink a backup",
-    usage: &["create [OPTIONS] DIR", "verify [--json] DIR", "prune [OPTIONS] DIR"],
+    usage: &["create [OPTIONS] DIR", "verify [OPTIONS] DIR", "prune [OPTIONS] DIR"],
     options: &[],
     subcommands: &[
         ("create", "Create a backup, or add what is new to it"),
@@ -37,6 +38,7 @@ pub static CREATE: Table = Table {
             .or('s'),
         Opt::value("every", "DURATION", "Repeat at this interval, such as 15m or 1h, until SIGTERM or Ctrl-C"),
         Opt::flag("verify", "Also verify the whole backup, and record a success only if it is intact"),
+        SCHEDULED,
         Opt::value("timeout", "SECS", "Give up after this many seconds without progress [default: 30]"),
         JSON,
     ]],
@@ -50,8 +52,8 @@ pub static CREATE: Table = Table {
 pub static VERIFY: Table = Table {
     name: "syncnetctl backup verify",
     summary: "Check every file of a backup and replay it",
-    usage: &["[--json] DIR"],
-    options: &[&[JSON]],
+    usage: &["[OPTIONS] DIR"],
+    options: &[&[SCHEDULED, Opt::value("config", "FILE", "Cluster configuration for --scheduled"), JSON]],
     subcommands: &[],
     notes: "Exit codes: 0 intact, 1 a file is corrupt or missing, 2 usage error, 3 no backup or read error.",
     misuse: 2,
@@ -81,6 +83,8 @@ pub struct BackupCommand {
     pub(crate) action: BackupAction,
     pub(crate) directory: PathBuf,
     pub(crate) json: bool,
+    /// Whether the cluster is told of the result.
+    pub(crate) is_scheduled: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -133,5 +137,10 @@ pub(super) fn parse(table: &Table, matches: &mut Matches) -> Result<Option<Backu
     if matches.positional.first().is_none_or(|directory| directory.is_empty()) {
         return Err(table.usage_error("DIR is missing; specify the backup directory"));
     }
-    Ok(Some(BackupCommand { action, directory: matches.positional.remove(0).into(), json: matches.flag("json") }))
+    let is_scheduled = matches.flag("scheduled") || matches!(action, BackupAction::Create { every: Some(_), .. });
+    if action == BackupAction::Verify && !is_scheduled && matches.last("config").is_some() {
+        return Err(table.usage_error("--config has no effect without --scheduled"));
+    }
+    let directory = matches.positional.remove(0).into();
+    Ok(Some(BackupCommand { action, directory, json: matches.flag("json"), is_scheduled }))
 }

@@ -11,6 +11,7 @@ const EXIT_CODES: &str =
     "Exit codes: 0 done or already so, 1 request rejected, 2 usage error, 3 no server or no leader reachable.";
 /// The value that removes an optional part of an address.
 const NONE: &str = "none";
+const ACCEPT_FILE_LOSS: &str = "accept-file-loss";
 
 /// `syncnetctl member`, which requires a subcommand.
 pub(super) static MEMBER: Table = Table {
@@ -23,7 +24,11 @@ pub(super) static MEMBER: Table = Table {
         "promote [OPTIONS] ID...",
         "set-address [OPTIONS] ID HOST",
     ],
-    options: &[OPTIONS, COMMON],
+    options: &[
+        &[Opt::flag(ACCEPT_FILE_LOSS, "List and give up the files that no connected server has, instead of waiting")],
+        OPTIONS,
+        COMMON,
+    ],
     subcommands: &[
         ("list", "Show the role, address and lag of each server"),
         ("remove", "Remove servers, and wait until it is safe to switch them off"),
@@ -65,6 +70,7 @@ pub struct MemberCommand {
     /// `None` for `list`.
     pub(crate) change: Option<RequestedChange>,
     pub(crate) json: bool,
+    pub(crate) accepts_file_loss: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -138,7 +144,11 @@ pub(super) fn parse(table: &Table, matches: &mut Matches) -> Result<Option<Membe
         [word, ..] => return Err(table.usage_error(format!("unknown command {word:?}; expected {COMMANDS}"))),
         [] => return Err(table.usage_error(format!("missing command: expected {COMMANDS}"))),
     };
-    Ok(Some(MemberCommand { change, json: matches.flag("json") }))
+    let accepts_file_loss = matches.flag(ACCEPT_FILE_LOSS);
+    if accepts_file_loss && change.is_none() {
+        return Err(table.usage_error("--accept-file-loss applies only to remove, replace and promote"));
+    }
+    Ok(Some(MemberCommand { change, json: matches.flag("json"), accepts_file_loss }))
 }
 
 fn parse_address(host: &str, matches: &Matches) -> Result<AddressUpdate, UsageError> {

@@ -12,7 +12,10 @@ pub static RESTORE: Table = Table {
     usage: &["--from BACKUP|DATA_DIR --keep-credentials|--revoke-credentials [OPTIONS]", "--take-over [OPTIONS]"],
     options: &[&[
         Opt::value("from", "DIR", "The backup or data directory to read"),
-        Opt::flag("take-over", "Go on with this server alone, from its own data; the others then retire"),
+        Opt::flag("take-over", "Go on with this server alone; what only the others have stored is lost"),
+        Opt::flag("dry-run", "Print what would be lost and undone, and change nothing"),
+        Opt::flag("force", "Take over although another cluster, or a majority without the secret, responds"),
+        Opt::flag("skip-history", "Take over without the oldest messages if a second copy of the log does not fit"),
         Opt::flag("keep-credentials", "Keep all keys, tokens, passwords and invitations of the source"),
         Opt::flag("revoke-credentials", "Revoke all keys, tokens, passwords and invitations"),
         Opt::value("config", "FILE", "Configuration of the new server [default: as for syncnetd]"),
@@ -49,12 +52,18 @@ pub struct RestoreOptions {
     pub(crate) skips_corrupt: bool,
     /// If set, `source` is empty.
     pub(crate) takes_over: bool,
+    pub(crate) skips_history: bool,
+    pub(crate) is_forced: bool,
+    pub(crate) is_dry_run: bool,
 }
 
 pub(super) fn parse(matches: &Matches) -> Result<RestoreOptions, UsageError> {
     let text = |long| RESTORE.option_text(matches, long);
-    let OwnServerOptions { config, server_id, data_dir } = retirement::parse(&RESTORE, matches)?;
+    let OwnServerOptions { config, server_id, data_dir, is_forced, is_dry_run } = retirement::parse(&RESTORE, matches)?;
     let takes_over = matches.flag("take-over");
+    if let Some(option) = ["force", "skip-history"].into_iter().find(|option| matches.flag(option) && !takes_over) {
+        return Err(RESTORE.usage_error(format!("--{option} requires --take-over")));
+    }
     let source = match (retirement::path(&RESTORE, matches, "from")?, takes_over) {
         (Some(source), false) => Ok(source),
         (None, false) => Err("--from is missing; specify a backup or a server's data directory"),
@@ -76,6 +85,9 @@ pub(super) fn parse(matches: &Matches) -> Result<RestoreOptions, UsageError> {
         server_id,
         data_dir,
         takes_over,
+        skips_history: matches.flag("skip-history"),
+        is_forced,
+        is_dry_run,
         until: text("until")?,
         revokes_credentials: revokes_credentials.map_err(|text| RESTORE.usage_error(text))?,
         skips_corrupt: matches.flag("skip-corrupt"),

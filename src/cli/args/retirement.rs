@@ -14,7 +14,13 @@ pub(super) static RETIRE: Table = Table {
     name: "syncnetctl retire",
     summary: "Stop this machine's server for good, because a second cluster goes on",
     usage: &["[--undo] [OPTIONS]"],
-    options: &[&[Opt::flag("undo", "Let the server run again; stop the other cluster first")], OWN_SERVER],
+    options: &[
+        &[
+            Opt::flag("undo", "Let the server run again; stop the other cluster first"),
+            Opt::flag("force", "Retire although the other cluster has no quorum, or undo although it has one"),
+        ],
+        OWN_SERVER,
+    ],
     subcommands: &[],
     notes: "No data is changed. Afterwards, `syncnetctl rejoin` adds the server to the other cluster.\n\
             Exit codes: 0 success, 1 failure, 2 usage error.",
@@ -25,18 +31,20 @@ pub(super) static REJOIN: Table = Table {
     name: "syncnetctl rejoin",
     summary: "Set this machine's data aside, and join the cluster that has taken over",
     usage: &["[OPTIONS]"],
-    options: &[OWN_SERVER],
+    options: &[&[Opt::flag("dry-run", "Print what would be set aside, and change nothing")], OWN_SERVER],
     subcommands: &[],
     notes: "Nothing is merged or deleted.\nExit codes: 0 success, 1 failure, 2 usage error.",
     misuse: 2,
 };
 
-/// Selects a server on this machine.
+/// The arguments of a command that works on a server on this machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OwnServerOptions {
     pub(crate) config: Option<PathBuf>,
     pub(crate) server_id: Option<String>,
     pub(crate) data_dir: Option<PathBuf>,
+    pub(crate) is_forced: bool,
+    pub(crate) is_dry_run: bool,
 }
 
 pub(super) fn parse(table: &Table, matches: &Matches) -> Result<OwnServerOptions, UsageError> {
@@ -44,6 +52,8 @@ pub(super) fn parse(table: &Table, matches: &Matches) -> Result<OwnServerOptions
         config: path(table, matches, "config")?,
         server_id: table.option_text(matches, "server-id")?,
         data_dir: path(table, matches, "data-dir")?,
+        is_forced: matches.flag("force"),
+        is_dry_run: matches.flag("dry-run"),
     })
 }
 

@@ -130,6 +130,22 @@ pub(crate) fn parse_line(
     Ok(Parsed::Run(CommandLine { args, join, allows_second_cluster, max_level, warnings }))
 }
 
+/// Warns of the environment variables that look like this program's, but have no effect. A misspelled hold finalizes an upgrade.
+pub(crate) fn misspelled_variables(names: impl Iterator<Item = OsString>) -> Vec<String> {
+    let essence = |name: &str| {
+        let name = name.to_ascii_uppercase().replace(['_', '-'], "");
+        name.strip_prefix("SYNCNETD").or(name.strip_prefix("SYNCNET")).map(str::to_string)
+    };
+    let warning = |name: OsString| {
+        let name = name.into_string().ok()?;
+        let meant = [MAX_LEVEL_VARIABLE, "SYNCNETD_JOIN", "SYNCNETD_REPLICA"]
+            .into_iter()
+            .find(|it| essence(it) == essence(&name))?;
+        (name != meant).then(|| format!("warning: ignoring the environment variable {name}; did you mean {meant}?"))
+    };
+    names.filter_map(warning).collect()
+}
+
 /// Returns the text of an environment variable. `docker run --env-file` keeps quotes and carriage returns.
 fn unquoted(value: Option<OsString>) -> String {
     value.unwrap_or_default().to_string_lossy().trim().replace(['"', '\''], "")

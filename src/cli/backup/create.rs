@@ -19,7 +19,7 @@ use crate::storage::backup::{CopyError, Created, Run, WriteLock};
 use crate::types::LogIndex;
 
 /// How often, and at what interval, a server is asked whether it has applied the record of a backup.
-const RECORD_POLLS: (u32, Duration) = (50, Duration::from_millis(20));
+pub(super) const RECORD_POLLS: (u32, Duration) = (50, Duration::from_millis(20));
 
 /// The inputs of a run.
 pub(super) struct Job<'a> {
@@ -100,6 +100,14 @@ impl Job<'_> {
     }
 }
 
+/// Returns the cluster that the values of `--config` and `--server` select.
+pub(super) fn find_servers(config: Option<&Path>, servers: &[String]) -> Result<ChannelTarget, SettingsError> {
+    let given = ExplicitSettings { servers: servers.to_vec(), ..ExplicitSettings::default() };
+    // The configuration decides which cluster is meant, even if the user has logged in to another one.
+    let config = find_trusted_config(config).map_err(SettingsError)?;
+    Operator::resolve(&given, &Environment::from_process(), Some(&config))?.channel_target()
+}
+
 /// How an attempt at one server has failed.
 enum Attempt {
     Retry { text: String, progressed: bool },
@@ -116,11 +124,7 @@ struct Servers<'a> {
 
 impl<'a> Servers<'a> {
     fn load(job: &'a Job<'a>) -> Result<Servers<'a>, SettingsError> {
-        let given = ExplicitSettings { servers: job.servers.to_vec(), ..ExplicitSettings::default() };
-        // The configuration decides which cluster is meant, even if the user has logged in to another one.
-        let config = find_trusted_config(job.config).map_err(SettingsError)?;
-        let operator = Operator::resolve(&given, &Environment::from_process(), Some(&config))?;
-        let target = operator.channel_target()?;
+        let target = find_servers(job.config, job.servers)?;
         Ok(Servers { job, addresses: target.addresses.clone(), target })
     }
 

@@ -2,6 +2,7 @@
 
 mod connection;
 mod create;
+mod scheduled;
 
 use std::io::{self, Write};
 use std::path::Path;
@@ -17,14 +18,14 @@ use super::commands::render::{count, sanitize};
 use super::commands::time::{format_utc, now_ms, rfc3339};
 use super::commands::{EXIT_OK, EXIT_REJECTED, EXIT_USAGE, interrupts};
 use crate::limits;
-use crate::model::format_bytes;
-use crate::model::{count_files, list_files};
+use crate::model::{BackupJobKind, count_files, format_bytes, list_files};
 use crate::storage::backup::{
     self, Absence, Backup, BackupError, CHECKPOINT_EXTENSION, Created, Pruned, Verified, WriteLock,
 };
 use crate::storage::files::{CopyKind, FILES_DIR};
 use crate::types::{FileId, Span};
 use create::{Job, Outcome};
+use scheduled::Reporter;
 
 /// Exit code of `verify` if it cannot tell whether the backup is intact.
 const EXIT_UNREADABLE: u8 = 3;
@@ -61,22 +62,41 @@ pub fn run(command: &BackupCommand, args: &Args, config: Option<&Path>) -> u8 {
             }
             Err(error) => Err(Failure { code: EXIT_REJECTED, text: format!("cannot install signal handler: {error}") }),
         },
-        BackupAction::Verify => verify(command),
+        BackupAction::Verify => {
+            let result = verify(command);
+            if command.is_scheduled {
+                Reporter { config, servers: &args.servers }.report(BackupJobKind::Verify, &result);
+            }
+            result
+        }
         BackupAction::Prune { keep, is_dry_run, is_forced } => prune(command, keep, is_dry_run, is_forced),
     };
     result.map_or_else(|failure| report(&failure), |()| EXIT_OK)
 }
 
 fn create_once(command: &BackupCommand, job: &Job<'_>) -> Result<(), Failure> {
+    let result = create(command, job);
+    if command.is_scheduled && !job.is_stopped() {
+        Reporter { config: job.config, servers: job.servers }.report(BackupJobKind::Create, &result);
+    }
+    result
+}
+
+fn create(command: &BackupCommand, job: &Job<'_>) -> Result<(), Failure> {
     let Outcome { created, checked, recorded } = job.run()?;
     let Created { head, start, superseded, entries, bytes, files, deleted, mut unavailable, too_large, .. } = created;
-    if let Some(end) = superseded {
+    if created.follows_takeover {
+        warn(
+            "a server has taken over as a new cluster, so the backup continues with a new generation; the earlier one stays \
+             until `prune --keep` drops it",
+        );
+    } else if let Some(end) = superseded {
         warn(&format!(
             "retention has removed the entries after {end}, where the backup ended, so it continues from a new base at \
              entry {start}; back up more often to avoid such gaps"
         ));
     }
-    if created.is_unconfirmed {
+    if created.is_unconfirmed && !created.follows_takeover {
         warn(
             "the cluster has no record of the previous run, so its history may differ, for example because copies of its \
              data directories were put back; the superseded generation stays until `prune --keep` drops it",

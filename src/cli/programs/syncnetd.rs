@@ -34,7 +34,8 @@ pub fn main(commit: Option<&str>) -> ExitCode {
             return ExitCode::from(usage_error.code);
         }
     };
-    line.warnings.iter().for_each(|warning| print_error(warning));
+    let misspelled = syncnetd::misspelled_variables(std::env::vars_os().map(|(name, _)| name));
+    line.warnings.iter().chain(&misspelled).for_each(|warning| print_error(warning));
     exit_code(run(&line))
 }
 

@@ -2,11 +2,14 @@
 //! `rejoin`. None of them deletes a secret, a key, a configuration or data.
 
 mod cert;
+mod comparison;
 mod files;
 mod init;
 mod install;
 mod own_server;
+mod rejoin;
 mod restore;
+mod restore_report;
 mod retirement;
 mod service;
 mod standalone;
@@ -77,6 +80,12 @@ pub struct Report {
     pub warnings: Vec<String>,
 }
 
+impl Report {
+    fn of(text: String) -> Report {
+        Report { text, warnings: Vec::new() }
+    }
+}
+
 /// Runs a setup command.
 ///
 /// # Errors
@@ -86,14 +95,14 @@ pub fn run(command: &SetupCommand) -> Result<Report, SetupError> {
         SetupCommand::Init(options) => Ok(steps::report(&options.directory, &init(options)?)),
         SetupCommand::Install(options) => install::install(options),
         SetupCommand::Restore(options) => restore::run(options),
-        SetupCommand::Retire(options) => retirement::retire(&OwnServer::find(options)?),
-        SetupCommand::UndoRetirement(options) => retirement::undo(&OwnServer::find(options)?),
-        SetupCommand::Rejoin(options) => retirement::rejoin(&OwnServer::find(options)?),
+        SetupCommand::Retire(options) => retirement::retire(&OwnServer::find(options)?, options.is_forced),
+        SetupCommand::UndoRetirement(options) => retirement::undo(&OwnServer::find(options)?, options.is_forced),
+        SetupCommand::Rejoin(options) => rejoin::run(&OwnServer::find(options)?, options.is_dry_run),
         SetupCommand::RotateKey { config, out, json, is_final } => {
             let step = if *is_final { cert::KeyStep::Switch } else { cert::KeyStep::Announce };
             cert::run(config.as_deref(), out.as_deref(), *json, step)
         }
-        SetupCommand::Secret(path) => Ok(Report { text: ensure_secret(path)?, warnings: Vec::new() }),
+        SetupCommand::Secret(path) => ensure_secret(path).map(Report::of),
     }
 }
 

@@ -2,15 +2,17 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
 use super::{SetupError, service};
 use crate::cli::args::retirement::OwnServerOptions;
 use crate::client::standings;
 use crate::config::{self, Config, ParsedConfig, SYSTEM_CONFIG, ServerConfig};
+use crate::limits;
 use crate::model::{Member, Membership, Standing, StandingReply};
-use crate::storage::log::data_directory::succession::{RETIRED, TAKEOVER};
+use crate::storage::log::data_directory::succession::{RETIRED, read_takeover};
 use crate::storage::maintenance::last_membership::find_membership;
-use crate::types::ServerId;
+use crate::types::{ServerId, Span};
 use crate::util::dns;
 use crate::util::shell::quote;
 
@@ -35,6 +37,11 @@ impl Survey {
         let own = self.membership.as_ref().map(|it| it.cluster).unwrap_or_default();
         let known = self.replies.iter().filter_map(|(address, reply)| Some((address.as_str(), reply.known()?)));
         known.filter(move |(_, it)| it.cluster.0 != 0 && (it.cluster == own) == of_own_cluster)
+    }
+
+    /// Returns a server of another cluster that has a quorum.
+    pub fn other_with_quorum(&self) -> Option<(&str, &Standing)> {
+        self.servers(false).find(|(_, it)| it.has_quorum)
     }
 }
 
@@ -71,10 +78,23 @@ impl OwnServer {
                 self.path.display()
             ))),
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                Err(SetupError::Failed(format!("{} does not exist; specify --data-dir", self.data.display())))
+                Err(SetupError::Failed(self.missing_data(&config)))
             }
             listed => listed.map(|_| config).map_err(self.failed("read")),
         }
+    }
+
+    fn missing_data(&self, config: &Config) -> String {
+        let survey = self.survey(config);
+        let member = survey.other_with_quorum().map_or("HOST:PORT", |(address, _)| address);
+        let start = match self.path == Path::new(SYSTEM_CONFIG) {
+            true => format!("sudo syncnetctl install /etc/syncnet --join {member}"),
+            false => format!("{} --join {member}", self.start_command()),
+        };
+        format!(
+            "{} does not exist; if the data is elsewhere, specify --data-dir; on a rebuilt machine, join with `{start}`",
+            self.data.display()
+        )
     }
 
     pub fn failed(&self, action: &'static str) -> impl FnOnce(io::Error) -> SetupError {
@@ -89,7 +109,7 @@ impl OwnServer {
 
     pub fn survey(&self, config: &Config) -> Survey {
         let membership = find_membership(&self.data);
-        let former = TAKEOVER.read(&self.data).into_iter().flatten().flat_map(|takeover| takeover.former_members);
+        let former = read_takeover(&self.data).into_iter().flatten().flat_map(|it| it.takeover.former_members);
         let listed = membership.iter().flat_map(|it| self.addresses_of(it)).chain(former).map(|(_, address)| address);
         let successor = RETIRED.read(&self.data).into_iter().flatten().map(|retirement| retirement.address);
         let configured = config.servers.iter().map(|server| server.address(server.client_port));
@@ -98,6 +118,18 @@ impl OwnServer {
         addresses.dedup();
         let replies = standings::ask_all(config, &addresses);
         Survey { membership, replies: addresses.into_iter().zip(replies).collect() }
+    }
+
+    /// Repeats the survey until `is_final` accepts one, but for at most `timeout`.
+    pub fn survey_until(&self, config: &Config, timeout: Span, is_final: impl Fn(&Survey) -> bool) -> Survey {
+        let deadline = Instant::now() + Duration::from_micros(timeout.0);
+        loop {
+            let survey = self.survey(config);
+            if is_final(&survey) || Instant::now() >= deadline {
+                return survey;
+            }
+            std::thread::sleep(Duration::from_micros(limits::RESTORED_PROBE_INTERVAL.0));
+        }
     }
 
     pub fn is_service(&self) -> bool {

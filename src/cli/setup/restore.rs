@@ -1,30 +1,32 @@
-//! `syncnetctl restore`: runs a restore, and tells the operator what it has undone and what to do next.
+//! `syncnetctl restore`: runs a restore, and tells the operator what to do next.
 
+use std::io::ErrorKind;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
-use serde_json::json;
-
 use super::own_server::OwnServer;
+use super::restore_report::{Step, to_json, to_text, warnings};
 use super::{CONFIG_FILE, Report, SetupError, take_over};
 use crate::cli::args::restore::RestoreOptions;
 use crate::cli::args::retirement::OwnServerOptions;
 use crate::cli::commands::meter::Meter;
 use crate::cli::commands::time::{LocalClock, format_utc, now_ms, rfc3339, time_warning};
 use crate::config::{self, Config, ParsedConfig, SYSTEM_CONFIG};
-use crate::model::format_bytes;
-use crate::storage::restore::{self, Plan, RemovedFile, RestoreError, Restored};
+use crate::limits;
+use crate::storage::log::data_directory::sizes::free_bytes;
+use crate::storage::restore::{self, Plan, RestoreError};
 use crate::util::shell::quote;
 
 const START_SERVICE: &str = "sudo systemctl start syncnetd";
+const START_BACKUP: &str = "sudo systemctl start syncnet-backup";
 
 pub(super) fn run(options: &RestoreOptions) -> Result<Report, SetupError> {
     let clock = LocalClock::local();
     let until_ms = options.until.as_ref().map(|text| clock.parse_option(text, jiff::Timestamp::now(), None));
     let until_ms = until_ms.transpose().map_err(|text| SetupError::Invalid(format!("--until: {text}")))?;
-    let RestoreOptions { config, server_id, data_dir, takes_over, .. } = options.clone();
-    let own = OwnServer::find(&OwnServerOptions { config, server_id, data_dir })?;
-    if takes_over && let Some(report) = take_over::resume(&own, options.json)? {
+    let RestoreOptions { config, server_id, data_dir, takes_over, is_forced, is_dry_run, .. } = options.clone();
+    let own = OwnServer::find(&OwnServerOptions { config, server_id, data_dir, is_forced, is_dry_run })?;
+    if takes_over && let Some(report) = take_over::resume(&own, options)? {
         return Ok(report);
     }
     let ParsedConfig { config, secret_file, token_file } = &own.file;
@@ -37,6 +39,10 @@ pub(super) fn run(options: &RestoreOptions) -> Result<Report, SetupError> {
         revokes_credentials: options.revokes_credentials,
         skips_corrupt: options.skips_corrupt,
         takes_over,
+        log_bytes_max: free_bytes(&own.data)
+            .filter(|_| options.skips_history)
+            .map(|free| free / limits::SHORTENED_LOG_DIVISOR),
+        is_dry_run,
         owner: rustix::process::geteuid().is_root().then(|| owner(&own.data, secret_file.as_deref())).flatten(),
         now_ms: now_ms(),
         format_time: format_utc,
@@ -46,13 +52,14 @@ pub(super) fn run(options: &RestoreOptions) -> Result<Report, SetupError> {
         let restored = restore::restore(&plan, &mut |done, total, unit| meter.show(done, total, unit));
         restored.map_err(|error| SetupError::Failed(describe(&plan, &error)))
     };
-    let (restored, source) = match takes_over {
-        true => take_over::run(&own, restore_into)?,
-        false => (restore_into(&own.data)?, options.source.clone()),
+    let (restored, takeover) = match takes_over {
+        true => take_over::run(&own, options, restore_into).map(|(restored, outcome)| (restored, Some(outcome)))?,
+        false => (restore_into(&own.data)?, None),
     };
-    plan.source = &source;
+    plan.source = takeover.as_ref().and_then(|it| it.set_aside.as_deref()).unwrap_or(plan.source);
 
     let mut warnings = warnings(&plan, &restored, config);
+    warnings.extend(takeover.iter().flat_map(|it| it.warnings.clone()));
     warnings.extend(options.until.as_deref().and_then(time_warning));
     if secret_file.is_none() {
         warnings.push("no server can join until the configuration has a secret_file; see `syncnetctl secret`".into());
@@ -63,8 +70,11 @@ pub(super) fn run(options: &RestoreOptions) -> Result<Report, SetupError> {
             files.map(|file| format!("the secrets in {} stay valid; replace them if they leaked", file.display())),
         );
     }
-    let mut steps = if takes_over { steps_after_takeover(&own)? } else { next_steps(&plan, &own.path, config) };
-    steps.extend(final_steps(&plan, &own));
+    let steps = match &takeover {
+        _ if is_dry_run => Vec::new(),
+        Some(outcome) => [steps_after_takeover(&own, outcome.do_others_retire)?, final_steps(&plan, &own)].concat(),
+        None => [next_steps(&plan, &own.path, config), final_steps(&plan, &own)].concat(),
+    };
     let text =
         if options.json { to_json(&plan, &restored, &steps, &warnings) } else { to_text(&plan, &restored, &steps) };
     Ok(Report { text, warnings })
@@ -93,91 +103,22 @@ fn describe(plan: &Plan<'_>, error: &RestoreError) -> String {
         RestoreError::TooEarly(first_ms) => {
             format!("cannot restore from {source}: its oldest state is from {}, after --until", rfc3339(*first_ms))
         }
+        RestoreError::Target(error) if plan.takes_over && error.kind() == ErrorKind::StorageFull => {
+            let remedy = match plan.log_bytes_max {
+                Some(_) => "even the log since the last checkpoint does not fit twice; free more space".to_string(),
+                None => take_over::lack_of_space(plan.source),
+            };
+            format!("cannot take over: {error}; {remedy}")
+        }
         RestoreError::Target(error) => format!("cannot restore into {}: {error}", plan.target.display()),
     }
 }
 
-fn warnings(plan: &Plan<'_>, restored: &Restored, config: &Config) -> Vec<String> {
-    let time = format_utc(restored.time_ms);
-    let mut warnings = vec![
-        match plan.takes_over {
-            true => "if a majority of the other servers runs and cannot reach this one, it still accepts writes",
-            false => {
-                "if this cluster replaces the old one, all old servers must be stopped and stay stopped; they cannot reach \
-                 the new cluster, but clients could still use them"
-            }
-        }
-        .to_owned(),
-        format!(
-            "suspensions, bans, removals from rooms and deletions after {time} are undone; repeat them{}",
-            if plan.revokes_credentials { "" } else { ", and revoke again any key, token or password that had leaked" }
-        ),
-        match restored.is_from_backup {
-            true => "messages that were posted after the backup are lost".to_owned(),
-            false => "messages that only other servers held may be lost, even if they were acknowledged".to_owned(),
-        },
-    ];
-    let delivery = config.delivery();
-    if !plan.takes_over && (!delivery.endpoints.is_empty() || delivery.web_push.is_some()) {
-        warnings.push(
-            "delivery is paused, so no one is paged; unless this is a drill, run `syncnetctl config set delivery.paused false` \
-             once the server runs"
-                .to_owned(),
-        );
-    }
-    let cut_problem = restored.end.as_ref().and_then(|end| end.problem.as_ref());
-    let problems = restored.problems.iter().chain(cut_problem);
-    warnings
-        .extend(problems.map(|problem| format!("a part of the source that was not restored is corrupt: {problem}")));
-    warnings.extend(restored.files.removed.iter().map(|RemovedFile { id, name, room, seq, problem }| {
-        format!("removed file {id}, {name:?} of message {seq} in room {room:?}: {problem}")
-    }));
-    if !restored.files.removed.is_empty() {
-        warnings.push(format!(
-            "if another server or backup has a removed file, copy its files/ID into {}, and restore again",
-            plan.source.join("files").display()
-        ));
-    }
-    if let Some(first_ms) = restored.history_from_ms {
-        let (first, count) = (format_utc(first_ms), restored.earlier_messages);
-        warnings.push(match plan.skips_corrupt && !restored.problems.is_empty() {
-            true => format!(
-                "the message history up to {first} is lost (messages: {count}), but not the accounts, rooms, settings and \
-                 open alerts; keep the source, because --until can restore the part before the corruption elsewhere"
-            ),
-            false => format!("the source has no message history from before {first} (messages: {count})"),
-        });
-    }
-    if restored.cuts_misdated {
-        warnings.push(
-            "a wrong clock has dated the end of the source in the future, so --until may have left out entries from \
-             before that time; to keep them, restore without --until"
-                .to_owned(),
-        );
-    }
-    if restored.lost_entries > 0 {
-        warnings.push(format!(
-            "everything after {time} is lost (entries: {}), because no usable checkpoint follows the corruption; check \
-             the setting auth, which may have been stricter",
-            restored.lost_entries
-        ));
-    }
-    let of_service = config::data_dir(Path::new(SYSTEM_CONFIG), None, plan.server.id);
-    if of_service.parent() == Some(plan.target) {
-        warnings.push(format!("the installed service expects its data one level lower, in {}", of_service.display()));
-    }
-    if restored.auth > config.chat.auth {
-        let (kept, file) = (restored.auth.name(), config.chat.auth.name());
-        warnings.push(format!("the cluster keeps auth = \"{kept}\", although the configuration has \"{file}\""));
-    }
-    warnings
-}
-
 /// Returns the operator's next steps, each with its commands.
-fn next_steps(plan: &Plan<'_>, path: &Path, config: &Config) -> Vec<(&'static str, Vec<String>)> {
+fn next_steps(plan: &Plan<'_>, path: &Path, config: &Config) -> Vec<Step> {
     let (id, file) = (plan.server.id, quote(path));
     let system = Path::new(SYSTEM_CONFIG);
-    let is_service = plan.target == config::data_dir(system, None, id);
+    let is_service = is_service(plan);
     let directory = quote(path.parent().filter(|parent| *parent != "").unwrap_or(Path::new(".")));
     let run = |id: &str| match is_service && path != system && path.ends_with(CONFIG_FILE) {
         true => format!("sudo syncnetctl install {directory} --server-id {id}"),
@@ -203,118 +144,53 @@ fn next_steps(plan: &Plan<'_>, path: &Path, config: &Config) -> Vec<(&'static st
         joins.push(join("NEW_ID"));
     }
     vec![
-        ("Start this server", vec![start]),
-        ("Add the other servers, each on its own machine with an empty data directory", joins),
+        Step { title: "Start this server", commands: vec![start] },
+        Step { title: "Add the other servers, each on its own machine with an empty data directory", commands: joins },
     ]
 }
 
 /// Starts the server if systemd runs it, and returns the remaining steps.
-fn steps_after_takeover(own: &OwnServer) -> Result<Vec<(&'static str, Vec<String>)>, SetupError> {
-    let start = (!own.start()?).then(|| ("Start this server", vec![own.start_command()]));
-    let rejoin = (
-        if start.is_some() {
-            "The other servers retire when they return. Then run this on each"
-        } else {
-            "This server is running. The others retire when they return. Then run this on each"
+fn steps_after_takeover(own: &OwnServer, do_others_retire: bool) -> Result<Vec<Step>, SetupError> {
+    let start = (!own.start()?).then(|| Step { title: "Start this server", commands: vec![own.start_command()] });
+    let backup = match own.is_service() {
+        true => START_BACKUP.to_owned(),
+        false => format!("syncnetctl backup create DIR --config {}", quote(&own.path)),
+    };
+    let backup = Step {
+        title: match start {
+            Some(_) => "Back up, because this server has the only copy. The existing backup directory continues",
+            None => "This server is running, and has the only copy. Back up; the existing backup directory continues",
         },
-        vec![format!("{} rejoin", own.syncnetctl())],
-    );
-    Ok(start.into_iter().chain([rejoin]).collect())
+        commands: vec![backup],
+    };
+    let rejoin = Step {
+        title: match do_others_retire {
+            true => "The other servers retire when they return. Then run this on each",
+            false => "The other servers do not retire by themselves. Keep them stopped, and run this on each",
+        },
+        commands: vec![format!("{} rejoin", own.syncnetctl())],
+    };
+    Ok(start.into_iter().chain([backup, rejoin]).collect())
 }
 
-fn final_steps(plan: &Plan<'_>, own: &OwnServer) -> Vec<(&'static str, Vec<String>)> {
+fn final_steps(plan: &Plan<'_>, own: &OwnServer) -> Vec<Step> {
     let (file, program, mut steps) = (quote(&own.path), own.syncnetctl(), Vec::new());
     if plan.revokes_credentials {
-        let command = format!("{program} user password NAME --config {file}");
-        steps.push(("Give each user a new password, starting with an administrator", vec![command]));
+        let commands = vec![format!("{program} user password NAME --config {file}")];
+        steps.push(Step { title: "Give each user a new password, starting with an administrator", commands });
     }
-    steps.push(("Back up the new cluster", vec![format!("{program} backup create NEW_DIR --config {file}")]));
+    let commands = match is_service(plan) {
+        true => vec![
+            "sudo install -d -o syncnet -g syncnet -m 700 NEW_DIR".to_owned(),
+            "echo SYNCNET_BACKUP_DIR=NEW_DIR | sudo tee /etc/default/syncnet-backup".to_owned(),
+            START_BACKUP.to_owned(),
+        ],
+        false => vec![format!("{program} backup create NEW_DIR --config {file}")],
+    };
+    steps.extend((!plan.takes_over).then_some(Step { title: "Back up the new cluster", commands }));
     steps
 }
 
-fn to_text(plan: &Plan<'_>, restored: &Restored, steps: &[(&str, Vec<String>)]) -> String {
-    let Restored { last, readable_messages, accounts, .. } = restored;
-    let mut text = format!(
-        "Restored {} into {}, as a new cluster with the server {}.\n\
-         State: {} (entry {}, term {}); readable messages: {readable_messages}; accounts: {accounts}; credentials {}.\n",
-        plan.source.display(),
-        plan.target.display(),
-        plan.server.id,
-        format_utc(restored.time_ms),
-        last.index,
-        last.term,
-        if plan.revokes_credentials { "revoked" } else { "kept" }
-    );
-    if plan.takes_over {
-        text += &format!(
-            "It has taken over, and delivery goes on. The original data stays in {}.\n",
-            plan.source.display()
-        );
-    }
-    let files = &restored.files;
-    if files.count > 0 || !files.removed.is_empty() {
-        let (count, bytes, removed) = (files.count, format_bytes(files.bytes), files.removed.len());
-        text += &format!("Files: {count} restored ({bytes}); {removed} removed as missing or corrupt.\n");
-    }
-    match (cut(restored), &restored.end) {
-        ((0, _), Some(end)) if end.problem.is_none() => text += "Left out: nothing, because the source ends earlier.\n",
-        ((entries, messages), Some(end)) => {
-            let more = if end.problem.is_some() { ", and the unreadable rest" } else { "" };
-            let time = format_utc(end.time_ms.max(restored.time_ms));
-            text += &format!(
-                "Left out: everything after that, up to {time}{more}; messages: {messages}; entries: {entries}.\n"
-            );
-        }
-        (_, None) => {}
-    }
-    if let Some((user, group)) = plan.owner {
-        text += &format!("The files belong to user {user} and group {group}.\n");
-    }
-    for (title, commands) in steps {
-        text += &format!("\n{title}:\n  {}\n", commands.join("\n  "));
-    }
-    text
-}
-
-fn to_json(plan: &Plan<'_>, restored: &Restored, steps: &[(&str, Vec<String>)], warnings: &[String]) -> String {
-    let (entries, messages) = cut(restored);
-    let left_out = restored.end.as_ref().map(|end| {
-        let time = rfc3339(end.time_ms.max(restored.time_ms));
-        json!({"entries": entries, "messages": messages, "time": time, "exact": end.problem.is_none()})
-    });
-    let removed = restored.files.removed.iter().map(|RemovedFile { id, name, room, seq, problem }| {
-        json!({"id": id, "name": name, "room": room, "seq": seq, "problem": problem})
-    });
-    let mut object = json!({
-        "source": if restored.is_from_backup { "backup" } else { "data_dir" },
-        "data_dir": plan.target.to_string_lossy(),
-        "server": plan.server.id.as_str(),
-        "cluster_id": format!("{:016x}", restored.cluster.0),
-        "index": restored.last.index.0,
-        "term": restored.last.term.0,
-        "time": rfc3339(restored.time_ms),
-        "messages": restored.messages,
-        "readable_messages": restored.readable_messages,
-        "history_from": restored.history_from_ms.map(rfc3339),
-        "lost_entries": restored.lost_entries,
-        "accounts": restored.accounts,
-        "files": restored.files.count,
-        "file_bytes": restored.files.bytes,
-        "removed_files": removed.collect::<Vec<_>>(),
-        "credentials": if plan.revokes_credentials { "revoked" } else { "kept" },
-        "left_out": left_out,
-        "warnings": warnings,
-        "next": steps.iter().flat_map(|(_, commands)| commands).collect::<Vec<_>>(),
-    });
-    if plan.takes_over {
-        object["set_aside"] = plan.source.to_string_lossy().into();
-    }
-    format!("{object}\n")
-}
-
-/// Returns the numbers of entries and of messages that `--until` has left out.
-fn cut(restored: &Restored) -> (u64, u64) {
-    restored.end.as_ref().map_or((0, 0), |end| {
-        (end.index.0.saturating_sub(restored.last.index.0), end.messages.saturating_sub(restored.messages))
-    })
+fn is_service(plan: &Plan<'_>) -> bool {
+    plan.target == config::data_dir(Path::new(SYSTEM_CONFIG), None, plan.server.id)
 }

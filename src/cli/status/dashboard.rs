@@ -240,7 +240,8 @@ fn problems(snapshot: &Snapshot, columns: usize) -> Vec<Part> {
         parts.push(remedy(if n == 0 { Rank::FirstRemedy } else { Rank::Problem }, text));
     }
     if let Some(advice) = report.outage_advice() {
-        parts.push(Part::labeled(Rank::Problem, "         ", &format!("if they are lost for good, {advice}"), columns));
+        let text = format!("if they are lost for good, {advice}; --dry-run shows what that would lose");
+        parts.push(Part::labeled(Rank::Problem, "         ", &text, columns));
     }
     if report.survey.is_silent() {
         let advice = snapshot.advice.as_deref().unwrap_or("start the servers, or check the network of this machine");

@@ -79,7 +79,7 @@ impl Survey {
     pub(super) fn state_of(&self, row: &ServerRow) -> &'static str {
         let errors = || self.failures.iter().filter(|(address, _)| *address == row.address);
         let is_silent = errors().next().is_some() && !errors().any(|(_, error)| error.is_from_a_server());
-        match self.rejection().filter(|_| !is_silent) {
+        match self.rejection().filter(|_| !is_silent).or_else(|| self.rejection_by(row)) {
             _ if row.answer.is_some() => "online",
             _ if is_unreachable(&self.rows, row) => "unreachable",
             Some(error) if error.is_login_needed() => "unauthorized",

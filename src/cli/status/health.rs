@@ -130,7 +130,10 @@ impl Assessment {
                 list.add_cluster_wide();
             }
             Err(_) if levels::are_all_too_old(rows) => {}
-            Err(cause) => list.problems.push(no_leader(rows, cause)),
+            Err(cause) => {
+                list.problems.push(no_leader(rows, cause, &rejection));
+                list.add_running(|row| problems::has_rejected(row, &rejection), &rejection);
+            }
         }
         list.problems.extend(levels::problems(rows));
         list.problems.extend(problems::reported(rows));
@@ -155,10 +158,13 @@ impl Assessment {
     }
 }
 
-fn no_leader(rows: &[ServerRow], cause: String) -> Problem {
-    let offline: Vec<_> = rows.iter().filter(|row| is_offline(rows, &row.name)).filter_map(ServerRow::id).collect();
+fn no_leader(rows: &[ServerRow], cause: String, rejection: impl Fn(&ServerRow) -> Option<String>) -> Problem {
+    let offline = problems::silent_servers(rows, &rejection);
     let (cause, remedy) = match voters::lost_majority(rows) {
         Some(lost) => (format!("{cause}; {lost}"), "restore the cluster; see docs/recovery.md".to_string()),
+        None if offline.is_empty() && rows.iter().any(|row| problems::has_rejected(row, &rejection)) => {
+            (cause, "do not take over: the other servers run, and may have a quorum".to_string())
+        }
         None if offline.is_empty() => (cause, ELECTION_REMEDY.to_string()),
         None => (cause, format!("start or restart {}, or check the network", ServerId::list(&offline))),
     };

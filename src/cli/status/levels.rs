@@ -2,7 +2,7 @@
 
 use super::rows::{ServerRow, is_unreachable, online};
 use crate::cli::commands::render::sanitize;
-use crate::model::{LEVEL_HELD, LEVEL_HOLD_LATE, Problem, Severity, StatusRow};
+use crate::model::{AWAITS_MEMBERS, LEVEL_HELD, LEVEL_HOLD_LATE, Problem, RUNNING_ALONE, Severity, StatusRow};
 use crate::types::ServerId;
 
 /// Describes why the cluster's feature level is below that of its newest server. Returns `None` if no upgrade is in
@@ -27,6 +27,12 @@ pub(super) fn upgrade_progress(rows: &[ServerRow]) -> Option<String> {
         ("", _) if level >= newest => return None,
         ("", _) if !is_level_known(rows) && online(rows).any(|row| row.last_log > 0) => return None,
         ("", "") if !is_level_known(rows) => return None,
+        ("", "")
+            if online(rows)
+                .any(|row| row.health.has_problem(RUNNING_ALONE) || row.health.has_problem(AWAITS_MEMBERS)) =>
+        {
+            "waiting for the servers from before the takeover, which may hold it".to_string()
+        }
         ("", "") => "the leader is about to raise it".to_string(),
         ("", absent) if online(rows).all(|row| row.last_log == 0) => {
             format!("a new cluster forms once all servers have started; waiting for {absent}")

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::exchange::StatusResponse;
-use crate::model::{Problem, Severity};
+use crate::model::{CHOOSE_A_CLUSTER, Problem, Severity};
 use crate::types::{ClusterId, ServerId};
 
 /// The cluster that a server says it belongs to.
@@ -40,8 +40,8 @@ pub(super) fn several_clusters(identities: &[Identity]) -> Option<Problem> {
     let describe = |(cluster, servers)| format!("cluster {cluster} ({})", Vec::from_iter(servers).join(", "));
     let clusters: Vec<String> = clusters.into_iter().map(describe).collect();
     let cause = format!("the addresses belong to different clusters: {}", clusters.join(" and "));
-    let remedy = "stop the servers of all clusters but one, because clients write to any of them, or correct the addresses; \
-        `syncnetctl rejoin` then adds each to that one; see docs/recovery.md";
+    let remedy =
+        format!("correct the addresses; if they are right, clients write to each cluster, so {CHOOSE_A_CLUSTER}");
     let servers: BTreeSet<_> = involved().filter_map(|it| Some(it.names.as_ref()?.0)).collect();
     (!clusters.is_empty()).then(|| Problem::new("several_clusters", Severity::Critical, servers, cause, remedy))
 }

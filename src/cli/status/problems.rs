@@ -60,6 +60,17 @@ fn certificate_problems(rows: &[ServerRow]) -> impl Iterator<Item = Problem> {
     })
 }
 
+/// Returns whether a server has responded, but not with its status. It is running, so a takeover is no remedy.
+pub(super) fn has_rejected(row: &ServerRow, rejection: impl Fn(&ServerRow) -> Option<String>) -> bool {
+    row.answer.is_none() && rejection(row).is_some()
+}
+
+/// Returns the servers of which nothing shows that they run.
+pub(super) fn silent_servers(rows: &[ServerRow], rejection: impl Fn(&ServerRow) -> Option<String>) -> Vec<ServerId> {
+    let silent = rows.iter().filter(|row| is_offline(rows, &row.name) && !has_rejected(row, &rejection));
+    silent.filter_map(ServerRow::id).collect()
+}
+
 /// Builds the list of problems that follow from comparing the servers.
 pub(super) struct ProblemList<'a> {
     rows: &'a [ServerRow],
@@ -86,11 +97,20 @@ impl ProblemList<'_> {
     /// Adds the servers that did not report. `rejection` returns why one that runs did not, if that is known.
     pub fn add_absent(&mut self, rejection: impl Fn(&ServerRow) -> Option<String>) {
         let rows = self.rows;
-        let offline: Vec<_> = rows.iter().filter(|row| is_offline(rows, &row.name)).filter_map(ServerRow::id).collect();
+        let offline = silent_servers(rows, &rejection);
         let remedy = format!("start or restart {}, or check the network", ServerId::list(&offline));
         self.add("offline", offline, ["is offline", "are offline"], &remedy);
+        self.add_running(|row| is_unreachable(rows, row) || has_rejected(row, &rejection), &rejection);
+    }
+
+    /// Adds the selected servers, which run but did not report.
+    pub fn add_running(
+        &mut self,
+        select: impl Fn(&ServerRow) -> bool,
+        rejection: impl Fn(&ServerRow) -> Option<String>,
+    ) {
         let mut unreachable: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for row in rows.iter().filter(|row| is_unreachable(rows, row)) {
+        for row in self.rows.iter().filter(|row| select(row)) {
             unreachable.entry(rejection(row)).or_default().extend(row.id());
         }
         for (rejection, ids) in unreachable {
@@ -98,7 +118,8 @@ impl ProblemList<'_> {
                 Some(cause) => (
                     "query_rejected",
                     format!("cannot be queried ({cause})"),
-                    "compare the certificate and the secret with those of the other servers",
+                    "compare the certificate and the secret with those of the other servers; copy the current ones to the \
+                     server that has missed a change, and restart it",
                 ),
                 None => (
                     "unreachable",

@@ -82,7 +82,8 @@ impl RememberedEntry {
 fn apply(cluster: &mut RememberedCluster, others: &[RememberedCluster], address: &str, info: &ClusterInfo) -> bool {
     let id = Some(format!("{:016x}", info.id.0));
     // A restored cluster has a new id, but only the same operator has the pinned key.
-    let is_same = cluster.id.is_none() || cluster.id == id || matches!(cluster.tls, TlsMode::Key(_));
+    let is_successor = cluster.cluster_id().is_some_and(|known| info.former_ids.contains(&known));
+    let is_same = cluster.id.is_none() || cluster.id == id || is_successor || matches!(cluster.tls, TlsMode::Key(_));
     if !is_same || !cluster.has_address(address) {
         return false;
     }
@@ -93,12 +94,18 @@ fn apply(cluster: &mut RememberedCluster, others: &[RememberedCluster], address:
     };
     let listed = info.servers.iter().map(|server| server.address.clone());
     let advertised: Vec<String> = listed.filter(is_acceptable).take(limits::CLIENT_SERVERS_MAX).collect();
+    let has_changed = cluster.id.is_some() && cluster.id != id;
+    let mut former = if has_changed { cluster.addresses() } else { std::mem::take(&mut cluster.former) };
     // The address of a removed server may be given to another cluster. Mapped ports, which no server has advertised, stay.
     cluster.servers.retain(|server| contains(&advertised, server) || !contains(&cluster.advertised, server));
     if cluster.servers.is_empty() {
         cluster.servers.push(advertised.first().map_or(address, String::as_str).to_string());
     }
-    (cluster.advertised, cluster.id) = (advertised, id);
+    // Once the list has enough servers, one of them outlasts any failure, and tells of the others.
+    let is_needed = advertised.len() < limits::TOLERANT_VOTERS_MIN;
+    former.retain(|it| is_needed && !contains(&advertised, it) && !contains(&cluster.servers, it));
+    former.truncate(limits::CLIENT_SERVERS_MAX);
+    (cluster.advertised, cluster.former, cluster.id) = (advertised, former, id);
     // A CA vouches for other clusters too, and an id can be copied. But another cluster would not list this one's servers.
     let is_proven = matches!(cluster.tls, TlsMode::Key(_) | TlsMode::Off)
         || cluster.servers.iter().all(|it| contains(&cluster.advertised, it));
@@ -156,6 +163,21 @@ mod tests {
         let other = remembered(&["x:1"], &[], 2);
         assert!(apply(&mut cluster, &[other], "a:1", &report(1, &["a:1", "X:1", "127.0.0.1:1", "no port"])));
         assert_eq!(cluster, RememberedCluster { verified: strings(&["a:1"]), ..before });
+    }
+
+    #[test]
+    fn keeps_the_addresses_from_before_a_takeover_until_the_cluster_tolerates_a_failure() {
+        let all = ["a:1", "b:1", "c:1"];
+        let mut cluster = RememberedCluster { verified: strings(&all), ..remembered(&all, &all, 1) };
+        let successor =
+            |addresses| ClusterInfo { former_ids: vec![ClusterId(7), ClusterId(1)], ..report(2, addresses) };
+        for (listed, expected) in [(&["c:1"][..], ["c:1", "a:1", "b:1"]), (&["b:1", "c:1"], ["c:1", "b:1", "a:1"])] {
+            assert!(apply(&mut cluster, &[], "c:1", &successor(listed)));
+            assert_eq!((cluster.addresses(), cluster.cluster_id()), (strings(&expected), Some(ClusterId(2))));
+            assert!(all.iter().all(|address| cluster.has_verified(address)));
+        }
+        assert!(apply(&mut cluster, &[], "c:1", &successor(&["b:1", "c:1", "d:1"])));
+        assert_eq!(cluster.addresses(), ["c:1", "b:1", "d:1"]);
     }
 
     #[test]

@@ -12,7 +12,7 @@ use crate::consensus::message::{ClusterMessage, Datagram, LogPosition, PreVoteRe
 use crate::consensus::role::{Leaderless, PreVoteRound, RoleState};
 use crate::consensus::{Cluster, ClusterOutput};
 use crate::limits;
-use crate::types::{GroupId, LogLevel, ServerId, Term, Tick};
+use crate::types::{GroupId, LogLevel, Now, ServerId, Term, Tick};
 
 /// The sort key for nominees: last log position, then ring position.
 type ElectionPriority = (LogPosition, u64);
@@ -31,7 +31,24 @@ impl Cluster {
     /// Returns whether we may vote. Our log must list us with our data directory, but the entry does not have to be
     /// committed, and our role does not matter: we may have missed our promotion. The candidate decides what counts.
     pub(in crate::consensus) fn may_vote(&self) -> bool {
-        self.formed() && !self.is_quarantining && self.roster.latest_contains(self.me, self.directory)
+        self.formed() && !self.is_quarantining && !self.abstains && self.roster.latest_contains(self.me, self.directory)
+    }
+
+    /// Returns whether a campaign has to wait until we know what has become of the cluster.
+    pub(in crate::consensus) fn is_campaign_held(&self) -> bool {
+        self.awaits_first_contact || self.abstains
+    }
+
+    /// Records that we have tried to reach every member since the start.
+    pub(crate) fn end_first_contact(&mut self, now: Now) {
+        self.advance_clock(now);
+        self.awaits_first_contact = false;
+        self.maybe_campaign();
+    }
+
+    /// Sets whether we neither vote nor campaign. That can only delay an election, like a lost message.
+    pub(crate) fn set_abstains(&mut self, abstains: bool) {
+        self.abstains = abstains;
     }
 
     /// Returns whether we may campaign. A server with unreadable entries may not, because a leader must be able to send
@@ -152,6 +169,7 @@ impl Cluster {
         let must_wait = leaderless.lost_leader.is_none() && !self.are_all_members_leaderless();
         if !leaderless.may_campaign_now
             || must_wait
+            || self.is_campaign_held()
             || !self.is_self_eligible()
             || self.now.tick < self.defer_campaign_until
         {
@@ -199,6 +217,9 @@ impl Cluster {
     /// Starts a pre-vote, which asks all members whether they would vote for us. A pre-vote does not change the term,
     /// so a partitioned server cannot disrupt a healthy leader.
     fn start_pre_vote(&mut self, reason: &str) {
+        if self.is_campaign_held() {
+            return;
+        }
         let me = self.me;
         self.reset_election_timer();
         let Some(term) = self.hard_state.term.0.checked_add(1).map(Term) else {

@@ -21,6 +21,8 @@ pub(crate) struct JoinPlan {
     pub requests: bool,
     /// Whether to give the members of an existing cluster time to connect before forming a new one.
     pub listens: bool,
+    /// Whether the server does not campaign until [`Cluster::end_first_contact`] is called.
+    pub awaits_first_contact: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -39,6 +39,7 @@ pub(super) fn apply(
             Vec::from_iter((former != *directory).then(|| format!("admitted {id} with a new data directory")))
         }
         MemberChange::SetAddress { id, address } => set_address(&mut next, *id, address)?,
+        MemberChange::AbandonFiles(_) => Vec::new(),
     };
     next.retired.drain(..next.retired.len().saturating_sub(limits::RETIRED_DIRECTORIES_MAX));
     if next.voters().next().is_none() {

@@ -5,7 +5,7 @@ use crate::chat::delivery::Destination;
 use crate::config::Endpoint;
 use crate::model::{Address, DeliveryError, DestinationId, DestinationKind, Incident, Notification, Subject, Target};
 use crate::node::view::View;
-use crate::types::AccountId;
+use crate::types::{AccountId, ClusterId, ServerId};
 
 pub(super) fn is_open_to(view: &View, endpoint: &Endpoint, account: AccountId) -> bool {
     let Some(account) = view.state.accounts().get(account) else { return false };
@@ -58,20 +58,25 @@ pub(super) fn notification(
     subject: Subject,
 ) -> Notification {
     let account = destination.and_then(|it| view.state.accounts().get(it.account));
-    let prefix = format!("{:016x}", view.cluster.sender().cluster.0);
+    let cluster = view.cluster.sender().cluster;
     let incident = match &subject {
         Subject::QuorumLost(server) | Subject::QuorumRestored(server, _) => Incident {
-            key: format!("{prefix}-quorum-{server}").replace('.', "_"),
+            key: outage_key(cluster, *server),
             is_emergency: matches!(subject, Subject::QuorumLost(_)),
             ..Incident::default()
         },
         Subject::Problems(summary) => {
-            Incident { key: format!("{prefix}-health"), replaces: !summary.opened.is_empty(), ..Incident::default() }
+            let cluster = view.takeover().and_then(|it| it.details.health_key_cluster).unwrap_or(cluster);
+            Incident {
+                key: format!("{:016x}-health", cluster.0),
+                replaces: !summary.opened.is_empty(),
+                ..Incident::default()
+            }
         }
         _ => Incident::default(),
     };
     Notification {
-        id: format!("{prefix}-{local_id}"),
+        id: format!("{:016x}-{local_id}", cluster.0),
         incident,
         is_brief: false,
         cluster: view.config.name.clone(),
@@ -83,6 +88,11 @@ pub(super) fn notification(
         },
         subject,
     }
+}
+
+/// Returns the key of the page about a server's loss of its quorum.
+pub(super) fn outage_key(cluster: ClusterId, server: ServerId) -> String {
+    format!("{:016x}-quorum-{server}", cluster.0).replace('.', "_")
 }
 
 /// Names a destination for the server log, without its recipient or URL.

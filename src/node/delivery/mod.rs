@@ -20,6 +20,8 @@ mod request;
 mod senders;
 mod workers;
 
+pub(crate) use operator::ReportedOutage;
+
 pub(super) use health::{has_unreported_misses, recipients_of};
 pub(super) use listing::{check_change, list_destinations, users_without_destination};
 
@@ -32,7 +34,7 @@ use crate::chat::delivery::DeliveryCommand;
 use crate::limits;
 use crate::metrics::MetricsPage;
 use crate::model::{DeliveryError, DeliveryJob, DeliveryReport, DestinationId, Problem};
-use crate::types::{ConnId, FeatureLevel, LogIndex, Span, Tick};
+use crate::types::{ConnId, FeatureLevel, LogIndex, Tick};
 use address::{address_of, describe, service_of};
 use endpoint_test::EndpointTest;
 use operator::OperatorNotices;
@@ -67,8 +69,8 @@ impl DeliveryService {
         sending.into_iter().chain(self.recorder.deadline()).min()
     }
 
-    pub fn resume_outage(&mut self, now: Tick, lasted: Span) {
-        self.operator.resume_outage(now, lasted);
+    pub fn resume_outage(&mut self, now: Tick, reported: ReportedOutage) {
+        self.operator.resume_outage(now, reported);
     }
 
     fn next_pass(&self, view: &View) -> Tick {

@@ -1,7 +1,7 @@
 //! Tells the operator's endpoints that this server has lost or regained its quorum, and that it is alive. None of this
 //! uses the log, so every server sends its own. A summary of the health alerts is sent by one server, which records that.
 
-use super::address::notification;
+use super::address::{notification, outage_key};
 use super::recorder::propose;
 use super::workers::Workers;
 use crate::chat::delivery::DeliveryCommand;
@@ -10,7 +10,13 @@ use crate::model::{Address, DeliveryError, DeliveryJob, Notice, Notification, Pr
 use crate::node::context::Context;
 use crate::node::view::View;
 use crate::node::{Effect, LogLevel};
-use crate::types::{Lamport, Span, Tick};
+use crate::types::{ClusterId, Lamport, Span, Tick};
+
+/// Builds a notification about this server.
+fn own_notification(view: &View, subject: Subject) -> Notification {
+    let id = format!("{}-{}", view.me, view.now.wall_ms).replace('.', "_");
+    notification(view, None, (id, view.now.wall_ms), subject)
+}
 
 /// Sends the latest notification for one endpoint. An earlier one that has not arrived is outdated.
 #[derive(Clone, Debug, Default)]
@@ -25,8 +31,7 @@ struct Channel {
 
 impl Channel {
     fn replace(&mut self, view: &View, subject: Subject) {
-        let id = format!("{}-{}", view.me, view.now.wall_ms).replace('.', "_");
-        self.replace_with(view, notification(view, None, (id, view.now.wall_ms), subject));
+        self.replace_with(view, own_notification(view, subject));
     }
 
     fn replace_with(&mut self, view: &View, notification: Notification) {
@@ -68,12 +73,20 @@ impl Channel {
     }
 }
 
+/// An outage that an earlier process has reported, but not its end.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct ReportedOutage {
+    pub lasted: Span,
+    /// The cluster that the server belonged to, if that was another one.
+    pub cluster: Option<ClusterId>,
+}
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct OperatorNotices {
     /// Since when this server has had no quorum, and whether it has said so.
     outage: Option<(Tick, bool)>,
-    /// How long the outage had lasted before this process started.
-    earlier: Span,
+    /// The part of the outage before this process started.
+    earlier: ReportedOutage,
     outages: Channel,
     heartbeat_at: Tick,
     heartbeats: Channel,
@@ -86,8 +99,8 @@ pub(super) struct OperatorNotices {
 }
 
 impl OperatorNotices {
-    pub fn resume_outage(&mut self, now: Tick, lasted: Span) {
-        (self.outage, self.earlier) = (Some((now, true)), lasted);
+    pub fn resume_outage(&mut self, now: Tick, reported: ReportedOutage) {
+        (self.outage, self.earlier) = (Some((now, true)), reported);
     }
 
     pub fn advance(&mut self, cx: &mut Context<'_>, workers: &mut Workers) {
@@ -109,8 +122,13 @@ impl OperatorNotices {
         let config = cx.config.clone();
         let config = config.delivery();
         if let Some((since, true)) = ended {
-            let lasted_ms = now.since(since).as_ms() + std::mem::take(&mut self.earlier).as_ms();
-            self.outages.replace(cx, Subject::QuorumRestored(me, lasted_ms));
+            let earlier = std::mem::take(&mut self.earlier);
+            let lasted_ms = now.since(since).as_ms() + earlier.lasted.as_ms();
+            let mut restored = own_notification(cx, Subject::QuorumRestored(me, lasted_ms));
+            if let Some(cluster) = earlier.cluster {
+                restored.incident.key = outage_key(cluster, me);
+            }
+            self.outages.replace_with(cx, restored);
         }
         if let Some((since, is_reported @ false)) = &mut self.outage
             && config.outage_endpoint.is_some()

@@ -16,7 +16,7 @@ use crate::model::FileContent;
 use crate::node::context::Context;
 use crate::node::view::View;
 use crate::storage::files::FileJob;
-use crate::types::{DirectoryId, FileId, Span, Tick};
+use crate::types::{FileId, Span, Tick};
 use crate::util::ordered_table::OrderedTable;
 use crate::util::rng::mix;
 
@@ -101,13 +101,6 @@ impl Inventory {
     /// Returns the files with an id above `file` of which there is a copy, in ascending order.
     pub fn after(&self, file: FileId) -> impl Iterator<Item = FileId> {
         self.copies.range((Bound::Excluded(file), Bound::Unbounded)).map(|(file, _)| *file)
-    }
-
-    /// Returns whether this server may have an intact copy of a file for which the table does not list it. Visits every copy.
-    pub fn may_have_unlisted_copy(&self, state: &State, directory: DirectoryId) -> bool {
-        let is_unlisted = |file| state.files().get(file).is_some_and(|record| !record.holders.contains(&directory));
-        self.has_unreadable_copies
-            || self.after(FileId(0)).any(|file| self.content(file).is_some() && is_unlisted(file))
     }
 
     pub fn on_unreadable(&mut self) {

@@ -6,9 +6,11 @@
 //! - `pieces`: reading a piece from this server's disk or from another server.
 //! - `inventory`: comparing the disk with the table. `scrub`: finding corruption.
 //! - `leader`: what the leader decides. `messages`: what a server adds to outcomes.
+//! - `gate`, `verification`: what a membership change waits for.
 //! - `health`, `metrics`: what operators see.
 
 mod downloads;
+mod gate;
 mod health;
 mod inventory;
 mod leader;
@@ -21,7 +23,9 @@ mod rejection;
 mod scrub;
 mod transfers;
 mod uploads;
+mod verification;
 
+pub(super) use gate::abandon_files;
 pub(super) use health::quota_problem;
 pub(super) use listing::list_own_files;
 pub(super) use messages::explain_file_limit;
@@ -48,8 +52,8 @@ pub(super) struct FileService {
     missing_receivers: receivers::MissingReceivers,
     downloads: downloads::Downloads,
     scrubber: scrub::Scrubber,
-    /// Whether the server log says that the next membership change waits for files.
-    has_logged_wait: bool,
+    verification: verification::Verification,
+    waiting_change: Option<gate::WaitingChange>,
     monitor: health::FileMonitor,
     counters: metrics::FileCounters,
 }
@@ -64,10 +68,16 @@ impl FileService {
             missing_receivers: receivers::MissingReceivers::default(),
             downloads: downloads::Downloads::default(),
             scrubber: scrub::Scrubber::new(now),
-            has_logged_wait: false,
+            verification: verification::Verification::new(seed),
+            waiting_change: None,
             monitor: health::FileMonitor::default(),
             counters: metrics::FileCounters::default(),
         }
+    }
+
+    #[cfg(feature = "internals")]
+    pub fn is_verifying(&self, now: Tick) -> bool {
+        self.verification.is_active(now)
     }
 
     pub fn forget(&mut self, conn: ConnId) {
@@ -190,6 +200,7 @@ impl FileService {
         self.advance_uploads(cx);
         self.advance_downloads(cx);
         self.advance_scrubber(cx);
+        self.advance_verification(cx);
         self.inventory.send_copy_reports(cx);
     }
 

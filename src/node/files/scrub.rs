@@ -13,11 +13,26 @@ pub(super) struct Scrubber {
     cursor: (FileId, u64),
     /// When to verify the next piece. `None` while one is being read.
     next_at: Option<Tick>,
+    /// Whether the current pass makes no pauses, because a membership change waits for it.
+    is_hurried: bool,
 }
 
 impl Scrubber {
     pub fn new(now: Tick) -> Scrubber {
-        Scrubber { cursor: Default::default(), next_at: Some(now.after(limits::FILE_SCRUB_DELAY.0)) }
+        Scrubber::resting_until(now.after(limits::FILE_SCRUB_DELAY.0))
+    }
+
+    fn resting_until(next_at: Tick) -> Scrubber {
+        Scrubber { cursor: Default::default(), next_at: Some(next_at), is_hurried: false }
+    }
+
+    /// Starts over with a pass that makes no pauses.
+    pub fn hurry(&mut self, now: Tick) {
+        *self = Scrubber { cursor: Default::default(), next_at: self.next_at.map(|_| now), is_hurried: true };
+    }
+
+    pub fn is_hurried(&self) -> bool {
+        self.is_hurried
     }
 
     pub fn deadline(&self) -> Option<Tick> {
@@ -26,7 +41,7 @@ impl Scrubber {
 
     /// Records that a piece was read. If it is corrupt, the file store reports that separately.
     pub fn on_verified(&mut self, now: Tick) {
-        self.next_at = Some(now.after(limits::FILE_SCRUB_PAUSE));
+        self.next_at = Some(if self.is_hurried { now } else { now.after(limits::FILE_SCRUB_PAUSE) });
     }
 }
 
@@ -41,10 +56,10 @@ impl FileService {
             |(file, index): &(FileId, u64)| inventory.content(*file).is_some_and(|it| *index < it.pieces().max(1));
         let later = inventory.after(scrubber.cursor.0).map(|file| (file, 0));
         let Some((file, index)) = [scrubber.cursor].into_iter().chain(later).find(has_piece) else {
-            *scrubber = Scrubber { cursor: Default::default(), next_at: Some(now.after(limits::FILE_SCRUB_DELAY.1)) };
+            *scrubber = Scrubber::resting_until(now.after(limits::FILE_SCRUB_DELAY.1));
             return;
         };
-        *scrubber = Scrubber { cursor: (file, index + 1), next_at: None };
+        (scrubber.cursor, scrubber.next_at) = ((file, index + 1), None);
         let request = PieceRequest { file, index, content: None, is_verified: true };
         self.read_piece(cx, Recipient::Scrubber, request, vec![cx.me]);
     }

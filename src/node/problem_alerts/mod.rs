@@ -17,7 +17,7 @@ use crate::chat::alerts::health::{HEALTH_USER, HealthAlert, PAGE_MISSED, Problem
 use crate::chat::command::LeaderCommand;
 use crate::consensus::ReplicaRole;
 use crate::limits;
-use crate::model::{Condition, MemberHealth, Problem, Severity};
+use crate::model::{Condition, MemberHealth, Problem, RUNNING_ALONE, Severity};
 use crate::protocol::wire::health::{ProblemReport, REPORTS_PROBLEMS};
 use crate::protocol::wire::peer::PeerMessage;
 use crate::types::{FeatureLevel, Lamport, ServerId, Span, Tick};
@@ -73,7 +73,11 @@ impl ProblemAlerts {
         // A server without a leader cannot tell whether the others are absent or it is.
         let has_leader = cx.cluster.leader().is_some();
         let members = cx.quorum.members.iter().filter(|_| has_leader).filter_map(|member| member_problem(cx, member));
-        let all = members.chain(own).filter(is_alarming).take(limits::REPORTED_PROBLEMS_MAX).map(self_contained);
+        let all = members
+            .chain(own.into_iter().map(escalated))
+            .filter(is_alarming)
+            .take(limits::REPORTED_PROBLEMS_MAX)
+            .map(self_contained);
         let report = ProblemReport(self.timers.advance(elapsed, all.collect()));
         if self.reports.insert(cx.me, report.clone()) != Some(report) {
             cx.cluster.links().collect::<Vec<_>>().into_iter().for_each(|server| self.report_to(cx, server));
@@ -98,6 +102,7 @@ impl ProblemAlerts {
         let is_silent = |name: &str| {
             let mut members = view.quorum.members.iter().map(|member| member.id);
             members.any(|id| id.as_str() == name && (is_offline(view, id) || !self.reports.contains_key(&id)))
+                || view.awaited().any(|id| id.as_str() == name)
         };
         let open = view.state.alerts().health().all().filter(|(_, alert)| alert.is_open).map(|(key, _)| key);
         let absent =
@@ -131,6 +136,16 @@ impl ProblemAlerts {
 
 fn is_offline(view: &View, id: ServerId) -> bool {
     view.quorum.member(id).is_some_and(|it| it.condition == Condition::Disconnected)
+}
+
+/// Makes the note that a cluster runs alone an alert. It is no warning in the status, because scripts wait for a healthy cluster
+/// after a takeover.
+fn escalated(problem: Problem) -> Problem {
+    match problem.code == RUNNING_ALONE {
+        // Without the servers, it stays one alert while they return.
+        true => Problem { severity: Severity::Warning, servers: Vec::new(), ..problem },
+        false => problem,
+    }
 }
 
 /// Returns whether a problem can become an alert. A server that copies the data makes progress, or else it is stalled.
@@ -184,8 +199,16 @@ fn alert(view: &View, key: &str, problem: &Problem, age_ms: u64) -> Option<Clust
 fn resolution(view: &View, key: &str, alert: &HealthAlert) -> Option<ClusterNotice> {
     let change = ProblemChange { follows: alert.latest.0, severity: alert.severity, recipients: alert.informed };
     let has_recurred = key == PAGE_MISSED && has_unreported_misses(view);
-    (alert.is_open && !has_recurred)
-        .then(|| notice(view, key, change, (&alert.cause, "The problem is over.".to_string()), false))
+    if !alert.is_open || has_recurred {
+        return None;
+    }
+    // The operator's summary shows only the title, so that must not read like a recovery.
+    let is_member = |name: &&str| view.config.servers.iter().any(|server| server.id.as_str() == *name);
+    let (title, text) = match servers_in(key).find(|name| !is_member(name)) {
+        Some(name) => (format!("{name} is no longer a member"), format!("That ends the alert \"{}\".", alert.cause)),
+        None => (alert.cause.clone(), "The problem is over.".to_string()),
+    };
+    Some(notice(view, key, change, (&title, text), false))
 }
 
 fn notice(

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::chat::alerts::health::PAGE_MISSED;
 use crate::limits;
-use crate::model::{Problem, Severity};
+use crate::model::{Problem, RUNNING_ALONE, Severity};
 use crate::types::Span;
 
 /// Identifies a problem across servers and occurrences, as `CODE` or `CODE:SERVER,SERVER`.
@@ -40,6 +40,8 @@ impl Timers {
             let delay = match problem.severity {
                 // It has had its time already.
                 _ if problem.code == PAGE_MISSED => Span(0),
+                // It cannot pass by itself.
+                _ if problem.code == RUNNING_ALONE => Span(0),
                 Severity::Critical => limits::CRITICAL_ALERT_DELAY,
                 _ => limits::WARNING_ALERT_DELAY,
             };

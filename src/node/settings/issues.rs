@@ -71,6 +71,8 @@ fn conflicts_with_log(view: &View) -> Vec<ConfigIssue> {
 fn conflicts_with_members(view: &View, file: &Config) -> Vec<ConfigIssue> {
     let conflict = |entry: &ServerConfig| {
         let cause = match view.config.server(entry.id) {
+            // The status already says that it has to rejoin.
+            None if view.awaited().any(|id| id == entry.id) => return None,
             None => "it is not a member",
             Some(member) if *member == ServerConfig { listen: member.listen.clone(), ..entry.clone() } => {
                 return None;

@@ -9,9 +9,11 @@ use super::*;
 use crate::chat::command::{LeaderCommand, PasswordHash};
 use crate::config::Secret;
 use crate::consensus::message::{Entry, EntryKind};
-use crate::model::{ChangeError, KeySecret, MemberAddress, MemberChange, MemberList, MemberRole};
+use crate::model::{ChangeError, FileHash, KeySecret, MemberAddress, MemberChange, MemberList, MemberRole};
 use crate::protocol::wire::auth::operator_key;
 use crate::protocol::wire::peer::VERSIONS;
+use crate::storage::files::{FileJob, FileReport};
+use crate::types::Blob;
 
 const OPERATOR: ConnId = ConnId(2);
 const CHANNEL: ConnId = ConnId(3);
@@ -121,6 +123,10 @@ impl Servers {
             Effect::Hash(job, HashJob { make, .. }) => {
                 let made = make.map(|password| PasswordHash(password.0.into()));
                 self.inputs.push_back((at, Input::Hashed(job, HashResult { is_right: true, made })));
+            }
+            Effect::File(FileJob::Read { token, .. }) => {
+                let piece = Some((FileHash::default(), Blob::empty()));
+                self.inputs.push_back((at, Input::File(FileReport::Piece { token, piece })));
             }
             Effect::Removed(_) => self.kill(at),
             Effect::Misconfigured(text) => panic!("{at}: {text}"),

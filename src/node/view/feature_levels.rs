@@ -72,7 +72,13 @@ impl View {
             true => member.assured(),
             false => FeatureLevel::RELEASED,
         };
-        self.member_levels().map(certain).min().filter(|level| *level > self.state.level())
+        // A former member may have held the level, or run the previous release. An even older one cannot rejoin anyway.
+        let awaited = self.absent_former_members().map(|_| FeatureLevel::TAKEOVER);
+        self.member_levels().map(certain).chain(awaited).min().filter(|level| *level > self.state.level())
+    }
+
+    fn absent_former_members(&self) -> impl Iterator<Item = ServerId> {
+        self.awaited().filter(|id| self.config.server(*id).is_none())
     }
 
     /// Returns the servers that keep the cluster below `needed`. The list can be empty even though the level is not
@@ -93,6 +99,9 @@ impl View {
             format!("not all servers support this feature yet: upgrade {older}")
         } else if !absent.is_empty() {
             format!("the cluster is being upgraded, and waits for {absent} to connect")
+        } else if needed > FeatureLevel::TAKEOVER && self.absent_former_members().next().is_some() {
+            let awaited = ServerId::list(self.absent_former_members());
+            format!("the cluster is being upgraded, and waits for {awaited} to rejoin or to be removed")
         } else {
             "the cluster is being upgraded; try again in a moment".to_string()
         }

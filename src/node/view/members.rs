@@ -5,6 +5,16 @@ use crate::model::{MemberRole, Membership, MembershipStatus, ServerAddress};
 use crate::types::{LogIndex, ServerId};
 
 impl View {
+    /// Returns the takeover that has created this cluster.
+    pub fn takeover(&self) -> Option<&crate::model::TakeoverRecord> {
+        self.takeover.as_ref().filter(|record| record.takeover.cluster == self.cluster.sender().cluster)
+    }
+
+    /// Returns the former members that the cluster awaits since its takeover.
+    pub fn awaited(&self) -> impl Iterator<Item = ServerId> {
+        self.takeover().into_iter().flat_map(|record| record.awaited())
+    }
+
     /// Returns how many committed entries a server lacks, or `None` if this server does not hear from it.
     pub fn lag_of(&self, server: ServerId) -> Option<u64> {
         if server == self.me {

@@ -67,6 +67,8 @@ pub(super) struct View {
     /// The configured name that has the addresses of several servers.
     pub shared_name: Option<String>,
     pub succession: crate::model::SuccessionStatus,
+    /// Read it with [`View::takeover`], because a joining server may have got it from a cluster that it did not join.
+    pub(super) takeover: Option<crate::model::TakeoverRecord>,
     /// Whether this server's certificate is outside its validity period.
     pub has_invalid_certificate: bool,
 }
@@ -99,6 +101,7 @@ impl View {
             level_hold: None,
             shared_name: None,
             succession: Default::default(),
+            takeover: None,
             has_invalid_certificate: false,
             first_lamport: Lamport(0),
         }

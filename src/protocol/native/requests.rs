@@ -57,6 +57,7 @@ frame_types! {
     TEST_ENDPOINT = 44 since 2 => TestEndpoint { id, name, recipient };
     UNREAD = 45 since 2 => Unread { id, query };
     EARLIER_INBOX = 46 since 2 => EarlierInbox { id, filter };
+    REPORT = 47 since 2 => Report { id, report };
 }
 
 /// A decoded client frame.

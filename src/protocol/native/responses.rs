@@ -155,6 +155,9 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
                 out.field((CLUSTER, info.id, info.version, info.applied, info.mark))
                     .records(&info.servers, write_value);
                 match (info.pins, info.level) {
+                    (pins, level) if !info.former_ids.is_empty() => {
+                        out.field(pins).field(level).field(&info.former_ids)
+                    }
                     (None, None) => out,
                     (pins, None) => out.field(pins),
                     (pins, level) => out.field(pins).field(level),
@@ -359,8 +362,8 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
         CLUSTER => {
             let (id, version, applied, mark) = fields.field()?;
             let servers = fields.records(FieldReader::field)?;
-            let (pins, level) = (fields.field()?, fields.field()?);
-            Response::Cluster(ClusterInfo { id, version, applied, mark, servers, pins, level })
+            let (pins, level, former_ids) = (fields.field()?, fields.field()?, fields.field()?);
+            Response::Cluster(ClusterInfo { id, version, applied, mark, servers, pins, level, former_ids })
         }
         EVENT => read_event(&mut fields)?,
         STATUS => Response::Status {

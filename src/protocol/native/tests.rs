@@ -369,6 +369,7 @@ fn cluster_information_and_history_checks_match_the_golden_bytes() {
             Response::Cluster(ClusterInfo {
                 pins: None,
                 level: None,
+                former_ids: Vec::new(),
                 id: ClusterId(1),
                 version: LogIndex(2),
                 servers,
@@ -380,6 +381,10 @@ fn cluster_information_and_history_checks_match_the_golden_bytes() {
         (
             Response::Cluster(ClusterInfo { level: Some(crate::types::FeatureLevel(10)), ..ClusterInfo::default() }),
             "20 00 00 0000 00 00 00 010a",
+        ),
+        (
+            Response::Cluster(ClusterInfo { former_ids: vec![ClusterId(7)], ..ClusterInfo::default() }),
+            "20 00 00 0000 00 00 00 00 0107",
         ),
         (checked(HistoryCheck::Unknown), "21 05 00"),
         (checked(HistoryCheck::Intact), "21 05 01"),
@@ -515,6 +520,7 @@ fn golden_bytes_of_alert_chunks_own_files_and_typing() {
             Request::EarlierInbox { id: 5, filter: InboxFilter { before: Lamport(9), reason: None, unread: true } },
             "2e05 09 00 01",
         ),
+        (Request::Report { id: 5, report: crate::internals::backup_report("h", None).into() }, "2f05 01 00 0168 00"),
     ] {
         let mut out = Vec::new();
         encode_request(&request, &mut out);

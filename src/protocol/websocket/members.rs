@@ -62,5 +62,6 @@ fn code(error: &ChangeError) -> &'static str {
         ChangeError::CatchingUp(_) => "catching_up",
         ChangeError::Rejected(_) => "rejected",
         ChangeError::CopyingFiles(_) => "copying_files",
+        ChangeError::MissingFiles(_) => "missing_files",
     }
 }

@@ -65,6 +65,7 @@ command_kinds! {
     TOKEN_REJECTED = 68,
     RELEASE_ALERT = 69,
     HOST_PING = 70,
+    BACKUP_RESULT = 71,
 }
 
 /// Encodes a command.
@@ -111,6 +112,7 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
         Command::Server(ServerCommand::SeenInTimeline { marks }) => write_command(SEEN_IN_TIMELINE, marks, out),
         Command::Server(ServerCommand::TokenRejected(key)) => write_command(TOKEN_REJECTED, key, out),
         Command::Server(ServerCommand::BackedUp { index }) => write_command(BACKED_UP, index, out),
+        Command::Server(ServerCommand::BackupResult(result)) => write_command(BACKUP_RESULT, result, out),
         Command::Server(ServerCommand::Files(command)) => write_command(SERVER_FILES, command, out),
         Command::Server(ServerCommand::Homes(command)) => write_command(SERVER_HOMES, command, out),
         Command::Server(ServerCommand::Delivery(command)) => write_command(DELIVERY, command, out),
@@ -270,6 +272,7 @@ pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
         SEEN => Command::Server(ServerCommand::Seen { marks: read_body(body, "seen")? }),
         SEEN_IN_TIMELINE => Command::Server(ServerCommand::SeenInTimeline { marks: read_body(body, "seen")? }),
         BACKED_UP => Command::Server(ServerCommand::BackedUp { index: read_body(body, "backed up")? }),
+        BACKUP_RESULT => Command::Server(ServerCommand::BackupResult(read_body(body, "backup result")?)),
         SERVER_HOMES => Command::Server(ServerCommand::Homes(read_body(body, "transaction step")?)),
         DELIVERY => Command::Server(ServerCommand::Delivery(read_body(body, "delivery report")?)),
         LEADER_HOMES => Command::Leader(LeaderCommand::Homes(read_body(body, "home decision")?)),

@@ -14,7 +14,7 @@ use super::{Error, append, decode, deserialize_shared_blobs, encode, frame};
 use crate::config::SettingSet;
 use crate::consensus::message::{ClusterMessage, Heartbeat, SenderIdentity};
 use crate::limits;
-use crate::model::{AuthMode, ChangeError, MemberChange, MemberList};
+use crate::model::{AuthMode, ChangeError, MemberChange, MemberList, TakeoverRecord};
 use crate::types::{Blob, FeatureLevel, GroupId, LogIndex, RoomId, Seq, Term};
 
 /// The lowest and highest supported peer protocol versions. The lowest is the version of the first release. The highest
@@ -36,6 +36,10 @@ pub(crate) const PROVES_TO_OTHER_CLUSTER: u16 = 8;
 pub(crate) const COMPARES_CLOCKS: u16 = 8;
 /// The first version in which servers send [`PeerMessage::MaxLevel`].
 pub(crate) const ANNOUNCES_MAX_LEVEL: u16 = 9;
+/// The first version in which servers send [`PeerMessage::Takeover`].
+pub(crate) const SHARES_TAKEOVER: u16 = 10;
+/// The first version in which servers respond to [`PeerMessage::VerifyFiles`].
+pub(crate) const VERIFIES_FILES: u16 = 10;
 /// The magic number that starts a handshake.
 pub const MAGIC: u32 = u32::from_le_bytes(*b"SYNP");
 /// Replaces [`MAGIC`] in the handshake of a file link.
@@ -137,6 +141,12 @@ pub enum PeerMessage {
     MaxLevel(Option<FeatureLevel>),
     /// The problems of the sender. Requires version 9.
     Problems(ProblemReport),
+    /// What the sender remembers of its cluster's takeover. Sent on every link of version 10 or later, and again when it changes.
+    Takeover(Box<TakeoverRecord>),
+    /// The leader asks the receiver to verify its copies of all files, once for each token. Requires version 10.
+    VerifyFiles { token: u64 },
+    /// The sender has verified its copies. As of the entry `applied`, the file table lists only intact ones. Requires version 10.
+    FilesVerified { token: u64, applied: LogIndex },
 }
 
 /// What a server tells the others about its cluster-wide settings.
@@ -182,6 +192,9 @@ pub fn encode_message(message: &PeerMessage, out: &mut Vec<u8>) {
             | PeerMessage::Health(_)
             | PeerMessage::MaxLevel(_)
             | PeerMessage::Problems(_)
+            | PeerMessage::Takeover(_)
+            | PeerMessage::VerifyFiles { .. }
+            | PeerMessage::FilesVerified { .. }
             | PeerMessage::Typing { .. }
             | PeerMessage::Presence { .. } => false,
         };

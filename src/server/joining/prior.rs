@@ -34,7 +34,12 @@ impl PriorKnowledge {
         let last = LastMembership::read(dir.path())
             .filter(|last| logged.is_none_or(|logged| logged.cluster == last.membership.cluster));
         // No other server can have joined a cluster that has no secret.
-        let plan = JoinPlan { told: None, requests: join.is_some(), listens: !config.secrets.is_empty() };
+        let plan = JoinPlan {
+            told: None,
+            requests: join.is_some(),
+            listens: !config.secrets.is_empty(),
+            awaits_first_contact: true,
+        };
         let (has_lost_log, auth) = (logged.is_none() && last.is_some(), last.as_ref().map(|last| last.auth));
         let mut known = PriorKnowledge { plan, has_lost_log, last, auth };
         let Some((logged, join)) = logged.zip(join) else { return Ok(Some(known)) };

@@ -4,7 +4,8 @@
 //! process is detected by its connection reset rather than by a timeout.
 //!
 //! Both servers dial, because only one may know the other's address. While the files list the servers, the one with the lower
-//! ring position dials first, as earlier releases expect, and the other waits for `connect_timeout`.
+//! ring position redials first, and the other waits for `connect_timeout`. A starting server dials all members at once, so that
+//! it finds one that has taken over before it campaigns.
 
 pub(super) mod addresses;
 pub mod datagrams;
@@ -49,6 +50,13 @@ pub struct PeerAddress {
     pub addresses: Vec<SocketAddr>,
     /// Whether this server is the first to dial.
     pub dials: bool,
+}
+
+/// How far a dial has got.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum DialStage {
+    Connecting,
+    Handshake,
 }
 
 /// The links to all other servers.
@@ -159,11 +167,21 @@ impl Peers {
         }
     }
 
-    /// Dials every peer whose link this server is responsible for initiating.
+    /// Dials every peer.
     pub fn dial_all(&mut self, context: &mut LoopContext<'_>) {
         for id in self.ids.clone() {
-            self.dial_or_wait(id, context);
+            self.dial(id, context);
         }
+    }
+
+    /// Returns the furthest stage of the dials that are the first to their server and have no result yet.
+    pub(super) fn pending_first_dial(&self) -> Option<DialStage> {
+        let pending = self.peers.values().filter(|peer| !peer.has_failed()).filter_map(|peer| peer.pending);
+        let stage = |link: &PeerLink| match link.phase {
+            LinkState::Connecting(_) => DialStage::Connecting,
+            _ => DialStage::Handshake,
+        };
+        pending.filter_map(|id| self.links.get(&id)).map(stage).max()
     }
 
     /// Returns whether this server dials a peer whenever it has no link to it.

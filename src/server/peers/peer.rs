@@ -71,6 +71,10 @@ impl Peer {
         self.logged_errors.insert(reason.to_owned())
     }
 
+    pub fn has_failed(&self) -> bool {
+        self.failures > 0
+    }
+
     pub fn forget_failures(&mut self) {
         self.failures = 0;
         self.logged_errors.clear();

@@ -3,7 +3,7 @@
 
 use super::rules::{Outside, Rules};
 use crate::limits;
-use crate::model::{Fork, Severity, Standing, StandingReply, SuccessionStatus, Takeover};
+use crate::model::{Fork, Introduction, Severity, Standing, StandingReply, SuccessionStatus, Takeover, TakeoverRecord};
 use crate::node::succession::{OtherMember, Situation};
 use crate::storage::maintenance::offline::divergence::Divergence;
 use crate::types::{ClusterId, DirectoryId, LogIndex, ServerId, Term};
@@ -40,17 +40,10 @@ impl Outside for Model {
     fn ask(&mut self, addresses: &[String]) -> Vec<StandingReply> {
         let reply = |address: &String| {
             let to: usize = address.parse().unwrap();
-            let Machine { cluster, log, is_released, process, .. } = &self.machines[to];
-            match process.as_ref().filter(|_| self.reaches(self.at, to)) {
-                None => StandingReply::Unreachable,
-                Some(_) if *is_released => StandingReply::OlderRelease,
-                Some((_, status)) => {
-                    let (takeover, consent, last) =
-                        (status.takeover.clone(), status.consent, (Term(1), LogIndex(log.len() as u64)));
-                    let standing =
-                        Standing { server: id(to), cluster: *cluster, has_quorum: true, last, takeover, consent };
-                    StandingReply::Known(standing.into())
-                }
+            match &self.machines[to] {
+                _ if !self.reaches(self.at, to) => StandingReply::Unreachable,
+                Machine { is_released: true, .. } => StandingReply::OlderRelease,
+                _ => StandingReply::Known(self.standing(to).into()),
             }
         };
         let replies: Vec<_> = addresses.iter().map(reply).collect();
@@ -77,6 +70,12 @@ impl Model {
         from.process.is_some() && to.process.is_some() && from.side == to.side
     }
 
+    fn standing(&self, at: usize) -> Standing {
+        let Machine { cluster, log, takeover, process, .. } = self.machines[at].clone();
+        let (consent, last) = (process.and_then(|(_, status)| status.consent), (Term(1), LogIndex(log.len() as u64)));
+        Standing { server: id(at), cluster, has_quorum: self.accepts_writes(at), last, takeover, consent }
+    }
+
     /// Returns the servers of the same cluster that a server reaches, including itself.
     fn group(&self, at: usize) -> Vec<usize> {
         self.all()
@@ -90,9 +89,8 @@ impl Model {
 
     fn start(&mut self, at: usize) {
         let machine = &mut self.machines[at];
-        let rules = Rules::new(machine.takeover.clone(), machine.refused.clone());
-        let status = rules.initial_status();
-        machine.process = machine.retired_for.is_none().then_some((rules, status));
+        let rules = Rules::new(machine.refused.clone());
+        machine.process = machine.retired_for.is_none().then_some((rules, SuccessionStatus::default()));
     }
 
     fn post(&mut self, at: usize, delay_ms: u64) {
@@ -125,13 +123,15 @@ impl Model {
             OtherMember {
                 id: id(to),
                 address: to.to_string(),
-                votes_with: Some(DirectoryId(to as u64)),
+                directory: Some(DirectoryId(to as u64)),
                 is_linked,
                 has_other_cluster,
             }
         };
         let members = self.all().filter(|to| *to != at && own.cluster == FIRST).map(member).collect();
-        let situation = Situation { cluster: own.cluster, last: LogIndex(own.log.len() as u64), members };
+        let introduction = Introduction { standing: self.standing(at), address: at.to_string(), vacated_address: None };
+        let record = own.takeover.map(|takeover| TakeoverRecord { takeover, details: Default::default() });
+        let situation = Situation { introduction, record, members, introduced: Vec::new() };
         self.at = at;
         match rules.check(&situation, self) {
             Ok(status) => self.machines[at].process = Some((rules, status)),
@@ -214,4 +214,35 @@ fn two_clusters_that_reach_each_other_end_in_a_retirement_or_are_critical() {
         }
     }
     assert!(retirements > 500 && disputes > 500, "{retirements} and {disputes}");
+}
+
+#[test]
+fn a_successor_at_an_unlisted_address_counts_only_if_it_has_a_quorum_and_began_at_the_listed_one() {
+    let machines = vec![Machine { cluster: FIRST, ..Machine::default() }; 3];
+    let mut model = Model { machines, rng: Rng::new(0), at: 1, is_flaky: false };
+    model.take_over(0, false);
+    let successor = Standing { server: id(7), ..model.standing(0) };
+    model.machines[0].process = None;
+    model.start(1);
+    let mut retires = |vacated: Option<&str>, has_quorum, is_linked| {
+        let introduce = |standing, vacated_address| Introduction { standing, address: "7".into(), vacated_address };
+        let directory = Some(DirectoryId(0));
+        let situation = Situation {
+            introduction: introduce(model.standing(1), None),
+            record: None,
+            members: vec![OtherMember {
+                id: id(0),
+                address: "0".into(),
+                directory,
+                is_linked,
+                has_other_cluster: false,
+            }],
+            introduced: vec![introduce(Standing { has_quorum, ..successor.clone() }, vacated.map(Into::into))],
+        };
+        Rules::new(Vec::new()).check(&situation, &mut model).is_err()
+    };
+    assert!(retires(Some("0"), true, false));
+    assert!(!retires(Some("0"), false, false), "nothing else would accept writes");
+    assert!(!retires(Some("0"), true, true), "the real server still runs");
+    assert!(!retires(Some("drill"), true, false) && !retires(None, true, false), "a drill");
 }

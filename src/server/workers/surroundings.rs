@@ -1,17 +1,21 @@
-//! A thread that watches what a server depends on besides its peers: DNS, and the inodes of its data disk. It also looks up
+//! A thread that watches what a server depends on besides its peers: DNS, its address, and its data disk. It also looks up
 //! the names that are rarely needed, so that their addresses are known before DNS fails.
 
 use std::collections::BTreeSet;
 use std::io;
+use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, Sender, bounded};
 
 use crate::config::{Config, ServerConfig, is_loopback};
 use crate::limits;
-use crate::model::{Problem, Severity};
+use crate::model::{Problem, Severity, format_bytes};
+use crate::storage::log::data_directory::replacement::SET_ASIDE;
+use crate::storage::log::data_directory::sizes::unshared_bytes;
+use crate::storage::log::disk::{Disk, RealDisk};
 use crate::types::{ServerId, Span};
 use crate::util::address::split_port;
 use crate::util::dns::{self, AddressCache};
@@ -31,13 +35,14 @@ pub(in crate::server) struct SurroundingsWatcher {
 
 impl SurroundingsWatcher {
     pub fn spawn(
-        (config, me): (Arc<Config>, ServerId),
+        config: Arc<Config>,
+        own: ServerConfig,
         data: PathBuf,
         notify: impl Fn() + Send + 'static,
     ) -> io::Result<SurroundingsWatcher> {
         let (config, (sender, changes)) = (Arc::new(Mutex::new(config)), bounded(1));
         let current = Arc::downgrade(&config);
-        let run = move || watch(&current, me, &data, &sender, notify);
+        let run = move || watch(&current, &own, &data, &sender, notify);
         std::thread::Builder::new().name("surroundings".to_owned()).spawn(run)?;
         Ok(SurroundingsWatcher { config, changes })
     }
@@ -53,14 +58,17 @@ impl SurroundingsWatcher {
 
 fn watch(
     config: &Weak<Mutex<Arc<Config>>>,
-    me: ServerId,
+    own: &ServerConfig,
     data: &Path,
     changes: &Sender<Surroundings>,
     notify: impl Fn(),
 ) {
-    let mut reported = Surroundings::default();
+    let (me, mut reported, mut set_aside) = (own.id, Surroundings::default(), SetAsideSize::default());
     while let Some(config) = config.upgrade().map(|it| it.lock().unwrap_or_else(PoisonError::into_inner).clone()) {
-        let problems = dns_problems(dns::cache(), &config, me).into_iter().chain(inode_problem(data, me)).collect();
+        let mut problems = dns_problems(dns::cache(), &config, me);
+        problems.extend(address_problem(dns::cache(), &config, own));
+        problems.extend(inode_problem(data, me));
+        problems.extend(set_aside.problem(data, &config, me));
         let found = Surroundings { problems, shared_name: shared_name(dns::cache(), &config) };
         if found != reported && changes.try_send(found.clone()).is_ok() {
             for Problem { cause, remedy, .. } in found.problems.iter().filter(|it| !reported.problems.contains(it)) {
@@ -124,6 +132,62 @@ fn shared_name(cache: &Arc<AddressCache>, config: &Config) -> Option<String> {
     names.filter(|name| !hosts.is_empty() && !hosts.contains(name)).find(is_shared).map(str::to_string)
 }
 
+/// Compares this server's address in its file with the one in the log. Links and local commands hide a wrong one, because they
+/// also use the addresses in the files.
+fn address_problem(cache: &Arc<AddressCache>, config: &Config, file: &ServerConfig) -> Option<Problem> {
+    let (me, logged) = (file.id, config.server(file.id)?);
+    let addresses = |host: &str| match host.parse() {
+        Ok(address) => Some(vec![address]),
+        Err(_) if host.eq_ignore_ascii_case("localhost") => Some(vec![Ipv4Addr::LOCALHOST.into()]),
+        Err(_) => {
+            cache.prefetch(host, limits::DNS_PREFETCH_INTERVAL);
+            // A name whose first lookup has no result yet is not known to differ.
+            cache.recall(host).or_else(|| cache.failure(host).map(|_| Vec::new()))
+        }
+    };
+    let is_same_host = logged.host.eq_ignore_ascii_case(&file.host)
+        || addresses(&logged.host)
+            .zip(addresses(&file.host))
+            .is_none_or(|(one, other)| one.iter().any(|it| other.contains(it)));
+    if is_same_host && (logged.client_port, logged.peer_port) == (file.client_port, file.peer_port) {
+        return None;
+    }
+    let describe = |it: &ServerConfig| format!("{} (peer port {})", it.address(it.client_port), it.peer_port);
+    let cause = format!("the cluster advertises {me} at {}, but it runs at {}", describe(logged), describe(file));
+    let ServerConfig { host, client_port, peer_port, .. } = file;
+    let remedy = format!(
+        "correct the file of {me} and restart it, or run `syncnetctl member set-address {me} {host} --client-port \
+         {client_port} --peer-port {peer_port}`"
+    );
+    Some(Problem::new("address_differs", Severity::Warning, [me], cause, remedy))
+}
+
+/// When the data that was set aside was last measured, and how much deleting it would free.
+#[derive(Default)]
+struct SetAsideSize(Option<(Instant, u64)>);
+
+impl SetAsideSize {
+    /// Names that data if the disk is running out of space.
+    fn problem(&mut self, data: &Path, config: &Config, me: ServerId) -> Option<Problem> {
+        let path = Some(data.join(SET_ASIDE)).filter(|path| path.exists())?;
+        let space = RealDisk::new(data).space().ok()?;
+        let needed = limits::file_disk_reserve(space.all, config.log.segment_size) + config.files.size_max;
+        if space.free >= needed.min(space.all / limits::SET_ASIDE_FREE_DIVISOR) {
+            return None;
+        }
+        self.0.take_if(|(measured, _)| measured.elapsed() >= Duration::from_micros(limits::SET_ASIDE_INTERVAL.0));
+        let (_, bytes) = *self.0.get_or_insert_with(|| (Instant::now(), unshared_bytes(&path)));
+        let cause = format!(
+            "the disk of {me} is nearly full, and the data that it has set aside takes {}",
+            format_bytes(bytes)
+        );
+        let remedy =
+            format!("move {} to another disk, or delete it once you have what you need from it", path.display());
+        (bytes >= space.all / limits::SET_ASIDE_SHARE_DIVISOR)
+            .then(|| Problem::new("set_aside_large", Severity::Warning, [me], cause, remedy))
+    }
+}
+
 fn inode_problem(data: &Path, me: ServerId) -> Option<Problem> {
     let remedy = format!("delete unneeded files on that file system (see `df -i`), or {me} cannot restart");
     let cause = format!("the disk of {me} has few or no free inodes");
@@ -139,6 +203,25 @@ pub(in crate::server) fn is_low_on_inodes(path: &Path) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_name_and_its_address_are_the_same_host() {
+        let cache = AddressCache::new(|_| Err(io::Error::other("no name server")));
+        cache.remember("one", &[[192, 0, 2, 1].into()]);
+        let config = |host: &str, port: u16| {
+            let ports = format!("client_port = {port}\nheartbeat_port = 3\npeer_port = 4");
+            let server = format!("[[server]]\nid = 'a'\nring_position = 0\nhost = '{host}'\n{ports}\n");
+            crate::config::parse(&format!("[cluster]\nname = 'x'\nsecret_file = 's'\n{server}"), Path::new(""))
+                .unwrap()
+                .config
+        };
+        let differs =
+            |logged, file, port| address_problem(&cache, &config(logged, 1), &config(file, port).servers[0]).is_some();
+        assert!(
+            !differs("one", "192.0.2.1", 1) && !differs("192.0.2.1", "ONE", 1) && !differs("localhost", "127.0.0.1", 1)
+        );
+        assert!(differs("one", "192.0.2.2", 1) && differs("192.0.2.2", "one", 1) && differs("one", "192.0.2.1", 2));
+    }
 
     #[test]
     fn the_shared_name_is_the_one_with_the_addresses_of_several_servers() {

@@ -12,7 +12,7 @@ use crate::model::{BackupHead, BackupRequest, BackupResponse};
 use crate::protocol::wire::backup::decode_entries;
 use crate::protocol::wire::checkpoint::{CheckpointPart, Decoder, Parsed};
 use crate::storage::log::disk::{Disk, DiskFile};
-use crate::types::{FileId, LogIndex};
+use crate::types::{ClusterId, FileId, LogIndex};
 
 /// The result of a successful run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,6 +24,8 @@ pub(crate) struct Created {
     pub superseded: Option<LogIndex>,
     /// Whether the cluster may have another history than that generation.
     pub is_unconfirmed: bool,
+    /// Whether that generation is of the cluster from which this one has taken over.
+    pub follows_takeover: bool,
     /// Whether this run had to start at a base that leaves out messages which retention has not removed.
     pub lacks_history: bool,
     /// The number of entries that this run has added.
@@ -115,11 +117,7 @@ impl<D: Disk> Run<D> {
         // The listing has a head of its own, which is at least as recent.
         let (head, listing) = files::list(source)?.unwrap_or((head, Vec::new()));
         if self.position() > LogIndex(0) && head.cluster != self.draft.head.cluster {
-            return Err(CopyError::Backup(BackupError::Unusable(format!(
-                "this is a backup of cluster {:016x}, but the servers belong to cluster {:016x} (a restore creates a \
-                 new cluster); back up to a new directory",
-                self.draft.head.cluster.0, head.cluster.0
-            ))));
+            self.follow_takeover(source, head.cluster)?;
         }
         self.draft.head.cluster = head.cluster;
         if self.position().next() < first && self.position() < head.index {
@@ -144,6 +142,23 @@ impl<D: Disk> Run<D> {
         }
         self.files.copy(source, &listing, &mut |done, total| progress(done, total, "bytes of files"))?;
         Ok(self.commit(head, recorded)?)
+    }
+
+    /// Replaces the draft with an empty generation if the server's cluster has taken over from the backup's. Any other cluster
+    /// may be a drill or a mistake, and must not supersede the backup.
+    fn follow_takeover(&mut self, source: &mut impl Source, cluster: ClusterId) -> Result<(), CopyError> {
+        let former = self.draft.head.cluster;
+        match source.request_if_supported(BackupRequest::Standing).map_err(CopyError::Source)? {
+            Some(BackupResponse::Standing(standing)) if standing.takeover_from(former).is_some() => {
+                (self.draft, self.continues, self.chain, self.pack) = (Generation::default(), false, 0, None);
+                Ok(())
+            }
+            _ => Err(CopyError::Backup(BackupError::Unusable(format!(
+                "this is a backup of cluster {:016x}, but the servers belong to cluster {:016x} (a restore creates a \
+                 new cluster); back up to a new directory",
+                former.0, cluster.0
+            )))),
+        }
     }
 
     /// Replaces the draft with a new generation that starts at the server's checkpoint. A checkpoint after `latest` would
@@ -208,7 +223,8 @@ impl<D: Disk> Run<D> {
         let superseded = manifest.generations.last().map(Generation::last).filter(|_| !self.continues);
         // The chain checksum cannot be followed across the gap. But a history that has lost the end of the backup has also
         // lost the record of it.
-        let is_unconfirmed = superseded.is_some_and(|end| recorded < end);
+        let follows_takeover = manifest.generations.last().is_some_and(|last| last.head.cluster != head.cluster);
+        let is_unconfirmed = follows_takeover || superseded.is_some_and(|end| recorded < end);
         if let Some(last) = manifest.generations.last_mut() {
             last.is_unconfirmed = is_unconfirmed;
         }
@@ -224,6 +240,7 @@ impl<D: Disk> Run<D> {
             start,
             superseded,
             is_unconfirmed,
+            follows_takeover,
             lacks_history: !self.continues && start > head.trimmed,
             too_large: self.files.too_large.clone(),
             entries: head.index.0 - previous.as_ref().map_or(start, Generation::last).0,

@@ -3,18 +3,20 @@
 //! The entries are copied with their indexes and terms, so that replaying them gives the same state. Only the membership
 //! changes: the first one is replaced and has a new cluster id, which keeps the old servers out, and later ones become
 //! empty entries. The state machine skips both kinds. A final command ends the sessions and moves the ids.
-//! Further commands remove the files of which the source has no intact copy.
+//! Further commands remove the files of which the source has no intact copy. A takeover keeps those, because a former member may
+//! bring them back.
 
 mod error;
 mod files;
 mod ids;
+mod output;
 mod salvage;
 mod source;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use error::RestoreError;
-pub(crate) use files::{RemovedFile, RestoredFiles};
+pub(crate) use files::{AbsentFile, RestoredFiles};
 pub(crate) use source::SourceEnd;
 
 use std::borrow::Cow;
@@ -22,9 +24,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::backup::ReadableMessages;
+use super::log::data_directory::sizes::log_bytes;
 use super::log::data_directory::unfinished::UnfinishedDirectory;
 use super::log::disk::RealDisk;
-use super::log::disk::read_only::ReadOnlyDisk;
 use super::maintenance::import::{Import, ImportError};
 use super::maintenance::replay::Replay;
 use crate::chat::cluster::time_resets::{TimeResets, is_in_future};
@@ -32,12 +34,13 @@ use crate::chat::command::{AccountCommand, Actor, Change, Command, LeaderCommand
 use crate::chat::delivery::DeliveryCommand;
 use crate::chat::{LeaderFileCommand, State};
 use crate::config::{LogConfig, ServerConfig, Setting};
-use crate::consensus::members::{encode_membership, restored_membership};
+use crate::consensus::members::{decode_membership, encode_membership, restored_membership};
 use crate::consensus::message::{Entry, EntryKind, LogPosition};
 use crate::limits;
-use crate::model::AuthMode;
+use crate::model::{AuthMode, Membership};
 use crate::protocol::wire::{command, entry};
-use crate::types::{Blob, ClusterId, FeatureLevel, LogIndex};
+use crate::types::{Blob, ClusterId, DirectoryId, FeatureLevel, LogIndex};
+use output::Output;
 use salvage::Range;
 use source::Source;
 
@@ -56,6 +59,10 @@ pub(crate) struct Plan<'a> {
     pub skips_corrupt: bool,
     /// Whether the new cluster replaces the source's. The target is then inside the source, and delivery goes on.
     pub takes_over: bool,
+    /// If set, the oldest history is left out until the log takes about this many bytes.
+    pub log_bytes_max: Option<u64>,
+    /// Whether to read the source without writing anything. Its server may be running if it takes over.
+    pub is_dry_run: bool,
     /// The user and group id for the new files, if they are not for the calling user.
     pub owner: Option<(u32, u32)>,
     pub now_ms: u64,
@@ -84,6 +91,13 @@ pub(crate) struct Restored {
     pub accounts: usize,
     pub files: RestoredFiles,
     pub auth: AuthMode,
+    pub level: FeatureLevel,
+    /// Whether the operator had paused delivery in the source.
+    pub is_delivery_paused: bool,
+    /// Whether the operator has been paged about a health problem, and not yet been told of its end.
+    pub has_health_page: bool,
+    /// The source's last membership.
+    pub former_members: Option<Membership>,
     /// Where the source ends. Set if the plan has a time limit.
     pub end: Option<SourceEnd>,
     /// Whether the time limit has left out entries whose real time is unknown, because they are dated in the future.
@@ -102,22 +116,26 @@ pub(crate) fn restore(plan: &Plan<'_>, progress: &mut dyn FnMut(u64, u64, &str))
                     directory, or move the source away first";
         return Err(io::Error::other(text).into());
     }
-    let target = UnfinishedDirectory::create(&path)?;
-    let mut source = Source::open(plan.source, plan.skips_corrupt)?;
+    let target = (!plan.is_dry_run).then(|| UnfinishedDirectory::create(&path)).transpose()?;
+    let mut source = Source::open(plan)?;
     let end = plan.until_ms.map(|_| source.end());
     let resets = end.as_ref().map(|end| end.time_resets.clone()).unwrap_or_default();
     let cluster = ClusterId(getrandom::u64().map_err(io::Error::other)?.max(1));
-    let members = Blob::new(&encode_membership(&restored_membership(cluster, plan.server, target.id)));
+    let directory = target.as_ref().map_or(DirectoryId(0), |target| target.id);
+    let members = Blob::new(&encode_membership(&restored_membership(cluster, plan.server, directory)));
 
     source.select(plan.until_ms)?;
-    let range = if plan.skips_corrupt {
+    let mut range = if plan.skips_corrupt {
         salvage::readable_range(&mut source, plan.until_ms, &resets)?
     } else {
         Range::default()
     };
+    if let Some(bytes_max) = plan.log_bytes_max {
+        range.covered = range.covered.max(source.checkpoint_that_fits(log_bytes(plan.source), bytes_max)?);
+    }
     let mut base = source.base(range.covered)?;
     let base_members = base.as_mut().map(|(head, _)| std::mem::replace(&mut head.members.payload, members.clone()));
-    let mut import = Import::new(target.disk.clone(), target.id, plan.log, base)?;
+    let mut import = Output::new(target.as_ref(), plan.log, base)?;
     let (first, first_ms) = (import.last().index, resets.estimated_time(&import.state().clock()));
     if plan.until_ms.is_some_and(|until_ms| until_ms < first_ms) {
         return Err(RestoreError::TooEarly(first_ms));
@@ -128,9 +146,8 @@ pub(crate) fn restore(plan: &Plan<'_>, progress: &mut dyn FnMut(u64, u64, &str))
         copy(&source, &mut import, members, last, (plan.until_ms, &resets), &mut report)?.or(base_members);
 
     let state = import.state();
-    let disks = (&ReadOnlyDisk::new(plan.source), &target.disk);
     let mut report = |done, total| progress(done, total, "bytes of files");
-    let files = files::copy_files(state, disks, plan.log.segment_size, &mut report)?;
+    let files = files::restore_files(state, plan, target.as_ref().map(|target| &target.disk), &mut report)?;
     let restored = Restored {
         cluster,
         is_from_backup: matches!(source, Source::Backup { .. }),
@@ -145,11 +162,20 @@ pub(crate) fn restore(plan: &Plan<'_>, progress: &mut dyn FnMut(u64, u64, &str))
         files,
         // Going back in time must not open a cluster that was closed later.
         auth: end.iter().map(|end| end.auth).fold(state.auth(), AuthMode::max),
+        level: state.level(),
+        is_delivery_paused: state.env().is_delivery_paused(),
+        has_health_page: state
+            .alerts()
+            .health()
+            .all()
+            .any(|(_, it)| it.is_unreported || (it.is_open && it.informed.endpoint)),
+        former_members: former_members.as_deref().and_then(decode_membership),
         cuts_misdated: end.iter().any(|end| end.index > state.applied() && is_in_future(end.time_ms, plan.now_ms)),
         end,
         history_from_ms: (first > state.trimmed()).then_some(first_ms),
         problems: [source.into_problems(), range.problems].concat(),
     };
+    let (Output::Written(mut import), Some(target)) = (import, target) else { return Ok(restored) };
     import.end_history()?;
     append_final_commands(&mut import, plan, &restored)?;
     let log_end = import.finish()?;
@@ -183,7 +209,7 @@ fn resolve(path: &Path) -> io::Result<PathBuf> {
 /// one that it has replaced.
 fn copy(
     source: &Source,
-    import: &mut Import<RealDisk>,
+    import: &mut Output,
     members: Blob,
     last: LogIndex,
     (until_ms, resets): (Option<u64>, &TimeResets),
@@ -273,7 +299,8 @@ fn append_final_commands(import: &mut Import<RealDisk>, plan: &Plan<'_>, restore
         resumption.extend(rewinds.map(|command| Command::Server(ServerCommand::Delivery(command))));
     }
 
-    let removals = restored.files.removed.chunks(limits::FILES_PER_COMMAND_MAX).map(|removed| {
+    let removed = if plan.takes_over { &[][..] } else { &restored.files.absent };
+    let removals = removed.chunks(limits::FILES_PER_COMMAND_MAX).map(|removed| {
         let files = removed.iter().map(|file| file.id).collect();
         Command::Leader(LeaderCommand::Files(LeaderFileCommand::Remove { files }))
     });

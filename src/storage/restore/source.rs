@@ -3,6 +3,7 @@
 use std::fs::File;
 use std::path::Path;
 
+use super::Plan;
 use super::error::RestoreError;
 use crate::chat::cluster::time_resets::TimeResets;
 use crate::consensus::message::Entry;
@@ -48,10 +49,12 @@ pub(crate) struct SourceEnd {
 }
 
 impl Source {
-    pub fn open(path: &Path, skips_corrupt: bool) -> Result<Source, RestoreError> {
+    pub fn open(plan: &Plan<'_>) -> Result<Source, RestoreError> {
+        let Plan { source: path, skips_corrupt, .. } = *plan;
         std::fs::read_dir(path).map_err(|error| RestoreError::Source(error.to_string()))?;
         if !is_backup(path) {
-            let (offline, lock) = Source::lock_directory(path).map_err(RestoreError::Source)?;
+            let may_run = plan.is_dry_run && plan.takes_over;
+            let (offline, lock) = Source::open_directory(path, may_run).map_err(RestoreError::Source)?;
             let log = StoredLog::open_with(&offline, skips_corrupt).map_err(log_error)?;
             return Ok(Source::Directory { log: log.into(), _lock: lock });
         }
@@ -67,12 +70,12 @@ impl Source {
         }
     }
 
-    fn lock_directory(path: &Path) -> Result<(OfflineDirectory<ReadOnlyDisk>, Option<File>), String> {
+    fn open_directory(path: &Path, may_run: bool) -> Result<(OfflineDirectory<ReadOnlyDisk>, Option<File>), String> {
         let describe = |error| match error {
             DirError::Taken { .. } => "a server is using this data directory; stop it first".to_owned(),
             other => other.to_string(),
         };
-        let lock = lock_for_reading(path).map_err(describe)?;
+        let lock = if may_run { None } else { lock_for_reading(path).map_err(describe)? };
         check_finished(path).map_err(describe)?;
         let disk = ReadOnlyDisk::new(path);
         let identity = read_identity(&disk, path).map_err(describe)?.ok_or_else(|| {
@@ -136,6 +139,25 @@ impl Source {
             (Source::Directory { log, .. }, None) => log.oldest_base().map_err(log_error),
             (Source::Directory { log, .. }, Some(index)) => log.base_from(index).map_err(log_error),
         }
+    }
+
+    /// Returns the oldest checkpoint after which a log of `bytes` takes at most `bytes_max`, or else the newest. Returns `None`
+    /// if the whole log fits.
+    pub fn checkpoint_that_fits(&self, bytes: u64, bytes_max: u64) -> Result<Option<LogIndex>, RestoreError> {
+        let Source::Directory { log, .. } = self else { return Ok(None) };
+        if bytes <= bytes_max {
+            return Ok(None);
+        }
+        let payload_after =
+            |index| self.entries_after(index).try_fold(0, |sum, it| it.map(|it| sum + it.payload.len() as u128));
+        let (total, checkpoints) = (payload_after(log.base().index)?, log.digests());
+        for (index, _) in &checkpoints {
+            // The indexes grow with the payload.
+            if payload_after(*index)? * u128::from(bytes) <= total * u128::from(bytes_max) {
+                return Ok(Some(*index));
+            }
+        }
+        Ok(checkpoints.last().map(|(index, _)| *index))
     }
 
     /// Returns the entries after a base that ends with the entry `index`.

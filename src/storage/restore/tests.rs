@@ -144,6 +144,8 @@ impl Survivor {
             until_ms,
             revokes_credentials: false,
             takes_over: false,
+            log_bytes_max: None,
+            is_dry_run: false,
             skips_corrupt: self.skips_corrupt,
             owner: None,
             now_ms: NOW_MS,

@@ -98,7 +98,7 @@ impl AddressCache {
     /// Adds the addresses that are stored in a directory.
     pub fn read_from(&self, directory: &Path) {
         let stored = Remembered::read(&directory.join(FILE));
-        self.state().remembered.merge(&stored);
+        self.state().remembered.merge(&stored, unix_time());
     }
 
     /// Stores the addresses in a directory, now if it lacks some, and whenever they change.
@@ -233,7 +233,7 @@ impl AddressCache {
         // Other programs of the same user share the file.
         let stored = Remembered::read(&path);
         let mut state = self.state();
-        state.remembered.merge(&stored);
+        state.remembered.merge(&stored, unix_time());
         let table = state.remembered.clone();
         drop(state);
         if let Some(error) = (table != stored).then(|| table.write(&path, creates_directory).err()).flatten() {

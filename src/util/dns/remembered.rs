@@ -43,10 +43,11 @@ impl Remembered {
         true
     }
 
-    /// Adds the names that are missing here, or newer in `other`.
-    pub fn merge(&mut self, other: &Remembered) {
+    /// Adds the names that are missing here, or newer in `other`. A time after `now` comes from a wrong clock, and is the oldest.
+    pub fn merge(&mut self, other: &Remembered, now: u64) {
+        let rank = |time: u64| (time <= now, time);
         for (host, (time, addresses)) in &other.0 {
-            if self.get(host).is_none_or(|(_, known)| known < *time) {
+            if self.get(host).is_none_or(|(_, known)| rank(known) < rank(*time)) {
                 self.insert(host, addresses, *time);
             }
         }
@@ -121,6 +122,15 @@ mod tests {
             assert_eq!(Remembered::parse(&text), table, "seed {seed}");
             let cut = Remembered::parse(&text[..rng.below(text.len() as u64 + 1) as usize]);
             assert!(cut.0.keys().all(|host| cut.get(host) == table.get(host)), "seed {seed}");
+        }
+    }
+
+    #[test]
+    fn an_address_from_when_the_clock_was_ahead_is_replaced() {
+        let (ahead, current) = (Remembered::parse("a 900000 10.0.0.1\n"), Remembered::parse("a 100 10.0.0.2\n"));
+        for (mut own, other) in [(ahead.clone(), &current), (current.clone(), &ahead)] {
+            own.merge(other, 100);
+            assert_eq!(own, current);
         }
     }
 

@@ -58,18 +58,27 @@ export function reload_for_new_servers(link, has_unsaved_input) {
   for (const type of ["keydown", "pointerdown", "input", "wheel"]) {
     addEventListener(type, () => (used_at = performance.now()), { capture: true, passive: true });
   }
+  let cached_list = "";
   /** @returns {Promise<void>} */
   const check = async () => {
     // An address becomes part of a header and of the document.
-    const servers = link.servers.filter(({ address }) => /^[\w.:[\]-]+$/.test(address));
+    const servers = [...link.servers, ...link.former_servers].filter(({ address }) => /^[\w.:[\]-]+$/.test(address));
     const urls = socket_urls(servers);
-    if (servers.every(({ address }, index) => allowed.includes(address) || urls[index] === OWN_SOCKET)) return;
+    const blocked = servers.filter(({ address }, index) => !allowed.includes(address) && urls[index] !== OWN_SOCKET);
+    if (!blocked.length) return;
     const addresses = servers.map(({ address }) => address);
+    const is_cut_off = !link.is_up && link.tried >= link.urls.length;
+    // No server lists a former one in its document. Only the cached copy can, which is used once that server is gone.
+    if (blocked.every((server) => link.former_servers.includes(server))) {
+      if (cached_list !== addresses.join() && (await update_cached_document(addresses).catch(() => false))) {
+        cached_list = addresses.join();
+      }
+      if (!is_cut_off || !cached_list) return;
+    }
     const [list, count] = here.get("reloads", []);
     const reloads = list === addresses.join() ? count : 0;
     if (reloads >= RELOADS_MAX || performance.now() < reloads * RELOAD_DELAY_MS) return;
     if (!(await update_cached_document(addresses).catch(() => false)) && !(await is_served())) return;
-    const is_cut_off = !link.is_up && link.tried >= link.urls.length;
     if (has_unsaved_input() || (!is_cut_off && performance.now() - used_at < IDLE_MS)) return;
     here.set("reloads", [addresses.join(), reloads + 1]);
     has_started_reload = true;

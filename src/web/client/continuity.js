@@ -97,6 +97,7 @@ export class Continuity {
     }
     // This also corrects the list in the welcome of a server that lags behind.
     if (this.#members.length) this.#chat.set_members(this.#members);
+    if (servers.length && !this.#is_survivor) this.#chat.link.on_cluster_id(cluster_id !== this.#known.id);
     return true;
   }
 

@@ -16,6 +16,11 @@ const CONNECT_ROUND_TRIPS = 5;
 const ALONE = 2000;
 const ALONE_MAX = 60_000;
 const DOCUMENT_SERVERS = setting("http-addresses").split(",").filter(Boolean).map((address) => ({ address }));
+/** With this many servers in the list, one outlasts any failure, and tells of the others. */
+const TOLERANT_SERVERS_MIN = 3;
+
+/** @type {(servers: {id: string, address: string}[], others: {address: string}[]) => {id: string, address: string}[]} */
+const without = (servers, others) => servers.filter(({ address }) => !others.some((other) => other.address === address));
 
 /** Returns whole milliseconds, which serve as the id of a ping. */
 const clock = () => Math.floor(performance.now());
@@ -27,6 +32,10 @@ export class Link {
     this.told = told;
     /** @type {{id: string, address: string}[]} */
     this.servers = always.get("servers", []);
+    /** The servers that a takeover or a restore has dropped. They may rejoin while no tab is open. @type {{id: string, address: string}[]} */
+    this.former_servers = always.get("former_servers", []);
+    /** The servers that have left the list since the cluster's id was last confirmed. @type {{id: string, address: string}[]} */
+    this.dropped = [];
     /** The role of each member, including those without an HTTP port. Empty until a server has said. @type {Map<string, string>} */
     this.roles = new Map();
     /** The index of the current URL in `urls`. */
@@ -55,7 +64,7 @@ export class Link {
     // A closed cluster lists its servers only after a login, which has to survive a failure too. A tab that was
     // never welcomed may be behind a misconfigured proxy, and then every other server rejects its origin.
     const fallback = here.get("was_welcomed", false) ? DOCUMENT_SERVERS : [];
-    const all = socket_urls(this.servers.length ? this.servers : fallback);
+    const all = socket_urls(this.servers.length ? [...this.servers, ...this.former_servers] : fallback);
     const own = all.indexOf(OWN_SOCKET);
     return [OWN_SOCKET, ...all.filter((_, index) => index !== own)];
   }
@@ -121,10 +130,27 @@ export class Link {
 
   /** @param {{id: string, address: string}[]} servers */
   set_servers(servers) {
+    this.dropped = without([...without(this.dropped, this.servers), ...this.servers], servers);
+    this.#set_lists(servers, this.former_servers);
+  }
+
+  /**
+   * Decides about the dropped servers. The address of one that was removed may be given to another cluster.
+   * @param {boolean} has_new_id Whether the cluster has another id than before.
+   */
+  on_cluster_id(has_new_id) {
+    const kept = has_new_id ? without(this.dropped, this.former_servers) : [];
+    this.dropped = [];
+    this.#set_lists(this.servers, [...kept, ...this.former_servers]);
+  }
+
+  /** @param {{id: string, address: string}[]} servers @param {{id: string, address: string}[]} former */
+  #set_lists(servers, former) {
     const current = this.urls[this.index];
-    this.servers = servers;
+    [this.servers, this.former_servers] = [servers, servers.length < TOLERANT_SERVERS_MIN ? without(former, servers) : []];
     if (this.urls[this.index] !== current) this.index = Math.max(0, this.urls.indexOf(current));
     always.set("servers", servers);
+    always.set("former_servers", this.former_servers);
   }
 
   /** Returns the ids of the servers that count toward the quorum. */

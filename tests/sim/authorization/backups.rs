@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use syncnet::consensus::chain::chain;
 use syncnet::consensus::message::Entry;
-use syncnet::model::{BackupRequest, BackupResponse};
+use syncnet::internals::{BackupResult, backup_report, host_of_backup};
+use syncnet::model::{BackupRequest, BackupResponse, Request};
 use syncnet::protocol::wire::backup::decode_entries;
 use syncnet::types::LogIndex;
 use syncnet::util::rng::Rng;
@@ -13,12 +14,17 @@ use super::model::Credential;
 use super::reads::Read;
 use super::requests::Sender;
 
+/// A request id of its own, so that a response identifies a report.
+pub const REPORT_ID: u64 = 200_005;
+
 #[derive(Default)]
 pub struct Backups {
     /// The chain checksum and the state digest at each committed entry.
     log: BTreeMap<LogIndex, (u32, u64)>,
     /// The backups that clients with the secret have reported.
     reported: BTreeSet<LogIndex>,
+    /// The hosts for which they have reported the result of a scheduled backup.
+    hosts: BTreeSet<String>,
 }
 
 impl Backups {
@@ -44,6 +50,20 @@ impl Backups {
                 BackupRequest::Record { index }
             }
         }
+    }
+
+    /// Returns the report of a scheduled backup. The host's name shows whether the sender may report.
+    pub fn report(&mut self, rng: &mut Rng, sender: &Sender) -> Request {
+        let has_secret = sender.credentials.contains(&Credential::SecretProof);
+        let host = format!("{}{}", if has_secret { "host" } else { "intruder" }, rng.below(12));
+        let report = backup_report(&host, rng.chance(60).then_some("the disk is full")).into();
+        self.hosts.extend(has_secret.then_some(host));
+        Request::Report { id: REPORT_ID, report }
+    }
+
+    pub fn check_result(&self, result: &BackupResult) -> Result<&'static str, String> {
+        ensure!(self.hosts.contains(host_of_backup(result)), "no client with the secret has reported this result");
+        Ok("backup results recorded")
     }
 
     pub fn check_record(&self, index: LogIndex) -> Result<&'static str, String> {

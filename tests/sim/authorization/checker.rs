@@ -207,6 +207,7 @@ impl Checker {
                 Ok("other commands")
             }
             (Command::Server(ServerCommand::BackedUp { index }), _, None) => self.backups.check_record(*index),
+            (Command::Server(ServerCommand::BackupResult(result)), _, None) => self.backups.check_result(result),
             (Command::Server(ServerCommand::Files(ServerFileCommand::Stored { copies, .. })), _, None) => {
                 self.files.contents.extend(copies.iter().cloned());
                 Ok("other commands")

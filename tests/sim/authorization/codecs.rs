@@ -11,6 +11,7 @@ use syncnet::protocol::native::{VERSIONS, decode_response};
 use syncnet::protocol::wire::frame::{Split, split};
 use syncnet::types::{ClientSeq, Lamport, RoomId, SessionId};
 
+use super::backups::REPORT_ID;
 use super::denials::is_denial;
 use super::file_workload::FIRST_FILE_REQUEST;
 use super::files::FileDisclosure;
@@ -131,6 +132,9 @@ fn native_response(response: Response) -> Decoded {
         }
         Response::Refused { id, code, text } if id >= FIRST_FILE_REQUEST => {
             (id, vec![Disclosure::File(FileDisclosure::Rejected { code: code.name().to_string(), text })])
+        }
+        Response::Done { id: REPORT_ID } => {
+            (REPORT_ID, vec![Disclosure::Membership(MemberResponse::Result(REPORT_ID))])
         }
         Response::Members { id, .. } => (id, vec![Disclosure::Membership(MemberResponse::List)]),
         Response::MembersChanged { id, .. } => (id, vec![Disclosure::Membership(MemberResponse::Result(id))]),

@@ -7,6 +7,7 @@ use syncnet::model::{AuthMode, MemberAddress, MemberChange, Request};
 use syncnet::types::{DirectoryId, LogIndex, ServerId};
 use syncnet::util::rng::Rng;
 
+use super::backups::REPORT_ID;
 use super::checker::Checker;
 use super::model::{Credential, Permission};
 use super::reads::Read;
@@ -28,12 +29,13 @@ pub enum MemberResponse {
 pub fn request(rng: &mut Rng, member: &ServerConfig) -> (u64, Request) {
     let (server, ring, address) = (member.id, member.ring, MemberAddress::of(member));
     let unknown = ServerId::new("unknown").expect("an id");
-    let (id, change) = match rng.below(6) {
+    let (id, change) = match rng.below(7) {
         0 => return (LIST_ID, Request::Members { id: LIST_ID }),
         1 => (CHANGE_ID, MemberChange::Remove(vec![unknown])),
         2 => (CHANGE_ID, MemberChange::Promote(vec![server])),
         3 => (CHANGE_ID, MemberChange::Replace { old: server, new: server }),
         4 => (CHANGE_ID, MemberChange::SetAddress { id: server, address }),
+        5 => (CHANGE_ID, MemberChange::AbandonFiles(Vec::new())),
         // The leader rejects this, because the ring position is taken.
         _ => (JOIN_ID, MemberChange::Join { id: unknown, ring, directory: DirectoryId(0), address, is_replica: false }),
     };
@@ -56,6 +58,9 @@ pub fn check(checker: &Checker, response: MemberResponse, read: &Read) -> Result
             }),
         ),
         MemberResponse::Result(JOIN_ID) => ("joins permitted", credentials().any(|it| it == Credential::SecretProof)),
+        MemberResponse::Result(REPORT_ID) => {
+            ("reports permitted", credentials().any(|it| it == Credential::SecretProof))
+        }
         MemberResponse::Result(id) => (
             if id == ENDPOINT_TEST_ID { "endpoint tests permitted" } else { "member changes permitted" },
             models.any(|model| credentials().any(|it| model.permits(it, Permission::Administer, context))),

@@ -217,6 +217,10 @@ impl Workload<'_> {
         if self.rng.chance(if is_operator { 40 } else { 3 }) {
             let (id, request) = (self.pick(REQUEST_IDS), self.checker.backups.request(self.rng, &self.client.sender));
             self.client.query(id, Request::Backup { id, request }, &mut self.checker.requests);
+            if self.rng.chance(30) {
+                let report = self.checker.backups.report(self.rng, &self.client.sender);
+                self.client.query(super::backups::REPORT_ID, report, &mut self.checker.requests);
+            }
         }
     }
 

@@ -5,15 +5,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use syncnet::model::Membership;
 use syncnet::storage::files::FileReport;
 use syncnet::storage::log::disk::Disk;
 use syncnet::storage::log::disk::simulated::SimDisk;
-use syncnet::types::{DirectoryId, FileId};
+use syncnet::types::{DirectoryId, FileId, LogIndex};
 
 use super::PIECE;
 use crate::sim::plan::{server_id, server_index};
 use crate::sim::server::Server;
-use crate::sim::tolerances::{Tolerance, tolerate};
 use crate::sim::world::World;
 
 const HASH_BYTES: usize = 32;
@@ -31,8 +31,8 @@ pub struct Copies {
     pub damaged: BTreeSet<(FileId, DirectoryId)>,
     /// The files of which any copy was ever damaged.
     pub ever_damaged: BTreeSet<FileId>,
-    /// The files whose voters changed while their intact copies were unknown or out of reach. They may be lost.
-    pub forfeited: BTreeSet<FileId>,
+    /// The memberships that leaders have proposed, with their indexes.
+    proposed: Vec<(LogIndex, Membership)>,
 }
 
 pub fn path(file: FileId) -> String {
@@ -127,38 +127,31 @@ impl World {
         }
         for (file, when) in due {
             self.check_majority(file, when);
-            if self.image(file).is_some() && !self.is_recoverable(file, &self.reliable_disks(None)) {
-                self.forfeit_if_exposed(file);
+            if self.image(file).is_some() && !self.is_recoverable(file, &self.voters_disks()) {
+                self.fail(format!("the voters have no intact copy of file {file} {when}"));
             }
         }
     }
 
-    /// Forfeits the files that a leader's membership change need not wait for, because faults have destroyed a copy and
-    /// cut off the others.
-    pub fn forfeit_unreachable_files(&mut self, leader: usize) {
-        let Some(node) = self.servers[leader].node() else { return };
-        let is_linked = |server: &Server| server.at == leader || self.net.end(leader, server.at).open.is_some();
-        let is_reachable = |directory: &DirectoryId| self.server_with(*directory).is_some_and(is_linked);
-        let unreachable = node.state().file_holders().filter(|(_, holders)| !holders.iter().any(is_reachable));
-        let files = unreachable.map(|(file, _)| file).filter(|file| node.state().is_file_durable(*file));
-        for file in files.collect::<Vec<_>>() {
-            self.forfeit_if_exposed(file);
-        }
+    pub fn record_proposed_voters(&mut self, index: LogIndex, membership: &Membership) {
+        self.files.copies.proposed.push((index, membership.clone()));
     }
 
-    /// Stops checking a file if a fault has destroyed one of its copies, or may still do so.
-    fn forfeit_if_exposed(&mut self, file: FileId) {
-        let copies = &mut self.files.copies;
-        let is_exposed = copies.ever_damaged.contains(&file) || self.servers.iter().any(|server| server.corrupted);
-        if is_exposed && copies.forfeited.insert(file) {
-            tolerate(Tolerance::LostFile);
-        }
+    fn voters_disks(&self) -> Vec<SimDisk> {
+        let voters = self.oracle.members.current().into_iter().flat_map(|members| members.voters());
+        voters.filter_map(|voter| Some(self.server_with(voter.directory)?.disk.disk.clone())).collect()
+    }
+
+    /// Returns the committed membership, and those that may be committed next.
+    pub(super) fn possible_memberships(&self) -> impl Iterator<Item = &Membership> {
+        let proposed =
+            self.files.copies.proposed.iter().filter(|(index, _)| *index > self.oracle.members.current_index());
+        self.oracle.members.current().into_iter().chain(proposed.map(|(_, membership)| membership))
     }
 
     /// Returns the disks of the voters, except those that may be quarantined because their log is corrupt.
-    pub(super) fn reliable_disks(&self, except: Option<usize>) -> Vec<SimDisk> {
-        let voters = self.oracle.members.current().into_iter().flat_map(|members| members.voters());
-        let servers = voters.filter_map(|voter| self.server_with(voter.directory));
+    pub(super) fn reliable_disks(&self, members: &Membership, except: Option<usize>) -> Vec<SimDisk> {
+        let servers = members.voters().filter_map(|voter| self.server_with(voter.directory));
         servers.filter(|it| !it.corrupted && Some(it.at) != except).map(|server| server.disk.disk.clone()).collect()
     }
 
@@ -177,16 +170,18 @@ impl World {
         };
         let holders: Vec<_> = members.voters().filter(|voter| holds(voter.directory)).map(|voter| voter.id).collect();
         let voters = members.voters().count();
-        if 2 * holders.len() <= voters && !copies.forfeited.contains(&file) {
+        if 2 * holders.len() <= voters {
             self.fail(format!("file {file} lacks a majority {when}: of {voters} voters, only {holders:?} have it"));
         }
     }
 
     /// Returns whether every file that any voter has could be recovered without this server's disk.
     pub fn files_survive_loss_of(&self, at: usize) -> bool {
-        let (others, all) = (self.reliable_disks(Some(at)), self.reliable_disks(None));
-        let is_needed = |file| self.is_recoverable(file, &all) && !self.is_recoverable(file, &others);
-        !self.oracle.files.files.iter().any(|(id, file)| file.is_durable && is_needed(*id))
+        self.possible_memberships().all(|members| {
+            let (others, all) = (self.reliable_disks(members, Some(at)), self.reliable_disks(members, None));
+            let is_needed = |file| self.is_recoverable(file, &all) && !self.is_recoverable(file, &others);
+            !self.oracle.files.files.iter().any(|(id, file)| file.is_durable && is_needed(*id))
+        })
     }
 
     pub(super) fn servers_with_damaged_copies(&self) -> Vec<usize> {
@@ -199,22 +194,17 @@ impl World {
     /// Returns how the members' disks or the holders in the table differ from the model.
     pub(super) fn copy_blocker(&self, allows_damage: bool) -> Option<String> {
         let (members, copies) = (&self.oracle.members.current()?.members, &self.files.copies);
-        let is_checked = |file: &FileId| !copies.forfeited.contains(file);
         let listed = || self.oracle.files.files.keys().copied();
         for server in members.iter().map(|member| &self.servers[server_index(member.id)]) {
             for name in server.disk.list("files").unwrap_or_default() {
-                let is_own = |file: FileId| match name.split_once('.') {
-                    Some((stem, _)) => !is_checked(&file) && stem == file.to_string(),
-                    None => name == file.to_string(),
-                };
-                if !listed().any(is_own) {
+                if !listed().any(|file| name == file.to_string()) {
                     return Some(format!("{} has the leftover files/{name}", server.id));
                 }
             }
             let is_undetected = |file: FileId| {
                 copies.damaged.contains(&(file, server.directory)) && server.disk.disk.size_of(&path(file)).is_some()
             };
-            let mut needed = listed().filter(is_checked).filter(|file| !(allows_damage && is_undetected(*file)));
+            let mut needed = listed().filter(|file| !(allows_damage && is_undetected(*file)));
             if let Some(file) = needed.find(|file| !self.has_intact_copy(server, *file)) {
                 return Some(format!("{} has no intact copy of file {file}", server.id));
             }
@@ -223,7 +213,7 @@ impl World {
         let is_wrong = |holders: &[DirectoryId]| {
             holders.len() != expected.len() || !expected.iter().all(|it| holders.contains(it))
         };
-        let (file, holders) = self.oracle.model().file_holders().find(|(file, it)| is_checked(file) && is_wrong(it))?;
+        let (file, holders) = self.oracle.model().file_holders().find(|(_, it)| is_wrong(it))?;
         Some(format!("the holders of file {file} are {holders:?} instead of {expected:?}"))
     }
 }

@@ -66,7 +66,7 @@ impl World {
     pub(super) fn download_all_files(&mut self) {
         let is_public = |room| self.oracle.known_rooms.values().any(|known| *known == room);
         let files = self.oracle.files.files.iter().filter(|(_, file)| is_public(file.room)).map(|(id, _)| *id);
-        for file in files.filter(|file| !self.files.copies.forfeited.contains(file)).collect::<Vec<_>>() {
+        for file in files.collect::<Vec<_>>() {
             self.start_direct_download(0, file, true);
         }
     }

@@ -58,6 +58,10 @@ impl World {
 
     /// Damages a few copies on one server, and the copies of one large file on as many servers as it survives.
     fn damage_copies(&mut self, at: usize, rng: &mut Rng) {
+        // A copy that has just been verified for a change of voters may be the last one, once that change is made.
+        if self.servers.iter().filter_map(|server| server.node()).any(|node| node.is_verifying_files()) {
+            return;
+        }
         let durable = self.oracle.files.files.iter().filter(|(_, file)| file.is_durable);
         let mut files: Vec<FileId> = durable.map(|(id, _)| *id).collect();
         rng.shuffle(&mut files);
@@ -91,13 +95,16 @@ impl World {
             8 => Damage::Truncation,
             _ => Damage::Deletion,
         };
-        let mut remaining = self.reliable_disks(Some(at));
-        if !self.is_recoverable(file, &remaining) && self.reliable_disks(None).len() > remaining.len() {
-            let damaged = server.disk.disk.copy();
-            damage.apply(&damaged, &name, offset);
-            remaining.push(damaged);
-        }
-        if self.is_recoverable(file, &remaining) {
+        let survives = |members| {
+            let mut remaining = self.reliable_disks(members, Some(at));
+            if !self.is_recoverable(file, &remaining) && self.reliable_disks(members, None).len() > remaining.len() {
+                let damaged = server.disk.disk.copy();
+                damage.apply(&damaged, &name, offset);
+                remaining.push(damaged);
+            }
+            self.is_recoverable(file, &remaining)
+        };
+        if self.possible_memberships().all(survives) {
             self.log_trace(|| format!("{damage:?} at byte {offset} of {name} on {}", server_id(at)));
             self.coverage.increment(damage.apply(&server.disk.disk, &name, offset));
             self.files.copies.damaged.insert((file, server.directory));

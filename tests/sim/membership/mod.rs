@@ -95,7 +95,7 @@ impl World {
         let proposed = decode_membership(payload).ok_or(format!("cannot decode membership entry {index}"))?;
         self.quorums.check_proposal(at, (*index, &proposed), cluster, &mut self.coverage)?;
         self.coverage.increment("membership changes proposed");
-        self.forfeit_unreachable_files(at);
+        self.record_proposed_voters(*index, &proposed);
         self.aim_fault_at_proposal(at, &proposed);
         Ok(())
     }

@@ -11,8 +11,8 @@ use super::query::survey;
 use crate::cli::args::member::{MemberCommand, RequestedChange};
 pub use crate::client::members::JoinError as MemberError;
 use crate::limits;
-use crate::model::{ChangeError, MemberChange, MemberList, MemberRole, Request, Response, Role};
-use crate::types::{FeatureLevel, ServerId, Span};
+use crate::model::{ChangeError, MemberChange, MemberList, MemberRole, Problem, Request, Response, Role, Severity};
+use crate::types::{FeatureLevel, FileId, ServerId, Span};
 
 /// Runs a command, and returns its output. While it waits, it passes lines of text to `progress`.
 ///
@@ -27,20 +27,21 @@ pub fn run(
 ) -> Result<String, MemberError> {
     let mut cluster = ClusterAccess { addresses: servers.to_vec(), endpoints: VecDeque::new(), timeout, client };
     let before = cluster.first_list()?;
+    let health = cluster.health(&before);
     let Some(change) = &command.change else {
-        let health = cluster.health(&before);
         return Ok(if command.json { output::json(&before, &health, None) } else { output::table(&before, &health) });
     };
     change.check_ids(&before)?;
-    let after = cluster.complete(change, progress)?;
+    let dismissed: Vec<_> = change.ids().1.iter().copied().filter(|id| health.awaited.contains(id)).collect();
+    let abandoned_files = if command.accepts_file_loss { cluster.abandon_files(progress)? } else { Vec::new() };
+    let after = cluster.repeat(|cluster| cluster.attempt(change), progress)?;
     if let RequestedChange::SetAddress(id, _) = change
         && let Some(warning) = address::warning(*id, &after, timeout)
     {
         progress(&warning);
     }
-    let is_changed = !change.is_complete(&before);
     let health = cluster.health(&after);
-    // A removal waits for the files of a running server, but cannot for those of a stopped one.
+    // The leader of an earlier release does not wait for the files of a stopped server.
     let is_needed = |id: &ServerId| health.may_lack_files && before.state(*id).is_none_or(|state| state.lag.is_none());
     let needed: Vec<ServerId> = change.ids().1.iter().copied().filter(is_needed).collect();
     for id in &needed {
@@ -48,10 +49,12 @@ pub fn run(
             "warning: if `syncnetctl status` names lost files, copy them from {id}; see docs/recovery.md"
         ));
     }
+    let is_changed = !change.is_complete(&before) || !dismissed.is_empty();
+    let outcome = output::Outcome { is_changed, needed, dismissed, abandoned_files };
     Ok(if command.json {
-        output::json(&after, &health, Some(is_changed))
+        output::json(&after, &health, Some(&outcome))
     } else {
-        output::result(change, &after, &health, is_changed, &needed)
+        output::result(change, &after, &health, &outcome)
     })
 }
 
@@ -133,15 +136,43 @@ impl ClusterAccess<'_> {
         }
     }
 
-    fn complete(
+    /// Has the leader remove the files that no connected server has. Each is listed before it is given up.
+    fn abandon_files(&mut self, progress: &mut dyn FnMut(&str)) -> Result<Vec<FileId>, MemberError> {
+        let (mut all, mut page) = (Vec::new(), Vec::new());
+        loop {
+            let mut next = Vec::new();
+            let attempt = |cluster: &mut Self| {
+                let list = cluster.list()?;
+                Ok(match cluster.request_change(&list, MemberChange::AbandonFiles(page.clone()))? {
+                    Ok(list) => Attempt::Complete(list),
+                    Err(ChangeError::MissingFiles(files)) => {
+                        next = files;
+                        Attempt::Complete(list)
+                    }
+                    Err(error) => cluster.failed_attempt(error)?,
+                })
+            };
+            self.repeat(attempt, progress)?;
+            if next.is_empty() {
+                return Ok(all);
+            }
+            let ids = Vec::from_iter(next.iter().map(FileId::to_string)).join(", ");
+            progress(&format!("warning: giving up the files that no connected server has, with the IDs {ids}"));
+            all.extend(&next);
+            page = next;
+        }
+    }
+
+    /// Repeats an attempt until it is complete, or has been blocked for too long.
+    fn repeat(
         &mut self,
-        change: &RequestedChange,
+        mut attempt: impl FnMut(&mut Self) -> Result<Attempt, MemberError>,
         progress: &mut dyn FnMut(&str),
     ) -> Result<Box<MemberList>, MemberError> {
         let duration = |span: Span| Duration::from_micros(span.0);
         let (mut progressed_at, mut reported_at, mut reported) = (Instant::now(), Instant::now(), String::new());
         loop {
-            let state = match self.attempt(change) {
+            let state = match attempt(self) {
                 Ok(Attempt::Complete(list)) => return Ok(list),
                 Ok(Attempt::InProgress(state)) => {
                     progressed_at = Instant::now();
@@ -166,12 +197,7 @@ impl ClusterAccess<'_> {
     /// Requests the change even if the server's list already shows it, because only the leader's response is current.
     fn attempt(&mut self, change: &RequestedChange) -> Result<Attempt, MemberError> {
         let list = self.list()?;
-        let request =
-            Request::ChangeMembers { id: REQUEST_ID, base: list.index, change: change.to_change(&list)?.into() };
-        let result = self.request(&request, |response| match response {
-            Response::MembersChanged { id: REQUEST_ID, result } => Some(result),
-            _ => None,
-        })?;
+        let result = self.request_change(&list, change.to_change(&list)?)?;
         let lag = |id| list.state(id).and_then(|state| state.lag);
         Ok(match result {
             Ok(list) if change.is_complete(&list) => Attempt::Complete(list),
@@ -180,18 +206,40 @@ impl ClusterAccess<'_> {
                 Some(lag) => Attempt::InProgress(format!("{id} is catching up: {}", output::entries_behind(lag))),
                 None => Attempt::Blocked(MemberError::Rejected(error.to_string())),
             },
-            Err(error @ ChangeError::CopyingFiles(_)) => Attempt::InProgress(error.to_string()),
+            Err(error @ ChangeError::CopyingFiles(_)) => Attempt::InProgress(match self.health(&list).waiting_change {
+                Some(Problem { severity: Severity::Note, cause, .. }) => cause,
+                Some(Problem { cause, remedy, .. }) => format!("{cause}: {remedy}"),
+                None => error.to_string(),
+            }),
             // A server that has just joined needs a moment to connect.
             Err(ChangeError::Rejected(reason)) if change.candidates(&list).any(|id| lag(id).is_none()) => {
                 Attempt::Blocked(MemberError::Rejected(reason))
             }
-            Err(ChangeError::Rejected(reason)) => return Err(MemberError::Rejected(reason)),
-            Err(ChangeError::NotLeader) => {
+            Err(error) => self.failed_attempt(error)?,
+        })
+    }
+
+    fn request_change(
+        &mut self,
+        list: &MemberList,
+        change: MemberChange,
+    ) -> Result<Result<Box<MemberList>, ChangeError>, MemberError> {
+        let request = Request::ChangeMembers { id: REQUEST_ID, base: list.index, change: change.into() };
+        self.request(&request, |response| match response {
+            Response::MembersChanged { id: REQUEST_ID, result } => Some(result),
+            _ => None,
+        })
+    }
+
+    fn failed_attempt(&mut self, error: ChangeError) -> Result<Attempt, MemberError> {
+        Ok(match error {
+            ChangeError::Rejected(reason) => return Err(MemberError::Rejected(reason)),
+            ChangeError::NotLeader => {
                 self.endpoints.pop_front();
                 let reason = "no leader has confirmed the change, which needs a quorum; see `syncnetctl status`";
                 Attempt::Blocked(MemberError::Unavailable(reason.to_string()))
             }
-            Err(error) => Attempt::Blocked(MemberError::Unavailable(error.to_string())),
+            error => Attempt::Blocked(MemberError::Unavailable(error.to_string())),
         })
     }
 

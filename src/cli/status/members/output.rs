@@ -8,10 +8,10 @@ use crate::cli::commands::render::{columns, count, sanitize};
 use crate::config::join_host_port;
 use crate::limits;
 use crate::model::{
-    Condition, Member, MemberAddress, MemberHealth, MemberList, MemberRole, MemberState, QuorumJson, QuorumStatus,
-    ServerHealth,
+    AWAITS_MEMBERS, CHANGE_WAITING, Condition, Member, MemberAddress, MemberHealth, MemberList, MemberRole,
+    MemberState, Problem, QuorumJson, QuorumStatus, RUNNING_ALONE, ServerHealth,
 };
-use crate::types::ServerId;
+use crate::types::{FileId, ServerId};
 
 /// The condition of the members of a list.
 pub(super) struct ListHealth {
@@ -19,6 +19,20 @@ pub(super) struct ListHealth {
     tolerated_failures: usize,
     /// Whether a file may have no copy. Until the server has counted again after a removal, it may only seem incomplete.
     pub may_lack_files: bool,
+    /// The former members that the cluster awaits since a takeover.
+    pub awaited: Vec<ServerId>,
+    /// Why a change waits for files, if the list is the leader's.
+    pub waiting_change: Option<Problem>,
+}
+
+/// What a command that changes the members has done.
+pub(super) struct Outcome {
+    pub is_changed: bool,
+    /// The removed servers whose data must be kept.
+    pub needed: Vec<ServerId>,
+    /// The former members that are no longer awaited.
+    pub dismissed: Vec<ServerId>,
+    pub abandoned_files: Vec<FileId>,
 }
 
 impl ListHealth {
@@ -39,7 +53,9 @@ impl ListHealth {
         let may_lack_files = health
             .files
             .is_some_and(|it| it.is_checking || [it.lost, it.under_replicated, it.missing, it.corrupt] != [0; 4]);
-        ListHealth { quorum, tolerated_failures, may_lack_files }
+        let problem = |code| health.problems.iter().find(|problem| problem.code == code).cloned();
+        let awaited = problem(RUNNING_ALONE).or(problem(AWAITS_MEMBERS)).map_or(Vec::new(), |problem| problem.servers);
+        ListHealth { quorum, tolerated_failures, may_lack_files, awaited, waiting_change: problem(CHANGE_WAITING) }
     }
 
     fn condition(&self, id: ServerId) -> Condition {
@@ -78,6 +94,7 @@ fn note(list: &MemberList, health: &ListHealth, member: &Member, state: &MemberS
         MemberRole::Learner if ready == 1 && voters % 2 == 1 => {
             format!("waits for a second learner: {} voters tolerate no more failures than {voters}", voters + 1)
         }
+        MemberRole::Learner if health.waiting_change.is_some() => "waits for files".to_string(),
         MemberRole::Learner => "is about to be promoted".to_string(),
         _ => return None,
     })
@@ -94,6 +111,13 @@ pub(super) fn table(list: &MemberList, health: &ListHealth) -> String {
     if let Some(change) = &health.quorum.pending_change {
         text += &format!("Not committed yet: {}\n", sanitize(change));
     }
+    if !health.awaited.is_empty() {
+        text += &format!("Awaited since the takeover: {}\n", ServerId::list(&health.awaited));
+    }
+    if let Some(Problem { cause, remedy, .. }) = &health.waiting_change {
+        text += &sanitize(&format!("Note: {cause}: {remedy}"));
+        text.push('\n');
+    }
     if list.leader.is_none() {
         text += "No leader is known, so this list may be out of date.\n";
     } else if let Some(outage) = health.quorum.outage() {
@@ -106,21 +130,18 @@ fn summary(list: &MemberList, health: &ListHealth) -> String {
     describe_voters(list.membership.members.iter().map(|member| (member.id, member.role)), health.tolerated_failures)
 }
 
-/// Describes a change that is complete. `needed` lists the removed servers whose data must be kept.
-pub(super) fn result(
-    change: &RequestedChange,
-    list: &MemberList,
-    health: &ListHealth,
-    is_changed: bool,
-    needed: &[ServerId],
-) -> String {
-    let (is, was) = if is_changed { ("is now", "was") } else { ("is already", "was already") };
+/// Describes a change that is complete.
+pub(super) fn result(change: &RequestedChange, list: &MemberList, health: &ListHealth, outcome: &Outcome) -> String {
+    let (is, was) = if outcome.is_changed { ("is now", "was") } else { ("is already", "was already") };
     let (staying, going) = change.ids();
     let staying = staying.iter().map(|&id| match (change, list.state(id)) {
         (RequestedChange::SetAddress(..), Some(state)) => format!("{id} {is} at {}\n", client_address(&state.address)),
         _ => format!("{id} {is} a voter\n"),
     });
-    let going = going.iter().map(|id| match needed.contains(id) {
+    let going = going.iter().map(|id| match outcome.needed.contains(id) {
+        _ if outcome.dismissed.contains(id) => {
+            format!("{id} is no longer awaited; keep it stopped, or run `rejoin` there\n")
+        }
         true => format!("{id} {was} removed, but keep its data directory: it may have the last copy of a file\n"),
         false => format!("{id} {was} removed, and can be switched off\n"),
     });
@@ -132,6 +153,12 @@ struct JsonList<'a> {
     /// Whether the command changed anything. Omitted for `list`.
     #[serde(skip_serializing_if = "Option::is_none")]
     changed: Option<bool>,
+    /// The files that `--accept-file-loss` has given up.
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    abandoned_files: &'a [FileId],
+    /// The former members that the cluster awaits since a takeover.
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    awaited: &'a [ServerId],
     index: u64,
     leader: Option<ServerId>,
     members: Vec<JsonMember<'a>>,
@@ -150,7 +177,7 @@ struct JsonMember<'a> {
     condition: &'static str,
 }
 
-pub(super) fn json(list: &MemberList, health: &ListHealth, changed: Option<bool>) -> String {
+pub(super) fn json(list: &MemberList, health: &ListHealth, outcome: Option<&Outcome>) -> String {
     let members = rows(list).map(|(member, state)| JsonMember {
         id: member.id,
         role: member.role,
@@ -161,7 +188,15 @@ pub(super) fn json(list: &MemberList, health: &ListHealth, changed: Option<bool>
         condition: health.condition(member.id).name(),
     });
     let quorum = QuorumJson::new(&health.quorum, health.tolerated_failures);
-    let list = JsonList { changed, index: list.index.0, leader: list.leader, members: members.collect(), quorum };
+    let list = JsonList {
+        changed: outcome.map(|it| it.is_changed),
+        abandoned_files: outcome.map_or(&[], |it| &it.abandoned_files),
+        awaited: &health.awaited,
+        index: list.index.0,
+        leader: list.leader,
+        members: members.collect(),
+        quorum,
+    };
     // Serializing strings and numbers cannot fail.
     serde_json::to_string(&list).unwrap_or_default() + "\n"
 }

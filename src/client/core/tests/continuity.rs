@@ -25,6 +25,7 @@ pub(super) fn cluster_info(id: u64, version: u64, addresses: &[&str]) -> Respons
     Response::Cluster(ClusterInfo {
         pins: None,
         level: None,
+        former_ids: Vec::new(),
         id: ClusterId(id),
         version: LogIndex(version),
         servers,

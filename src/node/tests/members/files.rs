@@ -4,7 +4,6 @@ use super::*;
 use crate::chat::ServerFileCommand;
 use crate::chat::command::ServerCommand;
 use crate::model::FileContent;
-use crate::storage::files::FileReport;
 use crate::types::FileId;
 
 impl Servers {
@@ -46,6 +45,13 @@ impl Servers {
 
     fn lose(&mut self, file: FileId, directory: u64) {
         self.report(ServerFileCommand::Lost { directory: DirectoryId(directory), files: vec![file] });
+    }
+
+    /// Lets a server find these copies on its disk, which it reports by itself.
+    fn scan(&mut self, n: u16, files: &[FileId]) {
+        let found = files.iter().map(|file| (*file, Some(FileContent::default()))).collect();
+        self.inputs.push_back((id(n), Input::File(FileReport::Scanned { found, missing: Vec::new() })));
+        self.run(1_500);
     }
 
     fn share(&mut self, directories: &[u64]) -> FileId {
@@ -121,43 +127,35 @@ fn a_promotion_waits_for_a_majority_of_the_new_voters() {
 }
 
 #[test]
-fn a_removal_waits_for_the_files_of_a_running_server_only() {
-    for is_running in [true, false] {
-        let mut servers = Servers::new(3, VERSIONS.1);
-        let file = servers.share(&[1, 2]);
-        servers.lose(file, 1);
-        let remove = || MemberChange::Remove(vec![id(2)]);
-        assert_eq!(servers.change(1, remove()), Err(ChangeError::CopyingFiles(1)));
-        if is_running {
-            servers.store(file, &[1, 3]);
-        } else {
-            servers.kill(id(2));
-        }
-        servers.change(1, remove()).unwrap();
-        assert_eq!(servers.roles(1), ["voter"; 2]);
-        assert_eq!(servers.holders(file), if is_running { vec![1, 3] } else { vec![] });
+fn a_removal_waits_until_the_voters_that_stay_have_and_have_verified_the_files() {
+    let mut servers = Servers::new(3, VERSIONS.1);
+    let file = servers.share(&[1, 2]);
+    let remove = || MemberChange::Remove(vec![id(2)]);
+    assert_eq!(servers.change(1, remove()), Err(ChangeError::CopyingFiles(1)));
+    servers.scan(3, &[file]);
+    assert_eq!(servers.holders(file), [1, 2, 3]);
+    for _ in 0..4 {
+        assert_eq!(servers.change(1, remove()), Err(ChangeError::CopyingFiles(1)), "server1 has not read its copy");
     }
+    servers.scan(1, &[file]);
+    assert!((0..6).any(|_| servers.change(1, remove()).is_ok()));
+    assert_eq!((servers.roles(1), servers.holders(file)), (vec!["voter"; 2], vec![1, 3]));
 }
 
 #[test]
-fn a_change_waits_for_a_last_copy_that_the_leader_could_not_read() {
-    for is_intact in [true, false] {
-        let mut servers = Servers::new(3, VERSIONS.1);
-        let file = servers.share(&[2, 3]);
-        servers.lose(file, 2);
-        let scanned = |found| (id(3), Input::File(FileReport::Scanned { found, missing: Vec::new() }));
-        servers.inputs.push_back((id(3), Input::File(FileReport::Unreadable { cause: "denied".into() })));
-        servers.inputs.push_back(scanned(Vec::new()));
-        servers.run(3_000);
-        assert_eq!(servers.holders(file), [0; 0]);
-        let remove = || MemberChange::Remove(vec![id(1)]);
-        assert_eq!(servers.change(3, remove()), Err(ChangeError::CopyingFiles(1)));
-
-        // The table has not heard of this scan when the next request arrives.
-        servers.inputs.push_back(scanned(vec![(file, is_intact.then(FileContent::default))]));
-        let expected = if is_intact { Err(ChangeError::CopyingFiles(1)) } else { Ok(()) };
-        assert_eq!(servers.change(3, remove()).map(drop), expected);
-    }
+fn a_change_waits_for_a_file_that_no_connected_server_has_until_exactly_that_is_given_up() {
+    let mut servers = Servers::new(3, VERSIONS.1);
+    let (missing, kept) = (servers.share(&[1, 2]), servers.share(&[1, 2, 3]));
+    [1, 3].into_iter().for_each(|n| servers.scan(n, &[kept]));
+    servers.kill(id(2));
+    let (remove, abandon) = (|| MemberChange::Remove(vec![id(2)]), MemberChange::AbandonFiles);
+    assert_eq!(servers.change(1, remove()), Err(ChangeError::CopyingFiles(1)));
+    assert_eq!(servers.change(1, abandon(vec![kept])), Err(ChangeError::MissingFiles(vec![missing])));
+    assert_eq!(servers.change(1, abandon(vec![missing, kept])), Err(ChangeError::Busy));
+    servers.change(1, abandon(vec![missing, kept])).unwrap();
+    assert!(servers.leader().view.state.files().get(missing).is_none());
+    assert!((0..6).any(|_| servers.change(1, remove()).is_ok()));
+    assert_eq!(servers.holders(kept), [1, 3]);
 }
 
 #[test]

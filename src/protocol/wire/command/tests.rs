@@ -434,6 +434,14 @@ fn golden_bytes_of_alerting() {
         (configure(AlertChange::MonitorSenders(name("J"), vec![name("J")])), 30, "START 05 014a016a 01014a016a"),
         (Command::Server(ServerCommand::TokenRejected(KeyId([1; 16]))), 68, "01010101010101010101010101010101"),
         (Command::Leader(LeaderCommand::ReleaseAlert { room, alert: Seq(5), seq: Seq(7) }), 69, "01 05 07"),
+        (
+            Command::Server(ServerCommand::BackupResult(Box::new(crate::model::BackupResult {
+                job: crate::model::BackupJob { kind: crate::model::BackupJobKind::Verify, host: "h".into() },
+                failure: Some("f".into()),
+            }))),
+            71,
+            "01 0168 01 0166",
+        ),
         (notice(NoticeCause::Superseded(Seq(5))), 60, "01 01 05 0175 016b 0154 0174 01"),
         (
             notice(NoticeCause::PossibleRefire { first: Seq(5), notifies: true }),

@@ -7,7 +7,10 @@ use std::path::{Path, PathBuf};
 
 use crate::limits;
 use crate::model::{DeliveryError, Notification, Subject};
+use crate::node::ReportedOutage;
 use crate::storage::log::data_directory::OUTAGE;
+use crate::storage::log::data_directory::succession::OUTAGE_CLUSTER;
+use crate::types::Span;
 
 #[derive(Clone, Debug)]
 pub(in crate::server) struct OutageFile {
@@ -23,9 +26,11 @@ impl OutageFile {
         self.data.join(OUTAGE)
     }
 
-    /// Returns when the outage started whose end is still to be reported. A torn file counts from `now_ms`.
-    pub fn read(&self, now_ms: u64) -> Option<u64> {
-        Some(String::from_utf8_lossy(&fs::read(self.path()).ok()?).trim().parse().unwrap_or(now_ms))
+    /// Returns the outage whose end is still to be reported. A torn file counts from `now_ms`.
+    pub fn read(&self, now_ms: u64) -> Option<ReportedOutage> {
+        let since_ms = String::from_utf8_lossy(&fs::read(self.path()).ok()?).trim().parse().unwrap_or(now_ms);
+        let cluster = OUTAGE_CLUSTER.read(&self.data).ok().flatten();
+        Some(ReportedOutage { lasted: Span::from_ms(now_ms.saturating_sub(since_ms)), cluster })
     }
 
     /// Calls `send`, and updates the file if the notification is about an outage. The file is written afterwards, because a
@@ -41,7 +46,7 @@ impl OutageFile {
                 self.write(notification.time_ms.saturating_sub(limits::OUTAGE_NOTICE_DELAY.as_ms()))
             }
             Subject::QuorumRestored(..) if !result.as_ref().is_err_and(DeliveryError::is_temporary) => {
-                fs::remove_file(self.path())
+                fs::remove_file(self.path()).and_then(|()| OUTAGE_CLUSTER.remove(&self.data))
             }
             _ => Ok(()),
         };
@@ -55,6 +60,8 @@ impl OutageFile {
     }
 
     fn write(&self, since_ms: u64) -> io::Result<()> {
+        // It belongs to an earlier outage, and is usually missing.
+        let _ = OUTAGE_CLUSTER.remove(&self.data);
         let mut file = File::create(self.path())?;
         writeln!(file, "{since_ms}")?;
         file.sync_data()?;

@@ -2,10 +2,12 @@
 //! As a result, a server that has lost its directory counts as a different voter, and records copied from one directory
 //! are invalid in another. The `quarantine` module moves the contents of an untrusted directory out of the way.
 
+pub(crate) mod copies;
 mod identity;
 pub(crate) mod quarantine;
 pub(crate) mod replacement;
 pub(crate) mod restored;
+pub(crate) mod sizes;
 pub(crate) mod succession;
 pub(crate) mod unfinished;
 
@@ -296,7 +298,10 @@ pub(super) fn open_identity<D: Disk>(disk: &D, path: &Path, server: ServerId) ->
                 return Err(damaged("the identity file is missing, but a log exists"));
             }
             let directory = random_id().map_err(with_path(path))?;
-            quarantine_stray_files(disk, directory).map_err(with_path(path))?;
+            // `syncnetctl rejoin` has kept only the copies that the cluster lists, and may have the last one of a file.
+            if !succession::JOIN.exists(path) {
+                quarantine_stray_files(disk, directory).map_err(with_path(path))?;
+            }
             DirectoryIdentity { server, directory, boot: Boot(0), log_end: Lsn(0), replaced: false }
         }
         // If the log is unreadable too, the whole disk is unavailable, and the directory must not be quarantined.

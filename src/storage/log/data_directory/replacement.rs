@@ -10,19 +10,21 @@ use std::path::{Path, PathBuf};
 
 use super::identity::{read_file, replace_file};
 use super::quarantine::QUARANTINE;
+use super::succession::OUTAGE_CLUSTER_FILE;
 use super::{LOCK, create_and_lock};
 use crate::storage::files::FILES_DIR;
 use crate::storage::log::disk::{Disk, RealDisk};
 use crate::storage::log::{checkpoint, segment};
 
 const INCOMING: &str = "incoming";
-const SET_ASIDE: &str = "set-aside";
+pub(crate) const SET_ASIDE: &str = "set-aside";
 /// Has the number of the old contents, followed by `MOVED` once all of them are there.
 pub(super) const JOURNAL: &str = "replacing";
 const MOVED: &str = " moved";
+pub(super) const LOG_FOLDERS: [&str; 2] = [segment::DIR_NAME, checkpoint::DIR_NAME];
 const FOLDERS: [&str; 4] = [segment::DIR_NAME, checkpoint::DIR_NAME, FILES_DIR, QUARANTINE];
 /// DNS may be down, and the operator who has been told of the outage must also learn of its end.
-const STAYING: [&str; 5] = [LOCK, JOURNAL, "replacing.tmp", crate::util::dns::FILE, super::OUTAGE];
+const STAYING: [&str; 6] = [LOCK, JOURNAL, "replacing.tmp", crate::util::dns::FILE, super::OUTAGE, OUTAGE_CLUSTER_FILE];
 
 pub(crate) fn is_interrupted(data: &Path) -> bool {
     data.join(JOURNAL).exists()
@@ -58,7 +60,8 @@ fn lock(data: &Path) -> io::Result<File> {
     inherit_owner(data, &data.join(LOCK)).map(|()| lock)
 }
 
-fn inherit_owner(data: &Path, path: &Path) -> io::Result<()> {
+/// Gives a path to the owner of the data directory, if root has created it.
+pub(crate) fn inherit_owner(data: &Path, path: &Path) -> io::Result<()> {
     let owner = data.metadata()?;
     if rustix::process::geteuid().is_root() { lchown(path, Some(owner.uid()), Some(owner.gid())) } else { Ok(()) }
 }

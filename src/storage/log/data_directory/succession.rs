@@ -9,17 +9,44 @@ use std::path::Path;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::model::Takeover;
+use crate::model::{Takeover, TakeoverDetails, TakeoverRecord};
 use crate::types::{ClusterId, ServerId};
 
-/// The takeover that has created this directory.
-pub(crate) const TAKEOVER: Note<Takeover> = Note("takeover", PhantomData);
+/// The takeover that has created this directory's cluster.
+pub(crate) const TAKEOVER: Note<StoredTakeover> = Note("takeover", PhantomData);
+/// The cluster under whose id the outage in the `outage` file was reported, if the server has left that cluster since.
+pub(crate) const OUTAGE_CLUSTER: Note<ClusterId> = Note(OUTAGE_CLUSTER_FILE, PhantomData);
+pub(super) const OUTAGE_CLUSTER_FILE: &str = "outage-cluster";
 /// Keeps the server from running, whatever it contains.
 pub(crate) const RETIRED: Note<Retirement> = Note("retired", PhantomData);
 /// The successors for which the server does not retire by itself.
 pub(crate) const REFUSED: Note<Vec<ClusterId>> = Note("refused", PhantomData);
 /// The values of `--join` and `--replica` for a directory that has yet to join.
 pub(crate) const JOIN: Note<(Vec<String>, bool)> = Note("join", PhantomData);
+
+/// A [`TakeoverRecord`] in the form that release 0.4.0 reads too.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct StoredTakeover {
+    #[serde(flatten)]
+    takeover: Takeover,
+    #[serde(default)]
+    details: TakeoverDetails,
+}
+
+pub(crate) fn read_takeover(data: &Path) -> Result<Option<TakeoverRecord>, String> {
+    Ok(TAKEOVER.read(data)?.map(|StoredTakeover { takeover, details }| TakeoverRecord { takeover, details }))
+}
+
+pub(crate) fn write_takeover(data: &Path, record: &TakeoverRecord) -> io::Result<()> {
+    let TakeoverRecord { takeover, details } = record.clone();
+    TAKEOVER.write(data, &StoredTakeover { takeover, details })
+}
+
+/// Records that the server leaves a cluster, so that it reports the end of an outage under the key that opened it.
+pub(crate) fn keep_outage_key(data: &Path, cluster: ClusterId) -> io::Result<()> {
+    let is_needed = data.join(super::OUTAGE).exists() && !OUTAGE_CLUSTER.exists(data);
+    if is_needed { OUTAGE_CLUSTER.write(data, &cluster) } else { Ok(()) }
+}
 
 /// Names the cluster that goes on, and the server at which it was found.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

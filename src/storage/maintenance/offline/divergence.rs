@@ -1,5 +1,6 @@
-//! Counts what a data directory's log has from after a takeover's fork.
+//! Counts what a data directory's log has from after the point at which another cluster's log has forked from it.
 
+use std::ops::RangeInclusive;
 use std::path::Path;
 
 use super::OfflineDirectory;
@@ -7,10 +8,11 @@ use super::stored_log::StoredLog;
 use crate::chat::command::{Change, Command};
 use crate::consensus::message::{Entry, EntryKind};
 use crate::model::{Fork, Operation};
+use crate::protocol::wire::backup::decode_entries;
 use crate::protocol::wire::entry;
 use crate::storage::log::data_directory::read_identity;
 use crate::storage::log::disk::read_only::ReadOnlyDisk;
-use crate::types::LogIndex;
+use crate::types::{Blob, LogIndex, Term};
 
 /// The counts include commands that were rejected or repeated, or that are not known to be committed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -28,9 +30,41 @@ pub(crate) struct Divergence {
 impl Divergence {
     /// Reads the log without changing it. If its server is running, this may fail and succeed the next time.
     pub fn after(fork: &Fork, data: &Path) -> Result<Divergence, String> {
-        let disk = ReadOnlyDisk::new(data);
-        let identity = read_identity(&disk, data).map_err(|error| error.to_string())?.ok_or("there is no log")?;
-        let log = StoredLog::open(&OfflineDirectory { disk, identity })?;
+        Divergence::in_log(&open_log(data)?.ok_or("there is no log")?, fork)
+    }
+
+    /// Finds the fork by comparing the log with another one, which has the entries in `range`. Returns `None` if either cannot
+    /// be read, or if they differ in the oldest entry that both have, and older ones may be the same. `read_other`
+    /// returns an entry as a backup stores it.
+    pub fn from_other_log(
+        data: &Path,
+        range: RangeInclusive<LogIndex>,
+        mut read_other: impl FnMut(LogIndex) -> Option<Blob>,
+    ) -> Option<Divergence> {
+        let mut other_entry = |index| decode_entries(index, &read_other(index)?).ok()?.pop();
+        let Some(log) = open_log(data).ok()?.filter(|log| log.last() > LogIndex(0)) else {
+            return Some(Divergence::default());
+        };
+        // A restore keeps the index, the term and the stamps of each command, and no later command has the same.
+        let identity =
+            |entry: &Entry| (entry.term, entry.kind == EntryKind::Command, entry::first_stamp(&entry.payload));
+        let (mut low, mut high) = (log.base().index.next().max(*range.start()), log.last().min(*range.end()));
+        let mut fork = (low <= LogIndex(1)).then_some(Fork { term: Term(0), index: LogIndex(0), age_ms: 0 });
+        while low <= high {
+            let middle = LogIndex(low.0.midpoint(high.0));
+            let is_decisive = |it: &Result<Entry, _>| !it.as_ref().is_ok_and(|it| it.kind != EntryKind::Command);
+            let own = log.entries_after(middle.previous()).find(is_decisive).transpose().ok()?;
+            match own.filter(|own| own.index <= high) {
+                Some(own) if identity(&own) == identity(&other_entry(own.index)?) => {
+                    (low, fork) = (own.index.next(), Some(Fork { term: own.term, index: own.index, age_ms: 0 }));
+                }
+                _ => high = middle.previous(),
+            }
+        }
+        Divergence::in_log(&log, &fork?).ok()
+    }
+
+    fn in_log(log: &StoredLog<ReadOnlyDisk>, fork: &Fork) -> Result<Divergence, String> {
         // A later leader may have replaced entries up to the fork that the survivor had but that were not committed.
         let is_later = |entry: &Entry| entry.index > fork.index || entry.term > fork.term;
         let (base, mut distance) = (log.base(), 1);
@@ -63,6 +97,13 @@ impl Divergence {
         }
         self.latest_age_ms = Some(age_ms);
     }
+}
+
+/// Returns `None` if no server has used the directory yet.
+fn open_log(data: &Path) -> Result<Option<StoredLog<ReadOnlyDisk>>, String> {
+    let disk = ReadOnlyDisk::new(data);
+    let identity = read_identity(&disk, data).map_err(|error| error.to_string())?;
+    identity.map(|identity| StoredLog::open(&OfflineDirectory { disk, identity })).transpose()
 }
 
 fn can_revoke(change: &Change) -> bool {

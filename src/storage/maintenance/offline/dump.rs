@@ -403,6 +403,9 @@ fn command(command: &Command) -> Fields {
             DeliveryCommand::ProblemsReported(until) => of("problems_reported").number("until", until.0),
         },
         Command::Server(ServerCommand::TokenRejected(key)) => of("token_rejected").text("key", key.short()),
+        Command::Server(ServerCommand::BackupResult(result)) => {
+            of(if result.failure.is_some() { "backup_failed" } else { "backup_recovered" })
+        }
         Command::Server(ServerCommand::BackedUp { index }) => of("backed_up").number("until", index.0),
         Command::Server(seen @ (ServerCommand::Seen { marks } | ServerCommand::SeenInTimeline { marks })) => {
             let mark = |(member, room, seq): &(AccountId, RoomId, Seq)| {
