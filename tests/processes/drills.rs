@@ -18,8 +18,13 @@ const HOSTS: [&str; 3] = ["10.0.0.1", "10.0.0.2", "10.0.0.3"];
 const SERVICE_USER: u32 = 990;
 const OPERATOR: u32 = 1000;
 
-/// Runs the unit's command as the unit's user.
+/// Runs a unit's command as the unit's user.
 const SYSTEMCTL: &str = r#"#!/bin/sh
+if [ "$*" = 'start syncnet-backup' ]; then
+    install -d -o syncnet -g syncnet -m 700 "${SYNCNET_BACKUP_DIR:=/var/lib/syncnet-backup}"
+    [ ! -f /etc/default/syncnet-backup ] || . /etc/default/syncnet-backup
+    exec setpriv --reuid 990 --regid 990 --clear-groups @syncnet-backup@
+fi
 case $1 in stop|restart)
     if pid=$(cat /run/syncnetd.pid 2>/dev/null); then
         kill "$pid"; while kill -0 "$pid" 2>/dev/null; do sleep 0.05; done; rm /run/syncnetd.pid
@@ -27,7 +32,7 @@ case $1 in stop|restart)
 esac
 case $1 in start|restart)
     set -a; . /etc/default/syncnetd
-    setpriv --reuid 990 --regid 990 --clear-groups @EXEC_START@ >>/run/syncnetd.log 2>&1 &
+    setpriv --reuid 990 --regid 990 --clear-groups @syncnetd@ >>/run/syncnetd.log 2>&1 &
     echo $! >/run/syncnetd.pid
 esac
 "#;
@@ -95,14 +100,14 @@ impl Site {
         }
         let directory = tempfile::tempdir().unwrap();
         let mut site = Site { machines: Vec::new(), networks, laptop, token: String::new(), directory };
-        let unit = fs::read_to_string(package_dir().join("conf/syncnetd.service")).unwrap();
-        let start = unit.lines().find_map(|line| line.strip_prefix("ExecStart=")).unwrap();
+        let systemctl = ["syncnetd", "syncnet-backup"].iter().fold(SYSTEMCTL.to_string(), |script, name| {
+            let unit = fs::read_to_string(package_dir().join(format!("conf/{name}.service"))).unwrap();
+            script.replace(&format!("@{name}@"), unit.lines().find_map(|line| line.strip_prefix("ExecStart=")).unwrap())
+        });
         for name in ["tools", "mnt/backup"] {
             fs::create_dir_all(site.path(name)).unwrap();
         }
-        for (name, text) in
-            [("sudo", "#!/bin/sh\nexec \"$@\"\n"), ("systemctl", &SYSTEMCTL.replace("@EXEC_START@", start))]
-        {
+        for (name, text) in [("sudo", "#!/bin/sh\nexec \"$@\"\n"), ("systemctl", &systemctl)] {
             fs::write(site.path("tools").join(name), text).unwrap();
             fs::set_permissions(site.path("tools").join(name), fs::Permissions::from_mode(0o755)).unwrap();
         }
@@ -134,6 +139,7 @@ impl Site {
             }
             let user = format!("syncnet:x:{SERVICE_USER}:{SERVICE_USER}::/var/lib/syncnet:/bin/false\n");
             fs::write(root.join("etc/passwd"), user).unwrap();
+            fs::write(root.join("etc/group"), format!("syncnet:x:{SERVICE_USER}:\n")).unwrap();
             chown(root.join("lib/syncnet"), Some(SERVICE_USER), Some(SERVICE_USER)).unwrap();
             let mut shell = network.host(host).command(Path::new("unshare"));
             shell.args(["--mount", "--pid", "--fork", "--kill-child", "bash", "-c", SHELL, "bash"]).arg(&root);
@@ -203,7 +209,8 @@ impl Site {
         contents
     }
 
-    /// Checks that every server has the contents, that guests are kept out, and that the cluster tolerates a failure.
+    /// Checks that every server has the contents, that guests are kept out, that the backup timer's command works, and that the
+    /// cluster tolerates a failure.
     fn assert_recovered(&mut self, contents: &[String], restored: usize) {
         assert!(self.user("eve", "syncnet tail --no-follow ops").stderr.contains("the cluster has changed"));
         for host in HOSTS {
@@ -211,6 +218,7 @@ impl Site {
         }
         run(self.command("guest", "syncnet send -u guest -s 10.0.0.1 --tls cluster/ca.crt ops hello"), "").code(5);
         assert!(self.machines[restored].run("syncnetctl audit").contains("restored the cluster to"));
+        self.machines[0].run("systemctl start syncnet-backup");
         self.machines[restored].run("systemctl stop syncnetd");
         self.user("bob", "syncnet send payroll 'after the restore'");
     }
@@ -240,7 +248,7 @@ fn run_example(machine: &mut Machine, example: &str) {
     }
     wait_until(example, || {
         let (output, _) = machine.try_run(line);
-        shown.split('…').all(|part| output.contains(part.trim()))
+        shown.split(['…', '\n']).all(|part| output.contains(part.trim()))
     });
 }
 
@@ -253,6 +261,7 @@ fn a_backup_restores_the_cluster_on_new_machines() {
     site.user("eve", "syncnet send ops 'this disk is not in the backup'");
     site.boot("second");
     site.follow("Restore a backup");
+    site.follow("Back up the new cluster");
     site.assert_recovered(&contents, 0);
 }
 
@@ -261,10 +270,16 @@ fn a_backup_restores_the_cluster_on_new_machines() {
 fn a_survivor_restores_the_cluster_after_two_disks_are_lost() {
     let Some(mut site) = Site::install() else { return };
     let contents = site.contents(HOSTS[2]);
+    site.follow("Prepare");
     for line in ["systemctl stop syncnetd", "rm -r /var/lib/syncnet/server*", "systemctl start syncnetd"] {
         site.machines[..2].iter_mut().for_each(|machine| drop(machine.run(line)));
     }
     site.follow("Recover from a lost majority");
+    assert!(!site.machines[0].try_run("systemctl start syncnet-backup").1);
+    wait_until("the failure is reported", || {
+        site.machines[2].try_run("syncnetctl check").0.contains("scheduled backup")
+    });
+    site.follow("Back up the new cluster");
     site.assert_recovered(&contents, 2);
 }
 
@@ -273,6 +288,7 @@ fn a_survivor_restores_the_cluster_after_two_disks_are_lost() {
 fn a_survivor_takes_over_after_two_sites_are_lost() {
     let Some(mut site) = Site::install() else { return };
     let contents = site.contents(HOSTS[0]);
+    site.follow("Prepare");
     site.machines.iter_mut().for_each(|machine| drop(machine.run("systemctl stop syncnetd")));
     site.follow("Lose two of three sites");
     site.assert_recovered(&contents, 0);
