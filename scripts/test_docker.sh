@@ -3,7 +3,7 @@
 # Usage: scripts/test_docker.sh
 #
 # Builds the image and tests it: the Compose cluster while each container is killed, a single container without a
-# configuration, and one container per host.
+# configuration, and one container per host, including a takeover.
 #
 # Requires root, Docker, curl, python3 and the ports of compose.yaml. To leave this machine's engine and ports alone, run
 # scripts/test/private_docker.sh scripts/test_docker.sh. SYNCNET_BUILDER replaces the Dockerfile's builder image.
@@ -198,6 +198,38 @@ test_one_per_host() {
     docker kill "$name-2" >/dev/null
     await is_unhealthy "$name-1"
     echo "ok: a server without a quorum is unhealthy"
+    test_takeover
+}
+
+# beside N COMMAND...: runs a command with the volumes and the address of a stopped container.
+beside() {
+    docker run --rm --network "$name" --ip "${hosts[$1]}" --volumes-from "$name-$1" syncnet "${@:2}"
+}
+
+has_three_voters() { [[ $(docker exec "$name-1" syncnetctl member list) == *'3 voters'* ]]; }
+has_retired() { [[ $(docker logs "$1" 2>&1) == *'this server has retired'* ]]; }
+
+# Follows "Take over with Docker" in docs/recovery.md. Only the second container is running.
+test_takeover() {
+    local n
+    expect "a dry run works in the running container" \
+        "$(docker exec "$name-1" syncnetctl restore --take-over --dry-run)" 'Nothing was changed*'
+    docker stop "$name-1" >/dev/null
+    beside 1 syncnetctl restore --take-over
+    docker start "$name-1" >/dev/null
+    SYNCNET_USER=bob syncnet send ops 'alone'
+    for n in 0 2; do
+        docker update --restart unless-stopped "$name-$n" >/dev/null
+        docker start "$name-$n" >/dev/null
+        await has_retired "$name-$n"
+        docker stop "$name-$n" >/dev/null
+        beside "$n" syncnetctl rejoin
+        docker start "$name-$n" >/dev/null
+    done
+    await has_three_voters
+    docker kill "$name-1" >/dev/null
+    SYNCNET_USER=bob syncnet send ops 'without the survivor'
+    expect "the cluster outlasts the survivor" "$(syncnet tail --no-follow ops)" '*first host*alone*without the survivor'
 }
 
 docker compose up --build --detach --wait

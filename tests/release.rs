@@ -12,6 +12,7 @@ mod recorder;
 mod recording;
 mod replay;
 mod reverted_edits;
+mod takeover;
 mod transcript;
 mod upgrade;
 mod web;

@@ -77,6 +77,13 @@ operator_got() {
     [[ $(pages_to "$operator_recipient" "$1" | cut -d : -f 1 | xargs) == "$2" ]]
 }
 
+# operator_has_no_open_page SINCE: prints the pages whose key has not been resolved, as a paging service would keep them open.
+operator_has_no_open_page() {
+    ! jq --slurp --raw-output --arg recipient "$operator_recipient" --argjson since "$1" '
+        map(select(.data.recipient == $recipient and .received >= $since)) | group_by(.data.key)[] | max_by(.received)
+        | select(.data.event != "resolved") | "\(.data.key): \(.data.title): \(.data.text)"' "$pages" | grep .
+}
+
 # on_call_got_only_alerts SINCE: prints the pages that verify_alert has not caused.
 on_call_got_only_alerts() {
     ! pages_to "$on_call_recipient" "$1" | grep -v 'Drill[0-9]'

@@ -219,13 +219,27 @@ is_one_cluster() {
     done
 }
 
+# run_script ARGUMENT...: runs syncnet with the login of a script that rarely connects.
+run_script() {
+    on db1 "SYNCNET_PASSWORD='$password' XDG_STATE_HOME=\$HOME/script syncnet $*"
+}
+
+# back_up HOST: runs the service that the backup timer starts.
+back_up() {
+    on "$1" 'sudo systemctl start syncnet-backup || { sudo journalctl --unit syncnet-backup --lines 5; false; }'
+}
+
 # go_on_with_one_site SINCE: chat1 has been alone since then.
 go_on_with_one_site() {
     verify_operator_paged "$1" '^quorum_lost: '
+    runbook chat1 'sudo syncnetctl restore --take-over --dry-run'
     runbook chat1 'sudo syncnetctl restore --take-over'
     verify_alert
+    verify 'the backup continues' back_up chat1
     verify 'the login on the laptop works' post laptop
+    verify 'the script posts' run_script send alerts alone
     verify_operator_paged "$1" '^quorum_restored: '
+    verify_operator_paged "$1" '^problem: .*tolerates no failure'
 }
 
 # rejoin_former_members SINCE: chat2 and chat3 have had a reason to retire since then.
@@ -248,16 +262,31 @@ rejoin_former_members() {
     verify_alert
 }
 
+# lose_the_survivor SINCE: checks that nothing depends on chat1 any more, although it has been alone since then.
+lose_the_survivor() {
+    verify_within "$page_limit" "$(now)" 'the operator has no open page' operator_has_no_open_page "$1"
+    lose_site chat1
+    verify 'the script, which has seen only the survivor, posts' run_script send --timeout "$alert_limit" alerts after
+    verify "the backup timer's command succeeds" back_up chat2
+    verify_alert
+    verify 'the operator still has no open page' operator_has_no_open_page "$1"
+    restore_site chat1
+    verify_health
+}
+
 # Only the survivor's messages outlast a takeover, so this waits until it has the last one.
-post_before_the_loss() {
+prepare_for_the_loss() {
+    verify 'a script logs in' run_script login bob -s chat1.example.org --tls system
+    verify 'chat1 has a backup' back_up chat1
+    verify 'chat2 has a backup' back_up chat2
     verify 'the laptop can post' post laptop
     eventually has_all_messages chat1
 }
 
-# The two sites lose power. They return together, so they have a quorum before they reach the survivor.
+# The two sites lose power. They return together, so they have a quorum before they can reach the survivor.
 drill_two_sites_lost() {
     local since host
-    post_before_the_loss
+    prepare_for_the_loss
     since=$(now)
     lose_site chat2
     lose_site chat3
@@ -271,12 +300,13 @@ drill_two_sites_lost() {
     for host in chat2 chat3; do
         verify "$host has logged why it stopped" prints "$host" 'sudo journalctl --boot --unit syncnetd' 'this server has retired'
     done
+    lose_the_survivor "$since"
 }
 
 # The two sites are cut off together, and keep accepting messages, so only the operator may retire them.
 drill_two_sites_split() {
-    local since host others=(provider chat1 laptop desktop monitor db1)
-    post_before_the_loss
+    local since met host others=(provider chat1 laptop desktop monitor db1)
+    prepare_for_the_loss
     on chat2 "SYNCNET_PASSWORD='$password' syncnet login ann" >/dev/null
     since=$(now)
     disconnect chat2 "${others[@]}"
@@ -284,10 +314,10 @@ drill_two_sites_split() {
     go_on_with_one_site "$since"
     verify 'the other side accepts a message' on chat2 syncnet send alerts 'written on the other side'
     reconnect_all
-    since=$(now)
+    met=$(now)
     for host in chat1 chat2; do
-        verify_within "$alert_limit" "$since" "syncnetctl check is CRITICAL on $host" prints "$host" 'sudo syncnetctl check' CRITICAL
-        verify_within "$alert_limit" "$since" "$host names the cause" prints "$host" 'sudo syncnetctl status --json' takeover_disputed
+        verify_within "$alert_limit" "$met" "syncnetctl check is CRITICAL on $host" prints "$host" 'sudo syncnetctl check' CRITICAL
+        verify_within "$alert_limit" "$met" "$host names the cause" prints "$host" 'sudo syncnetctl status --json' takeover_disputed
     done
     verify 'the other side keeps running' on chat3 systemctl is-active syncnetd
     for host in chat2 chat3; do
@@ -295,6 +325,7 @@ drill_two_sites_split() {
     done
     rejoin_former_members "$(now)"
     verify 'its message is kept in the data that was set aside' on chat2 "sudo grep -rq 'written on the other side' /var/lib/syncnet"
+    lose_the_survivor "$since"
 }
 
 # run_drill NAME: exits with 1 if a check fails.

@@ -1,5 +1,10 @@
 //! `restore --take-over`, `retire` and `rejoin`. Servers that run at different times stand in for the sides of a partition.
 
+mod aftermath;
+mod full_disks;
+mod operator;
+mod refusals;
+
 use std::collections::BTreeSet;
 use std::fs;
 use std::time::Duration;
@@ -24,7 +29,9 @@ fn command(cluster: &Cluster, line: &str) -> std::process::Command {
 
 /// Returns a command for the data directory of a server.
 fn command_at(cluster: &Cluster, id: &str, line: &str) -> std::process::Command {
-    command(cluster, &format!("{line} --server-id {id} --data-dir {id}"))
+    let mut command = command(cluster, &format!("{line} --server-id {id}"));
+    command.arg("--data-dir").arg(cluster.data_dir(id));
+    command
 }
 
 fn at(cluster: &Cluster, id: &str, line: &str) -> RunOutput {
@@ -56,6 +63,16 @@ fn post(cluster: &Cluster, id: &str, text: &str) {
 
 fn texts(cluster: &Cluster, id: &str) -> Vec<String> {
     cluster.messages(id, "ops").texts("text")
+}
+
+/// Returns the output of `syncnetctl status` once it has this text.
+#[track_caller]
+fn await_status(cluster: &Cluster, text: &str) -> RunOutput {
+    let mut status = None;
+    wait_until(&format!("the status has {text:?}"), || {
+        status.insert(run(command(cluster, "status"), "")).stdout.contains(text)
+    });
+    status.unwrap()
 }
 
 /// Waits until a server reports a critical problem with this cause.
