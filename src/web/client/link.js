@@ -7,7 +7,7 @@ import { Diagnosis } from "./diagnosis.js";
 /** A server that sends nothing for this long is considered failed. A slow network extends this. */
 const SILENCE = 2500;
 const PING = 1000;
-/** The time allowed for connecting. It doubles after each timeout, because the network may be slow. */
+/** The time allowed for connecting. It doubles after timeouts, because the network may be slow. */
 const CONNECT_TIMEOUT = 2000;
 const CONNECT_TIMEOUT_MAX = 16_000;
 /** TCP, TLS 1.2 and the WebSocket handshake take four round trips, and one is spare. */
@@ -76,7 +76,9 @@ export class Link {
 
   connect() {
     this.use(new WebSocket(this.url));
-    const timeout = Math.max(CONNECT_TIMEOUT, CONNECT_ROUND_TRIPS * this.round_trip) * 2 ** this.timeouts;
+    // Once the network is known, a timeout more likely means a lost site, which must not delay the next attempt at the survivor.
+    const doublings = this.answered_at ? Math.floor(this.timeouts / this.urls.length) : this.timeouts;
+    const timeout = Math.max(CONNECT_TIMEOUT, CONNECT_ROUND_TRIPS * this.round_trip) * 2 ** doublings;
     this.timer = setTimeout(() => {
       this.timeouts += 1;
       this.next();
