@@ -28,7 +28,7 @@ export default async function takeover() {
     await Promise.all([0, 1, 2].map(kill));
     ctl("restore --take-over --server-id server1 --data-dir server1");
     again(0);
-    await shows(mara.page, "#health", /1 of 1|1 server/);
+    await shows(mara.page, "#log", /before.*history has changed/s);
     await mara.says("alone");
     await mara.sees("alone");
     // The server's own document lists no other server now.

@@ -203,6 +203,15 @@ mod tests {
     }
 
     #[test]
+    fn warns_of_misspelled_variables_only() {
+        let warnings = |name: &str| misspelled_variables([OsString::from(name)].into_iter());
+        for name in ["SYNCNET_MAX_LEVEL", "syncnetd_max_level", "SYNCNETD_MAXLEVEL"] {
+            assert!(warnings(name)[0].ends_with("did you mean SYNCNETD_MAX_LEVEL?"), "{name}");
+        }
+        assert!(["SYNCNETD_MAX_LEVEL", "SYNCNET_SERVERS", "MAX_LEVEL"].iter().all(|name| warnings(name).is_empty()));
+    }
+
+    #[test]
     fn parses_all_options() {
         let line = "--config c.toml --server-id server1 --data-dir d --check-config --log-level DEBUG --log-file=l";
         let args = Args {

@@ -100,12 +100,12 @@ impl Survey {
             Some(error) => error.is_login_needed().then(|| format!("authentication required: {}", login_advice())),
             None if self.cluster.is_none() && self.failures.iter().any(|(_, error)| *error == QueryError::Timeout) => {
                 Some(
-                    "no server is reachable; specify a different server with -s HOST:PORT, or a longer --timeout"
+                    "no server is reachable; start the servers, or specify a different server with -s HOST:PORT or a longer --timeout"
                         .to_string(),
                 )
             }
             None if self.cluster.is_none() => {
-                Some("no server is reachable; specify a different server with -s HOST:PORT".to_string())
+                Some("no server is reachable; start the servers, or specify a different server with -s HOST:PORT".to_string())
             }
             None => self
                 .rows

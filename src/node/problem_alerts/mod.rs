@@ -187,6 +187,8 @@ fn alert(view: &View, key: &str, problem: &Problem, age_ms: u64) -> Option<Clust
     // The notices in the rooms are limited already.
     let may_notify = match key {
         PAGE_MISSED => has_unreported_misses(view),
+        // Each takeover is news, however recent the last one was.
+        RUNNING_ALONE => !is_known,
         _ => !is_known && previous.is_none_or(|alert| alert.may_notify(severity, age_ms)),
     };
     let recipients = if may_notify { recipients_of(view, problem) } else { Recipients::default() };

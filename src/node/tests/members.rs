@@ -1,6 +1,7 @@
 //! Tests of membership requests, on clusters of nodes that exchange their messages directly.
 
 mod files;
+mod former;
 mod lagging;
 mod levels;
 mod round_trips;

@@ -134,9 +134,7 @@ fn post(address: &str, text: String, started: Instant) -> Option<Ack> {
 /// Returns `None` unless the server runs, and belongs to a cluster.
 fn cluster_id(address: &str) -> Option<String> {
     let (mut socket, _) = tungstenite::client(format!("ws://{address}/api/v1/chat"), connect(address)?).ok()?;
-    for request in [json!({"type": "hello"}), json!({"type": "watch_cluster"})] {
-        socket.send(request.to_string().into()).ok()?;
-    }
+    socket.send(json!({"type": "watch_cluster"}).to_string().into()).ok()?;
     loop {
         let message: Value = serde_json::from_slice(&read_message(&mut socket).ok()?.into_data()).unwrap_or_default();
         if message["type"] == "cluster" {
