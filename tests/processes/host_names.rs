@@ -95,6 +95,8 @@ fn peers_are_found_when_their_names_appear_move_or_swap() {
     dns.set("server1", "10.77.0.1");
     cluster.launch_under("server1", WITH_MOCK_DNS);
     await_log(&cluster, "server1", "server1 listening on");
+    // The others dial when they start, so they must not find server1 first.
+    dns.0.lock().unwrap().clear();
 
     // The lookups of server2 still hang, and so will the attempt to connect to this address.
     dns.set("server3", "10.77.1.1");
