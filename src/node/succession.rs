@@ -215,7 +215,7 @@ fn is_tolerant(view: &View) -> bool {
 /// Names the next step while the cluster awaits former members.
 fn unfinished_takeover(view: &View) -> Option<Problem> {
     view.awaited().next()?;
-    let absent: Vec<_> = view.awaited().filter(|id| view.config.server(*id).is_none()).collect();
+    let absent: Vec<_> = view.absent_former_members().collect();
     let rejoin = format!(
         "run `syncnetctl rejoin` on {} when they are back; for one that will not return, run `syncnetctl member remove ID`",
         ServerId::list(&absent)

@@ -75,6 +75,11 @@ fn await_status(cluster: &Cluster, text: &str) -> RunOutput {
     status.unwrap()
 }
 
+#[track_caller]
+fn await_three_voters(cluster: &Cluster) {
+    wait_until("all three vote", || run(command(cluster, "member list"), "").stdout.contains("\n3 voters"));
+}
+
 /// Waits until a server reports a critical problem with this cause.
 #[track_caller]
 fn await_dispute(cluster: &Cluster, id: &str, cause: &str) {

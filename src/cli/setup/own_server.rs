@@ -43,6 +43,11 @@ impl Survey {
     pub fn other_with_quorum(&self) -> Option<(&str, &Standing)> {
         self.servers(false).find(|(_, it)| it.has_quorum)
     }
+
+    /// Returns whether another cluster responds without a quorum, and so may be in an election.
+    pub fn may_be_electing(&self) -> bool {
+        self.servers(false).next().is_some() && self.other_with_quorum().is_none()
+    }
 }
 
 impl OwnServer {

@@ -12,9 +12,7 @@ use crate::types::ServerId;
 
 pub(super) fn retire(own: &OwnServer, is_forced: bool) -> Result<Report, SetupError> {
     let (id, has_retired) = (own.server.id, RETIRED.exists(&own.data));
-    // The other cluster may be in an election.
-    let is_final =
-        |it: &Survey| is_forced || has_retired || it.servers(false).all(|_| it.other_with_quorum().is_some());
+    let is_final = |it: &Survey| is_forced || has_retired || !it.may_be_electing();
     let survey = own.survey_until(&own.authenticate()?, limits::RESTORED_PROBE_TIMEOUT, is_final);
     let cannot = |cause: String| Err(SetupError::Failed(format!("{id} does not retire, because {cause}")));
     match survey.servers(false).max_by_key(|(_, it)| (it.has_quorum, it.last)) {
@@ -69,8 +67,7 @@ pub(super) fn undo(own: &OwnServer, is_forced: bool) -> Result<Report, SetupErro
     let config = own.authenticate()?;
     let (id, retirement) = (own.server.id, RETIRED.read(&own.data).map_err(SetupError::Failed)?);
     let retirement = retirement.ok_or_else(|| SetupError::Failed(format!("{id} has not retired")))?;
-    // The other cluster may be in an election.
-    let is_final = |it: &Survey| is_forced || it.servers(false).all(|_| it.other_with_quorum().is_some());
+    let is_final = |it: &Survey| is_forced || !it.may_be_electing();
     let survey = own.survey_until(&config, limits::RESTORED_PROBE_TIMEOUT, is_final);
     let working: Vec<_> = survey.servers(false).filter(|(_, it)| it.has_quorum).map(|(_, it)| it.server).collect();
     if !working.is_empty() && !is_forced {

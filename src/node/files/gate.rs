@@ -104,7 +104,7 @@ fn describe(view: &View, change: &MemberChange, wait: Wait) -> Problem {
             let ids: Vec<_> = missing_files(view).take(limits::FILE_IDS_SHOWN_MAX).collect();
             let is_offline = |id: &ServerId| view.cluster.connected_directory(*id).is_none();
             let offline = Vec::from_iter(view.config.servers.iter().map(|it| it.id).filter(is_offline));
-            let absent = Vec::from_iter(view.awaited().filter(|id| view.config.server(*id).is_none()));
+            let absent = Vec::from_iter(view.absent_former_members());
             let start: String = [("start", offline), ("rejoin", absent)]
                 .iter()
                 .filter(|(_, servers)| !servers.is_empty())

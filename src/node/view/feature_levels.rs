@@ -77,10 +77,6 @@ impl View {
         self.member_levels().map(certain).chain(awaited).min().filter(|level| *level > self.state.level())
     }
 
-    fn absent_former_members(&self) -> impl Iterator<Item = ServerId> {
-        self.awaited().filter(|id| self.config.server(*id).is_none())
-    }
-
     /// Returns the servers that keep the cluster below `needed`. The list can be empty even though the level is not
     /// in effect yet, because this server may not have applied the entry that raises it.
     pub fn servers_below(&self, needed: FeatureLevel) -> Vec<ServerId> {

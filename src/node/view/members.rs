@@ -15,6 +15,11 @@ impl View {
         self.takeover().into_iter().flat_map(|record| record.awaited())
     }
 
+    /// Returns those of them that have not rejoined, not even as learners.
+    pub fn absent_former_members(&self) -> impl Iterator<Item = ServerId> {
+        self.awaited().filter(|id| self.config.server(*id).is_none())
+    }
+
     /// Returns how many committed entries a server lacks, or `None` if this server does not hear from it.
     pub fn lag_of(&self, server: ServerId) -> Option<u64> {
         if server == self.me {

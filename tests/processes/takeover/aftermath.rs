@@ -18,7 +18,7 @@ fn restart_and_take_over(cluster: &mut Cluster, id: &str) {
 
 fn rejoin_the_others(cluster: &mut Cluster) {
     ["server2", "server3"].into_iter().for_each(|id| drop(rejoin(cluster, id)));
-    wait_until("all three vote", || ctl(cluster, "member list").stdout.contains("\n3 voters"));
+    await_three_voters(cluster);
 }
 
 #[test]
@@ -35,7 +35,7 @@ fn a_login_that_was_used_only_with_the_survivor_outlasts_it() {
         at(&cluster, id, "rejoin").code(0);
         cluster.launch(id);
     }
-    wait_until("all three vote", || ctl(&cluster, "member list").stdout.contains("\n3 voters"));
+    await_three_voters(&cluster);
     cluster.kill("server1");
     laptop.run("syncnet send ops after").code(0);
 }

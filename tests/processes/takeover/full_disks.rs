@@ -59,7 +59,7 @@ fn files_need_no_second_copy() {
     fill_to_80_percent(&cluster);
     take_over(&mut cluster, "server1");
     ["server2", "server3"].into_iter().for_each(|id| drop(rejoin(&mut cluster, id)));
-    wait_until("all three vote", || run(command(&cluster, "member list"), "").stdout.contains("\n3 voters"));
+    await_three_voters(&cluster);
     assert!(ALL.iter().all(|id| has_exactly(&cluster, id, &files)));
     cluster.kill("server1");
     post(&cluster, "server2", "without the survivor");
@@ -86,7 +86,7 @@ fn a_log_that_does_not_fit_twice_is_shortened_on_request() {
         assert!(at(&cluster, id, "rejoin").code(0).stderr.contains("set-aside/1 to another disk"));
         start(&mut cluster, &[id]);
     }
-    wait_until("all three vote", || run(command(&cluster, "member list"), "").stdout.contains("\n3 voters"));
+    await_three_voters(&cluster);
     await_status(&cluster, "the data that it has set aside takes");
     cluster.kill("server1");
     post(&cluster, "server2", "without the survivor");

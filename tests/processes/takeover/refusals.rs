@@ -6,13 +6,17 @@ use std::path::{Path, PathBuf};
 
 use super::*;
 
-#[test]
-fn servers_with_another_secret_count_as_alive() {
-    let mut cluster = lost_cluster();
+fn rotate_the_secret_without_server1(cluster: &mut Cluster) {
     let rotated = fs::read_to_string(cluster.path("cluster.toml")).unwrap().replace("cluster.secret", "rotated.secret");
     fs::write(cluster.path("rotated.toml"), rotated).unwrap();
     run(cluster.bare_command("syncnetctl", &["secret", "rotated.secret"]), "").code(0);
     ["server2", "server3"].into_iter().for_each(|id| cluster.server_mut(id).config = "rotated.toml".into());
+}
+
+#[test]
+fn servers_with_another_secret_count_as_alive() {
+    let mut cluster = lost_cluster();
+    rotate_the_secret_without_server1(&mut cluster);
     start(&mut cluster, &["server2", "server3"]);
     assert_fails(&cluster, "server1", TAKE_OVER, "cluster secret is not accepted by server2, server3");
 
@@ -27,10 +31,7 @@ fn status_advises_no_takeover_beside_servers_that_reject_it() {
     let options = Options { secret: true, cluster: "[chat]\nauth = \"closed\"", ..Options::default() };
     let mut cluster = Cluster::start(options);
     cluster.kill_all();
-    let rotated = fs::read_to_string(cluster.path("cluster.toml")).unwrap().replace("cluster.secret", "rotated.secret");
-    fs::write(cluster.path("rotated.toml"), rotated).unwrap();
-    run(cluster.bare_command("syncnetctl", &["secret", "rotated.secret"]), "").code(0);
-    ["server2", "server3"].into_iter().for_each(|id| cluster.server_mut(id).config = "rotated.toml".into());
+    rotate_the_secret_without_server1(&mut cluster);
     cluster.launch("server1");
     start(&mut cluster, &["server2", "server3"]);
     let status = await_status(&cluster, "do not take over").stdout;
