@@ -292,6 +292,27 @@ fn a_removal_waits_for_the_last_copy_on_a_stopped_server_unless_the_loss_is_acce
 }
 
 #[test]
+fn a_waiting_removal_follows_a_change_of_leader() {
+    let (mut cluster, file) = stopped_cluster_with_a_file();
+    let config = fs::read_to_string(cluster.path("cluster.toml")).unwrap();
+    fs::write(cluster.path("cluster.toml"), config.replace("[cluster]", "[cluster]\nleader = \"sticky\"")).unwrap();
+    for id in ["server1", "server2", "server3"] {
+        fs::remove_file(cluster.path(&format!("{id}/files/{file}"))).unwrap();
+    }
+    ["server2", "server3"].into_iter().for_each(|id| cluster.launch(id));
+    let lead = |id: &str| {
+        let line = format!("lead {id} --config cluster.toml");
+        wait_until("leadership is transferred", || ctl(&cluster, &line).status.success());
+    };
+    lead("server3");
+    let waiting = spawn(cluster.command("syncnetctl", &["member", "remove", "server1", "--config", "cluster.toml"]));
+    wait_until("the first leader gives its advice", || waiting.errors().contains("has: start server1, or recover"));
+    lead("server2");
+    cluster.launch("server1");
+    wait_until("the second leader gives its advice", || waiting.errors().contains("has: recover the files"));
+}
+
+#[test]
 fn a_removal_repairs_corruption_that_no_server_has_noticed() {
     let (mut cluster, file) = stopped_cluster_with_a_file();
     cluster.launch_all();

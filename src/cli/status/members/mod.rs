@@ -245,11 +245,15 @@ impl ClusterAccess<'_> {
 
     /// Asks the server that provided `list` which of its members count.
     fn health(&mut self, list: &MemberList) -> output::ListHealth {
-        let status = self.request(&Request::Status { id: REQUEST_ID }, |response| match response {
-            Response::Status { id: REQUEST_ID, row, .. } => Some(row.health),
+        let row = self.request(&Request::Status { id: REQUEST_ID }, |response| match response {
+            Response::Status { id: REQUEST_ID, row, .. } => Some(row),
             _ => None,
         });
-        output::ListHealth::new(list, *status.unwrap_or_default())
+        // A follower forwards a change, but only the leader knows what it waits for. The next request looks for it.
+        if list.leader.is_some() && row.as_ref().is_ok_and(|row| row.role != Role::Leader) {
+            self.endpoints.clear();
+        }
+        output::ListHealth::new(list, *row.map(|row| row.health).unwrap_or_default())
     }
 
     fn list(&mut self) -> Result<Box<MemberList>, MemberError> {
