@@ -273,6 +273,8 @@ fn a_removal_waits_for_the_last_copy_on_a_stopped_server_unless_the_loss_is_acce
             fs::remove_file(cluster.path(&format!("{id}/files/{file}"))).unwrap();
             cluster.launch(id);
         }
+        // The command fails at once if no server listens.
+        cluster.await_serving("server2");
         let remove = ["member", "remove", "server1", "--config", "cluster.toml"];
         let waiting = spawn(cluster.command("syncnetctl", &remove));
         wait_until("the command says what it waits for", || {
