@@ -191,6 +191,9 @@ test_one_per_host() {
     for n in 0 1 2; do await is_healthy "$name-$n"; done
     docker exec -i "$name-0" syncnetctl user add bob --admin --password-file /dev/stdin <"$work/password"
     syncnet login bob -s "${hosts[0]}" --tls "$work/cluster/ca.crt" --password-file "$work/password"
+    docker run --detach --label "$name" --name "$name-backup" --network "$name" --ip 198.18.0.14 --no-healthcheck \
+        -v "$work/etc:/etc/syncnet:ro" syncnet syncnetctl backup create --verify --every 1h backup >/dev/null
+    await docker exec "$name-backup" syncnetctl backup verify backup
     docker kill "$name-0" >/dev/null
     SYNCNET_USER=bob syncnet send ops 'without the first host'
     expect "a cluster of one container per host fails over" "$(syncnet tail --no-follow ops)" '*without the first host'
@@ -206,10 +209,12 @@ beside() {
     docker run --rm --network "$name" --ip "${hosts[$1]}" --volumes-from "$name-$1" syncnet "${@:2}"
 }
 
+lacks_backup() { [[ $(docker exec "$name-1" syncnetctl status) == *'no backup since the takeover'* ]]; }
+has_backup() { ! lacks_backup && is_healthy "$name-1"; }
 has_three_voters() { [[ $(docker exec "$name-1" syncnetctl member list) == *'3 voters'* ]]; }
 has_retired() { [[ $(docker logs "$1" 2>&1) == *'this server has retired'* ]]; }
 
-# Follows "Take over with Docker" in docs/recovery.md. Only the second container is running.
+# Follows "Take over with Docker" in docs/recovery.md. Only the second server is running.
 test_takeover() {
     local n
     expect "a dry run works in the running container" \
@@ -218,6 +223,10 @@ test_takeover() {
     beside 1 syncnetctl restore --take-over
     docker start "$name-1" >/dev/null
     SYNCNET_USER=bob syncnet send ops 'alone'
+    await lacks_backup
+    docker restart "$name-backup" >/dev/null
+    await has_backup
+    expect "the backup continues in its directory" "$(docker exec "$name-backup" syncnetctl backup verify backup && echo valid)" '*valid'
     for n in 0 2; do
         docker update --restart unless-stopped "$name-$n" >/dev/null
         docker start "$name-$n" >/dev/null
