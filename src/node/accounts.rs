@@ -24,6 +24,7 @@ use std::collections::BTreeMap;
 use super::HashResult;
 use super::connections::Caller;
 use super::context::Context;
+use super::fresh_query::{AccountCaller, DeferredRequest};
 use super::homes::abort_message;
 use super::view::View;
 use crate::chat::accounts::Principal;
@@ -37,7 +38,7 @@ use crate::model::{
     AccountChange, AccountRequest, AccountResponse, AdminRequest, DestinationRequest, ErrorCode, IdentityRequest, Name,
     OwnershipRequest, Response, SecretString,
 };
-use crate::types::{ConnId, FeatureLevel, Origin, Span, Tick};
+use crate::types::{ConnId, FeatureLevel, Span, Tick};
 use crate::util::rng::Rng;
 use handlers::check_invitation;
 use passwords::{AfterHash, HashJobs};
@@ -49,18 +50,6 @@ pub(super) use integrations::integration_problems;
 
 /// How long to wait for a change to be applied before proposing it again.
 const RETRY_INTERVAL: Span = Span::from_ms(1_000);
-
-/// The client that is waiting for a response.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct AccountCaller {
-    conn: ConnId,
-    id: u64,
-    /// The client's network. It is copied here because the connection may already be closed when the request is counted
-    /// against a rate limit.
-    origin: Origin,
-    /// Identifies the change in the log, so that retries are recognized. See [`tickets::ticket`].
-    ticket: u64,
-}
 
 impl AccountCaller {
     fn command(self, by: Actor, author: &str, name: &str, change: Change) -> AccountCommand<'static> {
@@ -82,16 +71,6 @@ impl Rejection {
     fn send(self, cx: &mut Context<'_>, AccountCaller { conn, id, .. }: AccountCaller) {
         cx.reply(conn, Response::Refused { id, code: self.0, text: self.1 });
     }
-}
-
-/// A request that is deferred until this server has applied all committed entries. Otherwise a lagging server could
-/// miss a new password, key, invitation or account.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct DeferredRequest {
-    requester: AccountCaller,
-    request: AccountRequest,
-    /// The identity of the connection when the request arrived.
-    sender: Option<Caller>,
 }
 
 /// An account change that was proposed but is not applied yet.

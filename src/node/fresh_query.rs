@@ -2,17 +2,39 @@
 
 use std::sync::Arc;
 
-use super::accounts::DeferredRequest;
+use super::connections::Caller;
 use super::inbox::InboxStart;
 use crate::chat::command::{KeyId, OpenCommand};
 use crate::model::{
-    EventMark, FileCursor, FileRequest, MemberChange, MessageQuery, MonitorCursor, Request, Search, StartAt,
-    UnreadQuery,
+    AccountRequest, EventMark, FileCursor, FileRequest, MemberChange, MessageQuery, MonitorCursor, Request, Search,
+    StartAt, UnreadQuery,
 };
-use crate::types::{Lamport, LogIndex, RoomId, Seq, SessionId, Span};
+use crate::types::{ConnId, Lamport, LogIndex, Origin, RoomId, Seq, SessionId, Span};
 
 /// How long to wait before retrying a query for which no leader could be confirmed.
 pub(super) const QUERY_RETRY_INTERVAL: Span = Span::from_ms(250);
+
+/// The client that is waiting for the response to an account request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct AccountCaller {
+    pub conn: ConnId,
+    pub id: u64,
+    /// The client's network. It is copied here because the connection may already be closed when the request is counted
+    /// against a rate limit.
+    pub origin: Origin,
+    /// Identifies the change in the log, so that retries are recognized.
+    pub ticket: u64,
+}
+
+/// An account request that is deferred until this server has applied all committed entries. Otherwise a lagging server
+/// could miss a new password, key, invitation or account.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct DeferredRequest {
+    pub requester: AccountCaller,
+    pub request: AccountRequest,
+    /// The identity of the connection when the request arrived.
+    pub sender: Option<Caller>,
+}
 
 /// A query whose response must reflect everything that was committed when it arrived.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -4,16 +4,17 @@ use std::time::Duration;
 
 use serde::Serialize;
 
+use super::accounts::format_rooms;
 use super::json::to_json;
-use super::render::{columns, sanitize};
+use super::render::sanitize;
 use super::requester::{Failure, Requester};
 use super::{EXIT_AUTH, rejection_code};
 use crate::cli::args::rooms::RoomCommand;
 use crate::client::core::calls::{Event, Query};
 use crate::client::target::Operator;
-use crate::model::{AccountRequest, AccountResponse, ErrorCode, Privacy, RoomHome, RoomRequest};
+use crate::model::{AccountRequest, AccountResponse, ErrorCode, RoomRequest};
 use crate::tls::trust::TlsConnector;
-use crate::types::{FeatureLevel, RoomId, ServerId};
+use crate::types::{FeatureLevel, ServerId};
 
 /// Runs the command, and returns what it prints. The timeout applies to each request.
 ///
@@ -43,7 +44,7 @@ pub fn run(
         request = RoomRequest::List { after: last };
     }
     let lines = match request {
-        RoomRequest::List { .. } => format_all(&rooms, json),
+        RoomRequest::List { .. } => format_rooms(&rooms, json),
         RoomRequest::Move { room, to } if json => {
             vec![to_json(&JsonChange { name: &room, home: Some(to), deleted: false })]
         }
@@ -63,39 +64,6 @@ fn advice(code: ErrorCode) -> Option<&'static str> {
         }
         _ => None,
     }
-}
-
-fn visibility(room: &RoomHome) -> &'static str {
-    match room.privacy {
-        Privacy::Everybody => "public",
-        Privacy::Members => "private",
-        Privacy::Direct => "direct",
-    }
-}
-
-/// Formats rooms as a table, or as one JSON object per line.
-pub(super) fn format_all(rooms: &[RoomHome], json: bool) -> Vec<String> {
-    if json {
-        let object = |room: &RoomHome| {
-            let RoomHome { id, ref name, home, ordered_by, .. } = *room;
-            to_json(&JsonRoom { name, home, ordered_by, visibility: visibility(room), id })
-        };
-        return rooms.iter().map(object).collect();
-    }
-    let server = |id: Option<ServerId>| id.map_or_else(|| "-".to_string(), |id| id.to_string());
-    let rows =
-        rooms.iter().map(|it| [sanitize(&it.name), server(it.home), server(it.ordered_by), visibility(it).into()]);
-    let heading = ["ROOM", "HOME", "ORDERED BY", "VISIBILITY"].map(str::to_string);
-    columns(&std::iter::once(heading).chain(rows).collect::<Vec<_>>()).0
-}
-
-#[derive(Serialize)]
-struct JsonRoom<'a> {
-    name: &'a str,
-    home: Option<ServerId>,
-    ordered_by: Option<ServerId>,
-    visibility: &'static str,
-    id: RoomId,
 }
 
 #[derive(Serialize)]

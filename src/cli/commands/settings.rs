@@ -1,18 +1,14 @@
 //! Runs `syncnetctl config`.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use serde::Serialize;
-
-use super::json::to_json;
-use super::render::{columns, sanitize};
+use super::accounts::format_settings;
+use super::render::sanitize;
 use super::requester::{Failure, Requester};
 use super::{EXIT_USAGE, rejection_code};
 use crate::cli::args::settings::ConfigCommand;
 use crate::client::core::calls::{Event, Query};
 use crate::client::target::Operator;
-use crate::config::Setting;
 use crate::model::{AccountRequest, AccountResponse, AdminRequest, ErrorCode, SettingInfo};
 use crate::tls::trust::TlsConnector;
 use crate::types::FeatureLevel;
@@ -62,29 +58,12 @@ pub fn run(
     let lines = match &settings[..] {
         [setting] if is_set && !json => vec![sanitize(&format!("{} = {}", setting.key, setting.value))],
         [setting] if !json => vec![sanitize(&setting.value)],
-        all => format_all(all, json),
+        all => format_settings(all, json),
     };
     let consequences = settings.iter().filter(|_| is_set).flat_map(|setting| setting.warnings.clone());
     let warnings = settings.iter().filter_map(describe_exceptions).chain(consequences);
     let text = lines.iter().map(|line| format!("{line}\n")).collect();
     Ok(Report { text, warnings: warnings.map(|warning| sanitize(&warning)).collect() })
-}
-
-fn source(setting: &SettingInfo) -> &'static str {
-    match setting.is_recorded {
-        true => "log",
-        false if Setting::log_only().any(|other| other.key() == setting.key) => "default",
-        false => "file",
-    }
-}
-
-/// Formats settings as a table, or as one JSON object per line.
-pub(super) fn format_all(settings: &[SettingInfo], json: bool) -> Vec<String> {
-    if json {
-        return settings.iter().map(|setting| to_json(&JsonSetting::of(setting))).collect();
-    }
-    let rows = settings.iter().map(|it| [sanitize(&it.key), sanitize(&it.value), source(it).to_string()]);
-    columns(&std::iter::once(["KEY", "VALUE", "SOURCE"].map(str::to_string)).chain(rows).collect::<Vec<_>>()).0
 }
 
 fn describe_exceptions(setting: &SettingInfo) -> Option<String> {
@@ -97,19 +76,4 @@ fn describe_exceptions(setting: &SettingInfo) -> Option<String> {
             listed.join(", ")
         )
     })
-}
-
-#[derive(Serialize)]
-struct JsonSetting<'a> {
-    key: &'a str,
-    value: &'a str,
-    source: &'static str,
-    exceptions: BTreeMap<&'a str, &'a str>,
-}
-
-impl<'a> JsonSetting<'a> {
-    fn of(setting: &'a SettingInfo) -> JsonSetting<'a> {
-        let exceptions = setting.exceptions.iter().map(|(server, value)| (server.as_str(), value.as_str())).collect();
-        JsonSetting { key: &setting.key, value: &setting.value, source: source(setting), exceptions }
-    }
 }

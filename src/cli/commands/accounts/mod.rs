@@ -17,6 +17,7 @@ pub(crate) mod sync_plan;
 
 pub use administration::administer;
 pub use output::format_response;
+pub(super) use output::{format_rooms, format_settings};
 pub use own::run_own;
 
 use std::io::{self, Read};

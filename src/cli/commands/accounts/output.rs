@@ -1,15 +1,18 @@
 //! Formats the responses to account requests as text or JSON.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 
 use crate::cli::commands::json::to_json;
 use crate::cli::commands::render::{columns, sanitize};
 use crate::cli::commands::time::rfc3339;
-use crate::cli::commands::{rooms, settings};
+use crate::config::Setting;
 use crate::model::{
     AccountInfo, AccountResponse, BanInfo, IntegrationToken, InvitationInfo, KeyInfo, LinkedAccount, POST_SCOPE,
-    TokenState, bot_label,
+    Privacy, RoomHome, SettingInfo, TokenState, bot_label,
 };
+use crate::types::{RoomId, ServerId};
 
 /// A key, and the user name of its bot if it has one.
 pub(super) type KeyDetails = (KeyInfo, Option<String>);
@@ -34,8 +37,8 @@ pub fn format_response(response: &AccountResponse, summary: &str, json: bool) ->
         AccountResponse::Bans(infos) => bans(infos, json),
         // The commands that request these format them.
         AccountResponse::Destinations(_) | AccountResponse::Ownership(_) | AccountResponse::Identity(_) => Vec::new(),
-        AccountResponse::Rooms(all, _) => rooms::format_all(all, json),
-        AccountResponse::Settings(infos) => settings::format_all(infos, json),
+        AccountResponse::Rooms(all, _) => format_rooms(all, json),
+        AccountResponse::Settings(infos) => format_settings(infos, json),
     }
 }
 
@@ -244,4 +247,69 @@ fn bans(infos: &[BanInfo], json: bool) -> Vec<String> {
 pub(super) fn table<const N: usize>(header: [&str; N], rows: impl Iterator<Item = [String; N]>) -> Vec<String> {
     let rows: Vec<[String; N]> = std::iter::once(header.map(str::to_string)).chain(rows).collect();
     columns(&rows).0
+}
+
+fn visibility(room: &RoomHome) -> &'static str {
+    match room.privacy {
+        Privacy::Everybody => "public",
+        Privacy::Members => "private",
+        Privacy::Direct => "direct",
+    }
+}
+
+/// Formats rooms as a table, or as one JSON object per line.
+pub(in crate::cli::commands) fn format_rooms(rooms: &[RoomHome], json: bool) -> Vec<String> {
+    if json {
+        let object = |room: &RoomHome| {
+            let RoomHome { id, ref name, home, ordered_by, .. } = *room;
+            to_json(&JsonRoom { name, home, ordered_by, visibility: visibility(room), id })
+        };
+        return rooms.iter().map(object).collect();
+    }
+    let server = |id: Option<ServerId>| id.map_or_else(|| "-".to_string(), |id| id.to_string());
+    let rows =
+        rooms.iter().map(|it| [sanitize(&it.name), server(it.home), server(it.ordered_by), visibility(it).into()]);
+    let heading = ["ROOM", "HOME", "ORDERED BY", "VISIBILITY"].map(str::to_string);
+    columns(&std::iter::once(heading).chain(rows).collect::<Vec<_>>()).0
+}
+
+#[derive(Serialize)]
+struct JsonRoom<'a> {
+    name: &'a str,
+    home: Option<ServerId>,
+    ordered_by: Option<ServerId>,
+    visibility: &'static str,
+    id: RoomId,
+}
+
+fn source(setting: &SettingInfo) -> &'static str {
+    match setting.is_recorded {
+        true => "log",
+        false if Setting::log_only().any(|other| other.key() == setting.key) => "default",
+        false => "file",
+    }
+}
+
+/// Formats settings as a table, or as one JSON object per line.
+pub(in crate::cli::commands) fn format_settings(settings: &[SettingInfo], json: bool) -> Vec<String> {
+    if json {
+        return settings.iter().map(|setting| to_json(&JsonSetting::of(setting))).collect();
+    }
+    let rows = settings.iter().map(|it| [sanitize(&it.key), sanitize(&it.value), source(it).to_string()]);
+    columns(&std::iter::once(["KEY", "VALUE", "SOURCE"].map(str::to_string)).chain(rows).collect::<Vec<_>>()).0
+}
+
+#[derive(Serialize)]
+struct JsonSetting<'a> {
+    key: &'a str,
+    value: &'a str,
+    source: &'static str,
+    exceptions: BTreeMap<&'a str, &'a str>,
+}
+
+impl<'a> JsonSetting<'a> {
+    fn of(setting: &'a SettingInfo) -> JsonSetting<'a> {
+        let exceptions = setting.exceptions.iter().map(|(server, value)| (server.as_str(), value.as_str())).collect();
+        JsonSetting { key: &setting.key, value: &setting.value, source: source(setting), exceptions }
+    }
 }
