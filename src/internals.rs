@@ -45,7 +45,7 @@ pub use crate::model::personal::PersonalChange;
 pub use crate::model::schedule::{CronSchedule, NextRun};
 pub use crate::model::selection::{HistoryAnchor, HistoryInfo, HistoryRange};
 pub use crate::model::unread::{InboxFilter, UnreadPage, UnreadQuery, UnreadRoom};
-pub use crate::node::provider::{Flow, ProviderError, ProviderJob, ProviderReport, ProviderUser};
+pub use crate::node::interface::{Flow, ProviderError, ProviderJob, ProviderReport, ProviderUser};
 pub use crate::storage::log::link_query::{LinkQuery, LinkResult};
 pub use crate::util::marks::take_marks;
 pub use crate::util::table_size::shrink_tables;

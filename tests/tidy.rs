@@ -455,20 +455,20 @@ fn an_import_cycle_is_detected() {
 /// The files that may add methods to `Node`, and so can change any of its fields.
 const NODE_FILES: &[&str] = &[
     "src/compat/methods/node.rs",
-    "src/node/apply.rs",
-    "src/node/auth_mode.rs",
-    "src/node/availability.rs",
-    "src/node/commands.rs",
+    "src/node/replication/apply.rs",
+    "src/node/access/auth_mode.rs",
+    "src/node/clients/availability.rs",
+    "src/node/admission/commands.rs",
     "src/node/driver.rs",
-    "src/node/maintenance.rs",
-    "src/node/metrics.rs",
+    "src/node/replication/maintenance.rs",
+    "src/node/monitoring/metrics.rs",
     "src/node/mod.rs",
-    "src/node/queries.rs",
-    "src/node/requests.rs",
-    "src/node/revocation.rs",
-    "src/node/secret_proofs.rs",
-    "src/node/sessions.rs",
-    "src/node/settings.rs",
+    "src/node/clients/queries.rs",
+    "src/node/clients/requests.rs",
+    "src/node/access/revocation.rs",
+    "src/node/access/secret_proofs.rs",
+    "src/node/clients/sessions.rs",
+    "src/node/cluster/settings/mod.rs",
 ];
 
 /// Returns whether a file adds methods to the type with this name.

@@ -3,9 +3,8 @@
 use std::collections::BTreeSet;
 use std::ops::Deref;
 
-use super::lane::Lane;
 use super::output::Output;
-use super::view::View;
+use super::view::{Lane, View};
 use crate::chat::State;
 use crate::chat::command::LeaderCommand;
 use crate::consensus::Cluster;

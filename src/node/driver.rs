@@ -2,11 +2,10 @@
 
 use std::sync::Arc;
 
+use super::cluster::{Situation, renounce_unused_cluster};
 use super::context::context;
-use super::fairness::{extra_weight, query_cost};
-use super::joining::renounce_unused_cluster;
-use super::rejections::CredentialKind;
-use super::succession::Situation;
+use super::output::CredentialKind;
+use super::reads::{extra_weight, query_cost};
 use super::{JoinEvent, Node, ReportedOutage};
 use crate::chat::State;
 use crate::chat::accounts::Principal;

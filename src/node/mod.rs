@@ -9,110 +9,47 @@
 //! A feature is a type with private state, such as `files::FileService`. The node routes inputs to it with a
 //! `context::Context`, through which it reads the `view` and adds to the `output`.
 //!
-//! Suggested reading order:
+//! Start with `interface` and `driver` (inputs, effects and the event loop's other calls), this file (one iteration) and
+//! `housekeeping` (its deferrable part). Each of these groups may call only those before it:
 //!
-//! - `interface`, `driver`: inputs and effects, and the other calls of the event loop.
-//! - This file: one iteration. `housekeeping`: the part of it that can be deferred.
-//! - `view`, `output`, `context`: what features share. `view` has authentication and authorization.
-//! - `connections`, `sessions`: per-client state.
-//! - `requests`, `queries`, `commands`, `recalls`: client requests.
-//! - `proposer`, `group_commit`: what the leader adds, and when.
-//! - `apply`: from a committed entry to acknowledgements and room events.
-//! - [`fanout`]: delivery to subscribers.
-//! - `maintenance`, `bursts`: checkpoints and corruption.
-//!
-//! The features:
-//!
-//! - `accounts`, `rooms`, `search`, `selections`, `alerts`, `inbox`, `members`: requests on these topics.
-//! - `continuity`: what clients learn about new servers and a restored history.
-//! - `backup`: copying the log to a client. `backup_jobs`: the results of scheduled backups.
-//! - `retention`: deleting history by age.
-//! - `files`: uploads, downloads and the copies of files.
-//! - `delivery`: sending inboxes to push services and webhooks.
-//! - `homes`: ordering by the home of a room, and two-phase commit.
-//! - `history`, `health`, `quorum_monitor`: cluster history, problems to report to operators, and which members count.
-//! - `problem_alerts`: raising those problems as alerts.
-//! - `joining`: what keeps a server from being a member.
-//! - `succession`: what the cluster remembers of its takeover, and servers of other clusters.
-//! - `clocks`: which server's wall clock counts. `links`: round trips, and the leader's placement.
-//! - `presence`: who is connected.
+//! - `view`, `retention`, `proposer`, `output`, `context`: what all features share.
+//! - `reads`: requests that change nothing.
+//! - `files`, `homes`, `delivery`: attachments, room homes, and paging.
+//! - `cluster`: members, settings, clocks and takeovers.
+//! - `access`: logins and account changes.
+//! - `admission`: a command before it enters the log.
+//! - `replication`: a command after it has entered the log. [`fanout`] passes its events to subscribers.
+//! - `monitoring`: status, metrics and problems.
+//! - `clients`: sessions, and the dispatch of requests.
 
-mod accounts;
-mod alert_settings;
-mod alerts;
-mod appender;
-mod apply;
-mod apply_progress;
-mod auth_mode;
-mod availability;
-mod backup;
-mod backup_jobs;
-mod bursts;
-mod clocks;
+mod access;
+mod admission;
+mod clients;
+mod cluster;
 mod command_metadata;
-mod commands;
-mod confusables;
-mod connections;
 mod context;
-mod continuity;
-mod counters;
 mod delivery;
-mod departures;
 mod driver;
-mod events;
-mod fairness;
 pub mod fanout;
 mod files;
-mod fresh_query;
-mod group_commit;
-mod health;
-mod history;
 mod homes;
 mod housekeeping;
-mod inbox;
-mod interface;
-mod joining;
-mod lane;
-mod links;
-mod maintenance;
-mod members;
-mod mentions;
-mod metrics;
+pub(crate) mod interface;
+mod monitoring;
 mod output;
-mod peers;
-mod presence;
-mod problem_alerts;
 mod proposer;
-pub(crate) mod provider;
-mod queries;
-mod quorum_monitor;
 pub mod rate_limiter;
-mod read_markers;
-mod recalls;
-mod rejections;
-mod requests;
+mod reads;
+mod replication;
 mod retention;
-mod revocation;
-mod room_changes;
-mod rooms;
-mod search;
-mod secret_proofs;
-mod selections;
-mod sessions;
-mod settings;
-mod stream_keys;
-pub(crate) mod succession;
-mod typing;
-mod unread;
 mod view;
-mod watchers;
 
 pub use crate::types::LogLevel;
+pub use access::BANNED_MESSAGE;
+pub(crate) use cluster::{JoinEvent, OtherMember, Situation};
 pub(crate) use delivery::ReportedOutage;
 pub use interface::{Effect, HashJob, HashResult, Input, LogEvent, Setup};
-pub(crate) use joining::JoinEvent;
-pub(crate) use rejections::CredentialKind;
-pub use revocation::BANNED_MESSAGE;
+pub(crate) use output::CredentialKind;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -144,37 +81,37 @@ pub struct Node {
     touch_at: Tick,
     acks: BTreeMap<ConnId, Vec<Ack>>,
     partial_event: Vec<u8>,
-    accounts: accounts::AccountService,
-    appender: appender::Appender,
-    backups: backup::Backups,
-    clocks: clocks::Clocks,
-    continuity: continuity::Continuity,
+    accounts: access::AccountService,
+    appender: replication::Appender,
+    backups: replication::Backups,
+    clocks: cluster::Clocks,
+    continuity: clients::Continuity,
     delivery: delivery::DeliveryService,
-    failed_proofs: secret_proofs::FailedProofs,
+    failed_proofs: access::FailedProofs,
     fanout: fanout::Fanout,
     files: files::FileService,
-    health: health::HealthMonitor,
-    history: history::HistoryRecorder,
+    health: monitoring::HealthMonitor,
+    history: monitoring::HistoryRecorder,
     homes: homes::HomeService,
     housekeeping: housekeeping::Housekeeping,
-    inboxes: inbox::Inboxes,
-    joining: joining::JoinMonitor,
-    links: links::LinkMonitor,
-    maintenance: maintenance::MaintenanceState,
-    members: members::MemberRequests,
-    presence: presence::Presence,
-    problem_alerts: problem_alerts::ProblemAlerts,
-    queries: queries::PendingQueries,
-    quorum: quorum_monitor::QuorumMonitor,
-    read_markers: read_markers::PendingMarkers,
-    recalls: recalls::Recalls,
-    room_changes: room_changes::RoomChanges,
-    searches: search::Searches,
-    selections: selections::Selections,
-    settings: settings::SettingsMonitor,
-    succession: succession::Succession,
-    typing: typing::Typing,
-    watchers: watchers::Watchers,
+    inboxes: reads::Inboxes,
+    joining: cluster::JoinMonitor,
+    links: cluster::LinkMonitor,
+    maintenance: replication::MaintenanceState,
+    members: cluster::MemberRequests,
+    presence: reads::Presence,
+    problem_alerts: monitoring::ProblemAlerts,
+    queries: clients::PendingQueries,
+    quorum: monitoring::QuorumMonitor,
+    read_markers: admission::PendingMarkers,
+    recalls: admission::Recalls,
+    room_changes: reads::RoomChanges,
+    searches: reads::Searches,
+    selections: reads::Selections,
+    settings: cluster::SettingsMonitor,
+    succession: cluster::Succession,
+    typing: clients::Typing,
+    watchers: reads::Watchers,
 }
 
 impl Node {
@@ -208,7 +145,7 @@ impl Node {
         let mut cluster = Cluster::with_plan(Arc::clone(&config), identity, recovered, plan, now, seed)?;
         cluster.applied(state.applied());
         let mut node = Node {
-            recalls: recalls::Recalls::new(state.applied()),
+            recalls: admission::Recalls::new(state.applied()),
             view: View::new(config, me, now, cluster, state),
             output: Output::default(),
             dirty: true,
@@ -217,36 +154,36 @@ impl Node {
             touch_at,
             acks: BTreeMap::new(),
             partial_event: Vec::new(),
-            accounts: accounts::AccountService::new(seed),
-            appender: appender::Appender::default(),
-            backups: backup::Backups::default(),
-            clocks: clocks::Clocks::new(now),
-            continuity: continuity::Continuity::default(),
+            accounts: access::AccountService::new(seed),
+            appender: replication::Appender::default(),
+            backups: replication::Backups::default(),
+            clocks: cluster::Clocks::new(now),
+            continuity: clients::Continuity::default(),
             delivery: delivery::DeliveryService::default(),
-            failed_proofs: secret_proofs::FailedProofs::default(),
+            failed_proofs: access::FailedProofs::default(),
             fanout: fanout::Fanout::default(),
             files: files::FileService::new(now.tick, seed),
-            health: health::HealthMonitor::default(),
-            history: history::HistoryRecorder::default(),
+            health: monitoring::HealthMonitor::default(),
+            history: monitoring::HistoryRecorder::default(),
             homes: homes::HomeService::default(),
             housekeeping: housekeeping::Housekeeping::default(),
-            inboxes: inbox::Inboxes::default(),
-            joining: joining::JoinMonitor::default(),
-            links: links::LinkMonitor::default(),
-            maintenance: maintenance::MaintenanceState::default(),
-            members: members::MemberRequests::default(),
-            presence: presence::Presence::default(),
-            problem_alerts: problem_alerts::ProblemAlerts::default(),
-            queries: queries::PendingQueries::default(),
-            quorum: quorum_monitor::QuorumMonitor::default(),
-            read_markers: read_markers::PendingMarkers::default(),
-            room_changes: room_changes::RoomChanges::default(),
-            searches: search::Searches::default(),
-            selections: selections::Selections::default(),
-            settings: settings::SettingsMonitor::default(),
-            succession: succession::Succession::default(),
-            typing: typing::Typing::default(),
-            watchers: watchers::Watchers::default(),
+            inboxes: reads::Inboxes::default(),
+            joining: cluster::JoinMonitor::default(),
+            links: cluster::LinkMonitor::default(),
+            maintenance: replication::MaintenanceState::default(),
+            members: cluster::MemberRequests::default(),
+            presence: reads::Presence::default(),
+            problem_alerts: monitoring::ProblemAlerts::default(),
+            queries: clients::PendingQueries::default(),
+            quorum: monitoring::QuorumMonitor::default(),
+            read_markers: admission::PendingMarkers::default(),
+            room_changes: reads::RoomChanges::default(),
+            searches: reads::Searches::default(),
+            selections: reads::Selections::default(),
+            settings: cluster::SettingsMonitor::default(),
+            succession: cluster::Succession::default(),
+            typing: clients::Typing::default(),
+            watchers: reads::Watchers::default(),
         };
         node.require_auth_until_caught_up(auth);
         node.update_quorum();
@@ -268,19 +205,19 @@ impl Node {
                 if self.view.peers.on_link_up(server, version) {
                     self.output.emit(Effect::Peer(server, PeerMessage::MaxLevel(self.view.level_hold)));
                 }
-                clocks::Clocks::probe(context!(self), server);
+                cluster::Clocks::probe(context!(self), server);
                 self.view.cluster.link_up(now, server, directory, boot);
                 self.presence.send_all(context!(self), server);
                 self.members.on_link_changed(context!(self), server);
                 self.homes.on_link_changed(context!(self), server);
                 self.quorum.on_link_up(context!(self), server);
                 self.problem_alerts.on_link_up(context!(self), server);
-                succession::send_record(context!(self), server);
+                cluster::send_takeover_record(context!(self), server);
                 self.announce_auth(server, version);
                 self.announce_settings(server, version);
                 if self.announced.0 == Some(server) {
                     // Commands forwarded over the old link may have been lost.
-                    self.view.connections.schedule_resend_all(now.tick.after(connections::RESEND_DELAY));
+                    self.view.connections.schedule_resend_all(now.tick.after(view::RESEND_DELAY));
                 }
             }
             Input::LinkDown { server } => {
@@ -419,7 +356,7 @@ impl Node {
             }
             PeerMessage::ForwardRefused { .. } => {
                 self.view.cluster.link_activity(now, from);
-                self.view.connections.schedule_resend_all(now.tick.after(connections::RESEND_DELAY));
+                self.view.connections.schedule_resend_all(now.tick.after(view::RESEND_DELAY));
             }
             PeerMessage::ChangeMembers { token, base, change, author } => {
                 self.members.on_change(context!(self), &mut self.files, (from, token), base, &change, &author)
@@ -441,7 +378,7 @@ impl Node {
             }
             PeerMessage::Health(message) => self.quorum.on_message(from, *message),
             PeerMessage::Problems(report) => self.problem_alerts.on_report(from, report),
-            PeerMessage::Takeover(record) => succession::on_record(context!(self), *record),
+            PeerMessage::Takeover(record) => cluster::on_takeover_record(context!(self), *record),
             PeerMessage::VerifyFiles { token } => self.files.on_verification_request(&self.view, from, token),
             PeerMessage::FilesVerified { token, applied } => self.files.on_verified(&self.view, from, token, applied),
             PeerMessage::MaxLevel(hold) => _ = self.view.peers.holds.insert(from, hold),
@@ -499,7 +436,7 @@ impl Node {
             while let Some(peer) = self.view.cluster.take_due_probe() {
                 quiet = false;
                 // It must follow the appends whose delay it measures.
-                iteration.deferred.push_back(clocks::start_probe(context!(self), peer));
+                iteration.deferred.push_back(cluster::start_probe(context!(self), peer));
             }
             quiet &= !self.apply(&mut iteration);
             if self.housekeeping.is_requested() {
@@ -615,7 +552,7 @@ impl Node {
             ClusterOutput::Event { level, text } => self.output.emit(Effect::Event(LogEvent { level, text })),
             ClusterOutput::ReadCheckpoint { follower, id, offset } => self.maintenance.read_checkpoint_chunk(
                 context!(self),
-                maintenance::ChunkRecipient::Follower(follower),
+                replication::ChunkRecipient::Follower(follower),
                 id,
                 offset,
             ),

@@ -8,8 +8,7 @@ use crate::chat::delivery::{Destination, Progress};
 use crate::limits;
 use crate::model::{DeliveryError, InboxItem, Incident, Subject};
 use crate::node::context::Context;
-use crate::node::inbox::{ItemText, item_without_text};
-use crate::node::presence::Presence;
+use crate::node::reads::{ItemText, Presence, item_without_text};
 use crate::node::view::View;
 use crate::types::{Lamport, Now};
 

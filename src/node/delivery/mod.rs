@@ -5,6 +5,7 @@
 //! progress in the log. Whatever it has not recorded, the next sender repeats with the same id.
 
 mod address;
+mod alert_settings;
 mod backoff;
 mod due_pages;
 mod endpoint_test;
@@ -20,14 +21,14 @@ mod request;
 mod senders;
 mod workers;
 
+pub(super) use alert_settings::send_alert_settings;
 pub(crate) use operator::ReportedOutage;
 
 pub(super) use health::{has_unreported_misses, recipients_of};
 pub(super) use listing::{check_change, list_destinations, users_without_destination};
 
 use super::context::Context;
-use super::inbox::Inboxes;
-use super::presence::Presence;
+use super::reads::{Inboxes, Presence};
 use super::view::View;
 use super::{Effect, LogLevel};
 use crate::chat::delivery::DeliveryCommand;

@@ -14,7 +14,7 @@ use crate::config::EndpointRules;
 use crate::limits;
 use crate::model::{DestinationId, InboxItem, Incident, Subject};
 use crate::node::context::Context;
-use crate::node::inbox::{ItemText, item_without_text};
+use crate::node::reads::{ItemText, item_without_text};
 use crate::node::view::View;
 use crate::types::{AccountId, Lamport, Now, Tick};
 

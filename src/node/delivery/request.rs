@@ -6,8 +6,7 @@ use crate::chat::delivery::pages::PageId;
 use crate::config::EndpointRules;
 use crate::limits;
 use crate::model::{Incident, Subject, Target};
-use crate::node::inbox::Inboxes;
-use crate::node::presence::Presence;
+use crate::node::reads::{Inboxes, Presence};
 use crate::node::view::View;
 use crate::types::{Lamport, Tick};
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::limits;
 use crate::model::{DeliveryError, DestinationId};
-use crate::node::fairness::has_share;
+use crate::node::reads::has_share;
 use crate::types::Tick;
 
 #[derive(Clone, Debug, Default)]

@@ -32,7 +32,7 @@ pub(super) use messages::explain_file_limit;
 pub(super) use receivers::bind_uploads;
 
 use super::context::Context;
-use super::fresh_query::FreshQuery;
+use super::reads::FreshQuery;
 use super::view::View;
 use super::{Effect, LogLevel};
 use crate::model::{ErrorCode, FileRequest, FileResponse, Response};

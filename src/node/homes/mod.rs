@@ -22,9 +22,8 @@ pub(super) use coordinator::{abort_message, explain_abort};
 pub(super) use reports::{home_status, list_homes};
 
 use super::Effect;
-use super::connections::RESEND_DELAY;
 use super::context::Context;
-use super::view::View;
+use super::view::{RESEND_DELAY, View};
 use crate::chat::command::{Command, LeaderCommand, ServerCommand};
 use crate::chat::{LeaderHomeCommand, Reply};
 use crate::model::RoomOrdering;

@@ -11,9 +11,8 @@ use crate::chat::homes::{Route, Target};
 use crate::model::OperationHeader;
 use crate::node::command_metadata::CommandMetadata;
 use crate::node::context::Context;
-use crate::node::lane::HeldOperation;
 use crate::node::output::split_into_frames;
-use crate::node::view::View;
+use crate::node::view::{HeldOperation, View};
 use crate::protocol::wire::homes::HomeMessage;
 use crate::types::{Blob, BlobBuilder, ClientSeq, ConnId, ServerId, SessionId};
 

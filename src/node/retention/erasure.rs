@@ -4,9 +4,8 @@
 //! An erasure has to read the expired entries. A dry run precedes it, so that a server finds corrupt ones while its
 //! peers, which follow the same schedule, still have them.
 
-use super::policy::AgePolicy;
 use crate::limits;
-use crate::node::view::View;
+use crate::node::view::{AgePolicy, View};
 use crate::storage::maintenance::MaintenanceJob;
 use crate::types::{LogIndex, Tick};
 

@@ -1,10 +1,9 @@
 //! Decides which steps of retention the leader proposes, and when.
 
-use super::policy::AgePolicy;
 use crate::chat::State;
 use crate::chat::cluster::retention::RetentionCommand;
 use crate::config::{Config, Retention, Setting};
-use crate::node::view::View;
+use crate::node::view::{AgePolicy, View};
 use crate::types::FeatureLevel;
 
 /// Returns the commands that are due at this log age. They must become consecutive entries.

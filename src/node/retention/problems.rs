@@ -1,10 +1,9 @@
 //! Reports messages that have outlived the retention age.
 
 use super::erasure::ErasureSchedule;
-use super::policy::AgePolicy;
 use crate::config::Setting;
 use crate::model::{Problem, Severity};
-use crate::node::view::View;
+use crate::node::view::{AgePolicy, View};
 use crate::types::FeatureLevel;
 
 const DAY_MS: u64 = 86_400_000;

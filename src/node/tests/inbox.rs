@@ -228,7 +228,7 @@ fn edits_and_deletions_change_the_inbox_and_the_mention_count() {
     let amend = |amendment| Operation::Amend { room: RoomId::LOBBY, seq: Seq(1), amendment };
     let state = |team: &mut Team, conn| {
         let lobby = team.server.node.state().room(RoomId::LOBBY).unwrap();
-        (rooms::room_info(&team.server.node.view, conn, lobby).unread.1, team.texts(conn))
+        (reads::room_info(&team.server.node.view, conn, lobby).unread.1, team.texts(conn))
     };
     team.post(ANN, RoomId::LOBBY, "@bob secret");
     team.submit(ANN, amend(Amendment::Text("@bob @cy".into())));
@@ -315,7 +315,7 @@ fn a_read_marker_in_an_empty_room_makes_its_first_message_unread() {
     team.server.run(5_000);
     team.post(ANN, RoomId::LOBBY, "deployed");
     let lobby = team.server.node.state().room(RoomId::LOBBY).unwrap();
-    assert_eq!(rooms::room_info(&team.server.node.view, BOB, lobby).unread, (1, 0));
+    assert_eq!(reads::room_info(&team.server.node.view, BOB, lobby).unread, (1, 0));
 }
 
 #[test]

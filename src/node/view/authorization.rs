@@ -6,7 +6,7 @@ use crate::chat::accounts::Principal;
 use crate::chat::authorization::{Permission, RoomRef, authorize};
 use crate::chat::command::KeyId;
 use crate::model::{AuthMode, ErrorCode, Operation, Privacy, direct_participants, is_direct_name};
-use crate::node::connections::Caller;
+use crate::node::view::connections::Caller;
 use crate::protocol::Codec;
 use crate::types::{AccountId, ConnId, Origin, RoomId, SessionId};
 

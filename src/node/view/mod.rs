@@ -1,29 +1,41 @@
 //! The state that all features of the node may read, and the facts that follow from it. No method here changes anything.
 
+mod apply_progress;
 mod auth_mode;
 mod authorization;
 mod availability;
 mod certainty;
+mod confusables;
+mod connections;
+mod expired_messages;
 mod feature_levels;
+mod lane;
+mod log_survey;
 mod members;
 mod messages;
+mod peers;
+mod retention_policy;
 
+pub(super) use apply_progress::{AccessChanges, ApplyProgress};
 pub(super) use availability::{APPLY_STALL_TIMEOUT, QuorumContact};
+pub(super) use confusables::Confusables;
+pub(super) use connections::{Caller, RESEND_DELAY, SequenceCheck};
+pub(super) use lane::{HeldOperation, Lane};
+pub(super) use peers::forget_removed;
+pub(super) use retention_policy::AgePolicy;
 
 use std::sync::Arc;
 
-use super::apply_progress::ApplyProgress;
-use super::confusables::Confusables;
-use super::connections::Connections;
-use super::peers::Announcements;
-use super::retention::expired::ExpiredMessages;
-use super::retention::survey::LogSurvey;
 use crate::chat::State;
 use crate::config::{Config, Setting, SettingSet};
 use crate::consensus::Cluster;
 use crate::model::QuorumStatus;
 use crate::storage::maintenance::RetentionStatus;
 use crate::types::{FeatureLevel, Lamport, LogIndex, Now, ServerId, Tick};
+use connections::Connections;
+use expired_messages::ExpiredMessages;
+use log_survey::LogSurvey;
+use peers::Announcements;
 
 /// What this server knows about itself, the cluster and its clients. The node keeps it up to date.
 #[derive(Clone, Debug)]

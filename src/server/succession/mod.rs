@@ -18,8 +18,7 @@ use crate::client::standings;
 use crate::config::{Config, JoinOptions};
 use crate::limits;
 use crate::model::{Fork, Introduction, Problem, StandingReply, SuccessionStatus, TakeoverRecord};
-use crate::node::Node;
-use crate::node::succession::Situation;
+use crate::node::{Node, Situation};
 use crate::storage::log::data_directory::restored::FORMER_MEMBERS;
 use crate::storage::log::data_directory::succession::{
     JOIN, REFUSED, RETIRED, TAKEOVER, read_takeover, write_takeover,

@@ -14,7 +14,7 @@ use crate::limits;
 use crate::model::{
     CHOOSE_A_CLUSTER, Consent, Fork, Problem, Severity, Standing, StandingReply, SuccessionStatus, Takeover,
 };
-use crate::node::succession::{OtherMember, Situation};
+use crate::node::{OtherMember, Situation};
 use crate::storage::log::data_directory::succession::Retirement;
 use crate::storage::maintenance::offline::divergence::Divergence;
 use crate::types::{ClusterId, LogIndex, ServerId};

@@ -4,7 +4,7 @@
 use super::rules::{Outside, Rules};
 use crate::limits;
 use crate::model::{Fork, Introduction, Severity, Standing, StandingReply, SuccessionStatus, Takeover, TakeoverRecord};
-use crate::node::succession::{OtherMember, Situation};
+use crate::node::{OtherMember, Situation};
 use crate::storage::maintenance::offline::divergence::Divergence;
 use crate::types::{ClusterId, DirectoryId, LogIndex, ServerId, Term};
 use crate::util::rng::Rng;

@@ -95,7 +95,7 @@ fn a_mention_that_an_edit_adds_to_a_read_message_is_unread_until_the_room_is_rea
     let unread = |team: &mut Team| {
         [ANN, BOB, CY].map(|conn| {
             let lobby = team.server.node.state().room(LOBBY).unwrap();
-            let count = rooms::room_info(&team.server.node.view, conn, lobby).unread.1;
+            let count = reads::room_info(&team.server.node.view, conn, lobby).unread.1;
             let items = team.page(conn, StartAt::Last(1)).items;
             assert_eq!(items.iter().filter(|item| item.unread).count() as u64, count);
             count

@@ -7,7 +7,7 @@ use super::{failure, misconfigured, quote};
 use crate::chat::accounts::identities::ExternalId;
 use crate::config::{ClaimRule, OidcConfig};
 use crate::limits;
-use crate::node::provider::{ProviderError, ProviderUser};
+use crate::node::interface::{ProviderError, ProviderUser};
 
 #[derive(Deserialize)]
 pub(crate) struct Claims(Map<String, Value>);

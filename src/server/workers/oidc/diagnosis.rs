@@ -5,7 +5,7 @@ use super::provider::{Endpoints, Provider, rejects_client, token_error};
 use super::transport::{Call, OauthError, Reply};
 use crate::limits;
 use crate::model::{CheckResult, ErrorCode, ProviderCheck, SecretString};
-use crate::node::provider::{Flow, ProviderError};
+use crate::node::interface::{Flow, ProviderError};
 use crate::types::Span;
 
 /// Stands for a code and for the other values of a login. It is long enough for PKCE.

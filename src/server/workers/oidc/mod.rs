@@ -16,7 +16,7 @@ use crossbeam_channel::{Receiver, Sender, bounded};
 use crate::config::Config;
 use crate::limits;
 use crate::model::ErrorCode;
-use crate::node::provider::{ProviderError, ProviderJob, ProviderReport};
+use crate::node::interface::{ProviderError, ProviderJob, ProviderReport};
 use crate::util::truncate::shorten;
 use provider::Provider;
 

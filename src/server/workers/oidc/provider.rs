@@ -15,7 +15,7 @@ use super::{JobClock, failure, misconfigured, quote, unavailable};
 use crate::config::{Config, OidcConfig};
 use crate::limits;
 use crate::model::ErrorCode;
-use crate::node::provider::{Flow, ProviderError, ProviderUser};
+use crate::node::interface::{Flow, ProviderError, ProviderUser};
 use crate::server::workers::http_client::HttpClient;
 use crate::types::Span;
 

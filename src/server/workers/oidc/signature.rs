@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use super::claims::Claims;
 use super::failure;
-use crate::node::provider::ProviderError;
+use crate::node::interface::ProviderError;
 
 /// The provider's public keys for signatures, each with its id.
 pub(crate) struct KeySet(Vec<(Option<String>, DecodingKey)>);

@@ -8,7 +8,7 @@ use ureq::http::HeaderMap;
 
 use super::{failure, quote, unavailable};
 use crate::limits;
-use crate::node::provider::ProviderError;
+use crate::node::interface::ProviderError;
 use crate::server::workers::http_client::HttpClient;
 
 /// A request. It is a POST request if it has a form.

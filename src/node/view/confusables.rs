@@ -1,0 +1,190 @@
+//! Rejects new names that look like existing ones (UTS #39). Names are checked against a local index before they are
+//! proposed. The replicated state machine cannot do this check, because the Unicode tables differ between releases.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use crate::chat::command::{Change, Command};
+use crate::chat::mentions::GroupMention;
+use crate::chat::{OwnershipChange, State};
+use crate::model::{ErrorCode, Name, Operation, Privacy, RoomChange, SequencedOperation, bot_label};
+use crate::protocol::webhooks::WebhookSender;
+use crate::types::{AccountId, RoomId};
+
+/// Returns the UTS #39 skeletons of a name's display form and case-folded form. Names that look alike share a skeleton.
+fn skeletons(name: &Name) -> BTreeSet<String> {
+    let skeleton = |text: &str| {
+        let skeleton = unicode_security::skeleton(text).collect::<String>().to_lowercase();
+        // Clients display these characters around names, and the server appends `+` if a proxy session's name is taken.
+        skeleton.trim_matches([':', '@', '*', '+', '<', '>', '.', ',']).to_string()
+    };
+    BTreeSet::from([skeleton(&name.shown), skeleton(&name.folded)])
+}
+
+fn label_skeletons(bot: &Name) -> impl Iterator<Item = String> + use<> {
+    let [shown, folded] = [&bot.shown, &bot.folded].map(|name| bot_label(name).unwrap_or(name));
+    skeletons(&Name::new(shown, folded)).into_iter()
+}
+
+/// An index of names by skeleton. Ids are log indexes, so any id above `newest` has not been indexed yet.
+#[derive(Clone, Debug, Default)]
+struct SkeletonIndex {
+    names: BTreeMap<u64, Name>,
+    by_skeleton: BTreeSet<(String, u64)>,
+    newest: u64,
+}
+
+impl SkeletonIndex {
+    fn set(&mut self, id: u64, name: Option<&Name>) {
+        for skeleton in self.names.remove(&id).iter().flat_map(skeletons) {
+            self.by_skeleton.remove(&(skeleton, id));
+        }
+        if let Some(name) = name {
+            self.by_skeleton.extend(skeletons(name).into_iter().map(|skeleton| (skeleton, id)));
+            self.names.insert(id, name.clone());
+        }
+        self.newest = self.newest.max(id);
+    }
+
+    fn similar(&self, name: &Name) -> impl Iterator<Item = (u64, &Name)> {
+        let with = |skeleton: String| self.by_skeleton.range((skeleton.clone(), 0)..=(skeleton, u64::MAX));
+        skeletons(name).into_iter().flat_map(with).filter_map(|(_, id)| Some((*id, self.names.get(id)?)))
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(in crate::node) struct Confusables {
+    accounts: SkeletonIndex,
+    /// Contains only public rooms, because a rejection must not reveal that a private room exists.
+    rooms: SkeletonIndex,
+    /// The skeletons of the bots' labels, each with the bot's case-folded name. Some of those bots may no longer exist.
+    bots: BTreeSet<(String, Arc<str>)>,
+    /// The size at which those are removed.
+    bots_max: usize,
+}
+
+impl Confusables {
+    pub fn of(state: &State) -> Confusables {
+        let mut index = Confusables::default();
+        index.add_new(state);
+        let accounts = state.accounts();
+        let bots = accounts.bot_tokens(None).map(|(_, name)| name).chain(accounts.integrations().map(|it| &it.name));
+        bots.for_each(|name| index.add_bot(state, name));
+        index
+    }
+
+    /// Updates the index after a command was applied.
+    pub fn applied(&mut self, state: &State, command: &Command<'_>) {
+        match command {
+            Command::Account(command) => match command.change {
+                Change::Delete { account } if state.accounts().get(account).is_none() => {
+                    self.accounts.set(account.0, None)
+                }
+                Change::Room(room, _) if state.room(room).is_none() => {
+                    self.rooms.set(room.0, None);
+                    self.add_new(state);
+                }
+                Change::AddBot { ref name, .. }
+                | Change::Ownership(OwnershipChange::AddIntegration { ref name, .. }) => {
+                    self.add_bot(state, name);
+                    self.add_new(state);
+                }
+                _ => self.add_new(state),
+            },
+            Command::Act(SequencedOperation { act: Operation::Create { .. }, .. }) => self.add_new(state),
+            Command::Act(SequencedOperation { act: Operation::Change { room, .. }, .. })
+                if self.rooms.names.contains_key(&room.0) =>
+            {
+                self.rooms.set(room.0, state.room(*room).map(|room| &room.name));
+            }
+            _ => {}
+        }
+    }
+
+    fn add_bot(&mut self, state: &State, name: &Name) {
+        if self.bots.len() >= self.bots_max {
+            self.bots.retain(|(_, folded)| state.accounts().bot_named(folded).is_some());
+            self.bots_max = 2 * self.bots.len();
+        }
+        self.bots.extend(label_skeletons(name).map(|skeleton| (skeleton, name.folded.clone())));
+    }
+
+    /// Checks the name of a new bot, which may resemble only the other bots of its owner. `None` stands for the team.
+    pub fn check_bot(&self, state: &State, name: &Name, owner: Option<AccountId>) -> Result<(), ErrorCode> {
+        let with = |skeleton: String| {
+            self.bots.range((skeleton.clone(), Arc::default())..).take_while(move |it| it.0 == skeleton)
+        };
+        let mut holders =
+            label_skeletons(name).flat_map(with).filter_map(|(_, folded)| state.accounts().bot_named(folded));
+        let is_allowed = holders.all(|(holder, _)| owner.map_or(holder.is_integration(), |owner| owner == holder.id));
+        if is_allowed { Ok(()) } else { Err(ErrorCode::ConfusableName) }
+    }
+
+    fn add_new(&mut self, state: &State) {
+        for account in state.accounts().newer_than(AccountId(self.accounts.newest)) {
+            self.accounts.set(account.id.0, Some(&account.name));
+        }
+        for room in state.rooms_after(RoomId(self.rooms.newest)) {
+            self.rooms.set(room.id.0, (room.privacy() == Privacy::Everybody).then_some(&room.name));
+        }
+    }
+
+    /// Checks a name for a session or an account. The exact name of an existing account passes, because the state
+    /// machine decides who may use it.
+    pub fn check_user(&self, state: &State, name: &Name) -> Result<(), ErrorCode> {
+        let is_allowed = self.accounts.names.is_empty()
+            || state.accounts().named(&name.folded).is_some_and(|account| account.name.shown == name.shown)
+            || self.accounts.similar(name).all(|(_, other)| other.folded == name.folded);
+        if is_allowed { Ok(()) } else { Err(ErrorCode::ConfusableName) }
+    }
+
+    /// Checks the name of a new account, which must not take over a mention of several users.
+    pub fn check_account(&self, state: &State, name: &Name, by_administrator: bool) -> Result<(), ErrorCode> {
+        if GroupMention::NAMES.contains(&&*name.folded) && state.accounts().named(&name.folded).is_none() {
+            return Err(ErrorCode::ConfusableName);
+        }
+        self.check_author(state, name, by_administrator)
+    }
+
+    /// Checks the name of a new account or bot. Only an administrator may give an account the name of an integration.
+    pub fn check_author(&self, state: &State, name: &Name, by_administrator: bool) -> Result<(), ErrorCode> {
+        let own = skeletons(name);
+        let mut reserved =
+            WebhookSender::ALL.map(WebhookSender::name).into_iter().chain([crate::protocol::http::AUTHOR]);
+        let is_reserved = reserved.any(|reserved| !skeletons(&reserved.into()).is_disjoint(&own))
+            || own.iter().any(|it| it.ends_with("[bot]"));
+        // Clients start event lines with `*` and print a colon after a name, so a name must not imitate either.
+        let is_misleading = own.contains("") || name.folded.ends_with(':');
+        if state.accounts().named(&name.folded).is_none() && (is_misleading || (is_reserved && !by_administrator)) {
+            return Err(ErrorCode::ConfusableName);
+        }
+        self.check_user(state, name)
+    }
+
+    /// Checks the name that an operation would give to a session or a room.
+    pub fn check(
+        &self,
+        state: &State,
+        account: impl Fn() -> Option<AccountId>,
+        operation: &Operation<'_>,
+    ) -> Result<(), ErrorCode> {
+        match operation {
+            Operation::Rename { name } => self.check_user(state, name),
+            Operation::Create { room, .. } if state.room_named(account(), &room.folded).is_some() => Ok(()),
+            Operation::Create { room: name, .. } | Operation::Gather { name: Some(name), .. } => {
+                self.check_room(name, None)
+            }
+            Operation::Change { room, change: RoomChange::Name(name) } => self.check_room(name, Some(*room)),
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks a new name for a room. Two ASCII names never conflict, because scripts legitimately create similar names
+    /// such as `db1` and `dbl`.
+    fn check_room(&self, name: &Name, renamed: Option<RoomId>) -> Result<(), ErrorCode> {
+        let mut others = self.rooms.similar(name).filter(|(id, _)| Some(RoomId(*id)) != renamed);
+        let conflicts =
+            |other: &Name| other.folded != name.folded && !(other.shown.is_ascii() && name.shown.is_ascii());
+        if others.any(|(_, other)| conflicts(other)) { Err(ErrorCode::ConfusableName) } else { Ok(()) }
+    }
+}
