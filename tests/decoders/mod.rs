@@ -10,7 +10,7 @@ use std::sync::Arc;
 use sha2::{Digest, Sha256};
 use syncnet::chat::SnapshotBuilder;
 use syncnet::chat::command::Command;
-use syncnet::cli::commands::lines::LineSplitter;
+use syncnet::cli::commands::send::lines::LineSplitter;
 use syncnet::client::invitation::Invitation;
 use syncnet::client::settings::{Environment, Settings};
 use syncnet::config;

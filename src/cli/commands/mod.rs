@@ -1,36 +1,23 @@
 //! The client commands and their shared parts: exit codes, signal handling, connection status and output.
+//!
+//! The commands are `send`, `tail`, `search`, `listing`, `chat`, `accounts` and `admin`. They reach the cluster through
+//! `connection`, fold events with `timeline`, and print with `render`, `json`, `export` and `time`.
 
 pub mod accounts;
-mod alert_rows;
-pub(crate) mod alerts;
-pub mod backlog;
+pub(crate) mod admin;
 pub mod chat;
-mod downloads;
+pub(crate) mod connection;
 mod export;
-mod inbox;
 pub mod json;
-mod last_messages;
-mod late_changes;
-pub mod lines;
 pub mod listing;
 pub(crate) mod meter;
-mod period;
-pub mod remembering;
 pub mod render;
-pub mod requester;
-pub(crate) mod reset_time;
-pub mod rooms;
 pub mod search;
 pub mod send;
-pub mod send_file;
-pub mod settings;
 pub mod tail;
 mod tail_options;
 pub mod time;
-mod time_limits;
 pub mod timeline;
-mod transfer;
-pub(crate) mod unreachable;
 
 use std::io::{self, Write};
 use std::time::{Duration, Instant};
@@ -46,6 +33,8 @@ use crate::client::reachability::Reachability;
 use crate::limits;
 use crate::model::{ErrorCode, ServerAddress};
 use crate::tls::trust::TlsConnector;
+
+released_paths!(cli::commands);
 
 /// Exit code: success.
 pub const EXIT_OK: u8 = 0;
@@ -211,13 +200,13 @@ impl ConnectionStatus {
         if let Event::HistoryChanged(_) = event {
             print_error(HISTORY_CHANGED);
         }
-        self.check(event)?.into_iter().chain(unreachable::observe(event)).for_each(|text| print_error(&text));
+        self.check(event)?.into_iter().chain(connection::address_advice_for(event)).for_each(|text| print_error(&text));
         Ok(())
     }
 
     /// Like [`ConnectionStatus::watch`], but returns a warning instead of printing it.
     fn check(&mut self, event: &Event) -> Result<Option<String>, (u8, String)> {
-        let warning = self.update(event).or(remembering::observe(event));
+        let warning = self.update(event).or(connection::remember_cluster(event));
         if self.servers.is_untrusted() { Err(self.failure()) } else { Ok(warning) }
     }
 

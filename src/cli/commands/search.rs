@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
+use super::connection::Requester;
 use super::render::Style;
-use super::requester::Requester;
 use super::time::{LocalClock, format_utc, time_warning};
 use super::{Output, json, print_error};
 use crate::cli::commands;

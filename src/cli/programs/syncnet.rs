@@ -75,7 +75,7 @@ fn run(mut args: Args, message: MessageOptions, rings: bool) -> u8 {
     let common = args.common;
     let terminal = std::io::stdout().is_terminal();
     let style = Style::new(terminal && tty::can_draw(), std::env::var_os("NO_COLOR").as_deref());
-    if commands::remembering::uses_token() {
+    if commands::connection::uses_token() {
         let timeout = commands::timeout(common.timeout, Some(SEND_TIMEOUT));
         if let Err(failure) = accounts::check_token(&options, &trust, timeout) {
             return commands::report(failure);
@@ -250,7 +250,7 @@ fn find_cluster(
 fn options(args: &Args, target: &Target, key_user: Option<&str>) -> Result<(Options, TlsConnector), String> {
     target.warnings.iter().for_each(|warning| print_error(warning));
     let trust = target.trust().map_err(|error| error.0)?;
-    commands::remembering::keep_up_to_date(target);
+    commands::connection::keep_up_to_date(target);
     // A read-only client claims no name and needs no key.
     let is_read_only = matches!(args.command, Command::Tail { .. }) || args.listing.is_some();
     let key = if is_read_only {

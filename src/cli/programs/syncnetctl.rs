@@ -15,18 +15,12 @@ use crate::cli::args::syncnetctl::{Args, Command, Invocation, StatusFormat, pars
 use crate::cli::args::{Parsed, UsageError, help};
 use crate::cli::commands::render::{Style, sanitize};
 use crate::cli::commands::time::{LocalClock, now_ms};
-use crate::cli::commands::{
-    EXIT_AUTH, accounts, alerts, remembering, reset_time, rooms, set_program_name, settings, stdout_is_closed, tail,
-    unreachable,
-};
-use crate::cli::setup;
+use crate::cli::commands::{EXIT_AUTH, accounts, admin, connection, set_program_name, stdout_is_closed, tail};
 use crate::cli::status::query::{QueryError, StatusClient, Survey, survey, transfer_leadership};
 use crate::cli::status::report::ClusterReport;
-use crate::cli::status::sso_test;
 use crate::cli::status::watch::{Watch, WatchFormat};
-use crate::cli::status::{dashboard_terminal, demo, members, ready};
-use crate::cli::status::{endpoint_test, http_ports};
-use crate::cli::{backup, benchmark, tty};
+use crate::cli::status::{dashboard_terminal, demo, endpoint_test, http_ports, members, ready, sso_test};
+use crate::cli::{backup, benchmark, setup, tty};
 use crate::client::settings::{Environment, ExplicitSettings};
 use crate::client::target::{Operator, Target};
 use crate::model::KeySecret;
@@ -125,7 +119,7 @@ pub fn main(commit: Option<&str>) -> ExitCode {
     // With the secret, the servers are not verified as at the user's login.
     let secrets = trust.operator.clone();
     if secrets.is_none() {
-        remembering::keep_up_to_date(&operator.target);
+        connection::keep_up_to_date(&operator.target);
     }
     let code = run_remote(args, &operator, client, &warnings, (json, http));
     if let Some(rejection) = secrets.as_ref().and_then(|it| it.rejection.get()).filter(|_| !is_check) {
@@ -154,17 +148,19 @@ fn run_remote(
             administer(operator, trust, admin, json, Duration::from_micros(args.timeout.0))
         }
         Command::Config(command) => {
-            match settings::run(operator, trust, command, Duration::from_micros(args.timeout.0)) {
+            match admin::run_config(operator, trust, command, Duration::from_micros(args.timeout.0)) {
                 Ok(report) => print_with_warnings(&report.text, &report.warnings),
                 Err((code, text)) => fail(&format!("syncnetctl: {text}"), code),
             }
         }
-        Command::Room(command) => match rooms::run(operator, trust, command, Duration::from_micros(args.timeout.0)) {
-            Ok(text) => print_with_warnings(&text, &[]),
-            Err((code, text)) => fail(&format!("syncnetctl: {text}"), code),
-        },
+        Command::Room(command) => {
+            match admin::run_rooms(operator, trust, command, Duration::from_micros(args.timeout.0)) {
+                Ok(text) => print_with_warnings(&text, &[]),
+                Err((code, text)) => fail(&format!("syncnetctl: {text}"), code),
+            }
+        }
         Command::ResetTime { force } => {
-            match reset_time::run(operator, trust, force, Duration::from_micros(args.timeout.0)) {
+            match admin::reset_time(operator, trust, force, Duration::from_micros(args.timeout.0)) {
                 Ok(text) => print_with_warnings(&text, &[]),
                 Err((code, text)) => fail(&format!("syncnetctl: {text}"), code),
             }
@@ -190,11 +186,13 @@ fn run_as_user(given: &ExplicitSettings, command: AlertCommand, timeout: Span, i
         let (mut trust, (key, warning)) = (target.trust()?, target.lasting_key()?);
         trust.has_default_timeout = is_default;
         target.warnings.iter().chain(&warning).for_each(|text| eprintln_quietly(&format!("syncnetctl: {text}")));
-        remembering::keep_up_to_date(&target);
+        connection::keep_up_to_date(&target);
         Ok((target.options(key, "syncnetctl"), trust))
     });
     match found {
-        Ok((options, trust)) => ExitCode::from(alerts::run(options, trust, command, Duration::from_micros(timeout.0))),
+        Ok((options, trust)) => {
+            ExitCode::from(admin::run_alerts(options, trust, command, Duration::from_micros(timeout.0)))
+        }
         Err(error) => fail(&format!("syncnetctl: {error}"), if is_foreign { EXIT_AUTH } else { 2 }),
     }
 }
@@ -409,7 +407,7 @@ fn member(args: &Args, (servers, client): &(Vec<String>, StatusClient), command:
 
 fn report_failures(survey: &Survey) {
     survey.notes().iter().for_each(|note| eprintln_quietly(&sanitize(&format!("syncnetctl: {note}"))));
-    if let Some(advice) = unreachable::take().filter(|_| survey.is_silent()) {
+    if let Some(advice) = connection::take_address_advice().filter(|_| survey.is_silent()) {
         eprintln_quietly(&format!("syncnetctl: {advice}"));
     }
 }

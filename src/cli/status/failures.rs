@@ -4,7 +4,7 @@
 use super::exchange::QueryError;
 use super::health::{Assessment, Health, Verdict};
 use super::rows::{ServerRow, Survey, is_unreachable};
-use crate::cli::commands::remembering::uses_token;
+use crate::cli::commands::connection::uses_token;
 use crate::model::INVALID_TOKEN;
 use crate::tls::trust::TlsFailure;
 

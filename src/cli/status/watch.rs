@@ -7,9 +7,9 @@ use super::discovery::discover;
 use super::query::{StatusClient, Survey, event_source};
 use super::report::ClusterReport;
 use super::rows::FreeSpace;
+use crate::cli::commands::connection;
 use crate::cli::commands::render::sanitize;
 use crate::cli::commands::time::{now_ms, rfc3339};
-use crate::cli::commands::unreachable;
 use crate::limits;
 use crate::model::ClusterEvent;
 use crate::types::{ServerId, Span};
@@ -48,7 +48,7 @@ impl Watch {
             filter: EventFilter::new(now_ms()),
             event_source: None,
             shown_events: Vec::new(),
-            advice: unreachable::take(),
+            advice: connection::take_address_advice(),
         }
     }
 

@@ -1,11 +1,11 @@
 //! Backward-compatible aliases for renamed methods, associated constants and unit variants in `cli`.
 
 use crate::cli::commands::ConnectionStatus;
-use crate::cli::commands::backlog::Backlog;
 use crate::cli::commands::chat::model::ChatModel;
+use crate::cli::commands::connection::{Failure, Requester};
 use crate::cli::commands::render::Style;
-use crate::cli::commands::requester::{Failure, Requester};
 use crate::cli::commands::time::LocalClock;
+use crate::cli::commands::timeline::backlog::Backlog;
 use crate::cli::commands::timeline::{Message, Timeline};
 use crate::cli::status::health::ServerRow;
 use crate::client::core::calls::{Event, Query, Ticket};

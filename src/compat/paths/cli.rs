@@ -54,6 +54,30 @@ pub mod commands {
         pub use crate::compat::functions::{account_request, admin_request};
     }
 
+    pub mod backlog {
+        pub use crate::cli::commands::timeline::backlog::{Backlog, edit, replaces};
+    }
+
+    pub mod lines {
+        pub use crate::cli::commands::send::lines::{InputLine, LineSplitter, stdin};
+    }
+
+    pub mod remembering {
+        pub use crate::cli::commands::connection::keep_up_to_date;
+    }
+
+    pub mod requester {
+        pub use crate::cli::commands::connection::{Failure, Requester};
+    }
+
+    pub mod rooms {
+        pub use crate::cli::commands::admin::run_rooms as run;
+    }
+
+    pub mod settings {
+        pub use crate::cli::commands::admin::{Report, run_config as run};
+    }
+
     pub mod json {
         pub use crate::compat::functions::{room_event, sent};
     }

@@ -52,7 +52,7 @@ pub mod json {
 }
 
 pub mod lines {
-    pub use crate::cli::commands::lines::{InputLine as Line, LineSplitter as Splitter, stdin};
+    pub use crate::cli::commands::send::lines::{InputLine as Line, LineSplitter as Splitter, stdin};
 }
 
 pub mod link {

@@ -15,7 +15,7 @@ pub mod accounts {
 }
 
 pub mod asking {
-    pub use crate::cli::commands::requester::{Failure as Failed, Requester as Asker};
+    pub use crate::cli::commands::connection::{Failure as Failed, Requester as Asker};
 }
 
 pub mod chat {
@@ -37,11 +37,11 @@ pub mod json {
 }
 
 pub mod lines {
-    pub use crate::cli::commands::lines::{InputLine as Line, LineSplitter as Splitter, stdin};
+    pub use crate::cli::commands::send::lines::{InputLine as Line, LineSplitter as Splitter, stdin};
 }
 
 pub mod past {
-    pub use crate::cli::commands::backlog::{Backlog as Past, edit, replaces};
+    pub use crate::cli::commands::timeline::backlog::{Backlog as Past, edit, replaces};
 }
 
 pub mod render {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use syncnet::cli::commands::backlog::{Backlog, replaces};
+use syncnet::cli::commands::timeline::backlog::{Backlog, replaces};
 use syncnet::model::{Amendment, RoomEvent};
 use syncnet::types::{AccountId, LogIndex, Position, Seq};
 

@@ -9,7 +9,7 @@ use super::output::{format_response, keys_of_accounts};
 use super::{admin_request_for, at_cluster, identity, invitation, list_accounts, ownership, unexpected};
 use crate::cli::args::accounts::AdminCommand;
 use crate::cli::commands::EXIT_USAGE;
-use crate::cli::commands::requester::{Failure, Requester};
+use crate::cli::commands::connection::{Failure, Requester};
 use crate::client::core::calls::{Event, Query};
 use crate::client::target::Operator;
 use crate::model::{AccountRequest, AccountResponse, AdminRequest, TokenState};

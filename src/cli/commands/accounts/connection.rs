@@ -6,9 +6,9 @@ use super::dependents::Report;
 use super::output::{KeyDetails, without_details};
 use super::{unexpected, with_details};
 use crate::chat::admission::fold_user;
+use crate::cli::commands::connection::{Failure, Requester};
 use crate::cli::commands::rejection_code;
 use crate::cli::commands::render::sanitize;
-use crate::cli::commands::requester::{Failure, Requester};
 use crate::client::core::calls::{Event, Query};
 use crate::limits;
 use crate::model::{

@@ -1,9 +1,9 @@
 //! Tells the user what an account command has stopped, or has left in place. That goes to stderr, which scripts do not parse.
 
 use crate::cli::args::ownership::Handover;
+use crate::cli::commands::connection::{Failure, Requester};
 use crate::cli::commands::print_error;
 use crate::cli::commands::render::sanitize;
-use crate::cli::commands::requester::{Failure, Requester};
 use crate::client::core::calls::{Event, Query};
 use crate::model::{
     AccountChange, AccountRequest, AccountResponse, AdminRequest, Dependent, DependentEffect, DependentKind,

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use crate::chat::admission::fold_user;
+use crate::cli::commands::connection::{self, Failure, Requester};
 use crate::cli::commands::render::sanitize;
-use crate::cli::commands::requester::{Failure, Requester};
-use crate::cli::commands::{EXIT_USAGE, print_error, rejection_code, unreachable};
+use crate::cli::commands::{EXIT_USAGE, print_error, rejection_code};
 use crate::client::core::calls::{Event, Options, Query};
 use crate::client::invitation::Invitation;
 use crate::client::key::Key;
@@ -47,7 +47,7 @@ pub(super) fn log_in(
     environment: &Environment,
     timeout: Option<Duration>,
 ) -> Result<(), Failure> {
-    unreachable::prepare(&target);
+    connection::prepare_address_advice(&target);
     let options = target.options(target.previous_key().unwrap_or_default(), "syncnet");
     let mut cluster = Requester::start(options, trust.clone(), timeout)?;
     let login_key = send_login(&mut cluster, &target, name, request)?;

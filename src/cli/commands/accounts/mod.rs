@@ -25,8 +25,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use super::EXIT_REJECTED;
+use super::connection::{Failure, Requester};
 use super::render::sanitize;
-use super::requester::{Failure, Requester};
 use super::time::now_ms;
 use crate::cli::args::accounts::{AccountCommand, AdminCommand, PasswordSource};
 use crate::client::core::calls::{Event, Options, Query, user_name};

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use super::connection::{AdminConnection, is_same_user};
 use super::dependents::Report;
 use crate::cli::args::ownership::Handover;
+use crate::cli::commands::connection::Failure;
 use crate::cli::commands::render::sanitize;
-use crate::cli::commands::requester::Failure;
 use crate::cli::commands::{EXIT_REJECTED, print_error};
 use crate::model::destination::no_destination_warning;
 use crate::model::{

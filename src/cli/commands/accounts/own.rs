@@ -6,9 +6,9 @@ use super::dependents::Report;
 use super::login::{log_in, options, target_of_login, target_with_kept_key, usage};
 use super::{at_cluster, clusters, format_response, login_label, pairing, request_for, unexpected, with_details};
 use crate::cli::args::accounts::AccountCommand;
+use crate::cli::commands::connection::{self, Failure, Requester};
 use crate::cli::commands::render::sanitize;
-use crate::cli::commands::requester::{Failure, Requester};
-use crate::cli::commands::{EXIT_AUTH, EXIT_REJECTED, print_error, remembering};
+use crate::cli::commands::{EXIT_AUTH, EXIT_REJECTED, print_error};
 use crate::client::core::calls::{Event, Query};
 use crate::client::settings::{Environment, ExplicitSettings};
 use crate::client::target::Target;
@@ -124,7 +124,7 @@ fn send(
     timeout: Option<Duration>,
 ) -> Result<AccountResponse, Failure> {
     let (options, has_token) = (options(target)?, target.settings.token.is_some());
-    remembering::keep_up_to_date(target);
+    connection::keep_up_to_date(target);
     let mut cluster = Requester::start(options.clone(), trust, timeout)?;
     if let AccountRequest::AddBot(_) = request {
         cluster.require_level(FeatureLevel::BOTS, "--scope post")?;

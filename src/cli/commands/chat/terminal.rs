@@ -201,8 +201,10 @@ impl TerminalChat {
 
     fn on_event(&mut self, event: Event) {
         self.names.record(&event);
-        let warning = commands::remembering::observe(&event);
-        warning.or_else(|| commands::unreachable::observe(&event)).inspect(|warning| self.model.note(warning));
+        let warning = commands::connection::remember_cluster(&event);
+        warning
+            .or_else(|| commands::connection::address_advice_for(&event))
+            .inspect(|warning| self.model.note(warning));
         match &event {
             // A transfer that has not connected yet would not notice that its ids are void.
             Event::HistoryChanged(_) => self.transfers.cancel_all(),
@@ -275,7 +277,7 @@ impl TerminalChat {
     /// Replaces the client if the user has logged in with a new key.
     fn switch_login(&mut self) {
         let old = &self.transfers.options;
-        let Some(key) = commands::remembering::latest_key().filter(|key| *key != old.key) else { return };
+        let Some(key) = commands::connection::latest_key().filter(|key| *key != old.key) else { return };
         let options = Options { key, secret: key::session_secret(), is_guess: true, ..old.clone() };
         let Ok((client, events)) = Client::start(options.clone(), self.transfers.trust.clone()) else { return };
         client.show_attachments();

@@ -8,8 +8,8 @@ use crossbeam_channel::{Receiver, Sender, bounded};
 
 use super::model::TransferRequest;
 use super::paths;
+use crate::cli::commands::connection::{TransferConnection, TransferUi, progress_bar};
 use crate::cli::commands::render::sanitize;
-use crate::cli::commands::transfer::{TransferConnection, TransferUi, progress_bar};
 use crate::client::core::calls::Options;
 use crate::client::core::files::Upload;
 use crate::client::files::{self, DownloadDirectory, FileSource};

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use serde::Serialize;
 
+use super::connection::{Failure, Requester};
 use super::render::{self, Style};
-use super::requester::{Failure, Requester};
 use super::time::{LocalClock, format_utc};
 use super::{EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, json, print_error, print_lines, report, timeline};
 use crate::cli::args::syncnet::Listing;

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use super::{Format, find_room, message_line};
+use crate::cli::commands::connection::{Failure, Requester};
 use crate::cli::commands::export::Export;
 use crate::cli::commands::render::Style;
-use crate::cli::commands::requester::{Failure, Requester};
 use crate::cli::commands::time::LocalClock;
 use crate::cli::commands::timeline::{self, Timeline};
 use crate::cli::commands::{EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, Output, OutputError, json, print_error, report};

@@ -9,8 +9,9 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
 
-use crate::cli::commands::requester::Failure;
-use crate::cli::commands::{EXIT_NO_QUORUM, EXIT_UNREACHABLE, lines, print_error, render};
+use crate::cli::commands::connection::Failure;
+use crate::cli::commands::send::lines;
+use crate::cli::commands::{EXIT_NO_QUORUM, EXIT_UNREACHABLE, print_error, render};
 use crate::limits;
 use crate::model::PingSignal;
 use crate::util::plain_text::{InvalidText, PlainText};

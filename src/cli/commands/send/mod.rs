@@ -2,15 +2,19 @@
 //! its job, before it contacts the cluster, so that the state of the cluster does not affect the program that reports.
 
 mod fallback;
+mod file;
 mod input;
 mod job;
 mod job_report;
+pub(crate) mod lines;
 mod options;
 mod relay;
 mod resolution;
 mod sender;
 mod stdin;
 mod token_check;
+
+pub(crate) use file::post_file;
 
 use std::io;
 use std::path::Path;
@@ -24,11 +28,11 @@ pub(super) use self::options::POSTED_ELSEWHERE;
 pub use self::options::SendOptions;
 use self::relay::Tee;
 use self::sender::LineSender;
-use super::requester::{Failure, Requester};
+use super::connection::{self, Failure, Requester};
 use super::time::LocalClock;
 use super::{
     EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, EXIT_UNKNOWN, EXIT_UNREACHABLE, EXIT_USAGE, accounts, cannot_start,
-    interrupts, listing, print_error, remembering, report, send_file,
+    interrupts, listing, print_error, report,
 };
 use crate::chat::admission;
 use crate::cli::args::message::MessageOptions;
@@ -97,7 +101,7 @@ impl SendCommand {
         let cluster = find_cluster()?;
         // With nothing to verify but the token, one connection is enough.
         if self.message.ping.is_none() && !self.send.room.starts_with('#') {
-            let checks_token = remembering::uses_token();
+            let checks_token = connection::uses_token();
             let interrupts = catch_interrupts()?;
             let sent = LineSender::run_checked(cluster, self.send, self.message, &input, &interrupts, checks_token);
             return Ok(sent.exit_code);
@@ -121,7 +125,7 @@ impl SendCommand {
     /// Posts the file. If only the file is at fault, an alert is posted without it, and the command still fails.
     fn upload(self, cluster: Cluster, path: &Path) -> u8 {
         let (SendCommand { send, message, files, .. }, (options, trust)) = (self, cluster.clone());
-        let (code, cause) = send_file::post_file(options, trust, &send, &message, path, files.name.as_deref());
+        let (code, cause) = file::post_file(options, trust, &send, &message, path, files.name.as_deref());
         if let Some(cause) = cause.filter(|_| message.is_alert()) {
             print_error("posting the message without its file");
             let text = format!("{}\nThe file is missing: {cause}", send.text.as_deref().unwrap_or_default());
@@ -170,7 +174,7 @@ impl SendCommand {
             admission::check_ping(ping).map_err(|code| (EXIT_USAGE, code.message().to_string()))?;
             self.send.create &= ping.period_ms().is_some();
         }
-        if remembering::uses_token() {
+        if connection::uses_token() {
             accounts::check_token(options, trust, timeout)?;
         }
         if self.send.to.is_empty() {

@@ -42,7 +42,7 @@ impl SendOptions {
     /// Returns the message for a rejection.
     pub(in crate::cli::commands) fn explain(&self, code: ErrorCode) -> String {
         match code {
-            ErrorCode::LoginNeeded if commands::remembering::uses_token() => INVALID_TOKEN.to_string(),
+            ErrorCode::LoginNeeded if commands::connection::uses_token() => INVALID_TOKEN.to_string(),
             ErrorCode::LoginNeeded if !self.to.is_empty() => {
                 format!("{code}, or add --new to create an account, which direct messages need")
             }

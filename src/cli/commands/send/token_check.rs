@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, after, never, select};
 
+use crate::cli::commands::connection::Failure;
 use crate::cli::commands::render::sanitize;
-use crate::cli::commands::requester::Failure;
 use crate::cli::commands::{ConnectionStatus, EXIT_INTERRUPTED, cannot_start, rejection_code};
 use crate::client::core::calls::{Event, Query, Ticket};
 use crate::client::link::Client;

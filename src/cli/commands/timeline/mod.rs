@@ -353,5 +353,6 @@ pub fn edit(message: &mut RoomEvent, editor: &str, text: &str) {
     });
 }
 
+pub(crate) mod backlog;
 #[cfg(test)]
 mod tests;

@@ -2,8 +2,7 @@
 
 use super::super::input::NotificationCommand;
 use super::{ChatModel, PendingRequest};
-use crate::cli::commands::alert_rows::{MONITOR_HEADING, monitor_row, sender_notes};
-use crate::cli::commands::render::{self, columns, sanitize};
+use crate::cli::commands::render::{self, MONITOR_HEADING, columns, monitor_row, sanitize, sender_notes};
 use crate::client::core::calls::{Query, Ticket};
 use crate::client::core::notifications::NotificationQuery;
 use crate::model::{

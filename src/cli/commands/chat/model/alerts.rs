@@ -3,8 +3,8 @@
 
 use super::alert_action::{AlertAction, ClosingAlerts, Selector};
 use super::{ChatModel, PendingRequest};
-use crate::cli::commands::alert_rows::{alert_pages, alert_state, alert_subject};
 use crate::cli::commands::render;
+use crate::cli::commands::render::{alert_pages, alert_state, alert_subject};
 use crate::client::core::calls::Query;
 use crate::client::core::notifications::NotificationQuery;
 use crate::limits;

@@ -5,9 +5,8 @@ use super::joined::Skipped;
 use super::{ChatModel, Effect, PendingRequest};
 use crate::chat::admission::fold_user;
 use crate::chat::mentions::{self, GroupMention};
-use crate::cli::commands::alert_rows::alert_subject;
-use crate::cli::commands::inbox;
-use crate::cli::commands::render::{count, excerpt, sanitize};
+use crate::cli::commands::render::{alert_subject, count, excerpt, sanitize};
+use crate::cli::commands::tail;
 use crate::client::core::calls::Query;
 use crate::client::core::notifications::NotificationQuery;
 use crate::limits;
@@ -173,7 +172,8 @@ impl ChatModel {
         }
         let shown = room.and_then(|room| room.timeline.matching("").find(|it| it.item.seq == item.seq).cloned());
         let (day, time) = self.clock.format(item.time);
-        let line = if self.has_prompt { inbox::line_with_priority } else { inbox::line }(&time, item, self.style);
+        let line =
+            if self.has_prompt { tail::inbox_line_with_priority } else { tail::inbox_line }(&time, item, self.style);
         let effect = Effect::Print(self.attention.decorate(message, line, self.style));
         if let Some(shown) = shown {
             let line = self.message_line(&shown);

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::cli::commands::backlog::Backlog;
 use crate::cli::commands::render;
+use crate::cli::commands::timeline::backlog::Backlog;
 use crate::cli::commands::timeline::{Message, Timeline};
 use crate::model::HistoryAnchor;
 use crate::types::{Position, RoomId, Seq};

@@ -28,10 +28,10 @@ use std::collections::{BTreeMap, VecDeque};
 
 use super::input::{self, ChatInput};
 use crate::chat::authorization::is_cluster_room;
-use crate::cli::commands::backlog::Backlog;
 use crate::cli::commands::render::{self, Style};
 use crate::cli::commands::time::{LocalClock, now_ms};
 use crate::cli::commands::timeline::Message;
+use crate::cli::commands::timeline::backlog::Backlog;
 use crate::client::core::calls::{Call, Query, Ticket, room_name, user_name};
 use crate::limits;
 use crate::model::{

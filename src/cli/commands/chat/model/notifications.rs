@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use super::super::input::{LOG_IN, NotificationCommand};
 use super::alert_settings::describe_escalation;
 use super::{ChatModel, PendingRequest};
-use crate::cli::commands::{self, inbox, render};
+use crate::cli::commands::{self, render, tail};
 use crate::client::core::calls::{Query, Ticket, user_name};
 use crate::client::core::notifications::{NotificationEvent, NotificationQuery};
 use crate::limits;
@@ -149,7 +149,7 @@ impl ChatModel {
                 self.note(&format!("listing and deleting files requires an account; {LOG_IN}"))
             }
             (Some(PendingRequest::Inbox(_) | PendingRequest::Destinations(_)), ErrorCode::LoginNeeded) => {
-                self.note(inbox::LOGIN_NEEDED)
+                self.note(tail::LOGIN_NEEDED)
             }
             (
                 Some(PendingRequest::AlertSettings(Some(room), NotificationCommand::ShowEscalation)),
@@ -192,7 +192,7 @@ impl ChatModel {
             let mark = if item.unread { "(unread) " } else { "" };
             let number =
                 if item.seq > Seq(0) { self.style.dim(&format!(" (message {})", item.seq)) } else { String::new() };
-            let line = if self.has_prompt { inbox::line_with_priority } else { inbox::line };
+            let line = if self.has_prompt { tail::inbox_line_with_priority } else { tail::inbox_line };
             self.print(format!("  {mark}{}{number}", line(&time, item, self.style)));
         }
         if self.has_prompt && items.iter().any(|item| item.unread) {
@@ -223,7 +223,7 @@ impl ChatModel {
                 self.attention.muted.remove(&room);
                 self.note(&format!("{name} is not muted"));
             }
-            (NotificationCommand::ShowLevel | NotificationCommand::SetLevel(_), None) => self.note(inbox::LOGIN_NEEDED),
+            (NotificationCommand::ShowLevel | NotificationCommand::SetLevel(_), None) => self.note(tail::LOGIN_NEEDED),
             (NotificationCommand::ShowLevel, Some(topic)) => {
                 self.note(&describe(settings.levels.iter().find(|(id, _)| *id == room).map(|(_, level)| *level)));
                 self.note(&format!("your inbox as an ntfy topic: {}", render::sanitize(topic)));

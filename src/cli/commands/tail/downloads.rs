@@ -4,10 +4,9 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::render::sanitize;
-use super::requester::Failure;
-use super::transfer::{ProgressLine, TransferConnection, rejection_of};
-use super::{EXIT_REJECTED, print_error};
+use crate::cli::commands::connection::{Failure, ProgressLine, TransferConnection, rejection_of};
+use crate::cli::commands::render::sanitize;
+use crate::cli::commands::{EXIT_REJECTED, print_error};
 use crate::client::core::calls::Options;
 use crate::client::files::{self, DownloadDirectory};
 use crate::model::{Attachment, ErrorCode};

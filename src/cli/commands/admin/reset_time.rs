@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use super::requester::{Failure, Requester};
-use super::{EXIT_AUTH, rejection_code};
+use crate::cli::commands::connection::{Failure, Requester};
+use crate::cli::commands::{EXIT_AUTH, rejection_code};
 use crate::client::core::calls::Query;
 use crate::client::target::Operator;
 use crate::model::{AccountRequest, AdminRequest};

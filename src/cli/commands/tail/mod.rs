@@ -1,22 +1,26 @@
-//! The `syncnet tail` command: prints and follows a room, showing each message exactly once across reconnects.
+//! The `syncnet tail` command: prints and follows a room, showing each message exactly once across reconnects. It may call
+//! `connection`, `listing`, `timeline` and the formatting modules. Start at `print_room` in this file.
+
+mod downloads;
+mod inbox;
+mod last_messages;
+mod late_changes;
+mod time_limits;
+
+pub(super) use inbox::{LOGIN_NEEDED, line as inbox_line, line_with_priority as inbox_line_with_priority};
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError};
 
-use super::backlog::Backlog;
-use super::downloads::Downloads;
+use super::connection::{Failure, Requester};
 use super::export::Export;
-use super::last_messages::{LastMessages, Step, Trace};
-use super::late_changes::LateChanges;
-use super::render;
-use super::requester::{Failure, Requester};
 pub use super::tail_options::{StartPosition, TailOptions};
 use super::time::now_ms;
-use super::time_limits::{self, Place, TimeLimits};
 use super::timeline::Timeline;
-use super::{STDOUT_CHECK_INTERVAL, inbox, json, listing};
+use super::timeline::backlog::Backlog;
+use super::{STDOUT_CHECK_INTERVAL, json, listing, render};
 use crate::cli::args::syncnet::INBOX;
 use crate::cli::commands::{self, ConnectionStatus, Output, OutputError, print_error};
 use crate::client::core::calls::{Event, Options, Query, Ticket};
@@ -28,6 +32,10 @@ use crate::model::{
 };
 use crate::tls::trust::TlsConnector;
 use crate::types::{Position, RoomId, Seq};
+use downloads::Downloads;
+use last_messages::{LastMessages, Step, Trace};
+use late_changes::LateChanges;
+use time_limits::{Place, TimeLimits};
 
 released_paths!(cli::commands::tail);
 

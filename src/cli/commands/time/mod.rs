@@ -1,5 +1,7 @@
 //! Formats and parses wall-clock times: UTC for scripts, the local time zone for users.
 
+mod period;
+
 use std::ops::Range;
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -7,7 +9,6 @@ use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
-use super::period;
 use crate::model::CronSchedule;
 
 /// Formats a series of timestamps in one time zone, adding a date line whenever the day changes. The initial day is

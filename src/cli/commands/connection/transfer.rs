@@ -4,10 +4,10 @@ use std::time::Instant;
 
 use crossbeam_channel::{Receiver, at, never, select};
 
-use super::meter::StatusLine;
-use super::render::{excerpt, sanitize};
 use super::requester::Failure;
-use super::{
+use crate::cli::commands::meter::StatusLine;
+use crate::cli::commands::render::{excerpt, sanitize};
+use crate::cli::commands::{
     ConnectionStatus, EXIT_INTERRUPTED, EXIT_REJECTED, EXIT_UNKNOWN, print_error, rejection_code, timeout_code,
 };
 use crate::client::core::calls::{DeliveryStatus, Event, Options, Ticket};
@@ -22,7 +22,7 @@ const BAR_COLUMNS: u64 = 20;
 const MAY_BE_POSTED: &str = "the file may or may not have been posted";
 
 /// The command that runs a transfer.
-pub(super) trait TransferUi {
+pub(in crate::cli::commands) trait TransferUi {
     /// Shows a warning, such as an outage.
     fn warn(&mut self, text: &str);
 
@@ -33,7 +33,7 @@ pub(super) trait TransferUi {
 }
 
 /// A connection for transfers, one at a time.
-pub(super) struct TransferConnection<U> {
+pub(in crate::cli::commands) struct TransferConnection<U> {
     pub client: Client,
     pub ui: U,
     events: Receiver<Event>,
@@ -47,7 +47,8 @@ pub(super) struct TransferConnection<U> {
 
 impl<U: TransferUi> TransferConnection<U> {
     pub fn start(options: Options, trust: TlsConnector, ui: U) -> Result<TransferConnection<U>, Failure> {
-        let (client, events) = Client::start(options, trust).map_err(|error| super::cannot_start(&error))?;
+        let (client, events) =
+            Client::start(options, trust).map_err(|error| crate::cli::commands::cannot_start(&error))?;
         let status = ConnectionStatus::default();
         Ok(TransferConnection {
             client,
@@ -78,13 +79,15 @@ impl<U: TransferUi> TransferConnection<U> {
         };
         let outage = self.status.check(&event)?;
         let warning = match &event {
-            Event::OpenRefused { code, text } => return Err(super::open_failure(*code, text)),
+            Event::OpenRefused { code, text } => return Err(crate::cli::commands::open_failure(*code, text)),
             Event::NoQuorum => Some("no reachable server has a quorum; waiting".to_string()),
-            Event::Elsewhere { leader } => Some(super::leader_excluded_warning(leader)),
+            Event::Elsewhere { leader } => Some(crate::cli::commands::leader_excluded_warning(leader)),
             Event::Notifications(NotificationEvent::Unmatched { mentions, .. }) => {
-                Some(super::unmatched_warning(mentions))
+                Some(crate::cli::commands::unmatched_warning(mentions))
             }
-            Event::Notifications(NotificationEvent::Unreached { users, .. }) => Some(super::unreached_warning(users)),
+            Event::Notifications(NotificationEvent::Unreached { users, .. }) => {
+                Some(crate::cli::commands::unreached_warning(users))
+            }
             _ => outage,
         };
         if let Some(text) = warning {
@@ -154,12 +157,12 @@ impl<U: TransferUi> FileConnection for TransferConnection<U> {
 }
 
 /// Returns the code of a server's rejection.
-pub(super) fn rejection_of<E>(failure: &FileFailure<E>) -> Option<ErrorCode> {
+pub(in crate::cli::commands) fn rejection_of<E>(failure: &FileFailure<E>) -> Option<ErrorCode> {
     if let FileFailure::Transfer(TransferError::Rejected { code, .. }) = failure { Some(*code) } else { None }
 }
 
 /// Formats a progress bar, such as `[#####---------------]  25% of 4 MiB  a.log`.
-pub(super) fn progress_bar(name: &str, done: u64, total: u64) -> String {
+pub(in crate::cli::commands) fn progress_bar(name: &str, done: u64, total: u64) -> String {
     let share = |scale: u64| (u128::from(done.min(total)) * u128::from(scale) / u128::from(total.max(1))) as usize;
     let filled = share(BAR_COLUMNS);
     let bar = "#".repeat(filled) + &"-".repeat(BAR_COLUMNS as usize - filled);
@@ -168,7 +171,7 @@ pub(super) fn progress_bar(name: &str, done: u64, total: u64) -> String {
 
 /// Shows the progress of a command's transfers on stderr, if that is a terminal.
 #[derive(Default)]
-pub(super) struct ProgressLine {
+pub(in crate::cli::commands) struct ProgressLine {
     /// The name of the current file, and its line. Dropping the line erases it.
     pub file: Option<(String, StatusLine)>,
     /// Whether SIGINT and SIGTERM cancel the transfer, instead of ending the process.
@@ -195,6 +198,6 @@ impl TransferUi for ProgressLine {
 
     fn cancellations(&mut self) -> Receiver<()> {
         // Without a handler, a signal still ends the process, and the reservation expires.
-        self.catches_signals.then(|| super::interrupts(|| ()).ok()).flatten().unwrap_or_else(never)
+        self.catches_signals.then(|| crate::cli::commands::interrupts(|| ()).ok()).flatten().unwrap_or_else(never)
     }
 }

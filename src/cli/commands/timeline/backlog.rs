@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-pub use super::timeline::{edit, replaces};
+pub use super::{edit, replaces};
 use crate::limits;
 use crate::model::replacement::{Folding, Identities, Slot};
 use crate::model::{Amendment, EventKind, RoomEvent};
@@ -11,7 +11,7 @@ use crate::types::{Lamport, Position};
 
 /// Maximum number of buffered events. Beyond this, the oldest events are shown even though a later event may still
 /// change them.
-pub(super) const BUFFERED_MAX: usize = 1000;
+pub(in crate::cli::commands) const BUFFERED_MAX: usize = 1000;
 
 /// A buffer of past room events, held back because a later event may still change or replace them.
 #[derive(Clone, Debug, PartialEq, Eq)]

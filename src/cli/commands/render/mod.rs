@@ -1,5 +1,9 @@
 //! Formats room events as text and sanitizes untrusted input for the terminal. Does no I/O.
 
+mod alert_rows;
+
+pub(super) use alert_rows::{MONITOR_HEADING, alert_pages, alert_state, alert_subject, monitor_row, sender_notes};
+
 use std::borrow::Cow;
 use std::fmt::Write;
 

@@ -84,7 +84,7 @@ pub(super) fn read_whole(reader: impl Read, is_alert: bool) -> io::Result<Option
 }
 
 /// Passes each line to `emit`, until that returns false. After an error, the incomplete line is dropped.
-pub(super) fn read(
+pub(in crate::cli::commands) fn read(
     mut reader: impl Read,
     is_alert: bool,
     mut emit: impl FnMut(u64, Result<PlainText, InvalidText>) -> bool,

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::accounts::format_rooms;
-use super::json::to_json;
-use super::render::sanitize;
-use super::requester::{Failure, Requester};
-use super::{EXIT_AUTH, rejection_code};
 use crate::cli::args::rooms::RoomCommand;
+use crate::cli::commands::accounts::format_rooms;
+use crate::cli::commands::connection::{Failure, Requester};
+use crate::cli::commands::json::to_json;
+use crate::cli::commands::render::sanitize;
+use crate::cli::commands::{EXIT_AUTH, rejection_code};
 use crate::client::core::calls::{Event, Query};
 use crate::client::target::Operator;
 use crate::model::{AccountRequest, AccountResponse, ErrorCode, RoomRequest};

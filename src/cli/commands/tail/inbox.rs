@@ -4,27 +4,26 @@ use std::time::Instant;
 
 use crossbeam_channel::{Receiver, RecvTimeoutError};
 
-use super::STDOUT_CHECK_INTERVAL;
-use super::tail_options::{StartPosition, TailOptions};
-use super::{ConnectionStatus, Output, OutputError, json, print_error, render};
 use crate::chat::cluster::time_resets::is_in_future;
 use crate::cli::commands;
+use crate::cli::commands::tail_options::{StartPosition, TailOptions};
+use crate::cli::commands::{ConnectionStatus, Output, OutputError, STDOUT_CHECK_INTERVAL, json, print_error, render};
 use crate::client::core::calls::{Event, Query};
 use crate::client::core::notifications::{NotificationEvent, NotificationQuery};
 use crate::client::link::Client;
 use crate::model::{ErrorCode, InboxItem, InboxPage, InboxReason, Notice, StartAt};
 use crate::types::Lamport;
 
-pub(super) const LOGIN_NEEDED: &str =
+pub(in crate::cli::commands) const LOGIN_NEEDED: &str =
     "only accounts have an inbox; log in with syncnet login, or add --new to create an account";
 
 /// Formats an item as `13:00:00 [ops] mention from ann: text`.
-pub(super) fn line(time: &str, item: &InboxItem, style: render::Style) -> String {
+pub(in crate::cli::commands) fn line(time: &str, item: &InboxItem, style: render::Style) -> String {
     line_of(time, item, style, Notice::DEFAULT_PRIORITY)
 }
 
 /// Like [`line`], with the `!` or `!!` of an alert. This is for human readers, because scripts rely on the other form.
-pub(super) fn line_with_priority(time: &str, item: &InboxItem, style: render::Style) -> String {
+pub(in crate::cli::commands) fn line_with_priority(time: &str, item: &InboxItem, style: render::Style) -> String {
     let is_alert = matches!(item.reason, InboxReason::Alert | InboxReason::Escalation);
     line_of(time, item, style, if is_alert { item.priority } else { Notice::DEFAULT_PRIORITY })
 }
@@ -44,7 +43,7 @@ fn line_of(time: &str, item: &InboxItem, style: render::Style, priority: u8) -> 
 }
 
 /// Prints the inbox and returns the exit code.
-pub(super) fn run(client: &Client, events: &Receiver<Event>, tail: TailOptions) -> u8 {
+pub(in crate::cli::commands) fn run(client: &Client, events: &Receiver<Event>, tail: TailOptions) -> u8 {
     if tail.count == Some(0) {
         return commands::EXIT_OK;
     }

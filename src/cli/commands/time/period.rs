@@ -20,7 +20,12 @@ const UNIX_TIME_AHEAD_MAX: SignedDuration = SignedDuration::from_hours(366 * 24)
 
 /// Parses a time into a period in Unix milliseconds. A time of day refers to its first occurrence that ends after
 /// `after` if that is given, and otherwise to its most recent occurrence.
-pub(super) fn parse(text: &str, zone: &TimeZone, now: Timestamp, after: Option<u64>) -> Option<Range<u64>> {
+pub(in crate::cli::commands) fn parse(
+    text: &str,
+    zone: &TimeZone,
+    now: Timestamp,
+    after: Option<u64>,
+) -> Option<Range<u64>> {
     let typed = trim(text);
     let text = typed.to_lowercase();
     if let Some(ago) = if text == "now" { Some(Span(0)) } else { parse_duration(text.trim_end_matches("ago")) } {
@@ -42,7 +47,7 @@ pub(super) fn parse(text: &str, zone: &TimeZone, now: Timestamp, after: Option<u
 }
 
 /// Returns a warning if a time is a duration that may not mean what the user expects.
-pub(super) fn warning(text: &str) -> Option<String> {
+pub(in crate::cli::commands) fn warning(text: &str) -> Option<String> {
     let text = trim(text);
     let ago = text.len().checked_sub("ago".len()).and_then(|at| text.split_at_checked(at));
     duration_warning(ago.filter(|(_, end)| end.eq_ignore_ascii_case("ago")).map_or(text, |(start, _)| start.trim_end()))
@@ -244,7 +249,7 @@ mod tests {
 
     #[test]
     fn passes_the_shared_cases() {
-        let cases: Cases = serde_json::from_str(include_str!("../../../tests/cases/times.json")).unwrap();
+        let cases: Cases = serde_json::from_str(include_str!("../../../../tests/cases/times.json")).unwrap();
         let parse = |text| parse(text, &berlin(), cases.now.parse().unwrap(), None);
         for (text, start, length) in &cases.valid {
             assert_eq!(parse(text), Some(ms(start)..ms(start) + length), "{text}");

@@ -3,12 +3,13 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use super::render::sanitize;
-use super::requester::Failure;
-use super::send::{POSTED_ELSEWHERE, SendOptions};
-use super::transfer::{ProgressLine, TransferConnection, rejection_of};
-use super::{EXIT_INTERRUPTED, EXIT_OK, EXIT_REJECTED, HISTORY_CHANGED, Output, json, print_error, report};
+use super::{POSTED_ELSEWHERE, SendOptions};
 use crate::cli::args::message::MessageOptions;
+use crate::cli::commands::connection::{Failure, ProgressLine, TransferConnection, rejection_of};
+use crate::cli::commands::render::sanitize;
+use crate::cli::commands::{
+    EXIT_INTERRUPTED, EXIT_OK, EXIT_REJECTED, HISTORY_CHANGED, Output, json, print_error, report,
+};
 use crate::client::core::calls::{Event, Options, Query};
 use crate::client::core::files::{TransferError, Upload};
 use crate::client::files::{self, FileFailure, FileSource, Uploaded};
@@ -19,8 +20,6 @@ use crate::tls::trust::TlsConnector;
 use crate::types::RoomId;
 use crate::util::ends::Ends;
 use crate::util::plain_text::SEQUENCES_REMOVED;
-
-released_paths!(cli::commands::send_file);
 
 /// The name of a file from stdin.
 const STDIN_NAME: &str = "stdin";

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::backlog::BUFFERED_MAX;
-use super::requester::{Failure, Requester};
-use super::{print_error, rejection_code, timeline};
+use crate::cli::commands::connection::{Failure, Requester};
+use crate::cli::commands::timeline::backlog::BUFFERED_MAX;
+use crate::cli::commands::{print_error, rejection_code, timeline};
 use crate::client::core::calls::{Event, Options, Query};
 use crate::limits;
 use crate::model::{ErrorCode, HistoryAnchor, HistoryRange, MessageQuery, RoomEvent, Selection};
@@ -13,7 +13,7 @@ use crate::tls::trust::TlsConnector;
 use crate::types::{Position, Seq};
 
 /// Reads pages on a connection of its own, because a response would otherwise queue behind the room's events.
-pub(super) struct LateChanges {
+pub(in crate::cli::commands) struct LateChanges {
     options: Options,
     trust: TlsConnector,
     timeout: Option<Duration>,

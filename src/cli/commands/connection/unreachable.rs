@@ -3,7 +3,7 @@
 
 use std::sync::Mutex;
 
-use super::render::sanitize;
+use crate::cli::commands::render::sanitize;
 use crate::client::core::calls::Event;
 use crate::client::reachability::Reachability;
 use crate::client::target::Target;
@@ -18,7 +18,7 @@ pub(crate) fn prepare(target: &Target) {
 }
 
 /// Returns the advice if the event shows that every address has failed.
-pub(super) fn observe(event: &Event) -> Option<String> {
+pub(in crate::cli::commands) fn observe(event: &Event) -> Option<String> {
     match event {
         Event::Connected { .. } => take().and(None),
         Event::Unreachable { address, reason } => {

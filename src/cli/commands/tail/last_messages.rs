@@ -8,7 +8,7 @@ use crate::model::{Amendment, EventKind, HistoryAnchor, HistoryRange, MessagePag
 use crate::types::{Position, Seq};
 
 /// A search that reads backward from the end of a room: first pages, and then spans of raw events.
-pub(super) struct LastMessages {
+pub(in crate::cli::commands) struct LastMessages {
     pub count: u32,
     found: u32,
     /// The number of replaced and deleted messages so far.
@@ -24,7 +24,7 @@ pub(super) struct LastMessages {
 }
 
 /// What a search needs next.
-pub(super) enum Step {
+pub(in crate::cli::commands) enum Step {
     /// Nothing: printing starts here.
     Start(StartAt),
     Page(HistoryRange),
@@ -34,7 +34,7 @@ pub(super) enum Step {
 }
 
 /// What the search needs to know of an event.
-pub(super) enum Trace {
+pub(in crate::cli::commands) enum Trace {
     Message { seq: Seq, user: String, key: String, id: String },
     Deletion(Seq),
 }

@@ -4,8 +4,10 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel::Receiver;
 
-use super::render::sanitize;
-use super::{ConnectionStatus, EXIT_REJECTED, EXIT_UNKNOWN, cannot_start, open_failure, rejection_code, timeout_code};
+use crate::cli::commands::render::sanitize;
+use crate::cli::commands::{
+    ConnectionStatus, EXIT_REJECTED, EXIT_UNKNOWN, cannot_start, open_failure, rejection_code, timeout_code,
+};
 use crate::client::core::calls::{DeliveryStatus, Event, Options, Query, Ticket};
 use crate::client::core::notifications::NotificationEvent;
 use crate::client::link::Client;
@@ -101,7 +103,7 @@ impl Requester {
     }
 
     /// Submits an operation and returns its outcome.
-    pub(super) fn submit(&mut self, operation: Operation<'static>) -> Result<Outcome, Failure> {
+    pub(in crate::cli::commands) fn submit(&mut self, operation: Operation<'static>) -> Result<Outcome, Failure> {
         let mut unexpired = Some(self.client.submit(operation, None).map_err(|error| cannot_start(&error))?);
         loop {
             let event = unexpired.and_then(|_| self.next_event()).map_or_else(
@@ -126,19 +128,19 @@ impl Requester {
     }
 
     /// Closes the session, if that can be done at once. Otherwise it expires.
-    pub(super) fn close(&self) {
+    pub(in crate::cli::commands) fn close(&self) {
         if self.status.connected && !self.status.no_quorum {
             self.client.close_and_wait(&self.events);
         }
     }
 
     /// Returns the next response to the last query, which must have announced another page.
-    pub(super) fn next_page(&mut self) -> Result<Event, Failure> {
+    pub(in crate::cli::commands) fn next_page(&mut self) -> Result<Event, Failure> {
         self.wait(false)?.map_err(|(code, text)| (rejection_code(code), text))
     }
 
     /// Returns the position and number of a room's first message from `time_ms` on.
-    pub(super) fn first_message_since(
+    pub(in crate::cli::commands) fn first_message_since(
         &mut self,
         room: RoomId,
         time_ms: u64,
@@ -155,7 +157,7 @@ impl Requester {
 
     /// Passes a room's events to `visit`, until it returns false or the room ends. Returns whether some had expired. Unlike
     /// a page of history, this needs no quorum, and every release supports it. `timeout` applies to each event.
-    pub(super) fn scan(
+    pub(in crate::cli::commands) fn scan(
         &mut self,
         room: RoomId,
         from: StartAt,

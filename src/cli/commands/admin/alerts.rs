@@ -5,19 +5,20 @@ use std::time::Duration;
 use serde::Serialize;
 use serde_json::json;
 
-use super::alert_rows::{MONITOR_HEADING, alert_state, alert_subject, monitor_row, sender_notes};
-use super::json::to_json;
-use super::listing::{self, OUT_OF_DATE};
-use super::render::{columns, sanitize};
-use super::requester::{Failure, Requester};
-use super::time::LocalClock;
-use super::{
-    EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, EXIT_USAGE, accounts, describe_empty_cluster_room, print_error,
-    print_lines, remembering, report,
-};
 use crate::chat::admission::check_alert_change;
 use crate::cli::args::alerts::{AlertAction, AlertCommand};
 use crate::cli::args::ping::Timing;
+use crate::cli::commands::connection::{self, Failure, Requester};
+use crate::cli::commands::json::to_json;
+use crate::cli::commands::listing::{self, OUT_OF_DATE};
+use crate::cli::commands::render::{
+    MONITOR_HEADING, alert_state, alert_subject, columns, monitor_row, sanitize, sender_notes,
+};
+use crate::cli::commands::time::LocalClock;
+use crate::cli::commands::{
+    EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, EXIT_USAGE, accounts, describe_empty_cluster_room, print_error,
+    print_lines, report,
+};
 use crate::client::core::calls::{Event, Options, Query};
 use crate::client::core::notifications::{NotificationEvent, NotificationQuery};
 use crate::model::{
@@ -63,7 +64,7 @@ impl AlertClient {
         command: &AlertCommand,
         timeout: Duration,
     ) -> Result<Self, Failure> {
-        if remembering::uses_token() {
+        if connection::uses_token() {
             accounts::check_token(&options, &trust, Some(timeout))?;
         }
         let name = command.room.clone().map(|name| listing::resolve_room(&options, &trust, name, Some(timeout)));
@@ -246,7 +247,7 @@ impl AlertClient {
     fn submit(&mut self, operation: Operation<'static>, explain: impl Fn(ErrorCode) -> String) -> Result<(), Failure> {
         self.requester.reset_timeout(self.timeout);
         match self.requester.submit(operation)? {
-            Outcome::Refused(code) => Err((super::rejection_code(code), sanitize(&explain(code)))),
+            Outcome::Refused(code) => Err((crate::cli::commands::rejection_code(code), sanitize(&explain(code)))),
             _ => Ok(()),
         }
     }

@@ -3,8 +3,8 @@
 
 use std::sync::Mutex;
 
-use super::render::sanitize;
 use crate::chat::admission::fold_user;
+use crate::cli::commands::render::sanitize;
 use crate::client::core::calls::Event;
 use crate::client::key::Key;
 use crate::client::target::{ClusterIds, RememberedEntry, Target};
@@ -43,12 +43,12 @@ pub(crate) fn uses_token() -> bool {
 }
 
 /// Returns the key of the latest login to this process's cluster.
-pub(super) fn latest_key() -> Option<Key> {
+pub(in crate::cli::commands) fn latest_key() -> Option<Key> {
     REMEMBERED.lock().ok()?.as_ref()?.target.as_ref()?.latest_key()
 }
 
 /// Returns a warning if the event shows another cluster than earlier commands have used, or another name than requested.
-pub(super) fn observe(event: &Event) -> Option<String> {
+pub(in crate::cli::commands) fn observe(event: &Event) -> Option<String> {
     match event {
         Event::Connected { address, quorum, .. } => {
             let mut guard = REMEMBERED.lock().ok()?;

@@ -1,9 +1,9 @@
 //! Places `--since` and `--until` in a room's history. Timestamps alone cannot: expired events have none, and a wrong
 //! clock may have dated events too late.
 
-use super::tail_options::{StartPosition, TailOptions};
-use super::time::now_ms;
 use crate::chat::cluster::time_resets::is_in_future;
+use crate::cli::commands::tail_options::{StartPosition, TailOptions};
+use crate::cli::commands::time::now_ms;
 use crate::model::{HistoryAnchor, HistoryRange, MessagePage};
 use crate::types::{Position, Seq};
 
@@ -12,7 +12,7 @@ pub(super) const MISDATED: &str =
     "left out messages that a wrong clock has dated in the future; omit --until to read them";
 
 #[derive(Default)]
-pub(super) struct TimeLimits {
+pub(in crate::cli::commands) struct TimeLimits {
     /// The limits that the server has yet to place.
     since: Option<u64>,
     until: Option<u64>,
@@ -75,7 +75,7 @@ impl TimeLimits {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Place {
+pub(in crate::cli::commands) enum Place {
     Within,
     After,
     /// The event is dated in the future, so earlier times may follow it.

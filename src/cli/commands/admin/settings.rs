@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use super::accounts::format_settings;
-use super::render::sanitize;
-use super::requester::{Failure, Requester};
-use super::{EXIT_USAGE, rejection_code};
 use crate::cli::args::settings::ConfigCommand;
+use crate::cli::commands::accounts::format_settings;
+use crate::cli::commands::connection::{Failure, Requester};
+use crate::cli::commands::render::sanitize;
+use crate::cli::commands::{EXIT_USAGE, rejection_code};
 use crate::client::core::calls::{Event, Query};
 use crate::client::target::Operator;
 use crate::model::{AccountRequest, AccountResponse, AdminRequest, ErrorCode, SettingInfo};

@@ -1,0 +1,12 @@
+//! The commands of `syncnetctl` that read or change replicated state, except for accounts. Each module is one command. It
+//! may call `connection`, `accounts`, `listing` and the formatting modules. Start at `rooms`.
+
+mod alerts;
+mod reset_time;
+mod rooms;
+mod settings;
+
+pub(crate) use alerts::run as run_alerts;
+pub(crate) use reset_time::run as reset_time;
+pub use rooms::run as run_rooms;
+pub use settings::{Report, run as run_config};
