@@ -13,7 +13,7 @@ use crate::cli::commands::chat::paste::PasteFilter;
 use crate::client::core::proxy_pool::ProxyPool;
 use crate::consensus::{JoinPlan, JoinStage};
 use crate::limits;
-use crate::model::presentation::{Button, ExternalFile, Presentation};
+use crate::model::messages::presentation::{Button, ExternalFile, Presentation};
 use crate::model::proxy::{NewFile, ProxyMessage, ProxyOperation, Submission, UploadStep};
 use crate::model::{AuthMode, BackupJob, BackupJobKind, Membership, MessagePage, Operation, ReportContent, RoomEvent};
 use crate::node::{JoinEvent, Node, Setup};
@@ -29,22 +29,24 @@ pub use crate::chat::cluster::retention::RetentionCommand;
 pub use crate::chat::delivery::{DeliveryCommand, DestinationChange, Progress};
 pub use crate::chat::messages::recall::Sought;
 pub use crate::chat::ownership::OwnershipChange;
-pub use crate::model::alert_settings::{AlertChange, AlertSettings};
-pub use crate::model::destination::{DestinationId, DestinationList, DestinationRequest, PushSubscription, Target};
-pub use crate::model::identity::{IdentityRequest, IdentityResponse, SyncAction};
-pub use crate::model::monitor::{MonitorChange, MonitorState, Ping, PingSignal, RunId};
-pub use crate::model::notification::{
-    Address, DeliveryError, DeliveryJob, DeliveryReport, Notification, Subject, VapidKey,
-};
-pub use crate::model::operator_report::{BackupResult, OperatorReport};
-pub use crate::model::ownership::{
+pub use crate::model::accounts::identity::{IdentityRequest, IdentityResponse, SyncAction};
+pub use crate::model::accounts::ownership::{
     Departure, Dependent, DependentEffect, DependentKind, IntegrationToken, OwnershipRequest, OwnershipResponse,
     PlannedChange, TokenState,
 };
-pub use crate::model::personal::PersonalChange;
-pub use crate::model::schedule::{CronSchedule, NextRun};
-pub use crate::model::selection::{HistoryAnchor, HistoryInfo, HistoryRange};
-pub use crate::model::unread::{InboxFilter, UnreadPage, UnreadQuery, UnreadRoom};
+pub use crate::model::accounts::personal::PersonalChange;
+pub use crate::model::alerts::alert_settings::{AlertChange, AlertSettings};
+pub use crate::model::alerts::monitor::{MonitorChange, MonitorState, Ping, PingSignal, RunId};
+pub use crate::model::alerts::schedule::{CronSchedule, NextRun};
+pub use crate::model::cluster::operator_report::{BackupResult, OperatorReport};
+pub use crate::model::messages::selection::{HistoryAnchor, HistoryInfo, HistoryRange};
+pub use crate::model::notifications::destination::{
+    DestinationId, DestinationList, DestinationRequest, PushSubscription, Target,
+};
+pub use crate::model::notifications::notification::{
+    Address, DeliveryError, DeliveryJob, DeliveryReport, Notification, Subject, VapidKey,
+};
+pub use crate::model::notifications::unread::{InboxFilter, UnreadPage, UnreadQuery, UnreadRoom};
 pub use crate::node::interface::{Flow, ProviderError, ProviderJob, ProviderReport, ProviderUser};
 pub use crate::storage::log::link_query::{LinkQuery, LinkResult};
 pub use crate::util::marks::take_marks;

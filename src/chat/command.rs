@@ -21,7 +21,7 @@ use super::mentions::Mentions;
 use super::messages::recall::{Identity, Recall};
 use super::ownership::OwnershipChange;
 use crate::config::{Setting, SettingSet};
-use crate::model::presentation::{EventDetails, Presentation};
+use crate::model::messages::presentation::{EventDetails, Presentation};
 use crate::model::{
     AccountRole, Amendment, AuthMode, ErrorCode, EventKind, Notice, Operation, OperationHeader, RoomEvent,
     SequencedOperation,

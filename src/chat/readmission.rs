@@ -8,7 +8,7 @@ use super::alerts::Alerts;
 use super::messages::Messages;
 use super::messages::recall::{Identity, Recall, Sought, Target};
 use super::messages::replies::named_thread;
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::model::{Amendment, Operation, RESOLVED_TAG, SequencedOperation};
 use crate::types::{Lamport, LogIndex, RoomId, Seq, SessionId};
 

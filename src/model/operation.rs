@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::presentation::Presentation;
+use super::messages::presentation::Presentation;
 use super::{
     AlertChange, Amendment, Attachment, EventKind, FileMessage, Name, Notice, NotificationLevel, PersonalChange, Ping,
     Report, RoomChange, RoomRole, format_delay,

@@ -3,7 +3,7 @@
 use std::ops::Deref;
 use std::sync::Arc;
 
-use super::presentation::Presentation;
+use super::messages::presentation::Presentation;
 use super::{AlertChange, IdempotencyKey, KeySecret, Name, Notice, Operation, Ping, Report};
 use crate::types::{Blob, Origin, RoomId};
 

@@ -8,7 +8,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use super::presentation::{Presentation, ThreadPlace};
+use super::messages::presentation::{Presentation, ThreadPlace};
 use super::{Amendment, EventKind, Notice, Operation, RoomEvent};
 use crate::types::{RoomId, Seq};
 

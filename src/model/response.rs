@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::replacement::Folding;
+use super::messages::replacement::Folding;
 use super::{
     AccountResponse, AlertChunks, AlertSettings, AuthMode, BackupResponse, ChangeError, ClusterHistory, ClusterInfo,
     ErrorCode, FileResponse, HistoryCheck, Hits, InboxPage, MemberHealth, MemberList, MemberRole, MessagePage,

@@ -12,7 +12,7 @@ pub mod wire;
 use std::borrow::Cow;
 
 use crate::limits;
-use crate::model::presentation::EventDetails;
+use crate::model::messages::presentation::EventDetails;
 use crate::model::proxy::{ProxyMessage, Submission};
 use crate::model::{Request, Response, RoomEvent, SequencedOperation};
 use crate::types::Span;

@@ -9,7 +9,7 @@ use crate::chat::messages::Messages;
 use crate::chat::messages::recall::Identity;
 use crate::chat::shares::Owner;
 use crate::model::Name;
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::types::{Lamport, RoomId, Seq, SessionId};
 
 impl Alerts {

@@ -9,7 +9,7 @@ use crate::chat::env::Env;
 use crate::chat::messages::Messages;
 use crate::chat::shares::Owner;
 use crate::limits;
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::model::{CronSchedule, ErrorCode, MonitorChange, MonitorState, Name, NextRun, Outcome, Ping, format_period};
 use crate::types::{FeatureLevel, Lamport, RoomId, SessionId};
 

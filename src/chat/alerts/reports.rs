@@ -15,7 +15,7 @@ use crate::chat::messages::Messages;
 use crate::chat::sessions::Session;
 use crate::chat::shares::Owner;
 use crate::limits;
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::model::{AlertGroup, ErrorCode, FIRING_TAG, MARKED_DONE_TAG, Notice, RESOLVED_TAG};
 use crate::types::{RoomId, SessionId};
 use crate::util::truncate::shorten;

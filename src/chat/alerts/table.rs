@@ -11,7 +11,7 @@ use super::paging_state::{AlertEvent, AlertPaging, Take};
 use crate::chat::actor::KeyId;
 use crate::chat::shares::{Counts, Owner, SharedTable, has_share};
 use crate::limits;
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::model::{AlertState, Notice};
 use crate::types::{Lamport, LogIndex, Position, RoomId, Seq};
 

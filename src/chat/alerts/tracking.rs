@@ -10,7 +10,7 @@ use crate::chat::messages::Messages;
 use crate::chat::messages::dedup::PostedMessage;
 use crate::chat::shares::Owner;
 use crate::limits;
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::model::{Amendment, ErrorCode, Notice};
 use crate::types::{AccountId, FeatureLevel, Lamport, LogIndex, RoomId, Seq};
 

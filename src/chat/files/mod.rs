@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::chat::actor::KeyId;
 use crate::chat::shares::Owner;
 use crate::limits;
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::model::{Attachment, FileContent, FileHash, FileLimits};
 use crate::types::{Boot, DirectoryId, FileId, LogIndex, Origin, RoomId, Seq, ServerId, SessionId};
 

@@ -5,7 +5,7 @@ use std::ops::Bound;
 
 use super::{FileRecord, FileStage, Post, Receiver, Reservation};
 use crate::chat::shares::Owner;
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::model::{FileContent, FileCursor, FileLimits};
 use crate::types::{DirectoryId, FileId, LogIndex, RoomId, Seq};
 use crate::util::ordered_set::OrderedSet;

@@ -10,7 +10,7 @@ use crate::chat::messages::Messages;
 use crate::chat::sessions::Sessions;
 use crate::config::Setting;
 use crate::limits::FILES_PER_COMMAND_MAX;
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::model::{Attachment, ErrorCode, IdempotencyKey, Outcome};
 use crate::types::{DirectoryId, FeatureLevel, FileId, LogIndex, RoomId, Seq, SessionId};
 

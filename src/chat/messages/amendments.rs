@@ -11,7 +11,7 @@ use crate::chat::event_locations::EventLocation;
 use crate::chat::rooms::{Room, Rooms};
 use crate::chat::shares::{Owner, has_share};
 use crate::limits;
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::model::{Amendment, ErrorCode, Operation, SequencedOperation};
 use crate::types::{AccountId, Position, RoomId, Seq, SessionId};
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::message_set::MessageSet;
 use crate::chat::shares::{Entry, SharedTable};
 use crate::model::RoomEvent;
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::types::{RoomId, Seq};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

@@ -34,7 +34,7 @@ use crate::chat::rooms::Rooms;
 use crate::chat::shares::{Owner, SharedTable};
 use crate::limits;
 use crate::model::RoomEvent;
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::types::{AccountId, Lamport, Position, RoomId, Seq};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

@@ -6,7 +6,7 @@ use crate::chat::env::Env;
 use crate::chat::shares::{Entry, Owner, has_share};
 use crate::config::Capacity;
 use crate::model::ErrorCode;
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::types::{RoomId, Seq};
 
 impl Messages {

@@ -12,7 +12,7 @@ use crate::chat::accounts::holder_of;
 use crate::chat::env::Env;
 use crate::chat::shares::{Entry, Owner};
 use crate::limits;
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::model::{Amendment, ErrorCode, Name, Notice, Operation};
 use crate::types::{AccountId, Lamport, RoomId, Seq};
 use crate::util::marks::mark;

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::thread_spans::ThreadSpan;
 use crate::chat::actor::KeyId;
 use crate::chat::authors::Authorship;
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::types::{AccountId, Lamport, LogIndex, Seq};
 
 /// The message that an operation is about.

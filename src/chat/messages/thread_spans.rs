@@ -11,7 +11,7 @@ use super::{Messages, messages_of};
 use crate::chat::env::Env;
 use crate::chat::shares::{Entry, Owner, SharedTable};
 use crate::limits;
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::model::{Notice, RESOLVED_TAG};
 use crate::types::{LogIndex, RoomId, Seq};
 use crate::util::marks::mark;

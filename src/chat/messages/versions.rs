@@ -19,7 +19,7 @@ use crate::chat::actor::KeyId;
 use crate::chat::shares::{Entry, Owner, SharedTable};
 use crate::limits;
 use crate::model::Name;
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::types::{FeatureLevel, Lamport, LogIndex, RoomId, Seq};
 
 /// Returns a slot that no key has, for a version whose id is unknown.

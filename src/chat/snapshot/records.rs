@@ -36,7 +36,7 @@ use crate::chat::unread::inbox::{Audience, Reference, Routing};
 use crate::chat::unread::own_messages::Run;
 use crate::chat::unread::thread_replies::ReplyKey;
 use crate::chat::unread::unread_replies::{Reader, Reply};
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::model::{DestinationId, FileLimits, NotificationLevel, RoomOrdering};
 use crate::types::{AccountId, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
 

@@ -19,7 +19,7 @@ use crate::chat::rooms::own_rooms::HEALTH_ROOM;
 use crate::chat::shares::Owner;
 use crate::chat::unread::following::thread_of_taken;
 use crate::chat::unread::sender::Poster;
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::model::{AlertChange, Amendment, Attachment, ErrorCode, IdempotencyKey, Notice, Operation, Outcome, Report};
 use crate::types::{AccountId, FeatureLevel, Lamport, RoomId, Seq, SessionId};
 

@@ -3,11 +3,10 @@
 use super::alerts::{notice, with_notifications};
 use super::*;
 use crate::chat::messages::recall::{Identity, Recall, RecallDetails, Sought, Target};
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::model::{Amendment, Notice};
 use crate::protocol::wire::command;
-use crate::types::AccountId;
-use crate::types::FeatureLevel;
+use crate::types::{AccountId, FeatureLevel};
 use crate::util::table_size::shrink_tables;
 
 fn at_level_8() -> (TestLog, [SessionId; 3]) {

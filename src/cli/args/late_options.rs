@@ -6,7 +6,8 @@
 use std::ffi::OsString;
 
 use super::{LEADING_OPTIONS, Matches, Opt, Table, UsageError};
-use crate::model::{Notice, decoration};
+use crate::model::Notice;
+use crate::model::messages::decoration;
 
 /// A word of the text that starts like an option.
 struct LateOption<'a> {

@@ -5,7 +5,8 @@ use std::os::unix::ffi::OsStrExt;
 
 use super::{Matches, Table, UsageError};
 use crate::limits;
-use crate::model::{Notice, Ping, RESOLVED_TAG, decoration, with_reply_tag};
+use crate::model::messages::decoration;
+use crate::model::{Notice, Ping, RESOLVED_TAG, with_reply_tag};
 use crate::types::Seq;
 use crate::util::charset;
 use crate::util::plain_text::{InvalidText, repair_line};

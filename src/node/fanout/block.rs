@@ -2,7 +2,7 @@
 
 use crate::limits;
 use crate::model::RoomEvent;
-use crate::model::presentation::EventDetails;
+use crate::model::messages::presentation::EventDetails;
 use crate::protocol::Codec;
 use crate::types::{Lamport, Position};
 

@@ -24,7 +24,7 @@ use stream::{RoomStream, SliceSource};
 
 use crate::limits;
 use crate::model::RoomEvent;
-use crate::model::presentation::EventDetails;
+use crate::model::messages::presentation::EventDetails;
 use crate::protocol::Codec;
 use crate::storage::log::ReadFrom;
 use crate::types::{ConnId, Lamport, Position, RoomId, Seq};

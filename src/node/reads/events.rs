@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::chat::EventLocation;
 use crate::chat::command::{Command, Stamp};
-use crate::model::presentation::Presentation;
+use crate::model::messages::presentation::Presentation;
 use crate::model::{EventKind, RoomEvent};
 use crate::node::view::View;
 use crate::protocol::wire::entry;

@@ -15,8 +15,8 @@ use crate::chat::command::Command;
 use crate::chat::unread::inbox::Reference;
 use crate::chat::unread::selection::Selection;
 use crate::limits;
-use crate::model::presentation::Presentation;
-use crate::model::replacement::Slot;
+use crate::model::messages::presentation::Presentation;
+use crate::model::messages::replacement::Slot;
 use crate::model::{
     ErrorCode, EventKind, FileMessage, InboxFilter, InboxItem, InboxPage, InboxReason, Notice, Response, RoomEvent,
     StartAt, ThreadPlace, Watched,

@@ -9,7 +9,7 @@ use super::fairness::{User, has_share, user_of};
 use crate::chat::messages::replies::participants_named;
 use crate::chat::unread::following::implied_followers;
 use crate::limits;
-use crate::model::replacement::Identities;
+use crate::model::messages::replacement::Identities;
 use crate::model::{ErrorCode, HistoryAnchor, HistoryInfo, MessagePage, MessageQuery, Response, RoomEvent, Selection};
 use crate::node::context::Context;
 use crate::node::output::PendingRead;

@@ -9,7 +9,7 @@ use crate::chat::{LeaderHomeCommand, OperationStatus, Reply};
 use crate::consensus::ReplicaRole;
 use crate::consensus::message::{Entry, EntryKind};
 use crate::limits;
-use crate::model::presentation::EventDetails;
+use crate::model::messages::presentation::EventDetails;
 use crate::model::{
     Ack, Amendment, Name, Operation, Outcome, PersonalChange, Response, RoomEvent, RoomRole, SequencedOperation,
     UNDECODABLE_ENTRY,

@@ -3,7 +3,7 @@
 use super::error::HttpError;
 use super::reply::Responder;
 use super::{OK, PLAIN, monitoring, stream};
-use crate::model::presentation::Presentation;
+use crate::model::messages::presentation::Presentation;
 use crate::model::proxy::Submission;
 use crate::model::{
     AccountResponse, AlertChange, Attachment, EventKind, FileMessage, Notice, Outcome, Response, RoomEvent, StatusRow,

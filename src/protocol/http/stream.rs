@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use serde::Serialize;
 
 use super::presented::PresentedFields;
-use crate::model::presentation::Presentation;
+use crate::model::messages::presentation::Presentation;
 use crate::model::{Attachment, EventKind, InboxItem, InboxReason, Notice, RoomEvent, is_bot};
 use crate::protocol::websocket::frame;
 use crate::types::{Lamport, Seq};

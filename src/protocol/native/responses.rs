@@ -8,7 +8,7 @@ use std::sync::Arc;
 use super::fields::{FieldReader, FieldWriter};
 use super::frame_types::frame_types;
 use super::{RECORDS_VERSION, accounts};
-use crate::model::replacement::{Folding, Identities};
+use crate::model::messages::replacement::{Folding, Identities};
 use crate::model::{
     Ack, AlertChunks, AlertSettings, Amendment, Attachment, ClusterInfo, ErrorCode, EventKind, FileMessage, Hit, Hits,
     InboxPage, MessagePage, Notice, OpenAlert, Outcome, OwnMessages, Response, Role, RoomEvent, RoomInfo,

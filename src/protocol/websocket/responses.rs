@@ -8,7 +8,7 @@ use super::accounts::AccountResponseJson;
 use super::files::{self, AttachmentJson, PostedFileJson};
 use super::markup;
 use super::members::MembersResponseJson;
-use crate::model::presentation::EventDetails;
+use crate::model::messages::presentation::EventDetails;
 use crate::model::{
     Ack, AlertChunks, AlertSettings, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse, HistoryCheck,
     HistoryInfo, Hit, HomesJson, InboxItem, InboxPage, LinkStatus, MemberRole, Notice, NotificationSettings, OpenAlert,

@@ -9,7 +9,7 @@ pub(crate) use crate::chat::command::KeyId;
 use crate::chat::command::{Command, LeaderCommand};
 pub(crate) use crate::chat::messages::recall::{Identity, Sought};
 pub(crate) use crate::chat::messages::thread_spans::{ContinuedThread, ThreadSpan};
-pub(crate) use crate::model::replacement::Slot;
+pub(crate) use crate::model::messages::replacement::Slot;
 use crate::model::{Amendment, MARKED_DONE_TAG, Notice, Operation, RoomEvent, ThreadPlace};
 use crate::types::{Lamport, Part, Position, RoomId, Seq};
 

@@ -8,7 +8,7 @@ use crate::cli::args::ownership::Handover;
 use crate::cli::commands::connection::Failure;
 use crate::cli::commands::render::sanitize;
 use crate::cli::commands::{EXIT_REJECTED, print_error};
-use crate::model::destination::no_destination_warning;
+use crate::model::notifications::destination::no_destination_warning;
 use crate::model::{
     AccountChange, AccountRequest, AdminRequest, Dependent, DependentEffect, DependentKind, IntegrationToken,
     OwnershipRequest, PlannedChange,

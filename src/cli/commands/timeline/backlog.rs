@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 pub use super::{edit, replaces};
 use crate::limits;
-use crate::model::replacement::{Folding, Identities, Slot};
+use crate::model::messages::replacement::{Folding, Identities, Slot};
 use crate::model::{Amendment, EventKind, RoomEvent};
 use crate::types::{Lamport, Position};
 

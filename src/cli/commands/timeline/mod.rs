@@ -6,8 +6,8 @@ use std::collections::VecDeque;
 
 use super::render::{self, Style};
 use crate::limits;
-pub use crate::model::replacement::replaces;
-use crate::model::replacement::{Identities, Slot, names};
+pub use crate::model::messages::replacement::replaces;
+use crate::model::messages::replacement::{Identities, Slot, names};
 use crate::model::{Amendment, EventKind, MARKED_DONE_TAG, MessagePage, RoomEvent};
 use crate::types::{Lamport, Seq};
 

@@ -5,7 +5,7 @@ use crate::chat::command::{Command, LeaderCommand};
 use crate::chat::messages::recall::{Identity, Target};
 use crate::chat::messages::versions::unnamed_slot;
 use crate::limits;
-use crate::model::replacement::Slot;
+use crate::model::messages::replacement::Slot;
 use crate::model::{Amendment, Operation, SequencedOperation};
 use crate::node::reads::{command_of, visible_event};
 use crate::node::view::View;

@@ -8,7 +8,7 @@ use super::actions;
 use super::draft::Draft;
 use crate::limits;
 use crate::model::Notice;
-use crate::model::presentation::{ExternalFile, Presentation};
+use crate::model::messages::presentation::{ExternalFile, Presentation};
 use crate::protocol::http::error::HttpError;
 use crate::util::plain_text::repair_line;
 

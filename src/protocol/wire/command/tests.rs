@@ -310,7 +310,7 @@ fn golden_bytes_of_files() {
 
 #[test]
 fn golden_bytes_of_a_presented_post() {
-    use crate::model::presentation::{Button, ButtonKind, ExternalFile, Presentation};
+    use crate::model::messages::presentation::{Button, ButtonKind, ExternalFile, Presentation};
     let [label, url, method, body, intent, value] = ["l", "u", "m", "b", "i", "v"].map(String::from);
     let [headers, extras] = ["h", "e"].map(|name| vec![(name.to_string(), String::new())]);
     let button =

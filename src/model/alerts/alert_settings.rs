@@ -1,0 +1,196 @@
+//! A room's alert settings: its escalation steps, the users on call and its job monitors.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::monitor::{MonitorChange, MonitorInfo};
+use super::schedule::{CronSchedule, NextRun};
+use crate::model::bot::split_names;
+use crate::model::duration::format_period;
+use crate::model::error_code::ErrorCode;
+use crate::model::name::Name;
+use crate::model::notifications::destination::no_destination_warning;
+use crate::model::notifications::inbox::{Escalation, format_delay};
+use crate::model::warnings::{NO_ONE_ON_CALL, ON_CALL_SHADOWED};
+use crate::types::{FeatureLevel, RoomId};
+
+/// Stands for the users on call in a mention or an escalation step, unless an account has this name.
+pub(crate) const ON_CALL_NAME: &str = "oncall";
+
+/// A change to a room's alert settings. The order of variants and fields is part of the log format.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum AlertChange {
+    /// Each step notifies its users once an alert has been untaken for its time in milliseconds. After the last one, all
+    /// of them are notified again every `repeat_ms`. No steps turn escalation off.
+    Escalation {
+        steps: Vec<(u64, Vec<Name>)>,
+        repeat_ms: Option<u64>,
+    },
+    /// Sets whom `@oncall` means.
+    OnCall(Vec<Name>),
+    Monitor(Name, MonitorChange),
+    /// Creates a monitor with a cron schedule, or gives one that schedule. Admission sets `next`. Requires feature level 9.
+    MonitorCron {
+        name: Name,
+        schedule: CronSchedule,
+        grace_ms: Option<u64>,
+        next: Option<NextRun>,
+    },
+    /// What admission substitutes for `MonitorChange::Resume` if the monitor has a cron schedule. Requires feature level 9.
+    ResumeMonitor(Name, NextRun),
+    /// Limits the pings of a monitor to these users and bots. No names allow all. Requires feature level 9.
+    MonitorSenders(Name, Vec<Name>),
+}
+
+impl AlertChange {
+    /// Returns the change that gives a monitor a cron schedule.
+    #[must_use]
+    pub fn cron(monitor: &str, schedule: CronSchedule, grace_ms: Option<u64>) -> AlertChange {
+        AlertChange::MonitorCron { name: monitor.into(), schedule, grace_ms, next: None }
+    }
+
+    /// Returns the change for a typed list of a monitor's senders, or for `all`. Returns `None` if the list is empty.
+    pub(crate) fn senders(monitor: &str, list: &str) -> Option<AlertChange> {
+        let senders = match &split_names(list)[..] {
+            [] => return None,
+            [all] if all.eq_ignore_ascii_case("all") => Vec::new(),
+            names => names.iter().map(|name| name.strip_prefix('@').unwrap_or(name).into()).collect(),
+        };
+        Some(AlertChange::MonitorSenders(monitor.into(), senders))
+    }
+
+    /// Returns the feature level that the cluster needs for this change. A server of a lower level cannot decode it.
+    pub(crate) fn level(&self) -> FeatureLevel {
+        match self {
+            AlertChange::Escalation { .. } | AlertChange::OnCall(_) | AlertChange::Monitor(..) => {
+                FeatureLevel::ALERTING
+            }
+            AlertChange::MonitorCron { .. } | AlertChange::ResumeMonitor(..) => FeatureLevel::SCHEDULES,
+            AlertChange::MonitorSenders(..) => FeatureLevel::OWNERSHIP,
+        }
+    }
+
+    pub(crate) fn next_run(&self) -> Option<NextRun> {
+        match self {
+            AlertChange::Escalation { .. }
+            | AlertChange::OnCall(_)
+            | AlertChange::Monitor(..)
+            | AlertChange::MonitorSenders(..) => None,
+            AlertChange::MonitorCron { next, .. } => *next,
+            AlertChange::ResumeMonitor(_, next) => Some(*next),
+        }
+    }
+
+    /// Returns a consequence that the author of the change may not expect.
+    pub(crate) fn warning(&self) -> Option<&'static str> {
+        matches!(self, AlertChange::OnCall(users) if users.is_empty()).then_some(NO_ONE_ON_CALL)
+    }
+
+    /// Returns the message that the change posts. It is part of the replicated history, so it must not change.
+    pub(crate) fn text(&self) -> String {
+        let list = |users: &[Name]| users.iter().map(|user| &*user.shown).collect::<Vec<_>>().join(", ");
+        match self {
+            AlertChange::Escalation { steps, .. } if steps.is_empty() => "turned off the escalation of alerts".into(),
+            AlertChange::Escalation { steps, repeat_ms } => {
+                let steps = steps.iter().map(|(after_ms, users)| (*after_ms, list(users)));
+                format!("set untaken alerts to escalate {}", describe_steps(steps, *repeat_ms))
+            }
+            AlertChange::OnCall(users) if users.is_empty() => "took everyone off call".into(),
+            AlertChange::OnCall(users) => format!("put {} on call", list(users)),
+            AlertChange::Monitor(Name { shown: name, .. }, change) => match change {
+                MonitorChange::Schedule { every_ms, .. } => {
+                    format!("set the monitor {name} to expect a ping every {}", format_period(*every_ms))
+                }
+                MonitorChange::Pause => format!("paused the monitor {name}"),
+                MonitorChange::Resume => format!("resumed the monitor {name}"),
+                MonitorChange::Remove => format!("removed the monitor {name}"),
+            },
+            AlertChange::MonitorCron { name, schedule, .. } => {
+                format!("set the monitor {} to expect a ping on the schedule {schedule}", name.shown)
+            }
+            AlertChange::ResumeMonitor(name, _) => AlertChange::Monitor(name.clone(), MonitorChange::Resume).text(),
+            AlertChange::MonitorSenders(name, users) if users.is_empty() => {
+                format!("let all who can post here ping the monitor {}", name.shown)
+            }
+            AlertChange::MonitorSenders(name, users) => {
+                format!("let only {} ping the monitor {}", list(users), name.shown)
+            }
+        }
+    }
+
+    /// Describes the rejection of the change, which the error code alone does not explain.
+    pub(crate) fn rejection(&self, code: ErrorCode) -> String {
+        let users: BTreeSet<&str> = match self {
+            AlertChange::Escalation { .. } if code == ErrorCode::NotPermitted => {
+                return "permission denied; only a logged-in moderator of the room can change its escalation".into();
+            }
+            AlertChange::Escalation { steps, .. } => {
+                let users = steps.iter().flat_map(|(_, users)| users).map(|user| &*user.shown);
+                users.filter(|user| !user.eq_ignore_ascii_case(ON_CALL_NAME)).collect()
+            }
+            AlertChange::OnCall(users) | AlertChange::MonitorSenders(_, users) => {
+                users.iter().map(|user| &*user.shown).collect()
+            }
+            AlertChange::Monitor(..) | AlertChange::MonitorCron { .. } | AlertChange::ResumeMonitor(..) => {
+                BTreeSet::new()
+            }
+        };
+        code.message_for_users(&Vec::from_iter(users))
+    }
+
+    pub(crate) fn text_bytes(&self) -> usize {
+        let bytes = |users: &[Name]| users.iter().map(|user| user.shown.len()).sum::<usize>();
+        match self {
+            AlertChange::Escalation { steps, .. } => steps.iter().map(|(_, users)| bytes(users)).sum(),
+            AlertChange::OnCall(users) => bytes(users),
+            AlertChange::MonitorSenders(name, users) => name.shown.len() + bytes(users),
+            AlertChange::Monitor(name, _) | AlertChange::ResumeMonitor(name, _) => name.shown.len(),
+            AlertChange::MonitorCron { name, schedule, .. } => name.shown.len() + schedule.text_bytes(),
+        }
+    }
+}
+
+/// Describes escalation steps, as in `to ann after 5m, then to bob after 15m, and again every 15m`.
+pub(crate) fn describe_steps(steps: impl Iterator<Item = (u64, String)>, repeat_ms: Option<u64>) -> String {
+    // The users of a step may have been deleted.
+    let steps =
+        steps.map(|(after_ms, users)| (after_ms, if users.is_empty() { "everyone in the room".into() } else { users }));
+    let steps: Vec<_> = steps.map(|(after_ms, users)| format!("to {users} after {}", format_delay(after_ms))).collect();
+    let repeat = repeat_ms.map(|every_ms| format!(", and again every {}", format_delay(every_ms)));
+    steps.join(", then ") + &repeat.unwrap_or_default()
+}
+
+/// The room and the case-folded name of a monitor.
+pub(crate) type MonitorCursor = (RoomId, String);
+
+/// The alert settings of a room, with one page of its monitors. Without a room, it has only the monitors of all rooms. The
+/// field names are those of the JSON APIs, and the order of the fields is part of the native protocol.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct AlertSettings {
+    pub steps: Vec<Escalation>,
+    pub repeat_ms: Option<u64>,
+    pub on_call: Vec<String>,
+    /// The users in `steps` and `on_call` who have no working destination.
+    pub no_destination: Vec<String>,
+    /// In order of room id and name.
+    pub monitors: Vec<MonitorInfo>,
+    /// The monitor after which the next page starts, if there is one.
+    pub more: Option<(RoomId, String)>,
+    /// False if the settings may be out of date.
+    pub fresh: bool,
+    /// Whether an account has the name `oncall`. The native protocol sends this after the monitors' schedules.
+    #[serde(skip_deserializing, skip_serializing_if = "std::ops::Not::not")]
+    pub shadowed: bool,
+}
+
+impl AlertSettings {
+    /// Returns why a page or a mention may not reach the users on call and those of the steps.
+    pub(crate) fn warnings(&self) -> impl Iterator<Item = String> + use<> {
+        no_destination_warning(&self.no_destination)
+            .into_iter()
+            .chain(self.shadowed.then(|| ON_CALL_SHADOWED.to_string()))
+    }
+}

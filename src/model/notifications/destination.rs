@@ -1,0 +1,180 @@
+//! Destinations: where the cluster sends an account's inbox. The order of variants and fields is part of the native
+//! protocol, and their names are those of the JSON APIs.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::model::SecretString;
+use crate::model::warnings::NO_DESTINATION;
+
+/// Everything but informational alerts, which should wake no one.
+pub(crate) const DEFAULT_DESTINATION_PRIORITY: u8 = crate::limits::QUIET_PRIORITY_MAX + 1;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct DestinationId(pub u64);
+
+impl fmt::Display for DestinationId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+/// A request about the caller's own destinations.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum DestinationRequest {
+    /// The response is a [`DestinationList`].
+    List,
+    /// Adds a destination for the items with at least this priority, or changes the priority of an existing one.
+    Add(Target, u8),
+    Remove(DestinationId),
+    Test(DestinationId),
+    /// Like `Add`, but only for the alerts that the account is responsible for, and for `@oncall`. Requires feature level 9.
+    AddForDuty(Target, u8),
+}
+
+impl DestinationRequest {
+    pub(crate) fn add(target: Target, priority: u8, is_for_duty: bool) -> DestinationRequest {
+        if is_for_duty {
+            DestinationRequest::AddForDuty(target, priority)
+        } else {
+            DestinationRequest::Add(target, priority)
+        }
+    }
+
+    /// Returns the length of the longest text.
+    pub(crate) fn text_bytes(&self) -> usize {
+        let (DestinationRequest::Add(target, _) | DestinationRequest::AddForDuty(target, _)) = self else { return 0 };
+        match target {
+            Target::Endpoint { name, recipient } => name.len().max(recipient.len()),
+            Target::Push(push) => {
+                let texts = [&push.endpoint.0, &push.p256dh, &push.auth.0, &push.base_url, &push.label];
+                texts.map(String::len).into_iter().max().unwrap_or(0)
+            }
+        }
+    }
+}
+
+/// A destination as the JSON APIs add it.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct NewDestination {
+    endpoint: Option<String>,
+    #[serde(default)]
+    recipient: String,
+    push: Option<Box<PushSubscription>>,
+    priority: Option<u8>,
+    #[serde(default)]
+    duty: bool,
+}
+
+impl NewDestination {
+    pub fn into_request(self) -> Result<DestinationRequest, String> {
+        let target = match (self.endpoint, self.push) {
+            (Some(name), None) => Target::Endpoint { name, recipient: self.recipient },
+            (None, Some(push)) => Target::Push(push),
+            _ => return Err("a destination has either endpoint or push".to_string()),
+        };
+        Ok(DestinationRequest::add(target, self.priority.unwrap_or(DEFAULT_DESTINATION_PRIORITY), self.duty))
+    }
+}
+
+/// Also part of the log and checkpoint formats.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Target {
+    /// An endpoint of the configuration file. What the recipient means is up to that endpoint.
+    Endpoint {
+        name: String,
+        recipient: String,
+    },
+    Push(Box<PushSubscription>),
+}
+
+/// A browser's subscription. The keys are in base64url, as browsers give them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct PushSubscription {
+    pub endpoint: SecretString,
+    pub p256dh: String,
+    pub auth: SecretString,
+    /// Where the browser has loaded the web UI, with a trailing slash. Notifications link there.
+    pub base_url: String,
+    /// The name of the browser and its device.
+    pub label: String,
+}
+
+/// The result of an attempt to deliver. Also part of the log and checkpoint formats.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Attempt {
+    /// Unix time in milliseconds.
+    pub time: u64,
+    /// Why it failed. `None` means that the service has accepted the notification.
+    pub error: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum DestinationKind {
+    Webhook,
+    NtfyRelay,
+    WebPush,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct DestinationInfo {
+    pub id: DestinationId,
+    /// The name of its endpoint, or `None` for Web Push.
+    pub endpoint: Option<String>,
+    /// The recipient at the endpoint, or the browser's label.
+    pub recipient: String,
+    pub priority: u8,
+    /// Whether it was added with the caller's key.
+    pub current: bool,
+    /// Whether the push service has ended the subscription.
+    pub expired: bool,
+    /// Why it does not work. `None` if nothing is known against it.
+    pub problem: Option<String>,
+    pub last: Option<Attempt>,
+    /// Whether a test has yet to be sent.
+    pub testing: bool,
+    /// The number of notifications that were given up.
+    pub missed: u64,
+    /// Whether it is limited to its owner's duty. The native protocol sends this after the list.
+    #[serde(skip_deserializing, skip_serializing_if = "std::ops::Not::not")]
+    pub duty: bool,
+}
+
+impl DestinationInfo {
+    pub(crate) fn name(&self) -> String {
+        let kind = self.endpoint.as_deref().unwrap_or("Web Push");
+        if self.recipient.is_empty() { kind.to_string() } else { format!("{kind} ({})", self.recipient) }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct EndpointInfo {
+    pub name: String,
+    pub kind: DestinationKind,
+    pub needs_recipient: bool,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct DestinationList {
+    pub destinations: Vec<DestinationInfo>,
+    /// The endpoints that are open to the caller.
+    pub endpoints: Vec<EndpointInfo>,
+    /// The public VAPID key in base64url, or `None` if Web Push is not enabled.
+    pub push_key: Option<String>,
+}
+
+/// Returns the warning about users who are escalated to or on call, and whom the cluster cannot notify by itself.
+pub(crate) fn no_destination_warning(users: &[String]) -> Option<String> {
+    let verb = if users.len() == 1 { "has" } else { "have" };
+    (!users.is_empty()).then(|| format!("{} {verb} {NO_DESTINATION}", users.join(", ")))
+}

@@ -1,0 +1,6 @@
+//! What an account has not read, and where the cluster sends it. It may use `messages`. Start at `inbox`.
+
+pub(crate) mod destination;
+pub(super) mod inbox;
+pub(crate) mod notification;
+pub(crate) mod unread;

@@ -1,0 +1,317 @@
+//! What the node asks the delivery workers to send, and what they report.
+
+use std::sync::Arc;
+
+use crate::limits;
+use crate::model::{InboxItem, InboxReason, PushSubscription};
+use crate::types::{Lamport, RoomId, Seq, ServerId, Span};
+use crate::util::percent::percent_encode;
+use crate::util::truncate::shorten;
+
+/// What a notification is about.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Subject {
+    /// The `count` due items with an id from `first` to `last`. `item` is the most urgent of them.
+    Items {
+        item: Box<InboxItem>,
+        count: usize,
+        first: Lamport,
+        last: Lamport,
+    },
+    /// The end of a page, which has no text.
+    Taken,
+    Resolved,
+    Test,
+    /// The operator's test.
+    ServerTest(ServerId),
+    QuorumLost(ServerId),
+    QuorumRestored(ServerId, u64),
+    Heartbeat(ServerId),
+    Problems(Box<ProblemSummary>),
+}
+
+/// The changes of the cluster's health alerts, by their causes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct ProblemSummary {
+    /// Each with its remedy.
+    pub(crate) opened: Vec<(String, String)>,
+    pub(crate) resolved: Vec<String>,
+    /// The open ones that an earlier summary has reported.
+    pub(crate) lasting: Vec<String>,
+    /// Whether an open one is critical.
+    pub(crate) is_critical: bool,
+}
+
+impl ProblemSummary {
+    fn title(&self, cluster: &str) -> String {
+        let (state, first, count) = match (self.opened.first(), self.resolved.first()) {
+            (Some((cause, _)), _) => ("Problem", cause.as_str(), self.opened.len()),
+            (None, first) => ("Resolved", first.map_or("", String::as_str), self.resolved.len()),
+        };
+        let more = if count > 1 { format!(", and {} more", count - 1) } else { String::new() };
+        format!("{state} in {cluster}: {first}{more}")
+    }
+
+    fn text(&self) -> String {
+        let opened = self.opened.iter().map(|(cause, remedy)| format!("{cause}. {remedy}"));
+        let resolved = self.resolved.iter().map(|cause| format!("Resolved: {cause}."));
+        let lasting = self.lasting.iter().map(|cause| format!("Still open: {cause}."));
+        let text = Vec::from_iter(opened.chain(resolved).chain(lasting)).join("\n");
+        shorten(&text, limits::SUMMARY_TEXT_BYTES_MAX)
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Notification {
+    /// The same for every attempt, from any server.
+    pub id: String,
+    pub cluster: String,
+    /// The name of the account that it is for, or empty if it is for the operator.
+    pub account: String,
+    /// When its cause happened, as Unix time in milliseconds.
+    pub time_ms: u64,
+    /// The address of the web UI, with a trailing slash. Empty if there is none.
+    pub base_url: String,
+    pub subject: Subject,
+    pub incident: Incident,
+    /// Whether it has little more than its title and link, because the service has rejected the whole.
+    pub is_brief: bool,
+}
+
+/// What a notification means to a paging service.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct Incident {
+    /// The same for all notifications about it. Empty if there are no others.
+    pub key: String,
+    /// The room and first message of each alert that it pages for.
+    pub alerts: Vec<(RoomId, Seq)>,
+    pub is_emergency: bool,
+    /// Whether the open incident with this key is resolved first, so that only one rings, and an acknowledged one rings again.
+    pub replaces: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum IncidentEvent {
+    Triggered,
+    Taken,
+    Resolved,
+}
+
+impl IncidentEvent {
+    pub fn name(self) -> &'static str {
+        match self {
+            IncidentEvent::Triggered => "triggered",
+            IncidentEvent::Taken => "taken",
+            IncidentEvent::Resolved => "resolved",
+        }
+    }
+}
+
+impl Notification {
+    pub(crate) fn item(&self) -> Option<&InboxItem> {
+        if let Subject::Items { item, .. } = &self.subject { Some(item) } else { None }
+    }
+
+    pub(crate) fn key(&self) -> &str {
+        if self.incident.key.is_empty() { &self.id } else { &self.incident.key }
+    }
+
+    pub(crate) fn event(&self) -> IncidentEvent {
+        match &self.subject {
+            Subject::Taken => IncidentEvent::Taken,
+            Subject::Resolved | Subject::QuorumRestored(..) => IncidentEvent::Resolved,
+            Subject::Problems(summary) if summary.opened.is_empty() && summary.lasting.is_empty() => {
+                IncidentEvent::Resolved
+            }
+            _ => IncidentEvent::Triggered,
+        }
+    }
+
+    /// Returns the link that opens its message in the web UI.
+    pub(crate) fn link(&self) -> String {
+        match self.item() {
+            Some(item) if !self.base_url.is_empty() => {
+                format!("{}#{}/{}", self.base_url, percent_encode(&item.room), item.position)
+            }
+            _ => self.base_url.clone(),
+        }
+    }
+
+    /// Returns the number of inbox items that it stands for.
+    pub(crate) fn count(&self) -> usize {
+        if let Subject::Items { count, .. } = self.subject { count } else { 0 }
+    }
+
+    pub(crate) fn type_name(&self) -> &'static str {
+        match &self.subject {
+            Subject::Items { count: 2.., .. } => "summary",
+            Subject::Items { item, .. } => match item.reason {
+                InboxReason::Message => "message",
+                InboxReason::Mention => "mention",
+                InboxReason::Direct => "direct",
+                InboxReason::Invitation => "invitation",
+                InboxReason::Alert => "alert",
+                InboxReason::Escalation => "escalation",
+            },
+            Subject::Taken | Subject::Resolved => self.event().name(),
+            Subject::Test | Subject::ServerTest(_) => "test",
+            Subject::QuorumLost(_) => "quorum_lost",
+            Subject::QuorumRestored(..) => "quorum_restored",
+            Subject::Heartbeat(_) => "heartbeat",
+            Subject::Problems(summary) if summary.opened.is_empty() => "problem_resolved",
+            Subject::Problems(_) => "problem",
+        }
+    }
+
+    pub(crate) fn priority(&self) -> u8 {
+        match &self.subject {
+            Subject::Items { item, .. } => item.priority,
+            Subject::QuorumLost(_) => 5,
+            Subject::Test | Subject::ServerTest(_) => 4,
+            Subject::QuorumRestored(..) => 3,
+            Subject::Heartbeat(_) | Subject::Taken | Subject::Resolved => 1,
+            Subject::Problems(summary) if summary.opened.is_empty() => 3,
+            Subject::Problems(summary) => 4 + u8::from(summary.is_critical),
+        }
+    }
+
+    pub(crate) fn title(&self) -> String {
+        let cluster = &self.cluster;
+        let title = match &self.subject {
+            Subject::Items { item, count, .. } => item.summary_title(count.saturating_sub(1)),
+            Subject::Test => format!("Test from {cluster}"),
+            Subject::ServerTest(server) => format!("Test from {server} of {cluster}"),
+            Subject::Taken | Subject::Resolved => format!("An alert in {cluster} was {}", self.event().name()),
+            Subject::QuorumLost(server) => format!("{server} of {cluster} has no quorum"),
+            Subject::QuorumRestored(server, _) => format!("{server} of {cluster} has a quorum again"),
+            Subject::Heartbeat(server) => format!("{server} of {cluster} is serving clients"),
+            Subject::Problems(summary) => summary.title(cluster),
+        };
+        if self.is_brief { shorten(&title, limits::BRIEF_TEXT_BYTES) } else { title }
+    }
+
+    /// Returns the text, which is never empty, because many services reject that.
+    pub(crate) fn text(&self) -> String {
+        let (text, link) = (self.whole_text(), self.link());
+        if !self.is_brief {
+            text
+        } else if link.is_empty() || self.item().is_some_and(|item| item.title.is_empty()) {
+            // The title of such a message says only who wrote it.
+            format!("{} {link}", shorten(&text, limits::BRIEF_TEXT_BYTES)).trim_end().to_string()
+        } else {
+            link
+        }
+    }
+
+    pub(crate) fn summary(&self) -> String {
+        let (title, text) = (self.title(), self.text());
+        if title == text { title } else { format!("{title}: {text}") }
+    }
+
+    fn whole_text(&self) -> String {
+        match &self.subject {
+            Subject::Items { item, .. } if !item.text.is_empty() => item.text.clone(),
+            Subject::Test => format!("Notifications for {} arrive here.", self.account),
+            Subject::QuorumLost(_) => {
+                "Unless a majority of the servers still works without it, no message or alert is \
+                                       accepted or delivered. Run `syncnetctl status`."
+                    .to_string()
+            }
+            Subject::QuorumRestored(_, lasted_ms) => {
+                format!("It was without one for {}.", crate::model::format_period(lasted_ms.next_multiple_of(1000)))
+            }
+            Subject::Problems(summary) => summary.text(),
+            Subject::ServerTest(_) => "This server can send to this endpoint.".to_string(),
+            Subject::Items { .. } | Subject::Heartbeat(_) | Subject::Taken | Subject::Resolved => self.title(),
+        }
+    }
+}
+
+/// The cluster's key for Web Push (RFC 8292). The order of the fields is part of the log and checkpoint formats.
+#[derive(Clone, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
+pub struct VapidKey {
+    /// An uncompressed P-256 point.
+    pub public: Vec<u8>,
+    /// The private key, in PKCS #8.
+    pub private: Vec<u8>,
+}
+
+impl VapidKey {
+    pub(crate) fn is_valid(&self) -> bool {
+        self.public.len().max(self.private.len()) <= limits::VAPID_KEY_BYTES_MAX
+    }
+}
+
+impl std::fmt::Debug for VapidKey {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("(key)")
+    }
+}
+
+/// Where a notification goes. The worker finds the rest in its copy of the configuration.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Address {
+    Webhook {
+        endpoint: String,
+        recipient: String,
+    },
+    /// `topic_url` is the inbox topic as the app subscribes to it.
+    NtfyRelay {
+        endpoint: String,
+        topic_url: String,
+    },
+    Push(Box<PushSubscription>, Arc<VapidKey>),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum DeliveryJob {
+    /// Send one request, and report its result with this ticket.
+    Send(u64, Box<(Address, Notification)>),
+    GenerateKey,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum DeliveryReport {
+    Sent(u64, Result<(), DeliveryError>),
+    Key(VapidKey),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum DeliveryError {
+    /// There was no response, for this reason. Another server may do better.
+    Unreachable(String),
+    /// The response had this status, which is not 2xx.
+    Status(u16),
+    /// The same, with the delay from its `Retry-After`.
+    Throttled(u16, Span),
+    /// No request can be built, on any server.
+    Invalid(String),
+}
+
+impl DeliveryError {
+    pub(crate) fn is_temporary(&self) -> bool {
+        matches!(
+            self,
+            DeliveryError::Unreachable(_) | DeliveryError::Status(408 | 429 | 500..) | DeliveryError::Throttled(..)
+        )
+    }
+
+    pub(crate) fn may_be_too_long(&self) -> bool {
+        matches!(self, DeliveryError::Status(400 | 413 | 414 | 422 | 431))
+    }
+}
+
+impl std::fmt::Display for DeliveryError {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            DeliveryError::Unreachable(cause) | DeliveryError::Invalid(cause) => f.write_str(cause),
+            DeliveryError::Status(status @ 300..400) => write!(f, "HTTP {status}, and redirects are not followed"),
+            DeliveryError::Throttled(status, delay) => {
+                write!(f, "HTTP {status}, retry after {} seconds", delay.as_ms() / 1000)
+            }
+            DeliveryError::Status(status) => write!(f, "HTTP {status}"),
+        }
+    }
+}
