@@ -3,6 +3,8 @@
 //! only the leader issues: name releases, session expiries, settings changes, retention trims and feature level
 //! increases. On other servers the queue is empty.
 
+mod group_commit;
+
 use std::collections::VecDeque;
 
 use super::command_metadata::CommandMetadata;
@@ -378,6 +380,5 @@ fn next_trim(retention: Retention, holdings: &RetentionStatus, state: &State) ->
     ages.min()
 }
 
-mod group_commit;
 #[cfg(test)]
 mod tests;

@@ -1,6 +1,6 @@
 //! Handles what the client sends: HTTP requests and, after an upgrade, WebSocket frames.
 
-use super::admission::{self, Authenticating};
+use super::admission::{self, Authenticating, Gate, RequestSource};
 use super::call::Call;
 use super::endpoints::serve;
 use super::error::HttpError;
@@ -8,8 +8,7 @@ use super::parser::ParseResult;
 use super::reply::Responder;
 use super::request::HttpRequest;
 use super::routes::{Route, allowed_methods, route};
-use super::source::{self, Gate, RequestSource};
-use super::{HttpProtocol, HttpStage, NO_ENDPOINT, Outgoing, StreamFormat, proxy};
+use super::{HttpProtocol, HttpStage, NO_ENDPOINT, Outgoing, StreamFormat};
 use crate::limits;
 use crate::model::{KeySecret, Request};
 use crate::protocol::websocket::files;
@@ -18,7 +17,7 @@ use crate::protocol::{ClientMessage, Codec, DecodeResult};
 
 impl HttpProtocol {
     pub fn next<'a>(&mut self, bytes: &'a [u8], now_ms: u64, out: &mut Vec<u8>) -> DecodeResult<'a> {
-        self.next_gated(bytes, now_ms, &mut source::NoGate, out)
+        self.next_gated(bytes, now_ms, &mut admission::NoGate, out)
     }
 
     /// Like [`HttpProtocol::next`], but calls `gate` to admit or reject each request before serving it.
@@ -131,7 +130,7 @@ impl HttpProtocol {
         out: &mut Vec<u8>,
     ) -> Result<HttpStage, HttpError> {
         let source = RequestSource::of(&request, self.peer, self.socket_address, &self.access.trust);
-        let route = proxy::check_path(&request, route(&request), self.access.public_url.as_ref());
+        let route = admission::check_path(&request, route(&request), self.access.public_url.as_ref());
         (self.origin, self.endpoint) = (source.origin, route.as_ref().map_or(NO_ENDPOINT, Route::name));
         responder.linked_file.take_if(|_| !self.access.serves_web_ui(&source));
         let admitted = admission::admit(&request, route, &source, (&self.access, self.auth), gate)?;

@@ -5,59 +5,41 @@
 //! This file holds the state of a connection, which `input` and `output` advance. A request passes through these
 //! modules:
 //!
-//! - `parser`, `chunked`: from bytes to a `request`. `upload`: large webhook bodies.
-//! - `routes`: from the path to an endpoint. `proxy`: paths that a reverse proxy should have changed.
-//! - `admission`: whether it is served, based on `source`, `hosts` and `tokens`.
-//! - `endpoints`: what each endpoint does with a `call`, with the parameters from `publish`, `subscribe` and `ping`.
-//! - `authorizing`, `pending`, `alerts`, `alert_settings`: waiting for the node. `files`: uploads and downloads.
-//! - `reply`, `stream`, `presented`, `rewrite`, `inbox`: the response. `upgrade`, `chat`: WebSockets.
+//! - `parser`, `chunked`: from bytes to a `request`.
+//! - `routes`: from the path to an endpoint.
+//! - `admission`: whether it is served, based on its source, host and token.
+//! - `endpoints`: what each endpoint does with a `call`. `publish`, `subscribe` and `files` have the largest ones.
+//! - `pending`: waiting for the node. `reply`: the response. `chat`: a connection that has become a WebSocket.
 //! - `rejected`: what is counted and logged about a rejection.
 
 mod admission;
-mod alert_settings;
-mod alerts;
 pub mod assets;
-mod authorizing;
 mod call;
 mod chat;
 mod chunked;
-mod destinations;
 mod endpoints;
 mod error;
 mod files;
-mod hosts;
-mod inbox;
 mod input;
-mod messages;
 mod monitoring;
 mod output;
 mod parser;
 mod pending;
-mod ping;
-mod presented;
-mod proxy;
 mod publish;
 mod rejected;
 mod reply;
 mod request;
-mod rewrite;
 mod routes;
-mod source;
-mod stream;
 mod subscribe;
-mod tokens;
-mod upgrade;
-mod upload;
 
+pub use admission::{AllowedHosts, Tokens};
+pub(crate) use admission::{Gate, RequestSource};
 pub(crate) use error::HttpError;
 pub use files::FileBody;
-pub use hosts::AllowedHosts;
 pub(crate) use publish::AUTHOR;
 pub(crate) use rejected::RejectedRequest;
-pub(crate) use source::{Gate, RequestSource};
-pub use stream::StreamFormat;
-pub(crate) use stream::{PollId, TEST_ITEM};
-pub use tokens::Tokens;
+pub use subscribe::StreamFormat;
+pub(crate) use subscribe::{PollId, TEST_ITEM};
 
 use core::net::IpAddr;
 use std::collections::VecDeque;
@@ -72,18 +54,13 @@ use crate::protocol::{ClientMessage, TimeoutAction};
 use crate::tls::trust::TlsMode;
 use crate::types::{Origin, RoomId, ServerId, Span};
 use admission::{Authenticating, Credential};
-use alert_settings::SettingsRequest;
-use alerts::AlertList;
-use authorizing::Authorizing;
 use chat::ChatSocket;
+use endpoints::{AlertList, Authorizing, MessageList, SettingsRequest, Upload};
 use files::{FileDownload, FileUpload};
-use messages::MessageList;
 use parser::HttpParser;
 use pending::PendingResponse;
 use reply::Responder;
-use rewrite::Rewriter;
-use subscribe::HttpSubscriber;
-use upload::Upload;
+use subscribe::{HttpSubscriber, Rewriter};
 
 /// Messages queued for the node.
 type Outgoing = VecDeque<ClientMessage<'static>>;

@@ -6,7 +6,7 @@ use super::chunked::{BodyStream, ChunkedBody, ChunkedProgress};
 use super::error::{HttpError, too_long};
 use super::request::HttpRequest;
 use super::routes::{Route, route};
-use super::{publish, tokens};
+use super::{admission, publish};
 use crate::limits;
 
 /// The result of parsing the input so far.
@@ -205,7 +205,7 @@ fn streamed_above(request: &HttpRequest) -> Option<usize> {
         return Some(limits::HTTP_BODY_BYTES_MAX);
     }
     // A signature authenticates a request only once its whole body is known.
-    let may_be_file = request.stores_files && request.header(tokens::SIGNATURE).is_none();
+    let may_be_file = request.stores_files && request.header(admission::SIGNATURE).is_none();
     (may_be_file && matches!(route(request), Ok(Route::Publish(..)))).then(|| publish::text_bytes_max(request))
 }
 

@@ -2,7 +2,7 @@
 
 use super::error::HttpError;
 use super::reply::Responder;
-use super::{OK, PLAIN, monitoring, stream};
+use super::{OK, PLAIN, monitoring, subscribe};
 use crate::model::messages::presentation::Presentation;
 use crate::model::proxy::Submission;
 use crate::model::{
@@ -135,7 +135,7 @@ pub(super) fn write_message(
             None => EventKind::Notice(notice.into()),
         };
         let event = RoomEvent { room, position, seq, lamport, time_ms, session, client_seq, user, what };
-        stream::json(&message.room, &event, presentation, None)
+        subscribe::stream_json(&message.room, &event, presentation, None)
     };
     let presentation = message.presentation.as_deref();
     let mut json = to_json(message.notice.by_ref(), presentation);

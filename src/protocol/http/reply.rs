@@ -7,8 +7,7 @@ use super::assets::Generated;
 use super::error::HttpError;
 use super::publish::parameter;
 use super::request::HttpRequest;
-use super::stream::StreamFormat;
-use super::subscribe::POLL;
+use super::subscribe::{POLL, StreamFormat};
 
 /// The methods that a page of another origin may use.
 const CROSS_ORIGIN_METHODS: &str = "GET, HEAD, POST, PUT, OPTIONS";

@@ -4,7 +4,7 @@ use super::assets;
 use super::error::HttpError;
 use super::reply::METHODS;
 use super::request::HttpRequest;
-use super::stream::StreamFormat;
+use super::subscribe::StreamFormat;
 use super::{OK, PendingResponse};
 use crate::model::{AuthMode, DestinationId, ErrorCode, MonitorChange};
 use crate::protocol::webhooks::WebhookSender;

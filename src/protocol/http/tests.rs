@@ -209,7 +209,9 @@ fn a_poll_ends_its_body_and_its_connection() {
     connection.send(&get("/ops/raw?poll=1"));
     connection.respond(&Response::Room { id: 0, room: None, fresh: true });
     assert!(
-        connection.take_output().ends_with(stream::END.escape_ascii().to_string().replace("\\r\\n", "\r\n").as_str())
+        connection
+            .take_output()
+            .ends_with(subscribe::END.escape_ascii().to_string().replace("\\r\\n", "\r\n").as_str())
     );
     assert!(connection.conversation.is_finished());
 }

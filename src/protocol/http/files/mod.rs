@@ -18,7 +18,7 @@ pub(super) use download::FileDownload;
 pub(super) use list::list;
 pub(super) use upload::FileUpload;
 
-use super::proxy;
+use super::admission;
 use super::request::HttpRequest;
 use crate::config::PublicUrl;
 
@@ -29,7 +29,7 @@ const PROXY_HEADERS: [&str; 4] = ["X-Forwarded-Host", "X-Forwarded-Proto", "X-Fo
 /// send their credentials only there. Behind a proxy, that is `public_url` if it is set.
 pub(super) fn base_url(request: &HttpRequest, public_url: Option<&PublicUrl>) -> Option<String> {
     let has_proxy_header = PROXY_HEADERS.iter().any(|name| request.header(name).is_some());
-    let is_direct = public_url.is_none_or(|url| !has_proxy_header && !proxy::is_sent_to(request, url));
+    let is_direct = public_url.is_none_or(|url| !has_proxy_header && !admission::is_sent_to(request, url));
     let direct = is_direct.then(|| requested_origin(request)).flatten();
     direct.or_else(|| Some(public_url?.to_string().trim_end_matches('/').to_string()))
 }

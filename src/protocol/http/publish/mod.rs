@@ -13,8 +13,11 @@ mod lenient_json;
 pub(super) mod monitors;
 mod parameters;
 mod presentation;
+mod presented;
 #[cfg(test)]
 mod tests;
+
+pub(super) use presented::PresentedFields;
 
 use sha2::{Digest, Sha256};
 

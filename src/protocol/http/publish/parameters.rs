@@ -3,10 +3,9 @@
 use super::actions;
 use super::draft::Draft;
 use crate::protocol::http::error::HttpError;
-use crate::protocol::http::presented;
+use crate::protocol::http::publish::presented;
 use crate::protocol::http::request::HttpRequest;
-use crate::util::charset;
-use crate::util::plain_text;
+use crate::util::{charset, plain_text};
 
 /// The names that ntfy clients use for each parameter, header names first.
 pub const TITLE: &[&str] = &["x-title", "title", "t"];

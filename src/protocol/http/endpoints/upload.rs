@@ -1,23 +1,21 @@
 //! Reads a webhook body that is too large to buffer, a piece per event loop iteration. The request has been admitted
 //! on the basis of its head, except that a signature can only be verified at the end.
 
-use super::admission::Credential;
-use super::call::Call;
-use super::chunked::BodyStream;
-use super::error::{HttpError, too_long};
-use super::reply::Responder;
-use super::request::HttpRequest;
-use super::source::Gate;
-use super::tokens::SignatureCheck;
-use super::{HttpProtocol, HttpStage};
 use crate::limits;
 use crate::model::KeySecret;
 use crate::protocol::DecodeResult;
+use crate::protocol::http::admission::{Credential, Gate, SignatureCheck};
+use crate::protocol::http::call::Call;
+use crate::protocol::http::chunked::BodyStream;
+use crate::protocol::http::error::{HttpError, too_long};
+use crate::protocol::http::reply::Responder;
+use crate::protocol::http::request::HttpRequest;
+use crate::protocol::http::{HttpProtocol, HttpStage};
 use crate::protocol::webhooks::{WebhookReader, WebhookSender};
 
 /// A body that is being read. Its [`WebhookReader`] belongs to the [`Gate`], which limits their number.
 #[derive(Clone, Debug)]
-pub(super) struct Upload {
+pub(in crate::protocol::http) struct Upload {
     pub responder: Responder,
     /// Whether the reader has been created.
     pub has_started: bool,
@@ -54,7 +52,7 @@ impl Upload {
     /// Passes the next piece of the body to the reader. Returns the number of bytes consumed.
     fn feed(&mut self, bytes: &[u8], now_ms: u64, gate: &mut dyn Gate) -> Result<usize, HttpError> {
         if now_ms.saturating_sub(self.responder.now_ms) > limits::UPLOAD_TIMEOUT.as_ms() {
-            return Err(HttpError::new(408, "closed", super::TIMED_OUT));
+            return Err(HttpError::new(408, "closed", crate::protocol::http::TIMED_OUT));
         }
         let mut data = Vec::new();
         let used = self.body.read(&bytes[..bytes.len().min(limits::READ_BYTES_PER_ITERATION)], &mut data)?;
@@ -76,7 +74,7 @@ fn displaced() -> HttpError {
 }
 
 impl HttpProtocol {
-    pub(super) fn read_upload(
+    pub(in crate::protocol::http) fn read_upload(
         &mut self,
         bytes: &[u8],
         gate: &mut dyn Gate,
@@ -114,7 +112,7 @@ impl HttpProtocol {
         let reader = WebhookReader::new(*sender, &|name| request.header(name), self.access.message_bytes_max);
         gate.begin_upload(reader, (self.origin, upload.signature.is_none()), self.now_ms)?;
         if request.awaits_continue {
-            out.extend_from_slice(super::CONTINUE);
+            out.extend_from_slice(crate::protocol::http::CONTINUE);
         }
         Ok(())
     }

@@ -9,7 +9,7 @@ use crate::model::messages::presentation::{Button, ButtonKind, ExternalFile, Pre
 pub(super) const MARKDOWN: &str = "text/markdown";
 
 #[derive(Serialize)]
-pub(super) struct PresentedFields<'a> {
+pub(in crate::protocol::http) struct PresentedFields<'a> {
     #[serde(skip_serializing_if = "str::is_empty")]
     icon: &'a str,
     #[serde(skip_serializing_if = "Vec::is_empty")]

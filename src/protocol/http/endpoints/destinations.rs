@@ -1,19 +1,23 @@
 //! `/api/v1/destinations`: lists, adds, removes and tests the destinations of the caller's account.
 
-use super::admission::Credential;
-use super::call::Call;
-use super::error::{HttpError, check_settings_size};
-use super::pending::PendingResponse;
-use super::routes::DestinationAction;
-use super::{HttpStage, Outgoing};
 use crate::model::{AccountRequest, DestinationRequest, ErrorCode, NewDestination, Request};
 use crate::protocol::ClientMessage;
+use crate::protocol::http::admission::Credential;
+use crate::protocol::http::call::Call;
+use crate::protocol::http::error::{HttpError, check_settings_size};
+use crate::protocol::http::pending::PendingResponse;
+use crate::protocol::http::routes::DestinationAction;
+use crate::protocol::http::{HttpStage, Outgoing};
 
 const USAGE: &str = "GET /api/v1/destinations lists destinations, and POST adds one; DELETE /api/v1/destinations/ID \
                      removes one, and POST /api/v1/destinations/ID/test tests it";
 
 /// `path` is what follows `/api/v1/destinations`.
-pub(super) fn serve(call: &Call<'_>, path: &[String], outgoing: &mut Outgoing) -> Result<HttpStage, HttpError> {
+pub(in crate::protocol::http) fn serve(
+    call: &Call<'_>,
+    path: &[String],
+    outgoing: &mut Outgoing,
+) -> Result<HttpStage, HttpError> {
     if call.credential != Credential::Key {
         return Err(HttpError::from_code(ErrorCode::LoginNeeded, "destinations need the token of an account"));
     }

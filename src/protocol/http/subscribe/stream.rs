@@ -5,9 +5,9 @@ use std::borrow::Cow;
 
 use serde::Serialize;
 
-use super::presented::PresentedFields;
 use crate::model::messages::presentation::Presentation;
 use crate::model::{Attachment, EventKind, InboxItem, InboxReason, Notice, RoomEvent, is_bot};
+use crate::protocol::http::publish::PresentedFields;
 use crate::protocol::websocket::frame;
 use crate::types::{Lamport, Seq};
 use crate::util::json_line;
@@ -248,7 +248,7 @@ impl StreamFormat {
 }
 
 /// Serializes a message as one JSON object, without a trailing newline. `editor` is who has replaced its text.
-pub(super) fn json(
+pub(in crate::protocol::http) fn json(
     room: &str,
     item: &RoomEvent<'_>,
     presentation: Option<&Presentation>,
@@ -327,7 +327,7 @@ pub(crate) struct PollId {
 }
 
 impl PollId {
-    pub(super) fn parse(text: &str) -> Option<PollId> {
+    pub(in crate::protocol::http) fn parse(text: &str) -> Option<PollId> {
         let summary = text.rsplit_once('-').and_then(|(id, more)| Some((id, more.parse().ok()?)));
         let (id, more) = summary.unwrap_or((text, 0));
         Some(PollId { item: parse_item_id(id)?, more })

@@ -1,20 +1,20 @@
 //! `GET /api/v1/alerts`: joins the node's pages of open alerts into one JSON response.
 
-use super::error::HttpError;
-use super::publish::parameter;
-use super::reply::Responder;
-use super::request::HttpRequest;
-use super::rewrite::StreamEncoding;
-use super::{HttpStage, Outgoing, StreamFormat, stage_after};
 use crate::limits;
 use crate::model::{OpenAlert, Request, Response};
 use crate::protocol::ClientMessage;
+use crate::protocol::http::error::HttpError;
+use crate::protocol::http::publish::parameter;
+use crate::protocol::http::reply::Responder;
+use crate::protocol::http::request::HttpRequest;
+use crate::protocol::http::subscribe::StreamEncoding;
+use crate::protocol::http::{HttpStage, Outgoing, StreamFormat, stage_after};
 use crate::types::{RoomId, Seq};
 use crate::util::json_line;
 
 /// A list of alerts that is being read. A long list is sent as it is read, at the pace of the client.
 #[derive(Clone, Debug)]
-pub(super) struct AlertList {
+pub(in crate::protocol::http) struct AlertList {
     pub responder: Responder,
     /// Whether the head of the response has been written, so that an error can only end the connection.
     pub is_streaming: bool,

@@ -1,18 +1,18 @@
 //! Delays the response to a read request until the node has checked access to every requested topic, so that a
 //! rejection can still be reported with an HTTP error status.
 
-use super::error::HttpError;
-use super::reply::Responder;
-use super::request::HttpRequest;
-use super::stream::StreamFormat;
-use super::subscribe::{self, HttpSubscriber};
-use super::{HttpStage, Outgoing, inbox, stage_after, upgrade};
+use super::upgrade;
 use crate::model::{Request, Response};
 use crate::protocol::ClientMessage;
+use crate::protocol::http::error::HttpError;
+use crate::protocol::http::reply::Responder;
+use crate::protocol::http::request::HttpRequest;
+use crate::protocol::http::subscribe::{self, HttpSubscriber, StreamFormat};
+use crate::protocol::http::{HttpStage, Outgoing, stage_after};
 
 /// An HTTP request that is waiting for the node to look up its rooms.
 #[derive(Clone, Debug)]
-pub(super) struct Authorizing {
+pub(in crate::protocol::http) struct Authorizing {
     pub responder: Responder,
     /// The HTTP response, or the head of the stream, to send if no lookup is rejected.
     response: Vec<u8>,
@@ -57,7 +57,8 @@ impl Authorizing {
         let mut response = Vec::new();
         responder.json(200, r#"{"success":true}"#, &mut response);
         let lookup = |name: &str| Request::Lookup { id: 0, name: name.to_string(), fresh: false };
-        let lookups = subscribe::room_names(rooms).filter(|name| !inbox::is_topic(name)).map(lookup).collect();
+        let lookups =
+            subscribe::room_names(rooms).filter(|name| !subscribe::is_inbox_topic(name)).map(lookup).collect();
         Ok(Authorizing::start(responder, response, stage_after(responder), (rooms, lookups), outgoing))
     }
 

@@ -1,20 +1,20 @@
 //! `GET /api/v1/messages`: one page of a room's history, of a thread, of the pinned messages, or of messages by number.
 
-use super::error::HttpError;
-use super::publish::parameter;
-use super::reply::Responder;
-use super::request::HttpRequest;
-use super::{HttpStage, Outgoing, stage_after, stream};
 use crate::limits;
 use crate::model::{
     ErrorCode, EventKind, HistoryAnchor, HistoryRange, MessagePage, MessageQuery, Request, Response, Selection,
 };
 use crate::protocol::ClientMessage;
+use crate::protocol::http::error::HttpError;
+use crate::protocol::http::publish::parameter;
+use crate::protocol::http::reply::Responder;
+use crate::protocol::http::request::HttpRequest;
+use crate::protocol::http::{HttpStage, Outgoing, stage_after, subscribe};
 use crate::types::{RoomId, Seq};
 
 /// A request that is waiting for its room, and then for its messages.
 #[derive(Clone, Debug)]
-pub(super) struct MessageList {
+pub(in crate::protocol::http) struct MessageList {
     pub responder: Responder,
     room: String,
     query: MessageQuery,
@@ -94,7 +94,7 @@ impl MessageList {
             if let (EventKind::File(file), Some(base_url)) = (&mut message.what, &self.base_url) {
                 file.url = format!("{base_url}{}", file.attachment.path());
             }
-            stream::json(&self.room, &message, page.presentation_at(message.position), editor)
+            subscribe::stream_json(&self.room, &message, page.presentation_at(message.position), editor)
         });
         Vec::from_iter(messages).join(",")
     }

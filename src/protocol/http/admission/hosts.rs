@@ -3,10 +3,10 @@
 
 use core::net::IpAddr;
 
-use super::error::HttpError;
 use super::proxy::is_proxied;
-use super::request::HttpRequest;
 use crate::config::PublicUrl;
+use crate::protocol::http::error::HttpError;
+use crate::protocol::http::request::HttpRequest;
 
 /// The host names and origins of this cluster's servers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

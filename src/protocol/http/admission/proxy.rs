@@ -3,11 +3,11 @@
 //! A proxy that serves the cluster below a path must remove that path. The server cannot do it, because the first
 //! segment is a room name: `POST /chat/ops` also means "replace the message `ops` in the room `chat`".
 
-use super::error::HttpError;
-use super::request::HttpRequest;
-use super::routes::Route;
 use super::source::has_forwarding_header;
 use crate::config::PublicUrl;
+use crate::protocol::http::error::HttpError;
+use crate::protocol::http::request::HttpRequest;
+use crate::protocol::http::routes::Route;
 
 /// Returns true if the request appears to come from a proxy. This grants nothing, because any client can claim it.
 pub(super) fn is_proxied(request: &HttpRequest) -> bool {
@@ -16,18 +16,21 @@ pub(super) fn is_proxied(request: &HttpRequest) -> bool {
 }
 
 /// Returns `public_url` if it has a path and the request appears to have been sent to it.
-pub(super) fn sub_path_url<'a>(request: &HttpRequest, public_url: Option<&'a PublicUrl>) -> Option<&'a PublicUrl> {
+pub(in crate::protocol::http) fn sub_path_url<'a>(
+    request: &HttpRequest,
+    public_url: Option<&'a PublicUrl>,
+) -> Option<&'a PublicUrl> {
     public_url.filter(|url| url.path() != "/" && is_sent_to(request, url))
 }
 
 /// Returns true if the request appears to have been sent to `url`, and not directly to this server.
-pub(super) fn is_sent_to(request: &HttpRequest, url: &PublicUrl) -> bool {
+pub(in crate::protocol::http) fn is_sent_to(request: &HttpRequest, url: &PublicUrl) -> bool {
     let host = request.header("Host").unwrap_or_default().to_lowercase();
     is_proxied(request) || host == url.host() || url.origin().ends_with(&format!("//{host}"))
 }
 
 /// Rejects a request that still seems to have the public URL's path, instead of posting it to the wrong room.
-pub(super) fn check_path<'a>(
+pub(in crate::protocol::http) fn check_path<'a>(
     request: &HttpRequest,
     route: Result<Route<'a>, HttpError>,
     public_url: Option<&PublicUrl>,
@@ -61,9 +64,9 @@ pub(super) fn check_path<'a>(
 
 #[cfg(test)]
 mod tests {
-    use super::super::parser::{HttpParser, ParseResult};
-    use super::super::routes::route;
     use super::*;
+    use crate::protocol::http::parser::{HttpParser, ParseResult};
+    use crate::protocol::http::routes::route;
 
     const FORWARDED: &str = "HTTP/1.1\r\nHost: upstream\r\nX-Forwarded-For: 192.0.2.7";
 

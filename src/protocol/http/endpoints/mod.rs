@@ -1,24 +1,32 @@
 //! Serves an admitted request: writes the response at once, or queues what the node must do first.
 
+mod alert_settings;
+mod alerts;
+mod authorizing;
+mod destinations;
+mod messages;
+mod ping;
+mod upgrade;
+mod upload;
+
+pub(super) use alert_settings::SettingsRequest;
+pub(super) use alerts::AlertList;
+pub(super) use authorizing::Authorizing;
+pub(super) use messages::MessageList;
+pub(super) use upload::Upload;
+
 use serde_json::json;
 
-use super::admission::Credential;
-use super::alerts::AlertList;
-use super::authorizing::Authorizing;
+use super::admission::{self, Credential};
 use super::call::Call;
 use super::error::HttpError;
 use super::files::{self, FileDownload, FileUpload};
-use super::messages::MessageList;
 use super::pending::PendingResponse;
 use super::routes::{OPENAPI, Route};
-use super::upload::Upload;
-use super::{
-    HttpStage, Outgoing, alert_settings, assets, destinations, inbox, ping, proxy, publish, stage_after, upgrade,
-};
+use super::{HttpStage, Outgoing, assets, publish, stage_after, subscribe};
 use crate::model::proxy::{ProxyOperation, Submission};
 use crate::model::{Request, is_bot};
-use crate::protocol::webhooks;
-use crate::protocol::{ClientMessage, Codec};
+use crate::protocol::{ClientMessage, Codec, webhooks};
 
 /// Returns the connection's next stage.
 pub(super) fn serve(
@@ -68,7 +76,7 @@ pub(super) fn serve(
         }
         Route::Alerts => return Ok(AlertList::start(request, responder, outgoing)),
         Route::Ping(room, name, suffix) => {
-            inbox::check_not_topic(room)?;
+            subscribe::check_not_inbox_topic(room)?;
             let (ping, body) = ping::read(request, name, suffix)?;
             let submitted = Submission::of_operation(call.empty_message(room)?, ProxyOperation::Ping(ping));
             return Ok(call.wait_for(
@@ -83,7 +91,7 @@ pub(super) fn serve(
         }
         Route::OnCall(room, _) => return alert_settings::on_call(call, room, outgoing),
         Route::Publish(room, key) => {
-            inbox::check_not_topic(room)?;
+            subscribe::check_not_inbox_topic(room)?;
             return Ok(match publish::read(request, room, key, access.message_bytes_max)? {
                 (message, None) => call.publish(message, outgoing),
                 (message, Some(file)) => FileUpload::start(call, call.with_caller(message), file),
@@ -97,11 +105,11 @@ pub(super) fn serve(
                 &call.sender_id(),
                 access.message_bytes_max,
             );
-            inbox::check_not_topic(&posting.room)?;
+            subscribe::check_not_inbox_topic(&posting.room)?;
             return Ok(call.publish(posting, outgoing));
         }
         Route::Webhook(sender, room) => {
-            inbox::check_not_topic(room)?;
+            subscribe::check_not_inbox_topic(room)?;
             if let Some(body) = request.unread_body {
                 return Upload::start(call, sender, room, body);
             }
@@ -114,7 +122,7 @@ pub(super) fn serve(
 
 /// Returns the OpenAPI document. Below a path it needs `servers`, whose default is the root of the host.
 fn describe_api(call: &Call<'_>) -> String {
-    let Some(url) = proxy::sub_path_url(call.request, call.access.public_url.as_ref()) else {
+    let Some(url) = admission::sub_path_url(call.request, call.access.public_url.as_ref()) else {
         return OPENAPI.to_string();
     };
     let servers = json!([{"url": url.to_string().trim_end_matches('/')}]);

@@ -4,18 +4,29 @@
 //! explicit valid token overrides them, because such a site does not know one. The request then has the rights of that
 //! token only.
 
+mod hosts;
+mod proxy;
+mod source;
+mod tokens;
+
+pub use hosts::AllowedHosts;
+pub(super) use proxy::{check_path, is_sent_to, sub_path_url};
+pub(super) use source::NoGate;
+pub(crate) use source::{Gate, RequestSource};
+pub use tokens::Tokens;
+pub(super) use tokens::{SIGNATURE, SignatureCheck};
+
 use super::error::HttpError;
 use super::reply::Responder;
 use super::request::HttpRequest;
 use super::routes::Route;
-use super::source::{Gate, RequestSource};
-use super::tokens::{self, TokenId, TokenSources};
 use super::{HttpAccess, Outgoing};
 use crate::model::{
     AccountRequest, AccountResponse, AuthMode, ErrorCode, INVALID_TOKEN, KeySecret, Request, Response, is_bot,
 };
 use crate::protocol::ClientMessage;
 use crate::types::Origin;
+use tokens::{TokenId, TokenSources};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Credential {

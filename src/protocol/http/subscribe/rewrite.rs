@@ -12,11 +12,11 @@ use std::sync::LazyLock;
 use memchr::memmem::Finder;
 use serde_json::Value;
 
-use super::publish::parameter;
-use super::request::HttpRequest;
 use super::stream::{self, StreamFormat};
 use crate::limits;
 use crate::model::FILES_PATH;
+use crate::protocol::http::publish::parameter;
+use crate::protocol::http::request::HttpRequest;
 use crate::protocol::websocket::frame;
 use crate::types::Lamport;
 use crate::util::json_line;
@@ -28,7 +28,7 @@ static FILE_FINDER: LazyLock<Finder<'static>> = LazyLock::new(|| Finder::new(BEF
 
 /// How one subscriber's stream is encoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct StreamEncoding {
+pub(in crate::protocol::http) struct StreamEncoding {
     pub format: StreamFormat,
     /// Whether the body has no chunks and ends with the connection.
     is_http_10: bool,

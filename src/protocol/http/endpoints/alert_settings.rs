@@ -2,16 +2,16 @@
 
 use serde_json::json;
 
-use super::call::Call;
-use super::error::{HttpError, check_settings_size};
-use super::pending::PendingResponse;
-use super::publish::parameter;
-use super::reply::Responder;
-use super::{HttpStage, OK, Outgoing, PLAIN, stage_after};
 use crate::limits;
 use crate::model::proxy::{ProxyMessage, ProxyOperation, Submission};
 use crate::model::{AlertChange, ErrorCode, MonitorChange, MonitorCursor, Name, Outcome, Request, Response};
 use crate::protocol::ClientMessage;
+use crate::protocol::http::call::Call;
+use crate::protocol::http::error::{HttpError, check_settings_size};
+use crate::protocol::http::pending::PendingResponse;
+use crate::protocol::http::publish::parameter;
+use crate::protocol::http::reply::Responder;
+use crate::protocol::http::{HttpStage, OK, Outgoing, PLAIN, stage_after};
 use crate::protocol::json::Document;
 use crate::types::RoomId;
 use crate::util::plain_text::repair_line;
@@ -28,7 +28,7 @@ enum Action {
 
 /// A request that is waiting for its room, or for the settings.
 #[derive(Clone, Debug)]
-pub(super) struct SettingsRequest {
+pub(in crate::protocol::http) struct SettingsRequest {
     pub responder: Responder,
     action: Action,
 }

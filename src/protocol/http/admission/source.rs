@@ -5,9 +5,9 @@
 
 use core::net::{IpAddr, SocketAddr};
 
-use super::error::too_long;
-use super::request::HttpRequest;
 use crate::config::HttpTrust;
+use crate::protocol::http::error::too_long;
+use crate::protocol::http::request::HttpRequest;
 use crate::protocol::webhooks::WebhookReader;
 use crate::types::Origin;
 
@@ -29,7 +29,7 @@ pub(crate) struct RequestSource {
 /// Server-level checks for requests, including those that never reach the node.
 pub(crate) trait Gate {
     /// Decides whether a request from this client is served.
-    fn admit(&mut self, source: &RequestSource) -> Result<(), super::HttpError>;
+    fn admit(&mut self, source: &RequestSource) -> Result<(), crate::protocol::http::HttpError>;
     /// Returns whether an HTTP/1.1 request without a `Host` header is rejected, as RFC 9112 requires of a server.
     fn requires_host(&self) -> bool;
     /// Returns whether an uploaded file is stored. Otherwise its message is posted with a note.
@@ -62,17 +62,17 @@ pub(crate) trait Gate {
         reader: WebhookReader,
         client: (Origin, bool),
         now_ms: u64,
-    ) -> Result<(), super::HttpError>;
+    ) -> Result<(), crate::protocol::http::HttpError>;
     /// Returns the reader for the next `bytes` bytes, unless the client has lost it for being slow.
     fn continue_upload(&mut self, bytes: usize, now_ms: u64) -> Option<&mut WebhookReader>;
     fn end_upload(&mut self) -> Option<WebhookReader>;
 }
 
 /// Admits every request whose body can be buffered.
-pub(super) struct NoGate;
+pub(in crate::protocol::http) struct NoGate;
 
 impl Gate for NoGate {
-    fn admit(&mut self, _: &RequestSource) -> Result<(), super::HttpError> {
+    fn admit(&mut self, _: &RequestSource) -> Result<(), crate::protocol::http::HttpError> {
         Ok(())
     }
 
@@ -86,7 +86,12 @@ impl Gate for NoGate {
 
     fn token_rejected(&mut self, _: Origin) {}
 
-    fn begin_upload(&mut self, _: WebhookReader, _: (Origin, bool), _: u64) -> Result<(), super::HttpError> {
+    fn begin_upload(
+        &mut self,
+        _: WebhookReader,
+        _: (Origin, bool),
+        _: u64,
+    ) -> Result<(), crate::protocol::http::HttpError> {
         Err(too_long(crate::limits::HTTP_BODY_BYTES_MAX))
     }
 
@@ -103,7 +108,7 @@ impl RequestSource {
     /// Identifies the client that sent `request`. `peer_origin` is `Origin(0)` if the TCP peer is on this machine, even
     /// if it connected from a non-loopback address. For a client in `local_addresses`, `peer` is a loopback address, and
     /// `trusted_proxies` can list either that or its `socket_address`.
-    pub(super) fn of(
+    pub(in crate::protocol::http) fn of(
         request: &HttpRequest,
         (peer, peer_origin): (IpAddr, Origin),
         socket_address: IpAddr,

@@ -9,28 +9,28 @@
 
 use std::collections::VecDeque;
 
-use super::error::HttpError;
 use super::rewrite::StreamEncoding;
 use super::stream::{PollId, StreamFormat, TEST_ITEM};
 use crate::model::{INBOX_TOPIC_PREFIX, InboxItem, InboxPage, Request, Response, StartAt, StopAt, Watched};
+use crate::protocol::http::error::HttpError;
 use crate::types::{Lamport, RoomId};
 
 /// The request id of subscriptions that end.
 const CATCH_UP: u64 = 1;
 
-pub(super) fn is_topic(name: &str) -> bool {
+pub(in crate::protocol::http) fn is_topic(name: &str) -> bool {
     name.get(..INBOX_TOPIC_PREFIX.len()).is_some_and(|start| start.eq_ignore_ascii_case(INBOX_TOPIC_PREFIX))
 }
 
 /// Rejects an inbox topic as the destination of a post.
-pub(super) fn check_not_topic(room: &str) -> Result<(), HttpError> {
+pub(in crate::protocol::http) fn check_not_topic(room: &str) -> Result<(), HttpError> {
     let text = "an inbox topic accepts no posts: post to a room, and mention the user as @NAME";
     if is_topic(room) { Err(HttpError::new(403, "read_only_topic", text)) } else { Ok(()) }
 }
 
 /// The inbox side of a subscription.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct InboxStream {
+pub(in crate::protocol::http) struct InboxStream {
     /// The topic as the client spelled it.
     topic: Box<str>,
     encoding: StreamEncoding,

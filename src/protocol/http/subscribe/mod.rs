@@ -1,16 +1,28 @@
 //! Room subscriptions over HTTP. Parses the request parameters and tracks which rooms still need to be looked up and
 //! subscribed to.
 
+mod inbox;
+mod rewrite;
+mod stream;
+
+pub(super) use inbox::{check_not_topic as check_not_inbox_topic, is_topic as is_inbox_topic};
+pub(super) use rewrite::{Rewriter, StreamEncoding};
+#[cfg(test)]
+pub(super) use stream::END;
+pub use stream::StreamFormat;
+pub(super) use stream::json as stream_json;
+pub(crate) use stream::{PollId, TEST_ITEM};
+
 use super::error::HttpError;
-use super::inbox::{self, InboxStream};
 use super::publish::{self, parameter};
 use super::request::HttpRequest;
-use super::rewrite::{Rewriter, StreamEncoding, part_of};
-use super::stream::{StreamFormat, item_id, parse_item_id};
 use crate::limits;
 use crate::model::{Request, Response, RoomInfo, StartAt, StopAt};
 use crate::protocol::websocket::frame;
 use crate::types::{Lamport, Position, RoomId, Seq, Span};
+use inbox::InboxStream;
+use rewrite::part_of;
+use stream::{item_id, parse_item_id};
 
 /// Timer ticks between keepalives. ntfy clients expect one every 45 seconds.
 const KEEPALIVE_TICKS: u8 = 9;

@@ -7,13 +7,13 @@ use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::{Digest, Sha256};
 
-use super::error::HttpError;
-use super::request::HttpRequest;
 use crate::config::Secret;
 use crate::model::KeySecret;
+use crate::protocol::http::error::HttpError;
+use crate::protocol::http::request::HttpRequest;
 use crate::types::Origin;
 
-pub(super) const SIGNATURE: &str = "X-Hub-Signature-256";
+pub(in crate::protocol::http) const SIGNATURE: &str = "X-Hub-Signature-256";
 
 /// What ntfy's tokens start with. Some of its clients insist on that, so any token may be sent with this prefix.
 const NTFY_PREFIX: &str = "tk_";
@@ -27,7 +27,7 @@ pub struct Tokens(pub Vec<Secret>);
 
 /// Identifies a cluster token by its hash, which can be compared without leaking the token through timing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct TokenId([u8; 32]);
+pub(in crate::protocol::http) struct TokenId([u8; 32]);
 
 impl TokenId {
     fn of(token: &[u8]) -> TokenId {
@@ -41,7 +41,7 @@ impl TokenId {
 
 /// The places in a request where a token is accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum TokenSources {
+pub(in crate::protocol::http) enum TokenSources {
     All,
     /// Only places that the sender must have filled in itself. This excludes Basic authentication, which a browser
     /// remembers and adds to the requests of any site.
@@ -58,7 +58,7 @@ impl Tokens {
     }
 
     /// Returns the ID of the cluster token that the request contains, or that was used to sign its body.
-    pub(super) fn find(&self, request: &HttpRequest, sources: TokenSources) -> Option<TokenId> {
+    pub(in crate::protocol::http) fn find(&self, request: &HttpRequest, sources: TokenSources) -> Option<TokenId> {
         let candidates: Vec<TokenId> =
             candidates(request, sources).iter().map(|token| TokenId::of(token.as_bytes())).collect();
         let presented = self.0.iter().map(|token| TokenId::of(&token.0)).find(|id| candidates.contains(id));
@@ -75,12 +75,12 @@ impl Tokens {
         !self.0.is_empty() && signature(request).is_some()
     }
 
-    pub(super) fn contains(&self, id: TokenId) -> bool {
+    pub(in crate::protocol::http) fn contains(&self, id: TokenId) -> bool {
         self.0.iter().any(|token| TokenId::of(&token.0) == id)
     }
 
     /// Returns the response to a request without a valid token.
-    pub(super) fn rejection(&self, request: &HttpRequest) -> HttpError {
+    pub(in crate::protocol::http) fn rejection(&self, request: &HttpRequest) -> HttpError {
         let text = if request.header(SIGNATURE).is_some() {
             "the signature matches no cluster token. An account token cannot be the webhook secret, because the servers \
              store only its hash: append `?token=TOKEN` to the webhook URL instead"
@@ -97,7 +97,7 @@ impl Tokens {
     }
 
     /// Removes the cluster tokens, and anything that looks like an account token, from a text.
-    pub(super) fn redact(&self, text: &str) -> String {
+    pub(in crate::protocol::http) fn redact(&self, text: &str) -> String {
         const REDACTED: &str = "[token]";
         let tokens = self.0.iter().filter_map(|token| str::from_utf8(&token.0).ok());
         let text = tokens.fold(text.to_string(), |text, token| text.replace(token, REDACTED));
@@ -114,7 +114,7 @@ impl Tokens {
 }
 
 /// Returns the account key in the request, if any.
-pub(super) fn key(request: &HttpRequest, sources: TokenSources) -> Option<KeySecret> {
+pub(in crate::protocol::http) fn key(request: &HttpRequest, sources: TokenSources) -> Option<KeySecret> {
     candidates(request, sources).iter().find_map(|token| KeySecret::from_token(token))
 }
 
@@ -190,7 +190,7 @@ fn signature(request: &HttpRequest) -> Option<[u8; 32]> {
 
 /// Computes the signature of a body with each cluster token.
 #[derive(Clone, Debug)]
-pub(super) struct SignatureCheck(Vec<(TokenId, Hmac<Sha256>)>);
+pub(in crate::protocol::http) struct SignatureCheck(Vec<(TokenId, Hmac<Sha256>)>);
 
 impl SignatureCheck {
     pub fn new(tokens: &Tokens) -> SignatureCheck {
