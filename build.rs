@@ -7,7 +7,7 @@
 use std::path::Path;
 use std::{env, fs, io};
 
-#[path = "src/protocol/http/assets/generate.rs"]
+#[path = "build/generate.rs"]
 mod web_ui;
 
 // The library's files that `web_ui` compiles expect these modules in the crate root.

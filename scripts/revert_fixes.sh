@@ -81,7 +81,7 @@ detect() {
 # The copy keeps the times of the files, so that Cargo builds again only if the source or a patch has changed.
 rm -rf "$work/source"
 mkdir -p "$work/source"
-cp -Rp Cargo.toml Cargo.lock README.md benches bin build.rs conf docs examples man src tests "$work/source"
+cp -Rp Cargo.toml Cargo.lock README.md benches bin build build.rs conf docs examples man src tests "$work/source"
 cd "$work/source"
 newest=$(find src "${patches[@]}" -type f -printf '%T@\n' | sort -n | tail -n 1)
 

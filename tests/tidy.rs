@@ -542,7 +542,7 @@ fn module_comment(file: &File) -> Vec<String> {
 
 #[test]
 fn every_file_has_a_module_comment() {
-    enforce(&files(&["src", "bin", "tests"]), module_comment);
+    enforce(&files(&["src", "bin", "build", "tests"]), module_comment);
 }
 
 #[test]
@@ -573,7 +573,7 @@ fn leftovers(file: &File) -> Vec<String> {
 
 #[test]
 fn no_unfinished_work_is_left() {
-    enforce(&files(&["src", "bin", "tests"]), leftovers);
+    enforce(&files(&["src", "bin", "build", "tests"]), leftovers);
 }
 
 #[test]

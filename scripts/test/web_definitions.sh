@@ -13,7 +13,7 @@ work=$(mktemp -d -p target/web)
 trap 'rm -rf "$work"' EXIT
 
 rustc --edition 2024 -o "$work/generate" - <<'RUST'
-#[path = "src/protocol/http/assets/definitions.rs"]
+#[path = "build/definitions.rs"]
 mod definitions;
 use definitions::{types, util};
 

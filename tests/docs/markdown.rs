@@ -13,7 +13,8 @@ const README: &str = "README.md";
 const LIMITS: &str = "docs/limits.md";
 /// If a page mentions a path in one of these directories, the path must exist. Other directories are created at run
 /// time.
-const SOURCE_DIRECTORIES: &[&str] = &["benches", "bin", "conf", "docs", "examples", "man", "scripts", "src", "tests"];
+const SOURCE_DIRECTORIES: &[&str] =
+    &["benches", "bin", "build", "conf", "docs", "examples", "man", "scripts", "src", "tests"];
 
 fn files_in(directory: &str) -> impl Iterator<Item = String> {
     let entries = fs::read_dir(package_dir().join(directory)).expect("a readable directory");

@@ -41,7 +41,7 @@ const SMALL_CRATE: &[(&str, &str)] = &[
     ("src/lib.rs", "pub mod util { pub mod build; }"),
     ("src/web/main.js", ""),
     (
-        "src/protocol/http/assets/generate.rs",
+        "build/generate.rs",
         "pub mod types {} pub mod util {}
          pub fn files<T>(_: T) -> Result<Vec<(String, Vec<u8>)>, String> { Ok(Vec::new()) }",
     ),
@@ -69,7 +69,7 @@ fn the_commit_follows_the_source_without_recompiling_the_library() {
     }
     let directory = tempfile::tempdir().expect("a directory");
     let shell = |line: &str| shell(directory.path(), line);
-    shell("mkdir -p bin src/util src/web src/protocol/http/assets");
+    shell("mkdir -p bin build src/util src/web");
     for (path, text) in SMALL_CRATE {
         fs::write(directory.path().join(path), text).expect("a writable directory");
     }

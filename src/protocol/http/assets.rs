@@ -6,6 +6,7 @@
 //! files; `base/` has DOM, time and storage utilities. `build.rs` joins and compresses the scripts and the style sheets.
 
 #[cfg(test)]
+#[path = "../../../build/bundle.rs"]
 mod bundle;
 
 use std::sync::LazyLock;

@@ -10,14 +10,14 @@ macro_rules! released_paths {
     ($module:ident) => {};
 }
 
-#[path = "../../../limits/mod.rs"]
+#[path = "../src/limits/mod.rs"]
 mod limits;
-#[path = "../../../cli/commands/chat/table.rs"]
+#[path = "../src/cli/commands/chat/table.rs"]
 mod table;
-#[path = "../../../model/warnings.rs"]
+#[path = "../src/model/warnings.rs"]
 mod warnings;
 
-#[path = "../../../util"]
+#[path = "../src/util"]
 pub(crate) mod util {
     pub(crate) mod quantity;
     pub(crate) mod table_size;
