@@ -297,7 +297,7 @@ const LAYERS: &[(&str, &[&str])] = &[
         &[
             "cli::args",
             "server::startup::check",
-            "server::first_start::members_with_quorum",
+            "server::startup::members_with_quorum",
             "client::standings",
             "consensus::members::decode_membership",
             "storage::log::data_directory",
@@ -593,7 +593,11 @@ const MAY_PANIC: &[(&str, usize, &str)] = &[
     ("src/storage/log/segment/payload.rs", 1, "integers and ids can always be encoded"),
     ("src/storage/log/writer/prewriter.rs", 1, "the only caller requests a segment before it takes one"),
     ("src/storage/log/segment/record.rs", 1, "a batch is bounded far below the 4 GiB that the field holds"),
-    ("src/server/loop_stats.rs", 1, "the histogram bounds are constants, and a test shows that they are valid"),
+    (
+        "src/server/event_loop/loop_stats.rs",
+        1,
+        "the histogram bounds are constants, and a test shows that they are valid",
+    ),
 ];
 
 fn panics(file: &File) -> Vec<usize> {

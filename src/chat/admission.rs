@@ -12,7 +12,7 @@ use crate::model::{
     AlertChange, Amendment, ErrorCode, MonitorChange, Name, Notice, Operation, PersonalChange, Ping, PingDetails,
     PingSignal, Report, RoomChange, bot_label, bot_name,
 };
-use crate::util::file_name::safe_file_name;
+use crate::util::text::file_name::safe_file_name;
 
 /// Validates an operation and case-folds the names in it. Returns whether that modified the operation.
 ///

@@ -10,7 +10,6 @@
 //! Start with [`command`] (the inputs), then read [`state`] (the dispatch) and [`authorization`] (the permission checks).
 
 mod access;
-mod account_commands;
 pub mod accounts;
 mod actor;
 pub mod admission;
@@ -23,27 +22,24 @@ pub mod command;
 pub(crate) mod delivery;
 pub mod digest;
 mod env;
-mod event_locations;
 pub(crate) mod files;
 pub(crate) mod homes;
 pub(crate) mod mentions;
 pub(crate) mod messages;
 pub(crate) mod ownership;
-mod readmission;
-mod restores;
 pub mod rooms;
 pub mod sessions;
-pub(crate) mod shares;
 pub mod snapshot;
 pub mod state;
 #[cfg(test)]
 mod tests;
 pub(crate) mod unread;
 
+pub(super) use env::{Owner, has_share};
+
 released_paths!(chat);
 
-pub use applied::{Applied, OperationStatus, Reply};
-pub use event_locations::{EventLocation, EventLocations};
+pub use applied::{Applied, EventLocation, EventLocations, OperationStatus, Reply};
 pub use files::{LeaderFileCommand, ServerFileCommand};
 pub use homes::{Incarnation, LeaderHomeCommand, Proposal, Requester, RoomAction, ServerHomeCommand};
 pub use mentions::Mentions;

@@ -5,7 +5,7 @@ use super::tls::plain_by_default;
 use super::{Capacity, Config, Setting, SettingSet};
 use crate::limits;
 use crate::model::AuthMode;
-use crate::util::spelling::edit_distance;
+use crate::util::text::spelling::edit_distance;
 
 /// Reads each cluster-wide setting.
 const CLUSTER_WIDE: [fn(&Config) -> Setting; 17] = [

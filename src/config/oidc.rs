@@ -9,7 +9,7 @@ use toml::Spanned;
 use super::{ConfigError, Invalid, PublicUrl, Secret, secret};
 use crate::limits;
 use crate::model::AuthMode;
-use crate::util::shell;
+use crate::util::text::shell;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct OidcConfig {

@@ -22,7 +22,7 @@ use crate::limits;
 use crate::model::{AuthMode, RoomOrdering};
 use crate::types::{RingPosition, ServerId, Span};
 use crate::util::address::is_host;
-use crate::util::spelling::edit_distance;
+use crate::util::text::spelling::edit_distance;
 
 /// A validated configuration whose secrets have not been loaded yet.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use super::{ConfigError, Secret};
 use crate::limits;
-use crate::util::shell;
+use crate::util::text::shell;
 
 /// Says how to create the cluster secret at `path`. `syncnetctl secret` never replaces a file.
 pub fn secret_hint(path: &Path) -> String {

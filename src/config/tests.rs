@@ -31,7 +31,7 @@ pub(super) fn accepted(old: &str, new: &str) -> Config {
 
 #[test]
 fn shipped_file_matches_the_defaults() {
-    let minimal = include_str!("../cli/status/demo.toml");
+    let minimal = include_str!("../cli/status/demo/demo.toml");
     let values = |text| Config { omitted: OmittedKeys::default(), ..validate(text).unwrap() };
     assert_eq!(values(&SHIPPED), values(minimal));
     let config = validate(&SHIPPED).unwrap();

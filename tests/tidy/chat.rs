@@ -5,10 +5,7 @@ use super::{File, absolute, enforce, extends, files, source, within};
 /// A module may use only those before it.
 const ORDER: &[&str] = &[
     "actor",
-    "shares",
-    "restores",
     "env",
-    "event_locations",
     "applied",
     "digest",
     "admission",
@@ -27,9 +24,7 @@ const ORDER: &[&str] = &[
     "unread",
     "delivery",
     "ownership",
-    "readmission",
     "command",
-    "account_commands",
     "snapshot",
     "state",
 ];

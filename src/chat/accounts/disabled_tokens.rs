@@ -7,8 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Accounts;
 use crate::chat::actor::KeyId;
-use crate::chat::env::Env;
-use crate::chat::shares::Owner;
+use crate::chat::env::{Env, Owner};
 use crate::limits;
 use crate::model::{ErrorCode, Scope, TokenState};
 use crate::types::AccountId;

@@ -9,7 +9,7 @@ use crate::chat::access::Access;
 use crate::chat::mentions::Mentions;
 use crate::limits;
 use crate::types::{Lamport, RoomId};
-use crate::util::truncate::shorten;
+use crate::util::text::truncate::shorten;
 
 /// The author of the notices and of the releases of alerts. No user can have this name.
 pub(in crate::chat) const ANNOUNCER: &str = "account changes";

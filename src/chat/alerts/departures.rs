@@ -10,8 +10,7 @@ use super::table::{AlertId, Status};
 use crate::chat::access::Access;
 use crate::chat::accounts::Accounts;
 use crate::chat::actor::KeyId;
-use crate::chat::env::Env;
-use crate::chat::shares::Owner;
+use crate::chat::env::{Env, Owner};
 use crate::types::{AccountId, RoomId, Seq};
 
 impl Alerts {

@@ -31,9 +31,8 @@ use self::table::{AlertId, AlertTable};
 use crate::chat::access::Access;
 use crate::chat::actor::KeyId;
 use crate::chat::authors::Authorship;
-use crate::chat::env::{Env, Stamp};
+use crate::chat::env::{Env, Owner, Stamp};
 use crate::chat::messages::Messages;
-use crate::chat::shares::Owner;
 use crate::limits;
 use crate::types::{AccountId, Lamport, LogIndex, RoomId};
 

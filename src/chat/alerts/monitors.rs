@@ -9,8 +9,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::senders::Senders;
-use crate::chat::env::Stamp;
-use crate::chat::shares::{Counts, Owner, has_share};
+use crate::chat::env::{Counts, Owner, Stamp, has_share};
 use crate::limits;
 use crate::model::{CronSchedule, MonitorState, NextRun, Ping, PingSignal, RunId, format_period};
 use crate::types::{Lamport, RoomId};

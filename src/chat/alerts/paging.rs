@@ -9,9 +9,8 @@ use super::health::{HEALTH_USER, PAGE_MISSED};
 use super::paging_state::{AlertEvent, AlertPaging, Take};
 use super::table::{Alert, AlertId, Status};
 use crate::chat::access::Access;
-use crate::chat::env::Env;
+use crate::chat::env::{Env, Owner};
 use crate::chat::mentions::ON_CALL;
-use crate::chat::shares::Owner;
 use crate::limits;
 use crate::types::{AccountId, Lamport, RoomId};
 

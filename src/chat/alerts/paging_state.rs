@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::chat::shares::Owner;
+use crate::chat::env::Owner;
 use crate::types::AccountId;
 
 /// What the current command has done to an alert. A later variant takes precedence.

@@ -9,8 +9,7 @@ use super::cluster_notice::{ClusterNotice, NoticeCause};
 use super::reports::GroupUpdate;
 use super::table::{AlertId, PossibleRefire, Status, excerpt, stored_link};
 use crate::chat::actor::KeyId;
-use crate::chat::env::Env;
-use crate::chat::shares::Owner;
+use crate::chat::env::{Env, Owner};
 use crate::limits;
 use crate::model::Notice;
 

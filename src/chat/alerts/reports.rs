@@ -10,15 +10,14 @@ use super::group::{GroupState, Merged};
 use super::table::{Alert, AlertId, Status};
 use crate::chat::access::Access;
 use crate::chat::actor::KeyId;
-use crate::chat::env::Env;
+use crate::chat::env::{Env, Owner};
 use crate::chat::messages::Messages;
 use crate::chat::sessions::Session;
-use crate::chat::shares::Owner;
 use crate::limits;
 use crate::model::messages::replacement::Slot;
 use crate::model::{AlertGroup, ErrorCode, FIRING_TAG, MARKED_DONE_TAG, Notice, RESOLVED_TAG};
 use crate::types::{RoomId, SessionId};
-use crate::util::truncate::shorten;
+use crate::util::text::truncate::shorten;
 
 /// The effect of a notification on its group.
 pub(in crate::chat) struct GroupUpdate {

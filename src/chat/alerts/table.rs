@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::group::{GroupDetails, GroupState};
 use super::paging_state::{AlertEvent, AlertPaging, Take};
 use crate::chat::actor::KeyId;
-use crate::chat::shares::{Counts, Owner, SharedTable, has_share};
+use crate::chat::env::{Counts, Owner, SharedTable, has_share};
 use crate::limits;
 use crate::model::messages::replacement::Slot;
 use crate::model::{AlertState, Notice};
@@ -223,7 +223,7 @@ pub(super) fn stored_link(link: &str) -> String {
 }
 
 pub(super) fn excerpt(text: &str) -> String {
-    crate::util::truncate::shorten(text, limits::ALERT_EXCERPT_BYTES)
+    crate::util::text::truncate::shorten(text, limits::ALERT_EXCERPT_BYTES)
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

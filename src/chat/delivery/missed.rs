@@ -7,8 +7,7 @@ use super::calls::PageInputs;
 use super::pages::{Call, Page, PageId};
 use crate::chat::access::Access;
 use crate::chat::alerts::cluster_notice::{ClusterNotice, NoticeCause};
-use crate::chat::env::Env;
-use crate::chat::shares::Owner;
+use crate::chat::env::{Env, Owner};
 use crate::limits;
 use crate::types::{AccountId, RoomId};
 

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::slots::SlotSet;
 use crate::chat::alerts::paging::Phase;
 use crate::chat::alerts::table::AlertId;
-use crate::chat::shares::{Entry, Owner, SharedTable};
+use crate::chat::env::{Entry, Owner, SharedTable};
 use crate::chat::unread::inbox::Reference;
 use crate::limits;
 use crate::types::{AccountId, Lamport, LogIndex, RoomId, Seq};

@@ -9,7 +9,7 @@ mod uploads;
 use serde::{Deserialize, Serialize};
 
 use crate::chat::actor::KeyId;
-use crate::chat::shares::Owner;
+use crate::chat::env::Owner;
 use crate::limits;
 use crate::model::messages::replacement::Slot;
 use crate::model::{Attachment, FileContent, FileHash, FileLimits};

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use super::table::Files;
-use crate::chat::shares::{Owner, has_share};
+use crate::chat::env::{Owner, has_share};
 use crate::limits;
 use crate::model::{ErrorCode, format_bytes};
 use crate::types::{FeatureLevel, Origin};

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 use super::{FileRecord, FileStage, Post, Receiver, Reservation};
-use crate::chat::shares::Owner;
+use crate::chat::env::Owner;
 use crate::model::messages::replacement::Slot;
 use crate::model::{FileContent, FileCursor, FileLimits};
 use crate::types::{DirectoryId, FileId, LogIndex, RoomId, Seq};

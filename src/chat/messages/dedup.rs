@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, VecDeque};
 use serde::{Deserialize, Serialize};
 
 use crate::chat::actor::KeyId;
-use crate::chat::shares::{Counts, Owner, has_share};
+use crate::chat::env::{Counts, Owner, has_share};
 use crate::limits;
 use crate::model::{IdempotencyKey, Outcome};
 use crate::types::{Lamport, Position, RoomId, Seq};

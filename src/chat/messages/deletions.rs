@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::message_set::MessageSet;
-use crate::chat::shares::{Entry, SharedTable};
+use crate::chat::env::{Entry, SharedTable};
 use crate::model::RoomEvent;
 use crate::model::messages::replacement::Slot;
 use crate::types::{RoomId, Seq};

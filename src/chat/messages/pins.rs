@@ -2,8 +2,7 @@
 
 use super::recall::Target;
 use super::{Messages, messages_of};
-use crate::chat::env::Env;
-use crate::chat::shares::{Entry, Owner, has_share};
+use crate::chat::env::{Entry, Env, Owner, has_share};
 use crate::config::Capacity;
 use crate::model::ErrorCode;
 use crate::model::messages::replacement::Slot;

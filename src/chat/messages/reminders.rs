@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::chat::actor::KeyId;
-use crate::chat::shares::{Owner, has_share};
+use crate::chat::env::{Owner, has_share};
 use crate::limits;
 use crate::model::ErrorCode;
 use crate::types::{RoomId, Seq};

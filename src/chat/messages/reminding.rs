@@ -6,7 +6,7 @@ use crate::chat::access::Access;
 use crate::chat::accounts::Principal;
 use crate::chat::actor::KeyId;
 use crate::chat::authorization::{Permission, authorize};
-use crate::chat::shares::Owner;
+use crate::chat::env::Owner;
 use crate::model::{ErrorCode, TokenScope};
 use crate::types::{AccountId, RoomId, Seq};
 

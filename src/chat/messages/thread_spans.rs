@@ -8,8 +8,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::{Messages, messages_of};
-use crate::chat::env::Env;
-use crate::chat::shares::{Entry, Owner, SharedTable};
+use crate::chat::env::{Entry, Env, Owner, SharedTable};
 use crate::limits;
 use crate::model::messages::replacement::Slot;
 use crate::model::{Notice, RESOLVED_TAG};

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::message_set::MessageSet;
 use super::thread_spans::ThreadSpans;
-use crate::chat::shares::{Entry, Owner, SharedTable};
+use crate::chat::env::{Entry, Owner, SharedTable};
 use crate::limits;
 use crate::types::{AccountId, LogIndex, RoomId, Seq};
 

@@ -1,8 +1,8 @@
 //! Numbers the events of rooms. Their content stays in the log.
 
 use super::Rooms;
+use crate::chat::applied::{EventLocation, EventLocations};
 use crate::chat::env::Env;
-use crate::chat::event_locations::{EventLocation, EventLocations};
 use crate::model::ErrorCode;
 use crate::types::{RoomId, Seq};
 

@@ -19,8 +19,7 @@ use self::private_names::{CONTESTED, PrivateNames};
 use crate::chat::accounts::grants::pinned_room;
 use crate::chat::accounts::{Accounts, Principal};
 use crate::chat::actor::KeyId;
-use crate::chat::env::Env;
-use crate::chat::shares::{Entry, Ledger, Owner};
+use crate::chat::env::{Entry, Env, Ledger, Owner};
 use crate::model::{ErrorCode, Name, Privacy, RoomRole};
 use crate::types::{AccountId, LogIndex, Origin, RoomId};
 

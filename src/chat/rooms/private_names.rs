@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::room::Room;
-use crate::chat::shares::{Entry, Owner, SharedTable};
+use crate::chat::env::{Entry, Owner, SharedTable};
 use crate::limits;
 use crate::model::Privacy;
 use crate::types::{AccountId, RoomId};

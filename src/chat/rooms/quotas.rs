@@ -2,8 +2,7 @@
 
 use super::Rooms;
 use crate::chat::accounts::Accounts;
-use crate::chat::env::Env;
-use crate::chat::shares::{Owner, Quota, with_reserve};
+use crate::chat::env::{Env, Owner, Quota, with_reserve};
 use crate::config::Capacity;
 use crate::limits;
 use crate::types::{FeatureLevel, RoomId};

@@ -8,11 +8,10 @@
 use super::Sessions;
 use crate::chat::accounts::{Accounts, Principal, holder_of};
 use crate::chat::actor::{KeyId, SecretHash};
+use crate::chat::applied::EventLocations;
 use crate::chat::authorization::{Permission, authorize};
-use crate::chat::env::Env;
-use crate::chat::event_locations::EventLocations;
+use crate::chat::env::{Env, Quota};
 use crate::chat::rooms::Rooms;
-use crate::chat::shares::Quota;
 use crate::limits;
 use crate::model::{AuthMode, ErrorCode, Name, Outcome};
 use crate::types::{AccountId, Lamport, Origin, SessionId};

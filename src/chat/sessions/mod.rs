@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use self::names::Names;
 use crate::chat::actor::{KeyId, SecretHash};
 use crate::chat::applied::OperationStatus;
-use crate::chat::shares::Ledger;
+use crate::chat::env::Ledger;
 use crate::limits;
 use crate::model::{ErrorCode, Name, OperationHeader, Outcome};
 use crate::types::{ClientSeq, Origin, RoomId, SessionId};

@@ -2,7 +2,7 @@
 
 use super::Sessions;
 use crate::chat::actor::KeyId;
-use crate::chat::event_locations::EventLocations;
+use crate::chat::applied::EventLocations;
 use crate::chat::rooms::Rooms;
 use crate::chat::rooms::room::room_outcome;
 use crate::limits;

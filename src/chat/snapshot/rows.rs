@@ -8,10 +8,9 @@ use super::records::Records;
 use crate::chat::accounts::bans::Ban;
 use crate::chat::accounts::{Account, AccountKey, Invitation};
 use crate::chat::actor::{KeyId, SecretHash};
-use crate::chat::env::{Settings, Stamp};
+use crate::chat::env::{Restores, Settings, Stamp};
 use crate::chat::messages::dedup::PostedMessage;
 use crate::chat::messages::recent::RecentMessage;
-use crate::chat::restores::Restores;
 use crate::config::SettingSet;
 use crate::model::{AuthMode, ErrorCode, IdempotencyKey, Name, Outcome, Privacy, RoomRole};
 use crate::types::{

@@ -1,19 +1,18 @@
 //! Applies changes to accounts and keys, with what they mean for sessions, rooms and destinations.
 
 use super::State;
-use crate::chat::account_commands::{
-    access_ended_by, account_notified_by, administrator_removed_by, authorize_account_command, check_linked_account,
-};
 use crate::chat::accounts::credentials::NewKey;
 use crate::chat::accounts::keys::is_login;
 use crate::chat::accounts::{Account, FormerKey, Invitation};
 use crate::chat::actor::{Actor, KeyId};
-use crate::chat::applied::Reply;
+use crate::chat::applied::{EventLocations, Reply};
 use crate::chat::command::{AccountCommand, Change};
-use crate::chat::event_locations::EventLocations;
 use crate::chat::ownership::dependents::{Cause, Dependents};
 use crate::chat::rooms::own_rooms::AUDIT_ROOM;
 use crate::chat::sessions::Session;
+use crate::chat::state::account_commands::{
+    access_ended_by, account_notified_by, administrator_removed_by, authorize_account_command, check_linked_account,
+};
 use crate::config::Capacity;
 use crate::model::{ErrorCode, Name};
 use crate::types::{AccountId, FeatureLevel, RoomId};

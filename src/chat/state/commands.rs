@@ -2,12 +2,11 @@
 
 use super::State;
 use crate::chat::alerts::escalations::Escalation;
-use crate::chat::applied::Reply;
+use crate::chat::applied::{EventLocations, Reply};
 use crate::chat::cluster::time_resets::is_in_future;
 use crate::chat::command::{LeaderCommand, ServerCommand};
 use crate::chat::delivery::DeliveryCommand;
 use crate::chat::env::Stamp;
-use crate::chat::event_locations::EventLocations;
 use crate::chat::files::LeaderFileCommand;
 use crate::chat::homes::Requester;
 use crate::config::Setting;

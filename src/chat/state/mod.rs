@@ -42,6 +42,7 @@ macro_rules! transfer {
     };
 }
 
+mod account_commands;
 mod accounts;
 mod commands;
 mod identity;
@@ -50,20 +51,22 @@ mod notifications;
 mod operations;
 mod ownership;
 mod queries;
+mod readmission;
 mod rooms;
 pub(crate) mod snapshot;
 mod timers;
 mod usage;
 
+pub(super) use account_commands::access_ended_by;
+
 use crate::chat::accounts::Accounts;
 use crate::chat::alerts::Alerts;
-use crate::chat::applied::{OperationStatus, Reply};
+use crate::chat::applied::{EventLocations, OperationStatus, Reply};
 use crate::chat::cluster::ClusterState;
 use crate::chat::command::{Change, Command};
 use crate::chat::delivery::Destinations;
 use crate::chat::digest::Digest;
 use crate::chat::env::{Env, Stamp};
-use crate::chat::event_locations::EventLocations;
 use crate::chat::files::Files;
 use crate::chat::homes::routing::is_undecided;
 use crate::chat::homes::{Homes, Requester, Route, Target};

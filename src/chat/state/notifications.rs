@@ -2,8 +2,8 @@
 
 use super::State;
 use crate::chat::alerts::escalations::Escalation;
+use crate::chat::applied::{EventLocation, EventLocations};
 use crate::chat::delivery::pages::{Call, Readers};
-use crate::chat::event_locations::{EventLocation, EventLocations};
 use crate::chat::unread::sender::Poster;
 
 impl State {

@@ -3,9 +3,8 @@
 use super::State;
 use crate::chat::access::Author;
 use crate::chat::accounts::Principal;
-use crate::chat::applied::{OperationStatus, Reply};
+use crate::chat::applied::{EventLocation, EventLocations, OperationStatus, Reply};
 use crate::chat::env::Stamp;
-use crate::chat::event_locations::{EventLocation, EventLocations};
 use crate::chat::mentions::Mentions;
 use crate::chat::messages::recall::Recall;
 use crate::chat::messages::replies::{ThreadReply, named_thread};

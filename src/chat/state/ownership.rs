@@ -3,8 +3,8 @@
 use super::State;
 use crate::chat::accounts::FormerKey;
 use crate::chat::actor::Actor;
+use crate::chat::applied::EventLocations;
 use crate::chat::command::{AccountCommand, Change};
-use crate::chat::event_locations::EventLocations;
 use crate::chat::ownership::OwnershipChange;
 use crate::model::ErrorCode;
 

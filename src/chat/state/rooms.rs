@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use super::State;
 use crate::chat::accounts::Principal;
 use crate::chat::actor::Actor;
-use crate::chat::event_locations::EventLocations;
+use crate::chat::applied::EventLocations;
+use crate::chat::env::Owner;
 use crate::chat::homes::RoomAction;
 use crate::chat::rooms::groups::Group;
 use crate::chat::rooms::room::room_outcome;
-use crate::chat::shares::Owner;
 use crate::model::{ErrorCode, Name, Outcome, Privacy, RoomChange, RoomRole};
 use crate::types::{AccountId, FeatureLevel, RoomId, SessionId};
 

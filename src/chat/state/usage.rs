@@ -1,7 +1,7 @@
 //! How full the tables are, and the warning that precedes the first rejection.
 
 use super::State;
-use crate::chat::shares::with_reserve;
+use crate::chat::env::with_reserve;
 use crate::config::Capacity;
 use crate::limits;
 use crate::model::{Problem, Severity};

@@ -8,9 +8,9 @@ use super::identities::hardened;
 use super::random::{check_invariants, random_command};
 use super::*;
 use crate::chat::OwnershipChange::{self, *};
-use crate::chat::account_commands::access_ended_by;
 use crate::chat::delivery::DestinationChange;
 use crate::chat::ownership::dependents::{Dependents, Subject};
+use crate::chat::state::access_ended_by;
 use crate::model::{
     AccountRole, AlertChange, AlertState, Amendment, DependentEffect, DependentKind, Ping, PingSignal, RoomRole, Scope,
     Target, TokenScope, TokenState,

@@ -4,7 +4,7 @@ use super::accounts::new_key;
 use super::identities::hardened;
 use super::rooms::is_posted;
 use super::*;
-use crate::chat::shares::{Entry, Owner, SharedTable};
+use crate::chat::env::{Entry, Owner, SharedTable};
 use crate::chat::unread::marker_table::Marker;
 use crate::chat::unread::read_markers::ReadMarkers;
 use crate::model::{AccountRole, Amendment};

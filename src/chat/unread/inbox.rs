@@ -8,7 +8,7 @@ use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
-use crate::chat::shares::{Entry, Owner, SharedTable};
+use crate::chat::env::{Entry, Owner, SharedTable};
 use crate::limits;
 use crate::model::InboxReason;
 use crate::types::{AccountId, Lamport, LogIndex, Position, RoomId, Seq};

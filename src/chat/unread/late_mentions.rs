@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::chat::shares::{Entry, SharedTable};
+use crate::chat::env::{Entry, SharedTable};
 use crate::limits;
 use crate::types::{AccountId, LogIndex, RoomId, Seq};
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::chat::shares::Counts;
+use crate::chat::env::Counts;
 use crate::limits;
 use crate::model::{ErrorCode, NotificationLevel};
 use crate::types::{AccountId, RoomId};

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::chat::shares::Counts;
+use crate::chat::env::Counts;
 use crate::types::{AccountId, RoomId, Seq};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use crate::chat::shares::{Entry, Owner, SharedTable};
+use crate::chat::env::{Entry, Owner, SharedTable};
 use crate::limits;
 use crate::types::{AccountId, RoomId, Seq};
 

@@ -7,7 +7,7 @@ use super::marker_table::MarkerTable;
 use super::own_messages::OwnMessages;
 use super::thread_replies::{ThreadReplies, before_shown};
 use super::unread_replies::UnreadReplies;
-use crate::chat::shares::{Counts, has_share};
+use crate::chat::env::{Counts, has_share};
 use crate::limits;
 use crate::types::{AccountId, RoomId, Seq};
 

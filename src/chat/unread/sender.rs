@@ -2,9 +2,8 @@
 
 use super::inbox::{Reference, Routing};
 use crate::chat::access::Access;
-use crate::chat::env::Env;
-use crate::chat::event_locations::EventLocation;
-use crate::chat::shares::Owner;
+use crate::chat::applied::EventLocation;
+use crate::chat::env::{Env, Owner};
 use crate::model::InboxReason;
 use crate::types::{AccountId, Seq, SessionId};
 

@@ -3,7 +3,7 @@
 
 use std::ops::Bound;
 
-use crate::chat::shares::{Entry, Owner, SharedTable};
+use crate::chat::env::{Entry, Owner, SharedTable};
 use crate::limits;
 use crate::types::{AccountId, RoomId, Seq};
 

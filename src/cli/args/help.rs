@@ -4,7 +4,7 @@ use std::io::IsTerminal;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::{Opt, Table};
-use crate::util::wrap::wrap_line;
+use crate::util::text::wrap::wrap_line;
 
 const COLUMNS: usize = 80;
 /// The rows of a screen, without that of the shell's next prompt.

@@ -8,9 +8,9 @@ use crate::limits;
 use crate::model::messages::decoration;
 use crate::model::{Notice, Ping, RESOLVED_TAG, with_reply_tag};
 use crate::types::Seq;
-use crate::util::charset;
 use crate::util::plain_text::{InvalidText, repair_line};
-use crate::util::truncate::keep_ends;
+use crate::util::text::charset;
+use crate::util::text::truncate::keep_ends;
 
 /// The priority of the message about a failed job, which is that of a monitor's alert.
 const JOB_FAILED_PRIORITY: u8 = 4;

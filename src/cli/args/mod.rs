@@ -33,7 +33,7 @@ use crate::client::settings::server_address;
 use crate::tls::trust::TlsMode;
 use crate::types::Span;
 use crate::util::build;
-use crate::util::spelling::edit_distance;
+use crate::util::text::spelling::edit_distance;
 
 /// A command-line option.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

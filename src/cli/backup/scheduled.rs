@@ -11,7 +11,7 @@ use crate::model::{
     BackupJob, BackupJobKind, BackupResult, ErrorCode, OperatorReport, ReportContent, Request, Response,
 };
 use crate::util::machine;
-use crate::util::truncate::shorten;
+use crate::util::text::truncate::shorten;
 
 /// Where a scheduled run reports.
 pub(super) struct Reporter<'a> {

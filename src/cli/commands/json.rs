@@ -8,7 +8,7 @@ use serde::Serialize;
 use super::time::rfc3339;
 use crate::model::{Amendment, Attachment, EventKind, InboxItem, InboxReason, Notice, RoomEvent, RoomRole, is_bot};
 use crate::types::{FileId, Lamport, Seq};
-use crate::util::json_line;
+use crate::util::text::json_line;
 
 released_paths!(cli::commands::json);
 

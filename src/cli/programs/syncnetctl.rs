@@ -18,8 +18,8 @@ use crate::cli::commands::time::{LocalClock, now_ms};
 use crate::cli::commands::{EXIT_AUTH, accounts, admin, connection, set_program_name, stdout_is_closed, tail};
 use crate::cli::status::query::{QueryError, StatusClient, Survey, survey, transfer_leadership};
 use crate::cli::status::report::ClusterReport;
-use crate::cli::status::watch::{Watch, WatchFormat};
-use crate::cli::status::{dashboard_terminal, demo, endpoint_test, http_ports, members, ready, sso_test};
+use crate::cli::status::watch::{self, Watch, WatchFormat};
+use crate::cli::status::{demo, endpoint_test, http_ports, members, ready, sso_test};
 use crate::cli::{backup, benchmark, setup, tty};
 use crate::client::settings::{Environment, ExplicitSettings};
 use crate::client::target::{Operator, Target};
@@ -415,7 +415,7 @@ fn report_failures(survey: &Survey) {
 fn watch(args: &Args, (servers, client): (Vec<String>, StatusClient), interval: Span, json: bool) -> ExitCode {
     let mut watch = Watch::new(servers, client, args.timeout);
     if !json && std::io::stdout().is_terminal() && tty::can_draw() {
-        let shown = dashboard_terminal::run(watch, interval);
+        let shown = watch::show_dashboard(watch, interval);
         return shown
             .map_or_else(|e| fail(&format!("syncnetctl: cannot show the dashboard: {e}"), 3), |()| ExitCode::SUCCESS);
     }

@@ -9,12 +9,10 @@ use crate::cli::args::{Parsed, help, syncnetd};
 use crate::cli::setup::{self, SetupError};
 use crate::config::{self, Config};
 use crate::model::RoomOrdering;
-use crate::server::ServerError;
-use crate::server::event_loop::Server;
-use crate::server::watchdog::Watchdog;
+use crate::server::event_loop::{Server, Watchdog};
 use crate::server::workers::certificates;
 use crate::server::workers::logging::Logging;
-use crate::server::{first_start, membership, startup, succession};
+use crate::server::{ServerError, membership, startup, succession};
 use crate::types::ServerId;
 use crate::util::{build, dns};
 
@@ -111,7 +109,7 @@ fn run(line: &syncnetd::CommandLine) -> Result<(), ServerError> {
         let file = args.log_file.as_deref().unwrap_or(Path::new("standard error"));
         ServerError::Taken(format!("cannot write the log to {}: {error}", file.display()))
     })?;
-    let result = first_start::check(&config, me, &data, line.allows_second_cluster)
+    let result = startup::check_first_start(&config, me, &data, line.allows_second_cluster)
         .and_then(|()| serve(config, me, (&path, &data), line, logging.clone()));
     if let (Err(failure), true) = (&result, args.log_file.is_some()) {
         log::error!("{failure}");

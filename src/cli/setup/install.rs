@@ -17,7 +17,8 @@ use crate::server::workers::certificates;
 use crate::storage::log::data_directory::restored::check_level;
 use crate::tls::issue::AUTHORITY_KEY;
 use crate::types::ServerId;
-use crate::util::{machine, shell};
+use crate::util::machine;
+use crate::util::text::shell;
 
 /// The user that the systemd unit runs the server as.
 const USER: &str = "syncnet";

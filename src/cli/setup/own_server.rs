@@ -14,7 +14,7 @@ use crate::storage::log::data_directory::succession::{RETIRED, read_takeover};
 use crate::storage::maintenance::last_membership::find_membership;
 use crate::types::{ServerId, Span};
 use crate::util::dns;
-use crate::util::shell::quote;
+use crate::util::text::shell::quote;
 
 pub(super) struct OwnServer {
     /// The configuration file.

@@ -16,7 +16,7 @@ use crate::storage::log::data_directory::sizes::{free_bytes, log_bytes};
 use crate::storage::log::data_directory::succession::{JOIN, RETIRED, keep_outage_key};
 use crate::storage::maintenance::offline::divergence::Divergence;
 use crate::types::ServerId;
-use crate::util::shell::quote;
+use crate::util::text::shell::quote;
 
 pub(super) fn run(own: &OwnServer, is_dry_run: bool) -> Result<Report, SetupError> {
     let (id, config) = (own.server.id, own.authenticate()?);

@@ -15,7 +15,7 @@ use crate::config::{self, Config, ParsedConfig, SYSTEM_CONFIG};
 use crate::limits;
 use crate::storage::log::data_directory::sizes::free_bytes;
 use crate::storage::restore::{self, Plan, RestoreError};
-use crate::util::shell::quote;
+use crate::util::text::shell::quote;
 
 const START_SERVICE: &str = "sudo systemctl start syncnetd";
 const START_BACKUP: &str = "sudo systemctl start syncnet-backup";

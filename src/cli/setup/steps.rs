@@ -7,7 +7,7 @@ use super::{CONFIG_FILE, NewCluster, Report};
 use crate::config::{ServerConfig, is_loopback};
 use crate::tls::issue::BROWSER_AUTHORITY;
 use crate::util::machine;
-use crate::util::shell;
+use crate::util::text::shell;
 
 /// Returns the remaining steps for the cluster in `directory`, as commands to copy.
 pub(super) fn report(directory: &Path, cluster: &NewCluster) -> Report {

@@ -12,7 +12,7 @@ use crate::limits;
 use crate::model::{
     Fork, MemberRole, Membership, StandingReply, Takeover, TakeoverDetails, TakeoverRecord, format_bytes,
 };
-use crate::server::first_start::members_with_quorum;
+use crate::server::startup::members_with_quorum;
 use crate::storage::log::data_directory::restored::awaits_first_start;
 use crate::storage::log::data_directory::sizes::{free_bytes, log_bytes};
 use crate::storage::log::data_directory::succession::{

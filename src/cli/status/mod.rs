@@ -2,17 +2,13 @@
 //! commands, which use the same queries, and the local demo cluster.
 
 mod config_issues;
-mod dashboard;
-pub(crate) mod dashboard_terminal;
 pub mod demo;
-mod demo_tour;
 mod discovery;
 pub(crate) mod endpoint_test;
 mod exchange;
 mod failures;
 mod files;
 pub mod health;
-mod homes;
 pub(crate) mod http_ports;
 mod levels;
 pub mod members;
@@ -21,9 +17,7 @@ mod problems;
 pub mod query;
 pub mod ready;
 pub mod report;
-mod round_trips;
 mod rows;
 pub(crate) mod sso_test;
 mod voters;
 pub(crate) mod watch;
-mod watchdog;

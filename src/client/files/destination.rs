@@ -11,7 +11,7 @@ use rustix::io::Errno;
 
 use super::{in_context, temporary_name};
 use crate::limits;
-use crate::util::file_name::safe_file_name;
+use crate::util::text::file_name::safe_file_name;
 
 /// Before the umask.
 const FILE_MODE: Mode = Mode::from_raw_mode(0o666);

@@ -11,7 +11,7 @@ use super::template::{Placeholder, Template};
 use crate::config::secret::credential;
 use crate::limits;
 use crate::model::DestinationKind;
-use crate::util::shell;
+use crate::util::text::shell;
 
 /// How the values in a body are escaped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize)]

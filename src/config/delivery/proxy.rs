@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use toml::Spanned;
 
 use crate::config::{ConfigError, Invalid, PublicUrl, Secret, parse_host, secret};
-use crate::util::shell;
+use crate::util::text::shell;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Proxy {

@@ -1,7 +1,7 @@
 //! Texts with placeholders such as `{{title}}`, for the URL, the headers and the body of a webhook. `{{title:80}}` is cut to
 //! 80 bytes.
 
-use crate::util::truncate::shorten;
+use crate::util::text::truncate::shorten;
 
 /// The lowest limit, which leaves space for a character and an ellipsis.
 const LIMIT_MIN: usize = 8;

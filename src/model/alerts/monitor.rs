@@ -8,8 +8,8 @@ use crate::limits;
 use crate::model::duration::format_period;
 use crate::model::name::Name;
 use crate::types::{FeatureLevel, RoomId};
-use crate::util::charset;
 use crate::util::plain_text::repair;
+use crate::util::text::charset;
 
 /// A job's report to its monitor. The order of the fields is part of the log format.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -2,7 +2,7 @@
 
 use crate::limits;
 use crate::util::plain_text::{repair, repair_line};
-use crate::util::truncate::shorten;
+use crate::util::text::truncate::shorten;
 
 /// Appends the concatenation of `parts` as a new line, unless it is empty.
 pub(crate) fn add_line(text: &mut String, parts: &[&str]) {

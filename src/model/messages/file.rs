@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::limits;
 use crate::model::Notice;
 use crate::types::{Blob, FileId, Span};
-use crate::util::percent::percent_encode;
+use crate::util::text::percent::percent_encode;
 
 /// The start of the HTTP path of every file.
 pub(crate) const FILES_PATH: &str = "/api/v1/files/";

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::replacement::{Folding, Slot};
 use crate::model::RoomEvent;
 use crate::types::Seq;
-use crate::util::json_line::escaped_len;
+use crate::util::text::json_line::escaped_len;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Presentation {

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use crate::limits;
 use crate::model::{InboxItem, InboxReason, PushSubscription};
 use crate::types::{Lamport, RoomId, Seq, ServerId, Span};
-use crate::util::percent::percent_encode;
-use crate::util::truncate::shorten;
+use crate::util::text::percent::percent_encode;
+use crate::util::text::truncate::shorten;
 
 /// What a notification is about.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

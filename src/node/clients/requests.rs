@@ -16,7 +16,7 @@ use crate::node::{Effect, Node, monitoring};
 use crate::protocol::Codec;
 use crate::protocol::wire::{auth, command};
 use crate::types::{ConnId, Origin, ServerId};
-use crate::util::truncate::shorten;
+use crate::util::text::truncate::shorten;
 
 /// Returns the request's id if it reads replicated data without waiting, so that staleness must be checked on arrival.
 /// Lookups and subscriptions may wait for an election first, and are checked when they complete.

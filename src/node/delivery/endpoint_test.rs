@@ -9,7 +9,7 @@ use crate::model::{Address, DeliveryError, DeliveryJob, DestinationKind, ErrorCo
 use crate::node::Effect;
 use crate::node::context::Context;
 use crate::types::ConnId;
-use crate::util::truncate::shorten;
+use crate::util::text::truncate::shorten;
 
 /// The ticket of the test in flight, with the connection and the id of its request.
 #[derive(Clone, Debug, Default)]

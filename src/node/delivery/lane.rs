@@ -14,7 +14,7 @@ use crate::model::{Attempt, DeliveryError, DestinationId, Incident, Notification
 use crate::node::context::Context;
 use crate::node::view::View;
 use crate::types::{Lamport, Now, Span, Tick};
-use crate::util::truncate::shorten;
+use crate::util::text::truncate::shorten;
 
 #[derive(Clone, Debug)]
 struct InFlight {

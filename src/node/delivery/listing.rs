@@ -14,7 +14,7 @@ use crate::model::{
 use crate::node::view::View;
 use crate::types::AccountId;
 use crate::util::plain_text::repair_line;
-use crate::util::truncate::shorten;
+use crate::util::text::truncate::shorten;
 
 const PAUSED: &str = "delivery is paused; an administrator can resume it";
 

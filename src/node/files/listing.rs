@@ -1,7 +1,7 @@
 //! Lists the files that count against an account's quota.
 
+use crate::chat::Owner;
 use crate::chat::authorization::Permission;
-use crate::chat::shares::Owner;
 use crate::limits;
 use crate::model::{ErrorCode, FileCursor, OwnFile, OwnFiles, Response};
 use crate::node::context::Context;

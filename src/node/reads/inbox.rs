@@ -26,7 +26,7 @@ use crate::node::output::PendingRead;
 use crate::node::view::View;
 use crate::storage::log::{FoundEvent, LinkQuery, LinkResult};
 use crate::types::{AccountId, ConnId, Lamport, Position, RoomId, Seq};
-use crate::util::truncate::shorten;
+use crate::util::text::truncate::shorten;
 
 /// The room, message and event of an item.
 type TextKey = (RoomId, Seq, Position);

@@ -17,7 +17,7 @@ use crate::node::view::View;
 use crate::protocol::Codec;
 use crate::storage::log::{FoundEvent, LinkQuery, LinkResult, PageEvent, Wanted};
 use crate::types::{ConnId, FeatureLevel, Lamport, LogIndex, RoomId, Seq};
-use crate::util::truncate::shorten;
+use crate::util::text::truncate::shorten;
 
 /// The requests in progress, at most one per connection. Each has one log read in flight.
 #[derive(Clone, Debug, Default)]

@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use crate::model::ErrorCode;
-use crate::util::json_line;
+use crate::util::text::json_line;
 
 /// An HTTP error with a machine-readable code and a human-readable message.
 #[derive(Clone, Debug, PartialEq, Eq)]

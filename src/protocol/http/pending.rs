@@ -9,7 +9,7 @@ use crate::model::{
     AccountResponse, AlertChange, Attachment, EventKind, FileMessage, Notice, Outcome, Response, RoomEvent, StatusRow,
 };
 use crate::types::{ClientSeq, SessionId};
-use crate::util::json_line;
+use crate::util::text::json_line;
 
 /// The ntfy CLI reads at most this many bytes of a response and treats a longer one as a failure.
 const RESPONSE_BYTES_MAX: usize = 4096;

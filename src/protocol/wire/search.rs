@@ -12,8 +12,8 @@ use crate::chat::cluster::time_resets::TimeResets;
 use crate::chat::command::{Command, LeaderCommand};
 use crate::model::{Amendment, Notice, Operation, Search, SequencedOperation, bot_label};
 use crate::types::{Lamport, Part, RoomId};
-use crate::util::folding::fold;
 use crate::util::plain_text::AT_SIGNS;
+use crate::util::text::folding::fold;
 
 released_paths!(protocol::wire::search);
 

@@ -1,4 +1,4 @@
-// Removes the differences that search and the completion of names ignore, like src/util/folding.rs.
+// Removes the differences that search and the completion of names ignore, like src/util/text/folding.rs.
 
 /** Accents, and the vowel points of Hebrew and Arabic. */
 const ACCENTS = /[\u0300-\u036f]|[\u0591-\u05bd]|[\u05c1-\u05c2]|[\u064b-\u0655]/g;

@@ -1,7 +1,7 @@
 //! The completion script for bash. It does not need the bash-completion package.
 
 use super::{Command, Paths, Values, spellings};
-use crate::util::shell;
+use crate::util::text::shell;
 
 /// Follows the subcommands on the command line, and offers the candidates that `_PROGRAM_describe` lists for the last.
 const DRIVER: &str = r#"

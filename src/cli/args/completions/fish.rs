@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Command, Paths, Values, spellings};
-use crate::util::shell;
+use crate::util::text::shell;
 
 /// Tests whether the subcommands on the command line select the given command.
 const CONDITION: &str = r#"function __PROGRAM_is

@@ -1,7 +1,7 @@
 //! The completion script for zsh, with one function per command. It works in `fpath` and when sourced.
 
 use super::{Command, Opt, Paths, Values};
-use crate::util::shell;
+use crate::util::text::shell;
 
 pub(super) fn script(program: &str, commands: &[Command]) -> String {
     let functions: String = commands.iter().map(function).collect();

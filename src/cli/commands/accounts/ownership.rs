@@ -17,7 +17,7 @@ use crate::model::{
     PlannedChange, SecretString, format_period,
 };
 use crate::types::FeatureLevel;
-use crate::util::percent::percent_encode;
+use crate::util::text::percent::percent_encode;
 
 /// Returns the lines to print.
 pub(super) fn run(

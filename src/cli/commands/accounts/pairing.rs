@@ -18,7 +18,8 @@ use crate::client::target::Target;
 use crate::model::{AccountRequest, AccountResponse, IdentityRequest, SecretString};
 use crate::tls::trust::TlsConnector;
 use crate::types::FeatureLevel;
-use crate::util::{qr, shell};
+use crate::util::qr;
+use crate::util::text::shell;
 
 /// Runs `syncnet login --pair`.
 pub(super) fn create_own(

@@ -11,7 +11,7 @@ use crate::cli::commands::render::sanitize;
 use crate::client::core::calls::Event;
 use crate::client::core::notifications::NotificationEvent;
 use crate::model::Outcome;
-use crate::util::folding::fold;
+use crate::util::text::folding::fold;
 
 /// Maximum number of user names to remember. The same limit applies separately to room names.
 const NAMES_MAX: usize = 10_000;

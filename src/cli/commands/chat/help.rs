@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use super::table::{COMMANDS, ESCAPE, GROUPS};
-use crate::util::wrap::wrap_line;
+use crate::util::text::wrap::wrap_line;
 
 /// The commands that the overview describes.
 const ESSENTIAL: [&str; 7] = ["join", "rooms", "msg", "inbox", "alerts", "take", "quit"];

@@ -11,7 +11,7 @@ use crate::model::{
 };
 use crate::types::{Seq, Span};
 use crate::util::plain_text::{AT_SIGNS, is_blank};
-use crate::util::spelling::edit_distance;
+use crate::util::text::spelling::edit_distance;
 
 /// How a guest who is chatting gets an account. The chat then continues with that login.
 pub(super) const LOG_IN: &str = "run `syncnet login NAME` in another terminal, or add --new to create the account";

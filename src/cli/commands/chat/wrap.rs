@@ -1,7 +1,7 @@
 //! Wraps the chat's output at word boundaries. Does no I/O.
 
 use crate::util::plain_text::without_sequences;
-use crate::util::wrap::wrap_line;
+use crate::util::text::wrap::wrap_line;
 
 /// On a narrower terminal, the indentation would leave too little space.
 const COLUMNS_MIN: usize = 30;

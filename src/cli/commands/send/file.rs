@@ -18,8 +18,8 @@ use crate::limits;
 use crate::model::{ErrorCode, Outcome};
 use crate::tls::trust::TlsConnector;
 use crate::types::RoomId;
-use crate::util::ends::Ends;
 use crate::util::plain_text::SEQUENCES_REMOVED;
+use crate::util::text::ends::Ends;
 
 /// The name of a file from stdin.
 const STDIN_NAME: &str = "stdin";

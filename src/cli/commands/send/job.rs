@@ -22,7 +22,7 @@ use super::job_report::{JobReport, JobResult};
 use super::relay::{HeldOutput, Relay};
 use crate::cli::commands::{EXIT_REJECTED, print_error, render};
 use crate::limits;
-use crate::util::ends::Ends;
+use crate::util::text::ends::Ends;
 
 const FORWARDED: [c_int; 7] = [SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGALRM];
 

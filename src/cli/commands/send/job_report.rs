@@ -12,8 +12,8 @@ use super::input::{Content, Input, Producer};
 use crate::cli::commands::time::format_duration;
 use crate::cli::commands::{EXIT_REJECTED, EXIT_USAGE, print_error, render};
 use crate::model::{PingSignal, end_of_output};
-use crate::util::ends::Ends;
 use crate::util::machine;
+use crate::util::text::ends::Ends;
 
 pub(super) struct JobResult {
     /// As a shell has it: 128 plus the number of a fatal signal.

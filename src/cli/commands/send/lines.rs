@@ -5,8 +5,8 @@ use std::io::{self, Read};
 use crossbeam_channel::{Receiver, bounded};
 
 use crate::limits;
-use crate::util::ends::Ends;
 use crate::util::plain_text::{InvalidText, PlainText, is_blank};
+use crate::util::text::ends::Ends;
 
 /// A line of input.
 #[derive(Clone, Debug, PartialEq, Eq)]

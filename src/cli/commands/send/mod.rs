@@ -42,8 +42,8 @@ use crate::client::key;
 use crate::model::{PingSignal, RunId};
 use crate::tls::trust::TlsConnector;
 use crate::types::FeatureLevel;
-use crate::util::ends::Ends;
 use crate::util::machine;
+use crate::util::text::ends::Ends;
 
 released_paths!(cli::commands::send);
 

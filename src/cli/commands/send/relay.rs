@@ -15,7 +15,7 @@ use rustix::io::{ioctl_fionread, retry_on_intr};
 use crate::cli::commands::{EXIT_OK, EXIT_REJECTED, OutputError, print_error};
 use crate::cli::tty::write_all;
 use crate::limits;
-use crate::util::ends::Ends;
+use crate::util::text::ends::Ends;
 
 const BUFFER_BYTES: usize = 64 * 1024;
 

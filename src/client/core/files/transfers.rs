@@ -12,7 +12,7 @@ use crate::client::core::{ClientCore, LinkStage};
 use crate::limits;
 use crate::model::{ErrorCode, EventKind, FileRequest, FileResponse, Operation, Request, RoomEvent};
 use crate::types::{ClientSeq, Span, Tick};
-use crate::util::file_name::safe_file_name;
+use crate::util::text::file_name::safe_file_name;
 
 /// The ticket of `CancelFile`, whose outcome nothing waits for.
 const RELEASE_TICKET: Ticket = Ticket(u64::MAX - 1);

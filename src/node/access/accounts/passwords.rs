@@ -6,7 +6,7 @@ use super::AccountCaller;
 use super::sso_flow::FlowStart;
 use crate::chat::accounts::Account;
 use crate::chat::command::{AccountCommand, Actor, Change, NewKey};
-use crate::chat::shares::has_share;
+use crate::chat::has_share;
 use crate::limits;
 use crate::model::{ErrorCode, Name, SecretString};
 use crate::node::{Effect, HashJob, HashResult};

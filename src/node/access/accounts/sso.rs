@@ -11,7 +11,7 @@ use crate::chat::accounts::identities::{ExternalId, LinkTrust};
 use crate::chat::accounts::identity_change::IdentityChange;
 use crate::chat::admission::{fold_user, full_name};
 use crate::chat::command::{Actor, Change, NewKey};
-use crate::chat::shares::has_share;
+use crate::chat::has_share;
 use crate::limits;
 use crate::model::{
     AccountResponse, AccountRole, CheckResult, ErrorCode, IdentityResponse, Name, Problem, Response, Severity,
@@ -22,7 +22,7 @@ use crate::node::context::Context;
 use crate::node::interface::{ProviderError, ProviderJob, ProviderReport, ProviderUser};
 use crate::node::view::View;
 use crate::types::LogLevel;
-use crate::util::truncate::shorten;
+use crate::util::text::truncate::shorten;
 
 /// A login whose code is being redeemed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

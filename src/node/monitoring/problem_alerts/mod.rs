@@ -21,7 +21,7 @@ use crate::node::view::View;
 use crate::protocol::wire::health::{ProblemReport, REPORTS_PROBLEMS};
 use crate::protocol::wire::peer::PeerMessage;
 use crate::types::{FeatureLevel, Lamport, ServerId, Span, Tick};
-use crate::util::truncate::shorten;
+use crate::util::text::truncate::shorten;
 use timers::{Timers, key_of, servers_in};
 
 const OFFLINE: &str = "offline";

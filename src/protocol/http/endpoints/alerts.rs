@@ -10,7 +10,7 @@ use crate::protocol::http::request::HttpRequest;
 use crate::protocol::http::subscribe::StreamEncoding;
 use crate::protocol::http::{HttpStage, Outgoing, StreamFormat, stage_after};
 use crate::types::{RoomId, Seq};
-use crate::util::json_line;
+use crate::util::text::json_line;
 
 /// A list of alerts that is being read. A long list is sent as it is read, at the pace of the client.
 #[derive(Clone, Debug)]

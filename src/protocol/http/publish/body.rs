@@ -7,8 +7,8 @@ use crate::model::Notice;
 use crate::model::proxy::NewFile;
 use crate::protocol::http::error::HttpError;
 use crate::protocol::http::request::HttpRequest;
-use crate::util::charset;
 use crate::util::plain_text::{self, InvalidText};
+use crate::util::text::charset;
 
 /// Returns the message, and the file if the body is one. As in ntfy, it is if it has a name, is binary or is too long for
 /// a message.

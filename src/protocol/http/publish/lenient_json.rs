@@ -3,7 +3,7 @@
 use crate::limits;
 use crate::protocol::json::{Document, Json};
 use crate::protocol::webhooks::repair_json;
-use crate::util::charset;
+use crate::util::text::charset;
 
 /// Parses JSON. Tolerates other encodings, unpaired surrogates and raw line breaks, unless the text is too long to scan
 /// again.

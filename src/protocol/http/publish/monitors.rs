@@ -4,7 +4,7 @@
 use super::lenient_json::{field, parse};
 use crate::model::Notice;
 use crate::protocol::webhooks::{MonitorState, restrict_key};
-use crate::util::truncate::shorten;
+use crate::util::text::truncate::shorten;
 
 /// Gives a monitor's notice its key and state. `body` is the JSON that it was read from, `credential` identifies the
 /// sender, and `bytes_max` is the message size limit.

@@ -5,7 +5,8 @@ use super::draft::Draft;
 use crate::protocol::http::error::HttpError;
 use crate::protocol::http::publish::presented;
 use crate::protocol::http::request::HttpRequest;
-use crate::util::{charset, plain_text};
+use crate::util::plain_text;
+use crate::util::text::charset;
 
 /// The names that ntfy clients use for each parameter, header names first.
 pub const TITLE: &[&str] = &["x-title", "title", "t"];

@@ -19,7 +19,7 @@ use crate::protocol::http::publish::parameter;
 use crate::protocol::http::request::HttpRequest;
 use crate::protocol::websocket::frame;
 use crate::types::Lamport;
-use crate::util::json_line;
+use crate::util::text::json_line;
 
 /// What precedes the URL of a file in a message object. Users cannot write this, because their quotes are escaped.
 const BEFORE_URL: &str = r#","attachment":{"url":""#;

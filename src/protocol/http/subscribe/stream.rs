@@ -10,7 +10,7 @@ use crate::model::{Attachment, EventKind, InboxItem, InboxReason, Notice, RoomEv
 use crate::protocol::http::publish::PresentedFields;
 use crate::protocol::websocket::frame;
 use crate::types::{Lamport, Seq};
-use crate::util::json_line;
+use crate::util::text::json_line;
 
 /// Distinguishes an inbox item's id from that of its room event. The ntfy app drops a message whose id it has seen in
 /// any topic.

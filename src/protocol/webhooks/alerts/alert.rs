@@ -6,7 +6,7 @@ use crate::limits::{ALERT_ANNOTATION_BYTES_MAX, ALERT_FIELDS_MAX, ALERT_LABEL_BY
 use crate::protocol::json::Json;
 use crate::protocol::webhooks::payload::text;
 use crate::protocol::webhooks::text::{and_more, line, link};
-use crate::util::truncate::cut;
+use crate::util::text::truncate::cut;
 
 /// The annotations that describe the problem, from typically shortest to longest. They are shown without their names.
 const DESCRIPTIONS: [&str; 4] = ["summary", "title", "description", "message"];

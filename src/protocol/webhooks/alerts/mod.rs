@@ -18,7 +18,7 @@ use super::payload::text;
 use super::text::{priority, seconds_between};
 use crate::limits::{ALERT_LABEL_BYTES_MAX, ALERTS_LISTED_MAX};
 use crate::protocol::json::Json;
-use crate::util::truncate::cut;
+use crate::util::text::truncate::cut;
 
 /// Converts an alert group into a notice. `payload` holds the fields other than the alerts. Returns `None` if the group
 /// is empty.

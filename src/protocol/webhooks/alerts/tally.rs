@@ -7,7 +7,7 @@ use super::alert::shown;
 use crate::limits::{ALERT_FIELDS_MAX, ALERT_LABEL_BYTES_MAX, ALERT_VALUES_COUNTED, ALERT_VALUES_SHOWN};
 use crate::protocol::json::Json;
 use crate::protocol::webhooks::text::line;
-use crate::util::truncate::cut;
+use crate::util::text::truncate::cut;
 
 #[derive(Clone, Default)]
 pub struct Tally {

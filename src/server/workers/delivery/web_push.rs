@@ -11,7 +11,7 @@ use serde_json::json;
 use super::client::{Client, Post};
 use crate::limits;
 use crate::model::{DeliveryError, Notification, PushSubscription, VapidKey};
-use crate::util::truncate::shorten;
+use crate::util::text::truncate::shorten;
 
 /// The record size that the header announces. The only record is shorter.
 const RECORD_BYTES: u32 = 4096;

@@ -10,10 +10,10 @@ use super::client::Post;
 use crate::config::{BodyFormat, Endpoint, Placeholder, RequestTemplate};
 use crate::model::{InboxItem, IncidentEvent, Notification, Subject};
 use crate::protocol::http::{PollId, TEST_ITEM};
-use crate::util::json_line;
-use crate::util::percent::percent_encode;
 use crate::util::plain_text::repair_line;
-use crate::util::truncate::shorten;
+use crate::util::text::json_line;
+use crate::util::text::percent::percent_encode;
+use crate::util::text::truncate::shorten;
 
 /// Servers reject long URLs and headers, so the values in them are cut.
 const SHORT_VALUE_BYTES: usize = 1024;

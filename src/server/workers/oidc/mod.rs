@@ -17,7 +17,7 @@ use crate::config::Config;
 use crate::limits;
 use crate::model::ErrorCode;
 use crate::node::interface::{ProviderError, ProviderJob, ProviderReport};
-use crate::util::truncate::shorten;
+use crate::util::text::truncate::shorten;
 use provider::Provider;
 
 /// The cluster's time, which goes on while a job waits and runs.

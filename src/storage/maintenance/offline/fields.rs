@@ -2,7 +2,7 @@
 
 use serde::{Serialize, Serializer};
 
-use crate::util::json_line;
+use crate::util::text::json_line;
 
 /// The value of a field.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
