@@ -26,7 +26,7 @@ import { Status } from "./shell/status.js";
 import { Chat } from "./client/chat.js";
 import { logout_notice } from "./client/login.js";
 import { unsubscribe } from "./client/push.js";
-import { message_of } from "./client/session.js";
+import { message_of } from "./client/connection/session.js";
 
 /** After a reconnect, nothing counts as read for this long, while the missed messages arrive. */
 const CATCH_UP_MS = 1500;
@@ -34,7 +34,7 @@ const CATCH_UP_MS = 1500;
 const DRAW_DELAY_MS = 100;
 const OUTBOX_TICK_MS = 500;
 
-/** @typedef {import("./client/rooms.js").Room} Room */
+/** @typedef {import("./client/rooms/rooms.js").Room} Room */
 
 /** @type {Chat} */
 const chat = new Chat({

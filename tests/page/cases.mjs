@@ -14,7 +14,7 @@ import { find_terms } from "../../src/web/search/highlight.js";
 import { inside_words, parse_query } from "../../src/web/search/query.js";
 import { matching_names } from "../../src/web/client/directory.js";
 import { find_mentions, unfinished_mention } from "../../src/web/client/mentions.js";
-import { Timeline } from "../../src/web/client/timeline.js";
+import { Timeline } from "../../src/web/client/rooms/timeline.js";
 
 /** @type {(name: string) => any} */
 const load = (name) => JSON.parse(readFileSync(new URL(`../cases/${name}.json`, import.meta.url), "utf8"));

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
-import { rebalance } from "../../src/web/client/rebalance.js";
+import { rebalance } from "../../src/web/client/connection/rebalance.js";
 
 const HOUR_MS = 3_600_000;
 const RESPONSES = {

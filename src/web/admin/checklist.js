@@ -15,7 +15,7 @@ const ROOMS_MAX = 20;
 const DISMISSED = "is_checklist_dismissed";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
-/** @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms/rooms.js").Room} Room */
 /** @typedef {boolean | string} Progress Whether a step is done, or why that is unknown. */
 /** @typedef {{title: string, text: string, progress: Progress, action?: HTMLElement}} Step */
 

@@ -50,7 +50,7 @@ async function is_served() {
 
 /**
  * Reloads the page when the cluster has a server that the policy does not allow.
- * @param {import("../client/link.js").Link} link
+ * @param {import("../client/connection/link.js").Link} link
  * @param {() => boolean} has_unsaved_input Whether a reload would lose something that the user has typed.
  */
 export function reload_for_new_servers(link, has_unsaved_input) {

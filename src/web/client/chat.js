@@ -10,21 +10,21 @@ import { FileChannel } from "../files/channel.js";
 import { Uploads } from "../files/uploads.js";
 import { CONTAINS } from "../search/query.js";
 import { OpenAlerts } from "./alerts.js";
-import { Continuity } from "./continuity.js";
-import { Departures } from "./departures.js";
+import { Continuity } from "./connection/continuity.js";
+import { Departures } from "./rooms/departures.js";
 import { Directory } from "./directory.js";
-import { History } from "./history.js";
-import { Link } from "./link.js";
-import { MessageLookup } from "./lookup.js";
-import { Membership } from "./membership.js";
+import { History } from "./rooms/history.js";
+import { Link } from "./connection/link.js";
+import { MessageLookup } from "./rooms/lookup.js";
+import { Membership } from "./rooms/membership.js";
 import { Operations } from "./operations.js";
-import { Outbox } from "./outbox.js";
+import { Outbox } from "./connection/outbox.js";
 import { Profiles } from "./profiles.js";
-import { rebalance } from "./rebalance.js";
-import { RoomList } from "./room_list.js";
-import { Subscriptions } from "./subscriptions.js";
+import { rebalance } from "./connection/rebalance.js";
+import { RoomList } from "./rooms/room_list.js";
+import { Subscriptions } from "./rooms/subscriptions.js";
 import { Typing } from "./typing.js";
-import { Unread } from "./unread.js";
+import { Unread } from "./unread/unread.js";
 
 const WHOAMI_RETRY_MS = 1000;
 const WATCHED = ["alerts", "inbox", "unread"];
@@ -45,9 +45,9 @@ const RELEASED = new Set(
 const LEVEL_8 = new Set(["profiles", "typing", "watch_typing", "follow", "mark_unread", "full_name"]);
 const LEVEL_9 = new Set("ownership identity members change_members unread earlier_inbox unread_replies".split(" "));
 
-/** @typedef {import("./rooms.js").Item} Item */
-/** @typedef {import("./rooms.js").Room} Room */
-/** @typedef {Pick<import("./inbox.js").InboxItem, "reason" | "position" | "user" | "alert" | "thread"> & Pick<Item, "title" | "text" | "attachment">} Notice */
+/** @typedef {import("./rooms/rooms.js").Item} Item */
+/** @typedef {import("./rooms/rooms.js").Room} Room */
+/** @typedef {Pick<import("./unread/inbox.js").InboxItem, "reason" | "position" | "user" | "alert" | "thread"> & Pick<Item, "title" | "text" | "attachment">} Notice */
 /** @typedef {{server: string, since: number, was_offline: boolean}} Interruption */
 /**
  * What the client reports to the views.
@@ -58,10 +58,10 @@ const LEVEL_9 = new Set("ownership identity members change_members unread earlie
  *   entered: (room: Room, position?: number) => void,
  *   sought: (room: Room, position?: number) => void,
  *   paged: (room: Room) => void,
- *   change_refused: (sent: import("./session.js").Sent, reason: string) => void,
+ *   change_refused: (sent: import("./connection/session.js").Sent, reason: string) => void,
  *   opening: () => void,
  *   opening_failed: (reason: string) => void,
- *   item: (room: Room, news: import("./rooms.js").News, item: Item) => void,
+ *   item: (room: Room, news: import("./rooms/rooms.js").News, item: Item) => void,
  *   rooms: () => void,
  *   counts: () => void,
  *   account: () => void,
@@ -316,7 +316,7 @@ export class Chat {
     this.link.send({ type: "identify", key: this.session.key });
   }
 
-  /** @param {import("./continuity.js").Member[]} members */
+  /** @param {import("./connection/continuity.js").Member[]} members */
   set_members(members) {
     this.link.roles = new Map(members.map(({ id, role }) => [id, role]));
     this.link.set_servers(members.flatMap(({ id, address }) => (address ? [{ id, address }] : [])));

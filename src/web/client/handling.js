@@ -13,7 +13,7 @@
 /**
  * The list of open alerts takes precedence, because the loaded history can be incomplete.
  * @param {Chat} chat
- * @param {import("./timeline.js").Item} item
+ * @param {import("./rooms/timeline.js").Item} item
  * @returns {Handling}
  */
 export function handling_of_message(chat, item) {

@@ -5,15 +5,15 @@ import { no_destination_warning } from "../commands/alert_settings.js";
 import { as_input } from "../commands/parse.js";
 import { excerpt } from "../files/attachment.js";
 import { detach_drafts } from "./drafts.js";
-import { message_of } from "./session.js";
-import { full_text } from "./timeline.js";
+import { message_of } from "./connection/session.js";
+import { full_text } from "./rooms/timeline.js";
 
 /** At four bytes each, this many characters fit into a reminder. */
 const REMINDER_LENGTH_MAX = 120;
 
-/** @typedef {import("./rooms.js").Item} Item */
-/** @typedef {import("./rooms.js").Room} Room */
-/** @typedef {import("./session.js").Sent} Sent */
+/** @typedef {import("./rooms/rooms.js").Item} Item */
+/** @typedef {import("./rooms/rooms.js").Room} Room */
+/** @typedef {import("./connection/session.js").Sent} Sent */
 /** `thread` is the thread in whose box the user has written. @typedef {{reply_to?: number, thread?: number, thread_only?: boolean}} Reply */
 
 /** @type {(names: string[]) => string} */

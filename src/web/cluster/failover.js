@@ -57,7 +57,7 @@ export class Failover {
 
   /**
    * Starts the tests that are due, and evaluates the earlier ones.
-   * @param {import("../client/link.js").Link} link
+   * @param {import("../client/connection/link.js").Link} link
    * @param {string} connected
    * @param {(server: string) => boolean} is_online According to the cluster.
    */

@@ -4,7 +4,7 @@ import { dialog } from "../base/dialog.js";
 import { make } from "../base/dom.js";
 import { always } from "../base/store.js";
 import { span } from "../base/time.js";
-import { matters, message_of } from "../client/session.js";
+import { matters, message_of } from "../client/connection/session.js";
 import { Failover } from "./failover.js";
 
 /** How often it asks while somebody looks. */

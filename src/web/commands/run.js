@@ -14,7 +14,7 @@ import { local_zone, span } from "../base/time.js";
 import { show_own_files } from "../files/own_files.js";
 import { invalid_time } from "../search/query.js";
 import { thread_of } from "../client/operations.js";
-import { is_message } from "../client/timeline.js";
+import { is_message } from "../client/rooms/timeline.js";
 import {
   ESCALATION_HELP,
   ON_CALL_HELP,
@@ -47,7 +47,7 @@ const ROLES = ["owner", "moderator", "member", "muted", "banned"];
 const LEVELS = ["all", "mentions", "muted", "left", "default"];
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
-/** @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms/rooms.js").Room} Room */
 /** @typedef {import("./parse.js").CommandName} CommandName */
 /**
  * What commands do with the views. `print` shows a text to this user only.
@@ -86,7 +86,7 @@ const require_account = ({ chat, name }) => void (chat.account || fail(`/${name}
 const place = ({ chat, room }, person, standing) =>
   chat.operations.submit({ place: { room: room.id, person: user_name(person), standing } });
 
-/** @type {(call: Call, parent: import("../client/rooms.js").Item, text: string) => void} */
+/** @type {(call: Call, parent: import("../client/rooms/rooms.js").Item, text: string) => void} */
 const reply = ({ chat, room }, parent, text) =>
   chat.operations.post(room, chat.operations.reply_prefix(parent) + text, {
     reply_to: parent.reply_to ? parent.seq : thread_of(parent),

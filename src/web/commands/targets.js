@@ -2,12 +2,12 @@
 
 import { subject } from "../client/alerts.js";
 import { thread_of } from "../client/operations.js";
-import { full_text, is_message } from "../client/timeline.js";
+import { full_text, is_message } from "../client/rooms/timeline.js";
 import { CommandError } from "./parse.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
-/** @typedef {import("../client/rooms.js").Item} Item */
-/** @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms/rooms.js").Item} Item */
+/** @typedef {import("../client/rooms/rooms.js").Room} Room */
 /** @typedef {import("../client/alerts.js").Alert} Alert */
 
 /** @type {(text: string, words: string) => boolean} */

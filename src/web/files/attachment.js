@@ -6,7 +6,7 @@
  *   link?: string}} Attachment
  */
 
-/** @typedef {import("../client/timeline.js").RoomEvent} RoomEvent */
+/** @typedef {import("../client/rooms/timeline.js").RoomEvent} RoomEvent */
 
 const DEFAULT_PRIORITY = 3;
 const UNITS = ["B", "KiB", "MiB", "GiB", "TiB"];

@@ -8,7 +8,7 @@ const RESERVATIONS_MAX = 3;
 const LIMIT_CODES = ["file_too_large", "file_quota_exceeded", "files_full", "too_many_uploads", "file_disk_full"];
 const UNCONFIRMED = { code: "unconfirmed", text: "This message may already have been delivered." };
 
-/** @typedef {import("../client/session.js").Sent} Sent */
+/** @typedef {import("../client/connection/session.js").Sent} Sent */
 /** @typedef {{code?: string, text?: string, file?: number}} Outcome */
 /** @typedef {{name: string, size: number, content: Promise<Blob>}} LocalFile */
 /**

@@ -5,13 +5,13 @@ import { icon } from "../base/icons.js";
 import { toggle_menu } from "../base/menu.js";
 import { handling_of_message } from "../client/handling.js";
 import { thread_of } from "../client/operations.js";
-import { full_text } from "../client/timeline.js";
+import { full_text } from "../client/rooms/timeline.js";
 import { handling_actions } from "./alert.js";
 import { pick_emoji, pick_reminder } from "./pickers.js";
 
 /** @typedef {import("../base/menu.js").MenuItem & {id: string}} Action */
-/** @typedef {import("../client/rooms.js").Item} Item */
-/** @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms/rooms.js").Item} Item */
+/** @typedef {import("../client/rooms/rooms.js").Room} Room */
 /**
  * What the actions need from the views. Only the panel has `show_in_room`.
  * @typedef {{edit: (item: Item) => void, reply: (item: Item) => void, show_thread: (seq: number) => void,

@@ -24,8 +24,8 @@ import { pick_emoji } from "./pickers.js";
 import { one_line } from "./rows.js";
 import { Suggestions } from "./suggestions.js";
 
-/** @typedef {import("../client/rooms.js").Item} Item */
-/** @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms/rooms.js").Item} Item */
+/** @typedef {import("../client/rooms/rooms.js").Room} Room */
 /** @typedef {import("../client/drafts.js").Place} Place */
 /**
  * The room's box has `run`, and a thread's box has `reply_details`.
@@ -190,7 +190,7 @@ export class Composer {
 
   /**
    * Says why a message was not edited or deleted. An edit returns to the box, unless the user has typed on.
-   * @param {import("../client/session.js").Sent} sent
+   * @param {import("../client/connection/session.js").Sent} sent
    * @param {string} reason
    */
   on_change_refused(sent, reason) {

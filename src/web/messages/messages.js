@@ -22,7 +22,7 @@ const CONTEXT = 48;
 /** Beyond this many events, only the user's scrolling loads more. Thousands of them can be versions of one message. */
 const FILL_EVENTS_MAX = 2000;
 
-/** @typedef {import("../client/rooms.js").Item} Item @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms/rooms.js").Item} Item @typedef {import("../client/rooms/rooms.js").Room} Room */
 
 export class Messages {
   /**

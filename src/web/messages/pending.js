@@ -4,14 +4,14 @@ import { announce, button, copy_text, make } from "../base/dom.js";
 import { rich } from "../base/rich.js";
 import { excerpt } from "../files/attachment.js";
 import { at_names } from "../client/operations.js";
-import { message_of } from "../client/session.js";
+import { message_of } from "../client/connection/session.js";
 import { set_actions } from "./actions.js";
 import { has_failed, pending_row } from "./heading.js";
 
 /** A message that takes this long gets a label. */
 const SENDING_AFTER_MS = 1000;
 
-/** @typedef {import("../client/session.js").Sent} Sent */
+/** @typedef {import("../client/connection/session.js").Sent} Sent */
 
 /** The failures that a screen reader has been told of. @type {WeakSet<Sent>} */
 const announced = new WeakSet();

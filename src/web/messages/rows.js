@@ -9,7 +9,7 @@ import { excerpt } from "../files/attachment.js";
 import { handling_of_message } from "../client/handling.js";
 import { is_mentioned } from "../client/mentions.js";
 import { thread_of } from "../client/operations.js";
-import { full_text, is_message, replies_to } from "../client/timeline.js";
+import { full_text, is_message, replies_to } from "../client/rooms/timeline.js";
 import { message_actions, set_actions, toolbar } from "./actions.js";
 import { alert_card, assignment, waiting_label } from "./alert.js";
 import { heading } from "./heading.js";
@@ -20,8 +20,8 @@ const GROUP_MS = 5 * 60_000;
 const QUOTE_LENGTH_MAX = 160;
 const THREAD_AVATARS_MAX = 3;
 
-/** @typedef {import("../client/rooms.js").Item} Item */
-/** @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms/rooms.js").Item} Item */
+/** @typedef {import("../client/rooms/rooms.js").Room} Room */
 /** @typedef {import("../client/handling.js").Handling} Handling */
 /**
  * What a row needs from the other views.

@@ -6,7 +6,7 @@ import { button, make } from "../base/dom.js";
 import { rich } from "../base/rich.js";
 import { room_notifications } from "./notification_settings.js";
 
-/** @typedef {import("../client/chat.js").Chat} Chat @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/chat.js").Chat} Chat @typedef {import("../client/rooms/rooms.js").Room} Room */
 
 export const ARCHIVE_EFFECT = "Archiving ends a room’s open alerts and pauses its monitors. It accepts no new alerts, so its on-call list and escalation page no one.";
 export const DELETE_EFFECT = "Deleting a room also ends its on-call list, escalation, monitors and open alerts.";

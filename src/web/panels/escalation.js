@@ -26,7 +26,7 @@ const STEP_DISTANCE_MS = 5 * 60_000;
 /**
  * Returns an element that is filled when the server has sent the settings. A rejected change stays in its form.
  * @param {import("../client/chat.js").Chat} chat
- * @param {import("../client/rooms.js").Room} room
+ * @param {import("../client/rooms/rooms.js").Room} room
  * @returns {HTMLElement}
  */
 export function paging_settings(chat, room) {

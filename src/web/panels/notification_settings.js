@@ -8,7 +8,7 @@ import { random } from "../base/store.js";
 import { paging_settings } from "./escalation.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
-/** @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms/rooms.js").Room} Room */
 
 const LEVELS = [
   ["all", "Every message"],

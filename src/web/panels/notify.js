@@ -13,7 +13,7 @@ const BURST_MS = 10_000;
 /** How often a tab tells the others which room the user is watching. */
 const WATCHING_EVERY = 1000;
 
-/** @typedef {import("../client/chat.js").Notice} Notice @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/chat.js").Notice} Notice @typedef {import("../client/rooms/rooms.js").Room} Room */
 
 export const is_possible = () => isSecureContext && "Notification" in window;
 export const is_wanted = () => always.get("notifies", false) && is_possible() && Notification.permission === "granted";

@@ -10,7 +10,7 @@ import { alert_card, handling_actions } from "../messages/alert.js";
 import { heading } from "../messages/heading.js";
 import { subject } from "../client/alerts.js";
 import { handling_of_alert } from "../client/handling.js";
-import { FILTERS, InboxPages } from "../client/inbox_pages.js";
+import { FILTERS, InboxPages } from "../client/unread/inbox_pages.js";
 import { thread_row, unread_threads } from "../threads/list.js";
 import { choose_alerts_to_close } from "./close_alerts.js";
 import { show_monitors } from "./monitors.js";
@@ -18,7 +18,7 @@ import { alert_badge } from "./sidebar.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
 /** @typedef {import("../client/alerts.js").Alert} Alert */
-/** @typedef {import("../client/inbox.js").InboxItem} InboxItem */
+/** @typedef {import("../client/unread/inbox.js").InboxItem} InboxItem */
 /** @typedef {{title: string, empty: string, error?: string, has_more: boolean, rows: [object, () => HTMLElement][]}} Content */
 
 /** The number of alerts that get a row at first, and that "Show more" adds. */
@@ -55,7 +55,7 @@ export class Overview {
   /**
    * @param {Chat} chat
    * @param {(room: string, position: number) => string} link_to Returns the URL of a message.
-   * @param {(room: import("../client/rooms.js").Room, thread: number) => void} open_thread
+   * @param {(room: import("../client/rooms/rooms.js").Room, thread: number) => void} open_thread
    */
   constructor(chat, link_to, open_thread) {
     this.open_thread = open_thread;

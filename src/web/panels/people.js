@@ -7,7 +7,7 @@ import { bot_name, is_bot, is_system } from "../base/names.js";
 import { short_moment } from "../base/time.js";
 import { user_name } from "../commands/parse.js";
 
-/** @typedef {import("../client/rooms.js").Room} Room @typedef {import("../client/chat.js").Chat} Chat */
+/** @typedef {import("../client/rooms/rooms.js").Room} Room @typedef {import("../client/chat.js").Chat} Chat */
 
 /** Programs that have said something in the last so many messages are named. */
 const RECENT = 500;

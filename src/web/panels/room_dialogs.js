@@ -32,7 +32,7 @@ export function browse_rooms(chat) {
   const { rooms, membership, subscriptions, me } = chat;
   const filter = input({ type: "search", "data-focus": true, oninput: () => draw() });
   const [list, status] = [make("ul", { class: "listing" }), make("p", { class: "small", role: "status" })];
-  /** @type {(room: import("../client/rooms.js").Room) => HTMLElement} */
+  /** @type {(room: import("../client/rooms/rooms.js").Room) => HTMLElement} */
   const row = (room) => {
     const has_left = membership.has_left(room.id);
     const facts = [

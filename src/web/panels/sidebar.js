@@ -5,7 +5,7 @@ import { at, make, set_children } from "../base/dom.js";
 import { icon } from "../base/icons.js";
 import { count_untaken } from "../client/alerts.js";
 
-/** @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms/rooms.js").Room} Room */
 /** @typedef {import("../client/chat.js").Chat} Chat */
 
 /**

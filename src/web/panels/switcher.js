@@ -9,7 +9,7 @@ import { urgency } from "./sidebar.js";
 const SHOWN_MAX = 8;
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
-/** @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms/rooms.js").Room} Room */
 /**
  * `rank` is 0 for the exact name, 1 for a name that starts with the text, and 2 for another match.
  * @typedef {{icon?: "room" | "lock" | "search", label: string, remark?: string, rank?: number, creates?: boolean,

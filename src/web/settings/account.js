@@ -8,7 +8,7 @@ import { always } from "../base/store.js";
 import { show_own_files } from "../files/own_files.js";
 import { show_keys } from "../shell/keys.js";
 import { log_out } from "../client/login.js";
-import { matters } from "../client/session.js";
+import { matters } from "../client/connection/session.js";
 import { install_section } from "./install.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */

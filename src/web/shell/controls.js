@@ -38,7 +38,7 @@ export function connect_controls(chat, views) {
     search: (is_here) =>
       show_search(is_here && view.room ? `in:${view.room.name.replace(/.* .*/, '"$&"')} ` : undefined),
     next: (step) => {
-      /** @type {(room: import("../client/rooms.js").Room) => unknown} */
+      /** @type {(room: import("../client/rooms/rooms.js").Room) => unknown} */
       const is_next = (room) =>
         is_listed(chat, room) && (step < 0 || (urgency(room) && !chat.membership.is_muted(room)));
       const all = [...chat.rooms.values()].filter((room) => room === view.room || is_next(room));

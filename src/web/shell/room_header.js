@@ -4,9 +4,9 @@ import { at } from "../base/dom.js";
 import { icon } from "../base/icons.js";
 import { rich } from "../base/rich.js";
 import { count_untaken } from "../client/alerts.js";
-import { describe_departed } from "../client/departures.js";
+import { describe_departed } from "../client/rooms/departures.js";
 
-/** @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms/rooms.js").Room} Room */
 
 export class RoomHeader {
   /** @type {Room | null} */

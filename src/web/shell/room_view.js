@@ -14,8 +14,8 @@ import { RoomHeader } from "./room_header.js";
 import { link_to } from "./router.js";
 import { Unsent } from "./unsent.js";
 
-/** @typedef {import("../client/rooms.js").Item} Item */
-/** @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms/rooms.js").Item} Item */
+/** @typedef {import("../client/rooms/rooms.js").Room} Room */
 
 export class RoomView {
   /** @type {Room | null} */
@@ -219,7 +219,7 @@ export class RoomView {
 
   /**
    * @param {Room} room
-   * @param {import("../client/rooms.js").News} news
+   * @param {import("../client/rooms/rooms.js").News} news
    * @param {Item} event
    * @param {boolean} is_new Whether the event happened after the room was loaded.
    */

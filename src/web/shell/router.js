@@ -12,7 +12,7 @@ import { show_file } from "./file_link.js";
 const LOBBY = "lobby";
 const LIST_ADDRESS = "?view=rooms";
 
-/** @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms/rooms.js").Room} Room */
 /** @typedef {"rooms" | "messages" | "alerts" | "inbox" | "threads" | "cluster" | "settings"} View */
 
 /** @type {(room: string, position: number) => string} */

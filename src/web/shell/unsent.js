@@ -5,7 +5,7 @@ import { as_input } from "../commands/parse.js";
 import { UploadRows } from "../files/upload_rows.js";
 import { PendingRows } from "../messages/pending.js";
 import { place_of } from "../client/drafts.js";
-import { message_of } from "../client/session.js";
+import { message_of } from "../client/connection/session.js";
 
 /** @typedef {import("../files/uploads.js").Upload} Upload */
 /** @typedef {import("../messages/composer.js").Composer} Composer */
@@ -99,7 +99,7 @@ export class Unsent {
   }
 
   /**
-   * @param {import("../client/session.js").Sent} sent A failed message that returns to its message box.
+   * @param {import("../client/connection/session.js").Sent} sent A failed message that returns to its message box.
    * @returns {boolean} Whether the box has taken it.
    */
   #edit(sent) {

@@ -8,8 +8,8 @@ import { one_line } from "../messages/rows.js";
 import { is_listed } from "../panels/sidebar.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
-/** @typedef {import("../client/rooms.js").Room} Room */
-/** @typedef {import("../client/reading.js").UnreadThread & {room: Room, is_mention: boolean}} Entry */
+/** @typedef {import("../client/rooms/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms/reading.js").UnreadThread & {room: Room, is_mention: boolean}} Entry */
 
 /**
  * @param {Chat} chat

@@ -8,8 +8,8 @@ import { thread_of } from "../client/operations.js";
 import { ThreadReader } from "./reader.js";
 import { Selection } from "./selection.js";
 
-/** @typedef {import("../client/rooms.js").Item} Item */
-/** @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms/rooms.js").Item} Item */
+/** @typedef {import("../client/rooms/rooms.js").Room} Room */
 
 /**
  * Returns what events change about a message.

@@ -8,7 +8,7 @@ const END = 48;
 /** The space above the first unread reply when the panel stops there. */
 const CONTEXT = 48;
 
-/** @typedef {import("../client/rooms.js").Item} Item */
+/** @typedef {import("../client/rooms/rooms.js").Item} Item */
 /** @typedef {import("./selection.js").Selection} Selection */
 
 export class ThreadReader {

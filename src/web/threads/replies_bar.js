@@ -4,7 +4,7 @@ import { at, button, make } from "../base/dom.js";
 import { icon } from "../base/icons.js";
 import { one_line } from "../messages/rows.js";
 
-/** @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms/rooms.js").Room} Room */
 
 export class RepliesBar {
   #drawn = "";

@@ -1,12 +1,12 @@
 // Loads the messages of a thread, or a room's pinned messages, and keeps them current.
 
-import { is_message, replies_to } from "../client/timeline.js";
+import { is_message, replies_to } from "../client/rooms/timeline.js";
 
 /** The shortest time between two requests, so that a burst of changes causes few. */
 const RELOAD_PAUSE_MS = 200;
 
-/** @typedef {import("../client/rooms.js").Item} Item */
-/** @typedef {import("../client/rooms.js").Room} Room */
+/** @typedef {import("../client/rooms/rooms.js").Item} Item */
+/** @typedef {import("../client/rooms/rooms.js").Room} Room */
 
 /**
  * A thread starts with its first message, even if that was replaced after some replies.
@@ -15,7 +15,7 @@ const RELOAD_PAUSE_MS = 200;
 const thread_order = (item) => (item.reply_to ? item.position : 0);
 
 export class Selection {
-  /** The server's last response. @type {import("../client/lookup.js").Result | undefined} */
+  /** The server's last response. @type {import("../client/rooms/lookup.js").Result | undefined} */
   result;
   is_closed = false;
   /** The selected messages outside the room's loaded history, with their reactions and state. @type {Map<number, Item>} */

@@ -1,7 +1,7 @@
 // Finds out why the WebSocket does not open. Browsers hide the response to a failed handshake, so this sends a plain
 // request to the same URL. Its method is OPTIONS, which carries an Origin header just as the handshake does.
 
-import { BASE } from "../base/site.js";
+import { BASE } from "../../base/site.js";
 
 const TIMEOUT_MS = 15_000;
 

@@ -8,8 +8,8 @@
  *   bot?: boolean, thread?: number, thread_only?: boolean, message?: string, resolves?: boolean, is_expired?: boolean,
  *   user: string, event: string, text?: string, title?: string, link?: string, tags?: string, key?: string,
  *   priority?: number, person?: string, standing?: string, on?: boolean, of?: number, reply_to?: number,
- *   markup?: import("../messages/markup.js").MarkupNode[], is_output?: boolean,
- *   attachment?: import("../files/attachment.js").Attachment}} RoomEvent
+ *   markup?: import("../../messages/markup.js").MarkupNode[], is_output?: boolean,
+ *   attachment?: import("../../files/attachment.js").Attachment}} RoomEvent
  */
 
 /**

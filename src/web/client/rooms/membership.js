@@ -1,7 +1,7 @@
 // Joins and leaves rooms. For an account, having left a public room is the notification level `left`, which holds on
 // all devices. A guest's choice is stored only in the browser.
 
-import { NAMESPACE, always } from "../base/store.js";
+import { NAMESPACE, always } from "../../base/store.js";
 
 /** The number of rooms in which the tab is present at once. A session can join 256. */
 const ENTERED_MAX = 200;
@@ -19,7 +19,7 @@ export class Membership {
   #entered = new Set();
   #chat;
 
-  /** @param {import("./chat.js").Chat} chat */
+  /** @param {import("../chat.js").Chat} chat */
   constructor(chat) {
     this.#chat = chat;
     addEventListener("storage", ({ key }) => {

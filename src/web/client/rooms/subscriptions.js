@@ -1,6 +1,6 @@
 // Opens rooms, follows their events, and remembers enough to show a room before any server answers.
 
-import { always, here } from "../base/store.js";
+import { always, here } from "../../base/store.js";
 import { KEPT } from "./rooms.js";
 
 /** The number of messages with which a room opens at its end. */
@@ -35,7 +35,7 @@ export class Subscriptions {
   #traffic = new WeakMap();
   #chat;
 
-  /** @param {import("./chat.js").Chat} chat */
+  /** @param {import("../chat.js").Chat} chat */
   constructor(chat) {
     this.#chat = chat;
   }

@@ -1,7 +1,7 @@
 // Follows the cluster's identity and members, and notices that its history has been replaced, for example by a restore.
 
-import { LIMITS } from "../base/definitions.js";
-import { always, here } from "../base/store.js";
+import { LIMITS } from "../../base/definitions.js";
+import { always, here } from "../../base/store.js";
 
 /** The number of rooms whose last event is remembered. The next one is checked only if the previous room is gone. */
 const MARKS_MAX = LIMITS.CLIENT_HISTORY_MARKS_MAX;
@@ -33,7 +33,7 @@ export class Continuity {
   #log_mark = null;
   #chat;
 
-  /** @param {import("./chat.js").Chat} chat */
+  /** @param {import("../chat.js").Chat} chat */
   constructor(chat) {
     this.#chat = chat;
     addEventListener("pagehide", () => this.#save());

@@ -1,7 +1,7 @@
 // A session numbers the user's operations. Each is sent again, to any server, until it is acknowledged, and is applied
 // once. Only the page that created a session adds operations to it, so any tab can safely send them again.
 
-import { random } from "../base/store.js";
+import { random } from "../../base/store.js";
 
 const BUSY_RETRY_MS = 500;
 /** An operation that every server rejects. It uses up the number of one that the server could not parse. */

@@ -1,17 +1,17 @@
 // Records what the user reads, and reports what deserves a notification. The server counts what an account has not read.
 // A guest has no state there, so its messages are counted here.
 
-import { NAMESPACE, always } from "../base/store.js";
+import { NAMESPACE, always } from "../../base/store.js";
 import { Inbox } from "./inbox.js";
-import { find_mentions, is_mentioned } from "./mentions.js";
+import { find_mentions, is_mentioned } from "../mentions.js";
 import { ReplyReads } from "./reply_reads.js";
 import { StoredMarkers } from "./stored_markers.js";
-import { is_firing, is_message } from "./timeline.js";
+import { is_firing, is_message } from "../rooms/timeline.js";
 import { UnreadList } from "./unread_list.js";
 
 /** @typedef {import("./inbox.js").InboxItem} InboxItem */
-/** @typedef {import("./rooms.js").Room} Room */
-/** @typedef {import("./timeline.js").Item} Item */
+/** @typedef {import("../rooms/rooms.js").Room} Room */
+/** @typedef {import("../rooms/timeline.js").Item} Item */
 
 /** What an inbox item reveals about a room that is not known yet. @type {Record<string, string>} */
 const PRIVACY_BY_REASON = { direct: "direct", invitation: "members" };
@@ -25,7 +25,7 @@ export class Unread {
   #known_mentions = new Set();
   #chat;
 
-  /** @param {import("./chat.js").Chat} chat */
+  /** @param {import("../chat.js").Chat} chat */
   constructor(chat) {
     this.#chat = chat;
     this.inbox = new Inbox(

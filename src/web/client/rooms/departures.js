@@ -17,7 +17,7 @@ export class Departures {
   #by_room = new Map();
   #chat;
 
-  /** @param {import("./chat.js").Chat} chat */
+  /** @param {import("../chat.js").Chat} chat */
   constructor(chat) {
     this.#chat = chat;
     setInterval(() => {

@@ -1,7 +1,7 @@
 // The connection to one of the servers. It passes on what arrives, and fails over when the server stops responding.
 
-import { OWN_SOCKET, setting, socket_urls } from "../base/site.js";
-import { always, here } from "../base/store.js";
+import { OWN_SOCKET, setting, socket_urls } from "../../base/site.js";
+import { always, here } from "../../base/store.js";
 import { Diagnosis } from "./diagnosis.js";
 
 /** A server that sends nothing for this long is considered failed. A slow network extends this. */

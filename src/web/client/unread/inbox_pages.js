@@ -25,7 +25,7 @@ export class InboxPages {
   paging = no_pages();
   #chat;
 
-  /** @param {import("./chat.js").Chat} chat */
+  /** @param {import("../chat.js").Chat} chat */
   constructor(chat) {
     this.#chat = chat;
   }

@@ -1,6 +1,6 @@
 // A message number for each room, which this browser's tabs share.
 
-import { NAMESPACE, always } from "../base/store.js";
+import { NAMESPACE, always } from "../../base/store.js";
 
 export class StoredMarkers {
   /** @type {Record<number, number | undefined>} */

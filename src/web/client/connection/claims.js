@@ -1,6 +1,6 @@
 // Lets one tab at a time hold a name, until it releases the name or is closed.
 
-import { NAMESPACE } from "../base/store.js";
+import { NAMESPACE } from "../../base/store.js";
 
 /** Without Web Locks, which need a secure context, the holder must object within this time. A frozen tab cannot. */
 const OBJECTION_MS = 500;

@@ -1,8 +1,8 @@
 // Requests messages that may lie outside the loaded history: pins, threads, and the messages that replies quote.
 
-import { sleep } from "../base/time.js";
-import { LIMITS } from "../base/definitions.js";
-import { as_written } from "../files/attachment.js";
+import { sleep } from "../../base/time.js";
+import { LIMITS } from "../../base/definitions.js";
+import { as_written } from "../../files/attachment.js";
 import { is_message, Timeline } from "./timeline.js";
 
 /** Messages that are this close to each other are completed with one page of history. */
@@ -30,7 +30,7 @@ export class MessageLookup {
   #with_deletions = new Set();
   #chat;
 
-  /** @param {import("./chat.js").Chat} chat */
+  /** @param {import("../chat.js").Chat} chat */
   constructor(chat) {
     this.#chat = chat;
   }

@@ -1,8 +1,8 @@
 // Returns a tab to its first choice, the address that it was loaded from. Otherwise a rolling restart would leave most
 // tabs on one server. The tab keeps using its connection while a second one tests the first choice.
 
-import { LIMITS } from "../base/definitions.js";
-import { sleep } from "../base/time.js";
+import { LIMITS } from "../../base/definitions.js";
+import { sleep } from "../../base/time.js";
 import { Candidate } from "./candidate.js";
 
 /** A test starts after one to two times this delay, so that tabs do not move together. It doubles after a failed test. */
@@ -18,7 +18,7 @@ const CHECK_PAUSE_MS = 3000;
 const SLOWER_FACTOR = 1.25;
 const SLOWER_MARGIN_MS = LIMITS.CLIENT_REBALANCE_TOLERANCE;
 
-/** @typedef {import("./chat.js").Chat} Chat */
+/** @typedef {import("../chat.js").Chat} Chat */
 
 /** @type {(values: number[]) => number} */
 const median = (values) => [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)];

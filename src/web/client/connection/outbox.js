@@ -2,8 +2,8 @@
 // has left there. They are sent in their own session and with their own numbers, so each is applied once, even if two
 // tabs send them.
 
-import { LIMITS } from "../base/definitions.js";
-import { always, here, random } from "../base/store.js";
+import { LIMITS } from "../../base/definitions.js";
+import { always, here, random } from "../../base/store.js";
 import { claim } from "./claims.js";
 import { Session, matters } from "./session.js";
 
@@ -47,7 +47,7 @@ export class Outbox {
   #scanned;
   #chat;
 
-  /** @param {import("./chat.js").Chat} chat */
+  /** @param {import("../chat.js").Chat} chat */
   constructor(chat) {
     this.#chat = chat;
     const key = always.get("key", "") || random(32);

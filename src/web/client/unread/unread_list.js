@@ -1,13 +1,13 @@
 // Watches the server's list of what the account has not read, and passes it on to the rooms.
 
-import { Watcher } from "./watcher.js";
+import { Watcher } from "../watcher.js";
 
 /** The shortest time between requests while messages keep arriving. */
 const PAUSE_MS = 500;
 const NOTHING = { mentioned: [], notified: [], threads: [] };
 
-/** @typedef {import("./rooms.js").Room} Room */
-/** @typedef {import("./reading.js").UnreadLists & {room: number, seq: number, read: number, unread: number}} Entry */
+/** @typedef {import("../rooms/rooms.js").Room} Room */
+/** @typedef {import("../rooms/reading.js").UnreadLists & {room: number, seq: number, read: number, unread: number}} Entry */
 
 export class UnreadList {
   /** Requests only the changes since the last list. @type {number | undefined} */
@@ -16,7 +16,7 @@ export class UnreadList {
   #early = new Map();
   #chat;
 
-  /** @param {import("./chat.js").Chat} chat */
+  /** @param {import("../chat.js").Chat} chat */
   constructor(chat) {
     this.#chat = chat;
     this.watcher = new Watcher(

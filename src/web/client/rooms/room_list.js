@@ -1,8 +1,8 @@
 // The rooms that the user can read, by id. Each connection lists all of them once, and then only what has changed.
 
-import { fold_name } from "./mentions.js";
+import { fold_name } from "../mentions.js";
 import { Room } from "./rooms.js";
-import { message_of } from "./session.js";
+import { message_of } from "../connection/session.js";
 
 const REFRESH_MS = 10_000;
 /** A request for changes reaches back this much further, to cover its own way to the server. */
@@ -30,7 +30,7 @@ export class RoomList extends Map {
   #lookups = Promise.resolve();
   #chat;
 
-  /** @param {import("./chat.js").Chat} chat */
+  /** @param {import("../chat.js").Chat} chat */
   constructor(chat) {
     super();
     this.#chat = chat;

@@ -1,6 +1,6 @@
 // The latest items of the account's inbox, as the server lists them.
 
-import { Watcher } from "./watcher.js";
+import { Watcher } from "../watcher.js";
 
 const ITEMS_MAX = 100;
 
@@ -8,7 +8,7 @@ const ITEMS_MAX = 100;
  * @typedef {{id: number, reason: "message" | "mention" | "direct" | "invitation" | "alert" | "escalation",
  *   room: string, room_id: number, seq: number, position: number, time: number, user: string, title: string,
  *   text: string, unread: boolean, thread?: number, in_thread?: boolean, alert?: number,
- *   attachment?: import("../files/attachment.js").Attachment}} InboxItem
+ *   attachment?: import("../../files/attachment.js").Attachment}} InboxItem
  */
 
 export class Inbox {

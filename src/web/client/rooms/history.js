@@ -1,7 +1,7 @@
 // Loads a room's history a page at a time. A page has its messages in their current state, and the room's subscription
 // keeps them current from there. Servers of earlier releases have no pages, so the subscription replays their history.
 
-import { sleep } from "../base/time.js";
+import { sleep } from "../../base/time.js";
 import { KEPT } from "./rooms.js";
 
 /** The number of messages before and after the place that the user jumps to. */
@@ -23,7 +23,7 @@ const TRANSIENT_ERRORS = ["no_server", "busy", "too_fast"];
 export class History {
   #chat;
 
-  /** @param {import("./chat.js").Chat} chat */
+  /** @param {import("../chat.js").Chat} chat */
   constructor(chat) {
     this.#chat = chat;
   }

@@ -1,18 +1,18 @@
 // Tells the server which replies the user has read in their threads. Reading a room does not read them.
 
-import { LIMITS } from "../base/definitions.js";
+import { LIMITS } from "../../base/definitions.js";
 
 /** The replies that scroll into view within this time share an operation. */
 const BATCH_MS = 200;
 
-/** @typedef {import("./rooms.js").Room} Room */
+/** @typedef {import("../rooms/rooms.js").Room} Room */
 
 export class ReplyReads {
   /** @type {Map<Room, number[]>} */
   #unsent = new Map();
   #chat;
 
-  /** @param {import("./chat.js").Chat} chat */
+  /** @param {import("../chat.js").Chat} chat */
   constructor(chat) {
     this.#chat = chat;
     addEventListener("pagehide", () => this.#flush());
