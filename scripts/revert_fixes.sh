@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 #
-# Checks that the tests detect known bugs. Each patch in tests/sim/MIX/reverted_fixes removes one fix or safety rule from a
+# Checks that the tests detect known bugs. Each patch in tests/simulator/sim/MIX/reverted_fixes removes one fix or safety rule from a
 # copy of the source. One of the first 300 seeds of that mix must then fail with the patch's `Expect:` pattern. The patches in
-# tests/processes/reverted_fixes do the same for the test of credential routing. If the seeds reach a bug too rarely, its
+# tests/system/processes/reverted_fixes do the same for the test of credential routing. If the seeds reach a bug too rarely, its
 # patch names a unit test in a line `Test: NAME` instead, which must fail.
 #
 # One build has all patches. Each guards its change with `crate::reverted("NAME")`, which is true for one patch at a time.
@@ -34,7 +34,7 @@ case ${1:-} in
     ;;
 -h | --help) exec sed -n '3,/^$/s/^# \{0,1\}//p' "$script" ;;
 esac
-patches=("$tests"/sim/*/reverted_fixes/*.patch "$tests"/processes/reverted_fixes/*.patch)
+patches=("$tests"/simulator/sim/*/reverted_fixes/*.patch "$tests"/system/processes/reverted_fixes/*.patch)
 (($# > 0)) || set -- "${patches[@]}"
 
 # Sets name, file, mix, log, target and test for a patch that is given by its name or path.

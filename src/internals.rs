@@ -29,6 +29,8 @@ pub use crate::chat::cluster::retention::RetentionCommand;
 pub use crate::chat::delivery::{DeliveryCommand, DestinationChange, Progress};
 pub use crate::chat::messages::recall::Sought;
 pub use crate::chat::ownership::OwnershipChange;
+pub use crate::cli::commands::send::lines::LineSplitter;
+pub use crate::cli::commands::timeline::backlog::{Backlog, replaces};
 pub use crate::model::accounts::identity::{IdentityRequest, IdentityResponse, SyncAction};
 pub use crate::model::accounts::ownership::{
     Departure, Dependent, DependentEffect, DependentKind, IntegrationToken, OwnershipRequest, OwnershipResponse,

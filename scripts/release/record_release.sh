@@ -4,8 +4,8 @@
 #
 #   scripts/release/record_release.sh COMMIT [api | data]
 #
-# `api` writes its Rust paths and signatures to tests/compat, and needs Node.js. `data` writes its data directories,
-# backup and responses to tests/release. The default is both. docs/testing.md describes the files and the next steps.
+# `api` writes its Rust paths and signatures to tests/system/compat, and needs Node.js. `data` writes its data directories,
+# backup and responses to tests/system/release. The default is both. docs/testing.md describes the files and the next steps.
 
 set -euo pipefail
 script=$(readlink -f "${BASH_SOURCE[0]}")
@@ -40,16 +40,16 @@ record_api() {
     chmod +x "$source/rustdoc"
     SYNCNET_INTERNALS=0 RUSTDOC=$source/rustdoc cargo rustdoc --locked --lib --manifest-path "$source/Cargo.toml" \
         --target-dir "$target" -- -Z unstable-options --output-format json --document-hidden-items --cap-lints allow
-    node scripts/release/record_api.mjs "$target/doc/syncnet.json" "$release" tests/compat
+    node scripts/release/record_api.mjs "$target/doc/syncnet.json" "$release" tests/system/compat
 }
 
 # Starts a new recording with the requests of the most recent one.
 copy_requests() {
     local earlier
     for earlier in $(git rev-list "$commit" | cut -c1-7); do
-        if [[ -f tests/release/$earlier/activity.txt ]]; then
-            mkdir "tests/release/$release"
-            find "tests/release/$earlier" -type f ! -name '*.tar.gz' -exec cp {} "tests/release/$release" \;
+        if [[ -f tests/system/release/$earlier/activity.txt ]]; then
+            mkdir "tests/system/release/$release"
+            find "tests/system/release/$earlier" -type f ! -name '*.tar.gz' -exec cp {} "tests/system/release/$release" \;
             return
         fi
     done
@@ -58,7 +58,7 @@ copy_requests() {
 record_data() {
     local -x SYNCNET_RELEASE SYNCNET_RELEASE_COMMIT=$commit
     SYNCNET_RELEASE=$(scripts/release/build_release.sh "$commit")
-    [[ -d tests/release/$release ]] || copy_requests
+    [[ -d tests/system/release/$release ]] || copy_requests
     cargo test --locked --test system release::recorder:: -- --ignored
     # This fails if a response varies between runs.
     cargo test --locked --test system release::upgrade::the_release_itself -- --ignored

@@ -2,7 +2,7 @@
 #
 # Usage: scripts/test/install_ntfy.sh
 #
-# Installs the ntfy server, which tests/ntfy.rs compares SyncNet with, from conda-forge into target/foreign/ntfy.
+# Installs the ntfy server, which tests/system/ntfy/mod.rs compares SyncNet with, from conda-forge into target/foreign/ntfy.
 #
 # Requires micromamba. Exits with 77 (skipped) if it is missing, and with 1 if the installation fails.
 

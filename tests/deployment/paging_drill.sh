@@ -34,7 +34,7 @@ add_duty_destination() {
 # It ends its lane, because it changes the configuration.
 drill_large_incident() {
     local host mock since
-    ip netns exec provider python3 "$root/tests/foreign/paging_services.py" "${address[provider]}" 8443 "$provider_files"/tls.{crt,key} &
+    ip netns exec provider python3 "$root/tests/system/foreign/paging_services.py" "${address[provider]}" 8443 "$provider_files"/tls.{crt,key} &
     mock=$!
     for host in "${servers[@]}"; do
         printf '%s\n' '[[endpoint]]' 'name = "pagerduty"' 'preset = "pagerduty"' "url = \"$incidents_url\"" 'users = ["*"]' |

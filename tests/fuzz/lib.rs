@@ -1,4 +1,4 @@
 //! Exposes the decoder harnesses of the regular tests to the fuzz target.
 
-#[path = "../decoders/mod.rs"]
+#[path = "../decoders/decoders.rs"]
 pub mod decoders;

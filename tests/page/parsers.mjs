@@ -1,4 +1,4 @@
-// Runs one of the web UI's parsers for tests/foreign/web_parsers.rs. Reads `{parser, inputs, context}` from stdin, and
+// Runs one of the web UI's parsers for tests/system/foreign/web_parsers.rs. Reads `{parser, inputs, context}` from stdin, and
 // prints an array with the result for each input. A rejected input gives null.
 
 import process from "node:process";

@@ -57,6 +57,7 @@ pub(crate) mod snapshot;
 mod timers;
 mod usage;
 
+#[cfg(test)]
 pub(super) use account_commands::access_ended_by;
 
 use crate::chat::accounts::Accounts;

@@ -13,10 +13,10 @@ use crate::package;
 /// The module that defines the documented API. Its items may grow, and new ones may be exported at the crate root.
 const DOCUMENTED: &str = "syncnet::client::api::";
 
-/// Concatenates the files in `tests/compat` whose names start with `prefix`.
+/// Concatenates the files in `tests/system/compat` whose names start with `prefix`.
 fn recordings(prefix: &str) -> String {
     let files =
-        fs::read_dir(package().join("tests/compat")).expect("a directory").map(|entry| entry.expect("an entry"));
+        fs::read_dir(package().join("tests/system/compat")).expect("a directory").map(|entry| entry.expect("an entry"));
     let selected = files.filter(|file| file.file_name().to_string_lossy().starts_with(prefix));
     selected.map(|file| fs::read_to_string(file.path()).expect("a readable file")).collect()
 }

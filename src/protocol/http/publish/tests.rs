@@ -1,4 +1,4 @@
-//! Tests of whole publish requests. `tests/ntfy.rs` compares many more with a real ntfy server.
+//! Tests of whole publish requests. `tests/system/ntfy/mod.rs` compares many more with a real ntfy server.
 
 use serde_json::{Value, json};
 

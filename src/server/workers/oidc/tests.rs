@@ -1,4 +1,4 @@
-//! Tests of signatures and claims. `tests/processes/sso` tests whole logins.
+//! Tests of signatures and claims. `tests/system/processes/sso` tests whole logins.
 
 use serde_json::{Value, from_value, json};
 

@@ -1,4 +1,4 @@
-//! Tests that user text stays text in a webhook. `tests/foreign/delivery.rs` checks signatures with the standard's library.
+//! Tests that user text stays text in a webhook. `tests/system/foreign/delivery.rs` checks signatures with the standard's library.
 
 use std::path::Path;
 

@@ -1,0 +1,112 @@
+//! Each preset against a mock that enforces its service's documented limits.
+
+use std::fs;
+use std::net::TcpStream;
+use std::os::unix::fs::PermissionsExt;
+
+use serde_json::{Value, json};
+
+use super::{PYTHON, has_curl, is_installed};
+use crate::processes::delivery::{ctl, launch};
+use crate::processes::paging::Team;
+use crate::support::cluster::{Cluster, Options};
+use crate::support::environment::isolated;
+use crate::support::ports::tcp_port;
+use crate::support::run::{run, spawn};
+use crate::support::{package_dir, wait_until};
+
+/// The mock's services, each with its credential and a recipient.
+const SERVICES: [(&str, &str, &str); 4] = [
+    ("pagerduty", "", "0123456789abcdef0123456789abcdef"),
+    ("pushover", "aFakeToken01234567890123456789", "uFakeAlice01234567890123456789"),
+    ("twilio", "AC00000000000000000000000000000001:00112233445566778899aabbccddeeff", "+12025550123"),
+    ("telegram", "123456789:AAFake-Token_0123456789012345678901", "111111111"),
+];
+
+/// Starts a server with the manual's endpoints, which differ only in their host and name.
+fn start_server(url: &str) -> Cluster {
+    let cluster = Cluster::configured(Options { single_server: true, secret: true, ..Options::default() });
+    for (name, credential, _) in SERVICES {
+        let file = cluster.path(&format!("{name}.key"));
+        fs::write(&file, format!("\u{FEFF}{credential}\r\n")).unwrap();
+        fs::set_permissions(file, fs::Permissions::from_mode(0o600)).unwrap();
+    }
+    let manual = fs::read_to_string(package_dir().join("docs/paging.md")).unwrap();
+    let blocks =
+        manual.split("```").filter_map(|block| block.strip_prefix("toml")).filter(|it| it.contains("preset ="));
+    launch(
+        cluster,
+        &blocks
+            .collect::<String>()
+            .replace("\"sms\"", "'twilio'")
+            .replace("preset =", &format!("url = '{url}'\npreset =")),
+    )
+}
+
+/// Waits until each service's pages have these states and levels, and returns the pages.
+fn await_pages(url: &str, expected: [&str; 4]) -> Vec<Value> {
+    let mut pages = Vec::new();
+    wait_until(&format!("the services have {expected:?}"), || {
+        let mut curl = isolated("curl");
+        curl.args(["-sS", &format!("{url}/state")]);
+        let state: Value = serde_json::from_str(&run(curl, "").code(0).stdout).unwrap();
+        assert_eq!(state["rejected"], json!([]));
+        pages = state["pages"].as_array().unwrap().clone();
+        let describe = |it: &Value| format!("{} {}", it["state"], it["level"]).replace('"', "").trim().to_string();
+        let of = |name: &str| Vec::from_iter(pages.iter().filter(|it| it["service"] == name).map(describe)).join(", ");
+        let seen = SERVICES.map(|(name, ..)| of(name));
+        seen.iter().zip(expected).all(|(seen, expected)| seen.ends_with(expected))
+    });
+    pages
+}
+
+#[test]
+#[ignore = "CI: needs other programs"]
+fn each_preset_pages_for_a_long_alert_and_ends_the_page_where_it_can() {
+    if !is_installed(PYTHON, &["--version"]) || !has_curl() {
+        return;
+    }
+    let (port, mut mock) = (tcp_port(), isolated(PYTHON));
+    mock.arg(package_dir().join("tests/system/foreign/paging_services.py")).args(["127.0.0.1", &port.to_string()]);
+    let (_mock, url) = (spawn(mock), format!("http://127.0.0.1:{port}"));
+    wait_until("the mock listens", || TcpStream::connect(("127.0.0.1", port)).is_ok());
+    let team = Team::new(start_server(&url));
+    for (name, _, recipient) in SERVICES {
+        let recipient = recipient.replace("+1202555", "+1 (202) 555-");
+        team.attach("ann", &json!({"endpoint": name, "recipient": recipient, "duty": true}));
+    }
+    team.ctl("ann", "oncall set ops ann");
+
+    let long = "\"db1\" & é=100% 😀\n".repeat(170);
+    team.alert(&format!("disk?priority=4&title={}", "D".repeat(250)), &long);
+    for page in await_pages(&url, ["ringing critical", "ringing 2", "sent", "sent"]) {
+        let shown = format!("{} {}", page["text"].as_str().unwrap(), page["url"]);
+        assert!(shown.contains("\"db1\" & é=100% 😀") && shown.contains("/#ops/"), "{page}");
+    }
+    team.ctl("ann", "alert take ops disk");
+    await_pages(&url, ["acknowledged critical", "cancelled 2", "sent", "sent"]);
+    team.alert("disk?priority=5", "worse");
+    await_pages(&url, ["resolved critical, ringing critical", "cancelled 2, ringing 2", "sent, sent", "sent, sent"]);
+    team.alert("disk?tags=resolved", "over");
+    assert_eq!(await_pages(&url, ["resolved critical", "cancelled 2", "sent", "sent"]).len(), 8);
+
+    // A backlog becomes one emergency, which replaces the previous one and ends with its last alert.
+    for (first, summaries) in [(0, "cancelled 2, ringing 2"), (6, "cancelled 2, cancelled 2, cancelled 2, ringing 2")] {
+        ctl(&team.cluster, "config set delivery.paused true").code(0);
+        (first..first + 6).for_each(|n| team.alert(&format!("host{n}?priority=5"), "down"));
+        ctl(&team.cluster, "config set delivery.paused false").code(0);
+        let sent = vec!["sent"; 3 + first / 6].join(", ");
+        await_pages(&url, [&vec!["ringing critical"; first + 6].join(", "), summaries, &sent, &sent]);
+    }
+    (0..12).for_each(|n| team.alert(&format!("host{n}?tags=resolved"), "up"));
+    await_pages(&url, [&["resolved critical"; 14].join(", "), "cancelled 2", "sent", "sent"]);
+
+    for (name, _, recipient) in SERVICES {
+        let recipient = recipient.replace("+1202555", "+1-202-555.");
+        assert_eq!(
+            ctl(&team.cluster, &format!("test-endpoint {name} {recipient}")).code(0).lines(),
+            ["server1: accepted"]
+        );
+    }
+    await_pages(&url, ["ringing warning", "sent 0", "sent", "sent"]);
+}
