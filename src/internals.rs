@@ -27,7 +27,7 @@ pub use crate::chat::accounts::identity_change::IdentityChange;
 pub use crate::chat::alerts::cluster_notice::ClusterNotice;
 pub use crate::chat::cluster::retention::RetentionCommand;
 pub use crate::chat::delivery::{DeliveryCommand, DestinationChange, Progress};
-pub use crate::chat::messages::recall::Sought;
+pub use crate::chat::operation::recall::Sought;
 pub use crate::chat::ownership::OwnershipChange;
 pub use crate::cli::commands::send::lines::LineSplitter;
 pub use crate::cli::commands::timeline::backlog::{Backlog, replaces};
@@ -58,7 +58,7 @@ pub const REPORT_MEMBERS_MAX: usize = limits::REPORT_MEMBERS_MAX;
 
 /// Returns the mentions of any of `names`, which must be case-folded.
 pub fn find_mentions(text: &str, names: &[&str]) -> Vec<String> {
-    crate::chat::mentions::find(text, |name| names.contains(&name)).known
+    crate::chat::operation::mentions::find(text, |name| names.contains(&name)).known
 }
 
 pub fn format_period(ms: u64) -> String {

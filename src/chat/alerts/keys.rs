@@ -6,7 +6,7 @@ use crate::chat::access::Access;
 use crate::chat::actor::KeyId;
 use crate::chat::env::{Env, Owner};
 use crate::chat::messages::Messages;
-use crate::chat::messages::recall::Identity;
+use crate::chat::operation::recall::Identity;
 use crate::model::Name;
 use crate::model::messages::replacement::Slot;
 use crate::types::{Lamport, RoomId, Seq, SessionId};

@@ -1,6 +1,5 @@
 //! Decides who may amend a message, and applies edits and deletions.
 
-use super::recall::Target;
 use super::{Messages, messages_of};
 use crate::chat::access::Access;
 use crate::chat::accounts::Principal;
@@ -8,6 +7,7 @@ use crate::chat::applied::EventLocation;
 use crate::chat::authorization::{Permission, authorize};
 use crate::chat::authors::Authorship;
 use crate::chat::env::{Env, Owner, has_share};
+use crate::chat::operation::recall::Target;
 use crate::chat::rooms::{Room, Rooms};
 use crate::limits;
 use crate::model::messages::replacement::Slot;

@@ -8,7 +8,6 @@ pub(crate) mod editable;
 mod message_set;
 mod pins;
 mod posts;
-pub(crate) mod recall;
 pub(crate) mod recent;
 pub(crate) mod reminders;
 mod reminding;

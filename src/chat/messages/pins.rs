@@ -1,8 +1,8 @@
 //! Pinned messages. The state has only their numbers; the texts are in the log.
 
-use super::recall::Target;
 use super::{Messages, messages_of};
 use crate::chat::env::{Entry, Env, Owner, has_share};
+use crate::chat::operation::recall::Target;
 use crate::config::Capacity;
 use crate::model::ErrorCode;
 use crate::model::messages::replacement::Slot;

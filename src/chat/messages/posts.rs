@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use super::Messages;
 use super::dedup::{PostedMessage, ScopedKey};
-use super::recall::Target;
 use super::recent::RecentMessage;
 use super::versions::{Tenure, Version, unnamed_slot};
 use crate::chat::access::{Access, Author};
 use crate::chat::accounts::holder_of;
 use crate::chat::env::{Entry, Env, Owner};
+use crate::chat::operation::recall::Target;
 use crate::limits;
 use crate::model::messages::replacement::Slot;
 use crate::model::{Amendment, ErrorCode, Name, Notice, Operation};

@@ -1,11 +1,11 @@
 //! Applies replies to the table of threads, and finds whom they notify.
 
 use super::Messages;
-use super::recall::RecalledThread;
 use super::threads::{ThreadRole, add_participant};
 use crate::chat::access::Access;
 use crate::chat::admission::fold_user;
 use crate::chat::env::{Env, Owner};
+use crate::chat::operation::recall::RecalledThread;
 use crate::limits;
 use crate::model::{ErrorCode, Operation, PersonalChange, ThreadPlace};
 use crate::types::{AccountId, FeatureLevel, LogIndex, RoomId, Seq, SessionId};

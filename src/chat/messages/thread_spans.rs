@@ -5,31 +5,14 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
-
 use super::{Messages, messages_of};
 use crate::chat::env::{Entry, Env, Owner, SharedTable};
+use crate::chat::operation::recall::ThreadSpan;
 use crate::limits;
 use crate::model::messages::replacement::Slot;
 use crate::model::{Notice, RESOLVED_TAG};
 use crate::types::{LogIndex, RoomId, Seq};
 use crate::util::marks::mark;
-
-/// The versions that share a thread. The order of fields is part of the log and checkpoint formats.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(crate) struct ThreadSpan {
-    pub identity: Slot,
-    /// The entry of the root.
-    pub first: LogIndex,
-    /// The latest version and its entry.
-    pub latest: (Seq, LogIndex),
-    /// Whether one of the versions has fired, or is a resolution.
-    pub is_alert: bool,
-    /// False once the identity has passed to a new message.
-    pub is_open: bool,
-    /// The last trim that the span has survived only because its alert was open.
-    pub renewed: LogIndex,
-}
 
 impl ThreadSpan {
     /// Returns the entry with which the span expires.

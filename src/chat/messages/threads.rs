@@ -1,7 +1,7 @@
 //! Who follows which thread. An account follows those in which it has written, unless it has chosen otherwise.
 //!
 //! The participants are a cache of what the log has. For a thread that is missing here, admission
-//! [recalls](super::recall) them.
+//! [recalls](crate::chat::operation::recall) them.
 
 use serde::{Deserialize, Serialize};
 

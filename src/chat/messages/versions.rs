@@ -7,7 +7,7 @@
 //! lookup when history is read.
 //!
 //! The tables hold only recent messages. From feature level 8 on, they record where they are incomplete, and admission
-//! [recalls](super::recall) the rest.
+//! [recalls](crate::chat::operation::recall) the rest.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Decides when an operation needs [recalled facts](crate::chat::messages::recall).
+//! Decides when an operation needs [recalled facts](crate::chat::operation::recall).
 //!
 //! Admission and `apply` use the same rule. If the facts are missing or outdated when the operation is applied, it has no
 //! effect and its client sends it again.
@@ -6,8 +6,8 @@
 use crate::chat::access::Access;
 use crate::chat::alerts::Alerts;
 use crate::chat::messages::Messages;
-use crate::chat::messages::recall::{Identity, Recall, Sought, Target};
 use crate::chat::messages::replies::named_thread;
+use crate::chat::operation::recall::{Identity, Recall, Sought, Target};
 use crate::model::messages::replacement::Slot;
 use crate::model::{Amendment, Operation, RESOLVED_TAG, SequencedOperation};
 use crate::types::{Lamport, LogIndex, RoomId, Seq, SessionId};

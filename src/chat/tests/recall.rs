@@ -2,7 +2,7 @@
 
 use super::alerts::{notice, with_notifications};
 use super::*;
-use crate::chat::messages::recall::{Identity, Recall, RecallDetails, Sought, Target};
+use crate::chat::operation::recall::{Identity, Recall, RecallDetails, Sought, Target};
 use crate::model::messages::replacement::Slot;
 use crate::model::{Amendment, Notice};
 use crate::protocol::wire::command;
@@ -144,7 +144,7 @@ fn deleting_never_runs_out() {
 fn golden_bytes_of_a_recalled_operation() {
     let participants = vec![AccountId(10)];
     let thread =
-        Some(crate::chat::messages::recall::RecalledThread { root: Seq(9), participants, read_at: LogIndex(11) });
+        Some(crate::chat::operation::recall::RecalledThread { root: Seq(9), participants, read_at: LogIndex(11) });
     let (id, author, latest) = (Slot::default(), Default::default(), (Seq(6), LogIndex(7)));
     let target =
         Target { seq: Seq(4), id, family: id, author, time_ms: 5, latest, related: vec![Seq(8)], is_partial: true };

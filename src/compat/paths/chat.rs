@@ -44,7 +44,7 @@ pub mod image {
 }
 
 pub mod marks {
-    pub use crate::chat::mentions::mentioned_names as names;
+    pub use crate::chat::operation::mentions::mentioned_names as names;
     pub use crate::chat::unread::read_markers::ReadMarkers as Marks;
 }
 
@@ -53,7 +53,7 @@ pub mod names {
 }
 
 pub mod read_markers {
-    pub use crate::chat::mentions::mentioned_names;
+    pub use crate::chat::operation::mentions::mentioned_names;
     pub use crate::chat::unread::read_markers::ReadMarkers;
 }
 

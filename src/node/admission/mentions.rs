@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::chat::Room;
 use crate::chat::authorization::{Permission, authorize};
-use crate::chat::mentions::{self, GroupMention, Mentions, ON_CALL};
+use crate::chat::operation::mentions::{self, GroupMention, Mentions, ON_CALL};
 use crate::limits;
 use crate::model::{Operation, Privacy, Response, SequencedOperation};
 use crate::node::context::Context;

@@ -1,7 +1,7 @@
 //! Answers requests for a room's escalation steps, its users on call, and the job monitors.
 
 use super::users_without_destination;
-use crate::chat::mentions::GroupMention;
+use crate::chat::operation::mentions::GroupMention;
 use crate::limits;
 use crate::model::{AlertSettings, CronInfo, ErrorCode, MonitorCursor, MonitorInfo, ON_CALL_NAME, Response};
 use crate::node::context::Context;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::watchers::Watchers;
 use crate::chat::alerts::table::{Alert, AlertId};
-use crate::chat::mentions::ON_CALL;
+use crate::chat::operation::mentions::ON_CALL;
 use crate::limits;
 use crate::model::{
     AlertChunks, ErrorCode, Escalation, NotificationSettings, ON_CALL_NAME, OpenAlert, Paging, Problem, Response,

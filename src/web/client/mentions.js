@@ -1,5 +1,5 @@
 // Finds the mentions in a text, for highlighting, completion and guests, who have no inbox. This module has no DOM
-// dependencies. It follows the rules of src/chat/mentions.rs, and both pass the cases in tests/cases/mentions.json.
+// dependencies. It follows the rules of src/chat/operation/mentions.rs, and both pass the cases in tests/cases/mentions.json.
 
 import { LIMITS } from "../base/definitions.js";
 import { fold_case } from "../base/folding.js";

@@ -1,4 +1,4 @@
-//! Holds the operations whose admission needs [facts from the log](crate::chat::messages::recall), and reads those facts.
+//! Holds the operations whose admission needs [facts from the log](crate::chat::operation::recall), and reads those facts.
 //!
 //! A session's operations must reach the log in sequence, so the later ones wait too. They count against the connection's
 //! limits like all pending operations.
@@ -8,10 +8,9 @@ mod targets;
 use std::collections::{BTreeMap, VecDeque};
 
 use crate::chat::authors::AuthorLog;
-use crate::chat::messages::recall::{Identity, Recall, RecallDetails, RecalledThread, Sought};
 use crate::chat::messages::replies::{named_thread, participants_named};
-use crate::chat::messages::thread_spans::ThreadSpan;
 use crate::chat::messages::versions::with_author_suffix;
+use crate::chat::operation::recall::{Identity, Recall, RecallDetails, RecalledThread, Sought, ThreadSpan};
 use crate::limits;
 use crate::model::{Amendment, ErrorCode, Operation, OperationHeader, SequencedOperation};
 use crate::node::context::Context;

@@ -2,8 +2,8 @@
 
 use crate::chat::authors::{AuthorLog, Authorship};
 use crate::chat::command::{Command, LeaderCommand};
-use crate::chat::messages::recall::{Identity, Target};
 use crate::chat::messages::versions::unnamed_slot;
+use crate::chat::operation::recall::{Identity, Target};
 use crate::limits;
 use crate::model::messages::replacement::Slot;
 use crate::model::{Amendment, Operation, SequencedOperation};

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{Sample, check, deliver, notice};
-use crate::chat::mentions;
+use crate::chat::operation::mentions;
 use crate::protocol::webhooks::WebhookSender;
 use crate::util::rng::Rng;
 

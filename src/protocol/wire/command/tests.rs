@@ -8,7 +8,7 @@ use crate::chat::authors::Authorship;
 use crate::chat::command::{
     Actor, Change, KeyId, LeaderCommand, NewKey, OpenCommand, PasswordHash, SecretHash, ServerCommand, Settings,
 };
-use crate::chat::messages::recall::{Identity, RecallDetails};
+use crate::chat::operation::recall::{Identity, RecallDetails};
 use crate::model::{
     AccountRole, AlertGroup, Amendment, AuthMode, ErrorCode, GroupMember, IdempotencyKey, Name, NotificationLevel,
     Operation, OperationHeader, Report, RoomChange, RoomRole, Scope, SequencedOperation, TokenScope,

@@ -9,8 +9,8 @@ use std::borrow::Cow;
 use serde::{Deserialize, Serialize};
 use unicode_normalization::char::is_combining_mark;
 
-use super::accounts::Accounts;
-use super::admission::fold_user;
+use crate::chat::accounts::Accounts;
+use crate::chat::admission::fold_user;
 use crate::limits;
 use crate::model::ON_CALL_NAME;
 use crate::types::AccountId;
@@ -185,7 +185,11 @@ pub(crate) const ON_CALL: AccountId = AccountId(0);
 
 /// Returns the mentions that admission has resolved. A server that had not applied the current feature level or the
 /// first account resolves none, and then the simpler rule of earlier levels applies.
-pub(super) fn mentions_in<'a>(accounts: &Accounts, text: &str, resolved: Option<&'a Mentions>) -> Cow<'a, Mentions> {
+pub(in crate::chat) fn mentions_in<'a>(
+    accounts: &Accounts,
+    text: &str,
+    resolved: Option<&'a Mentions>,
+) -> Cow<'a, Mentions> {
     if let Some(mentions) = resolved {
         return Cow::Borrowed(mentions);
     }
@@ -225,7 +229,7 @@ mod tests {
 
     #[test]
     fn passes_the_shared_cases() {
-        let shared: Cases = serde_json::from_str(include_str!("../../tests/cases/mentions.json")).unwrap();
+        let shared: Cases = serde_json::from_str(include_str!("../../../tests/cases/mentions.json")).unwrap();
         let is_name = |name: &str| shared.names.iter().any(|known| known == name);
         for (text, expected) in shared.cases {
             assert_eq!(find(&text, is_name).known, expected, "{text}");

@@ -3,7 +3,6 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::thread_spans::ThreadSpan;
 use crate::chat::actor::KeyId;
 use crate::chat::authors::Authorship;
 use crate::model::messages::replacement::Slot;
@@ -116,4 +115,20 @@ impl Target {
     pub fn has_versions(&self) -> bool {
         self.family != self.id || self.latest.0 != self.seq
     }
+}
+
+/// The versions that share a thread. The order of fields is part of the log and checkpoint formats.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct ThreadSpan {
+    pub identity: Slot,
+    /// The entry of the root.
+    pub first: LogIndex,
+    /// The latest version and its entry.
+    pub latest: (Seq, LogIndex),
+    /// Whether one of the versions has fired, or is a resolution.
+    pub is_alert: bool,
+    /// False once the identity has passed to a new message.
+    pub is_open: bool,
+    /// The last trim that the span has survived only because its alert was open.
+    pub renewed: LogIndex,
 }
