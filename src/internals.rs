@@ -143,7 +143,7 @@ pub fn submit_http_post(pool: &mut ProxyPool, now: Tick, requester: ConnId, mess
 
 /// Returns an operation without the check of its room's name.
 pub fn unnamed<'a, 'b>(operation: &'a Operation<'b>) -> &'a Operation<'b> {
-    operation.unnamed()
+    if let Operation::Named { post, .. } = operation { post } else { operation }
 }
 
 /// Submits an HTTP client's ping. The message names the room and the credential.
@@ -188,14 +188,14 @@ pub fn finish_http_upload(pool: &mut ProxyPool, now: Tick, requester: ConnId) {
 }
 
 /// Keeps a reply out of its room's timeline.
-pub fn thread_only(mut reply: Operation<'static>) -> Operation<'static> {
-    reply.place_reply(|place| place.is_thread_only = true);
-    reply
+pub fn thread_only(reply: Operation<'static>) -> Operation<'static> {
+    reply.with_thread_only(true)
 }
 
 /// Returns the first message of a reply's thread, and whether the reply stays out of the timeline.
 pub fn thread_place(reply: &Operation<'_>) -> Option<(Seq, bool)> {
-    reply.reply().map(|(.., place)| (place.root, place.is_thread_only))
+    let place = crate::model::ThreadPlace::of(reply.reply_to()?, reply.wrapped_presentation().map(|it| &**it));
+    Some((place.root, place.is_thread_only))
 }
 
 /// Returns the accounts for which an event has added a personal inbox item, or an unread reply in a thread.

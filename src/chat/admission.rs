@@ -10,7 +10,7 @@ use unicode_normalization::char::is_combining_mark;
 use crate::limits;
 use crate::model::{
     AlertChange, Amendment, ErrorCode, MonitorChange, Name, Notice, Operation, PersonalChange, Ping, PingDetails,
-    PingSignal, Report, RoomChange, bot_label, bot_name,
+    PingSignal, PostExtras, Report, RoomChange, bot_label, bot_name, wrapper,
 };
 use crate::util::text::file_name::safe_file_name;
 
@@ -19,7 +19,38 @@ use crate::util::text::file_name::safe_file_name;
 /// # Errors
 /// The first validation error.
 pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<bool, ErrorCode> {
-    let fold = |name: &mut Name, folded: Name| std::mem::replace(name, folded) != *name;
+    let mut extras = operation.take_extras();
+    let result = check_extras(operation, &mut extras).and_then(|it| Ok(it | check_act(operation, text_bytes_max)?));
+    *operation = std::mem::replace(operation, Operation::Close).wrap(extras);
+    result
+}
+
+/// Like [`check`], for what a sender has added to a post.
+pub(crate) fn check_extras(post: &Operation<'_>, extras: &mut PostExtras) -> Result<bool, ErrorCode> {
+    let PostExtras { room_name, presentation } = extras;
+    if !post.kind().is_post() && (room_name.is_some() || presentation.is_some()) {
+        return Err(ErrorCode::Malformed);
+    }
+    let bytes = presentation.as_ref().map_or(0, |it| it.size_bound());
+    if room_name.is_some() && post.text_bytes() + bytes > limits::NAMED_MESSAGE_BYTES_MAX {
+        return Err(ErrorCode::TextTooLong);
+    }
+    let is_modified =
+        room_name.as_mut().map_or(Ok(false), |name| fold_room(&name.shown).map(|it| set_folded(name, it)))?;
+    let is_too_long = presentation.as_ref().is_some_and(|presentation| {
+        let bytes = if presentation.is_for_ntfy() { bytes } else { 0 };
+        bytes > limits::PRESENTATION_BYTES_MAX || post.text_bytes() + bytes > limits::PRESENTED_MESSAGE_BYTES_MAX
+    });
+    if is_too_long { Err(ErrorCode::TextTooLong) } else { Ok(is_modified) }
+}
+
+/// Replaces a name with its case-folded form, and returns whether that differs.
+fn set_folded(name: &mut Name, folded: Name) -> bool {
+    std::mem::replace(name, folded) != *name
+}
+
+/// Like [`check`], for an operation without wrappers.
+pub(crate) fn check_act(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<bool, ErrorCode> {
     match operation {
         Operation::ReserveFile { .. } | Operation::CancelFile { .. } => Ok(false),
         Operation::PostFile { notice, attachment, .. } => {
@@ -30,23 +61,7 @@ pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<boo
             let name = safe_file_name(&attachment.name);
             Ok(std::mem::replace(&mut attachment.name, name) != attachment.name)
         }
-        Operation::Presented { post, .. } if !post.kind().is_presentable() => Err(ErrorCode::Malformed),
-        Operation::Presented { post, presentation } => {
-            let bytes = if presentation.is_for_ntfy() { presentation.size_bound() } else { 0 };
-            if bytes > limits::PRESENTATION_BYTES_MAX || post.text_bytes() + bytes > limits::PRESENTED_MESSAGE_BYTES_MAX
-            {
-                return Err(ErrorCode::TextTooLong);
-            }
-            check(post, text_bytes_max)
-        }
-        Operation::Named { post, .. } if !post.kind().is_nameable() => Err(ErrorCode::Malformed),
-        Operation::Named { post, .. } if post.text_bytes() > limits::NAMED_MESSAGE_BYTES_MAX => {
-            Err(ErrorCode::TextTooLong)
-        }
-        Operation::Named { name, post } => {
-            let folded = fold_room(&name.shown)?;
-            Ok(fold(name, folded) | check(post, text_bytes_max)?)
-        }
+        wrapper!() => Err(ErrorCode::Malformed),
         Operation::Post { text, .. } => check_text(text, text_bytes_max).map(|()| false),
         Operation::Notify { notice, .. } => check_notice(notice, text_bytes_max).map(|()| false),
         Operation::Report { notice, report, .. } => {
@@ -85,9 +100,9 @@ pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<boo
         },
         Operation::Topic { text, .. } => check_topic(text).map(|()| false),
         Operation::Create { room, .. } | Operation::Join { room } => {
-            fold_room(&room.shown).map(|folded| fold(room, folded))
+            fold_room(&room.shown).map(|folded| set_folded(room, folded))
         }
-        Operation::Rename { name } => fold_user(&name.shown).map(|folded| fold(name, folded)),
+        Operation::Rename { name } => fold_user(&name.shown).map(|folded| set_folded(name, folded)),
         Operation::Leave { .. } | Operation::Close => Ok(false),
         Operation::Gather { name, people: users } => {
             if users.len() >= limits::DIRECT_PARTICIPANTS_MAX {
@@ -95,16 +110,16 @@ pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<boo
             }
             let mut is_changed = false;
             if let Some(name) = name {
-                is_changed |= fold_room(&name.shown).map(|folded| fold(name, folded))?;
+                is_changed |= fold_room(&name.shown).map(|folded| set_folded(name, folded))?;
             }
             for user in users {
-                is_changed |= fold_user(&user.shown).map(|folded| fold(user, folded))?;
+                is_changed |= fold_user(&user.shown).map(|folded| set_folded(user, folded))?;
             }
             Ok(is_changed)
         }
-        Operation::Place { person: user, .. } => fold_author(&user.shown).map(|folded| fold(user, folded)),
+        Operation::Place { person: user, .. } => fold_author(&user.shown).map(|folded| set_folded(user, folded)),
         Operation::Change { change: RoomChange::Name(name), .. } => {
-            fold_room(&name.shown).map(|folded| fold(name, folded))
+            fold_room(&name.shown).map(|folded| set_folded(name, folded))
         }
         Operation::Change { change: RoomChange::Archived(_) | RoomChange::Deleted, .. } => Ok(false),
         Operation::Amend { amendment, .. } => match amendment {

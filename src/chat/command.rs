@@ -19,6 +19,7 @@ use super::files::{LeaderFileCommand, ServerFileCommand};
 use super::homes::{LeaderHomeCommand, RoomAction, ServerHomeCommand};
 use super::operation::mentions::Mentions;
 use super::operation::recall::{Identity, Recall};
+use super::operation::{OperationDraft, OperationView};
 use super::ownership::OwnershipChange;
 use crate::config::{Setting, SettingSet};
 use crate::model::messages::presentation::{EventDetails, Presentation};
@@ -385,9 +386,35 @@ impl<'a> Command<'a> {
         }
     }
 
+    /// Returns the operation without its wrappers, if the command is one.
+    #[inline]
+    pub(crate) fn view(&self) -> Option<OperationView<'_>> {
+        let view = OperationView::of(self.operation()?);
+        Some(match self {
+            Command::Mentioning(it) => OperationView { mentions: Some(&it.1), ..view },
+            Command::Recalled(it) => OperationView { mentions: it.1.as_ref(), recall: Some(&it.2), ..view },
+            _ => view,
+        })
+    }
+
+    /// Wraps an operation with the facts that its admission has found.
+    pub(crate) fn admitted(draft: OperationDraft<'a>, mentions: Option<Mentions>, recall: Option<Recall>) -> Self {
+        let operation = SequencedOperation { head: draft.head, user: draft.user, act: draft.act.wrap(draft.extras) };
+        match (mentions, recall) {
+            (mentions, Some(recall)) => Command::Recalled((operation, mentions, recall).into()),
+            (Some(mentions), None) => Command::Mentioning((operation, mentions).into()),
+            (None, None) => Command::Act(operation),
+        }
+    }
+
+    /// Returns the operation alone, without its wrappers and facts.
+    pub(crate) fn act(&self) -> Option<&Operation<'_>> {
+        self.view().map(|operation| operation.act)
+    }
+
     /// Returns what only ntfy clients show of the message that the command posts.
     pub(crate) fn presentation(&self) -> Option<&Arc<Presentation>> {
-        self.operation()?.act.presentation()
+        self.view()?.presentation
     }
 
     /// Returns the command without the identity that a `Quote` adds.
@@ -408,24 +435,21 @@ impl<'a> Command<'a> {
     /// Returns the recorded identity of the message that the command replaces, amends or quotes.
     pub(crate) fn identity(&self) -> Option<Identity> {
         match self {
-            Command::Recalled(recalled) => recalled.2.identity(),
             Command::Leader(LeaderCommand::Quote(quote)) => Some(quote.1),
-            _ => None,
+            _ => self.view()?.recall?.identity(),
         }
     }
 
     /// Returns what clients receive with the command's event.
     pub(crate) fn event_details(&self) -> EventDetails<'_> {
-        let is_folded = |operation: &SequencedOperation<'_>| match &operation.act {
-            Operation::Amend { amendment, .. } => *amendment == Amendment::Deleted,
-            _ => true,
-        };
-        let identity = self.identity().filter(|_| self.operation().is_some_and(is_folded)).map(|it| it.slot);
-        let resolves = matches!(self, Command::Recalled(recalled) if recalled.2.resolves());
-        let is_setting = self
-            .operation()
-            .is_some_and(|it| matches!(it.act, Operation::SetEscalation { .. } | Operation::ConfigureAlerts { .. }));
-        EventDetails { presentation: self.presentation().map(|it| &**it), identity, resolves, is_setting }
+        let Some(OperationView { act, presentation, recall, .. }) = self.view() else { return EventDetails::default() };
+        let is_folded = !matches!(act, Operation::Amend { amendment, .. } if *amendment != Amendment::Deleted);
+        EventDetails {
+            presentation: presentation.map(|it| &**it),
+            identity: recall.and_then(Recall::identity).filter(|_| is_folded).map(|it| it.slot),
+            resolves: recall.is_some_and(Recall::resolves),
+            is_setting: matches!(act, Operation::SetEscalation { .. } | Operation::ConfigureAlerts { .. }),
+        }
     }
 
     /// Returns the room, the author and the notice that the command posts, if any.
@@ -433,33 +457,16 @@ impl<'a> Command<'a> {
         if let Command::Leader(LeaderCommand::Notice(posted)) = self {
             return Some((posted.room, &posted.user, posted.notice()));
         }
-        let operation = self.operation()?;
-        operation.act.notice().map(|(room, notice)| (room, &*operation.user, notice.by_ref()))
+        let operation = self.view()?;
+        operation.act.notice().map(|(room, notice)| (room, operation.user, notice.by_ref()))
     }
 
     /// Returns the operation header (session and sequence number), if the command belongs to a session.
     #[must_use]
     pub fn head(&self) -> Option<&OperationHeader> {
         match self {
-            Command::Act(SequencedOperation { head, .. }) | Command::Server(ServerCommand::Skip { head, .. }) => {
-                Some(head)
-            }
-            Command::Mentioning(mentioning) => Some(&mentioning.0.head),
-            Command::Recalled(recalled) => Some(&recalled.0.head),
-            Command::Open(_)
-            | Command::Server(
-                ServerCommand::Touch { .. }
-                | ServerCommand::Seen { .. }
-                | ServerCommand::SeenInTimeline { .. }
-                | ServerCommand::BackedUp { .. }
-                | ServerCommand::BackupResult(_)
-                | ServerCommand::TokenRejected(_)
-                | ServerCommand::Files(_)
-                | ServerCommand::Delivery(_)
-                | ServerCommand::Homes(_),
-            )
-            | Command::Leader(_)
-            | Command::Account(_) => None,
+            Command::Server(ServerCommand::Skip { head, .. }) => Some(head),
+            _ => self.operation().map(|operation| &operation.head),
         }
     }
 

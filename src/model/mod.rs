@@ -110,6 +110,7 @@ pub(crate) use notifications::notification::{
     Subject, VapidKey,
 };
 pub(crate) use notifications::unread::{InboxFilter, UnreadPage, UnreadQuery, UnreadRoom, UnreadThread};
+pub(crate) use operation::wrappers::{PostExtras, wrapper};
 pub use operation::{IdempotencyKey, Operation, OperationHeader, SequencedOperation};
 pub(crate) use operation::{OperationKind, RoomUse, Weight};
 pub(crate) use reply::with_reply_tag;

@@ -4,7 +4,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use super::messages::presentation::Presentation;
-use super::{AlertChange, IdempotencyKey, KeySecret, Name, Notice, Operation, Ping, Report};
+use super::{AlertChange, IdempotencyKey, KeySecret, Name, Notice, Operation, Ping, PostExtras, Report};
 use crate::types::{Blob, Origin, RoomId};
 
 /// A message from a client that has no outbox. Its room is created if it does not exist.
@@ -93,10 +93,7 @@ impl Submission {
 
     /// Adds the presentation to the operation that posts this message.
     pub(crate) fn present(&self, post: Operation<'static>) -> Operation<'static> {
-        match self.presentation.clone() {
-            Some(presentation) => Operation::Presented { post: post.into(), presentation },
-            None => post,
-        }
+        post.wrap(PostExtras { presentation: self.presentation.clone(), room_name: None })
     }
 }
 

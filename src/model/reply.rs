@@ -6,9 +6,7 @@
 //! Threads are flat: a reply to a reply belongs to the thread of the first message. See [`ThreadPlace`].
 
 use std::borrow::Cow;
-use std::sync::Arc;
 
-use super::messages::presentation::{Presentation, ThreadPlace};
 use super::{Amendment, EventKind, Notice, Operation, RoomEvent};
 use crate::types::{RoomId, Seq};
 
@@ -81,29 +79,16 @@ impl<'a> Operation<'a> {
         Operation::posting(room, Notice { text, ..Notice::default() }.replying_to(parent), None)
     }
 
-    /// Returns the room, the answered message and the place of a reply.
-    pub(crate) fn reply(&self) -> Option<(RoomId, Seq, ThreadPlace)> {
-        let (room, notice) = self.notice()?;
-        let presentation = self.presentation().map(|it| &**it);
-        notice.reply_to().map(|parent| (room, parent, ThreadPlace::of(parent, presentation)))
+    /// Returns the message that this operation answers.
+    pub(crate) fn reply_to(&self) -> Option<Seq> {
+        self.notice()?.1.reply_to()
     }
 
-    /// Changes the place of a reply. Returns whether that has modified the operation.
-    pub(crate) fn place_reply(&mut self, change: impl FnOnce(&mut ThreadPlace)) -> bool {
-        let Some((_, _, before)) = self.reply() else { return false };
-        let mut place = before;
-        change(&mut place);
-        if place == before {
-            return false;
-        }
-        let post = self.unnamed_mut();
-        if let Operation::Presented { presentation, .. } = post {
-            Arc::make_mut(presentation).thread = Some(place);
-        } else {
-            let presentation = Presentation { thread: Some(place), ..Presentation::default() }.into();
-            *post = Operation::Presented { post: std::mem::replace(post, Operation::Close).into(), presentation };
-        }
-        true
+    /// Keeps a reply out of its room's timeline, or shows it there.
+    pub(crate) fn with_thread_only(mut self, is_thread_only: bool) -> Operation<'a> {
+        let mut extras = self.take_extras();
+        extras.place_reply(&self, |place| place.is_thread_only = is_thread_only);
+        self.wrap(extras)
     }
 }
 

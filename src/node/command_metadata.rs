@@ -3,7 +3,7 @@
 use crate::chat::command::{Change, Command, ServerCommand};
 use crate::chat::{ServerHomeCommand, State};
 use crate::limits;
-use crate::model::{Operation, SequencedOperation};
+use crate::model::Operation;
 use crate::types::{ClientSeq, Lamport, SessionId};
 
 /// The metadata needed to stamp a command, or several that must stay together in one entry.
@@ -26,27 +26,18 @@ pub(super) struct CommandMetadata {
 impl CommandMetadata {
     pub fn of(command: &Command<'_>) -> CommandMetadata {
         let head = command.head();
-        let creates_room = matches!(
-            command,
-            Command::Act(SequencedOperation { act: Operation::Create { .. } | Operation::Gather { .. }, .. })
-        );
+        let act = command.act();
+        let creates_room = matches!(act, Some(Operation::Create { .. } | Operation::Gather { .. }));
+        // These can be expensive, and apply can only pause between entries.
+        let is_expensive = act
+            .is_some_and(|it| matches!(it, Operation::Place { .. } | Operation::Change { .. }) || it.sets_escalation());
         // A new room, session or transaction takes its id from the entry's index, so its command needs its own entry.
         let (seen, is_batchable) = match command {
             Command::Open(open) => (open.lamport, false),
             Command::Account(_) | Command::Server(ServerCommand::Homes(ServerHomeCommand::Prepare(_))) => {
                 (Lamport(0), false)
             }
-            // These can be expensive, and apply can only pause between entries.
-            Command::Act(operation)
-                if matches!(operation.act, Operation::Place { .. } | Operation::Change { .. })
-                    || operation.act.sets_escalation() =>
-            {
-                (operation.head.lamport, false)
-            }
-            Command::Act(operation) => (operation.head.lamport, !creates_room),
-            Command::Server(_) | Command::Leader(_) | Command::Mentioning(_) | Command::Recalled(_) => {
-                (head.map_or(Lamport(0), |head| head.lamport), true)
-            }
+            _ => (head.map_or(Lamport(0), |head| head.lamport), !creates_room && !is_expensive),
         };
         CommandMetadata {
             number: head.map(|head| (head.session, head.seq)),
@@ -54,7 +45,7 @@ impl CommandMetadata {
             is_batchable,
             creates_room,
             resets_time: matches!(command, Command::Account(it) if matches!(it.change, Change::ResetTime { .. })),
-            is_deferrable: matches!(command, Command::Act(SequencedOperation { act: Operation::Ping { ping, .. }, .. }) if !ping.is_failure()),
+            is_deferrable: matches!(act, Some(Operation::Ping { ping, .. }) if !ping.is_failure()),
             count: 1,
         }
     }

@@ -54,10 +54,11 @@ pub(crate) use output::CredentialKind;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+use crate::chat::operation::OperationDraft;
 use crate::consensus::message::{ClusterMessage, Datagram, Record};
 use crate::consensus::{Cluster, ClusterOutput, JoinPlan, ReplicaIdentity, ReplicaRole};
 use crate::limits;
-use crate::model::{Ack, AuthMode, ErrorCode, Membership, Operation, Response, SequencedOperation, StopAt};
+use crate::model::{Ack, AuthMode, ErrorCode, Membership, Response, SequencedOperation, StopAt};
 use crate::protocol::wire::peer::{OBSOLETE_SINCE, PeerMessage};
 use crate::storage::log::{EventRef, LinkResult, ReadRequest, ReadResponse};
 use crate::types::{ConnId, GroupId, LogIndex, Now, ServerId, Tick};
@@ -267,7 +268,8 @@ impl Node {
     pub fn submit_operation(&mut self, now: Now, conn: ConnId, operation: SequencedOperation<'_>, bytes: &[u8]) {
         self.clocks.set_time(&mut self.view, now);
         self.dirty = true;
-        if !matches!(operation.act, Operation::Post { .. }) {
+        let operation = OperationDraft::of(operation);
+        if !operation.view().is_plain_post() || operation.extras.room_name.is_some() {
             self.housekeeping.request();
         }
         self.handle_operation(conn, operation, bytes);

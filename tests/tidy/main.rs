@@ -6,6 +6,7 @@ mod chat;
 mod imports;
 mod source;
 mod surface;
+mod wrappers;
 
 use std::collections::BTreeSet;
 use std::fs;

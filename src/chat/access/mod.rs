@@ -2,37 +2,18 @@
 
 mod operations;
 
-use crate::chat::accounts::{Accounts, Principal, holder_of};
+use crate::chat::accounts::{Accounts, Principal};
 use crate::chat::actor::KeyId;
 use crate::chat::authorization::{Permission, RoomRef, authorize};
 use crate::chat::authors::Authorship;
 use crate::chat::env::{Env, Owner};
+use crate::chat::operation::Author;
 use crate::chat::rooms::room::room_outcome;
 use crate::chat::rooms::{Room, Rooms};
 use crate::chat::sessions::{Session, Sessions};
 use crate::config::Setting;
 use crate::model::{ErrorCode, Name, Outcome, Privacy, TokenScope, is_bot};
 use crate::types::{AccountId, FeatureLevel, Position, RoomId, SessionId};
-
-/// The identity behind a session, independent of the user name that the session uses.
-#[derive(Clone, Copy)]
-pub(super) struct Author {
-    /// The account's pseudo key id (see `holder_of`), the bot's, or the guest's key id.
-    pub id: KeyId,
-    pub owner: Owner,
-}
-
-impl Author {
-    pub fn of(accounts: &Accounts, principal: Principal<'_>, session: &Session) -> Author {
-        let owner = principal.owner(&session.key, session.origin);
-        let id = match principal {
-            Principal::Account(account, _) => holder_of(account.id),
-            Principal::Bot(account, _) => accounts.bot_author(account.id, &session.name),
-            _ => session.key,
-        };
-        Author { id, owner }
-    }
-}
 
 /// Read access to the parts that all later ones depend on.
 #[derive(Clone, Copy)]

@@ -4,8 +4,9 @@ use super::Access;
 use crate::chat::accounts::Principal;
 use crate::chat::actor::KeyId;
 use crate::chat::authorization::{Permission, RoomRef, authorize};
+use crate::chat::operation::OperationView;
 use crate::chat::sessions::Session;
-use crate::model::{Amendment, AuthMode, ErrorCode, Name, Operation, RoomChange, SequencedOperation};
+use crate::model::{Amendment, AuthMode, ErrorCode, Name, Operation, RoomChange, wrapper};
 use crate::types::RoomId;
 use crate::util::marks::mark;
 
@@ -15,16 +16,14 @@ impl<'a> Access<'a> {
     pub(in crate::chat) fn check_operation(
         self,
         (session, principal): (&Session, Principal<'_>),
-        SequencedOperation { user, act: operation, .. }: &SequencedOperation<'_>,
+        view: &OperationView<'_>,
     ) -> Result<(), ErrorCode> {
+        let operation = view.act;
         if !session.named && operation.needs_name() {
             Err(ErrorCode::NameTaken)
-        } else if **user != *session.name.shown {
+        } else if *view.user != *session.name.shown {
             Err(ErrorCode::WrongName)
-        } else if self.env.auth == AuthMode::Open
-            && self.has_only_open_rooms()
-            && !matches!(operation, Operation::Named { .. })
-        {
+        } else if self.env.auth == AuthMode::Open && self.has_only_open_rooms() && view.room_name.is_none() {
             // Fast path for clusters without accounts.
             Ok(())
         } else {
@@ -50,7 +49,7 @@ impl<'a> Access<'a> {
                 {
                     Err(ErrorCode::WrongName)
                 }
-                _ => self.authorize_operation((&session.key, principal), operation),
+                _ => self.authorize_operation((&session.key, principal), view),
             }
         }
     }
@@ -59,8 +58,14 @@ impl<'a> Access<'a> {
     fn authorize_operation(
         self,
         (key, principal): (&KeyId, Principal<'_>),
-        operation: &'a Operation<'_>,
+        &OperationView { act: operation, room_name, .. }: &OperationView<'a>,
     ) -> Result<(), ErrorCode> {
+        // The name comes first, so that any other rejection is about the room that the sender means.
+        if let Some(name) = room_name {
+            let is_meant = self.room_for_sender(key, &name.folded) == Ok(operation.room_id());
+            mark("posts with a stale room name", !is_meant);
+            is_meant.then_some(()).ok_or(ErrorCode::NoSuchRoom)?;
+        }
         let (auth, rooms, is_bot) = (self.env.auth, self.rooms, matches!(principal, Principal::Bot(..)));
         let room_ref = |id: RoomId| rooms.get(id).map(RoomRef::from).ok_or(ErrorCode::NoSuchRoom);
         let own = match principal {
@@ -78,17 +83,7 @@ impl<'a> Access<'a> {
             | Operation::Ping { room, .. }
             | Operation::ReserveFile { room, .. }
             | Operation::PostFile { room, .. } => Permission::Post(room_ref(*room)?),
-            Operation::Presented { post, .. } => return self.authorize_operation((key, principal), post),
-            // The name comes first, so that any other rejection is about the room that the sender means.
-            Operation::Named { name, post } => {
-                let is_meant = self.room_for_sender(key, &name.folded) == Ok(post.room_id());
-                mark("posts with a stale room name", !is_meant);
-                return if is_meant {
-                    self.authorize_operation((key, principal), post)
-                } else {
-                    Err(ErrorCode::NoSuchRoom)
-                };
-            }
+            wrapper!() => return Err(ErrorCode::Malformed),
             Operation::CancelFile { .. } | Operation::Close => return Ok(()),
             // A bot only finds the room, with `room_for_bot`.
             Operation::Create { or_find: true, .. } if is_bot => Permission::OpenSession,
@@ -163,8 +158,9 @@ impl<'a> Access<'a> {
     }
 
     /// The duration of a read would reveal something about a room that the sender cannot see.
-    pub(crate) fn may_recall(self, SequencedOperation { head, act, .. }: &SequencedOperation<'_>) -> bool {
-        let credential = self.sessions.get(head.session).map(|it| &it.key).zip(self.principal_of(head.session).ok());
-        credential.is_some_and(|credential| self.authorize_operation(credential, act).is_ok())
+    pub(crate) fn may_recall(self, operation: &OperationView<'_>) -> bool {
+        let id = operation.head.session;
+        let credential = self.sessions.get(id).map(|it| &it.key).zip(self.principal_of(id).ok());
+        credential.is_some_and(|credential| self.authorize_operation(credential, operation).is_ok())
     }
 }

@@ -7,10 +7,11 @@ use super::senders::PingSender;
 use crate::chat::access::Access;
 use crate::chat::env::{Env, Owner};
 use crate::chat::messages::Messages;
+use crate::chat::operation::OperationContext;
 use crate::limits;
 use crate::model::messages::replacement::Slot;
 use crate::model::{CronSchedule, ErrorCode, MonitorChange, MonitorState, Name, NextRun, Outcome, Ping, format_period};
-use crate::types::{FeatureLevel, Lamport, RoomId, SessionId};
+use crate::types::{FeatureLevel, Lamport, RoomId};
 
 /// The author of the monitors' alerts. No user or bot can have this name, so no one can replace their messages.
 const MONITOR_USER: &str = "job monitor";
@@ -49,16 +50,16 @@ impl Alerts {
         &mut self,
         access: Access<'_>,
         messages: &Messages,
-        (session, owner): (SessionId, Owner),
+        cx: &OperationContext<'_>,
         room: RoomId,
         ping: &Ping,
     ) -> Result<Outcome, ErrorCode> {
         if ping.level() > access.env.level.max(FeatureLevel::ALERTING) {
             return Err(ErrorCode::NotYet);
         }
-        let sender = access.env.has_ownership().then(|| PingSender::of(access, session)).transpose()?;
+        let sender = access.env.has_ownership().then(|| PingSender::of(access, cx.session)).transpose()?;
         let is_new = !self.monitors.exists(&(room, ping.monitor.folded.clone()));
-        let id = self.find_monitor(access, owner, (room, &ping.monitor), ping.period_ms())?;
+        let id = self.find_monitor(access, cx.author.owner, (room, &ping.monitor), ping.period_ms())?;
         if self.monitors.get(&id).zip(sender.as_ref()).is_some_and(|(monitor, it)| !monitor.senders().allows(it)) {
             return Err(ErrorCode::NotSender);
         }

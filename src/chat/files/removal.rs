@@ -2,11 +2,11 @@
 
 use super::table::Files;
 use super::{FileRecord, Post, Reservation};
-use crate::chat::access::Author;
 use crate::chat::actor::KeyId;
 use crate::chat::env::Env;
 use crate::chat::messages::Messages;
 use crate::chat::messages::dedup::PostedMessage;
+use crate::chat::operation::Author;
 use crate::limits::FILES_PER_COMMAND_MAX;
 use crate::model::messages::replacement::Slot;
 use crate::types::{FileId, RoomId, Seq, SessionId};

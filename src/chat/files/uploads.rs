@@ -3,10 +3,11 @@
 use super::quotas::ExceededLimit;
 use super::table::Files;
 use super::{FileRecord, FileStage, LeaderFileCommand, Post, Reservation, ServerFileCommand};
-use crate::chat::access::{Access, Author};
+use crate::chat::access::Access;
 use crate::chat::actor::KeyId;
 use crate::chat::env::Env;
 use crate::chat::messages::Messages;
+use crate::chat::operation::OperationContext;
 use crate::chat::sessions::Sessions;
 use crate::config::Setting;
 use crate::limits::FILES_PER_COMMAND_MAX;
@@ -19,7 +20,7 @@ impl Files {
         &mut self,
         access: Access<'_>,
         messages: &Messages,
-        (id, author): (SessionId, Author),
+        &OperationContext { session: id, author, .. }: &OperationContext<'_>,
         room: RoomId,
         size: Option<u64>,
         dedup: Option<IdempotencyKey>,

@@ -7,11 +7,12 @@ use crate::chat::applied::EventLocation;
 use crate::chat::authorization::{Permission, authorize};
 use crate::chat::authors::Authorship;
 use crate::chat::env::{Env, Owner, has_share};
+use crate::chat::operation::OperationView;
 use crate::chat::operation::recall::Target;
 use crate::chat::rooms::{Room, Rooms};
 use crate::limits;
 use crate::model::messages::replacement::Slot;
-use crate::model::{Amendment, ErrorCode, Operation, SequencedOperation};
+use crate::model::{Amendment, ErrorCode, Operation};
 use crate::types::{AccountId, Position, RoomId, Seq, SessionId};
 
 /// What a deletion has hidden.
@@ -123,10 +124,10 @@ impl Messages {
     pub(crate) fn expired_target(
         &self,
         access: Access<'_>,
-        operation: &SequencedOperation<'_>,
+        operation: &OperationView<'_>,
         quotes: &[Seq],
     ) -> Option<Target> {
-        let Operation::Amend { room, seq, amendment: Amendment::Deleted } = operation.act else { return None };
+        let Operation::Amend { room, seq, amendment: Amendment::Deleted } = *operation.act else { return None };
         let account = access.authorship(operation.head.session).account?;
         let family = self.versions.get((room, seq)).map_or(Slot::default(), |version| version.key);
         Some(Target {

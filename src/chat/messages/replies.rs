@@ -4,8 +4,9 @@ use super::Messages;
 use super::threads::{ThreadRole, add_participant};
 use crate::chat::access::Access;
 use crate::chat::admission::fold_user;
-use crate::chat::env::{Env, Owner};
-use crate::chat::operation::recall::RecalledThread;
+use crate::chat::env::Env;
+use crate::chat::operation::OperationContext;
+use crate::chat::operation::OperationView;
 use crate::limits;
 use crate::model::{ErrorCode, Operation, PersonalChange, ThreadPlace};
 use crate::types::{AccountId, FeatureLevel, LogIndex, RoomId, Seq, SessionId};
@@ -63,12 +64,12 @@ impl Messages {
     pub(in crate::chat) fn thread_reply(
         &self,
         access: Access<'_>,
-        operation: &Operation<'_>,
-        recalled: Option<&RecalledThread>,
+        operation: &OperationView<'_>,
     ) -> Result<Option<ThreadReply>, ()> {
         let Some((room, parent, place)) = operation.reply().filter(|_| answered(access, operation).is_some()) else {
             return Ok(None);
         };
+        let recalled = operation.recall.and_then(|recall| recall.thread.as_ref());
         let participants = match recalled.filter(|it| it.root == place.root && it.root <= parent) {
             Some(recalled) => {
                 let is_current = recalled.read_at >= self.threads.evicted;
@@ -84,11 +85,11 @@ impl Messages {
     pub(in crate::chat) fn add_reply(
         &mut self,
         access: Access<'_>,
-        (session, owner): (SessionId, Owner),
+        cx: &OperationContext<'_>,
         (room, seq): (RoomId, Seq),
         ThreadReply { parent, place, mut participants }: ThreadReply,
     ) -> Vec<AccountId> {
-        let (root, writer) = (place.root, access.writer(session));
+        let (root, writer) = (place.root, access.writer(cx.session));
         if let Some(writer) = writer {
             add_participant(&mut participants, writer);
             self.threads.choices.remove(&(room, root, false, writer));
@@ -97,10 +98,10 @@ impl Messages {
         followers.retain(|account| Some(*account) != writer);
         for member in [parent, seq].into_iter().filter(|member| *member != root) {
             if self.threads.participants(room, member).is_none() {
-                self.threads.insert((room, member), access.env.entry(owner, ThreadRole::Member(root)));
+                self.threads.insert((room, member), access.env.entry(cx.author.owner, ThreadRole::Member(root)));
             }
         }
-        self.threads.insert((room, root), access.env.entry(owner, ThreadRole::Root(participants)));
+        self.threads.insert((room, root), access.env.entry(cx.author.owner, ThreadRole::Root(participants)));
         if place.is_thread_only {
             self.threads.thread_only.add(room, seq);
         }
@@ -124,14 +125,14 @@ impl Messages {
 }
 
 /// Returns the room and the answered message if an operation posts a reply to a message that exists.
-fn answered(access: Access<'_>, operation: &Operation<'_>) -> Option<(RoomId, Seq)> {
+fn answered(access: Access<'_>, operation: &OperationView<'_>) -> Option<(RoomId, Seq)> {
     let (room, parent, _) = operation.reply().filter(|_| access.env.level >= FeatureLevel::THREADS)?;
     (parent <= access.rooms.get(room)?.seq).then_some((room, parent))
 }
 
 /// Returns the message whose thread admission must find: one that is answered or, from feature level 9 on, followed.
-pub(crate) fn named_thread(access: Access<'_>, operation: &Operation<'_>) -> Option<(RoomId, Seq)> {
-    let Operation::Personal { change } = operation else { return answered(access, operation) };
+pub(crate) fn named_thread(access: Access<'_>, operation: &OperationView<'_>) -> Option<(RoomId, Seq)> {
+    let Operation::Personal { change } = operation.act else { return answered(access, operation) };
     let PersonalChange::Follow { room, thread, .. } = **change else { return None };
     (access.env.records_identities() && access.rooms.check_message(room, thread).is_ok()).then_some((room, thread))
 }

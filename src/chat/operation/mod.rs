@@ -1,4 +1,114 @@
-//! The facts that admission adds to an operation.
+//! An operation as apply and admission see it: without wrappers, and with every fact that was added to it.
+//!
+//! The log nests a post as `Recalled(Named(Presented(Post)))`, and code that matched on that form could miss it. Admission
+//! changes an [`OperationDraft`], all other code reads an [`OperationView`], and apply passes that on in an [`OperationContext`].
 
 pub(crate) mod mentions;
 pub(crate) mod recall;
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use super::accounts::{Accounts, Principal, holder_of};
+use super::actor::KeyId;
+use super::applied::EventLocations;
+use super::env::{Owner, Stamp};
+use super::sessions::Session;
+use crate::model::messages::presentation::Presentation;
+use crate::model::{Name, Operation, OperationHeader, PostExtras, SequencedOperation, ThreadPlace};
+use crate::types::{FeatureLevel, RoomId, Seq, SessionId};
+use mentions::Mentions;
+use recall::Recall;
+
+#[derive(Clone, Copy)]
+pub(crate) struct OperationView<'a> {
+    pub head: &'a OperationHeader,
+    pub user: &'a str,
+    pub act: &'a Operation<'a>,
+    /// The name that must refer to the room of a post when that is applied.
+    pub room_name: Option<&'a Name>,
+    pub presentation: Option<&'a Arc<Presentation>>,
+    pub mentions: Option<&'a Mentions>,
+    pub recall: Option<&'a Recall>,
+}
+
+impl<'a> OperationView<'a> {
+    #[inline]
+    pub fn of(SequencedOperation { head, user, act }: &'a SequencedOperation<'a>) -> OperationView<'a> {
+        let room_name = act.wrapped_name();
+        let presentation = act.wrapped_presentation();
+        OperationView { head, user, act: act.unwrapped(), room_name, presentation, mentions: None, recall: None }
+    }
+
+    /// Returns the feature level that the cluster needs in order to apply the operation with its facts.
+    pub fn level(&self) -> FeatureLevel {
+        let facts = [
+            (self.mentions.is_some(), FeatureLevel::NOTIFICATIONS),
+            (self.presentation.is_some() || self.recall.is_some(), FeatureLevel::AGING),
+            (self.room_name.is_some(), FeatureLevel::NAMED_POSTS),
+            (self.recall.is_some_and(|recall| recall.details.is_some()), FeatureLevel::IDENTITIES),
+        ];
+        facts.into_iter().filter_map(|(is_set, level)| is_set.then_some(level)).fold(self.act.level(), Ord::max)
+    }
+
+    /// Returns whether this posts a text, and nothing about that needs the attention of a feature.
+    pub fn is_plain_post(&self) -> bool {
+        let has_facts = self.presentation.is_some() || self.mentions.is_some() || self.recall.is_some();
+        matches!(self.act, Operation::Post { .. }) && !has_facts
+    }
+
+    /// Returns the room, the answered message and the place of a reply.
+    pub fn reply(&self) -> Option<(RoomId, Seq, ThreadPlace)> {
+        let (room, parent) = self.act.room_id().zip(self.act.reply_to())?;
+        Some((room, parent, ThreadPlace::of(parent, self.presentation.map(|it| &**it))))
+    }
+}
+
+/// An operation during its admission. `Command::admitted` wraps it again.
+pub(crate) struct OperationDraft<'a> {
+    pub head: OperationHeader,
+    pub user: Cow<'a, str>,
+    pub act: Operation<'a>,
+    pub extras: PostExtras,
+}
+
+impl<'a> OperationDraft<'a> {
+    pub fn of(SequencedOperation { head, user, mut act }: SequencedOperation<'a>) -> OperationDraft<'a> {
+        OperationDraft { head, user, extras: act.take_extras(), act }
+    }
+
+    pub fn view(&self) -> OperationView<'_> {
+        let OperationDraft { head, user, act, extras: PostExtras { room_name, presentation } } = self;
+        let room_name = room_name.as_ref();
+        OperationView { head, user, act, room_name, presentation: presentation.as_ref(), mentions: None, recall: None }
+    }
+}
+
+/// What the parts of the state need in order to apply an operation that has passed its checks.
+pub(super) struct OperationContext<'a> {
+    pub operation: OperationView<'a>,
+    pub session: SessionId,
+    pub author: Author,
+    pub stamp: &'a Stamp,
+    pub events: &'a mut EventLocations,
+}
+
+/// The identity behind a session, independent of the user name that the session uses.
+#[derive(Clone, Copy)]
+pub(super) struct Author {
+    /// The account's pseudo key id (see `holder_of`), the bot's, or the guest's key id.
+    pub id: KeyId,
+    pub owner: Owner,
+}
+
+impl Author {
+    pub fn of(accounts: &Accounts, principal: Principal<'_>, session: &Session) -> Author {
+        let owner = principal.owner(&session.key, session.origin);
+        let id = match principal {
+            Principal::Account(account, _) => holder_of(account.id),
+            Principal::Bot(account, _) => accounts.bot_author(account.id, &session.name),
+            _ => session.key,
+        };
+        Author { id, owner }
+    }
+}

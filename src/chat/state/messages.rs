@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 
 use super::State;
-use crate::chat::access::Author;
 use crate::chat::alerts::cluster_notice::{ClusterNotice, NoticeCause};
 use crate::chat::alerts::reports::GroupUpdate;
 use crate::chat::alerts::tracking::Urgency;
@@ -13,7 +12,9 @@ use crate::chat::env::{Owner, Stamp};
 use crate::chat::messages::dedup::PostedMessage;
 use crate::chat::messages::reminders::Reminder;
 use crate::chat::messages::thread_spans::AlertStep;
-use crate::chat::operation::mentions::{Mentions, mentions_in};
+use crate::chat::operation::Author;
+use crate::chat::operation::OperationContext;
+use crate::chat::operation::mentions::mentions_in;
 use crate::chat::operation::recall::{Recall, Target};
 use crate::chat::rooms::own_rooms::HEALTH_ROOM;
 use crate::chat::unread::following::thread_of_taken;
@@ -26,12 +27,11 @@ impl State {
     /// Appends a message to a room, or finds the one that was posted with the same idempotency key.
     pub(super) fn post(
         &mut self,
-        (id, author): (SessionId, Author),
-        stamp: &Stamp,
-        (room, dedup): (RoomId, Option<IdempotencyKey>),
-        (operation, mentions, recall): (&Operation<'_>, Option<&Mentions>, Option<&Recall>),
-        events: &mut EventLocations,
+        cx: &mut OperationContext<'_>,
+        room: RoomId,
+        dedup: Option<IdempotencyKey>,
     ) -> Result<Outcome, ErrorCode> {
+        let OperationContext { operation, session: id, author, stamp, .. } = *cx;
         let session = self.sessions.get(id).ok_or(ErrorCode::NoSuchSession)?;
         let key = dedup.map(|dedup| (session.key, dedup));
         if let Some(key) = &key
@@ -40,7 +40,7 @@ impl State {
             return Ok(posted.outcome());
         }
         let quoted;
-        let (notice, report) = match operation {
+        let (notice, report) = match operation.act {
             Operation::PostFile { notice, attachment, .. } => {
                 quoted = quoted_notice(notice, attachment);
                 (Some(&quoted), None)
@@ -79,7 +79,8 @@ impl State {
             }
         }
 
-        let location @ (room, position, seq) = self.rooms.append_message(room, events).ok_or(ErrorCode::NoSuchRoom)?;
+        let location @ (room, position, seq) =
+            self.rooms.append_message(room, cx.events).ok_or(ErrorCode::NoSuchRoom)?;
         let posted = PostedMessage { room, seq, position, lamport: stamp.lamport, time_ms: stamp.time_ms };
         self.messages.record_post(&self.env, (&session.name, author), key, &posted);
         let priority = notice.map_or(0, |notice| notice.priority);
@@ -88,13 +89,13 @@ impl State {
             self.confirm_room(account, room);
         }
         let urgency = notice.map_or(Urgency::Ordinary, |(notice, user)| {
-            self.track_notice(&user, (Some(id), author), &posted, (notice, recall), update)
+            self.track_notice(&user, (Some(id), author), &posted, (notice, operation.recall), update)
         });
         if !self.accounts.is_unused() {
             if self.env.level >= FeatureLevel::AGING {
                 self.rooms.note_post(&self.env, room);
             }
-            self.unread.add_post(access!(self), &self.alerts, (id, author), location, (operation, mentions), &urgency);
+            self.unread.add_post(access!(self), &self.alerts, cx, location, &urgency);
             if urgency == Urgency::Alert {
                 self.page(Poster::Session(id), location, priority);
             }
@@ -102,14 +103,9 @@ impl State {
         Ok(posted.outcome())
     }
 
-    pub(super) fn post_file(
-        &mut self,
-        (id, author): (SessionId, Author),
-        stamp: &Stamp,
-        (operation, mentions, recall): (&Operation<'_>, Option<&Mentions>, Option<&Recall>),
-        events: &mut EventLocations,
-    ) -> Result<Outcome, ErrorCode> {
-        let Operation::PostFile { room, notice, attachment, dedup } = operation else {
+    pub(super) fn post_file(&mut self, cx: &mut OperationContext<'_>) -> Result<Outcome, ErrorCode> {
+        let id = cx.session;
+        let Operation::PostFile { room, notice, attachment, dedup } = cx.operation.act else {
             return Err(ErrorCode::Malformed);
         };
         let session = self.sessions.get(id).ok_or(ErrorCode::NoSuchSession)?;
@@ -121,7 +117,7 @@ impl State {
             return Ok(posted.outcome());
         }
         self.files.check_stored(&self.sessions, id, *room, attachment)?;
-        let outcome = self.post((id, author), stamp, (*room, *dedup), (operation, mentions, recall), events)?;
+        let outcome = self.post(cx, *room, *dedup)?;
         if let Outcome::Posted { seq, lamport, .. } = outcome {
             let own = Slot::of(&user, &lamport.message_id());
             let slots = [
@@ -132,7 +128,7 @@ impl State {
                     self.messages.identity_of_new(&self.env, (*room, seq), Slot::of(&user, &notice.key))
                 },
             ];
-            self.files.mark_posted(&self.env, attachment, seq, author.id, slots);
+            self.files.mark_posted(&self.env, attachment, seq, cx.author.id, slots);
         }
         Ok(outcome)
     }
@@ -215,17 +211,16 @@ impl State {
     /// Changes a room's alert settings, and posts a message that says so.
     pub(super) fn configure_alerts(
         &mut self,
-        (id, owner): (SessionId, Owner),
+        cx: &mut OperationContext<'_>,
         room: RoomId,
         change: &AlertChange,
-        events: &mut EventLocations,
     ) -> Result<Outcome, ErrorCode> {
-        if !self.alerts.change_settings(access!(self), &self.messages, (id, owner), room, change)? {
+        if !self.alerts.change_settings(access!(self), &self.messages, cx, room, change)? {
             return Ok(Outcome::Done);
         }
-        let location = self.rooms.append_message(room, events).ok_or(ErrorCode::NoSuchRoom)?;
+        let location = self.rooms.append_message(room, cx.events).ok_or(ErrorCode::NoSuchRoom)?;
         match change {
-            AlertChange::OnCall(_) => self.unread.notify_on_call(access!(self), &self.alerts, id, location),
+            AlertChange::OnCall(_) => self.unread.notify_on_call(access!(self), &self.alerts, cx.session, location),
             AlertChange::Escalation { steps, .. } if steps.is_empty() => {
                 self.destinations.dismiss_losses(&self.env, room)
             }
@@ -237,11 +232,12 @@ impl State {
     /// Validates and applies an amendment to a message.
     pub(super) fn amend(
         &mut self,
-        id: SessionId,
+        cx: &mut OperationContext<'_>,
         (room, seq): (RoomId, Seq),
-        (amendment, mentions, target): (&Amendment<'_>, Option<&Mentions>, Option<&Target>),
-        events: &mut EventLocations,
+        amendment: &Amendment<'_>,
     ) -> Result<Outcome, ErrorCode> {
+        let id = cx.session;
+        let target = cx.operation.recall.and_then(|recall| recall.target.as_ref());
         let position = self.messages.check_amendment(access!(self), id, (room, seq), amendment, target)?;
         let (session, author) = self.access().author_in(id)?;
         let (user, key) = (session.name.shown.clone(), session.key);
@@ -260,13 +256,8 @@ impl State {
             Amendment::Text(text) => {
                 self.messages.edit(&self.env, (room, position, seq), (&user, author.owner), text);
                 if self.env.has_notifications() {
-                    self.unread.notify_edit(
-                        access!(self),
-                        &self.alerts,
-                        id,
-                        (room, position, seq),
-                        &mentions_in(&self.accounts, text, mentions),
-                    );
+                    let mentions = mentions_in(&self.accounts, text, cx.operation.mentions);
+                    self.unread.notify_edit(access!(self), &self.alerts, id, (room, position, seq), &mentions);
                 }
             }
             Amendment::Pinned(is_on) => {
@@ -278,7 +269,7 @@ impl State {
         if self.env.tracks_unread() {
             follow_amended(self, account, (room, seq), amendment);
         }
-        self.rooms.announce(room, events);
+        self.rooms.announce(room, cx.events);
         Ok(Outcome::Done)
     }
 

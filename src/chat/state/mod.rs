@@ -157,7 +157,7 @@ impl State {
     pub fn command(&mut self, stamp: &Stamp, command: &Command<'_>) -> Applied {
         let index = self.env.applied;
         // A file's id is its Lamport time, and servers delete unlisted files with ids up to the clock.
-        let stale_reservation = command.operation().filter(|operation| {
+        let stale_reservation = command.view().filter(|operation| {
             matches!(operation.act, Operation::ReserveFile { .. }) && stamp.lamport <= self.env.clock.lamport
         });
         // The leader's timestamps should never decrease. Take the maximum anyway, because expiry relies on a monotonic
@@ -168,7 +168,7 @@ impl State {
 
         let mut events = EventLocations::default();
         let result = self.fence(command).unwrap_or_else(|| match stale_reservation {
-            Some(operation) => self.skip_operation(&operation.head, ErrorCode::Busy),
+            Some(operation) => self.skip_operation(operation.head, ErrorCode::Busy),
             None => self.dispatch(stamp, command, &mut events),
         });
         self.homes.end_transaction(&result);
@@ -194,18 +194,6 @@ impl State {
 
     fn dispatch(&mut self, stamp: &Stamp, command: &Command<'_>, events: &mut EventLocations) -> Reply {
         match command {
-            Command::Act(operation) => self.apply_operation(stamp, (operation, None, None), events),
-            Command::Recalled(recalled) => {
-                let (operation, mentions, recall) = &**recalled;
-                self.apply_operation(
-                    stamp,
-                    (operation, mentions.as_ref(), Some(recall).filter(|_| self.env.recalls())),
-                    events,
-                )
-            }
-            Command::Mentioning(mentioning) => {
-                self.apply_operation(stamp, (&mentioning.0, Some(&mentioning.1), None), events)
-            }
             Command::Open(open) => {
                 let opened = self.sessions.open(&self.env, &self.accounts, open);
                 if let Ok((_, true)) = opened {
@@ -216,6 +204,9 @@ impl State {
             Command::Server(command) => self.server_command(command),
             Command::Leader(command) => self.leader_command(stamp, command, events),
             Command::Account(command) => self.account_command(command, events),
+            Command::Act(_) | Command::Mentioning(_) | Command::Recalled(_) => {
+                command.view().map_or(Reply::None, |operation| self.apply_operation(stamp, operation, events))
+            }
         }
     }
 
@@ -234,10 +225,10 @@ impl State {
                 && !transactions.is_agreed(*room, requester);
             return (waits && is_undecided(access!(self), requester)).then_some(Reply::None);
         }
-        let operation = command.operation()?;
-        let OperationHeader { session, seq, .. } = operation.head;
+        let operation = command.view()?;
+        let OperationHeader { session, seq, .. } = *operation.head;
         let requester = Requester::Operation(session, seq);
-        let is_right = match self.homes.route(access!(self), session, Target::of(&operation.act)) {
+        let is_right = match self.homes.route(access!(self), session, Target::of(operation.act)) {
             Route::Transaction(room) => transactions.is_agreed(room, requester),
             route => taken == Some(route),
         };

@@ -1,30 +1,27 @@
 //! Applies the operations of sessions in sequence, and dispatches them.
 
 use super::State;
-use crate::chat::access::Author;
 use crate::chat::accounts::Principal;
 use crate::chat::applied::{EventLocation, EventLocations, OperationStatus, Reply};
 use crate::chat::env::Stamp;
 use crate::chat::messages::replies::{ThreadReply, named_thread};
-use crate::chat::operation::mentions::Mentions;
+use crate::chat::operation::Author;
+use crate::chat::operation::OperationContext;
+use crate::chat::operation::OperationView;
 use crate::chat::operation::recall::Recall;
 use crate::chat::unread::following::implied_followers;
-use crate::model::{AlertChange, ErrorCode, Operation, OperationHeader, Outcome, PersonalChange, SequencedOperation};
-use crate::types::SessionId;
-
-/// An operation with what its admission has added.
-type Admitted<'a> = (&'a SequencedOperation<'a>, Option<&'a Mentions>, Option<&'a Recall>);
+use crate::model::{AlertChange, ErrorCode, Operation, OperationHeader, Outcome, PersonalChange, wrapper};
 
 impl State {
     pub(super) fn apply_operation(
         &mut self,
         stamp: &Stamp,
-        admitted: Admitted<'_>,
+        mut operation: OperationView<'_>,
         events: &mut EventLocations,
     ) -> Reply {
-        let head = &admitted.0.head;
-        let status = self.apply_in_sequence(stamp, head, Ok(admitted), events);
-        Reply::Act { session: head.session, seq: head.seq, fate: status }
+        operation.recall.take_if(|_| !self.env.recalls());
+        let status = self.apply_in_sequence(stamp, operation.head, Ok(&operation), events);
+        Reply::Act { session: operation.head.session, seq: operation.head.seq, fate: status }
     }
 
     /// Consumes the sequence number of an operation that was rejected at admission.
@@ -38,10 +35,10 @@ impl State {
         &mut self,
         stamp: &Stamp,
         head: &OperationHeader,
-        admitted: Result<Admitted<'_>, ErrorCode>,
+        admitted: Result<&OperationView<'_>, ErrorCode>,
         events: &mut EventLocations,
     ) -> OperationStatus {
-        let (id, expected) = (head.session, head.seq);
+        let id = head.session;
         self.sessions.touch(&self.env, &self.accounts, id);
         if let Some(status) = self.sessions.check_sequence(head) {
             return status;
@@ -49,41 +46,22 @@ impl State {
         let Some(session) = self.sessions.get(id) else { return OperationStatus::Forgotten };
         let principal = self.accounts.principal(&session.key, self.env.clock.time_ms);
         let author = Author::of(&self.accounts, principal, session);
-        let (mentions, recall) = admitted.map_or((None, None), |(_, mentions, recall)| (mentions, recall));
-        let operation =
-            admitted.and_then(|(it, ..)| self.access().check_operation((session, principal), it).map(|()| &it.act));
+        let operation = admitted.and_then(|it| self.access().check_operation((session, principal), it).map(|()| it));
         // The session of a bot's HTTP posts outlasts them, so only its operations tell when it was last used.
         if matches!(principal, Principal::Bot(..))
             && self.env.has_ownership()
-            && !matches!(operation, Ok(Operation::Close))
+            && !operation.is_ok_and(|it| *it.act == Operation::Close)
         {
             self.accounts.mark_used(&session.key, self.env.clock.time_ms);
         }
-        if operation.and(admitted).is_ok_and(|(operation, ..)| {
-            self.readmission().needs_readmission(operation, recall) || self.alerts.lacks_next_run(&operation.act)
-        }) {
-            return OperationStatus::Gap { expected };
-        }
-        let thread = recall.and_then(|recall| recall.thread.as_ref());
-        let Ok(reply) =
-            operation.map_or(Ok(None), |operation| self.messages.thread_reply(access!(self), operation, thread))
-        else {
-            return OperationStatus::Gap { expected };
+        let result = match operation {
+            Ok(&operation) => {
+                self.apply_permitted(&mut OperationContext { operation, session: id, author, stamp, events })
+            }
+            Err(code) => Some(Err(code)),
         };
-        if let (Ok(operation), Some(Recall { target: Some(target), .. })) = (operation, recall) {
-            self.messages.restore_versions(access!(self), operation, author.owner, target);
-        }
-        let result =
-            operation.and_then(|operation| self.execute(stamp, (id, author), (operation, mentions, recall), events));
-        if let (Some((root, span)), Ok(operation), Ok(_)) = (recall.and_then(Recall::span), operation, &result)
-            && let Some((room, _)) = named_thread(self.access(), operation).filter(|(_, named)| root <= *named)
-        {
-            let alert_start = |seq| self.alerts.start_of(room, seq);
-            self.messages.add_thread_span(&self.env, ((room, root), author.owner), span, alert_start);
-        }
-        if let (Some(reply), &[location]) = (reply, &events[..]) {
-            add_reply(self, (id, author), location, reply);
-        }
+        // A gap makes the client resend the operation, so that admission finds its facts again.
+        let Some(result) = result else { return OperationStatus::Gap { expected: head.seq } };
         self.messages.evict_versions();
         let mut outcome = result.unwrap_or_else(Outcome::Refused);
         self.access().name_room(id, &mut outcome);
@@ -91,27 +69,42 @@ impl State {
         OperationStatus::Outcome(outcome)
     }
 
-    /// Executes an operation that has passed the session and permission checks.
-    fn execute(
-        &mut self,
-        stamp: &Stamp,
-        (id, author): (SessionId, Author),
-        (operation, mentions, recall): (&Operation<'_>, Option<&Mentions>, Option<&Recall>),
-        events: &mut EventLocations,
-    ) -> Result<Outcome, ErrorCode> {
-        match operation {
+    /// Applies an operation that has passed the session and permission checks. Returns `None`, and changes nothing, if the
+    /// facts from its admission are missing or outdated.
+    fn apply_permitted(&mut self, cx: &mut OperationContext<'_>) -> Option<Result<Outcome, ErrorCode>> {
+        let operation = cx.operation;
+        if self.readmission().needs_readmission(&operation) || self.alerts.lacks_next_run(operation.act) {
+            return None;
+        }
+        let reply = self.messages.thread_reply(access!(self), &operation).ok()?;
+        if let Some(Recall { target: Some(target), .. }) = operation.recall {
+            self.messages.restore_versions(access!(self), operation.act, cx.author.owner, target);
+        }
+        let result = self.execute(cx);
+        if let (Some((root, span)), Ok(_)) = (operation.recall.and_then(Recall::span), &result)
+            && let Some((room, _)) = named_thread(self.access(), &operation).filter(|(_, named)| root <= *named)
+        {
+            let alert_start = |seq| self.alerts.start_of(room, seq);
+            self.messages.add_thread_span(&self.env, ((room, root), cx.author.owner), span, alert_start);
+        }
+        if let (Some(reply), &[location]) = (reply, &cx.events[..]) {
+            add_reply(self, cx, location, reply);
+        }
+        Some(result)
+    }
+
+    fn execute(&mut self, cx: &mut OperationContext<'_>) -> Result<Outcome, ErrorCode> {
+        let id = cx.session;
+        let events = &mut *cx.events;
+        match cx.operation.act {
             Operation::Post { room, dedup, .. }
             | Operation::Notify { room, dedup, .. }
-            | Operation::Report { room, dedup, .. } => {
-                self.post((id, author), stamp, (*room, *dedup), (operation, mentions, recall), events)
-            }
-            Operation::Presented { post, .. } | Operation::Named { post, .. } => {
-                self.execute(stamp, (id, author), (post, mentions, recall), events)
-            }
+            | Operation::Report { room, dedup, .. } => self.post(cx, *room, *dedup),
+            wrapper!() => Err(ErrorCode::Malformed),
             Operation::ReserveFile { room, size, dedup } => {
-                self.files.reserve(access!(self), &self.messages, (id, author), *room, *size, *dedup)
+                self.files.reserve(access!(self), &self.messages, cx, *room, *size, *dedup)
             }
-            Operation::PostFile { .. } => self.post_file((id, author), stamp, (operation, mentions, recall), events),
+            Operation::PostFile { .. } => self.post_file(cx),
             Operation::CancelFile { file } => {
                 self.files.cancel(&self.sessions, id, *file);
                 Ok(Outcome::Done)
@@ -121,20 +114,11 @@ impl State {
             }
             Operation::SetEscalation { room, after_ms, users } => {
                 let steps = Vec::from_iter((!users.is_empty()).then(|| (*after_ms, users.clone())));
-                self.configure_alerts(
-                    (id, author.owner),
-                    *room,
-                    &AlertChange::Escalation { steps, repeat_ms: None },
-                    events,
-                )
+                self.configure_alerts(cx, *room, &AlertChange::Escalation { steps, repeat_ms: None })
             }
-            Operation::ConfigureAlerts { room, change } => {
-                self.configure_alerts((id, author.owner), *room, change, events)
-            }
-            Operation::Personal { change } => self.change_personal(id, change, recall),
-            Operation::Ping { room, ping } => {
-                self.alerts.ping(access!(self), &self.messages, (id, author.owner), *room, ping)
-            }
+            Operation::ConfigureAlerts { room, change } => self.configure_alerts(cx, *room, change),
+            Operation::Personal { change } => self.change_personal(cx, change),
+            Operation::Ping { room, ping } => self.alerts.ping(access!(self), &self.messages, cx, *room, ping),
             Operation::Create { room, or_find } => self.create(id, room, *or_find, events),
             Operation::Join { room } => {
                 let room = self.access().room_to_join(id, room)?;
@@ -154,9 +138,7 @@ impl State {
             Operation::Gather { name, people: members } => self.create_private_room(id, name.as_ref(), members, events),
             Operation::Place { room, person: user, standing: role } => self.set_role(id, *room, user, *role, events),
             Operation::Change { room, change } => self.change_room(id, *room, change, events),
-            Operation::Amend { room, seq, amendment } => {
-                self.amend(id, (*room, *seq), (amendment, mentions, recall.and_then(|it| it.target.as_ref())), events)
-            }
+            Operation::Amend { room, seq, amendment } => self.amend(cx, (*room, *seq), amendment),
             Operation::Close => {
                 self.sessions.close(&mut self.rooms, id, Some(events));
                 self.files.remove_uploads_of(id);
@@ -165,17 +147,12 @@ impl State {
         }
     }
 
-    fn change_personal(
-        &mut self,
-        id: SessionId,
-        change: &PersonalChange,
-        recall: Option<&Recall>,
-    ) -> Result<Outcome, ErrorCode> {
-        let account = self.access().account_of(id)?;
+    fn change_personal(&mut self, cx: &OperationContext<'_>, change: &PersonalChange) -> Result<Outcome, ErrorCode> {
+        let account = self.access().account_of(cx.session)?;
         match *change {
             PersonalChange::Follow { room, thread, is_on } => {
                 self.rooms.check_message(room, thread)?;
-                let root = recall.and_then(|recall| recall.thread.as_ref()).map_or(thread, |it| it.root);
+                let root = cx.operation.recall.and_then(|recall| recall.thread.as_ref()).map_or(thread, |it| it.root);
                 self.messages.follow_thread(&self.env, account, (room, root), is_on)?;
                 if !is_on {
                     self.unread.mark_thread_read((room, account), root);
@@ -200,13 +177,20 @@ impl State {
 }
 
 /// Adds a reply that was just posted to its thread, and notifies the followers.
-fn add_reply(state: &mut State, (id, author): (SessionId, Author), location: EventLocation, reply: ThreadReply) {
+fn add_reply(state: &mut State, cx: &OperationContext<'_>, location: EventLocation, reply: ThreadReply) {
     let ((room, _, seq), root) = (location, reply.root());
     if state.env.tracks_unread() {
         let mut added = implied_followers(&state.env, (&state.messages, &state.alerts, &state.unread), (room, root));
         added.extend(state.unread.inbox().mentioned_in(room, seq));
         state.messages.add_followers(&state.env, (room, root), added);
     }
-    let followers = state.messages.add_reply(access!(state), (id, author.owner), (room, seq), reply);
-    state.unread.notify_followers(access!(state), &state.messages, &state.alerts, id, location, (root, &followers));
+    let followers = state.messages.add_reply(access!(state), cx, (room, seq), reply);
+    state.unread.notify_followers(
+        access!(state),
+        &state.messages,
+        &state.alerts,
+        cx.session,
+        location,
+        (root, &followers),
+    );
 }

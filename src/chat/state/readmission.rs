@@ -7,9 +7,10 @@ use crate::chat::access::Access;
 use crate::chat::alerts::Alerts;
 use crate::chat::messages::Messages;
 use crate::chat::messages::replies::named_thread;
+use crate::chat::operation::OperationView;
 use crate::chat::operation::recall::{Identity, Recall, Sought, Target};
 use crate::model::messages::replacement::Slot;
-use crate::model::{Amendment, Operation, RESOLVED_TAG, SequencedOperation};
+use crate::model::{Amendment, Operation, RESOLVED_TAG};
 use crate::types::{Lamport, LogIndex, RoomId, Seq, SessionId};
 
 #[derive(Clone, Copy)]
@@ -21,9 +22,9 @@ pub(crate) struct Readmission<'a> {
 
 impl Readmission<'_> {
     /// Returns the message that must be read from the log before an operation can be applied.
-    pub(crate) fn recall_needed(self, operation: &SequencedOperation<'_>) -> Option<(RoomId, Sought)> {
-        let (id, user) = (operation.head.session, &*operation.user);
-        let sought = match &operation.act {
+    pub(crate) fn recall_needed(self, operation: &OperationView<'_>) -> Option<(RoomId, Sought)> {
+        let (id, user) = (operation.head.session, operation.user);
+        let sought = match operation.act {
             _ if !self.access.env.recalls() => return None,
             Operation::Amend { room, seq, amendment } => {
                 self.lacks_facts(id, (*room, *seq), amendment).then_some((*room, Sought::Number(*seq)))?
@@ -58,12 +59,8 @@ impl Readmission<'_> {
 
     /// Returns the identity that a replacement by id must record. `target` is the retained message that has the id, or else the
     /// latest with the same key. Without one, the id starts a new message, unless an open alert holds it.
-    pub(crate) fn replaced_identity(
-        self,
-        operation: &SequencedOperation<'_>,
-        target: Option<&Target>,
-    ) -> Option<Identity> {
-        let ((room, key), user) = (operation.act.replacement_key()?, &*operation.user);
+    pub(crate) fn replaced_identity(self, operation: &OperationView<'_>, target: Option<&Target>) -> Option<Identity> {
+        let ((room, key), user) = (operation.act.replacement_key()?, operation.user);
         let (id, named, author) =
             (self.named_id(key)?, Slot::of(user, key), self.access.authorship(operation.head.session));
         let slot = match target {
@@ -75,11 +72,11 @@ impl Readmission<'_> {
     }
 
     /// Returns whether an operation resolves an alert without the tag. `recorded` is its [`Self::replaced_identity`].
-    pub(crate) fn resolves(self, operation: &SequencedOperation<'_>, recorded: Option<Identity>) -> bool {
+    pub(crate) fn resolves(self, operation: &OperationView<'_>, recorded: Option<Identity>) -> bool {
         let Some((room, notice)) = operation.act.notice() else {
             return false;
         };
-        let identity = || recorded.map_or_else(|| Slot::of(&operation.user, &notice.key), |it| it.slot);
+        let identity = || recorded.map_or_else(|| Slot::of(operation.user, &notice.key), |it| it.slot);
         self.access.env.records_identities()
             && !(notice.key.is_empty() || notice.is_firing() || notice.has_tag(RESOLVED_TAG))
             && self.alerts.with_identity(room, identity()).is_some()
@@ -125,7 +122,7 @@ impl Readmission<'_> {
     }
 
     /// Returns whether an operation has a replacement key that admission would rewrite.
-    pub(crate) fn has_unsafe_key(self, operation: &SequencedOperation<'_>) -> bool {
+    pub(crate) fn has_unsafe_key(self, operation: &OperationView<'_>) -> bool {
         let key = operation.act.replacement_key();
         key.is_some_and(|(room, key)| {
             self.alerts.qualified_key(self.access, self.messages, operation.head.session, room, key).is_some()
@@ -133,10 +130,10 @@ impl Readmission<'_> {
     }
 
     /// Returns whether a command lacks the identity that it must record, or that identity may have changed since admission.
-    fn has_stale_identity(self, operation: &SequencedOperation<'_>, recall: &Recall) -> bool {
+    fn has_stale_identity(self, operation: &OperationView<'_>, recall: &Recall) -> bool {
         let env = self.access.env;
         let has_trimmed = recall.details.is_none_or(|details| details.trimmed != env.trimmed);
-        let Operation::Amend { room, .. } = operation.act else {
+        let Operation::Amend { room, .. } = *operation.act else {
             let expected = self.replaced_identity(operation, recall.target.as_ref());
             return recall.identity() != expected || (expected.is_some() && has_trimmed);
         };
@@ -150,14 +147,14 @@ impl Readmission<'_> {
     }
 
     /// Returns whether a choice to follow names a message that is not known to be the root of its thread.
-    fn lacks_root(self, operation: &Operation<'_>) -> bool {
-        matches!(operation, Operation::Personal { .. })
+    fn lacks_root(self, operation: &OperationView<'_>) -> bool {
+        matches!(operation.act, Operation::Personal { .. })
             && named_thread(self.access, operation)
                 .is_some_and(|root| self.messages.thread_spans().get(self.access.env, root).is_none())
     }
 
     /// Returns whether the thread has started under another root since admission, which a trim in between can cause.
-    fn has_stale_root(self, operation: &Operation<'_>, recall: &Recall) -> bool {
+    fn has_stale_root(self, operation: &OperationView<'_>, recall: &Recall) -> bool {
         let Some(((root, span), message)) = recall.span().zip(named_thread(self.access, operation)) else {
             return false;
         };
@@ -165,20 +162,20 @@ impl Readmission<'_> {
     }
 
     #[inline]
-    pub(super) fn needs_readmission(self, operation: &SequencedOperation<'_>, recall: Option<&Recall>) -> bool {
+    pub(super) fn needs_readmission(self, operation: &OperationView<'_>) -> bool {
         let id = operation.head.session;
-        let Some(recall) = recall else {
+        let Some(recall) = operation.recall else {
             // Fast path: a plain post depends on no earlier message.
             return !matches!(operation.act, Operation::Post { .. })
                 && self.access.env.recalls()
                 && (self.recall_needed(operation).is_some()
                     || self.has_unsafe_key(operation)
-                    || self.lacks_root(&operation.act)
+                    || self.lacks_root(operation)
                     || self.replaced_identity(operation, None).is_some());
         };
         recall.sender != self.access.authorship(id).id
             || self.has_stale_identity(operation, recall)
-            || self.has_stale_root(&operation.act, recall)
+            || self.has_stale_root(operation, recall)
             || self.recall_needed(operation).is_some_and(|(room, sought)| {
                 let Some((last, lamport)) = recall.read_at else { return true };
                 let is_newer = match sought {

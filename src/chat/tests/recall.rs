@@ -23,7 +23,9 @@ impl TestLog {
     /// Stands in for admission. The log has no other versions of a message, and no author beyond the tables.
     pub(super) fn with_recall(&self, command: Command<'static>) -> Command<'static> {
         let Command::Act(operation) = command else { return command };
-        let Some((room, sought)) = self.state.readmission().recall_needed(&operation) else {
+        let Some((room, sought)) =
+            self.state.readmission().recall_needed(&crate::chat::operation::OperationView::of(&operation))
+        else {
             return Command::Act(operation);
         };
         let (clock, (id, author, related)) = (self.state.clock(), Default::default());

@@ -7,14 +7,15 @@ use super::inbox::Audience;
 use super::marker_table::Marker;
 use super::thread_replies::before_shown;
 use super::unread_replies::{Reader, Reply};
-use crate::chat::access::{Access, Author};
+use crate::chat::access::Access;
 use crate::chat::accounts::holder_of;
 use crate::chat::env::{Env, Owner};
 use crate::chat::messages::Messages;
+use crate::chat::operation::OperationContext;
 use crate::chat::rooms::{Room, Rooms};
 use crate::limits;
 use crate::model::Privacy;
-use crate::types::{AccountId, FeatureLevel, RoomId, Seq, SessionId};
+use crate::types::{AccountId, FeatureLevel, RoomId, Seq};
 
 impl Unread {
     /// Returns whether an inbox item is unread. An invitation has the number 0.
@@ -174,7 +175,7 @@ impl Unread {
     pub(super) fn track_unread(
         &mut self,
         access: Access<'_>,
-        (session, author): (SessionId, Author),
+        &OperationContext { session, author, .. }: &OperationContext<'_>,
         (id, seq): (RoomId, Seq),
     ) {
         let Some(room) = access.rooms.get(id).filter(|_| access.env.level >= FeatureLevel::AGING) else { return };

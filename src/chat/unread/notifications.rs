@@ -5,15 +5,16 @@ use std::collections::BTreeSet;
 use super::Unread;
 use super::inbox::{Audience, Reference};
 use super::sender::{Poster, Sender, sender};
-use crate::chat::access::{Access, Author};
+use crate::chat::access::Access;
 use crate::chat::alerts::Alerts;
 use crate::chat::alerts::tracking::Urgency;
 use crate::chat::applied::EventLocation;
 use crate::chat::env::{Env, Owner};
 use crate::chat::messages::Messages;
+use crate::chat::operation::OperationContext;
 use crate::chat::operation::mentions::{Mentions, ON_CALL, mentioned_names, mentions_in};
 use crate::limits;
-use crate::model::{InboxReason, Operation, Privacy};
+use crate::model::{InboxReason, Privacy};
 use crate::types::{AccountId, RoomId, Seq, SessionId};
 
 impl Unread {
@@ -22,19 +23,18 @@ impl Unread {
         &mut self,
         access: Access<'_>,
         alerts: &Alerts,
-        (id, author): (SessionId, Author),
+        cx: &OperationContext<'_>,
         location @ (room, _, seq): EventLocation,
-        (operation, mentions): (&Operation<'_>, Option<&Mentions>),
         urgency: &Urgency,
     ) {
-        let text = operation.message_text().unwrap_or_default();
+        let text = cx.operation.act.message_text().unwrap_or_default();
         if access.env.has_notifications() {
-            let mentions = mentions_in(access.accounts, text, mentions);
-            self.notify_post(access, alerts, Poster::Session(id), location, &mentions, urgency);
-            if let Some((_, notice)) = operation.notice().filter(|_| access.env.has_alerting()) {
-                self.note_title_mentions(access.env, author.owner, (room, seq), &notice.title, &mentions);
+            let mentions = mentions_in(access.accounts, text, cx.operation.mentions);
+            self.notify_post(access, alerts, Poster::Session(cx.session), location, &mentions, urgency);
+            if let Some((_, notice)) = cx.operation.act.notice().filter(|_| access.env.has_alerting()) {
+                self.note_title_mentions(access.env, cx.author.owner, (room, seq), &notice.title, &mentions);
             }
-            self.track_unread(access, (id, author), (room, seq));
+            self.track_unread(access, cx, (room, seq));
         } else if text.contains('@') {
             self.count_mentions(access, (room, seq), text);
         }

@@ -10,7 +10,7 @@ use super::{ClientCore, QUERY_ID_BASE};
 use crate::chat::admission;
 use crate::limits;
 use crate::model::proxy::{NewFile, ProxyOperation, Submission, UploadStep};
-use crate::model::{Ack, Attachment, ErrorCode, KeySecret, Operation, Outcome, Ping, Request, Response};
+use crate::model::{Ack, Attachment, ErrorCode, KeySecret, Operation, Outcome, Ping, PostExtras, Request, Response};
 use crate::types::{ClientSeq, ConnId, Origin, RoomId, Tick};
 
 pub use super::proxy_action::ProxyAction;
@@ -70,10 +70,8 @@ impl PendingMessage {
                 dedup: *dedup,
             }),
         };
-        match self.message.presumed_room.clone() {
-            Some((name, _)) => Operation::Named { name, post: operation.into() },
-            None => operation,
-        }
+        let room_name = self.message.presumed_room.clone().map(|(name, _)| name);
+        operation.wrap(PostExtras { room_name, presentation: None })
     }
 }
 

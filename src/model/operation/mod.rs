@@ -1,5 +1,7 @@
 //! Operations that a client performs in a session.
 
+pub(super) mod wrappers;
+
 use std::borrow::Cow;
 use std::sync::Arc;
 
@@ -310,50 +312,10 @@ fn name_bytes(names: &[Name]) -> usize {
     names.iter().map(|name| name.shown.len()).sum()
 }
 
-impl OperationKind {
-    /// Returns whether an operation of this kind can be the `post` of [`Operation::Presented`].
-    pub(crate) fn is_presentable(self) -> bool {
-        matches!(self, OperationKind::Post | OperationKind::Notify | OperationKind::Report | OperationKind::PostFile)
-    }
-
-    /// Returns whether an operation of this kind can be the `post` of [`Operation::Named`].
-    pub(crate) fn is_nameable(self) -> bool {
-        self.is_presentable() || self == OperationKind::Presented
-    }
-}
-
 impl<'a> Operation<'a> {
-    /// Returns the operation without the check of its room's name.
-    pub(crate) fn unnamed(&self) -> &Operation<'a> {
-        if let Operation::Named { post, .. } = self { post } else { self }
-    }
-
-    pub(super) fn unnamed_mut(&mut self) -> &mut Operation<'a> {
-        if let Operation::Named { post, .. } = self { post } else { self }
-    }
-
-    pub(crate) fn presentation(&self) -> Option<&Arc<Presentation>> {
-        if let Operation::Presented { presentation, .. } = self.unnamed() { Some(presentation) } else { None }
-    }
-
-    /// Returns the operation without its room's name and its presentation. Code that looks for a kind of post must match on this.
-    pub(crate) fn bare(&self) -> &Operation<'a> {
-        match self.unnamed() {
-            Operation::Presented { post, .. } => post,
-            other => other,
-        }
-    }
-
-    pub(crate) fn bare_mut(&mut self) -> &mut Operation<'a> {
-        match self.unnamed_mut() {
-            Operation::Presented { post, .. } => post,
-            other => other,
-        }
-    }
-
     /// Returns the room and the notice that this operation posts, if any.
     pub(crate) fn notice(&self) -> Option<(RoomId, &Notice<'a>)> {
-        match self.bare() {
+        match self.unwrapped() {
             Operation::Notify { room, notice, .. }
             | Operation::Report { room, notice, .. }
             | Operation::PostFile { room, notice, .. } => Some((*room, notice)),
@@ -362,7 +324,7 @@ impl<'a> Operation<'a> {
     }
 
     pub(crate) fn notice_mut(&mut self) -> Option<&mut Notice<'a>> {
-        match self.bare_mut() {
+        match self {
             Operation::Notify { notice, .. }
             | Operation::Report { notice, .. }
             | Operation::PostFile { notice, .. } => Some(notice),
@@ -404,7 +366,7 @@ impl Operation<'_> {
     /// Returns the text of the message that this operation posts, if any.
     #[must_use]
     pub fn message_text(&self) -> Option<&str> {
-        match self.bare() {
+        match self.unwrapped() {
             Operation::Post { text, .. } => Some(text),
             other => other.notice().map(|(_, notice)| &*notice.text),
         }
@@ -412,7 +374,7 @@ impl Operation<'_> {
 
     /// Returns the room and the texts in which this operation can mention users.
     pub(crate) fn mentioning_texts(&self) -> Option<(RoomId, [&str; 2])> {
-        match self.bare() {
+        match self.unwrapped() {
             Operation::Post { room, text, .. } | Operation::Amend { room, amendment: Amendment::Text(text), .. } => {
                 Some((*room, ["", text]))
             }

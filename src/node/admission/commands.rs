@@ -4,11 +4,9 @@ use super::mentions::resolve_mentions;
 use super::recalls::{NotAdmitted, TargetRead};
 use crate::chat::admission;
 use crate::chat::command::{Change, Command, ServerCommand};
+use crate::chat::operation::OperationDraft;
 use crate::limits;
-use crate::model::{
-    Ack, Amendment, ErrorCode, Operation, OperationHeader, Outcome, PersonalChange, Report, Response,
-    SequencedOperation,
-};
+use crate::model::{Ack, Amendment, ErrorCode, Operation, OperationHeader, Outcome, PersonalChange, Report, Response};
 use crate::node::Node;
 use crate::node::context::context;
 use crate::node::files::{bind_uploads, explain_file_limit};
@@ -30,10 +28,10 @@ impl Node {
     }
 
     /// Handles an operation from a client. `bytes` is the operation in its log encoding.
-    pub(in crate::node) fn handle_operation(&mut self, conn: ConnId, operation: SequencedOperation<'_>, bytes: &[u8]) {
+    pub(in crate::node) fn handle_operation(&mut self, conn: ConnId, operation: OperationDraft<'_>, bytes: &[u8]) {
         let head @ OperationHeader { session, seq, .. } = operation.head;
         if let Some(outcome) = self.known_outcome(conn, session, seq) {
-            explain_file_limit(context!(self), conn, &operation, &outcome);
+            explain_file_limit(context!(self), conn, &operation.view(), &outcome);
             explain_abort(context!(self), conn, session, seq);
             self.view.connections.applied(self.view.now.tick, conn, seq);
             return self.acks.entry(conn).or_default().push(Ack { seq, outcome });
@@ -61,7 +59,7 @@ impl Node {
         let mut read = Some(read.into());
         while let Some((_, bytes)) = operations.front().cloned() {
             if let Ok(operation) = command::decode_operation(&bytes)
-                && let Some(read) = self.propose_operation(conn, operation, &bytes, read.take())
+                && let Some(read) = self.propose_operation(conn, OperationDraft::of(operation), &bytes, read.take())
             {
                 return self.recalls.wait(self.view.now.tick, conn, *read, operations);
             }
@@ -73,7 +71,7 @@ impl Node {
     fn propose_operation(
         &mut self,
         conn: ConnId,
-        mut operation: SequencedOperation<'_>,
+        mut operation: OperationDraft<'_>,
         bytes: &[u8],
         read: Option<Box<TargetRead>>,
     ) -> Option<Box<TargetRead>> {
@@ -81,20 +79,17 @@ impl Node {
         let admitted = self.admit(conn, &mut operation).map_err(NotAdmitted::from).and_then(|is_modified| {
             let is_rewritten = operation.act.replacement_key().map(|(_, key)| key) != key.as_deref();
             let recall = self.recalls.resolve(&self.view, &mut operation, is_rewritten, read)?;
-            Ok((is_modified || operation.act.reply().is_some(), recall))
+            Ok((is_modified || operation.act.reply_to().is_some(), recall))
         });
         let (command, is_modified) = match admitted {
             Ok((is_modified, recall)) => {
-                let mentions = resolve_mentions(context!(self), &self.presence, conn, &operation);
+                let mentions = resolve_mentions(context!(self), &self.presence, conn, &operation.view());
                 // In its thread, it would be unread only for the followers.
                 if mentions.as_ref().is_some_and(|it| it.everyone) && self.view.state.env().tracks_unread() {
-                    operation.act.place_reply(|place| place.is_thread_only = false);
+                    operation.extras.place_reply(&operation.act, |place| place.is_thread_only = false);
                 }
-                match (mentions, recall) {
-                    (mentions, Some(recall)) => (Command::Recalled((operation, mentions, recall).into()), true),
-                    (Some(mentions), None) => (Command::Mentioning((operation, mentions).into()), true),
-                    (None, None) => (Command::Act(operation), is_modified),
-                }
+                let is_modified = is_modified || mentions.is_some() || recall.is_some();
+                (Command::admitted(operation, mentions, recall), is_modified)
             }
             Err(NotAdmitted::Waits(read)) => return Some(read),
             Err(NotAdmitted::Rejected(code)) => {
@@ -109,7 +104,7 @@ impl Node {
             true => command::encode_into(&command, out),
             false => out.extend_from_slice(bytes),
         });
-        if let Command::Act(SequencedOperation { act: Operation::ReserveFile { .. }, .. }) = command {
+        if let Some(Operation::ReserveFile { .. }) = command.act() {
             bind_uploads(context!(self), conn);
         }
         None
@@ -126,55 +121,33 @@ impl Node {
 
     /// Runs the checks that can be done before the operation is proposed, and normalizes names. Returns whether the
     /// operation was modified.
-    fn admit(
-        &mut self,
-        conn: ConnId,
-        SequencedOperation { head, user, act: operation }: &mut SequencedOperation<'_>,
-    ) -> Result<bool, ErrorCode> {
-        let mut changed = false;
-        // During an upgrade, ntfy clients get the links that other clients get, and the room shows every reply.
-        if matches!(operation, Operation::Presented { .. }) && operation.level() > self.view.state.level() {
-            *operation = operation.bare().clone();
-            changed = true;
-        }
-        // During an upgrade, a webhook's notice is posted without its report.
-        if let Operation::Report { room, notice, dedup, .. } = operation
-            && !self.view.state.env().has_notifications()
-        {
-            *operation = Operation::Notify { room: *room, notice: std::mem::take(notice), dedup: *dedup };
-            changed = true;
-        }
-        if let Operation::Report { report, .. } = operation
-            && let Report::Alerts(group) = &mut **report
-            && !self.view.state.env().has_alerting()
-        {
-            changed |= !std::mem::take(&mut group.subjects).is_empty();
-        }
-        if let Operation::Ping { ping, .. } = operation {
-            changed |= ping.reduce_to(self.view.state.level());
-        }
-        if operation.level() > self.view.state.level() {
-            let text = self.view.upgrade_needed_message(operation.level());
+    fn admit(&mut self, conn: ConnId, draft: &mut OperationDraft<'_>) -> Result<bool, ErrorCode> {
+        let mut changed = reduce_to_level(&self.view, draft);
+        let level = draft.view().level();
+        let OperationDraft { head, user, act: operation, extras } = draft;
+        if level > self.view.state.level() {
+            let text = self.view.upgrade_needed_message(level);
             self.reply(conn, Response::Refused { id: head.seq.0, code: ErrorCode::NotYet, text });
             return Err(ErrorCode::NotYet);
         }
         if user.len() > limits::NAME_BYTES_MAX {
             return Err(ErrorCode::WrongName);
         }
-        changed |= admission::check(operation, self.view.config.chat.message_size_max)?;
+        changed |= admission::check_extras(operation, extras)?
+            | admission::check_act(operation, self.view.config.chat.message_size_max)?;
         self.view.check_local_auth(conn, head.session, operation)?;
         self.view.confusables.check(&self.view.state, || self.view.account_on(conn), operation)?;
         // All cluster tokens post with the same key id, and differ only in their origin. The session lacks the origin
         // if it was opened before the cluster had accounts.
-        if let Operation::Report { report, .. } = operation.bare_mut()
+        if let Operation::Report { report, .. } = operation
             && let Report::Alerts(group) = &mut **report
             && self.view.origin_of(conn).is_cluster_token()
         {
             group.group ^= self.view.origin_of(conn).0;
         }
         // Only `Recalls::resolve` may choose a thread.
-        if let Some((_, parent, _)) = operation.reply() {
-            changed |= operation.place_reply(|place| place.root = parent);
+        if let Some(parent) = operation.reply_to() {
+            changed |= extras.place_reply(operation, |place| place.root = parent);
         }
         // A marker that waits for its batch would undo it.
         if let Operation::Personal { change } = operation
@@ -183,7 +156,7 @@ impl Node {
             self.read_markers.discard(account, *room);
         }
         changed |= self.view.state.alerts().add_next_run(operation, self.view.now.wall_ms);
-        changed |= name_target(&self.view, head.session, operation.bare_mut());
+        changed |= name_target(&self.view, head.session, operation);
         if let Operation::Rename { .. } = operation {
             let rooms = self.view.state.session(head.session).map_or(0, |session| session.rooms().len());
             if !self.view.connections.try_charge_rename(self.view.now.tick, conn, rooms) {
@@ -192,6 +165,29 @@ impl Node {
         }
         Ok(changed)
     }
+}
+
+/// Removes what the cluster's feature level lacks, if the operation is useful without it. Returns whether it was modified.
+fn reduce_to_level(view: &View, OperationDraft { act: operation, extras, .. }: &mut OperationDraft<'_>) -> bool {
+    // During an upgrade, ntfy clients get the links that other clients get, and the room shows every reply.
+    let mut changed = view.state.level() < FeatureLevel::AGING && extras.presentation.take().is_some();
+    // During an upgrade, a webhook's notice is posted without its report.
+    if let Operation::Report { room, notice, dedup, .. } = operation
+        && !view.state.env().has_notifications()
+    {
+        *operation = Operation::Notify { room: *room, notice: std::mem::take(notice), dedup: *dedup };
+        changed = true;
+    }
+    if let Operation::Report { report, .. } = operation
+        && let Report::Alerts(group) = &mut **report
+        && !view.state.env().has_alerting()
+    {
+        changed |= !std::mem::take(&mut group.subjects).is_empty();
+    }
+    if let Operation::Ping { ping, .. } = operation {
+        changed |= ping.reduce_to(view.state.level());
+    }
+    changed
 }
 
 /// Rewrites an operation so that its event identifies the right message for every client. Returns whether the

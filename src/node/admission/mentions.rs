@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use crate::chat::Room;
 use crate::chat::authorization::{Permission, authorize};
+use crate::chat::operation::OperationView;
 use crate::chat::operation::mentions::{self, GroupMention, Mentions, ON_CALL};
 use crate::limits;
-use crate::model::{Operation, Privacy, Response, SequencedOperation};
+use crate::model::{Operation, Privacy, Response};
 use crate::node::context::Context;
 use crate::node::reads::{Presence, departure_from};
 use crate::node::view::View;
@@ -19,7 +20,7 @@ pub(super) fn resolve_mentions(
     cx: &mut Context<'_>,
     presence: &Presence,
     conn: ConnId,
-    operation: &SequencedOperation<'_>,
+    operation: &OperationView<'_>,
 ) -> Option<Mentions> {
     let accounts = cx.state.accounts();
     if accounts.is_unused() || !cx.state.env().has_notifications() {
@@ -52,7 +53,7 @@ pub(super) fn resolve_mentions(
         }
     }
     // An edit does not withdraw `@here` from the users who have gone offline since.
-    if let Operation::Amend { room, seq, .. } = operation.act
+    if let Operation::Amend { room, seq, .. } = *operation.act
         && names.iter().any(|name| group_of(name) == Some(GroupMention::Here))
     {
         resolved.accounts.extend(cx.state.unread().inbox().mentioned_in(room, seq));

@@ -3,6 +3,7 @@
 use crate::chat::accounts::Principal;
 use crate::chat::admission;
 use crate::chat::authorization::Permission;
+use crate::chat::operation::OperationDraft;
 use crate::limits;
 use crate::model::{
     AccountRequest, AuthMode, ErrorCode, FileRequest, KeySecret, MessageQuery, ReportContent, Request, Response,
@@ -105,7 +106,7 @@ impl Node {
             Request::Act(operation) => {
                 let mut bytes = Vec::new();
                 command::encode_operation(&operation, &mut bytes);
-                self.handle_operation(conn, operation, &bytes);
+                self.handle_operation(conn, OperationDraft::of(operation), &bytes);
             }
             Request::Open { name, key, secret, lamport, is_guess } => {
                 self.handle_open(conn, &name, key, secret, lamport, is_guess)

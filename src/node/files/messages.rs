@@ -1,6 +1,7 @@
 //! What a server adds about files to the outcomes that it sends.
 
-use crate::model::{Operation, Outcome, Response, SequencedOperation};
+use crate::chat::operation::OperationView;
+use crate::model::{Operation, Outcome, Response};
 use crate::node::context::Context;
 use crate::types::ConnId;
 
@@ -8,7 +9,7 @@ use crate::types::ConnId;
 pub(in crate::node) fn explain_file_limit(
     cx: &mut Context<'_>,
     conn: ConnId,
-    SequencedOperation { head, act: operation, .. }: &SequencedOperation<'_>,
+    OperationView { head, act: operation, .. }: &OperationView<'_>,
     outcome: &Outcome,
 ) {
     if let (Operation::ReserveFile { size, .. }, &Outcome::Refused(code)) = (operation, outcome)

@@ -52,7 +52,7 @@ fn split_into_runs(view: &View, commands: &[Blob]) -> Option<Vec<Run>> {
     let (mut runs, bytes_max) = (Vec::<Run>::new(), entry_bytes_max(&view.config));
     for (at, bytes) in commands.iter().enumerate() {
         let command = command::decode(bytes).ok()?;
-        command.operation().filter(|operation| operation.act.level() <= view.state.level())?;
+        command.view().filter(|operation| operation.level() <= view.state.level())?;
         let metadata = CommandMetadata::of(&command);
         if metadata.is_applied(&view.state) {
             continue;

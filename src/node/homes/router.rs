@@ -38,7 +38,7 @@ impl HomeService {
         if !cx.state.homes().is_on() && self.router.waiting.is_empty() {
             return cx.output.queue_command(metadata, write);
         }
-        let target = command.operation().map_or(Target::Cluster, |operation| Target::of(&operation.act));
+        let target = command.act().map_or(Target::Cluster, Target::of);
         let route = open_route(cx, session, target);
         let Some((lane, oldest)) = cx.lane(conn) else { return };
         match route.filter(|route| lane.held.is_empty() && lane.try_use(*route, seq, oldest)) {

@@ -92,16 +92,8 @@ impl Proposer {
     /// leader-only, or not yet supported by all servers. Its client will be asked to resend.
     pub fn enqueue_forwarded(&mut self, from: ServerId, command: Blob, level: FeatureLevel) {
         let metadata = match command::decode(&command) {
-            Ok(Command::Act(operation)) if operation.act.level() > level => return,
-            Ok(Command::Mentioning(_) | Command::Server(ServerCommand::BackedUp { .. }))
-                if level < FeatureLevel::NOTIFICATIONS =>
-            {
-                return;
-            }
-            Ok(Command::Recalled(_)) if level < FeatureLevel::AGING => return,
-            Ok(Command::Recalled(recalled)) if recalled.2.details.is_some() && level < FeatureLevel::IDENTITIES => {
-                return;
-            }
+            Ok(command) if command.view().is_some_and(|operation| operation.level() > level) => return,
+            Ok(Command::Server(ServerCommand::BackedUp { .. })) if level < FeatureLevel::NOTIFICATIONS => return,
             Ok(Command::Server(ServerCommand::SeenInTimeline { .. })) if level < FeatureLevel::THREADS => return,
             Ok(Command::Server(ServerCommand::Files(_))) if level < FeatureLevel::FILES => return,
             Ok(Command::Server(ServerCommand::Delivery(command))) if level < command.level() => return,

@@ -63,18 +63,13 @@ pub(in crate::node) fn user_of(view: &View, conn: ConnId) -> User {
 
 /// Estimates what applying a command costs beyond an ordinary message.
 pub(in crate::node) fn command_cost(view: &View, command: &Command<'_>) -> usize {
+    if let Some(operation) = command.view() {
+        return extra_cost(view, operation.act)
+            + operation.mentions.map_or(0, |it| it.accounts.len() * limits::MESSAGES_PER_MENTION)
+            + operation.recall.and_then(|it| it.target.as_ref()).map_or(0, |target| target.related.len());
+    }
     match command {
-        Command::Act(operation) => extra_cost(view, &operation.act),
-        Command::Recalled(recalled) => {
-            let (operation, mentions, recall) = &**recalled;
-            extra_cost(view, &operation.act)
-                + mentions.as_ref().map_or(0, |it| it.accounts.len() * limits::MESSAGES_PER_MENTION)
-                + recall.target.as_ref().map_or(0, |target| target.related.len())
-        }
         Command::Server(ServerCommand::Seen { marks } | ServerCommand::SeenInTimeline { marks }) => marks.len(),
-        Command::Mentioning(mentioning) => {
-            extra_cost(view, &mentioning.0.act) + mentioning.1.accounts.len() * limits::MESSAGES_PER_MENTION
-        }
         Command::Account(command) if let Change::Room(room, RoomAction::Delete) = command.change => {
             extra_cost(view, &Operation::Change { room, change: RoomChange::Deleted })
         }
@@ -94,14 +89,14 @@ pub(in crate::node) fn command_cost(view: &View, command: &Command<'_>) -> usize
 /// Estimates the part of an operation's cost that grows with the size of the state. The unit is the cost of
 /// applying one message.
 fn extra_cost(view: &View, operation: &Operation<'_>) -> usize {
-    match operation.bare() {
+    match operation {
         Operation::Report { report, .. } => {
             return if let Report::Alerts(group) = &**report { group.members.len() } else { 0 };
         }
         Operation::Personal { change } if let PersonalChange::UnreadReplies { replies, .. } = &**change => {
             return replies.len();
         }
-        Operation::Notify { room, .. } | Operation::PostFile { room, .. } if operation.reply().is_some() => {
+        Operation::Notify { room, .. } | Operation::PostFile { room, .. } if operation.reply_to().is_some() => {
             return view.state.unread().levels().followers(*room).count();
         }
         _ if operation.sets_escalation() => {

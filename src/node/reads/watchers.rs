@@ -8,9 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::unread::{UnreadChanges, list_unread};
 use crate::chat::command::{Command, LeaderCommand, ServerCommand, Stamp};
 use crate::chat::delivery::DeliveryCommand;
+use crate::chat::operation::OperationView;
 use crate::chat::unread::inbox::Audience;
 use crate::chat::{EventLocation, Room};
-use crate::model::{Amendment, Operation, PersonalChange, Privacy, Response, SequencedOperation, UnreadQuery, Watched};
+use crate::model::{Amendment, Operation, PersonalChange, Privacy, Response, UnreadQuery, Watched};
 use crate::node::context::Context;
 use crate::node::view::View;
 use crate::types::{AccountId, ConnId, LogIndex, RoomId};
@@ -117,11 +118,7 @@ impl Watchers {
         if self.inbox.is_empty() {
             return false;
         }
-        let seq = if let Some(Operation::Amend { seq, .. }) = command.operation().map(|operation| &operation.act) {
-            *seq
-        } else {
-            location.2
-        };
+        let seq = if let Some(Operation::Amend { seq, .. }) = command.act() { *seq } else { location.2 };
         let (inbox, mut is_added) = (&mut self.inbox, false);
         for audience in view.state.unread().inbox().added_by(stamp.lamport, room, seq) {
             is_added = true;
@@ -144,7 +141,7 @@ impl Watchers {
             && view.state.read_markers().reply_count() < reply_count
         {
             self.inbox.changed_accounts.extend(marks.iter().map(|(account, ..)| *account));
-        } else if let Some(SequencedOperation { head, act: Operation::Personal { change }, .. }) = command.operation()
+        } else if let Some(OperationView { head, act: Operation::Personal { change }, .. }) = command.view()
             && let PersonalChange::ReadReplies { .. } = **change
         {
             self.inbox.changed_accounts.extend(view.state.access().authorship(head.session).account);
@@ -215,24 +212,22 @@ fn unread_changes(
         Command::Server(ServerCommand::Seen { marks } | ServerCommand::SeenInTimeline { marks }) => &marks[..],
         _ => &[],
     };
-    let own = command.operation().and_then(|operation| {
-        let room = match &operation.act {
+    let own = command.view().and_then(|operation| {
+        let room = match operation.act {
             Operation::Personal { change } => change.room()?,
             Operation::SetNotificationLevel { room, .. } => *room,
             _ => return None,
         };
         Some((Some(view.state.access().authorship(operation.head.session).account?), view.state.room(room)?.id))
     });
-    let is_presence = matches!(
-        command.operation().map(|it| &it.act),
-        Some(Operation::Join { .. } | Operation::Leave { .. } | Operation::Close)
-    );
+    let is_presence =
+        matches!(command.act(), Some(Operation::Join { .. } | Operation::Leave { .. } | Operation::Close));
     let shared = events.iter().filter(move |_| !is_presence).map(|(room, ..)| (None, *room));
     markers.iter().map(|(account, room, _)| (Some(*account), *room)).chain(own).chain(shared)
 }
 
 fn may_change_alerts(command: &Command<'_>) -> bool {
-    match command.operation().map(|operation| operation.act.bare()) {
+    match command.act() {
         Some(
             Operation::Notify { notice, .. } | Operation::Report { notice, .. } | Operation::PostFile { notice, .. },
         ) => !notice.key.is_empty() || notice.is_firing(),

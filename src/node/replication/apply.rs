@@ -11,8 +11,7 @@ use crate::consensus::message::{Entry, EntryKind};
 use crate::limits;
 use crate::model::messages::presentation::EventDetails;
 use crate::model::{
-    Ack, Amendment, Name, Operation, Outcome, PersonalChange, Response, RoomEvent, RoomRole, SequencedOperation,
-    UNDECODABLE_ENTRY,
+    Ack, Amendment, Name, Operation, Outcome, PersonalChange, Response, RoomEvent, RoomRole, UNDECODABLE_ENTRY,
 };
 use crate::node::context::context;
 use crate::node::fanout::Channel;
@@ -149,8 +148,7 @@ impl Node {
         self.view.state.begin(index);
         commands.first().into_iter().for_each(|(stamp, _)| self.continuity.on_applied(index, stamp));
         for (part, (stamp, command)) in (0..).zip(&commands) {
-            if !matches!(command, Command::Act(SequencedOperation { act, .. }) if matches!(act.unnamed(), Operation::Post { .. }))
-            {
+            if !command.view().is_some_and(|operation| operation.is_plain_post()) {
                 self.housekeeping.request();
             }
             self.apply_command((index, Part(part)), stamp, command, iteration);
@@ -207,7 +205,7 @@ impl Node {
                 self.fanout.publish_presented(&event, command.event_details());
             }
         }
-        if let Some(operation) = command.operation()
+        if let Some(operation) = command.view()
             && let Reply::Act { fate: OperationStatus::Outcome(Outcome::Done | Outcome::Room { .. }), .. } =
                 applied.result
         {
@@ -216,7 +214,7 @@ impl Node {
             {
                 self.view.connections.presence_changes.insert(operation.head.session);
             }
-            if let Operation::Personal { change } = &operation.act
+            if let Operation::Personal { change } = operation.act
                 && let PersonalChange::MarkUnread { room, .. } = **change
                 && let Some(account) = self.view.state.access().authorship(operation.head.session).account
             {
@@ -224,13 +222,13 @@ impl Node {
                 self.room_changes.record_marker(account, room, self.view.now.tick);
             }
             // Opening a direct conversation adds back the users who have left it.
-            if let Operation::Gather { people, .. } = &operation.act
+            if let Operation::Gather { people, .. } = operation.act
                 && let Reply::Act { fate: OperationStatus::Outcome(Outcome::Room { room, .. }), .. } = applied.result
                 && self.view.state.rooms().private_memberships() > memberships
             {
                 self.invite(room, people);
             }
-            self.handle_side_effects(index, &operation.act);
+            self.handle_side_effects(index, operation.act);
         }
         self.watchers.record_read_replies(&self.view, command, reply_count);
         self.watchers.record_receipts(command);
@@ -292,13 +290,12 @@ impl Node {
                 };
                 match fate {
                     OperationStatus::Outcome(outcome) => {
-                        if let Some(operation) = command.operation() {
-                            explain_file_limit(context!(self), conn, operation, &outcome);
+                        if let Some(operation) = command.view() {
+                            explain_file_limit(context!(self), conn, &operation, &outcome);
                         }
                         explain_abort(context!(self), conn, session, seq);
                         if let Outcome::Refused(code) = outcome {
-                            let operation = command.operation().map(|it| &it.act);
-                            self.accounts.rejected_tokens.check_operation(&self.view, conn, operation, code);
+                            self.accounts.rejected_tokens.check_operation(&self.view, conn, command.view(), code);
                             self.housekeeping.request();
                         }
                         self.view.connections.applied(self.view.now.tick, conn, seq);

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use crate::chat::command::{Change, Command};
 use crate::chat::operation::mentions::GroupMention;
 use crate::chat::{OwnershipChange, State};
-use crate::model::{ErrorCode, Name, Operation, Privacy, RoomChange, SequencedOperation, bot_label};
+use crate::model::{ErrorCode, Name, Operation, Privacy, RoomChange, bot_label};
 use crate::protocol::webhooks::WebhookSender;
 use crate::types::{AccountId, RoomId};
 
@@ -91,13 +91,13 @@ impl Confusables {
                 }
                 _ => self.add_new(state),
             },
-            Command::Act(SequencedOperation { act: Operation::Create { .. }, .. }) => self.add_new(state),
-            Command::Act(SequencedOperation { act: Operation::Change { room, .. }, .. })
-                if self.rooms.names.contains_key(&room.0) =>
-            {
-                self.rooms.set(room.0, state.room(*room).map(|room| &room.name));
-            }
-            _ => {}
+            _ => match command.act() {
+                Some(Operation::Create { .. }) => self.add_new(state),
+                Some(Operation::Change { room, .. }) if self.rooms.names.contains_key(&room.0) => {
+                    self.rooms.set(room.0, state.room(*room).map(|room| &room.name));
+                }
+                _ => {}
+            },
         }
     }
 

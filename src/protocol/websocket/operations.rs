@@ -198,10 +198,7 @@ impl WebSocketOperation {
         let names = |users: Vec<String>| users.into_iter().map(name).collect();
         let configure = |room, change| Operation::ConfigureAlerts { room, change: Box::new(change) };
         let personal = |change| Operation::Personal { change: Box::new(change) };
-        let placed = |mut post: Operation<'static>, thread_only| {
-            post.place_reply(|place| place.is_thread_only = thread_only == Some(true));
-            post
-        };
+        let placed = |post: Operation<'static>, thread_only| post.with_thread_only(thread_only == Some(true));
         Ok(match self {
             WebSocketOperation::Post { room, text, reply_to, thread_only } => {
                 placed(Operation::post_or_reply(room, text.into(), reply_to), thread_only)

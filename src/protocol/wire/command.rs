@@ -480,14 +480,14 @@ fn parse_detailed_ping(kind: u16, body: &[u8]) -> Result<SequencedOperation<'_>,
 
 fn parse_presented(body: &[u8]) -> Result<SequencedOperation<'_>, Error> {
     let (presentation, inner): (_, &[u8]) = read_operation(body, "presented")?;
-    let SequencedOperation { head, user, act: post } =
-        parse_wrapped(inner, "presented", OperationKind::is_presentable)?;
+    let SequencedOperation { head, user, act: post } = parse_wrapped(inner, "presented", OperationKind::is_post)?;
     Ok(SequencedOperation { head, user, act: Operation::Presented { post: post.into(), presentation } })
 }
 
 fn parse_named(body: &[u8]) -> Result<SequencedOperation<'_>, Error> {
     let (name, inner): (_, &[u8]) = read_operation(body, "named")?;
-    let SequencedOperation { head, user, act: post } = parse_wrapped(inner, "named", OperationKind::is_nameable)?;
+    let SequencedOperation { head, user, act: post } =
+        parse_wrapped(inner, "named", |kind| kind.is_post() || kind == OperationKind::Presented)?;
     Ok(SequencedOperation { head, user, act: Operation::Named { name, post: post.into() } })
 }
 

@@ -164,10 +164,10 @@ pub(crate) fn links(payload: &[u8]) -> Vec<(Part, Link)> {
         if let Some((room, seq)) = command.quoted() {
             add(room, Reference::number(seq), LinkKind::Quote, 0);
         }
-        if let Some(operation) = command.operation()
-            && let Operation::Amend { room, seq, amendment } = &operation.act
+        if let Some(operation) = command.view()
+            && let Operation::Amend { room, seq, amendment } = operation.act
         {
-            let (kind, detail) = describe(&operation.user, amendment);
+            let (kind, detail) = describe(operation.user, amendment);
             add(*room, Reference::number(*seq), kind, detail);
         } else if let Command::Leader(LeaderCommand::ReleaseAlert { room, seq, .. }) = command {
             add(room, Reference::number(seq), LinkKind::Release, 0);
@@ -196,7 +196,7 @@ fn identity_links(command: &Command<'_>) -> Vec<Link> {
     let Some(Identity { slot, author }) = command.identity() else { return Vec::new() };
     let (to, detail) = (Reference::identity(slot), author.fingerprint());
     let link = |room, seq, kind| Link { room, to, seq, kind, detail, ..Link::default() };
-    match (command.quoted(), command.operation().map(|operation| &operation.act)) {
+    match (command.quoted(), command.act()) {
         // The number 0 becomes that of the quote itself.
         (Some((room, seq)), _) => vec![link(room, seq, LinkKind::Text), link(room, Seq(0), LinkKind::Text)],
         (_, Some(Operation::Amend { room, seq, amendment: Amendment::Deleted })) => {
@@ -211,7 +211,7 @@ fn identity_links(command: &Command<'_>) -> Vec<Link> {
 /// has none, because it records that of the quoted message.
 pub(crate) fn identity(payload: &[u8], part: Part) -> Option<Identity> {
     let (_, command) = command_at(payload, part)?;
-    let target = if let Command::Recalled(recalled) = &command { recalled.2.target.as_ref() } else { None };
+    let target = command.view().and_then(|operation| operation.recall?.target.as_ref());
     command.identity().filter(|identity| target.is_none_or(|target| target.family == identity.slot))
 }
 
@@ -240,7 +240,7 @@ fn describe(user: &str, amendment: &Amendment<'_>) -> (LinkKind, u64) {
 
 /// Returns the thread that a command of an entry names, if it posts a reply.
 pub(crate) fn thread_root(payload: &[u8], part: Part) -> Option<Seq> {
-    command_at(payload, part)?.1.operation()?.act.reply().map(|(.., place)| place.root)
+    command_at(payload, part)?.1.view()?.reply().map(|(.., place)| place.root)
 }
 
 /// Builds the event that a command of an entry has produced. Also returns the size of its presentation, in bytes.

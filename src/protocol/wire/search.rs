@@ -10,7 +10,8 @@ use std::borrow::Cow;
 use super::entry::{parse_commands, timestamps};
 use crate::chat::cluster::time_resets::TimeResets;
 use crate::chat::command::{Command, LeaderCommand};
-use crate::model::{Amendment, Notice, Operation, Search, SequencedOperation, bot_label};
+use crate::chat::operation::OperationView;
+use crate::model::{Amendment, Notice, Operation, Search, bot_label};
 use crate::types::{Lamport, Part, RoomId};
 use crate::util::plain_text::AT_SIGNS;
 use crate::util::text::folding::fold;
@@ -235,13 +236,13 @@ fn searchable<'a>(command: &'a Command<'_>) -> Option<Searchable<'a>> {
             texts: [&notice.title, &notice.text, "", ""],
         });
     }
-    let SequencedOperation { user, act: operation, .. } = command.operation()?;
+    let OperationView { user, act: operation, .. } = command.view()?;
     let of_notice = |room, notice: &'a Notice<'_>, file: &'a str| Searchable {
         room,
         user,
         texts: [&notice.title, &notice.text, notice.other_tags(), file],
     };
-    Some(match operation.bare() {
+    Some(match operation {
         Operation::Post { room, text, .. } | Operation::Amend { room, amendment: Amendment::Text(text), .. } => {
             Searchable { room: *room, user, texts: [text, "", "", ""] }
         }
@@ -320,7 +321,7 @@ fn contains_word(text: &str, word: &str, is_prefix: bool) -> bool {
 mod tests {
     use super::*;
     use crate::chat::command::Stamp;
-    use crate::model::OperationHeader;
+    use crate::model::{OperationHeader, SequencedOperation};
     use crate::protocol::wire::command::encode_into;
     use crate::protocol::wire::entry::payload;
     use crate::util::rng::Rng;

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use super::RETRY_INTERVAL;
 use crate::chat::command::{Command, KeyId, ServerCommand};
+use crate::chat::operation::OperationView;
 use crate::limits;
-use crate::model::{ErrorCode, Operation};
+use crate::model::ErrorCode;
 use crate::node::context::Context;
 use crate::node::view::View;
 use crate::types::{ConnId, Tick};
@@ -29,13 +30,19 @@ impl RejectedTokens {
     }
 
     /// Notes what the rejection of an operation says about its token.
-    pub fn check_operation(&mut self, view: &View, conn: ConnId, operation: Option<&Operation<'_>>, code: ErrorCode) {
+    pub fn check_operation(
+        &mut self,
+        view: &View,
+        conn: ConnId,
+        operation: Option<OperationView<'_>>,
+        code: ErrorCode,
+    ) {
         match code {
             ErrorCode::Suspended | ErrorCode::LoginNeeded => {
                 view.key_of(conn).into_iter().for_each(|key| self.check(view, key))
             }
             // The sender looks the name up again.
-            ErrorCode::NoSuchRoom if matches!(operation, None | Some(Operation::Named { .. })) => {}
+            ErrorCode::NoSuchRoom if operation.is_none_or(|it| it.room_name.is_some()) => {}
             ErrorCode::NoSuchRoom
             | ErrorCode::NotPermitted
             | ErrorCode::Muted

@@ -10,9 +10,11 @@ use std::collections::{BTreeMap, VecDeque};
 use crate::chat::authors::AuthorLog;
 use crate::chat::messages::replies::{named_thread, participants_named};
 use crate::chat::messages::versions::with_author_suffix;
+use crate::chat::operation::OperationDraft;
+use crate::chat::operation::OperationView;
 use crate::chat::operation::recall::{Identity, Recall, RecallDetails, RecalledThread, Sought, ThreadSpan};
 use crate::limits;
-use crate::model::{Amendment, ErrorCode, Operation, OperationHeader, SequencedOperation};
+use crate::model::{Amendment, ErrorCode, Operation, OperationHeader};
 use crate::node::context::Context;
 use crate::node::output::PendingRead;
 use crate::node::view::View;
@@ -168,15 +170,15 @@ impl Recalls {
     pub fn resolve(
         &self,
         view: &View,
-        operation: &mut SequencedOperation<'_>,
+        operation: &mut OperationDraft<'_>,
         is_rewritten: bool,
         mut read: Option<Box<TargetRead>>,
     ) -> Result<Option<Recall>, NotAdmitted> {
         let (session, thread) = (operation.head.session, find_thread(view, operation, &mut read)?);
         let span = thread.as_ref().and_then(|(.., span)| *span);
         let rules = view.state.readmission();
-        let details_of_post = |operation: &SequencedOperation<'_>, identity: Option<Identity>, trimmed| {
-            let resolves = rules.resolves(operation, identity);
+        let details_of_post = |operation: &OperationDraft<'_>, identity: Option<Identity>, trimmed| {
+            let resolves = rules.resolves(&operation.view(), identity);
             (identity.is_some() || span.is_some() || resolves).then_some(RecallDetails {
                 identity,
                 trimmed,
@@ -193,9 +195,11 @@ impl Recalls {
             details,
         };
         let quote = read.as_deref().and_then(|read| move_reminder(view, &mut operation.act, read));
-        let Some(sought) = rules.recall_needed(operation).or_else(|| reminded(view, operation)) else {
-            let depends_on_sender = view.state.env().recalls() && (is_rewritten || rules.has_unsafe_key(operation));
-            let details = details_of_post(operation, rules.replaced_identity(operation, None), view.state.trimmed());
+        let Some(sought) = rules.recall_needed(&operation.view()).or_else(|| reminded(view, &operation.view())) else {
+            let depends_on_sender =
+                view.state.env().recalls() && (is_rewritten || rules.has_unsafe_key(&operation.view()));
+            let details =
+                details_of_post(operation, rules.replaced_identity(&operation.view(), None), view.state.trimmed());
             return Ok(
                 (depends_on_sender || thread.is_some() || details.is_some()).then(|| recall(None, None, details))
             );
@@ -203,13 +207,13 @@ impl Recalls {
         // Some rewritten keys depend on the time, so the next attempt can look for another one.
         let failures = read.as_ref().map_or(0, |read| read.failures + 1);
         let Some(mut read) = read.filter(|read| read.sought == sought) else {
-            let fallback = rules.replaced_identity(operation, None);
+            let fallback = rules.replaced_identity(&operation.view(), None);
             return Err(TargetRead { fallback, ..TargetRead::new(sought, thread, failures) }.retry());
         };
         if read.result == LinkResult::Incomplete {
             return Err(NotAdmitted::Waits(read));
         }
-        let Some(target) = targets::target(view, &self.authors, operation, (sought.0, &read.result)) else {
+        let Some(target) = targets::target(view, &self.authors, &operation.view(), (sought.0, &read.result)) else {
             return Err(TargetRead { failures, ..*read }.retry());
         };
         if let Operation::Amend { room, seq, amendment } = &operation.act {
@@ -250,7 +254,7 @@ impl Recalls {
         {
             notice.key = with_author_suffix(&notice.key, recall.sender, Lamport(0)).into();
         }
-        let current = rules.replaced_identity(operation, recall.target.as_ref());
+        let current = rules.replaced_identity(&operation.view(), recall.target.as_ref());
         let identity = current.map(|current| read.fallback.filter(|_| recall.target.is_none()).unwrap_or(current));
         Ok(Some(Recall { details: details_of_post(operation, identity, read.trimmed), ..recall }))
     }
@@ -260,12 +264,12 @@ impl Recalls {
 /// `read` if that was for the thread.
 fn find_thread(
     view: &View,
-    operation: &mut SequencedOperation<'_>,
+    operation: &mut OperationDraft<'_>,
     read: &mut Option<Box<TargetRead>>,
 ) -> Result<Option<ThreadOf>, NotAdmitted> {
     let (access, env, tables) = (view.state.access(), view.state.env(), view.state.message_tables());
     let own = read.take_if(|read| matches!(read.sought.1, Sought::Thread(_)));
-    let named = named_thread(access, &operation.act).filter(|_| access.may_recall(operation));
+    let named = named_thread(access, &operation.view()).filter(|_| access.may_recall(&operation.view()));
     let Some(message @ (room, seq)) = named else { return Ok(None) };
     let own = own.filter(|read| read.sought == (room, Sought::Thread(seq)));
     let recalled = match own.as_deref() {
@@ -277,7 +281,7 @@ fn find_thread(
         }
         _ => read.as_ref().and_then(|read| read.thread.clone()).filter(|(other, ..)| *other == message),
     };
-    let cached = if operation.act.reply().is_some() { tables.thread_root(room, seq) } else { Some(seq) };
+    let cached = if operation.act.reply_to().is_some() { tables.thread_root(room, seq) } else { Some(seq) };
     let cached =
         cached.filter(|root| !env.records_identities() || tables.thread_spans().get(env, (room, *root)).is_some());
     let Some(root) = recalled.as_ref().map(|(_, it, _)| it.root).or(cached) else {
@@ -287,13 +291,13 @@ fn find_thread(
             None => TargetRead::new((room, Sought::Thread(seq)), None, 0).retry(),
         });
     };
-    operation.act.place_reply(|place| place.root = root);
+    operation.extras.place_reply(&operation.act, |place| place.root = root);
     Ok(recalled)
 }
 
 /// Returns the message on which an operation sets a reminder. Only the log knows whether it is a quote.
-fn reminded(view: &View, operation: &SequencedOperation<'_>) -> Option<(RoomId, Sought)> {
-    let Operation::Amend { room, seq, amendment: Amendment::Reminder { .. } } = operation.act else { return None };
+fn reminded(view: &View, operation: &OperationView<'_>) -> Option<(RoomId, Sought)> {
+    let Operation::Amend { room, seq, amendment: Amendment::Reminder { .. } } = *operation.act else { return None };
     let state = &view.state;
     (state.env().recalls()
         && state.access().may_recall(operation)

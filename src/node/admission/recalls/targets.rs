@@ -3,10 +3,11 @@
 use crate::chat::authors::{AuthorLog, Authorship};
 use crate::chat::command::{Command, LeaderCommand};
 use crate::chat::messages::versions::unnamed_slot;
+use crate::chat::operation::OperationView;
 use crate::chat::operation::recall::{Identity, Target};
 use crate::limits;
 use crate::model::messages::replacement::Slot;
-use crate::model::{Amendment, Operation, SequencedOperation};
+use crate::model::{Amendment, Operation};
 use crate::node::reads::{command_of, visible_event};
 use crate::node::view::View;
 use crate::storage::log::{FoundEvent, FoundTarget, LinkResult};
@@ -18,7 +19,7 @@ use crate::util::marks::mark;
 pub(super) fn target(
     view: &View,
     authors: &AuthorLog,
-    operation: &SequencedOperation<'_>,
+    operation: &OperationView<'_>,
     (room, result): (RoomId, &LinkResult),
 ) -> Option<Option<Target>> {
     let state = &view.state;
@@ -40,7 +41,7 @@ pub(super) fn target(
         let Some(head) = command.head() else { return Some(Authorship::default()) };
         found.author.or_else(|| authors.get(head.session, stamp.lamport, message.entry.index))
     });
-    match (&operation.act, found.expired) {
+    match (operation.act, found.expired) {
         (Operation::Amend { seq, amendment, .. }, Some(identity)) => {
             expired(view, (operation.head.session, amendment), (room, *seq), identity, (found, author)).map(Some)
         }
@@ -52,7 +53,7 @@ pub(super) fn target(
 fn retained(
     view: &View,
     room: RoomId,
-    operation: &SequencedOperation<'_>,
+    operation: &OperationView<'_>,
     (found, author): (&FoundTarget, Option<Authorship>),
 ) -> Option<Target> {
     let (state, message, session) = (&view.state, found.message.as_ref()?, operation.head.session);
@@ -75,7 +76,7 @@ fn retained(
         related: related(view, room, found, best, is_deletion),
         is_partial: found.is_partial,
     };
-    let Operation::Amend { amendment, .. } = &operation.act else { return author.and(Some(target)) };
+    let Operation::Amend { amendment, .. } = operation.act else { return author.and(Some(target)) };
     let needs_id = match amendment {
         Amendment::Deleted => !found.remnants.is_empty(),
         Amendment::Reminder { .. } if state.env().records_identities() => true,

@@ -109,7 +109,8 @@ fn a_resent_reply_does_not_join_the_thread_that_was_read_for_another() {
     let resent = team.sequenced(BOB, reply(1));
     assert!(team.server.node.recalls.queue_behind(BOB, resent.head, &command::encode(&Command::Act(resent))));
     team.responses(BOB);
-    assert_eq!(team.last_logged().reply().map(|(_, parent, place)| (parent, place.root)), Some((Seq(1), Seq(1))));
+    let reply = team.last_logged();
+    assert_eq!((reply.reply_to(), crate::internals::thread_place(&reply)), (Some(Seq(1)), Some((Seq(1), false))));
 }
 
 #[test]

@@ -88,7 +88,7 @@ impl Divergence {
 
     fn count(&mut self, age_ms: u64, command: &Command<'_>) {
         use Operation::{Amend, Gather, Notify, Place, Post, PostFile, Report};
-        match (command, command.operation().map(|operation| operation.act.bare())) {
+        match (command, command.act()) {
             (_, Some(Post { .. } | Notify { .. } | Report { .. } | PostFile { .. })) => self.messages += 1,
             (_, Some(Place { .. })) => self.revocations += 1,
             (_, Some(Amend { .. } | Gather { .. } | Operation::Change { .. })) => {}

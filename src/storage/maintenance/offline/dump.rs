@@ -6,10 +6,11 @@ use super::{file_commands, home_commands};
 use crate::chat::cluster::retention::RetentionCommand;
 use crate::chat::command::{Command, LeaderCommand, ServerCommand, Stamp};
 use crate::chat::delivery::DeliveryCommand;
+use crate::chat::operation::OperationView;
 use crate::consensus::members::decode_membership;
 use crate::consensus::message::{EntryKind, LogPosition};
 use crate::model::{
-    Amendment, Notice, Operation, OperationHeader, PersonalChange, PingSignal, RoomChange, RoomRole, SequencedOperation,
+    Amendment, Notice, Operation, OperationHeader, PersonalChange, PingSignal, RoomChange, RoomRole, wrapper,
 };
 use crate::protocol::wire::{Error, entry as wire_entry};
 use crate::storage::log::HardState;
@@ -233,150 +234,144 @@ fn notice_fields(Notice { title, text, link, tags, key, priority }: &Notice<'_>)
         .fold(Fields::new().number("priority", u64::from(*priority)), |fields, (name, text)| fields.text(name, &**text))
 }
 
-/// Describes a command. The hash of a session's secret is deliberately omitted.
-fn command(command: &Command) -> Fields {
-    let of = |name: &str| Fields::new().text("entry", name);
-    let from =
-        |name: &str, head: &OperationHeader| of(name).number("session", head.session.0).number("seq", head.seq.0);
-    match command {
-        Command::Server(ServerCommand::Files(command)) => file_commands::server_command(command),
-        Command::Server(ServerCommand::Homes(command)) => home_commands::server_command(command),
-        Command::Act(SequencedOperation { head, user, act: operation }) => {
-            let by = |name: &str| from(name, head).text("user", &**user);
-            match operation {
-                Operation::ReserveFile { room, size, dedup } => {
-                    let fields = by("reserve-file").number("room", room.0);
-                    let fields = size.iter().fold(fields, |fields, size| fields.number("size", *size));
-                    dedup.iter().fold(fields, |fields, dedup| fields.hex("dedup", &dedup.0))
-                }
-                Operation::PostFile { room, notice, attachment, dedup } => {
-                    let fields = by("post-file").number("room", room.0).and(file_commands::attachment(attachment));
-                    dedup.iter().fold(fields.and(notice_fields(notice)), |fields, dedup| fields.hex("dedup", &dedup.0))
-                }
-                // The content is omitted, because a button can hold credentials.
-                Operation::Presented { post, presentation } => {
-                    let post = SequencedOperation { head: *head, user: user.clone(), act: (**post).clone() };
-                    self::command(&Command::Act(post)).number("extra_bytes", presentation.size_bound() as u64)
-                }
-                Operation::Named { name, post } => {
-                    let post = SequencedOperation { head: *head, user: user.clone(), act: (**post).clone() };
-                    self::command(&Command::Act(post)).text("room_name", &*name.shown)
-                }
-                Operation::CancelFile { file } => by("cancel-file").number("file_id", file.0),
-                Operation::Post { room, text, dedup } => {
-                    let fields = by("post").number("room", room.0).text("text", &**text);
-                    dedup.iter().fold(fields, |fields, dedup| fields.hex("dedup", &dedup.0))
-                }
-                Operation::Notify { room, notice, dedup } | Operation::Report { room, notice, dedup, .. } => {
-                    let fields = by("notice").number("room", room.0).and(notice_fields(notice));
-                    dedup.iter().fold(fields, |fields, dedup| fields.hex("dedup", &dedup.0))
-                }
-                Operation::Create { room, or_find } => {
-                    by("create").text("room_name", &*room.shown).with("or_find", FieldValue::Flag(*or_find))
-                }
-                Operation::Join { room } => by("join").text("room_name", &*room.shown),
-                Operation::Leave { room } => by("leave").number("room", room.0),
-                Operation::Topic { room, text } => by("topic").number("room", room.0).text("text", &**text),
-                Operation::Rename { name } => by("rename").text("name", &*name.shown),
-                Operation::SetNotificationLevel { room, level } => by("notification-level")
+fn from(name: &str, head: &OperationHeader) -> Fields {
+    Fields::new().text("entry", name).number("session", head.session.0).number("seq", head.seq.0)
+}
+
+/// Describes an operation with its facts. The content of a presentation is omitted, because a button can hold credentials.
+fn operation(view: OperationView<'_>) -> Fields {
+    let fields =
+        view.presentation.iter().fold(act(view), |fields, it| fields.number("extra_bytes", it.size_bound() as u64));
+    let mut fields = view.room_name.iter().fold(fields, |fields, name| fields.text("room_name", &*name.shown));
+    if let Some(mentions) = view.mentions {
+        let accounts = mentions.accounts.iter().map(|account| Fields::new().number("account", account.0));
+        fields = fields
+            .with("mentions", FieldValue::Rows(accounts.collect()))
+            .with("mentions_everyone", FieldValue::Flag(mentions.everyone));
+    }
+    let Some(recall) = view.recall else { return fields };
+    let related = recall.target.iter().flat_map(|target| &target.related);
+    fields.with("related", FieldValue::Rows(related.map(|seq| Fields::new().number("seq", seq.0)).collect()))
+}
+
+fn act(view: OperationView<'_>) -> Fields {
+    let by = |name: &str| from(name, view.head).text("user", view.user);
+    match view.act {
+        Operation::ReserveFile { room, size, dedup } => {
+            let fields = by("reserve-file").number("room", room.0);
+            let fields = size.iter().fold(fields, |fields, size| fields.number("size", *size));
+            dedup.iter().fold(fields, |fields, dedup| fields.hex("dedup", &dedup.0))
+        }
+        Operation::PostFile { room, notice, attachment, dedup } => {
+            let fields = by("post-file").number("room", room.0).and(file_commands::attachment(attachment));
+            dedup.iter().fold(fields.and(notice_fields(notice)), |fields, dedup| fields.hex("dedup", &dedup.0))
+        }
+        wrapper!() => by("malformed"),
+        Operation::CancelFile { file } => by("cancel-file").number("file_id", file.0),
+        Operation::Post { room, text, dedup } => {
+            let fields = by("post").number("room", room.0).text("text", &**text);
+            dedup.iter().fold(fields, |fields, dedup| fields.hex("dedup", &dedup.0))
+        }
+        Operation::Notify { room, notice, dedup } | Operation::Report { room, notice, dedup, .. } => {
+            let fields = by("notice").number("room", room.0).and(notice_fields(notice));
+            dedup.iter().fold(fields, |fields, dedup| fields.hex("dedup", &dedup.0))
+        }
+        Operation::Create { room, or_find } => {
+            by("create").text("room_name", &*room.shown).with("or_find", FieldValue::Flag(*or_find))
+        }
+        Operation::Join { room } => by("join").text("room_name", &*room.shown),
+        Operation::Leave { room } => by("leave").number("room", room.0),
+        Operation::Topic { room, text } => by("topic").number("room", room.0).text("text", &**text),
+        Operation::Rename { name } => by("rename").text("name", &*name.shown),
+        Operation::SetNotificationLevel { room, level } => {
+            by("notification-level").number("room", room.0).text("level", level.map_or("default", |level| level.name()))
+        }
+        Operation::SetEscalation { room, after_ms, users } => {
+            let users = users.iter().map(|user| Fields::new().text("name", &*user.shown));
+            by("escalation")
+                .number("room", room.0)
+                .number("after_ms", *after_ms)
+                .with("users", FieldValue::Rows(users.collect()))
+        }
+        Operation::Personal { change } => match &**change {
+            PersonalChange::Follow { room, thread, is_on } => {
+                by(if *is_on { "follow" } else { "unfollow" }).number("room", room.0).number("seq", thread.0)
+            }
+            PersonalChange::MarkUnread { room, seq } => by("mark-unread").number("room", room.0).number("seq", seq.0),
+            PersonalChange::ReadReplies { room, replies } | PersonalChange::UnreadReplies { room, replies, .. } => {
+                let replies = replies.iter().map(|seq| Fields::new().number("seq", seq.0));
+                let is_read = matches!(**change, PersonalChange::ReadReplies { .. });
+                by(if is_read { "read-replies" } else { "unread-replies" })
                     .number("room", room.0)
-                    .text("level", level.map_or("default", |level| level.name())),
-                Operation::SetEscalation { room, after_ms, users } => {
-                    let users = users.iter().map(|user| Fields::new().text("name", &*user.shown));
-                    by("escalation")
-                        .number("room", room.0)
-                        .number("after_ms", *after_ms)
-                        .with("users", FieldValue::Rows(users.collect()))
+                    .with("replies", FieldValue::Rows(replies.collect()))
+            }
+            PersonalChange::FullName(name) => by("full-name").text("text", &**name),
+        },
+        Operation::Ping { room, ping } => {
+            let signal = match ping.signal {
+                PingSignal::Success => "success",
+                PingSignal::Start => "start",
+                PingSignal::Failure { .. } => "failure",
+            };
+            let details = &ping.details;
+            let mut fields =
+                by("ping").number("room", room.0).text("name", &*ping.monitor.shown).text("signal", signal);
+            if let Some(schedule) = &details.schedule {
+                fields = fields.text("schedule", &*schedule.expression).text("tz", &*schedule.zone);
+            }
+            let fields = details.run.iter().fold(fields, |it, run| it.text("run", &*format!("{:016x}", run.0)));
+            details.next.iter().fold(fields, |fields, next| fields.number("next_run", next.time_ms))
+        }
+        Operation::ConfigureAlerts { room, change } => {
+            by("alert-settings").number("room", room.0).text("text", &*change.text())
+        }
+        Operation::Close => by("close"),
+        Operation::Gather { name, people: members } => {
+            let members = members.iter().map(|member| Fields::new().text("name", &*member.shown));
+            let fields = by("gather").with("people", FieldValue::Rows(members.collect()));
+            name.iter().fold(fields, |fields, name| fields.text("room_name", &*name.shown))
+        }
+        Operation::Place { room, person: member, standing } => by("place")
+            .number("room", room.0)
+            .text("name", &*member.shown)
+            .text("standing", standing.map_or("none", RoomRole::name)),
+        Operation::Change { room, change } => {
+            let fields = by("change").number("room", room.0);
+            match change {
+                RoomChange::Name(name) => fields.text("room_name", &*name.shown),
+                RoomChange::Archived(is_archived) => fields.with("archived", FieldValue::Flag(*is_archived)),
+                RoomChange::Deleted => fields.with("deleted", FieldValue::Flag(true)),
+            }
+        }
+        Operation::Amend { room, seq, amendment } => {
+            let fields = by("amend").number("room", room.0).number("of", seq.0);
+            match amendment {
+                Amendment::Text(text) => fields.text("text", &**text),
+                Amendment::Deleted => fields.with("deleted", FieldValue::Flag(true)),
+                Amendment::Reaction(reaction, is_on) => {
+                    fields.text("sign", &**reaction).with("on", FieldValue::Flag(*is_on))
                 }
-                Operation::Personal { change } => match &**change {
-                    PersonalChange::Follow { room, thread, is_on } => {
-                        by(if *is_on { "follow" } else { "unfollow" }).number("room", room.0).number("seq", thread.0)
-                    }
-                    PersonalChange::MarkUnread { room, seq } => {
-                        by("mark-unread").number("room", room.0).number("seq", seq.0)
-                    }
-                    PersonalChange::ReadReplies { room, replies }
-                    | PersonalChange::UnreadReplies { room, replies, .. } => {
-                        let replies = replies.iter().map(|seq| Fields::new().number("seq", seq.0));
-                        let is_read = matches!(**change, PersonalChange::ReadReplies { .. });
-                        by(if is_read { "read-replies" } else { "unread-replies" })
-                            .number("room", room.0)
-                            .with("replies", FieldValue::Rows(replies.collect()))
-                    }
-                    PersonalChange::FullName(name) => by("full-name").text("text", &**name),
-                },
-                Operation::Ping { room, ping } => {
-                    let signal = match ping.signal {
-                        PingSignal::Success => "success",
-                        PingSignal::Start => "start",
-                        PingSignal::Failure { .. } => "failure",
-                    };
-                    let details = &ping.details;
-                    let mut fields =
-                        by("ping").number("room", room.0).text("name", &*ping.monitor.shown).text("signal", signal);
-                    if let Some(schedule) = &details.schedule {
-                        fields = fields.text("schedule", &*schedule.expression).text("tz", &*schedule.zone);
-                    }
-                    let fields = details.run.iter().fold(fields, |it, run| it.text("run", &*format!("{:016x}", run.0)));
-                    details.next.iter().fold(fields, |fields, next| fields.number("next_run", next.time_ms))
-                }
-                Operation::ConfigureAlerts { room, change } => {
-                    by("alert-settings").number("room", room.0).text("text", &*change.text())
-                }
-                Operation::Close => by("close"),
-                Operation::Gather { name, people: members } => {
-                    let members = members.iter().map(|member| Fields::new().text("name", &*member.shown));
-                    let fields = by("gather").with("people", FieldValue::Rows(members.collect()));
-                    name.iter().fold(fields, |fields, name| fields.text("room_name", &*name.shown))
-                }
-                Operation::Place { room, person: member, standing } => by("place")
-                    .number("room", room.0)
-                    .text("name", &*member.shown)
-                    .text("standing", standing.map_or("none", RoomRole::name)),
-                Operation::Change { room, change } => {
-                    let fields = by("change").number("room", room.0);
-                    match change {
-                        RoomChange::Name(name) => fields.text("room_name", &*name.shown),
-                        RoomChange::Archived(is_archived) => fields.with("archived", FieldValue::Flag(*is_archived)),
-                        RoomChange::Deleted => fields.with("deleted", FieldValue::Flag(true)),
-                    }
-                }
-                Operation::Amend { room, seq, amendment } => {
-                    let fields = by("amend").number("room", room.0).number("of", seq.0);
-                    match amendment {
-                        Amendment::Text(text) => fields.text("text", &**text),
-                        Amendment::Deleted => fields.with("deleted", FieldValue::Flag(true)),
-                        Amendment::Reaction(reaction, is_on) => {
-                            fields.text("sign", &**reaction).with("on", FieldValue::Flag(*is_on))
-                        }
-                        Amendment::Taken => fields.with("taken", FieldValue::Flag(true)),
-                        Amendment::Pinned(is_on) => fields.with("pinned", FieldValue::Flag(*is_on)),
-                        Amendment::Released => fields.with("released", FieldValue::Flag(true)),
-                        Amendment::Reopened => fields.with("reopened", FieldValue::Flag(true)),
-                        Amendment::Settled => fields.with("settled", FieldValue::Flag(true)),
-                        Amendment::Reminder { text, every_ms } => {
-                            fields.text("reminder", &**text).number("every_ms", *every_ms)
-                        }
-                    }
+                Amendment::Taken => fields.with("taken", FieldValue::Flag(true)),
+                Amendment::Pinned(is_on) => fields.with("pinned", FieldValue::Flag(*is_on)),
+                Amendment::Released => fields.with("released", FieldValue::Flag(true)),
+                Amendment::Reopened => fields.with("reopened", FieldValue::Flag(true)),
+                Amendment::Settled => fields.with("settled", FieldValue::Flag(true)),
+                Amendment::Reminder { text, every_ms } => {
+                    fields.text("reminder", &**text).number("every_ms", *every_ms)
                 }
             }
         }
-        Command::Mentioning(mentioning) => {
-            let (operation, mentions) = &**mentioning;
-            let accounts = mentions.accounts.iter().map(|account| Fields::new().number("account", account.0));
-            self::command(&Command::Act(operation.clone()))
-                .with("mentions", FieldValue::Rows(accounts.collect()))
-                .with("mentions_everyone", FieldValue::Flag(mentions.everyone))
-        }
-        Command::Recalled(recalled) => {
-            let (operation, mentions, recall) = (**recalled).clone();
-            let plain = match mentions {
-                Some(mentions) => Command::Mentioning((operation, mentions).into()),
-                None => Command::Act(operation),
-            };
-            let related = recall.target.iter().flat_map(|target| &target.related);
-            self::command(&plain)
-                .with("related", FieldValue::Rows(related.map(|seq| Fields::new().number("seq", seq.0)).collect()))
+    }
+}
+
+/// Describes a command. The hash of a session's secret is deliberately omitted.
+fn command(command: &Command) -> Fields {
+    let of = |name: &str| Fields::new().text("entry", name);
+    match command {
+        Command::Server(ServerCommand::Files(command)) => file_commands::server_command(command),
+        Command::Server(ServerCommand::Homes(command)) => home_commands::server_command(command),
+        Command::Act(_) | Command::Mentioning(_) | Command::Recalled(_) => {
+            command.view().map_or(Fields::new(), operation)
         }
         Command::Open(open) => of("open").text("name", &*open.name.shown).hex("key", &open.key.0),
         // Show only a summary, to avoid exposing hashes.
