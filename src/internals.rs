@@ -202,7 +202,8 @@ pub fn thread_place(reply: &Operation<'_>) -> Option<(Seq, bool)> {
 pub fn notified_accounts(state: &State, event: &RoomEvent<'_>) -> Vec<AccountId> {
     let audiences = state.unread().inbox().added_by(event.lamport, event.room, event.seq);
     let addressed = Vec::from_iter(audiences.filter_map(Audience::account));
-    let (unread, env, messages, reply) = (state.unread(), state.env(), state.message_tables(), (event.room, event.seq));
+    let (unread, env, messages, reply) =
+        (state.unread(), state.env(), state.message_tables(), event.room.at(event.seq));
     let has_reply = |it: &AccountId| {
         unread.is_read_in_thread(env, messages, *it, reply) && unread.is_unread(env, messages, *it, reply)
     };
@@ -222,7 +223,7 @@ pub fn taken_thread(state: &State, room: RoomId, seq: Seq) -> Seq {
 
 /// Returns the account that has taken the alert of a thread.
 pub fn thread_assignee(state: &State, room: RoomId, root: Seq) -> Option<AccountId> {
-    following::latest_version(state.env(), state.message_tables(), state.alerts(), (room, root)).1
+    following::latest_version(state.env(), state.message_tables(), state.alerts(), room.at(root)).1
 }
 
 /// Returns what the log reader finds for a message that has no other versions or quotes.
@@ -295,7 +296,11 @@ pub fn recalled_thread(command: &Command<'_>) -> Option<(Seq, LogIndex)> {
 /// Returns the latest version of a thread's first message, whether it is an alert, and whether more can follow.
 #[must_use]
 pub fn thread_span(state: &State, root: (RoomId, Seq)) -> Option<(Seq, bool, bool)> {
-    state.message_tables().thread_spans().get(state.env(), root).map(|it| (it.latest.0, it.is_alert, it.is_open))
+    state
+        .message_tables()
+        .thread_spans()
+        .get(state.env(), root.0.at(root.1))
+        .map(|it| (it.latest.0, it.is_alert, it.is_open))
 }
 
 pub fn counted_trim(node: &Node) -> LogIndex {

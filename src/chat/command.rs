@@ -27,7 +27,9 @@ use crate::model::{
     AccountRole, Amendment, AuthMode, ErrorCode, EventKind, Notice, Operation, OperationHeader, RoomEvent,
     SequencedOperation,
 };
-use crate::types::{AccountId, ClientSeq, FeatureLevel, LogIndex, Network, Position, RoomId, Seq, ServerId, SessionId};
+use crate::types::{
+    AccountId, ClientSeq, FeatureLevel, LogIndex, MessageRef, Network, Position, RoomId, Seq, ServerId, SessionId,
+};
 
 pub use super::accounts::credentials::{NewKey, PasswordHash};
 pub use super::actor::{Actor, KeyId, SecretHash};
@@ -423,10 +425,10 @@ impl<'a> Command<'a> {
     }
 
     /// Returns the message whose text an escalation or the post of a reminder repeats.
-    pub(crate) fn quoted(&self) -> Option<(RoomId, Seq)> {
+    pub(crate) fn quoted(&self) -> Option<MessageRef> {
         match *self.bare() {
             Command::Leader(LeaderCommand::Remind { room, seq, .. } | LeaderCommand::Escalate { room, seq, .. }) => {
-                Some((room, seq))
+                Some(room.at(seq))
             }
             _ => None,
         }

@@ -16,6 +16,19 @@ pub use tick::{Now, Span, Tick};
 
 released_paths!(types);
 
+/// Identifies a message. It sorts and is encoded like the pair `(room, seq)`, which the checkpoint format relies on.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub(crate) struct MessageRef {
+    pub room: RoomId,
+    pub seq: Seq,
+}
+
+impl RoomId {
+    pub(crate) fn at(self, seq: Seq) -> MessageRef {
+        MessageRef { room: self, seq }
+    }
+}
+
 macro_rules! number {
     ($(#[$doc:meta])* $name:ident($inner:ty)) => {
         $(#[$doc])*

@@ -9,12 +9,13 @@ use crate::chat::messages::Messages;
 use crate::chat::operation::recall::Identity;
 use crate::model::Name;
 use crate::model::messages::replacement::Slot;
-use crate::types::{Lamport, RoomId, Seq, SessionId};
+use crate::types::{Lamport, MessageRef, RoomId, Seq, SessionId};
 
 impl Alerts {
     /// Returns the identity of an alert's first or latest message.
-    pub(in crate::chat) fn identity_of(&self, (room, seq): (RoomId, Seq)) -> Option<Identity> {
-        let alert = self.table.get(self.table.with_latest(room, seq).unwrap_or((room, seq)))?;
+    pub(in crate::chat) fn identity_of(&self, message: MessageRef) -> Option<Identity> {
+        let alert =
+            self.table.get(self.table.with_latest(message.room, message.seq).unwrap_or((message.room, message.seq)))?;
         Some(Identity::new(alert.slot, alert.author?))
     }
 
@@ -34,8 +35,8 @@ impl Alerts {
     }
 
     /// Returns the latest message of each open alert with its owner, and its identity.
-    pub(in crate::chat) fn open_identities(&self) -> impl Iterator<Item = (((RoomId, Seq), Owner), Slot)> {
-        self.table.open_after(Default::default()).map(|((room, _), it)| (((room, it.seq), it.owner), it.slot))
+    pub(in crate::chat) fn open_identities(&self) -> impl Iterator<Item = ((MessageRef, Owner), Slot)> {
+        self.table.open_after(Default::default()).map(|((room, _), it)| ((room.at(it.seq), it.owner), it.slot))
     }
 
     pub(in crate::chat) fn with_identity(&self, room: RoomId, identity: Slot) -> Option<&Alert> {

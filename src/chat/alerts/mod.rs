@@ -148,7 +148,7 @@ impl Alerts {
     pub(super) fn record_sources(&mut self, env: &Env, messages: &Messages) {
         // The entries of the alerts were not recorded, so all get the current one.
         for (id @ (room, _), seq) in self.table.all().map(|(id, alert)| (id, alert.seq)).collect::<Vec<_>>() {
-            self.table.set_source(id, env.applied, messages.versions().get((room, seq)).map(|version| version.author));
+            self.table.set_source(id, env.applied, messages.versions().get(room.at(seq)).map(|version| version.author));
         }
     }
 

@@ -56,7 +56,7 @@ impl Alerts {
                 // A due escalation without a policy would never be proposed.
                 let can_escalate = alert.escalate_at.is_none() || self.escalation(id.0).is_some();
                 let fits = alert.closed_at().is_some() || self.table.open_count() < limits::LISTED_ALERTS_MAX;
-                (access.rooms.has_reached((id.0, alert.seq)) && alert.is_valid() && can_escalate && fits)
+                (access.rooms.has_reached(id.0.at(alert.seq)) && alert.is_valid() && can_escalate && fits)
                     .then(|| self.table.insert(id, *alert))
                     .map(|()| self.table.events.clear())
             }
@@ -81,14 +81,14 @@ impl Alerts {
                 access,
                 Record::EscalationSteps(room, EscalationPolicy { steps: vec![step], repeat_ms: None }),
             ),
-            Record::EscalationSteps(room, policy) => (access.rooms.has_reached((room, Seq(0))) && policy.is_valid())
+            Record::EscalationSteps(room, policy) => (access.rooms.has_reached(room.at(Seq(0))) && policy.is_valid())
                 .then(|| drop(self.policies.insert(room, policy))),
-            Record::OnCall(room, accounts) => (access.rooms.has_reached((room, Seq(0)))
+            Record::OnCall(room, accounts) => (access.rooms.has_reached(room.at(Seq(0)))
                 && accounts.len() <= limits::ESCALATION_USERS_MAX)
                 .then(|| self.set_on_call(room, accounts)),
             Record::Monitor(id, monitor) => {
                 let fits = self.monitors.len() < limits::MONITORS_MAX && id.1.len() <= limits::MONITOR_NAME_BYTES_MAX;
-                (fits && access.rooms.has_reached((id.0, Seq(0))) && monitor.is_valid())
+                (fits && access.rooms.has_reached(id.0.at(Seq(0))) && monitor.is_valid())
                     .then(|| self.monitors.insert(id, *monitor))
             }
             Record::MonitorWithHosts(id, mut parts, hosts) => {
@@ -110,7 +110,7 @@ impl Alerts {
             }
             Record::Announcement(id, it) => {
                 let fits = it.text.len() <= limits::ANNOUNCEMENT_BYTES_MAX && it.mentions.accounts.len() <= 1;
-                (fits && access.env.has_ownership() && access.rooms.has_reached((id.0, Seq(0))))
+                (fits && access.env.has_ownership() && access.rooms.has_reached(id.0.at(Seq(0))))
                     .then(|| self.queue_announcement(id, it))
             }
             _ => None,

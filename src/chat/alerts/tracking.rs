@@ -11,7 +11,7 @@ use crate::chat::messages::dedup::PostedMessage;
 use crate::limits;
 use crate::model::messages::replacement::Slot;
 use crate::model::{Amendment, ErrorCode, Notice};
-use crate::types::{AccountId, FeatureLevel, Lamport, LogIndex, RoomId, Seq};
+use crate::types::{AccountId, FeatureLevel, Lamport, LogIndex, MessageRef, RoomId, Seq};
 
 /// What a notice means for the inboxes.
 #[derive(Debug, PartialEq, Eq)]
@@ -65,7 +65,7 @@ impl Alerts {
         if self.table.get((room, seq)).is_some() {
             return Some((room, seq));
         }
-        let Some(version) = messages.versions().get((room, seq)) else {
+        let Some(version) = messages.versions().get(room.at(seq)) else {
             return self.table.with_latest(room, seq);
         };
         let id = [version.key, version.id].into_iter().find_map(|slot| self.table.in_slot(room, slot));
@@ -79,13 +79,14 @@ impl Alerts {
         &self,
         env: &Env,
         messages: &Messages,
-        (room, seq): (RoomId, Seq),
+        message: MessageRef,
         time_ms: u64,
     ) -> Handling {
-        let has_notified = |id: &AlertId| self.table.get(*id).is_some_and(|it| it.details.notifications.contains(&seq));
-        let is_evicted = messages.versions().get((room, seq)).is_none();
-        let id = self.alert_with_version(env, messages, room, seq);
-        let id = id.or_else(|| self.table.in_room(room).take_while(|_| is_evicted).find(has_notified));
+        let has_notified =
+            |id: &AlertId| self.table.get(*id).is_some_and(|it| it.details.notifications.contains(&message.seq));
+        let is_evicted = messages.versions().get(message).is_none();
+        let id = self.alert_with_version(env, messages, message.room, message.seq);
+        let id = id.or_else(|| self.table.in_room(message.room).take_while(|_| is_evicted).find(has_notified));
         match id.and_then(|id| self.table.get(id)) {
             Some(alert) if alert.is_unanswered() => Handling::Untaken(alert.priority),
             // If the table has been full since, the alert may be firing without being listed.
@@ -112,7 +113,7 @@ impl Alerts {
         &self,
         env: &Env,
         messages: &Messages,
-        (room, seq): (RoomId, Seq),
+        MessageRef { room, seq }: MessageRef,
         sender @ (user, _): (&str, KeyId),
         key: &str,
     ) -> Option<AlertId> {
@@ -120,7 +121,7 @@ impl Alerts {
             return None;
         }
         self.table.in_room(room).next()?;
-        let slot = messages.identity_of_new(env, (room, seq), Slot::of(user, key));
+        let slot = messages.identity_of_new(env, room.at(seq), Slot::of(user, key));
         self.table.in_slot(room, slot).or_else(|| {
             let id = Lamport::from_message_id(key)?;
             let by_version = messages
@@ -148,7 +149,7 @@ impl Alerts {
         let replaced = match &update {
             Some(update) => update.linked.clone(),
             None => self
-                .replaced_alert(env, messages, (room, posted.seq), (user, author), &notice.key)
+                .replaced_alert(env, messages, room.at(posted.seq), (user, author), &notice.key)
                 .into_iter()
                 .collect(),
         };
@@ -162,7 +163,7 @@ impl Alerts {
         }
 
         let key = if notice.key.is_empty() { posted.lamport.message_id().into() } else { notice.key.clone() };
-        let slot = messages.identity_of_new(env, (room, posted.seq), Slot::of(user, &key));
+        let slot = messages.identity_of_new(env, room.at(posted.seq), Slot::of(user, &key));
         let was_open = previous.as_ref().is_some_and(|(_, alert)| alert.state().is_some());
         let is_worse = previous.as_ref().is_none_or(|(_, alert)| notice.priority > alert.priority)
             || update.as_ref().is_some_and(|update| update.merged.has_new_alert);
@@ -228,12 +229,12 @@ impl Alerts {
     }
 
     /// Records that the latest message of an alert notifies users, although it is only an update.
-    pub(in crate::chat) fn note_notification(&mut self, env: &Env, (room, seq): (RoomId, Seq)) {
-        let id = self.table.with_latest(room, seq);
+    pub(in crate::chat) fn note_notification(&mut self, env: &Env, message: MessageRef) {
+        let id = self.table.with_latest(message.room, message.seq);
         let Some((id, mut alert)) = id.and_then(|id| Some((id, self.table.remove(id)?))) else { return };
         alert.worsen(env);
-        (alert.notified_at, alert.details.notified) = (env.clock.age_ms, Some(seq));
-        alert.details.add_notification(seq);
+        (alert.notified_at, alert.details.notified) = (env.clock.age_ms, Some(message.seq));
+        alert.details.add_notification(message.seq);
         self.store(env, id, alert);
     }
 
@@ -312,7 +313,7 @@ impl Alerts {
         &mut self,
         env: &Env,
         messages: &Messages,
-        (room, seq): (RoomId, Seq),
+        MessageRef { room, seq }: MessageRef,
         (user, account): (&str, Option<AccountId>),
         amendment: &Amendment<'_>,
     ) -> Vec<Seq> {
@@ -355,7 +356,7 @@ impl Alerts {
                 messages
                     .versions()
                     .in_slot(room, alert.slot)
-                    .filter(|seq| env.recalls() && messages.is_followed((room, *seq))),
+                    .filter(|seq| env.recalls() && messages.is_followed(room.at(*seq))),
             );
             reminded.extend(versions.into_iter().chain([id.1]));
         }

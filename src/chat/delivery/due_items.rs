@@ -84,7 +84,12 @@ pub(crate) fn backlog(
             // A client that no one is watching may have marked it as read.
             Handling::NoAlert
                 if reference.routing.is_duty
-                    || unread.is_unread(access.env, messages, destination.account, (reference.room, reference.seq)) =>
+                    || unread.is_unread(
+                        access.env,
+                        messages,
+                        destination.account,
+                        reference.room.at(reference.seq),
+                    ) =>
             {
                 (Notice::DEFAULT_PRIORITY, false)
             }
@@ -107,5 +112,5 @@ fn handling(env: &Env, messages: &Messages, alerts: &Alerts, unread: &Unread, it
         _ if unread.inbox().reason(Audience::Readers, item.room, item.seq) == Some(InboxReason::Alert) => item.seq,
         _ => return Handling::NoAlert,
     };
-    alerts.alert_handling(env, messages, (item.room, seq), item.time_ms)
+    alerts.alert_handling(env, messages, item.room.at(seq), item.time_ms)
 }

@@ -13,7 +13,7 @@ use crate::chat::rooms::{Room, Rooms};
 use crate::limits;
 use crate::model::messages::replacement::Slot;
 use crate::model::{Amendment, ErrorCode, Operation};
-use crate::types::{AccountId, Position, RoomId, Seq, SessionId};
+use crate::types::{AccountId, MessageRef, Position, RoomId, Seq, SessionId};
 
 /// What a deletion has hidden.
 #[derive(Default)]
@@ -30,16 +30,16 @@ impl Messages {
         &self,
         access: Access<'_>,
         id: SessionId,
-        (room, seq): (RoomId, Seq),
+        message: MessageRef,
         amendment: &Amendment<'_>,
         target: Option<&Target>,
     ) -> Result<Position, ErrorCode> {
-        let target_room = self.amendable_room(access.rooms, (room, seq))?;
-        let family = target.map(|it| it.family).or_else(|| self.versions.get((room, seq)).map(|version| version.key));
-        if access.env.recalls() && family.is_some_and(|slot| self.deleted.hides_in_slot((room, seq), slot)) {
+        let target_room = self.amendable_room(access.rooms, message)?;
+        let family = target.map(|it| it.family).or_else(|| self.versions.get(message).map(|version| version.key));
+        if access.env.recalls() && family.is_some_and(|slot| self.deleted.hides_in_slot(message, slot)) {
             return Err(ErrorCode::NoSuchMessage);
         }
-        self.authorize_change(access, id, (room, seq), amendment, target)?;
+        self.authorize_change(access, id, message, amendment, target)?;
         Ok(target_room.position.next())
     }
 
@@ -47,7 +47,7 @@ impl Messages {
     pub(crate) fn amendable_room<'a>(
         &self,
         rooms: &'a Rooms,
-        (room, seq): (RoomId, Seq),
+        MessageRef { room, seq }: MessageRef,
     ) -> Result<&'a Room, ErrorCode> {
         let room = rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
         let exists = (Seq(1)..=room.seq).contains(&seq) && !self.is_deleted(room.id, seq);
@@ -60,7 +60,7 @@ impl Messages {
         &self,
         access: Access<'_>,
         id: SessionId,
-        message @ (_, seq): (RoomId, Seq),
+        message @ MessageRef { seq, .. }: MessageRef,
         amendment: &Amendment<'_>,
         target: Option<&Target>,
     ) -> Result<(), ErrorCode> {
@@ -97,25 +97,20 @@ impl Messages {
         &self,
         access: Access<'_>,
         id: SessionId,
-        message: (RoomId, Seq),
+        message: MessageRef,
         amendment: &Amendment<'_>,
     ) -> bool {
         self.authorize_change(access, id, message, amendment, None) == Err(ErrorCode::NotAuthor)
     }
 
     /// Returns the account of a session if the table of editable messages has it as a message's author.
-    pub(crate) fn recent_authorship(
-        &self,
-        access: Access<'_>,
-        session: SessionId,
-        message: (RoomId, Seq),
-    ) -> Authorship {
+    pub(crate) fn recent_authorship(&self, access: Access<'_>, session: SessionId, message: MessageRef) -> Authorship {
         let is_author = |account: &AccountId| self.editable.posted_ms(*account, message).is_some();
         Authorship { account: access.authorship(session).account.filter(is_author), ..Authorship::default() }
     }
 
     /// Returns when an account has posted a message, or 0 unless that was recently.
-    pub(crate) fn posted_ms(&self, account: AccountId, message: (RoomId, Seq)) -> u64 {
+    pub(crate) fn posted_ms(&self, account: AccountId, message: MessageRef) -> u64 {
         self.editable.posted_ms(account, message).unwrap_or(0)
     }
 
@@ -129,13 +124,13 @@ impl Messages {
     ) -> Option<Target> {
         let Operation::Amend { room, seq, amendment: Amendment::Deleted } = *operation.act else { return None };
         let account = access.authorship(operation.head.session).account?;
-        let family = self.versions.get((room, seq)).map_or(Slot::default(), |version| version.key);
+        let family = self.versions.get(room.at(seq)).map_or(Slot::default(), |version| version.key);
         Some(Target {
             seq,
             id: family,
             family,
             author: Authorship::default(),
-            time_ms: self.posted_ms(account, (room, seq)),
+            time_ms: self.posted_ms(account, room.at(seq)),
             // No version is newer than this, so the slot adds none of another author.
             latest: (Seq(u64::MAX), access.env.applied),
             related: quotes.iter().copied().take(limits::DELETED_TOGETHER_MAX).collect(),
@@ -151,20 +146,20 @@ impl Messages {
         (user, owner): (&str, Owner),
         text: &str,
     ) {
-        self.versions.mark_amended((room, seq), env.clock.lamport);
+        self.versions.mark_amended(room.at(seq), env.clock.lamport);
         let entry = env.entry(owner, position);
         // Below feature level 6, all entries have the same owner and rank, so the entry with the lowest key is
         // evicted.
-        self.edited.insert_evicting((room, seq), entry, limits::evicting(limits::EDITED_MAX));
-        self.versions.mark_quoted((room, seq), env.applied);
-        self.update_reminders((room, seq), (user, owner), text);
+        self.edited.insert_evicting(room.at(seq), entry, limits::evicting(limits::EDITED_MAX));
+        self.versions.mark_quoted(room.at(seq), env.applied);
+        self.update_reminders(room.at(seq), (user, owner), text);
     }
 
     /// Hides a message, its versions, and the posts that quote them.
     pub(in crate::chat) fn delete(
         &mut self,
         access: Access<'_>,
-        (room, seq): (RoomId, Seq),
+        MessageRef { room, seq }: MessageRef,
         owner: Owner,
         target: Option<&Target>,
     ) -> Deletion {
@@ -176,13 +171,13 @@ impl Messages {
             let is_newer = |seq: &Seq| *seq > target.latest.0 && !self.is_deleted(room, target.latest.0);
             let is_own = |seq: &Seq| {
                 target.author.id == Authorship::default().id
-                    || self.versions.get((room, *seq)).is_some_and(|it| it.author == target.author.id)
+                    || self.versions.get(room.at(*seq)).is_some_and(|it| it.author == target.author.id)
             };
             let tracked: Vec<Seq> =
                 self.versions.in_slot(room, target.family).take_while(is_newer).filter(is_own).collect();
             let latest = tracked.first().copied().unwrap_or(target.latest.0.min(last));
             if target.is_partial || !tracked.is_empty() {
-                self.deleted.insert((room, latest), access.env.entry(owner, Some(target.family)));
+                self.deleted.insert(room.at(latest), access.env.entry(owner, Some(target.family)));
                 deletion.family = Some((latest, target.family));
             }
             messages.extend(target.related.iter().copied().filter(|seq| *seq <= last).chain(tracked));
@@ -197,10 +192,10 @@ impl Messages {
         for &seq in &messages {
             self.deleted.numbers.add(room, seq);
             self.threads.thread_only.remove(room, seq);
-            self.pins.remove(&(room, seq));
+            self.pins.remove(&room.at(seq));
             deletion.messages.push((seq, None));
         }
-        let reminded = self.reminders.creators.range(messages_of(room)).map(|((_, seq), _)| *seq);
+        let reminded = self.reminders.creators.range(messages_of(room)).map(|(it, _)| it.seq);
         for seq in reminded.filter(|seq| messages.contains(seq)).chain([seq]).collect::<Vec<_>>() {
             self.reminders.cancel(room, seq);
         }
@@ -225,10 +220,10 @@ impl Messages {
         }
         let mut deletion = Deletion::default();
         for seq in versions {
-            let slot = self.versions.table().get(&(room, seq)).map(|version| version.key);
-            self.deleted.insert((room, seq), env.entry(owner, slot));
+            let slot = self.versions.table().get(&room.at(seq)).map(|version| version.key);
+            self.deleted.insert(room.at(seq), env.entry(owner, slot));
             self.reminders.cancel(room, seq);
-            self.pins.remove(&(room, seq));
+            self.pins.remove(&room.at(seq));
             deletion.messages.push((seq, slot));
         }
         Ok(deletion)

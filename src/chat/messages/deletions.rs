@@ -6,26 +6,26 @@ use super::message_set::MessageSet;
 use crate::chat::env::{Entry, SharedTable};
 use crate::model::RoomEvent;
 use crate::model::messages::replacement::Slot;
-use crate::types::{RoomId, Seq};
+use crate::types::{MessageRef, RoomId, Seq};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(in crate::chat) struct Deletions {
     /// The deleted messages whose numbers are known. Empty below feature level 8.
     pub numbers: MessageSet,
     /// The earlier deletions, and those with too many versions to list. The value is the slot of the replacement key.
-    messages: SharedTable<(RoomId, Seq), Option<Slot>>,
+    messages: SharedTable<MessageRef, Option<Slot>>,
     /// An index of `messages` by slot. It is used to hide all earlier versions of a deleted message without storing an
     /// entry for each version.
     slots: BTreeSet<(RoomId, Slot, Seq)>,
 }
 
 impl Deletions {
-    pub fn table(&self) -> &SharedTable<(RoomId, Seq), Option<Slot>> {
+    pub fn table(&self) -> &SharedTable<MessageRef, Option<Slot>> {
         &self.messages
     }
 
     pub fn contains(&self, room: RoomId, seq: Seq) -> bool {
-        self.numbers.contains(room, seq) || self.messages.get(&(room, seq)).is_some()
+        self.numbers.contains(room, seq) || self.messages.get(&room.at(seq)).is_some()
     }
 
     /// Returns whether an event is an earlier version of a deleted message. `recorded` is its identity, if the log has it.
@@ -34,9 +34,9 @@ impl Deletions {
             return false;
         }
         if let Some(identity) = recorded {
-            return self.hides_in_slot((event.room, event.seq), identity);
+            return self.hides_in_slot(event.room.at(event.seq), identity);
         }
-        let is_hidden = |key: &str| self.hides_in_slot((event.room, event.seq), Slot::of(&event.user, key));
+        let is_hidden = |key: &str| self.hides_in_slot(event.room.at(event.seq), Slot::of(&event.user, key));
         event.what.notice().is_some_and(|notice| is_hidden(&notice.key)) || is_hidden(&event.id())
     }
 
@@ -45,25 +45,25 @@ impl Deletions {
     }
 
     /// Returns whether a message with this slot is an earlier version of a deleted message.
-    pub fn hides_in_slot(&self, (room, seq): (RoomId, Seq), slot: Slot) -> bool {
-        self.slots.range((room, slot, seq)..=(room, slot, Seq(u64::MAX))).next().is_some()
+    pub fn hides_in_slot(&self, message: MessageRef, slot: Slot) -> bool {
+        self.slots.range((message.room, slot, message.seq)..=(message.room, slot, Seq(u64::MAX))).next().is_some()
     }
 
-    pub fn insert(&mut self, (room, seq): (RoomId, Seq), entry: Entry<Option<Slot>>) {
-        self.remove((room, seq));
-        self.slots.extend(entry.value.map(|slot| (room, slot, seq)));
-        self.messages.insert((room, seq), entry);
+    pub fn insert(&mut self, message: MessageRef, entry: Entry<Option<Slot>>) {
+        self.remove(message);
+        self.slots.extend(entry.value.map(|slot| (message.room, slot, message.seq)));
+        self.messages.insert(message, entry);
     }
 
-    pub fn remove(&mut self, (room, seq): (RoomId, Seq)) {
-        if let Some(Some(slot)) = self.messages.remove(&(room, seq)) {
-            self.slots.remove(&(room, slot, seq));
+    pub fn remove(&mut self, message: MessageRef) {
+        if let Some(Some(slot)) = self.messages.remove(&message) {
+            self.slots.remove(&(message.room, slot, message.seq));
         }
     }
 
     /// Switches to feature level 8, where unread counts omit the messages in `numbers`.
     pub fn start_counting(&mut self) {
-        self.messages.keys(..).for_each(|(room, seq)| self.numbers.add(room, seq));
+        self.messages.keys(..).for_each(|MessageRef { room, seq }| self.numbers.add(room, seq));
     }
 
     pub fn set_ranks(&mut self, rank: u64) {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use super::recent::RecentMessage;
 use crate::limits;
-use crate::types::{AccountId, Lamport, RoomId, Seq};
+use crate::types::{AccountId, Lamport, MessageRef, RoomId};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(in crate::chat) struct Editable {
@@ -42,8 +42,8 @@ impl Editable {
     }
 
     /// Returns when an account has posted a message, if that was recently.
-    pub fn posted_ms(&self, account: AccountId, posted: (RoomId, Seq)) -> Option<u64> {
-        let (_, message) = self.by_author.get(&account)?.iter().rfind(|(_, it)| (it.room, it.seq) == posted)?;
+    pub fn posted_ms(&self, account: AccountId, posted: MessageRef) -> Option<u64> {
+        let (_, message) = self.by_author.get(&account)?.iter().rfind(|(_, it)| it.room.at(it.seq) == posted)?;
         Some(message.time_ms)
     }
 

@@ -33,7 +33,7 @@ use crate::chat::rooms::Rooms;
 use crate::limits;
 use crate::model::RoomEvent;
 use crate::model::messages::replacement::Slot;
-use crate::types::{AccountId, Lamport, Position, RoomId, Seq};
+use crate::types::{AccountId, Lamport, MessageRef, Position, RoomId, Seq};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Messages {
@@ -42,9 +42,9 @@ pub(crate) struct Messages {
     recent: RecentMessages,
     editable: Editable,
     /// For each edited message, the position of its latest edit.
-    edited: SharedTable<(RoomId, Seq), Position>,
+    edited: SharedTable<MessageRef, Position>,
     deleted: Deletions,
-    pins: SharedTable<(RoomId, Seq), ()>,
+    pins: SharedTable<MessageRef, ()>,
     threads: Threads,
     reminders: Reminders,
 }
@@ -62,7 +62,7 @@ impl Messages {
         &self.deleted
     }
 
-    pub(super) fn pins(&self) -> &SharedTable<(RoomId, Seq), ()> {
+    pub(super) fn pins(&self) -> &SharedTable<MessageRef, ()> {
         &self.pins
     }
 
@@ -80,7 +80,7 @@ impl Messages {
     }
 
     pub(super) fn is_outdated(&self, event: &RoomEvent<'_>) -> bool {
-        self.edited.get(&(event.room, event.subject())).is_some_and(|edit| *edit > event.position)
+        self.edited.get(&event.room.at(event.subject())).is_some_and(|edit| *edit > event.position)
     }
 
     /// Counts the messages in a range that are deleted or stay in their threads.
@@ -170,19 +170,19 @@ impl Messages {
             access.accounts.all().map(|account| (account.name.shown.to_ascii_lowercase(), account.id)).collect();
         let creators = self.reminders.all().map(|(_, room, seq, reminder)| {
             let account = by_name.get(&reminder.user.to_ascii_lowercase());
-            ((room, seq), Creator { owner: account.map_or(Owner::Unknown, |id| Owner::Account(*id)), token: None })
+            (room.at(seq), Creator { owner: account.map_or(Owner::Unknown, |id| Owner::Account(*id)), token: None })
         });
         self.reminders.creators = creators.collect();
     }
 
     /// Migrates the tables to feature level 8.
     pub(super) fn start_recalling(&mut self, rooms: &Rooms) {
-        self.versions.start_recalling(rooms.after(RoomId(0)).map(|room| (room.id, room.seq)));
+        self.versions.start_recalling(rooms.after(RoomId(0)).map(|room| room.id.at(room.seq)));
         self.deleted.start_counting();
     }
 }
 
 /// Returns the key range that covers all messages of `room`, for tables that are keyed by (room, message number).
-pub(super) fn messages_of(room: RoomId) -> RangeInclusive<(RoomId, Seq)> {
-    (room, Seq(0))..=(room, Seq(u64::MAX))
+pub(super) fn messages_of(room: RoomId) -> RangeInclusive<MessageRef> {
+    room.at(Seq(0))..=room.at(Seq(u64::MAX))
 }

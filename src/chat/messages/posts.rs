@@ -14,7 +14,7 @@ use crate::chat::operation::recall::Target;
 use crate::limits;
 use crate::model::messages::replacement::Slot;
 use crate::model::{Amendment, ErrorCode, Name, Notice, Operation};
-use crate::types::{AccountId, Lamport, RoomId, Seq};
+use crate::types::{AccountId, Lamport, MessageRef, RoomId, Seq};
 use crate::util::marks::mark;
 
 impl Messages {
@@ -108,24 +108,24 @@ impl Messages {
             && !env.recalls()
             && author.id == holder_of(account)
             && let Some(target) = self.editable.find(account, id).filter(|target| target.room == room)
-            && self.versions.table().get(&(room, target.seq)).is_none()
+            && self.versions.table().get(&room.at(target.seq)).is_none()
         {
-            self.versions.insert((room, target.seq), entry(key));
+            self.versions.insert(room.at(target.seq), entry(key));
         }
-        self.versions.insert((room, posted.seq), entry(Slot::of(user, &posted.lamport.message_id())));
+        self.versions.insert(room.at(posted.seq), entry(Slot::of(user, &posted.lamport.message_id())));
         if self.has_reminders(room) {
-            self.update_reminders((room, posted.seq), (user, author.owner), &notice.plain());
+            self.update_reminders(room.at(posted.seq), (user, author.owner), &notice.plain());
         }
         if env.recalls() {
-            self.move_pin(env, (room, posted.seq), key);
+            self.move_pin(env, room.at(posted.seq), key);
         }
         [named, key]
     }
 
     /// Returns the identity of a message that was just posted. `named` is the slot of its key or, without one, of its id.
-    pub(in crate::chat) fn identity_of_new(&self, env: &Env, message: (RoomId, Seq), named: Slot) -> Slot {
+    pub(in crate::chat) fn identity_of_new(&self, env: &Env, message: MessageRef, named: Slot) -> Slot {
         let version = self.versions.get(message).filter(|_| env.records_identities());
-        version.map_or_else(|| self.versions.family(message.0, named), |version| version.key)
+        version.map_or_else(|| self.versions.family(message.room, named), |version| version.key)
     }
 
     pub(in crate::chat) fn compact_versions(&mut self, room: RoomId, family: Slot) {
@@ -133,9 +133,9 @@ impl Messages {
     }
 
     /// Records that the current entry posts `quote`, which repeats the text of another message.
-    pub(in crate::chat) fn add_quote(&mut self, env: &Env, (room, quoted): (RoomId, Seq), quote: Seq) {
-        self.versions.mark_quoted((room, quoted), env.applied);
-        self.versions.mark_evicted((room, quote));
+    pub(in crate::chat) fn add_quote(&mut self, env: &Env, MessageRef { room, seq: quoted }: MessageRef, quote: Seq) {
+        self.versions.mark_quoted(room.at(quoted), env.applied);
+        self.versions.mark_evicted(room.at(quote));
     }
 
     /// Returns the numbers of a message and of its other tracked versions.
@@ -159,7 +159,7 @@ impl Messages {
         // A reminder's posts record the identity, and a first replacement may have arrived since the log was read.
         let is_needed = |room, amendment: &Amendment<'_>| {
             let mut versions =
-                self.versions.in_slot(room, target.family).filter_map(|seq| self.versions.get((room, seq)));
+                self.versions.in_slot(room, target.family).filter_map(|seq| self.versions.get(room.at(seq)));
             let is_replaced = versions.any(|it| it.author == target.author.id && it.id != target.id);
             mark("pins that race with a first replacement", is_replaced && *amendment == Amendment::Pinned(true));
             access.env.records_identities() && (is_replaced || matches!(amendment, Amendment::Reminder { .. }))
@@ -167,21 +167,21 @@ impl Messages {
         let room = match operation {
             Operation::Amend { amendment: Amendment::Deleted, .. } => None,
             Operation::Amend { room, amendment, .. } if !target.has_versions() && !is_needed(*room, amendment) => None,
-            Operation::Amend { room, seq, .. } if self.deleted.hides_in_slot((*room, *seq), target.family) => None,
+            Operation::Amend { room, seq, .. } if self.deleted.hides_in_slot(room.at(*seq), target.family) => None,
             other => other.room_id().and_then(|room| access.rooms.get(room)),
         };
         let Some((room, last)) = room.map(|room| (room.id, room.seq)) else { return };
         for &seq in target.related.iter().chain([&target.latest.0, &target.seq]).filter(|seq| **seq <= last) {
-            let known = self.versions.get((room, seq)).map(|version| version.id);
+            let known = self.versions.get(room.at(seq)).map(|version| version.id);
             // The ids of the other versions were not recalled.
             let id = Some(target.id).filter(|_| seq == target.seq).or(known).unwrap_or_else(|| unnamed_slot(seq));
             let version = Version { author: target.author.id, key: target.family, id, is_quoted: true };
-            self.versions.insert((room, seq), access.env.entry(owner, version));
+            self.versions.insert(room.at(seq), access.env.entry(owner, version));
         }
     }
 
     /// Returns whether a message is pinned or has a reminder. Both must follow its later versions.
-    pub(crate) fn is_followed(&self, message: (RoomId, Seq)) -> bool {
+    pub(crate) fn is_followed(&self, message: MessageRef) -> bool {
         self.pins.get(&message).is_some() || self.reminders.creators.contains_key(&message)
     }
 
@@ -193,7 +193,7 @@ impl Messages {
         }
     }
 
-    pub(super) fn evict_version(&mut self, message: (RoomId, Seq)) {
+    pub(super) fn evict_version(&mut self, message: MessageRef) {
         self.versions.evict(message, self.is_followed(message));
         // Waiting until half of them are unused spreads the cost of the scan.
         if self.versions.followed().len() > 2 * (self.pins.len() + self.reminders.count()) {

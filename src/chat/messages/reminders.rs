@@ -9,7 +9,7 @@ use crate::chat::actor::KeyId;
 use crate::chat::env::{Owner, has_share};
 use crate::limits;
 use crate::model::ErrorCode;
-use crate::types::{RoomId, Seq};
+use crate::types::{MessageRef, RoomId, Seq};
 
 /// A reminder about one message.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -46,7 +46,7 @@ pub(crate) struct Creator {
 pub struct Reminders {
     due: BTreeMap<(u64, RoomId, Seq), Reminder>,
     /// The creator of each reminder, keyed by the original message. Maintained from feature level 6 on.
-    pub(super) creators: BTreeMap<(RoomId, Seq), Creator>,
+    pub(super) creators: BTreeMap<MessageRef, Creator>,
 }
 
 impl Reminders {
@@ -66,7 +66,12 @@ impl Reminders {
     ///
     /// # Errors
     /// [`ErrorCode::RemindersFull`] if the table is full.
-    pub(super) fn add(&mut self, age_ms: u64, (room, seq): (RoomId, Seq), reminder: Reminder) -> Result<(), ErrorCode> {
+    pub(super) fn add(
+        &mut self,
+        age_ms: u64,
+        MessageRef { room, seq }: MessageRef,
+        reminder: Reminder,
+    ) -> Result<(), ErrorCode> {
         // If `seq` already has a reminder or was posted by one, keep the original message and the list of repeats.
         let (seq, reminder) = match self.cancel(room, seq) {
             Some((original, earlier)) => (original, Reminder { every_ms: reminder.every_ms, ..earlier }),
@@ -83,12 +88,12 @@ impl Reminders {
     pub(super) fn set(
         &mut self,
         age_ms: u64,
-        (room, seq): (RoomId, Seq),
+        MessageRef { room, seq }: MessageRef,
         mut reminder: Reminder,
         creator: Creator,
     ) -> Result<(), ErrorCode> {
         // Taking over a reminder is subject to the quota too, because it frees quota for the previous creator.
-        let others = || self.creators.iter().filter(|(message, _)| **message != (room, seq));
+        let others = || self.creators.iter().filter(|(message, _)| **message != room.at(seq));
         let own = others().filter(|(_, other)| other.owner == creator.owner).count();
         if !has_share(own, others().count(), limits::REMINDERS_MAX) {
             return Err(ErrorCode::RemindersFull);
@@ -103,7 +108,7 @@ impl Reminders {
             }
             None => seq,
         };
-        self.creators.insert((room, message), creator);
+        self.creators.insert(room.at(message), creator);
         self.due.insert((age_ms.saturating_add(reminder.every_ms), room, message), reminder);
         Ok(())
     }
@@ -114,9 +119,9 @@ impl Reminders {
 
     /// Updates a message's reminder to quote the start of `text`. A reminder is posted under its creator's name, so if
     /// a different user wrote the text, it is prefixed with that user's name.
-    pub(super) fn set_text(&mut self, message: (RoomId, Seq), (user, owner): (&str, Owner), text: &str) {
+    pub(super) fn set_text(&mut self, message: MessageRef, (user, owner): (&str, Owner), text: &str) {
         if let Some(creator) = self.creators.get(&message)
-            && let Some((_, reminder)) = self.due.iter_mut().find(|((_, room, seq), _)| (*room, *seq) == message)
+            && let Some((_, reminder)) = self.due.iter_mut().find(|((_, room, seq), _)| room.at(*seq) == message)
         {
             let is_own = creator.owner == owner && reminder.user == user;
             reminder.text = if is_own { String::new() } else { format!("{user}: ") };
@@ -141,7 +146,7 @@ impl Reminders {
         let (at_ms, _, original, _) = self.all().find(|(_, other_room, original, candidate)| {
             *other_room == room && (*original == seq || candidate.repeats.contains(&seq))
         })?;
-        self.creators.remove(&(room, original));
+        self.creators.remove(&room.at(original));
         Some((original, self.due.remove(&(at_ms, room, original))?))
     }
 
@@ -154,7 +159,7 @@ impl Reminders {
 
     pub(super) fn cancel_all(&mut self, room: RoomId) {
         self.due.retain(|(_, other_room, _), _| *other_room != room);
-        self.creators.retain(|(other_room, _), _| *other_room != room);
+        self.creators.retain(|message, _| message.room != room);
     }
 
     /// Returns the reminder that is due last.

@@ -8,7 +8,7 @@ use crate::chat::actor::KeyId;
 use crate::chat::authorization::{Permission, authorize};
 use crate::chat::env::Owner;
 use crate::model::{ErrorCode, TokenScope};
-use crate::types::{AccountId, RoomId, Seq};
+use crate::types::{AccountId, MessageRef, RoomId, Seq};
 
 impl Messages {
     pub(crate) fn has_reminders(&self, room: RoomId) -> bool {
@@ -16,37 +16,37 @@ impl Messages {
     }
 
     /// Returns whether a message is one of the latest posts of a reminder that is still set.
-    pub(crate) fn is_repeat(&self, (room, seq): (RoomId, Seq)) -> bool {
-        self.reminders.original_of(room, seq).is_some()
+    pub(crate) fn is_repeat(&self, message: MessageRef) -> bool {
+        self.reminders.original_of(message.room, message.seq).is_some()
     }
 
     /// Sets a reminder on behalf of the user with this key.
     pub(in crate::chat) fn set_reminder(
         &mut self,
         access: Access<'_>,
-        (room, seq): (RoomId, Seq),
+        message: MessageRef,
         reminder: Reminder,
         (key, owner): (KeyId, Owner),
     ) -> Result<(), ErrorCode> {
-        self.versions.mark_amended((room, seq), access.env.clock.lamport);
+        self.versions.mark_amended(message, access.env.clock.lamport);
         if access.env.is_hardened() {
             let token = Some(key).filter(|key| access.accounts.is_token(key));
             let creator = Creator { owner, token };
-            self.reminders.set(access.env.clock.age_ms, (room, seq), reminder, creator)?;
-            self.versions.mark_quoted((room, seq), access.env.applied);
+            self.reminders.set(access.env.clock.age_ms, message, reminder, creator)?;
+            self.versions.mark_quoted(message, access.env.applied);
         } else {
-            self.reminders.add(access.env.clock.age_ms, (room, seq), reminder)?;
+            self.reminders.add(access.env.clock.age_ms, message, reminder)?;
         }
         Ok(())
     }
 
     /// Updates the reminders on all versions of a message to quote the new `text`.
-    pub(super) fn update_reminders(&mut self, (room, seq): (RoomId, Seq), editor: (&str, Owner), text: &str) {
+    pub(super) fn update_reminders(&mut self, MessageRef { room, seq }: MessageRef, editor: (&str, Owner), text: &str) {
         if self.has_reminders(room) {
             self.versions
                 .linked(room, seq)
                 .into_iter()
-                .for_each(|seq| self.reminders.set_text((room, seq), editor, text));
+                .for_each(|seq| self.reminders.set_text(room.at(seq), editor, text));
         }
     }
 
@@ -55,7 +55,7 @@ impl Messages {
     pub(in crate::chat) fn remind(
         &mut self,
         access: Access<'_>,
-        (room, seq): (RoomId, Seq),
+        MessageRef { room, seq }: MessageRef,
         user: &str,
         text: &str,
     ) -> bool {
@@ -76,15 +76,15 @@ impl Messages {
         let Some(mut reminder) = self.reminders.take_due(access.env.clock.age_ms, room, seq) else { return false };
         let Some(repeat) = access.rooms.get(room).map(|room| room.seq.next()) else { return false };
         reminder.record_repeat(repeat);
-        self.add_quote(access.env, (room, seq), repeat);
+        self.add_quote(access.env, room.at(seq), repeat);
         // Cannot fail: `take_due` just made room in the table.
-        let _ = self.reminders.add(access.env.clock.age_ms, (room, seq), reminder);
+        let _ = self.reminders.add(access.env.clock.age_ms, room.at(seq), reminder);
         true
     }
 
     /// Returns whether the creator of a reminder is still allowed to post in the room.
     fn may_remind(&self, access: Access<'_>, room: RoomId, seq: Seq) -> bool {
-        let (Some(creator), Some(room)) = (self.reminders.creators.get(&(room, seq)), access.rooms.get(room)) else {
+        let (Some(creator), Some(room)) = (self.reminders.creators.get(&room.at(seq)), access.rooms.get(room)) else {
             return false;
         };
         let (now_ms, unrestricted) = (access.env.clock.time_ms, TokenScope::default());
@@ -110,7 +110,7 @@ impl Messages {
 
     pub(in crate::chat) fn cancel_reminders_of(&mut self, account: AccountId) {
         let own = self.reminders.creators.iter().filter(|(_, creator)| creator.owner == Owner::Account(account));
-        for (room, seq) in own.map(|(message, _)| *message).collect::<Vec<_>>() {
+        for MessageRef { room, seq } in own.map(|(message, _)| *message).collect::<Vec<_>>() {
             self.reminders.cancel(room, seq);
         }
     }
@@ -118,6 +118,6 @@ impl Messages {
     /// Returns the room of each reminder that an account has set, and the token that it used.
     pub(in crate::chat) fn reminders_of(&self, account: AccountId) -> impl Iterator<Item = (RoomId, Option<KeyId>)> {
         let own = self.reminders.creators.iter().filter(move |(_, creator)| creator.owner == Owner::Account(account));
-        own.map(|((room, _), creator)| (*room, creator.token))
+        own.map(|(MessageRef { room, .. }, creator)| (*room, creator.token))
     }
 }

@@ -9,7 +9,7 @@ use crate::chat::operation::OperationContext;
 use crate::chat::operation::OperationView;
 use crate::limits;
 use crate::model::{ErrorCode, Operation, PersonalChange, ThreadPlace};
-use crate::types::{AccountId, FeatureLevel, LogIndex, RoomId, Seq, SessionId};
+use crate::types::{AccountId, FeatureLevel, LogIndex, MessageRef, RoomId, Seq, SessionId};
 
 /// A reply that is being applied.
 pub(in crate::chat) struct ThreadReply {
@@ -35,7 +35,7 @@ impl Messages {
         self.thread_root(room, message).unwrap_or(message)
     }
 
-    pub(in crate::chat) fn has_chosen(&self, account: AccountId, thread: (RoomId, Seq)) -> bool {
+    pub(in crate::chat) fn has_chosen(&self, account: AccountId, thread: MessageRef) -> bool {
         self.threads.has_chosen(account, thread)
     }
 
@@ -43,7 +43,7 @@ impl Messages {
     pub(in crate::chat) fn add_followers(
         &mut self,
         env: &Env,
-        (room, root): (RoomId, Seq),
+        MessageRef { room, seq: root }: MessageRef,
         accounts: impl IntoIterator<Item = AccountId>,
     ) {
         let space =
@@ -54,7 +54,12 @@ impl Messages {
     }
 
     /// Returns whether an account follows a thread, given the participants that the log has.
-    pub(crate) fn follows_thread(&self, account: AccountId, (room, root): (RoomId, Seq), logged: &[AccountId]) -> bool {
+    pub(crate) fn follows_thread(
+        &self,
+        account: AccountId,
+        MessageRef { room, seq: root }: MessageRef,
+        logged: &[AccountId],
+    ) -> bool {
         let participants = self.threads.participants(room, root).unwrap_or(logged);
         self.threads.followers(room, root, participants).contains(&account)
     }
@@ -86,7 +91,7 @@ impl Messages {
         &mut self,
         access: Access<'_>,
         cx: &OperationContext<'_>,
-        (room, seq): (RoomId, Seq),
+        MessageRef { room, seq }: MessageRef,
         ThreadReply { parent, place, mut participants }: ThreadReply,
     ) -> Vec<AccountId> {
         let (root, writer) = (place.root, access.writer(cx.session));
@@ -98,10 +103,10 @@ impl Messages {
         followers.retain(|account| Some(*account) != writer);
         for member in [parent, seq].into_iter().filter(|member| *member != root) {
             if self.threads.participants(room, member).is_none() {
-                self.threads.insert((room, member), access.env.entry(cx.author.owner, ThreadRole::Member(root)));
+                self.threads.insert(room.at(member), access.env.entry(cx.author.owner, ThreadRole::Member(root)));
             }
         }
-        self.threads.insert((room, root), access.env.entry(cx.author.owner, ThreadRole::Root(participants)));
+        self.threads.insert(room.at(root), access.env.entry(cx.author.owner, ThreadRole::Root(participants)));
         if place.is_thread_only {
             self.threads.thread_only.add(room, seq);
         }
@@ -112,7 +117,7 @@ impl Messages {
         &mut self,
         env: &Env,
         account: AccountId,
-        (room, root): (RoomId, Seq),
+        MessageRef { room, seq: root }: MessageRef,
         is_on: bool,
     ) -> Result<(), ErrorCode> {
         let others = self.threads.subscribers(room, root).filter(|other| *other != account).count();
@@ -125,16 +130,16 @@ impl Messages {
 }
 
 /// Returns the room and the answered message if an operation posts a reply to a message that exists.
-fn answered(access: Access<'_>, operation: &OperationView<'_>) -> Option<(RoomId, Seq)> {
+fn answered(access: Access<'_>, operation: &OperationView<'_>) -> Option<MessageRef> {
     let (room, parent, _) = operation.reply().filter(|_| access.env.level >= FeatureLevel::THREADS)?;
-    (parent <= access.rooms.get(room)?.seq).then_some((room, parent))
+    (parent <= access.rooms.get(room)?.seq).then_some(room.at(parent))
 }
 
 /// Returns the message whose thread admission must find: one that is answered or, from feature level 9 on, followed.
-pub(crate) fn named_thread(access: Access<'_>, operation: &OperationView<'_>) -> Option<(RoomId, Seq)> {
+pub(crate) fn named_thread(access: Access<'_>, operation: &OperationView<'_>) -> Option<MessageRef> {
     let Operation::Personal { change } = operation.act else { return answered(access, operation) };
     let PersonalChange::Follow { room, thread, .. } = **change else { return None };
-    (access.env.records_identities() && access.rooms.check_message(room, thread).is_ok()).then_some((room, thread))
+    (access.env.records_identities() && access.rooms.check_message(room, thread).is_ok()).then_some(room.at(thread))
 }
 
 /// Returns the accounts behind the names that have written in a thread, each with the given session and entry.

@@ -32,8 +32,9 @@ impl Messages {
             std::iter::once(SnapshotRow::Reminder(at_ms, room, seq, user, text, every_ms)).chain(repeats)
         }));
         if !env.is_hardened() {
-            out.rows(chunks(self.deleted.table().keys(..), limits::SNAPSHOT_MESSAGES_MAX).map(SnapshotRow::Deleted));
-            let edited = self.edited.iter().map(|(message, entry)| (message, entry.value));
+            let deleted = self.deleted.table().keys(..).map(|it| (it.room, it.seq));
+            out.rows(chunks(deleted, limits::SNAPSHOT_MESSAGES_MAX).map(SnapshotRow::Deleted));
+            let edited = self.edited.iter().map(|(it, entry)| ((it.room, it.seq), entry.value));
             out.rows(chunks(edited, limits::SNAPSHOT_MESSAGES_MAX).map(SnapshotRow::Edited));
         }
         out.pairs(self.idempotency_keys.owners(), Record::IdempotencyKeyOwner);
@@ -77,11 +78,11 @@ impl Messages {
                 && (access.env.recalls() || self.deleted.table().len() < limits::DELETED_MAX))
                 .then(|| self.deleted.insert(message, entry)),
             Record::DeletedNumbers(room, numbers) => (access.env.recalls()
-                && numbers.iter().all(|seq| access.rooms.has_reached((room, *seq))))
+                && numbers.iter().all(|seq| access.rooms.has_reached(room.at(*seq))))
             .then(|| numbers.into_iter().for_each(|seq| self.deleted.numbers.add(room, seq))),
             Record::ForgottenVersions(room, forgotten) => {
                 let is_valid = access.env.recalls()
-                    && access.rooms.has_reached((room, forgotten.evicted.max(forgotten.compacted)));
+                    && access.rooms.has_reached(room.at(forgotten.evicted.max(forgotten.compacted)));
                 (is_valid && self.versions.forgotten.insert(room, forgotten).is_none()).then_some(())
             }
             Record::FollowedVersion(message, version) => (access.env.recalls() && access.rooms.has_reached(message))
@@ -92,7 +93,7 @@ impl Messages {
                 .then(|| self.edited.insert_evicting(message, entry, limits::EDITED_MAX)),
             Record::Pin(message, entry) => {
                 let fits = self.pins.len() < Capacity::Pins.ceiling()
-                    && self.pinned(message.0).count() < Capacity::PinsPerRoom.ceiling();
+                    && self.pinned(message.room).count() < Capacity::PinsPerRoom.ceiling();
                 (access.rooms.has_reached(message) && fits).then(|| self.pins.insert(message, entry))
             }
             Record::Version(message, entry) => {
@@ -101,7 +102,7 @@ impl Messages {
             Record::Tenure(name, entry) => (name.len() <= limits::NAME_BYTES_MAX)
                 .then(|| self.versions.tenures.insert_evicting(name, entry, limits::AUTHOR_NAMES_MAX)),
             Record::ReminderCreator(message, creator) => {
-                let is_set = self.reminders.all().any(|(_, room, seq, _)| (room, seq) == message);
+                let is_set = self.reminders.all().any(|(_, room, seq, _)| room.at(seq) == message);
                 (is_set && self.reminders.creators.insert(message, creator).is_none()).then_some(())
             }
 
@@ -197,10 +198,10 @@ impl Messages {
         Ok(())
     }
 
-    fn restore_deletions(&mut self, access: Access<'_>, messages: Vec<(RoomId, Seq)>) -> Result<(), SnapshotError> {
-        check_chunk_len(messages.len(), limits::SNAPSHOT_MESSAGES_MAX, "deleted messages per row")?;
-        for message in messages {
-            let exists = access.rooms.get(message.0).is_some_and(|room| (Seq(1)..=room.seq).contains(&message.1));
+    fn restore_deletions(&mut self, access: Access<'_>, rows: Vec<(RoomId, Seq)>) -> Result<(), SnapshotError> {
+        check_chunk_len(rows.len(), limits::SNAPSHOT_MESSAGES_MAX, "deleted messages per row")?;
+        for message in rows.into_iter().map(|(room, seq)| room.at(seq)) {
+            let exists = access.rooms.get(message.room).is_some_and(|room| (Seq(1)..=room.seq).contains(&message.seq));
             if !exists || self.deleted.table().keys(message..).next().is_some() {
                 return Err(SnapshotError::Order("deleted messages"));
             }
@@ -218,8 +219,8 @@ impl Messages {
         edits: Vec<((RoomId, Seq), Position)>,
     ) -> Result<(), SnapshotError> {
         check_chunk_len(edits.len(), limits::SNAPSHOT_MESSAGES_MAX, "edited messages per row")?;
-        for (message, position) in edits {
-            let exists = access.rooms.get(message.0).is_some_and(|room| position <= room.position);
+        for (message, position) in edits.into_iter().map(|((room, seq), position)| (room.at(seq), position)) {
+            let exists = access.rooms.get(message.room).is_some_and(|room| position <= room.position);
             if !exists || self.edited.keys(message..).next().is_some() {
                 return Err(SnapshotError::Order("edited messages"));
             }

@@ -11,7 +11,7 @@ use crate::chat::operation::recall::ThreadSpan;
 use crate::limits;
 use crate::model::messages::replacement::Slot;
 use crate::model::{Notice, RESOLVED_TAG};
-use crate::types::{LogIndex, RoomId, Seq};
+use crate::types::{LogIndex, MessageRef, RoomId, Seq};
 use crate::util::marks::mark;
 
 impl ThreadSpan {
@@ -40,21 +40,22 @@ pub struct ContinuedThread {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct ThreadSpans {
     /// By root. An entry has no owner until its message is replaced or it is renewed, and is evicted first.
-    table: SharedTable<(RoomId, Seq), ThreadSpan>,
+    table: SharedTable<MessageRef, ThreadSpan>,
     by_identity: BTreeSet<(RoomId, Slot, Seq)>,
 }
 
 impl ThreadSpans {
-    pub(super) fn table(&self) -> &SharedTable<(RoomId, Seq), ThreadSpan> {
+    pub(super) fn table(&self) -> &SharedTable<MessageRef, ThreadSpan> {
         &self.table
     }
 
-    pub fn get(&self, env: &Env, root: (RoomId, Seq)) -> Option<ThreadSpan> {
+    pub fn get(&self, env: &Env, root: MessageRef) -> Option<ThreadSpan> {
         self.table.get(&root).copied().filter(|span| span.end() > env.trimmed)
     }
 
     pub fn continued(&self, env: &Env, room: RoomId) -> Vec<ContinuedThread> {
-        let spans = self.table.range(messages_of(room)).map(|((_, root), entry)| (*root, entry.value));
+        let spans =
+            self.table.range(messages_of(room)).map(|(MessageRef { seq: root, .. }, entry)| (*root, entry.value));
         let expired = spans.take_while(|(_, span)| span.first <= env.trimmed);
         expired
             .filter(|(_, span)| span.latest.1 > env.trimmed)
@@ -63,7 +64,13 @@ impl ThreadSpans {
     }
 
     /// Returns the root of the thread of `message`, given the first version and the span that the log still has.
-    pub fn root(&self, env: &Env, (room, message): (RoomId, Seq), first: Seq, logged: Option<ThreadSpan>) -> Seq {
+    pub fn root(
+        &self,
+        env: &Env,
+        MessageRef { room, seq: message }: MessageRef,
+        first: Seq,
+        logged: Option<ThreadSpan>,
+    ) -> Seq {
         let known = logged.and_then(|logged| {
             let (root, span) = self.until(room, logged.identity, message.min(logged.latest.0)).next()?;
             (span.latest >= logged.latest && (root >= first || span.first <= env.trimmed)).then_some(root)
@@ -74,10 +81,10 @@ impl ThreadSpans {
     /// Returns the threads of an identity with a root up to `last`, newest first.
     fn until(&self, room: RoomId, identity: Slot, last: Seq) -> impl Iterator<Item = (Seq, ThreadSpan)> {
         let roots = self.by_identity.range((room, identity, Seq(0))..=(room, identity, last)).rev();
-        roots.filter_map(move |&(.., root)| Some((root, *self.table.get(&(room, root))?)))
+        roots.filter_map(move |&(.., root)| Some((root, *self.table.get(&room.at(root))?)))
     }
 
-    pub(super) fn insert(&mut self, key @ (room, root): (RoomId, Seq), owner: Owner, span: ThreadSpan) {
+    pub(super) fn insert(&mut self, key @ MessageRef { room, seq: root }: MessageRef, owner: Owner, span: ThreadSpan) {
         self.remove(key);
         let (latest, LogIndex(rank)) = (span.latest.0, span.end());
         let is_needed = latest > root || span.renewed > LogIndex(0);
@@ -90,7 +97,7 @@ impl ThreadSpans {
         }
     }
 
-    pub(super) fn remove(&mut self, key @ (room, root): (RoomId, Seq)) {
+    pub(super) fn remove(&mut self, key @ MessageRef { room, seq: root }: MessageRef) {
         if let Some(span) = self.table.remove(&key) {
             self.by_identity.remove(&(room, span.identity, root));
         }
@@ -107,7 +114,7 @@ impl Messages {
     pub(in crate::chat) fn add_thread_span(
         &mut self,
         env: &Env,
-        (key @ (room, _), owner): ((RoomId, Seq), Owner),
+        (key @ MessageRef { room, .. }, owner): (MessageRef, Owner),
         mut span: ThreadSpan,
         alert_start: impl FnOnce(Seq) -> Option<Seq>,
     ) {
@@ -122,7 +129,7 @@ impl Messages {
             let start = alert_start(newest);
             let end = start.filter(|start| span.is_alert && *start > read);
             let latest = newer().find(|seq| end.is_none_or(|end| *seq < end));
-            let posted = |seq| self.versions.table().entry(&(room, seq)).map_or(env.applied, |it| LogIndex(it.rank));
+            let posted = |seq| self.versions.table().entry(&room.at(seq)).map_or(env.applied, |it| LogIndex(it.rank));
             span.latest = latest.map_or(span.latest, |seq| (seq, posted(seq)));
             (span.is_alert, span.is_open) = (span.is_alert || start.is_some(), end.is_none());
         }
@@ -133,13 +140,13 @@ impl Messages {
     pub(in crate::chat) fn renew_thread_span(
         &mut self,
         env: &Env,
-        ((room, latest), owner): ((RoomId, Seq), Owner),
+        (MessageRef { room, seq: latest }, owner): (MessageRef, Owner),
         identity: Slot,
         until: LogIndex,
     ) {
         let own = self.threads.spans.until(room, identity, latest).take_while(|(_, span)| span.latest.0 == latest);
         for (root, span) in Vec::from_iter(own.filter(|(_, span)| env.trimmed < span.end() && span.end() <= until)) {
-            self.threads.spans.insert((room, root), owner, ThreadSpan { renewed: env.applied, ..span });
+            self.threads.spans.insert(room.at(root), owner, ThreadSpan { renewed: env.applied, ..span });
         }
     }
 
@@ -148,7 +155,7 @@ impl Messages {
     pub(in crate::chat) fn extend_thread_span(
         &mut self,
         env: &Env,
-        ((room, seq), owner): ((RoomId, Seq), Owner),
+        (MessageRef { room, seq }, owner): (MessageRef, Owner),
         (identity, notice, step): (Slot, &Notice<'_>, AlertStep),
         alert_start: impl Fn(Seq) -> Option<Seq>,
     ) {
@@ -161,7 +168,7 @@ impl Messages {
                 span.latest = (seq, env.applied);
                 span.is_alert |= notice.is_firing() || notice.has_tag(RESOLVED_TAG) || step.resolves;
             }
-            self.threads.spans.insert((room, root), owner, span);
+            self.threads.spans.insert(room.at(root), owner, span);
         }
     }
 }
@@ -176,13 +183,13 @@ mod tests {
         let (mut spans, room, max) = (ThreadSpans::default(), RoomId(1), limits::THREAD_SPANS_MAX as u64);
         let mut add = |account, root, latest| {
             let span = ThreadSpan { latest: (Seq(latest), LogIndex(latest)), ..ThreadSpan::default() };
-            spans.insert((room, Seq(root)), Owner::Account(AccountId(account)), span);
+            spans.insert(room.at(Seq(root)), Owner::Account(AccountId(account)), span);
         };
         add(1, 1, 2);
         (3..max + 9).for_each(|root| add(1, root, root));
         (2 * max..3 * max).for_each(|root| add(2, root, root + 1));
         add(1, 4 * max, 4 * max);
-        assert!([1, 4 * max].iter().all(|root| spans.table.get(&(room, Seq(*root))).is_some()));
+        assert!([1, 4 * max].iter().all(|root| spans.table.get(&room.at(Seq(*root))).is_some()));
         assert_eq!([spans.table.len(), spans.by_identity.len()], [limits::THREAD_SPANS_MAX; 2]);
     }
 }

@@ -9,7 +9,7 @@ use super::message_set::MessageSet;
 use super::thread_spans::ThreadSpans;
 use crate::chat::env::{Entry, Owner, SharedTable};
 use crate::limits;
-use crate::types::{AccountId, LogIndex, RoomId, Seq};
+use crate::types::{AccountId, LogIndex, MessageRef, RoomId, Seq};
 
 /// What a message is to its thread. The order of variants is part of the checkpoint format.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -25,7 +25,7 @@ pub(in crate::chat) type Choice = (RoomId, Seq, bool, AccountId);
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Threads {
-    pub messages: SharedTable<(RoomId, Seq), ThreadRole>,
+    pub messages: SharedTable<MessageRef, ThreadRole>,
     /// The last entry that has changed an evicted thread. An earlier read of the log may have missed a participant.
     pub evicted: LogIndex,
     pub choices: SharedTable<Choice, ()>,
@@ -37,15 +37,15 @@ pub(super) struct Threads {
 impl Threads {
     /// Returns the first message and the participants of a message's thread, if they are known.
     pub fn find(&self, room: RoomId, message: Seq) -> Option<(Seq, &[AccountId])> {
-        let root = if let ThreadRole::Member(root) = self.messages.get(&(room, message))? { *root } else { message };
+        let root = if let ThreadRole::Member(root) = self.messages.get(&room.at(message))? { *root } else { message };
         Some((root, self.participants(room, root)?))
     }
 
     pub fn participants(&self, room: RoomId, root: Seq) -> Option<&[AccountId]> {
-        if let ThreadRole::Root(participants) = self.messages.get(&(room, root))? { Some(participants) } else { None }
+        if let ThreadRole::Root(participants) = self.messages.get(&room.at(root))? { Some(participants) } else { None }
     }
 
-    pub fn insert(&mut self, message: (RoomId, Seq), entry: Entry<ThreadRole>) {
+    pub fn insert(&mut self, message: MessageRef, entry: Entry<ThreadRole>) {
         self.messages.insert(message, entry);
         if let Some(victim) = self.messages.victim(limits::evicting(limits::THREAD_MESSAGES_MAX)) {
             if let Some(Entry { rank, value: ThreadRole::Root(_), .. }) = self.messages.entry(&victim) {
@@ -61,12 +61,12 @@ impl Threads {
         choices.map(|(.., account)| account)
     }
 
-    pub fn has_chosen(&self, account: AccountId, (room, root): (RoomId, Seq)) -> bool {
+    pub fn has_chosen(&self, account: AccountId, MessageRef { room, seq: root }: MessageRef) -> bool {
         [false, true].iter().any(|on| self.choices.get(&(room, root, *on, account)).is_some())
     }
 
     pub fn followers(&self, room: RoomId, root: Seq, participants: &[AccountId]) -> Vec<AccountId> {
-        let writers = participants.iter().copied().filter(|it| !self.has_chosen(*it, (room, root)));
+        let writers = participants.iter().copied().filter(|it| !self.has_chosen(*it, room.at(root)));
         writers.chain(self.subscribers(room, root)).collect()
     }
 

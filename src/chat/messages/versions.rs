@@ -20,7 +20,7 @@ use crate::chat::env::{Entry, Owner, SharedTable};
 use crate::limits;
 use crate::model::Name;
 use crate::model::messages::replacement::Slot;
-use crate::types::{FeatureLevel, Lamport, LogIndex, RoomId, Seq};
+use crate::types::{FeatureLevel, Lamport, LogIndex, MessageRef, RoomId, Seq};
 
 /// Returns a slot that no key has, for a version whose id is unknown.
 pub(crate) fn unnamed_slot(seq: Seq) -> Slot {
@@ -74,9 +74,9 @@ pub(crate) struct Tenure {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(in crate::chat) struct Versions {
-    messages: SharedTable<(RoomId, Seq), Version>,
+    messages: SharedTable<MessageRef, Version>,
     /// Evicted versions that are pinned or have a reminder.
-    followed: BTreeMap<(RoomId, Seq), Version>,
+    followed: BTreeMap<MessageRef, Version>,
     by_slot: BTreeSet<(RoomId, Slot, Seq)>,
     pub forgotten: BTreeMap<RoomId, Forgotten>,
     /// Whether the rules of feature level 8 apply.
@@ -86,18 +86,18 @@ pub(in crate::chat) struct Versions {
 }
 
 impl Versions {
-    pub fn table(&self) -> &SharedTable<(RoomId, Seq), Version> {
+    pub fn table(&self) -> &SharedTable<MessageRef, Version> {
         &self.messages
     }
 
-    pub fn get(&self, message: (RoomId, Seq)) -> Option<&Version> {
+    pub fn get(&self, message: MessageRef) -> Option<&Version> {
         self.messages.get(&message).or_else(|| self.followed.get(&message))
     }
 
     /// Switches to feature level 8, given each room's last message. Nothing says what was evicted before.
-    pub fn start_recalling(&mut self, rooms: impl Iterator<Item = (RoomId, Seq)>) {
+    pub fn start_recalling(&mut self, rooms: impl Iterator<Item = MessageRef>) {
         self.recalls = true;
-        rooms.filter(|(_, last)| *last > Seq(0)).for_each(|last| self.mark_evicted(last));
+        rooms.filter(|last| last.seq > Seq(0)).for_each(|last| self.mark_evicted(last));
         // Otherwise each new key under an existing name would cost a log read.
         for name in self.tenures.keys(..).collect::<Vec<_>>() {
             if let Some(tenure) = self.tenures.get_mut(&name) {
@@ -110,23 +110,23 @@ impl Versions {
         self.forgotten.get(&room).copied().unwrap_or_default()
     }
 
-    pub fn mark_evicted(&mut self, (room, seq): (RoomId, Seq)) {
+    pub fn mark_evicted(&mut self, message: MessageRef) {
         if self.recalls {
-            let evicted = &mut self.forgotten.entry(room).or_default().evicted;
-            *evicted = seq.max(*evicted);
+            let evicted = &mut self.forgotten.entry(message.room).or_default().evicted;
+            *evicted = message.seq.max(*evicted);
         }
     }
 
-    pub fn mark_amended(&mut self, message: (RoomId, Seq), id: Lamport) {
+    pub fn mark_amended(&mut self, message: MessageRef, id: Lamport) {
         if self.recalls && !self.knows_family(message) {
-            self.forgotten.entry(message.0).or_default().amended = id;
+            self.forgotten.entry(message.room).or_default().amended = id;
         }
     }
 
     /// Returns whether the table has all versions of a message, and no post quotes them.
-    pub fn knows_family(&self, message @ (room, seq): (RoomId, Seq)) -> bool {
-        let is_later = |Forgotten { evicted, compacted, .. }: &Forgotten| seq > *evicted.max(compacted);
-        self.forgotten.get(&room).is_none_or(|forgotten| is_later(forgotten) && self.get(message).is_none())
+    pub fn knows_family(&self, message: MessageRef) -> bool {
+        let is_later = |Forgotten { evicted, compacted, .. }: &Forgotten| message.seq > *evicted.max(compacted);
+        self.forgotten.get(&message.room).is_none_or(|forgotten| is_later(forgotten) && self.get(message).is_none())
     }
 
     /// Returns whether the tables tell whose messages a key replaces, and which family it joins.
@@ -136,7 +136,7 @@ impl Versions {
             // Only the message with that id counts. An earlier one may have used the id as its key.
             let slot = slot();
             let first = self.in_slot(room, slot).next_back().filter(|seq| *seq > evicted);
-            return first.and_then(|seq| self.get((room, seq))).is_some_and(|version| version.id == slot);
+            return first.and_then(|seq| self.get(room.at(seq))).is_some_and(|version| version.id == slot);
         }
         evicted == Seq(0)
             || self.tenure_start(name, author) == Some(Lamport(0))
@@ -145,7 +145,7 @@ impl Versions {
 
     /// Returns the slot of the family that a key with this slot joins.
     pub fn family(&self, room: RoomId, slot: Slot) -> Slot {
-        let first = self.in_slot(room, slot).next_back().and_then(|seq| self.get((room, seq)));
+        let first = self.in_slot(room, slot).next_back().and_then(|seq| self.get(room.at(seq)));
         first.filter(|_| self.recalls).map_or(slot, |version| version.key)
     }
 
@@ -207,7 +207,7 @@ impl Versions {
 
     fn author_of(&self, (room, alert_author): KeyScope<'_>, name: &Name, key: &str) -> Option<KeyId> {
         let slot = Slot::of(&name.shown, key);
-        let latest = self.in_slot(room, slot).next().and_then(|seq| self.get((room, seq)));
+        let latest = self.in_slot(room, slot).next().and_then(|seq| self.get(room.at(seq)));
         latest.map(|version| version.author).or_else(|| alert_author(slot))
     }
 
@@ -218,9 +218,9 @@ impl Versions {
 
     /// Returns a message and its other tracked versions.
     pub fn linked(&self, room: RoomId, seq: Seq) -> BTreeSet<Seq> {
-        let author = |seq| self.get((room, seq)).map(|version| version.author);
+        let author = |seq| self.get(room.at(seq)).map(|version| version.author);
         let (mut found, mut visited, mut pending) = (BTreeSet::from([seq]), BTreeSet::new(), vec![seq]);
-        while let Some(version) = pending.pop().and_then(|seq| self.get((room, seq))) {
+        while let Some(version) = pending.pop().and_then(|seq| self.get(room.at(seq))) {
             for slot in [version.key, version.id].into_iter().filter(|slot| visited.insert(*slot)) {
                 let others = self.in_slot(room, slot).take(limits::LINKED_VERSIONS_MAX - found.len());
                 pending.extend(others.filter(|other| author(*other) == Some(version.author) && found.insert(*other)));
@@ -229,21 +229,22 @@ impl Versions {
         found
     }
 
-    pub fn insert(&mut self, (room, seq): (RoomId, Seq), entry: Entry<Version>) {
-        self.remove((room, seq));
-        self.by_slot.extend([(room, entry.value.key, seq), (room, entry.value.id, seq)]);
-        self.messages.insert((room, seq), entry);
+    pub fn insert(&mut self, message: MessageRef, entry: Entry<Version>) {
+        self.remove(message);
+        self.by_slot
+            .extend([(message.room, entry.value.key, message.seq), (message.room, entry.value.id, message.seq)]);
+        self.messages.insert(message, entry);
         // From feature level 8 on, eviction waits for the end of the operation.
         if let Some(victim) = self.victim().filter(|_| !self.recalls) {
             self.remove(victim);
         }
     }
 
-    pub fn victim(&self) -> Option<(RoomId, Seq)> {
+    pub fn victim(&self) -> Option<MessageRef> {
         self.messages.victim(limits::evicting(limits::VERSIONS_MAX))
     }
 
-    pub fn evict(&mut self, message: (RoomId, Seq), is_followed: bool) {
+    pub fn evict(&mut self, message: MessageRef, is_followed: bool) {
         self.mark_evicted(message);
         match self.get(message).copied().filter(|_| is_followed) {
             Some(version) => self.insert_followed(message, version),
@@ -251,20 +252,20 @@ impl Versions {
         }
     }
 
-    pub fn followed(&self) -> impl ExactSizeIterator<Item = ((RoomId, Seq), Version)> {
+    pub fn followed(&self) -> impl ExactSizeIterator<Item = (MessageRef, Version)> {
         self.followed.iter().map(|(message, version)| (*message, *version))
     }
 
-    pub fn insert_followed(&mut self, (room, seq): (RoomId, Seq), version: Version) {
-        self.remove((room, seq));
-        self.by_slot.extend([(room, version.key, seq), (room, version.id, seq)]);
-        self.followed.insert((room, seq), version);
+    pub fn insert_followed(&mut self, message: MessageRef, version: Version) {
+        self.remove(message);
+        self.by_slot.extend([(message.room, version.key, message.seq), (message.room, version.id, message.seq)]);
+        self.followed.insert(message, version);
     }
 
     /// Detaches an expired version from its id, which now starts another message.
     pub fn release_id(&mut self, room: RoomId, id: Slot) {
         let Some(seq) = self.in_slot(room, id).next_back() else { return };
-        let version = self.messages.get_mut(&(room, seq)).or_else(|| self.followed.get_mut(&(room, seq)));
+        let version = self.messages.get_mut(&room.at(seq)).or_else(|| self.followed.get_mut(&room.at(seq)));
         if let Some(version) = version.filter(|version| version.key != id) {
             version.id = unnamed_slot(seq);
             self.by_slot.remove(&(room, id, seq));
@@ -275,14 +276,14 @@ impl Versions {
     /// Removes what is kept of a deleted room outside the table.
     pub fn forget_room(&mut self, room: RoomId) {
         self.forgotten.remove(&room);
-        while let Some((&message, _)) = self.followed.range((room, Seq(0))..=(room, Seq(u64::MAX))).next() {
+        while let Some((&message, _)) = self.followed.range(room.at(Seq(0))..=room.at(Seq(u64::MAX))).next() {
             self.remove(message);
         }
     }
 
     /// Records that log entry `index` repeats a message's text. The message then stays tracked until retention removes
     /// that entry.
-    pub fn mark_quoted(&mut self, message: (RoomId, Seq), index: LogIndex) {
+    pub fn mark_quoted(&mut self, message: MessageRef, index: LogIndex) {
         if let Some(version) = self.messages.get_mut(&message) {
             version.is_quoted = true;
             self.messages.set_rank(message, index.0);
@@ -293,9 +294,9 @@ impl Versions {
     /// hidden through its slot when the message is deleted.
     pub fn compact(&mut self, room: RoomId, key: Slot) {
         let Some(old) = self.in_slot(room, key).nth(limits::VERSIONS_PER_KEY) else { return };
-        let Some(version) = self.messages.get(&(room, old)) else { return };
+        let Some(version) = self.messages.get(&room.at(old)) else { return };
         if version.key == key && !version.is_quoted && self.in_slot(room, version.id).nth(1).is_none() {
-            self.remove((room, old));
+            self.remove(room.at(old));
             if self.recalls {
                 let compacted = &mut self.forgotten.entry(room).or_default().compacted;
                 *compacted = old.max(*compacted);
@@ -303,10 +304,10 @@ impl Versions {
         }
     }
 
-    pub fn remove(&mut self, (room, seq): (RoomId, Seq)) {
-        if let Some(version) = self.messages.remove(&(room, seq)).or_else(|| self.followed.remove(&(room, seq))) {
-            self.by_slot.remove(&(room, version.key, seq));
-            self.by_slot.remove(&(room, version.id, seq));
+    pub fn remove(&mut self, message: MessageRef) {
+        if let Some(version) = self.messages.remove(&message).or_else(|| self.followed.remove(&message)) {
+            self.by_slot.remove(&(message.room, version.key, message.seq));
+            self.by_slot.remove(&(message.room, version.id, message.seq));
         }
     }
 }

@@ -4,7 +4,7 @@ use super::Rooms;
 use crate::chat::applied::{EventLocation, EventLocations};
 use crate::chat::env::Env;
 use crate::model::ErrorCode;
-use crate::types::{RoomId, Seq};
+use crate::types::{MessageRef, RoomId, Seq};
 
 impl Rooms {
     /// Gives a message its position and number. Every message of every room passes through here.
@@ -30,7 +30,7 @@ impl Rooms {
     }
 
     /// Returns whether a room exists, and has had at least this many messages.
-    pub(in crate::chat) fn has_reached(&self, (room, seq): (RoomId, Seq)) -> bool {
+    pub(in crate::chat) fn has_reached(&self, MessageRef { room, seq }: MessageRef) -> bool {
         self.get(room).is_some_and(|room| seq <= room.seq)
     }
 

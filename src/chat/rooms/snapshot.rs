@@ -114,7 +114,7 @@ impl Rooms {
             }
             Record::RoomNames(room, names) => {
                 let fits = names.len() <= limits::FORMER_NAMES_PER_ROOM && names.iter().all(|name| is_room_name(name));
-                (fits && self.has_reached((room, Seq(0))) && self.former_names.insert(room, names).is_none())
+                (fits && self.has_reached(room.at(Seq(0))) && self.former_names.insert(room, names).is_none())
                     .then_some(())
             }
             Record::Unread(UnreadRecord::LastPost(room, index)) if env.level >= FeatureLevel::AGING => {

@@ -38,7 +38,7 @@ use crate::chat::unread::thread_replies::ReplyKey;
 use crate::chat::unread::unread_replies::{Reader, Reply};
 use crate::model::messages::replacement::Slot;
 use crate::model::{DestinationId, FileLimits, NotificationLevel, RoomOrdering};
-use crate::types::{AccountId, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
+use crate::types::{AccountId, FileId, Lamport, LogIndex, MessageRef, Position, RoomId, Seq, ServerId, SessionId};
 
 /// A batch of table entries in a checkpoint. Its contents are not part of the library's API.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -55,11 +55,11 @@ pub(in crate::chat) enum Record {
     UnconfirmedName(AccountId, RoomId),
     FormerName((AccountId, Arc<str>), Entry<RoomId>),
     Editable(Lamport, RecentMessage),
-    Deleted((RoomId, Seq), Entry<Option<Slot>>),
-    Edited((RoomId, Seq), Entry<Position>),
-    Version((RoomId, Seq), Entry<Version>),
+    Deleted(MessageRef, Entry<Option<Slot>>),
+    Edited(MessageRef, Entry<Position>),
+    Version(MessageRef, Entry<Version>),
     Tenure(Arc<str>, Entry<Tenure>),
-    ReminderCreator((RoomId, Seq), Creator),
+    ReminderCreator(MessageRef, Creator),
     VacatedName(Arc<str>, Entry<()>),
     FormerKey(KeyId, Entry<FormerKey>),
     Renamed(RoomId, LogIndex),
@@ -81,7 +81,7 @@ pub(in crate::chat) enum Record {
     Lease(ServerId, Lease),
     Transaction(Box<Transaction>),
     TransactionOutcomes(Outcomes),
-    Pin((RoomId, Seq), Entry<()>),
+    Pin(MessageRef, Entry<()>),
     TimeReset(TimeReset),
     AbortTime(u64),
     Retention(RetentionState),
@@ -92,17 +92,17 @@ pub(in crate::chat) enum Record {
     DisplacedAlerts(Displacements),
     DeletedNumbers(RoomId, Vec<Seq>),
     ForgottenVersions(RoomId, Forgotten),
-    FollowedVersion((RoomId, Seq), Version),
+    FollowedVersion(MessageRef, Version),
     Unread(UnreadRecord),
     AlertDetails(AlertId, Box<(Details, GroupDetails)>),
     EscalationSteps(RoomId, EscalationPolicy),
     OnCall(RoomId, Vec<AccountId>),
     Monitor(MonitorId, Box<Monitor>),
-    TitleMention((RoomId, Seq), Entry<()>),
+    TitleMention(MessageRef, Entry<()>),
     LateMention(AccountId, RoomId, Seq),
-    LateMentionOfEveryone((RoomId, Seq), Entry<Option<AccountId>>),
+    LateMentionOfEveryone(MessageRef, Entry<Option<AccountId>>),
     LateMentionsRead((RoomId, AccountId), LogIndex),
-    ResolvedNotifications((RoomId, Seq), Entry<Vec<Seq>>),
+    ResolvedNotifications(MessageRef, Entry<Vec<Seq>>),
     Delivery(DeliveryState),
     Destination(DestinationId, Box<Destination>),
     Thread(ThreadRecord),
@@ -239,11 +239,11 @@ impl From<PagingRecord> for Record {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(in crate::chat) enum ThreadRecord {
     Evicted(LogIndex),
-    Message((RoomId, Seq), Entry<ThreadRole>),
+    Message(MessageRef, Entry<ThreadRole>),
     Choice(Choice, u64),
     ThreadOnly(RoomId, Vec<Seq>),
     /// Requires feature level 9.
-    Span((RoomId, Seq), Owner, ThreadSpan),
+    Span(MessageRef, Owner, ThreadSpan),
 }
 
 /// The order of variants and fields is part of the checkpoint format.

@@ -98,7 +98,7 @@ impl State {
             }
             LeaderCommand::Quote(quote) => return self.dispatch(stamp, &quote.0, events),
             LeaderCommand::Remind { room, seq, user, text } => {
-                if self.messages.remind(access!(self), (*room, *seq), user, text) {
+                if self.messages.remind(access!(self), room.at(*seq), user, text) {
                     self.rooms.append_message(*room, events);
                 }
             }

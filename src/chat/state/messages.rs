@@ -21,7 +21,7 @@ use crate::chat::unread::following::thread_of_taken;
 use crate::chat::unread::sender::Poster;
 use crate::model::messages::replacement::Slot;
 use crate::model::{AlertChange, Amendment, Attachment, ErrorCode, IdempotencyKey, Notice, Operation, Outcome, Report};
-use crate::types::{AccountId, FeatureLevel, Lamport, RoomId, Seq, SessionId};
+use crate::types::{AccountId, FeatureLevel, Lamport, MessageRef, RoomId, SessionId};
 
 impl State {
     /// Appends a message to a room, or finds the one that was posted with the same idempotency key.
@@ -125,7 +125,7 @@ impl State {
                 if notice.key.is_empty() {
                     own
                 } else {
-                    self.messages.identity_of_new(&self.env, (*room, seq), Slot::of(&user, &notice.key))
+                    self.messages.identity_of_new(&self.env, room.at(seq), Slot::of(&user, &notice.key))
                 },
             ];
             self.files.mark_posted(&self.env, attachment, seq, cx.author.id, slots);
@@ -160,7 +160,7 @@ impl State {
             match (self.track_notice(user, (None, Author { id, owner }), &posted, (&notice, None), None), cause) {
                 (_, NoticeCause::Problem(change)) if !change.recipients.inboxes => Urgency::Repeat,
                 (Urgency::Ordinary | Urgency::Repeat, NoticeCause::Problem(_)) if notice.is_firing() => {
-                    self.alerts.note_notification(&self.env, (room, seq));
+                    self.alerts.note_notification(&self.env, room.at(seq));
                     Urgency::Alert
                 }
                 (urgency, _) => urgency,
@@ -199,11 +199,11 @@ impl State {
         let urgency =
             self.alerts.track(&self.env, &self.messages, (user, author.id, author.owner), posted, notice, update);
         if let Some((identity, step)) = identity {
-            let (version, alert_start) = (((room, posted.seq), author.owner), |seq| self.alerts.start_of(room, seq));
+            let (version, alert_start) = ((room.at(posted.seq), author.owner), |seq| self.alerts.start_of(room, seq));
             self.messages.extend_thread_span(&self.env, version, (identity, notice, step), alert_start);
         }
         if let Urgency::Resolution(_, notifications) = &urgency {
-            self.unread.add_resolution(&self.env, author.owner, (room, posted.seq), notifications.clone());
+            self.unread.add_resolution(&self.env, author.owner, room.at(posted.seq), notifications.clone());
         }
         urgency
     }
@@ -233,25 +233,25 @@ impl State {
     pub(super) fn amend(
         &mut self,
         cx: &mut OperationContext<'_>,
-        (room, seq): (RoomId, Seq),
+        message @ MessageRef { room, seq }: MessageRef,
         amendment: &Amendment<'_>,
     ) -> Result<Outcome, ErrorCode> {
         let id = cx.session;
         let target = cx.operation.recall.and_then(|recall| recall.target.as_ref());
-        let position = self.messages.check_amendment(access!(self), id, (room, seq), amendment, target)?;
+        let position = self.messages.check_amendment(access!(self), id, message, amendment, target)?;
         let (session, author) = self.access().author_in(id)?;
         let (user, key) = (session.name.shown.clone(), session.key);
         let account = self.access().writer(id);
-        for version in self.alerts.amend(&self.env, &self.messages, (room, seq), (&user, account), amendment) {
+        for version in self.alerts.amend(&self.env, &self.messages, message, (&user, account), amendment) {
             self.messages.cancel_reminder(room, version);
         }
         match amendment {
             Amendment::Reminder { text, every_ms } => {
                 let user = user.to_string();
                 let reminder = Reminder { user, text: text.to_string(), every_ms: *every_ms, repeats: Vec::new() };
-                self.messages.set_reminder(access!(self), (room, seq), reminder, (key, author.owner))?;
+                self.messages.set_reminder(access!(self), message, reminder, (key, author.owner))?;
             }
-            Amendment::Deleted => self.delete_message((room, seq), author.owner, target)?,
+            Amendment::Deleted => self.delete_message(message, author.owner, target)?,
             Amendment::Taken | Amendment::Settled => self.messages.cancel_reminder(room, seq),
             Amendment::Text(text) => {
                 self.messages.edit(&self.env, (room, position, seq), (&user, author.owner), text);
@@ -260,14 +260,12 @@ impl State {
                     self.unread.notify_edit(access!(self), &self.alerts, id, (room, position, seq), &mentions);
                 }
             }
-            Amendment::Pinned(is_on) => {
-                self.messages.set_pinned(&self.env, (room, seq), author.owner, *is_on, target)?
-            }
+            Amendment::Pinned(is_on) => self.messages.set_pinned(&self.env, message, author.owner, *is_on, target)?,
             Amendment::Reopened => self.alerts.reopen(&self.env, &self.messages, room, seq)?,
             Amendment::Reaction(..) | Amendment::Released => {}
         }
         if self.env.tracks_unread() {
-            follow_amended(self, account, (room, seq), amendment);
+            follow_amended(self, account, message, amendment);
         }
         self.rooms.announce(room, cx.events);
         Ok(Outcome::Done)
@@ -276,12 +274,12 @@ impl State {
     /// Hides a message with its versions, and removes their alerts, inbox items and files.
     fn delete_message(
         &mut self,
-        (room, seq): (RoomId, Seq),
+        MessageRef { room, seq }: MessageRef,
         owner: Owner,
         target: Option<&Target>,
     ) -> Result<(), ErrorCode> {
         let deletion = if self.env.recalls() {
-            self.messages.delete(access!(self), (room, seq), owner, target)
+            self.messages.delete(access!(self), room.at(seq), owner, target)
         } else {
             self.messages.delete_within_quota(&self.env, room, seq, owner)?
         };
@@ -298,12 +296,17 @@ impl State {
 }
 
 /// Makes the account that has taken a message follow its thread, and also those that an edit of a reply newly mentions.
-fn follow_amended(state: &mut State, writer: Option<AccountId>, (room, seq): (RoomId, Seq), amendment: &Amendment<'_>) {
+fn follow_amended(
+    state: &mut State,
+    writer: Option<AccountId>,
+    MessageRef { room, seq }: MessageRef,
+    amendment: &Amendment<'_>,
+) {
     let State { env, messages, alerts, unread, .. } = state;
     match amendment {
         Amendment::Taken => {
             let root = thread_of_taken(env, messages, alerts, room, seq);
-            messages.add_followers(env, (room, root), writer);
+            messages.add_followers(env, room.at(root), writer);
         }
         Amendment::Text(_) => {
             let root = messages.leading_to_thread(room, seq);
@@ -311,7 +314,7 @@ fn follow_amended(state: &mut State, writer: Option<AccountId>, (room, seq): (Ro
                 Vec::from_iter(unread.inbox().added_by(env.clock.lamport, room, seq).filter_map(|it| it.account()));
             added.iter().for_each(|account| unread.mark_reply_unread(messages, (room, *account), (seq, root)));
             if root != seq {
-                messages.add_followers(env, (room, root), added);
+                messages.add_followers(env, room.at(root), added);
             }
         }
         _ => {}

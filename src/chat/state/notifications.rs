@@ -32,7 +32,7 @@ impl State {
         let Escalation { alert: id @ (room, _), seq, .. } = *escalation;
         let Some((priority, recipients)) = self.alerts.check_escalation(access!(self), escalation) else { return };
         let Some(location) = self.rooms.append_message(room, events) else { return };
-        self.messages.add_quote(&self.env, (room, seq), location.2);
+        self.messages.add_quote(&self.env, room.at(seq), location.2);
         self.alerts.record_escalation(&self.env, id, location.2);
         let owner = self.alerts.sender_of(id);
         let item =

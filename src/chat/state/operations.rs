@@ -82,10 +82,10 @@ impl State {
         }
         let result = self.execute(cx);
         if let (Some((root, span)), Ok(_)) = (operation.recall.and_then(Recall::span), &result)
-            && let Some((room, _)) = named_thread(self.access(), &operation).filter(|(_, named)| root <= *named)
+            && let Some(named) = named_thread(self.access(), &operation).filter(|named| root <= named.seq)
         {
-            let alert_start = |seq| self.alerts.start_of(room, seq);
-            self.messages.add_thread_span(&self.env, ((room, root), cx.author.owner), span, alert_start);
+            let alert_start = |seq| self.alerts.start_of(named.room, seq);
+            self.messages.add_thread_span(&self.env, (named.room.at(root), cx.author.owner), span, alert_start);
         }
         if let (Some(reply), &[location]) = (reply, &cx.events[..]) {
             add_reply(self, cx, location, reply);
@@ -138,7 +138,7 @@ impl State {
             Operation::Gather { name, people: members } => self.create_private_room(id, name.as_ref(), members, events),
             Operation::Place { room, person: user, standing: role } => self.set_role(id, *room, user, *role, events),
             Operation::Change { room, change } => self.change_room(id, *room, change, events),
-            Operation::Amend { room, seq, amendment } => self.amend(cx, (*room, *seq), amendment),
+            Operation::Amend { room, seq, amendment } => self.amend(cx, room.at(*seq), amendment),
             Operation::Close => {
                 self.sessions.close(&mut self.rooms, id, Some(events));
                 self.files.remove_uploads_of(id);
@@ -153,7 +153,7 @@ impl State {
             PersonalChange::Follow { room, thread, is_on } => {
                 self.rooms.check_message(room, thread)?;
                 let root = cx.operation.recall.and_then(|recall| recall.thread.as_ref()).map_or(thread, |it| it.root);
-                self.messages.follow_thread(&self.env, account, (room, root), is_on)?;
+                self.messages.follow_thread(&self.env, account, room.at(root), is_on)?;
                 if !is_on {
                     self.unread.mark_thread_read((room, account), root);
                 }
@@ -180,11 +180,11 @@ impl State {
 fn add_reply(state: &mut State, cx: &OperationContext<'_>, location: EventLocation, reply: ThreadReply) {
     let ((room, _, seq), root) = (location, reply.root());
     if state.env.tracks_unread() {
-        let mut added = implied_followers(&state.env, (&state.messages, &state.alerts, &state.unread), (room, root));
+        let mut added = implied_followers(&state.env, (&state.messages, &state.alerts, &state.unread), room.at(root));
         added.extend(state.unread.inbox().mentioned_in(room, seq));
-        state.messages.add_followers(&state.env, (room, root), added);
+        state.messages.add_followers(&state.env, room.at(root), added);
     }
-    let followers = state.messages.add_reply(access!(state), cx, (room, seq), reply);
+    let followers = state.messages.add_reply(access!(state), cx, room.at(seq), reply);
     state.unread.notify_followers(
         access!(state),
         &state.messages,

@@ -173,7 +173,7 @@ impl State {
     /// text of a deleted message.
     #[must_use]
     pub fn is_redacted(&self, command: &Command<'_>, event: &RoomEvent<'_>) -> bool {
-        command.quoted().is_some_and(|(room, seq)| self.messages.is_deleted(room, seq))
+        command.quoted().is_some_and(|it| self.messages.is_deleted(it.room, it.seq))
             || self.messages.is_deleted(event.room, event.subject())
             || self.messages.is_deleted_version(event, command.event_details().identity)
     }

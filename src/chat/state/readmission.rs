@@ -11,7 +11,7 @@ use crate::chat::operation::OperationView;
 use crate::chat::operation::recall::{Identity, Recall, Sought, Target};
 use crate::model::messages::replacement::Slot;
 use crate::model::{Amendment, Operation, RESOLVED_TAG};
-use crate::types::{Lamport, LogIndex, RoomId, Seq, SessionId};
+use crate::types::{Lamport, LogIndex, MessageRef, RoomId, SessionId};
 
 #[derive(Clone, Copy)]
 pub(crate) struct Readmission<'a> {
@@ -27,7 +27,7 @@ impl Readmission<'_> {
         let sought = match operation.act {
             _ if !self.access.env.recalls() => return None,
             Operation::Amend { room, seq, amendment } => {
-                self.lacks_facts(id, (*room, *seq), amendment).then_some((*room, Sought::Number(*seq)))?
+                self.lacks_facts(id, room.at(*seq), amendment).then_some((*room, Sought::Number(*seq)))?
             }
             other => {
                 let ((room, key), (session, author)) = (other.replacement_key()?, self.access.author_in(id).ok()?);
@@ -83,7 +83,7 @@ impl Readmission<'_> {
     }
 
     /// Returns the identity of a message if the tables have it, as they do while it has an alert or a reminder.
-    pub(crate) fn known_identity(self, message: (RoomId, Seq)) -> Option<Identity> {
+    pub(crate) fn known_identity(self, message: MessageRef) -> Option<Identity> {
         if !self.access.env.records_identities() {
             return None;
         }
@@ -91,7 +91,12 @@ impl Readmission<'_> {
         version.map(|it| Identity::new(it.key, it.author)).or_else(|| self.alerts.identity_of(message))
     }
 
-    fn lacks_facts(self, id: SessionId, message @ (room, seq): (RoomId, Seq), amendment: &Amendment<'_>) -> bool {
+    fn lacks_facts(
+        self,
+        id: SessionId,
+        message @ MessageRef { room, seq }: MessageRef,
+        amendment: &Amendment<'_>,
+    ) -> bool {
         let is_unknown = || !self.messages.versions().knows_family(message) || self.may_have_expired();
         let has_alerts = || self.alerts.table().in_room(room).next().is_some();
         let lacks_author = || self.messages.lacks_author(self.access, id, message, amendment);
@@ -141,7 +146,7 @@ impl Readmission<'_> {
         let is_taken = recall.identity().zip(recall.read_at).is_some_and(|(Identity { slot, author }, (last, _))| {
             let versions = self.messages.versions();
             let newer = versions.in_slot(room, slot).next().filter(|seq| *seq > last);
-            newer.and_then(|seq| versions.get((room, seq))).is_some_and(|version| version.author != author.id)
+            newer.and_then(|seq| versions.get(room.at(seq))).is_some_and(|version| version.author != author.id)
         });
         env.records_identities() && (has_trimmed || is_taken)
     }

@@ -70,7 +70,7 @@ fn many_floods_together_evict_only_their_own_messages() {
         );
         assert!(editable.len() <= limits::EDITABLE_MAX);
     }
-    assert_eq!(editable.posted_ms(AccountId(0), (LOBBY, Seq(0))), Some(1));
+    assert_eq!(editable.posted_ms(AccountId(0), LOBBY.at(Seq(0))), Some(1));
 }
 
 #[test]
@@ -104,7 +104,7 @@ fn deletions_are_shared_and_freed_by_retention() {
     assert_eq!(log.post_and_amend(ann, Amendment::Deleted), Ok(()));
     log.apply(&Command::Leader(LeaderCommand::Trim { index }));
     (0..1000).for_each(|_| log.touch(bob));
-    assert_eq!(log.state.message_tables().deleted().table().keys(..).collect::<Vec<_>>(), [(LOBBY, Seq(196_610))]);
+    assert_eq!(log.state.message_tables().deleted().table().keys(..).collect::<Vec<_>>(), [LOBBY.at(Seq(196_610))]);
     assert_eq!(log.post_and_amend(bob, Amendment::Deleted), Ok(()));
 }
 

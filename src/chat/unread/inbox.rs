@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::chat::env::{Entry, Owner, SharedTable};
 use crate::limits;
 use crate::model::InboxReason;
-use crate::types::{AccountId, Lamport, LogIndex, Position, RoomId, Seq};
+use crate::types::{AccountId, Lamport, LogIndex, MessageRef, Position, RoomId, Seq};
 use crate::util::ordered_set::OrderedSet;
 
 /// Who an item is for. The order of variants is part of the checkpoint format.
@@ -130,9 +130,9 @@ pub(crate) struct Inbox {
     /// The random value from which the accounts' topics are derived. 0 until there is an account.
     pub(super) topic_seed: u64,
     /// The messages whose title may mention users. Empty below feature level 8.
-    pub(super) title_mentions: SharedTable<(RoomId, Seq), ()>,
+    pub(super) title_mentions: SharedTable<MessageRef, ()>,
     /// For the resolution of an alert, the messages that have notified users of that alert, oldest first.
-    pub(super) resolved: SharedTable<(RoomId, Seq), Vec<Seq>>,
+    pub(super) resolved: SharedTable<MessageRef, Vec<Seq>>,
 }
 
 /// Returns the index of an audience's table, the account in its keys, and its capacity.
@@ -177,7 +177,7 @@ impl Inbox {
         tables.filter_map(move |(n, table)| Some((n, table.items.last_ranked(index.0).map(|(_, id)| *id).max()?)))
     }
 
-    pub(super) fn add_resolved(&mut self, resolution: (RoomId, Seq), notifications: Entry<Vec<Seq>>) {
+    pub(super) fn add_resolved(&mut self, resolution: MessageRef, notifications: Entry<Vec<Seq>>) {
         self.resolved.insert_evicting(resolution, notifications, limits::evicting(limits::INBOX_SHARED_MAX));
     }
 
@@ -257,7 +257,7 @@ impl Inbox {
     pub(super) fn latest_in_room(
         &self,
         audience: Audience,
-        (room, from): (RoomId, Seq),
+        MessageRef { room, seq: from }: MessageRef,
         mentions: bool,
     ) -> impl Iterator<Item = Item> {
         let (table, account, _) = locate(audience);

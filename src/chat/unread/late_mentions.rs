@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::chat::env::{Entry, SharedTable};
 use crate::limits;
-use crate::types::{AccountId, LogIndex, RoomId, Seq};
+use crate::types::{AccountId, LogIndex, MessageRef, RoomId, Seq};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct LateMentions {
@@ -13,13 +13,13 @@ pub(super) struct LateMentions {
     pub by_name: BTreeSet<(AccountId, RoomId, Seq)>,
     /// The messages that mention everyone, with the account that is not notified. The rank is the log index of the edit.
     /// They are stored once, so that an edit costs the same however many accounts there are.
-    pub of_everyone: SharedTable<(RoomId, Seq), Option<AccountId>>,
+    pub of_everyone: SharedTable<MessageRef, Option<AccountId>>,
     /// The latest edit in `of_everyone` that an account has read. An entry ends with the account's read marker.
     pub last_read: BTreeMap<(RoomId, AccountId), LogIndex>,
 }
 
 impl LateMentions {
-    pub fn add_for_everyone(&mut self, message: (RoomId, Seq), entry: Entry<Option<AccountId>>) {
+    pub fn add_for_everyone(&mut self, message: MessageRef, entry: Entry<Option<AccountId>>) {
         self.of_everyone.insert_evicting(message, entry, limits::LATE_MENTIONS_OF_EVERYONE_MAX);
     }
 
@@ -52,7 +52,7 @@ impl LateMentions {
 
     /// Returns the last messages up to `seq` that mention everyone. The limit bounds the work of one marker.
     fn edits_up_to(&self, room: RoomId, seq: Seq) -> impl Iterator<Item = (Seq, &Entry<Option<AccountId>>)> {
-        let edits = self.of_everyone.range((room, Seq(0))..=(room, seq)).rev().take(limits::MENTIONS_MAX);
-        edits.map(|((_, seq), edit)| (*seq, edit))
+        let edits = self.of_everyone.range(room.at(Seq(0))..=room.at(seq)).rev().take(limits::MENTIONS_MAX);
+        edits.map(|(MessageRef { seq, .. }, edit)| (*seq, edit))
     }
 }

@@ -15,21 +15,15 @@ use crate::chat::operation::OperationContext;
 use crate::chat::rooms::{Room, Rooms};
 use crate::limits;
 use crate::model::Privacy;
-use crate::types::{AccountId, FeatureLevel, RoomId, Seq};
+use crate::types::{AccountId, FeatureLevel, MessageRef, RoomId, Seq};
 
 impl Unread {
     /// Returns whether an inbox item is unread. An invitation has the number 0.
-    pub(crate) fn is_unread(
-        &self,
-        env: &Env,
-        messages: &Messages,
-        account: AccountId,
-        (room, seq): (RoomId, Seq),
-    ) -> bool {
-        if env.tracks_unread() && self.is_read_in_thread(env, messages, account, (room, seq)) {
-            self.markers.unread_replies.contains((room, account), seq)
+    pub(crate) fn is_unread(&self, env: &Env, messages: &Messages, account: AccountId, message: MessageRef) -> bool {
+        if env.tracks_unread() && self.is_read_in_thread(env, messages, account, message) {
+            self.markers.unread_replies.contains((message.room, account), message.seq)
         } else {
-            self.markers.is_unread(account, room, seq)
+            self.markers.is_unread(account, message.room, message.seq)
         }
     }
 
@@ -39,7 +33,7 @@ impl Unread {
         env: &Env,
         messages: &Messages,
         account: AccountId,
-        (room, seq): (RoomId, Seq),
+        MessageRef { room, seq }: MessageRef,
     ) -> bool {
         if !env.tracks_unread() {
             return self.markers.replies.is_unread((room, account, seq)).is_some();
@@ -176,7 +170,7 @@ impl Unread {
         &mut self,
         access: Access<'_>,
         &OperationContext { session, author, .. }: &OperationContext<'_>,
-        (id, seq): (RoomId, Seq),
+        MessageRef { room: id, seq }: MessageRef,
     ) {
         let Some(room) = access.rooms.get(id).filter(|_| access.env.level >= FeatureLevel::AGING) else { return };
         let Owner::Account(account) = author.owner else { return };

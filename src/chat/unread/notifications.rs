@@ -15,7 +15,7 @@ use crate::chat::operation::OperationContext;
 use crate::chat::operation::mentions::{Mentions, ON_CALL, mentioned_names, mentions_in};
 use crate::limits;
 use crate::model::{InboxReason, Privacy};
-use crate::types::{AccountId, RoomId, Seq, SessionId};
+use crate::types::{AccountId, MessageRef, RoomId, Seq, SessionId};
 
 impl Unread {
     /// Notifies users of a session's new message, and updates what is unread.
@@ -32,11 +32,11 @@ impl Unread {
             let mentions = mentions_in(access.accounts, text, cx.operation.mentions);
             self.notify_post(access, alerts, Poster::Session(cx.session), location, &mentions, urgency);
             if let Some((_, notice)) = cx.operation.act.notice().filter(|_| access.env.has_alerting()) {
-                self.note_title_mentions(access.env, cx.author.owner, (room, seq), &notice.title, &mentions);
+                self.note_title_mentions(access.env, cx.author.owner, room.at(seq), &notice.title, &mentions);
             }
-            self.track_unread(access, cx, (room, seq));
+            self.track_unread(access, cx, room.at(seq));
         } else if text.contains('@') {
-            self.count_mentions(access, (room, seq), text);
+            self.count_mentions(access, room.at(seq), text);
         }
     }
 
@@ -107,7 +107,7 @@ impl Unread {
     }
 
     /// Counts the mentions of a message below feature level 7.
-    fn count_mentions(&mut self, access: Access<'_>, (room, seq): (RoomId, Seq), text: &str) {
+    fn count_mentions(&mut self, access: Access<'_>, MessageRef { room, seq }: MessageRef, text: &str) {
         // Record mentions only for accounts that can see the room. Otherwise a hidden mention could evict a visible
         // one, which would reveal activity in the private room.
         let is_hardened = access.env.is_hardened();
@@ -182,7 +182,7 @@ impl Unread {
         let existing = self.inbox.of_message(room, seq).filter(|(.., reason)| *reason == InboxReason::Mention);
         let existing: Vec<_> = existing.map(|(audience, item, _)| (audience, item)).collect();
         // An edit replaces only the text, and nothing records which of the mentions are in the title.
-        let withdraws = self.inbox.title_mentions.get(&(room, seq)).is_none();
+        let withdraws = self.inbox.title_mentions.get(&room.at(seq)).is_none();
         for &(audience, item) in existing.iter().filter(|(audience, _)| withdraws && !wanted.contains(audience)) {
             self.withdraw_mention(audience, room, seq);
             // A direct message notifies with or without the mention.
@@ -198,7 +198,7 @@ impl Unread {
                 }
             } else if access.env.has_alerting() {
                 let entry = access.env.entry(sender.owner, sender.author);
-                self.markers.late_mentions.add_for_everyone((room, seq), entry);
+                self.markers.late_mentions.add_for_everyone(room.at(seq), entry);
             }
             let sender = sender.for_duty(is_called(alerts, room, mentions, audience));
             self.add_item(access.env, audience, location, sender, InboxReason::Mention);
@@ -208,20 +208,13 @@ impl Unread {
     fn withdraw_mention(&mut self, audience: Audience, room: RoomId, seq: Seq) {
         match audience {
             Audience::Account(account) => self.markers.remove_mention(account, room, seq),
-            Audience::Readers => drop(self.markers.late_mentions.of_everyone.remove(&(room, seq))),
+            Audience::Readers => drop(self.markers.late_mentions.of_everyone.remove(&room.at(seq))),
             Audience::Followers => {}
         }
     }
 
     /// Remembers a message if one of its mentions may be in its title.
-    fn note_title_mentions(
-        &mut self,
-        env: &Env,
-        owner: Owner,
-        message: (RoomId, Seq),
-        title: &str,
-        mentions: &Mentions,
-    ) {
+    fn note_title_mentions(&mut self, env: &Env, owner: Owner, message: MessageRef, title: &str, mentions: &Mentions) {
         let starts_word = |(at, _): (usize, &str)| !title[..at].ends_with(|c: char| c.is_ascii_alphanumeric());
         let is_sign = |c: char| c == '@' || (c == '＠' && env.tracks_unread());
         if *mentions != Mentions::default() && title.match_indices(is_sign).any(starts_word) {
@@ -306,7 +299,7 @@ impl Unread {
         &mut self,
         env: &Env,
         owner: Owner,
-        message: (RoomId, Seq),
+        message: MessageRef,
         notifications: Vec<Seq>,
     ) {
         self.inbox.add_resolved(message, env.entry(owner, notifications));

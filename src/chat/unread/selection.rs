@@ -125,7 +125,7 @@ impl Unread {
             let mut audiences = [Audience::Account(account), Audience::Readers].into_iter();
             audiences.any(|audience| self.inbox.reason(audience, item.room, *seq).is_some())
         };
-        self.inbox.resolved.get(&(item.room, item.seq)).into_iter().flatten().copied().filter(is_addressed)
+        self.inbox.resolved.get(&item.room.at(item.seq)).into_iter().flatten().copied().filter(is_addressed)
     }
 
     /// Returns the Lamport time after which an account's inbox items are from `time_ms` or later.

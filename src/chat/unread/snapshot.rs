@@ -64,7 +64,7 @@ impl Unread {
             Record::TopicSeed(seed) => (std::mem::replace(&mut self.inbox.topic_seed, seed) == 0).then_some(()),
             Record::NotificationLevel(account, room, level) => {
                 let fits = self.levels.level_count() < Capacity::NotificationLevels.ceiling();
-                (fits && access.rooms.has_reached((room, Seq(0))) && access.accounts.get(account).is_some())
+                (fits && access.rooms.has_reached(room.at(Seq(0))) && access.accounts.get(account).is_some())
                     .then(|| self.levels.set_level(account, room, Some(level)))
             }
             Record::TitleMention(message, entry) => {
@@ -109,7 +109,7 @@ impl Unread {
             }
             _ if !access.env.tracks_unread() => None,
             UnreadRecord::Baselines(room, rows) => {
-                rows.iter().all(|(_, seq)| access.rooms.has_reached((room, *seq))).then_some(())?;
+                rows.iter().all(|(_, seq)| access.rooms.has_reached(room.at(*seq))).then_some(())?;
                 self.baselines.table.restore(room, &rows, limits::UNREAD_BASELINES_MAX)
             }
             UnreadRecord::Replies(reader @ (room, account), replies) => {

@@ -110,7 +110,7 @@ impl RoomReading<'_> {
 
     /// Returns an audience's unread mentions or its other unread items, back to the message `from`.
     fn latest_unread(self, audience: Audience, from: Seq, mentions: bool) -> impl Iterator<Item = Item> {
-        let items = self.unread.inbox.latest_in_room(audience, (self.room.id, from), mentions);
+        let items = self.unread.inbox.latest_in_room(audience, self.room.id.at(from), mentions);
         items.take(limits::INBOX_SCANNED_MAX).filter(move |(.., item)| self.is_unread(item.seq))
     }
 
@@ -123,7 +123,7 @@ impl RoomReading<'_> {
     }
 
     fn is_unread(self, seq: Seq) -> bool {
-        self.unread.is_unread(self.access.env, self.messages, self.account, (self.room.id, seq))
+        self.unread.is_unread(self.access.env, self.messages, self.account, self.room.id.at(seq))
     }
 
     fn marker(self) -> Option<Seq> {

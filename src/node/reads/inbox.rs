@@ -410,7 +410,7 @@ fn inbox_item(
             view.state.env(),
             view.state.message_tables(),
             account,
-            (item.room, item.seq),
+            item.room.at(item.seq),
         ),
         replaces,
         clears,

@@ -108,11 +108,12 @@ impl Selections {
             LinkResult::Thread(found) => {
                 let participants = participants_named(cx.state.access(), &found.writers);
                 let tables = cx.state.message_tables();
-                let root = tables.thread_spans().root(cx.state.env(), (room, Seq(u64::MAX)), found.first, found.span);
+                let root = tables.thread_spans().root(cx.state.env(), room.at(Seq(u64::MAX)), found.first, found.span);
                 let implied =
-                    implied_followers(cx.state.env(), (tables, cx.state.alerts(), cx.state.unread()), (room, root));
-                let follows =
-                    |account| implied.contains(&account) || tables.follows_thread(account, (room, root), &participants);
+                    implied_followers(cx.state.env(), (tables, cx.state.alerts(), cx.state.unread()), room.at(root));
+                let follows = |account| {
+                    implied.contains(&account) || tables.follows_thread(account, room.at(root), &participants)
+                };
                 // A client cannot show an expired root, and a later version leads to the same thread.
                 let thread = Some((root.max(found.first), cx.account_on(conn).is_some_and(follows)));
                 return self.read(cx, conn, ActiveSelection { thread, ..active });

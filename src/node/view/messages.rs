@@ -14,7 +14,7 @@ impl View {
     }
 
     pub fn is_unread(&self, account: AccountId, item: &Reference) -> bool {
-        self.state.unread().is_unread(self.state.env(), self.state.message_tables(), account, (item.room, item.seq))
+        self.state.unread().is_unread(self.state.env(), self.state.message_tables(), account, item.room.at(item.seq))
     }
 
     pub fn continued_threads(&self, room: RoomId) -> Vec<ContinuedThread> {

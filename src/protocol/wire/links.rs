@@ -11,7 +11,7 @@ pub(crate) use crate::chat::messages::thread_spans::ContinuedThread;
 pub(crate) use crate::chat::operation::recall::{Identity, Sought, ThreadSpan};
 pub(crate) use crate::model::messages::replacement::Slot;
 use crate::model::{Amendment, MARKED_DONE_TAG, Notice, Operation, RoomEvent, ThreadPlace};
-use crate::types::{Lamport, Part, Position, RoomId, Seq};
+use crate::types::{Lamport, MessageRef, Part, Position, RoomId, Seq};
 
 /// How an event names earlier messages of its room. The two highest bits are the kind. This is part of the index format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -161,7 +161,7 @@ pub(crate) fn links(payload: &[u8]) -> Vec<(Part, Link)> {
     for (part, (stamp, command)) in (0..).map(Part).zip(commands) {
         links.extend(identity_links(&command).into_iter().map(|link| (part, link)));
         let mut add = |room, to, kind, detail| links.push((part, Link { room, to, kind, detail, ..Link::default() }));
-        if let Some((room, seq)) = command.quoted() {
+        if let Some(MessageRef { room, seq }) = command.quoted() {
             add(room, Reference::number(seq), LinkKind::Quote, 0);
         }
         if let Some(operation) = command.view()
@@ -198,7 +198,9 @@ fn identity_links(command: &Command<'_>) -> Vec<Link> {
     let link = |room, seq, kind| Link { room, to, seq, kind, detail, ..Link::default() };
     match (command.quoted(), command.act()) {
         // The number 0 becomes that of the quote itself.
-        (Some((room, seq)), _) => vec![link(room, seq, LinkKind::Text), link(room, Seq(0), LinkKind::Text)],
+        (Some(MessageRef { room, seq }), _) => {
+            vec![link(room, seq, LinkKind::Text), link(room, Seq(0), LinkKind::Text)]
+        }
         (_, Some(Operation::Amend { room, seq, amendment: Amendment::Deleted })) => {
             vec![link(*room, *seq, LinkKind::End)]
         }

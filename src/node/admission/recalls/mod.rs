@@ -19,7 +19,7 @@ use crate::node::context::Context;
 use crate::node::output::PendingRead;
 use crate::node::view::View;
 use crate::storage::log::{LinkQuery, LinkResult};
-use crate::types::{Blob, ConnId, Lamport, LogIndex, RoomId, Seq, Tick};
+use crate::types::{Blob, ConnId, Lamport, LogIndex, MessageRef, RoomId, Seq, Tick};
 use crate::util::marks::mark;
 
 #[derive(Clone, Debug, Default)]
@@ -41,7 +41,7 @@ struct Waiting {
 }
 
 /// The message that is answered or followed, its thread, and the span that the command records.
-type ThreadOf = ((RoomId, Seq), RecalledThread, Option<ThreadSpan>);
+type ThreadOf = (MessageRef, RecalledThread, Option<ThreadSpan>);
 
 /// A read for one operation.
 #[derive(Clone, Debug)]
@@ -141,7 +141,7 @@ impl Recalls {
                 Vec::new()
             };
             if let Sought::Number(seq) = sought
-                && let Some(identity) = cx.state.readmission().known_identity((room, seq))
+                && let Some(identity) = cx.state.readmission().known_identity(room.at(seq))
             {
                 sought = Sought::Version(seq, identity);
             }
@@ -217,11 +217,11 @@ impl Recalls {
             return Err(TargetRead { failures, ..*read }.retry());
         };
         if let Operation::Amend { room, seq, amendment } = &operation.act {
-            if quote.is_none() && !targets::can_amend(view, (*room, *seq), amendment, (&read.result, target.is_some()))
+            if quote.is_none() && !targets::can_amend(view, room.at(*seq), amendment, (&read.result, target.is_some()))
             {
                 return Err(ErrorCode::NoSuchMessage.into());
             }
-            if let (Amendment::Reminder { .. }, Some((_, original))) =
+            if let (Amendment::Reminder { .. }, Some(MessageRef { seq: original, .. })) =
                 (amendment, targets::posting(&read.result).and_then(|it| it.quoted()))
             {
                 let read = TargetRead::new((*room, Sought::Number(original)), None, read.failures);
@@ -270,7 +270,7 @@ fn find_thread(
     let (access, env, tables) = (view.state.access(), view.state.env(), view.state.message_tables());
     let own = read.take_if(|read| matches!(read.sought.1, Sought::Thread(_)));
     let named = named_thread(access, &operation.view()).filter(|_| access.may_recall(&operation.view()));
-    let Some(message @ (room, seq)) = named else { return Ok(None) };
+    let Some(message @ MessageRef { room, seq }) = named else { return Ok(None) };
     let own = own.filter(|read| read.sought == (room, Sought::Thread(seq)));
     let recalled = match own.as_deref() {
         Some(TargetRead { result: LinkResult::Thread(found), applied, .. }) => {
@@ -283,7 +283,7 @@ fn find_thread(
     };
     let cached = if operation.act.reply_to().is_some() { tables.thread_root(room, seq) } else { Some(seq) };
     let cached =
-        cached.filter(|root| !env.records_identities() || tables.thread_spans().get(env, (room, *root)).is_some());
+        cached.filter(|root| !env.records_identities() || tables.thread_spans().get(env, room.at(*root)).is_some());
     let Some(root) = recalled.as_ref().map(|(_, it, _)| it.root).or(cached) else {
         return Err(match own {
             Some(own) if own.result == LinkResult::Incomplete => NotAdmitted::Waits(own),
@@ -301,7 +301,7 @@ fn reminded(view: &View, operation: &OperationView<'_>) -> Option<(RoomId, Sough
     let state = &view.state;
     (state.env().recalls()
         && state.access().may_recall(operation)
-        && state.message_tables().amendable_room(state.rooms(), (room, seq)).is_ok())
+        && state.message_tables().amendable_room(state.rooms(), room.at(seq)).is_ok())
     .then_some((room, Sought::Number(seq)))
 }
 

@@ -11,7 +11,7 @@ use crate::model::{Amendment, Operation};
 use crate::node::reads::{command_of, visible_event};
 use crate::node::view::View;
 use crate::storage::log::{FoundEvent, FoundTarget, LinkResult};
-use crate::types::{LogIndex, RoomId, Seq, SessionId};
+use crate::types::{LogIndex, MessageRef, RoomId, Seq, SessionId};
 use crate::util::marks::mark;
 
 /// Returns the target of an operation, if it has one. The outer `None` means that the read must be repeated: it has failed,
@@ -43,7 +43,7 @@ pub(super) fn target(
     });
     match (operation.act, found.expired) {
         (Operation::Amend { seq, amendment, .. }, Some(identity)) => {
-            expired(view, (operation.head.session, amendment), (room, *seq), identity, (found, author)).map(Some)
+            expired(view, (operation.head.session, amendment), room.at(*seq), identity, (found, author)).map(Some)
         }
         (Operation::Amend { .. }, None) if !is_recalled(view, room, found.message.as_ref()?) => Some(None),
         _ => retained(view, room, operation, (found, author)).map(Some),
@@ -63,8 +63,8 @@ fn retained(
     // Otherwise a token could delete any old message by first replacing it.
     let (id, time_ms) = found.oldest.filter(|_| is_deletion).unwrap_or((event.lamport, event.time_ms));
     // The tables may have forgotten the author by the time the operation is applied.
-    let known = state.readmission().known_identity((room, event.seq)).map(|identity| identity.author.id);
-    let recent = state.message_tables().recent_authorship(state.access(), session, (room, event.seq));
+    let known = state.readmission().known_identity(room.at(event.seq)).map(|identity| identity.author.id);
+    let recent = state.message_tables().recent_authorship(state.access(), session, room.at(event.seq));
     let best = author.unwrap_or(Authorship { id: known.unwrap_or_default(), ..recent });
     let target = Target {
         seq: event.seq,
@@ -83,7 +83,7 @@ fn retained(
         _ => target.has_versions(),
     };
     let needs_author = (needs_id && known.is_none())
-        || state.message_tables().lacks_author(state.access(), session, (room, event.seq), amendment);
+        || state.message_tables().lacks_author(state.access(), session, room.at(event.seq), amendment);
     (author.is_some() || !needs_author).then_some(target)
 }
 
@@ -91,7 +91,7 @@ fn retained(
 fn expired(
     view: &View,
     (session, amendment): (SessionId, &Amendment<'_>),
-    (room, seq): (RoomId, Seq),
+    MessageRef { room, seq }: MessageRef,
     identity: Identity,
     (found, later_author): (&FoundTarget, Option<Authorship>),
 ) -> Option<Target> {
@@ -110,7 +110,7 @@ fn expired(
     let mut related = related(view, room, found, author, is_deletion);
     related.extend(state.alerts().latest_of(room, identity).filter(|_| is_deletion));
     let id = if is_foreign { found.family } else { unnamed_slot(seq) };
-    let time_ms = author.account.map_or(0, |account| state.message_tables().posted_ms(account, (room, seq)));
+    let time_ms = author.account.map_or(0, |account| state.message_tables().posted_ms(account, room.at(seq)));
     let latest = found.latest.max((seq, LogIndex(0)));
     Some(Target { seq, id, family: found.family, author, time_ms, latest, related, is_partial: found.is_partial })
 }
@@ -119,7 +119,7 @@ fn expired(
 fn related(view: &View, room: RoomId, found: &FoundTarget, author: Authorship, is_deletion: bool) -> Vec<Seq> {
     let versions = found.versions.iter().rev().copied();
     if !is_deletion {
-        let followed = versions.filter(|seq| view.state.message_tables().is_followed((room, *seq)));
+        let followed = versions.filter(|seq| view.state.message_tables().is_followed(room.at(*seq)));
         return followed.take(limits::RECALLED_VERSIONS_MAX).collect();
     }
     let remnants = found.remnants.iter().filter(|(seq, by)| author.matches(*by) && !view.state.is_deleted(room, *seq));
@@ -148,7 +148,7 @@ pub(super) fn posting(result: &LinkResult) -> Option<Command<'_>> {
 /// Returns false if a message has expired, and the amendment would add to it or could miss its other versions.
 pub(super) fn can_amend(
     view: &View,
-    message: (RoomId, Seq),
+    message: MessageRef,
     amendment: &Amendment<'_>,
     (result, has_target): (&LinkResult, bool),
 ) -> bool {

@@ -78,7 +78,7 @@ fn amend_without_author_index(amendment: Amendment<'static>) {
             .node
             .state()
             .message_tables()
-            .recent_authorship(team.server.node.state().access(), team.sessions[&BOB], (ROOM, Seq(1)))
+            .recent_authorship(team.server.node.state().access(), team.sessions[&BOB], ROOM.at(Seq(1)))
             .account,
         None
     );
