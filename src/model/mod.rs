@@ -64,6 +64,7 @@ pub use cluster::file_health::FileHealth;
 pub(crate) use cluster::file_health::{count_files, list_files};
 pub use cluster::health::{CertificateStatus, CertificateValidity, ServerHealth};
 pub(crate) use cluster::health::{LinkStatus, format_date, missing_link_problem};
+pub(crate) use cluster::history::OUTAGE_EVENT;
 pub use cluster::history::{ActivityChange, ClusterEvent, ClusterHistory, Sample, ServerActivity};
 pub(crate) use cluster::homes::HomesJson;
 pub use cluster::homes::{

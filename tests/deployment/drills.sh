@@ -186,7 +186,7 @@ drill_expiry() {
         verify "clients reject $host" prints monitor "curl -sS https://$host.example.org/readyz" 'certificate has expired'
     done
     for host in 1 2 3; do
-        verify_operator_paged "$expiry" "^problem: .*certificate of [^.]*server$host.* expired"
+        verify_operator_paged "$expiry" "^problem: .*on server$host, the certificate expired"
     done
     ((failures == 0)) || return 0
     use_ca "$ca_port"

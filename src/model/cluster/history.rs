@@ -4,6 +4,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::types::ServerId;
 
+/// The words with which an event reports the loss of the quorum. `syncnetctl watch` of every release looks for them.
+pub(crate) const OUTAGE_EVENT: &str = "No new messages can be stored";
+
 /// The last few minutes as seen by one server. The history is kept in memory and starts when the server starts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ClusterHistory {

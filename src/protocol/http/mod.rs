@@ -132,6 +132,7 @@ pub struct HttpProtocol {
     upload_steps: Vec<UploadStep>,
     /// Whether the deadline for the incomplete request has already been extended.
     was_extended: bool,
+    has_timed_out: bool,
     /// Whether the client may still be sending the body of the current request.
     is_body_unread: bool,
     /// The latest known time, in Unix milliseconds.
@@ -185,6 +186,7 @@ impl HttpProtocol {
             upload_steps: Vec::new(),
             frames: MessageReader::default(),
             was_extended: false,
+            has_timed_out: false,
             is_body_unread: false,
             now_ms: 0,
             endpoint: NO_ENDPOINT,
@@ -299,7 +301,10 @@ impl HttpProtocol {
                 self.was_extended = true;
                 TimeoutAction::Wait
             }
-            HttpStage::Idle | HttpStage::Uploading(_) => TimeoutAction::End(Some(TIMED_OUT.to_string())),
+            HttpStage::Idle | HttpStage::Uploading(_) => {
+                self.has_timed_out = true;
+                TimeoutAction::End(Some(TIMED_OUT.to_string()))
+            }
             HttpStage::SendingFile(_) => TimeoutAction::End(Some("the download made no progress".to_string())),
             // The client has not read the end of a file.
             HttpStage::Finished => TimeoutAction::End(None),

@@ -64,7 +64,7 @@ impl HttpProtocol {
             (HttpStage::ReceivingFile(upload), _) => self.continue_file_upload(upload, response, out),
             (HttpStage::SendingFile(download), _) => self.continue_download(download, response, out),
             (HttpStage::Uploading(upload), Response::Fatal { text }) => {
-                let status = if text == super::TIMED_OUT { 408 } else { 503 };
+                let status = if self.has_timed_out { 408 } else { 503 };
                 self.abort(upload.responder, HttpError::new(status, "closed", text), out)
             }
             (HttpStage::Waiting(responder, _), Response::Fatal { text }) => {

@@ -9,12 +9,11 @@ use crate::chat::cluster::time_resets::TimeResets;
 use crate::consensus::message::Entry;
 use crate::model::AuthMode;
 use crate::storage::backup::{Backup, BackupError, is_backup};
-use crate::storage::log::CORRUPTION_PREFIX;
 use crate::storage::log::data_directory::unfinished::check_finished;
 use crate::storage::log::data_directory::{DirError, lock_for_reading, read_identity};
 use crate::storage::log::disk::read_only::ReadOnlyDisk;
 use crate::storage::maintenance::offline::OfflineDirectory;
-use crate::storage::maintenance::offline::stored_log::{Base, StoredLog};
+use crate::storage::maintenance::offline::stored_log::{Base, LogError, StoredLog};
 use crate::storage::maintenance::replay::Replay;
 use crate::types::LogIndex;
 
@@ -192,6 +191,9 @@ impl Source {
     }
 }
 
-fn log_error(text: String) -> RestoreError {
-    if text.starts_with(CORRUPTION_PREFIX) { RestoreError::corrupt(text) } else { RestoreError::Source(text) }
+fn log_error(error: LogError) -> RestoreError {
+    match error {
+        LogError::Corrupt(_) => RestoreError::corrupt(error.into()),
+        LogError::Other(text) => RestoreError::Source(text),
+    }
 }

@@ -9,7 +9,7 @@ use crate::config::LeaderMode;
 use crate::consensus::{PeerStatus, ReplicaRole};
 use crate::limits;
 use crate::model::{
-    ActivityChange, ClusterEvent, ClusterHistory, ErrorCode, MemberRole, Response, Sample, ServerActivity,
+    ActivityChange, ClusterEvent, ClusterHistory, ErrorCode, MemberRole, OUTAGE_EVENT, Response, Sample, ServerActivity,
 };
 use crate::node::context::Context;
 use crate::node::replication::MaintenanceState;
@@ -576,7 +576,7 @@ impl std::fmt::Display for ClusterEventKind {
                     ..0 if let Some(outage) = outage => {
                         write!(f, "No messages could be stored for the next {}.", format_duration(*outage))
                     }
-                    ..0 => f.write_str("No new messages can be stored until another server is back."),
+                    ..0 => write!(f, "{OUTAGE_EVENT} until another server is back."),
                     0 => f.write_str("The cluster cannot tolerate another failure."),
                     1 => f.write_str("The cluster can tolerate 1 more failure."),
                     more => write!(f, "The cluster can tolerate {more} more failures."),

@@ -169,10 +169,8 @@ fn member_problem(view: &View, member: &MemberHealth) -> Option<Problem> {
 
 /// Bounds the texts, and names the server in a cause that relies on being shown beside it.
 fn self_contained(problem: Problem) -> Problem {
-    let cause = match (&problem.servers[..], problem.cause.strip_prefix("the certificate ")) {
-        ([id], _) if problem.cause.contains(id.as_str()) => problem.cause,
-        ([id], Some(rest)) => format!("the certificate of {id} {rest}"),
-        ([id], None) => format!("on {id}, {}", problem.cause),
+    let cause = match &problem.servers[..] {
+        [id] if !problem.cause.contains(id.as_str()) => format!("on {id}, {}", problem.cause),
         _ => problem.cause,
     };
     let [cause, remedy] = [cause, problem.remedy].map(|text| shorten(&text, limits::PROBLEM_TEXT_BYTES_MAX));

@@ -103,7 +103,7 @@ impl Divergence {
 fn open_log(data: &Path) -> Result<Option<StoredLog<ReadOnlyDisk>>, String> {
     let disk = ReadOnlyDisk::new(data);
     let identity = read_identity(&disk, data).map_err(|error| error.to_string())?;
-    identity.map(|identity| StoredLog::open(&OfflineDirectory { disk, identity })).transpose()
+    Ok(identity.map(|identity| StoredLog::open(&OfflineDirectory { disk, identity })).transpose()?)
 }
 
 fn can_revoke(change: &Change) -> bool {

@@ -13,9 +13,35 @@ use crate::storage::log::recovery::dry_run::{open_read_only, segments};
 use crate::storage::log::{CORRUPTION_PREFIX, ReadRequest, ReadResponse};
 use crate::storage::maintenance::replay::decode_snapshot;
 use crate::types::{GroupId, LogIndex};
+use LogError::{Corrupt, Other};
 
 /// A state from which a log can be replayed. `None` is the state before entry 1.
 pub(crate) type Base = Option<(TransferHeader, State)>;
+
+/// Why a stored log cannot be read.
+#[derive(Clone, Debug)]
+pub(crate) enum LogError {
+    Corrupt(String),
+    Other(String),
+}
+
+impl From<LogError> for String {
+    fn from(error: LogError) -> String {
+        match error {
+            Corrupt(text) => format!("{CORRUPTION_PREFIX} {text}"),
+            Other(text) => text,
+        }
+    }
+}
+
+impl From<OpenError> for LogError {
+    fn from(error: OpenError) -> LogError {
+        match error {
+            OpenError::Untrusted { file, offset, text } => Corrupt(format!("{file} at offset {offset}: {text}")),
+            other => Other(other.to_string()),
+        }
+    }
+}
 
 /// The log and the checkpoints of a data directory. The log includes the entries that are not known to be committed.
 #[derive(Debug)]
@@ -31,40 +57,38 @@ pub(crate) struct StoredLog<D: Disk> {
 
 impl<D: Disk> StoredLog<D> {
     /// Reads all records. Fails if corruption makes the end of the log unknown.
-    pub fn open(offline: &OfflineDirectory<D>) -> Result<StoredLog<D>, String> {
+    pub fn open(offline: &OfflineDirectory<D>) -> Result<StoredLog<D>, LogError> {
         StoredLog::open_with(offline, false)
     }
 
     /// With `skips_segments`, starts after any segments whose corruption makes the log as a whole unusable.
-    pub fn open_with(offline: &OfflineDirectory<D>, skips_segments: bool) -> Result<StoredLog<D>, String> {
+    pub fn open_with(offline: &OfflineDirectory<D>, skips_segments: bool) -> Result<StoredLog<D>, LogError> {
         let OfflineDirectory { disk, identity } = offline;
         let checkpoints = Checkpoints::open_read_only(disk.clone(), identity.directory)
-            .map_err(|error| format!("{DIR_NAME}: {error}"))?;
+            .map_err(|error| Other(format!("{DIR_NAME}: {error}")))?;
         if let Some(file) = checkpoints.newer() {
-            return Err(format!("{file}: written by a newer version of this program; upgrade to read it"));
+            return Err(Other(format!("{file}: written by a newer version of this program; upgrade to read it")));
         }
         let newest = checkpoints.list().last().copied();
         let (mut skipped, mut causes) = (0, Vec::new());
         let (examined, reader) = loop {
             let opened = open_read_only(disk, identity.directory, identity.log_end, newest.map(|it| it.id.at), skipped);
             if let (true, Err(OpenError::Untrusted { file, offset, text })) = (skips_segments, &opened) {
-                let all = segments(disk).map_err(|error| error.to_string())?;
+                let all = segments(disk)?;
                 skipped = all.partition_point(|segment| segment.file() < *file).max(skipped + 1);
                 if skipped < all.len() {
                     causes.push((file.clone(), *offset, text.clone()));
                     continue;
                 }
             }
-            break opened.map_err(|error| error.to_string())?;
+            break opened?;
         };
         let root = examined.groups.into_iter().find(|(group, _)| *group == GroupId::ROOT);
         let mut recovered = root.map(|(_, recovered)| recovered).unwrap_or_default();
         if let Some(info) = newest.filter(|_| examined.behind) {
             if !info.begins {
                 let file = file_name(info.id.at.index);
-                return Err(format!(
-                    "{CORRUPTION_PREFIX} {file}: the log lacks the entries that this checkpoint covers"
-                ));
+                return Err(Corrupt(format!("{file}: the log lacks the entries that this checkpoint covers")));
             }
             // The server stopped after it had received this checkpoint and before it could restart its log there.
             recovered = Recovered { base: info.id.at, last: info.id.at, ..Recovered::default() };
@@ -96,7 +120,7 @@ impl<D: Disk> StoredLog<D> {
     }
 
     /// Loads the state that is followed by the fewest entries.
-    pub fn newest_base(&mut self) -> Result<Base, String> {
+    pub fn newest_base(&mut self) -> Result<Base, LogError> {
         while let Some(info) = self.usable.last().copied() {
             if let Some(base) = self.load(info) {
                 return Ok(Some(base));
@@ -106,7 +130,7 @@ impl<D: Disk> StoredLog<D> {
     }
 
     /// Loads the state that is followed by all retained history.
-    pub fn oldest_base(&mut self) -> Result<Base, String> {
+    pub fn oldest_base(&mut self) -> Result<Base, LogError> {
         if self.recovered.holes.is_empty() {
             return self.base_from(LogIndex(0));
         }
@@ -117,7 +141,7 @@ impl<D: Disk> StoredLog<D> {
     }
 
     /// Loads the oldest state that includes the entry `first`.
-    pub fn base_from(&mut self, first: LogIndex) -> Result<Base, String> {
+    pub fn base_from(&mut self, first: LogIndex) -> Result<Base, LogError> {
         let first = first.max(self.recovered.base.index);
         if first == LogIndex(0) {
             return Ok(None);
@@ -128,7 +152,7 @@ impl<D: Disk> StoredLog<D> {
             }
         }
         let causes: String = self.problems.iter().map(|problem| format!("; {problem}")).collect();
-        Err(format!("{CORRUPTION_PREFIX} the log starts after entry {first}, and no checkpoint is readable{causes}"))
+        Err(Corrupt(format!("the log starts after entry {first}, and no checkpoint is readable{causes}")))
     }
 
     fn load(&mut self, info: CheckpointInfo) -> Base {
@@ -142,7 +166,7 @@ impl<D: Disk> StoredLog<D> {
     }
 
     /// Returns the entries after `index`. The first error ends the iteration.
-    pub fn entries_after(&self, index: LogIndex) -> impl Iterator<Item = Result<Entry, String>> + use<D> {
+    pub fn entries_after(&self, index: LogIndex) -> impl Iterator<Item = Result<Entry, LogError>> + use<D> {
         let (mut reader, mut next, last) = (self.reader.fork(), index.next(), self.last());
         let batches = std::iter::from_fn(move || {
             if next > last {
@@ -159,11 +183,11 @@ impl<D: Disk> StoredLog<D> {
     }
 }
 
-fn read<D: Disk>(reader: &mut LogReader<D>, from: LogIndex, to: LogIndex) -> Result<Vec<Entry>, String> {
+fn read<D: Disk>(reader: &mut LogReader<D>, from: LogIndex, to: LogIndex) -> Result<Vec<Entry>, LogError> {
     let request = ReadRequest::Entries { token: 0, group: GroupId::ROOT, from, to, bytes_max: limits::READ_BYTES_MAX };
-    match reader.read(&request).map_err(|error| error.to_string())? {
+    match reader.read(&request).map_err(|error| Other(error.to_string()))? {
         ReadResponse::Entries { entries, .. } if !entries.is_empty() => Ok(entries),
-        ReadResponse::Damaged { what, .. } => Err(format!("{CORRUPTION_PREFIX} {what}")),
-        _ => Err(format!("{CORRUPTION_PREFIX} entry {from} is not in the log")),
+        ReadResponse::Damaged { what, .. } => Err(Corrupt(what)),
+        _ => Err(Corrupt(format!("entry {from} is not in the log"))),
     }
 }

@@ -9,7 +9,7 @@ use crate::cli::status::health::{Health, ServerRow};
 use crate::cli::status::report::{ClusterReport, by_remedy};
 use crate::cli::status::rows::{FreeSpace, lag};
 use crate::cli::tty::Size;
-use crate::model::{ClusterEvent, format_bytes};
+use crate::model::{ClusterEvent, OUTAGE_EVENT, format_bytes};
 use crate::util::text::wrap::wrap_line;
 
 /// The columns from left to right. Those with the highest numbers are dropped first.
@@ -31,8 +31,6 @@ const COLUMNS_WITH_CLOCK_MIN: usize = 60;
 const VERDICT_ROWS_MAX: usize = 3;
 /// How many events matter more than the details of a cluster.
 const LATEST_EVENTS: usize = 2;
-/// The words with which a server's event reports the loss of the quorum.
-const OUTAGE_EVENT: &str = "No new messages can be stored";
 
 /// The result of one refresh.
 pub(in crate::cli::status) struct Snapshot {
