@@ -17,18 +17,16 @@ use super::cluster::retention::RetentionCommand;
 use super::delivery::{DeliveryCommand, DestinationChange};
 use super::files::{LeaderFileCommand, ServerFileCommand};
 use super::homes::{LeaderHomeCommand, RoomAction, ServerHomeCommand};
-use super::operation::mentions::Mentions;
-use super::operation::recall::{Identity, Recall};
 use super::operation::{OperationDraft, OperationView};
 use super::ownership::OwnershipChange;
+use crate::chat::operation::{Identity, Mentions, Recall};
 use crate::config::{Setting, SettingSet};
-use crate::model::messages::presentation::{EventDetails, Presentation};
 use crate::model::{
-    AccountRole, Amendment, AuthMode, ErrorCode, EventKind, Notice, Operation, OperationHeader, RoomEvent,
-    SequencedOperation,
+    AccountRole, Amendment, AuthMode, ErrorCode, EventDetails, EventKind, Notice, Operation, OperationHeader,
+    Presentation, RoomEvent, SequencedOperation,
 };
 use crate::types::{
-    AccountId, ClientSeq, FeatureLevel, LogIndex, MessageRef, Network, Position, RoomId, Seq, ServerId, SessionId,
+    AccountId, FeatureLevel, LogIndex, MessageRef, Network, Position, RoomId, Seq, ServerId, SessionId,
 };
 
 pub use super::accounts::credentials::{NewKey, PasswordHash};
@@ -476,33 +474,29 @@ impl<'a> Command<'a> {
     /// events.
     #[must_use]
     pub fn event(&self, stamp: &Stamp, (room, position, seq): (RoomId, Position, Seq)) -> Option<RoomEvent<'_>> {
-        let none = (SessionId(0), ClientSeq(0));
-        let (session, client_seq, user, kind): (_, _, &str, _) = match self {
+        let (user, kind): (&str, _) = match self {
             Command::Act(_) | Command::Mentioning(_) | Command::Recalled(_) => {
-                let SequencedOperation { head, user, act: operation } = self.operation()?;
-                (head.session, head.seq, user, operation.event_kind())
+                self.view().map(|it| (it.user, it.act.event_kind()))?
             }
             Command::Leader(LeaderCommand::Quote(quote)) => return quote.0.event(stamp, (room, position, seq)),
-            Command::Leader(LeaderCommand::Release { user, .. }) => (none.0, none.1, user, EventKind::Left),
+            Command::Leader(LeaderCommand::Release { user, .. }) => (user, EventKind::Left),
             Command::Leader(LeaderCommand::Remind { user, text, .. }) => {
-                (none.0, none.1, user, EventKind::Message(format!("nobody sees to this yet: {text}").into()))
+                (user, EventKind::Message(format!("nobody sees to this yet: {text}").into()))
             }
             Command::Leader(
                 LeaderCommand::Escalate { user, text, .. }
                 | LeaderCommand::AuditMembers { author: user, text, .. }
                 | LeaderCommand::Restored { user, text, .. },
-            ) => (none.0, none.1, user, EventKind::Message(text.as_ref().into())),
-            Command::Leader(LeaderCommand::Notice(posted)) => {
-                (none.0, none.1, &posted.user, EventKind::Notice(posted.notice().into()))
-            }
+            ) => (user, EventKind::Message(text.as_ref().into())),
+            Command::Leader(LeaderCommand::Notice(posted)) => (&posted.user, EventKind::Notice(posted.notice().into())),
             Command::Leader(LeaderCommand::ReleaseAlert { seq, .. }) => {
-                (none.0, none.1, ANNOUNCER, EventKind::Amended(*seq, Amendment::Released.into()))
+                (ANNOUNCER, EventKind::Amended(*seq, Amendment::Released.into()))
             }
             // An account command produces a message in the audit log or in account notices, and elsewhere a leave event.
             Command::Account(command) if seq != Seq(0) => {
-                (none.0, none.1, &command.author, EventKind::Message(command.audit_text().into()))
+                (&command.author, EventKind::Message(command.audit_text().into()))
             }
-            Command::Account(command) => (none.0, none.1, &command.name, EventKind::Left),
+            Command::Account(command) => (&command.name, EventKind::Left),
             Command::Leader(
                 LeaderCommand::Expire { .. }
                 | LeaderCommand::ForgetKeys
@@ -518,6 +512,7 @@ impl<'a> Command<'a> {
             | Command::Open(_)
             | Command::Server(_) => return None,
         };
+        let OperationHeader { session, seq: client_seq, .. } = self.head().copied().unwrap_or_default();
         let (lamport, time_ms) = (stamp.lamport, stamp.time_ms);
         Some(RoomEvent { room, position, seq, lamport, time_ms, session, client_seq, user: user.into(), what: kind })
     }

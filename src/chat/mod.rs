@@ -7,7 +7,7 @@
 //! The state consists of parts, each a directory with one type whose tables are private. A part reads only those before it:
 //! `cluster`, [`accounts`], [`rooms`], [`sessions`], `messages`, `files`, `homes`, `alerts`, `unread`, `delivery`.
 //!
-//! Start with [`command`] (the inputs), then read [`state`] (the dispatch) and [`authorization`] (the permission checks).
+//! Start with [`command`] and `operation` (the inputs), then read [`state`] (the dispatch) and [`authorization`] (permissions).
 
 mod access;
 pub mod accounts;

@@ -4,20 +4,8 @@
 //! values, the log and the checkpoints have their own formats, and the chat rules are in [`chat`](crate::chat). It
 //! depends only on the utility modules.
 //!
-//! - [`Request`] and [`Response`]: what a client and a server send to each other.
-//! - [`Operation`]: a replicated operation in a session, sent as one kind of request.
-//! - [`RoomEvent`]: an event in a room's history.
-//! - [`Notice`]: a structured message.
-//! - [`Attachment`] and [`FileRequest`]: a file in a message, and its transfer.
-//! - [`OpenAlert`] and [`InboxItem`]: what needs a user's attention.
-//! - [`ErrorCode`]: why a request was rejected.
-//! - [`AccountRequest`]: account management.
-//! - [`Search`]: a message search query.
-//! - [`MessageQuery`]: a thread, or the pinned messages.
-//! - [`ClusterHistory`]: a server's recent cluster history.
-//! - [`Membership`]: the servers of the cluster.
-//! - [`RoomHome`] and [`HomeStatus`]: which server orders a room.
-//! - [`ClusterInfo`] and [`EventMark`]: how a client notices new servers and a replaced history.
+//! Start with [`Request`] and [`Response`], which a client and a server send to each other, and with [`Operation`], a replicated
+//! change that is sent as one kind of request. The directories group their contents by topic. Import every type from this module.
 
 pub(crate) mod accounts;
 pub(crate) mod alerts;
@@ -91,7 +79,8 @@ pub use messages::file::{Attachment, FileContent, FileHash, FileLimits, FileMess
 pub(crate) use messages::file::{FILES_PATH, format_bytes};
 pub use messages::notice::Notice;
 pub(crate) use messages::own_files::{FileCursor, OwnFile, OwnFiles};
-pub(crate) use messages::presentation::ThreadPlace;
+pub(crate) use messages::presentation::{Button, ButtonKind, EventDetails, ExternalFile, Presentation, ThreadPlace};
+pub(crate) use messages::replacement::{Folding, Identities, Slot};
 pub use messages::room::{Amendment, Privacy, RoomChange, RoomRole};
 pub(crate) use messages::room::{DIRECT_SEPARATOR, direct_participants, is_direct_name, participants_of};
 pub use messages::search::{Hit, Hits, Search};
@@ -114,6 +103,7 @@ pub(crate) use notifications::unread::{InboxFilter, UnreadPage, UnreadQuery, Unr
 pub(crate) use operation::wrappers::{PostExtras, wrapper};
 pub use operation::{IdempotencyKey, Operation, OperationHeader, SequencedOperation};
 pub(crate) use operation::{OperationKind, RoomUse, Weight};
+pub(crate) use proxy::{NewFile, ProxyMessage, ProxyOperation, Submission, UploadStep};
 pub(crate) use reply::with_reply_tag;
 pub use request::{Request, StartAt, StopAt};
 pub(crate) use response::{ACCESS_CHANGED, OwnMessages};

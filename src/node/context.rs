@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::ops::Deref;
 
+use super::View;
 use super::output::Output;
-use super::view::{Lane, View};
+use super::view::Lane;
 use crate::chat::State;
 use crate::chat::command::LeaderCommand;
 use crate::consensus::Cluster;

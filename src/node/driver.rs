@@ -3,10 +3,9 @@
 use std::sync::Arc;
 
 use super::cluster::{Situation, renounce_unused_cluster};
-use super::context::context;
 use super::output::CredentialKind;
 use super::reads::{extra_weight, query_cost};
-use super::{JoinEvent, Node, ReportedOutage};
+use super::{JoinEvent, Node, ReportedOutage, context};
 use crate::chat::State;
 use crate::chat::accounts::Principal;
 use crate::config::Config;

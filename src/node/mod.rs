@@ -12,7 +12,7 @@
 //! Start with `interface` and `driver` (inputs, effects and the event loop's other calls), this file (one iteration) and
 //! `housekeeping` (its deferrable part). Each of these groups may call only those before it:
 //!
-//! - `view`, `retention`, `proposer`, `output`, `context`: what all features share.
+//! - `view`, `retention`, `proposer`, `output`, `context`: what all features share. They import it from this module.
 //! - `reads`: requests that change nothing.
 //! - `files`, `homes`, `delivery`: attachments, room homes, and paging.
 //! - `cluster`: members, settings, clocks and takeovers.
@@ -62,9 +62,11 @@ use crate::model::{Ack, AuthMode, ErrorCode, Membership, Response, SequencedOper
 use crate::protocol::wire::peer::{OBSOLETE_SINCE, PeerMessage};
 use crate::storage::log::{EventRef, LinkResult, ReadRequest, ReadResponse};
 use crate::types::{ConnId, GroupId, LogIndex, Now, ServerId, Tick};
-use context::context;
+use command_metadata::CommandMetadata;
+use context::{Context, context};
 use output::{Output, PendingRead};
-use view::{APPLY_STALL_TIMEOUT, View};
+use rate_limiter::RateLimiter;
+use view::{APPLY_STALL_TIMEOUT, AgePolicy, Caller, View};
 
 released_paths!(node);
 

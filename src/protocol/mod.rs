@@ -12,9 +12,7 @@ pub mod wire;
 use std::borrow::Cow;
 
 use crate::limits;
-use crate::model::messages::presentation::EventDetails;
-use crate::model::proxy::{ProxyMessage, Submission};
-use crate::model::{Request, Response, RoomEvent, SequencedOperation};
+use crate::model::{EventDetails, ProxyMessage, Request, Response, RoomEvent, SequencedOperation, Submission};
 use crate::types::Span;
 
 /// The encoding of room events for one kind of client. Each event is encoded once for all readers with the same codec.

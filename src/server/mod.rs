@@ -29,6 +29,7 @@ pub mod signals;
 pub mod startup;
 pub(crate) mod succession;
 pub mod timers;
+mod tls_settings;
 pub mod warnings;
 pub mod workers;
 

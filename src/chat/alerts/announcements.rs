@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::Alerts;
 use super::cluster_notice::{ClusterNotice, NoticeCause};
 use crate::chat::access::Access;
-use crate::chat::operation::mentions::Mentions;
+use crate::chat::operation::Mentions;
 use crate::limits;
 use crate::types::{Lamport, RoomId};
 use crate::util::text::truncate::shorten;

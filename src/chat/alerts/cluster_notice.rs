@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::health::{PAGE_MISSED, ProblemChange};
-use crate::chat::operation::mentions::Mentions;
+use crate::chat::operation::Mentions;
 use crate::model::{FIRING_TAG, Notice, RESOLVED_TAG, Severity};
 use crate::types::{AccountId, Lamport, RoomId, Seq};
 

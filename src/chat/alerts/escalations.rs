@@ -7,8 +7,7 @@ use super::table::{Alert, AlertId, Status};
 use crate::chat::access::Access;
 use crate::chat::env::Env;
 use crate::chat::messages::Messages;
-use crate::chat::operation::OperationContext;
-use crate::chat::operation::mentions::ON_CALL;
+use crate::chat::operation::{Author, ON_CALL, OperationContext};
 use crate::limits;
 use crate::model::{AlertChange, ErrorCode, MonitorChange, Name, ON_CALL_NAME, format_delay};
 use crate::types::{AccountId, RoomId, Seq, SessionId};
@@ -81,14 +80,12 @@ impl Alerts {
         &mut self,
         access: Access<'_>,
         messages: &Messages,
-        cx: &OperationContext<'_>,
+        &OperationContext { session: id, author: Author { owner, .. }, .. }: &OperationContext<'_>,
         room: RoomId,
         change: &AlertChange,
     ) -> Result<bool, ErrorCode> {
         match change {
-            AlertChange::Escalation { steps, repeat_ms } => {
-                self.set_escalation(access, cx.session, room, steps, *repeat_ms)?
-            }
+            AlertChange::Escalation { steps, repeat_ms } => self.set_escalation(access, id, room, steps, *repeat_ms)?,
             AlertChange::OnCall(users) => {
                 let accounts = readers_named(access, room, users, false)?;
                 // A script that follows a rotation repeats its request.
@@ -99,21 +96,14 @@ impl Alerts {
                 self.hand_over(room);
             }
             AlertChange::Monitor(name, change) => {
-                self.change_monitor(access, messages, cx.author.owner, (room, name), *change, None)?
+                self.change_monitor(access, messages, owner, (room, name), *change, None)?
             }
-            AlertChange::MonitorSenders(name, users) => {
-                self.set_senders(access, cx.author.owner, (room, name), users)?
+            AlertChange::MonitorSenders(name, users) => self.set_senders(access, owner, (room, name), users)?,
+            AlertChange::ResumeMonitor(name, next) => {
+                self.change_monitor(access, messages, owner, (room, name), MonitorChange::Resume, Some(*next))?
             }
-            AlertChange::ResumeMonitor(name, next) => self.change_monitor(
-                access,
-                messages,
-                cx.author.owner,
-                (room, name),
-                MonitorChange::Resume,
-                Some(*next),
-            )?,
             AlertChange::MonitorCron { name, schedule, grace_ms, next } => {
-                self.schedule_monitor(access, cx.author.owner, (room, name), (schedule, *next), *grace_ms)?
+                self.schedule_monitor(access, owner, (room, name), (schedule, *next), *grace_ms)?
             }
         }
         Ok(true)

@@ -6,9 +6,8 @@ use crate::chat::access::Access;
 use crate::chat::actor::KeyId;
 use crate::chat::env::{Env, Owner};
 use crate::chat::messages::Messages;
-use crate::chat::operation::recall::Identity;
-use crate::model::Name;
-use crate::model::messages::replacement::Slot;
+use crate::chat::operation::Identity;
+use crate::model::{Name, Slot};
 use crate::types::{Lamport, MessageRef, RoomId, Seq, SessionId};
 
 impl Alerts {

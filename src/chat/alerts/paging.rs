@@ -10,7 +10,7 @@ use super::paging_state::{AlertEvent, AlertPaging, Take};
 use super::table::{Alert, AlertId, Status};
 use crate::chat::access::Access;
 use crate::chat::env::{Env, Owner};
-use crate::chat::operation::mentions::ON_CALL;
+use crate::chat::operation::ON_CALL;
 use crate::limits;
 use crate::types::{AccountId, Lamport, RoomId};
 

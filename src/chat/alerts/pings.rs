@@ -9,8 +9,9 @@ use crate::chat::env::{Env, Owner};
 use crate::chat::messages::Messages;
 use crate::chat::operation::OperationContext;
 use crate::limits;
-use crate::model::messages::replacement::Slot;
-use crate::model::{CronSchedule, ErrorCode, MonitorChange, MonitorState, Name, NextRun, Outcome, Ping, format_period};
+use crate::model::{
+    CronSchedule, ErrorCode, MonitorChange, MonitorState, Name, NextRun, Outcome, Ping, Slot, format_period,
+};
 use crate::types::{FeatureLevel, Lamport, RoomId};
 
 /// The author of the monitors' alerts. No user or bot can have this name, so no one can replace their messages.

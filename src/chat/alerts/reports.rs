@@ -14,8 +14,7 @@ use crate::chat::env::{Env, Owner};
 use crate::chat::messages::Messages;
 use crate::chat::sessions::Session;
 use crate::limits;
-use crate::model::messages::replacement::Slot;
-use crate::model::{AlertGroup, ErrorCode, FIRING_TAG, MARKED_DONE_TAG, Notice, RESOLVED_TAG};
+use crate::model::{AlertGroup, ErrorCode, FIRING_TAG, MARKED_DONE_TAG, Notice, RESOLVED_TAG, Slot};
 use crate::types::{RoomId, SessionId};
 use crate::util::text::truncate::shorten;
 

@@ -11,8 +11,7 @@ use super::paging_state::{AlertEvent, AlertPaging, Take};
 use crate::chat::actor::KeyId;
 use crate::chat::env::{Counts, Owner, SharedTable, has_share};
 use crate::limits;
-use crate::model::messages::replacement::Slot;
-use crate::model::{AlertState, Notice};
+use crate::model::{AlertState, Notice, Slot};
 use crate::types::{Lamport, LogIndex, Position, RoomId, Seq};
 
 /// An alert's room and the number of the message that opened it.

@@ -9,8 +9,7 @@ use crate::chat::env::{Env, Owner};
 use crate::chat::messages::Messages;
 use crate::chat::messages::dedup::PostedMessage;
 use crate::limits;
-use crate::model::messages::replacement::Slot;
-use crate::model::{Amendment, ErrorCode, Notice};
+use crate::model::{Amendment, ErrorCode, Notice, Slot};
 use crate::types::{AccountId, FeatureLevel, Lamport, LogIndex, MessageRef, RoomId, Seq};
 
 /// What a notice means for the inboxes.

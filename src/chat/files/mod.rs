@@ -11,8 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::chat::actor::KeyId;
 use crate::chat::env::Owner;
 use crate::limits;
-use crate::model::messages::replacement::Slot;
-use crate::model::{Attachment, FileContent, FileHash, FileLimits};
+use crate::model::{Attachment, FileContent, FileHash, FileLimits, Slot};
 use crate::types::{Boot, DirectoryId, FileId, LogIndex, Origin, RoomId, Seq, ServerId, SessionId};
 
 pub(crate) use table::Files;

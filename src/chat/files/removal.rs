@@ -8,7 +8,7 @@ use crate::chat::messages::Messages;
 use crate::chat::messages::dedup::PostedMessage;
 use crate::chat::operation::Author;
 use crate::limits::FILES_PER_COMMAND_MAX;
-use crate::model::messages::replacement::Slot;
+use crate::model::Slot;
 use crate::types::{FileId, RoomId, Seq, SessionId};
 
 impl Files {

@@ -5,8 +5,7 @@ use std::ops::Bound;
 
 use super::{FileRecord, FileStage, Post, Receiver, Reservation};
 use crate::chat::env::Owner;
-use crate::model::messages::replacement::Slot;
-use crate::model::{FileContent, FileCursor, FileLimits};
+use crate::model::{FileContent, FileCursor, FileLimits, Slot};
 use crate::types::{DirectoryId, FileId, LogIndex, RoomId, Seq};
 use crate::util::ordered_set::OrderedSet;
 use crate::util::ordered_table::{OrderedTable, sorted_table};

@@ -11,8 +11,7 @@ use crate::chat::operation::OperationContext;
 use crate::chat::sessions::Sessions;
 use crate::config::Setting;
 use crate::limits::FILES_PER_COMMAND_MAX;
-use crate::model::messages::replacement::Slot;
-use crate::model::{Attachment, ErrorCode, IdempotencyKey, Outcome};
+use crate::model::{Attachment, ErrorCode, IdempotencyKey, Outcome, Slot};
 use crate::types::{DirectoryId, FeatureLevel, FileId, LogIndex, RoomId, Seq, SessionId};
 
 impl Files {

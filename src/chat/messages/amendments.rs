@@ -7,12 +7,10 @@ use crate::chat::applied::EventLocation;
 use crate::chat::authorization::{Permission, authorize};
 use crate::chat::authors::Authorship;
 use crate::chat::env::{Env, Owner, has_share};
-use crate::chat::operation::OperationView;
-use crate::chat::operation::recall::Target;
+use crate::chat::operation::{OperationView, Target};
 use crate::chat::rooms::{Room, Rooms};
 use crate::limits;
-use crate::model::messages::replacement::Slot;
-use crate::model::{Amendment, ErrorCode, Operation};
+use crate::model::{Amendment, ErrorCode, Operation, Slot};
 use crate::types::{AccountId, MessageRef, Position, RoomId, Seq, SessionId};
 
 /// What a deletion has hidden.

@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 
 use super::message_set::MessageSet;
 use crate::chat::env::{Entry, SharedTable};
-use crate::model::RoomEvent;
-use crate::model::messages::replacement::Slot;
+use crate::model::{RoomEvent, Slot};
 use crate::types::{MessageRef, RoomId, Seq};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

@@ -31,8 +31,7 @@ use crate::chat::access::Access;
 use crate::chat::env::{Env, Owner, SharedTable};
 use crate::chat::rooms::Rooms;
 use crate::limits;
-use crate::model::RoomEvent;
-use crate::model::messages::replacement::Slot;
+use crate::model::{RoomEvent, Slot};
 use crate::types::{AccountId, Lamport, MessageRef, Position, RoomId, Seq};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

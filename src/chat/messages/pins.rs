@@ -2,10 +2,9 @@
 
 use super::{Messages, messages_of};
 use crate::chat::env::{Entry, Env, Owner, has_share};
-use crate::chat::operation::recall::Target;
+use crate::chat::operation::Target;
 use crate::config::Capacity;
-use crate::model::ErrorCode;
-use crate::model::messages::replacement::Slot;
+use crate::model::{ErrorCode, Slot};
 use crate::types::{MessageRef, RoomId, Seq};
 
 impl Messages {

@@ -9,11 +9,9 @@ use super::versions::{Tenure, Version, unnamed_slot};
 use crate::chat::access::Access;
 use crate::chat::accounts::holder_of;
 use crate::chat::env::{Entry, Env, Owner};
-use crate::chat::operation::Author;
-use crate::chat::operation::recall::Target;
+use crate::chat::operation::{Author, Target};
 use crate::limits;
-use crate::model::messages::replacement::Slot;
-use crate::model::{Amendment, ErrorCode, Name, Notice, Operation};
+use crate::model::{Amendment, ErrorCode, Name, Notice, Operation, Slot};
 use crate::types::{AccountId, Lamport, MessageRef, RoomId, Seq};
 use crate::util::marks::mark;
 

@@ -66,21 +66,16 @@ impl Reminders {
     ///
     /// # Errors
     /// [`ErrorCode::RemindersFull`] if the table is full.
-    pub(super) fn add(
-        &mut self,
-        age_ms: u64,
-        MessageRef { room, seq }: MessageRef,
-        reminder: Reminder,
-    ) -> Result<(), ErrorCode> {
-        // If `seq` already has a reminder or was posted by one, keep the original message and the list of repeats.
-        let (seq, reminder) = match self.cancel(room, seq) {
+    pub(super) fn add(&mut self, age_ms: u64, message: MessageRef, reminder: Reminder) -> Result<(), ErrorCode> {
+        // If the message already has a reminder or was posted by one, keep the original message and the list of repeats.
+        let (seq, reminder) = match self.cancel(message.room, message.seq) {
             Some((original, earlier)) => (original, Reminder { every_ms: reminder.every_ms, ..earlier }),
-            None => (seq, reminder),
+            None => (message.seq, reminder),
         };
         if self.due.len() >= limits::REMINDERS_MAX {
             return Err(ErrorCode::RemindersFull);
         }
-        self.due.insert((age_ms.saturating_add(reminder.every_ms), room, seq), reminder);
+        self.due.insert((age_ms.saturating_add(reminder.every_ms), message.room, seq), reminder);
         Ok(())
     }
 

@@ -5,8 +5,7 @@ use super::threads::{ThreadRole, add_participant};
 use crate::chat::access::Access;
 use crate::chat::admission::fold_user;
 use crate::chat::env::Env;
-use crate::chat::operation::OperationContext;
-use crate::chat::operation::OperationView;
+use crate::chat::operation::{OperationContext, OperationView};
 use crate::limits;
 use crate::model::{ErrorCode, Operation, PersonalChange, ThreadPlace};
 use crate::types::{AccountId, FeatureLevel, LogIndex, MessageRef, RoomId, Seq, SessionId};
@@ -54,14 +53,9 @@ impl Messages {
     }
 
     /// Returns whether an account follows a thread, given the participants that the log has.
-    pub(crate) fn follows_thread(
-        &self,
-        account: AccountId,
-        MessageRef { room, seq: root }: MessageRef,
-        logged: &[AccountId],
-    ) -> bool {
-        let participants = self.threads.participants(room, root).unwrap_or(logged);
-        self.threads.followers(room, root, participants).contains(&account)
+    pub(crate) fn follows_thread(&self, account: AccountId, thread: MessageRef, logged: &[AccountId]) -> bool {
+        let participants = self.threads.participants(thread.room, thread.seq).unwrap_or(logged);
+        self.threads.followers(thread.room, thread.seq, participants).contains(&account)
     }
 
     /// Returns the reply that an operation posts. Fails if its admission has relied on missing or outdated facts.

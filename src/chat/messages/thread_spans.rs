@@ -7,10 +7,9 @@ use std::collections::BTreeSet;
 
 use super::{Messages, messages_of};
 use crate::chat::env::{Entry, Env, Owner, SharedTable};
-use crate::chat::operation::recall::ThreadSpan;
+use crate::chat::operation::ThreadSpan;
 use crate::limits;
-use crate::model::messages::replacement::Slot;
-use crate::model::{Notice, RESOLVED_TAG};
+use crate::model::{Notice, RESOLVED_TAG, Slot};
 use crate::types::{LogIndex, MessageRef, RoomId, Seq};
 use crate::util::marks::mark;
 

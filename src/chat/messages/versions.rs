@@ -18,8 +18,7 @@ use sha2::{Digest, Sha256};
 use crate::chat::actor::KeyId;
 use crate::chat::env::{Entry, Owner, SharedTable};
 use crate::limits;
-use crate::model::Name;
-use crate::model::messages::replacement::Slot;
+use crate::model::{Name, Slot};
 use crate::types::{FeatureLevel, Lamport, LogIndex, MessageRef, RoomId, Seq};
 
 /// Returns a slot that no key has, for a version whose id is unknown.

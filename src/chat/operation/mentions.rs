@@ -185,11 +185,7 @@ pub(crate) const ON_CALL: AccountId = AccountId(0);
 
 /// Returns the mentions that admission has resolved. A server that had not applied the current feature level or the
 /// first account resolves none, and then the simpler rule of earlier levels applies.
-pub(in crate::chat) fn mentions_in<'a>(
-    accounts: &Accounts,
-    text: &str,
-    resolved: Option<&'a Mentions>,
-) -> Cow<'a, Mentions> {
+pub(crate) fn mentions_in<'a>(accounts: &Accounts, text: &str, resolved: Option<&'a Mentions>) -> Cow<'a, Mentions> {
     if let Some(mentions) = resolved {
         return Cow::Borrowed(mentions);
     }

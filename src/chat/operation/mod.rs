@@ -6,6 +6,10 @@
 pub(crate) mod mentions;
 pub(crate) mod recall;
 
+pub(super) use mentions::mentions_in;
+pub(crate) use mentions::{GroupMention, Mentions, ON_CALL};
+pub(crate) use recall::{Identity, Recall, RecallDetails, RecalledThread, Sought, Target, ThreadSpan};
+
 use std::borrow::Cow;
 use std::sync::Arc;
 
@@ -14,12 +18,10 @@ use super::actor::KeyId;
 use super::applied::EventLocations;
 use super::env::{Owner, Stamp};
 use super::sessions::Session;
-use crate::model::messages::presentation::Presentation;
-use crate::model::{Name, Operation, OperationHeader, PostExtras, SequencedOperation, ThreadPlace};
+use crate::model::{Name, Operation, OperationHeader, PostExtras, Presentation, SequencedOperation, ThreadPlace};
 use crate::types::{FeatureLevel, RoomId, Seq, SessionId};
-use mentions::Mentions;
-use recall::Recall;
 
+/// A logged or received operation. Its `act` is never a wrapper.
 #[derive(Clone, Copy)]
 pub(crate) struct OperationView<'a> {
     pub head: &'a OperationHeader,

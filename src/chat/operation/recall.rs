@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::chat::actor::KeyId;
 use crate::chat::authors::Authorship;
-use crate::model::messages::replacement::Slot;
+use crate::model::Slot;
 use crate::types::{AccountId, Lamport, LogIndex, Seq};
 
 /// The message that an operation is about.

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use super::dependents::{Cause, Dependents, Entry};
 use super::{OwnershipChange, Transfer, access};
 use crate::chat::alerts::announcements::Announcement;
-use crate::chat::operation::mentions::{Mentions, ON_CALL};
+use crate::chat::operation::{Mentions, ON_CALL};
 use crate::model::{DependentEffect, DependentKind, Privacy, RoomRole};
 use crate::types::{AccountId, RoomId};
 

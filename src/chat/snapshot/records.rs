@@ -31,13 +31,12 @@ use crate::chat::messages::recent::RecentMessage;
 use crate::chat::messages::reminders::Creator;
 use crate::chat::messages::threads::{Choice, ThreadRole};
 use crate::chat::messages::versions::{Forgotten, Tenure, Version};
-use crate::chat::operation::recall::ThreadSpan;
+use crate::chat::operation::ThreadSpan;
 use crate::chat::unread::inbox::{Audience, Reference, Routing};
 use crate::chat::unread::own_messages::Run;
 use crate::chat::unread::thread_replies::ReplyKey;
 use crate::chat::unread::unread_replies::{Reader, Reply};
-use crate::model::messages::replacement::Slot;
-use crate::model::{DestinationId, FileLimits, NotificationLevel, RoomOrdering};
+use crate::model::{DestinationId, FileLimits, NotificationLevel, RoomOrdering, Slot};
 use crate::types::{AccountId, FileId, Lamport, LogIndex, MessageRef, Position, RoomId, Seq, ServerId, SessionId};
 
 /// A batch of table entries in a checkpoint. Its contents are not part of the library's API.

@@ -229,10 +229,7 @@ pub(super) fn account_notified_by(
 }
 
 /// Returns the account that loses some of its access if the command is applied, and how.
-pub(in crate::chat) fn access_ended_by(
-    accounts: &Accounts,
-    command: &AccountCommand<'_>,
-) -> Option<(AccountId, Cause)> {
+pub(crate) fn access_ended_by(accounts: &Accounts, command: &AccountCommand<'_>) -> Option<(AccountId, Cause)> {
     Some(match (&command.change, command.by) {
         (&Change::Suspend { account, is_suspended: true }, _)
         | (&Change::Identity(IdentityChange::Sync { account, action: SyncAction::Suspend, .. }), _) => {

@@ -12,15 +12,13 @@ use crate::chat::env::{Owner, Stamp};
 use crate::chat::messages::dedup::PostedMessage;
 use crate::chat::messages::reminders::Reminder;
 use crate::chat::messages::thread_spans::AlertStep;
-use crate::chat::operation::Author;
-use crate::chat::operation::OperationContext;
-use crate::chat::operation::mentions::mentions_in;
-use crate::chat::operation::recall::{Recall, Target};
+use crate::chat::operation::{Author, OperationContext, Recall, Target, mentions_in};
 use crate::chat::rooms::own_rooms::HEALTH_ROOM;
 use crate::chat::unread::following::thread_of_taken;
 use crate::chat::unread::sender::Poster;
-use crate::model::messages::replacement::Slot;
-use crate::model::{AlertChange, Amendment, Attachment, ErrorCode, IdempotencyKey, Notice, Operation, Outcome, Report};
+use crate::model::{
+    AlertChange, Amendment, Attachment, ErrorCode, IdempotencyKey, Notice, Operation, Outcome, Report, Slot,
+};
 use crate::types::{AccountId, FeatureLevel, Lamport, MessageRef, RoomId, SessionId};
 
 impl State {
@@ -272,14 +270,10 @@ impl State {
     }
 
     /// Hides a message with its versions, and removes their alerts, inbox items and files.
-    fn delete_message(
-        &mut self,
-        MessageRef { room, seq }: MessageRef,
-        owner: Owner,
-        target: Option<&Target>,
-    ) -> Result<(), ErrorCode> {
+    fn delete_message(&mut self, message: MessageRef, owner: Owner, target: Option<&Target>) -> Result<(), ErrorCode> {
+        let MessageRef { room, seq } = message;
         let deletion = if self.env.recalls() {
-            self.messages.delete(access!(self), room.at(seq), owner, target)
+            self.messages.delete(access!(self), message, owner, target)
         } else {
             self.messages.delete_within_quota(&self.env, room, seq, owner)?
         };
@@ -296,12 +290,8 @@ impl State {
 }
 
 /// Makes the account that has taken a message follow its thread, and also those that an edit of a reply newly mentions.
-fn follow_amended(
-    state: &mut State,
-    writer: Option<AccountId>,
-    MessageRef { room, seq }: MessageRef,
-    amendment: &Amendment<'_>,
-) {
+fn follow_amended(state: &mut State, writer: Option<AccountId>, message: MessageRef, amendment: &Amendment<'_>) {
+    let MessageRef { room, seq } = message;
     let State { env, messages, alerts, unread, .. } = state;
     match amendment {
         Amendment::Taken => {

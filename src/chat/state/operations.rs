@@ -5,10 +5,7 @@ use crate::chat::accounts::Principal;
 use crate::chat::applied::{EventLocation, EventLocations, OperationStatus, Reply};
 use crate::chat::env::Stamp;
 use crate::chat::messages::replies::{ThreadReply, named_thread};
-use crate::chat::operation::Author;
-use crate::chat::operation::OperationContext;
-use crate::chat::operation::OperationView;
-use crate::chat::operation::recall::Recall;
+use crate::chat::operation::{Author, OperationContext, OperationView, Recall};
 use crate::chat::unread::following::implied_followers;
 use crate::model::{AlertChange, ErrorCode, Operation, OperationHeader, Outcome, PersonalChange, wrapper};
 
@@ -95,7 +92,6 @@ impl State {
 
     fn execute(&mut self, cx: &mut OperationContext<'_>) -> Result<Outcome, ErrorCode> {
         let id = cx.session;
-        let events = &mut *cx.events;
         match cx.operation.act {
             Operation::Post { room, dedup, .. }
             | Operation::Notify { room, dedup, .. }
@@ -119,28 +115,28 @@ impl State {
             Operation::ConfigureAlerts { room, change } => self.configure_alerts(cx, *room, change),
             Operation::Personal { change } => self.change_personal(cx, change),
             Operation::Ping { room, ping } => self.alerts.ping(access!(self), &self.messages, cx, *room, ping),
-            Operation::Create { room, or_find } => self.create(id, room, *or_find, events),
+            Operation::Create { room, or_find } => self.create(cx, room, *or_find),
             Operation::Join { room } => {
                 let room = self.access().room_to_join(id, room)?;
-                self.sessions.join(&mut self.rooms, id, room, events)
+                self.sessions.join(&mut self.rooms, id, room, cx.events)
             }
             Operation::Leave { room } => {
                 let is_visible = self.access().is_visible_to(id, *room);
-                self.sessions.leave(&mut self.rooms, id, (*room, is_visible), events)
+                self.sessions.leave(&mut self.rooms, id, (*room, is_visible), cx.events)
             }
             Operation::Topic { room, text } => {
                 let session = self.sessions.get(id).ok_or(ErrorCode::NoSuchSession)?;
-                self.rooms.set_topic((*room, session.is_in(*room)), text, events)
+                self.rooms.set_topic((*room, session.is_in(*room)), text, cx.events)
             }
             Operation::Rename { name } => {
-                self.sessions.rename(&self.env, &self.accounts, &mut self.rooms, id, name, events)
+                self.sessions.rename(&self.env, &self.accounts, &mut self.rooms, id, name, cx.events)
             }
-            Operation::Gather { name, people: members } => self.create_private_room(id, name.as_ref(), members, events),
-            Operation::Place { room, person: user, standing: role } => self.set_role(id, *room, user, *role, events),
-            Operation::Change { room, change } => self.change_room(id, *room, change, events),
+            Operation::Gather { name, people: members } => self.create_private_room(cx, name.as_ref(), members),
+            Operation::Place { room, person: user, standing: role } => self.set_role(cx, *room, user, *role),
+            Operation::Change { room, change } => self.change_room(cx, *room, change),
             Operation::Amend { room, seq, amendment } => self.amend(cx, room.at(*seq), amendment),
             Operation::Close => {
-                self.sessions.close(&mut self.rooms, id, Some(events));
+                self.sessions.close(&mut self.rooms, id, Some(cx.events));
                 self.files.remove_uploads_of(id);
                 Ok(Outcome::Done)
             }

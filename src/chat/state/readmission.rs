@@ -7,10 +7,8 @@ use crate::chat::access::Access;
 use crate::chat::alerts::Alerts;
 use crate::chat::messages::Messages;
 use crate::chat::messages::replies::named_thread;
-use crate::chat::operation::OperationView;
-use crate::chat::operation::recall::{Identity, Recall, Sought, Target};
-use crate::model::messages::replacement::Slot;
-use crate::model::{Amendment, Operation, RESOLVED_TAG};
+use crate::chat::operation::{Identity, OperationView, Recall, Sought, Target};
+use crate::model::{Amendment, Operation, RESOLVED_TAG, Slot};
 use crate::types::{Lamport, LogIndex, MessageRef, RoomId, SessionId};
 
 #[derive(Clone, Copy)]

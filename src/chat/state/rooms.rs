@@ -8,35 +8,35 @@ use crate::chat::actor::Actor;
 use crate::chat::applied::EventLocations;
 use crate::chat::env::Owner;
 use crate::chat::homes::RoomAction;
+use crate::chat::operation::OperationContext;
 use crate::chat::rooms::groups::Group;
 use crate::chat::rooms::room::room_outcome;
 use crate::model::{ErrorCode, Name, Outcome, Privacy, RoomChange, RoomRole};
-use crate::types::{AccountId, FeatureLevel, RoomId, SessionId};
+use crate::types::{AccountId, FeatureLevel, RoomId};
 
 impl State {
     /// Creates a public room. If the caller has an account, it becomes the owner.
     pub(super) fn create(
         &mut self,
-        session: SessionId,
+        cx: &mut OperationContext<'_>,
         name: &Name,
         or_find: bool,
-        events: &mut EventLocations,
     ) -> Result<Outcome, ErrorCode> {
-        let owner = self.access().account_of(session).ok();
+        let owner = self.access().account_of(cx.session).ok();
         if or_find {
-            if let Some(outcome) = self.access().find_for_sender(session, name)? {
+            if let Some(outcome) = self.access().find_for_sender(cx.session, name)? {
                 return Ok(outcome);
             }
         } else {
             // Private rooms with this name are considered only if the caller is a member. Other users must not learn that
             // they exist.
-            match (self.rooms.resolve(self.access().principal_of(session)?, &name.folded), owner) {
+            match (self.rooms.resolve(self.access().principal_of(cx.session)?, &name.folded), owner) {
                 (Ok(Some(_)), _) => return Err(ErrorCode::RoomExists),
                 (Ok(None), _) => {}
                 // Only an explicit create may reuse a blocked name.
                 (Err(_), Some(account)) => {
                     if let Some(successor) = self.rooms.successor(account, &name.folded)? {
-                        let outcome = self.access().find_readable(session, successor)?;
+                        let outcome = self.access().find_readable(cx.session, successor)?;
                         self.rooms.claim_name(account, successor);
                         self.pin_tokens(successor);
                         return Ok(outcome);
@@ -49,17 +49,16 @@ impl State {
         if let Some(owner) = owner {
             group.set_role(owner, Some(RoomRole::Owner))?;
         }
-        self.create_room(session, &Name::new(&name.shown, &name.folded), group, events)
+        self.create_room(cx, &Name::new(&name.shown, &name.folded), group)
     }
 
     pub(super) fn create_private_room(
         &mut self,
-        id: SessionId,
+        cx: &mut OperationContext<'_>,
         name: Option<&Name>,
         members: &[Name],
-        events: &mut EventLocations,
     ) -> Result<Outcome, ErrorCode> {
-        let own = self.access().account_of(id)?;
+        let own = self.access().account_of(cx.session)?;
         let room = RoomId(self.env.new_id());
         let (room_name, group) = self.rooms.plan_private_room(&self.env, &self.accounts, own, room, name, members)?;
         if name.is_none()
@@ -70,42 +69,35 @@ impl State {
             return Ok(outcome);
         }
         let members: Vec<_> = group.roles().map(|(account, _)| account).collect();
-        let outcome = self.create_room(id, &room_name, group, events)?;
-        self.unread.notify_invited(access!(self), id, room, &members);
+        let outcome = self.create_room(cx, &room_name, group)?;
+        self.unread.notify_invited(access!(self), cx.session, room, &members);
         Ok(outcome)
     }
 
     /// Creates a room with the id of the current entry, subject to the room quota of the session's user.
-    fn create_room(
-        &mut self,
-        session: SessionId,
-        name: &Name,
-        group: Group,
-        events: &mut EventLocations,
-    ) -> Result<Outcome, ErrorCode> {
-        let creator = self.access().author_in(session).map(|(session, author)| (session.origin, author.owner))?;
+    fn create_room(&mut self, cx: &mut OperationContext<'_>, name: &Name, group: Group) -> Result<Outcome, ErrorCode> {
+        let creator = self.access().author_in(cx.session).map(|(it, author)| (it.origin, author.owner))?;
         let id = RoomId(self.env.new_id());
         self.rooms.create(&self.env, creator, id, name, group)?;
         self.pin_tokens(id);
-        self.rooms.announce(id, events);
+        self.rooms.announce(id, cx.events);
         self.rooms.get(id).map(|room| room_outcome(room, true)).ok_or(ErrorCode::NoSuchRoom)
     }
 
     /// Sets or removes a user's role. The caller has been authorized to moderate the room or to give up their own role.
     pub(super) fn set_role(
         &mut self,
-        id: SessionId,
+        cx: &mut OperationContext<'_>,
         room: RoomId,
         user: &Name,
         role: Option<RoomRole>,
-        events: &mut EventLocations,
     ) -> Result<Outcome, ErrorCode> {
-        let own = self.access().account_of(id)?;
+        let own = self.access().account_of(cx.session)?;
         let user = self.accounts.named(&user.folded).ok_or_else(|| self.accounts.why_missing(&self.env, user))?.id;
         let (target_role, role) = self.rooms.check_role_change(
             &self.env,
             &self.accounts,
-            (own, self.access().principal_of(id)?),
+            (own, self.access().principal_of(cx.session)?),
             room,
             user,
             role,
@@ -134,11 +126,11 @@ impl State {
             }
         }
         self.pin_tokens(room);
-        self.rooms.announce(room, events);
+        self.rooms.announce(room, cx.events);
         if is_invitation && is_integration && !was_reader {
             transfer!(self).check_invited(user, room);
         } else if is_invitation && !is_integration {
-            self.unread.notify_invited(access!(self), id, room, &[user]);
+            self.unread.notify_invited(access!(self), cx.session, room, &[user]);
         }
         Ok(Outcome::Done)
     }
@@ -181,12 +173,11 @@ impl State {
 
     pub(super) fn change_room(
         &mut self,
-        id: SessionId,
+        cx: &mut OperationContext<'_>,
         room: RoomId,
         change: &RoomChange,
-        events: &mut EventLocations,
     ) -> Result<Outcome, ErrorCode> {
-        let own = self.access().account_of(id)?;
+        let own = self.access().account_of(cx.session)?;
         if !self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?.is_changeable() {
             return Err(ErrorCode::NotPermitted);
         }
@@ -213,7 +204,7 @@ impl State {
                 return Ok(Outcome::Done);
             }
         }
-        self.rooms.announce(room, events);
+        self.rooms.announce(room, cx.events);
         Ok(Outcome::Done)
     }
 

@@ -2,9 +2,8 @@
 
 use super::alerts::{notice, with_notifications};
 use super::*;
-use crate::chat::operation::recall::{Identity, Recall, RecallDetails, Sought, Target};
-use crate::model::messages::replacement::Slot;
-use crate::model::{Amendment, Notice};
+use crate::chat::operation::{Identity, Recall, RecallDetails, Sought, Target};
+use crate::model::{Amendment, Notice, Slot};
 use crate::protocol::wire::command;
 use crate::types::{AccountId, FeatureLevel};
 use crate::util::table_size::shrink_tables;

@@ -3,7 +3,7 @@
 use super::accounts::new_key;
 use super::*;
 use crate::chat::command::Actor;
-use crate::chat::operation::mentions::Mentions;
+use crate::chat::operation::Mentions;
 use crate::chat::unread::inbox::Audience;
 use crate::model::{AccountRole, Amendment, PersonalChange, RoomChange, RoomRole};
 use crate::types::FeatureLevel;

@@ -359,12 +359,17 @@ fn status(
     exit_code(print(&text), report.verdict.health.exit_code())
 }
 
-fn lead(args: &Args, (servers, client): &(Vec<String>, StatusClient), server: ServerId) -> ExitCode {
+/// Queries the servers, and reports why if none of them describes its cluster.
+fn find_cluster(servers: &[String], args: &Args, client: &StatusClient) -> Option<Survey> {
     let survey = survey(servers, args.timeout, client);
     if survey.cluster.is_none() {
         report_failures(&survey);
-        return ExitCode::from(3);
     }
+    survey.cluster.is_some().then_some(survey)
+}
+
+fn lead(args: &Args, (servers, client): &(Vec<String>, StatusClient), server: ServerId) -> ExitCode {
+    let Some(survey) = find_cluster(servers, args, client) else { return ExitCode::from(3) };
     match transfer_leadership(&survey, server, args.timeout, client) {
         Ok(()) => exit_code(print(&format!("{server} is the leader\n")), 0),
         Err(error @ QueryError::Refused(_)) => fail(&format!("syncnetctl: {error}"), 1),
@@ -373,11 +378,7 @@ fn lead(args: &Args, (servers, client): &(Vec<String>, StatusClient), server: Se
 }
 
 fn test_endpoint(args: &Args, (servers, client): &(Vec<String>, StatusClient), test: &EndpointTest) -> ExitCode {
-    let survey = survey(servers, args.timeout, client);
-    if survey.cluster.is_none() {
-        report_failures(&survey);
-        return ExitCode::from(3);
-    }
+    let Some(survey) = find_cluster(servers, args, client) else { return ExitCode::from(3) };
     let mut has_failed = false;
     let printed = endpoint_test::run(&survey, test, args.timeout, client).try_for_each(|(server, result)| {
         has_failed |= result.is_err();
@@ -388,11 +389,7 @@ fn test_endpoint(args: &Args, (servers, client): &(Vec<String>, StatusClient), t
 }
 
 fn test_sso(args: &Args, (servers, client): &(Vec<String>, StatusClient)) -> ExitCode {
-    let survey = survey(servers, args.timeout, client);
-    if survey.cluster.is_none() {
-        report_failures(&survey);
-        return ExitCode::from(3);
-    }
+    let Some(survey) = find_cluster(servers, args, client) else { return ExitCode::from(3) };
     let (lines, has_failed) = sso_test::run(&survey, args.timeout, client);
     exit_code(lines.iter().try_for_each(|line| print(&(sanitize(line) + "\n"))), has_failed.into())
 }

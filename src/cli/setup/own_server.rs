@@ -39,14 +39,14 @@ impl Survey {
         known.filter(move |(_, it)| it.cluster.0 != 0 && (it.cluster == own) == of_own_cluster)
     }
 
-    /// Returns a server of another cluster that has a quorum.
-    pub fn other_with_quorum(&self) -> Option<(&str, &Standing)> {
-        self.servers(false).find(|(_, it)| it.has_quorum)
+    /// Returns the servers of other clusters that have a quorum.
+    pub fn others_with_quorum(&self) -> impl Iterator<Item = (&str, &Standing)> {
+        self.servers(false).filter(|(_, it)| it.has_quorum)
     }
 
     /// Returns whether another cluster responds without a quorum, and so may be in an election.
     pub fn may_be_electing(&self) -> bool {
-        self.servers(false).next().is_some() && self.other_with_quorum().is_none()
+        self.servers(false).next().is_some() && self.others_with_quorum().next().is_none()
     }
 }
 
@@ -91,7 +91,7 @@ impl OwnServer {
 
     fn missing_data(&self, config: &Config) -> String {
         let survey = self.survey(config);
-        let member = survey.other_with_quorum().map_or("HOST:PORT", |(address, _)| address);
+        let member = survey.others_with_quorum().next().map_or("HOST:PORT", |(address, _)| address);
         let start = match self.path == Path::new(SYSTEM_CONFIG) {
             true => format!("sudo syncnetctl install /etc/syncnet --join {member}"),
             false => format!("{} --join {member}", self.start_command()),

@@ -23,7 +23,7 @@ pub(super) fn run(own: &OwnServer, is_dry_run: bool) -> Result<Report, SetupErro
     if let Some(report) = resume(own, &config, is_dry_run)? {
         return Ok(report);
     }
-    let is_final = |survey: &Survey| is_working(own, survey) || survey.other_with_quorum().is_some();
+    let is_final = |survey: &Survey| is_working(own, survey) || survey.others_with_quorum().next().is_some();
     let survey = own.survey_until(&config, limits::SUCCESSOR_START_TIMEOUT, is_final);
     let cannot = |cause| SetupError::Failed(format!("{id} cannot rejoin: {cause}"));
     let members = cluster_to_join(own, &survey).map_err(cannot)?;
@@ -80,7 +80,7 @@ fn resume(own: &OwnServer, config: &Config, is_dry_run: bool) -> Result<Option<R
     let Some((addresses, _)) = JOIN.read(&own.data).ok().flatten() else { return Ok(None) };
     let survey = own.survey(config);
     // The cluster that the server was going to join may have retired since.
-    let working: Vec<_> = survey.servers(false).filter(|(_, it)| it.has_quorum).collect();
+    let working: Vec<_> = survey.others_with_quorum().collect();
     let is_valid = working.is_empty() || working.iter().any(|(address, _)| addresses.iter().any(|it| it == address));
     if survey.membership.is_some() || RETIRED.exists(&own.data) || !is_valid {
         return Ok(None);
@@ -96,7 +96,7 @@ fn is_working(own: &OwnServer, survey: &Survey) -> bool {
 /// Returns at least one server of the only other cluster that has a quorum.
 fn cluster_to_join<'a>(own: &OwnServer, survey: &'a Survey) -> Result<Vec<(&'a str, &'a Standing)>, String> {
     let mut clusters: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for server in survey.servers(false).filter(|(_, it)| it.has_quorum) {
+    for server in survey.others_with_quorum() {
         clusters.entry(server.1.cluster).or_default().push(server);
     }
     let others = ServerId::list(clusters.values().flatten().map(|(_, it)| &it.server));

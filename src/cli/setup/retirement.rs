@@ -69,7 +69,7 @@ pub(super) fn undo(own: &OwnServer, is_forced: bool) -> Result<Report, SetupErro
     let retirement = retirement.ok_or_else(|| SetupError::Failed(format!("{id} has not retired")))?;
     let is_final = |it: &Survey| is_forced || !it.may_be_electing();
     let survey = own.survey_until(&config, limits::RESTORED_PROBE_TIMEOUT, is_final);
-    let working: Vec<_> = survey.servers(false).filter(|(_, it)| it.has_quorum).map(|(_, it)| it.server).collect();
+    let working: Vec<_> = survey.others_with_quorum().map(|(_, it)| it.server).collect();
     if !working.is_empty() && !is_forced {
         return Err(SetupError::Failed(format!(
             "another cluster with a quorum still runs on {}; stop it first, or two clusters would accept writes; to undo \

@@ -149,7 +149,7 @@ impl Survivor<'_> {
 
     /// Returns why a takeover may leave two clusters that accept writes. The operator can override that.
     fn danger(&self) -> Option<String> {
-        if let Some((_, other)) = self.survey.other_with_quorum() {
+        if let Some((_, other)) = self.survey.others_with_quorum().next() {
             return Some(format!(
                 "{} runs a second cluster, which works; run `syncnetctl rejoin` instead; {FORCE}",
                 other.server

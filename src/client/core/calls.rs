@@ -8,11 +8,10 @@ use super::notifications::{NotificationEvent, NotificationQuery};
 use super::resume::{HistoryChange, ResumePoint};
 pub use super::ticket::{DeliveryStatus, Ticket};
 use crate::chat::admission;
-use crate::model::messages::replacement::Folding;
 use crate::model::{
-    AccountRequest, AccountResponse, ClusterInfo, ErrorCode, FileCursor, Hits, MessagePage, MessageQuery, Name,
-    Operation, Outcome, OwnFiles, OwnMessages, Request, Response, RoomEvent, RoomInfo, Search, ServerAddress, StartAt,
-    StatusRow, StopAt, UserInfo,
+    AccountRequest, AccountResponse, ClusterInfo, ErrorCode, FileCursor, Folding, Hits, MessagePage, MessageQuery,
+    Name, Operation, Outcome, OwnFiles, OwnMessages, Request, Response, RoomEvent, RoomInfo, Search, ServerAddress,
+    StartAt, StatusRow, StopAt, UserInfo,
 };
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId, Span, Tick};
 

@@ -7,8 +7,7 @@ use sha2::{Digest, Sha256};
 
 use super::proxy_session::{ProxyAction, ProxyMessage, ProxySession};
 use crate::limits;
-use crate::model::proxy::{Submission, UploadStep};
-use crate::model::{ErrorCode, Response};
+use crate::model::{ErrorCode, Response, Submission, UploadStep};
 use crate::types::{AccountId, ConnId, LogIndex, Origin, Tick};
 
 /// Whose session and queue quotas a message counts against.

@@ -9,8 +9,10 @@ use super::proxy_uploads::{ProxyUploads, RESERVATION_LOST, ReservedFile, Transfe
 use super::{ClientCore, QUERY_ID_BASE};
 use crate::chat::admission;
 use crate::limits;
-use crate::model::proxy::{NewFile, ProxyOperation, Submission, UploadStep};
-use crate::model::{Ack, Attachment, ErrorCode, KeySecret, Operation, Outcome, Ping, PostExtras, Request, Response};
+use crate::model::{
+    Ack, Attachment, ErrorCode, KeySecret, NewFile, Operation, Outcome, Ping, PostExtras, ProxyOperation, Request,
+    Response, Submission, UploadStep,
+};
 use crate::types::{ClientSeq, ConnId, Origin, RoomId, Tick};
 
 pub use super::proxy_action::ProxyAction;

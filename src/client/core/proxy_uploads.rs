@@ -5,8 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use super::proxy_action::ProxyAction;
 use crate::limits;
-use crate::model::proxy::Submission;
-use crate::model::{Attachment, ErrorCode, FileRequest, FileResponse, Request, Response};
+use crate::model::{Attachment, ErrorCode, FileRequest, FileResponse, Request, Response, Submission};
 use crate::types::{Blob, ConnId, FileId, RoomId, Tick};
 
 /// The id of an upload's requests is this plus its requester, which is far above the ids of the client core.

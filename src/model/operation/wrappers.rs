@@ -57,12 +57,14 @@ impl<'a> Operation<'a> {
 
     /// Removes the wrappers, and returns what they have added.
     pub(crate) fn take_extras(&mut self) -> PostExtras {
-        let extras =
-            PostExtras { room_name: self.wrapped_name().cloned(), presentation: self.wrapped_presentation().cloned() };
-        for _ in 0..usize::from(extras.room_name.is_some()) + usize::from(extras.presentation.is_some()) {
-            if let Operation::Named { post, .. } | Operation::Presented { post, .. } = self {
-                *self = replace(post, Operation::Close);
-            }
+        let mut extras = PostExtras::default();
+        if let Operation::Named { name, post } = self {
+            extras.room_name = Some(name.clone());
+            *self = replace(post, Operation::Close);
+        }
+        if let Operation::Presented { post, presentation } = self {
+            extras.presentation = Some(Arc::clone(presentation));
+            *self = replace(post, Operation::Close);
         }
         extras
     }

@@ -6,9 +6,7 @@ use crate::chat::accounts::Principal;
 use crate::chat::authorization::Permission;
 use crate::config::Secret;
 use crate::model::ACCESS_CHANGED;
-use crate::node::Node;
-use crate::node::context::context;
-use crate::node::view::Caller;
+use crate::node::{Caller, Node, context};
 use crate::types::{ConnId, RoomId};
 
 pub const BANNED_MESSAGE: &str = "connections from your network are banned; contact a cluster administrator";

@@ -3,10 +3,8 @@
 
 use crate::config::Secret;
 use crate::limits;
-use crate::node::Node;
 use crate::node::output::CredentialKind;
-use crate::node::rate_limiter::RateLimiter;
-use crate::node::view::Caller;
+use crate::node::{Caller, Node, RateLimiter};
 use crate::types::{ConnId, Now, Origin, Tick};
 
 /// The failed proofs of each network.

@@ -4,13 +4,11 @@ use std::collections::BTreeSet;
 
 use crate::chat::Room;
 use crate::chat::authorization::{Permission, authorize};
-use crate::chat::operation::OperationView;
-use crate::chat::operation::mentions::{self, GroupMention, Mentions, ON_CALL};
+use crate::chat::operation::{GroupMention, Mentions, ON_CALL, OperationView, mentions};
 use crate::limits;
 use crate::model::{Operation, Privacy, Response};
-use crate::node::context::Context;
 use crate::node::reads::{Presence, departure_from};
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::protocol::Codec;
 use crate::types::{AccountId, ConnId};
 

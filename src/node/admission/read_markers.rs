@@ -6,8 +6,7 @@ use crate::chat::accounts::Principal;
 use crate::chat::command::{Command, ServerCommand};
 use crate::limits;
 use crate::model::Scope;
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::types::{AccountId, ConnId, FeatureLevel, RoomId, Seq, Tick};
 
 /// The key starts with whether the marker skips the replies that stay in their threads.

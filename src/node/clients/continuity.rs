@@ -17,11 +17,9 @@ use crate::model::{
     ClusterInfo, ErrorCode, EventMark, EventTime, HistoryCheck, KeyPins, MemberRole, Response, ServerInfo, StartAt,
     TakeoverRecord,
 };
-use crate::node::Effect;
-use crate::node::context::Context;
-use crate::node::output::{EventKey, PendingRead};
+use crate::node::output::EventKey;
 use crate::node::reads::{FreshQuery, QUERY_RETRY_INTERVAL};
-use crate::node::view::View;
+use crate::node::{Context, Effect, PendingRead, View};
 use crate::protocol::wire::entry;
 use crate::storage::log::{ReadFrom, ReadRequest, ReadResponse};
 use crate::types::{ConnId, GroupId, LogIndex, Part, Position, RoomId, Tick};

@@ -9,15 +9,13 @@ use crate::chat::admission;
 use crate::chat::authorization::is_cluster_room;
 use crate::limits;
 use crate::model::{ErrorCode, Name, Response, StartAt, StopAt, is_direct_name};
-use crate::node::Node;
-use crate::node::context::context;
 use crate::node::delivery::send_alert_settings;
 use crate::node::files::list_own_files;
 use crate::node::reads::{
     FreshQuery, QUERY_RETRY_INTERVAL, ReadSlots, list_alerts, look_up_room, send_notification_settings, user_of,
 };
 use crate::node::replication::send_backup_head;
-use crate::node::view::Caller;
+use crate::node::{Caller, Node, context};
 use crate::protocol::Codec;
 use crate::storage::log::ReadFrom;
 use crate::types::{ConnId, LogIndex, RoomId, Seq, SessionId, Tick};

@@ -10,10 +10,8 @@ use crate::model::{
     Selection,
 };
 use crate::node::cluster::{check_member_change, list_members, request_member_change};
-use crate::node::context::context;
 use crate::node::reads::{self, FreshQuery, InboxStart, list_own_rooms, list_rooms};
-use crate::node::view::Caller;
-use crate::node::{Effect, Node, monitoring};
+use crate::node::{Caller, Effect, Node, context, monitoring};
 use crate::protocol::Codec;
 use crate::protocol::wire::{auth, command};
 use crate::types::{ConnId, Origin, ServerId};

@@ -6,9 +6,7 @@ use std::sync::Arc;
 use crate::chat::authorization::Permission;
 use crate::limits;
 use crate::model::Response;
-use crate::node::Effect;
-use crate::node::context::Context;
-use crate::node::rate_limiter::RateLimiter;
+use crate::node::{Context, Effect, RateLimiter};
 use crate::protocol::wire::peer::PeerMessage;
 use crate::types::{ConnId, FeatureLevel, RoomId, Seq, Span, Tick};
 

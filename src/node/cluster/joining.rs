@@ -4,9 +4,7 @@ use crate::consensus::JoinStage;
 use crate::consensus::members::{ANY_SERVERS, JOIN_INSTEAD};
 use crate::consensus::message::SenderIdentity;
 use crate::model::{AuthMode, Member, Membership, Problem, Severity};
-use crate::node::Effect;
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{Context, Effect, View};
 use crate::types::{LogIndex, ServerId};
 
 /// What the server has found out about its cluster other than through peer links.

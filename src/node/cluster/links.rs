@@ -6,7 +6,7 @@ use crate::config::LeaderMode;
 use crate::limits;
 use crate::metrics::{MetricsPage, seconds};
 use crate::model::{LinkStatus, Problem, Severity};
-use crate::node::view::View;
+use crate::node::View;
 use crate::protocol::wire::clocks::{ANNOUNCES_DISTANCE, ClockMessage};
 use crate::types::{ServerId, Span};
 

@@ -19,11 +19,9 @@ use crate::metrics::MetricsPage;
 use crate::model::{
     ChangeError, ErrorCode, MemberAddress, MemberChange, MemberList, MemberRole, MemberState, Membership, Response,
 };
-use crate::node::Effect;
-use crate::node::context::Context;
 use crate::node::files::{FileService, abandon_files};
 use crate::node::reads::FreshQuery;
-use crate::node::view::View;
+use crate::node::{Context, Effect, View};
 use crate::protocol::wire::peer::{PeerMessage, VERIFIES_FILES};
 use crate::types::{ConnId, FeatureLevel, LogIndex, ServerId, Term};
 use crate::util::marks::mark;

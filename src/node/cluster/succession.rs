@@ -13,9 +13,7 @@ use crate::model::{
     AWAITS_MEMBERS, CHOOSE_A_CLUSTER, Introduction, MemberRole, Problem, RUNNING_ALONE, Severity, Standing,
     TakeoverRecord,
 };
-use crate::node::Effect;
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{Context, Effect, View};
 use crate::protocol::wire::peer::{PeerMessage, SHARES_TAKEOVER};
 use crate::types::{DirectoryId, ServerId, Tick};
 

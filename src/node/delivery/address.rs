@@ -4,7 +4,7 @@ use crate::chat::admission::fold_user;
 use crate::chat::delivery::Destination;
 use crate::config::Endpoint;
 use crate::model::{Address, DeliveryError, DestinationId, DestinationKind, Incident, Notification, Subject, Target};
-use crate::node::view::View;
+use crate::node::View;
 use crate::types::{AccountId, ClusterId, ServerId};
 
 pub(super) fn is_open_to(view: &View, endpoint: &Endpoint, account: AccountId) -> bool {

@@ -1,12 +1,11 @@
 //! Answers requests for a room's escalation steps, its users on call, and the job monitors.
 
 use super::users_without_destination;
-use crate::chat::operation::mentions::GroupMention;
+use crate::chat::operation::GroupMention;
 use crate::limits;
 use crate::model::{AlertSettings, CronInfo, ErrorCode, MonitorCursor, MonitorInfo, ON_CALL_NAME, Response};
-use crate::node::context::Context;
 use crate::node::reads::{describe_step, reject_notification_query};
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::types::{ConnId, RoomId};
 
 pub(in crate::node) fn send_alert_settings(

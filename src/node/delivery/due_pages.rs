@@ -6,7 +6,7 @@ use crate::chat::alerts::paging::Phase;
 use crate::chat::delivery::due_items::{DueItem, read_filter};
 use crate::chat::delivery::receipts::PageProgress;
 use crate::limits;
-use crate::node::view::View;
+use crate::node::View;
 use crate::types::{Lamport, LogIndex};
 
 #[derive(Clone, Copy, Debug)]

@@ -6,8 +6,7 @@ use crate::chat::authorization::Permission;
 use crate::config::{DeliveryConfig, Placeholder};
 use crate::limits;
 use crate::model::{Address, DeliveryError, DeliveryJob, DestinationKind, ErrorCode, Response, Subject};
-use crate::node::Effect;
-use crate::node::context::Context;
+use crate::node::{Context, Effect};
 use crate::types::ConnId;
 use crate::util::text::truncate::shorten;
 

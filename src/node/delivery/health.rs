@@ -8,7 +8,7 @@ use crate::chat::alerts::health::{PAGE_MISSED, Recipients};
 use crate::limits;
 use crate::metrics::MetricsPage;
 use crate::model::{Attempt, DeliveryError, Privacy, Problem, Severity, Target};
-use crate::node::view::View;
+use crate::node::View;
 use crate::types::AccountId;
 
 /// Stands for all push services. No endpoint has this name, because it contains a space.

@@ -7,9 +7,8 @@ use crate::chat::delivery::storm::StormLimit;
 use crate::chat::delivery::{Destination, Progress};
 use crate::limits;
 use crate::model::{DeliveryError, InboxItem, Incident, Subject};
-use crate::node::context::Context;
 use crate::node::reads::{ItemText, Presence, item_without_text};
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::types::{Lamport, Now};
 
 #[derive(Clone, Debug, Default)]

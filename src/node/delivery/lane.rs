@@ -11,8 +11,7 @@ use crate::chat::delivery::{Destination, Progress, Status};
 use crate::config::EndpointRules;
 use crate::limits;
 use crate::model::{Attempt, DeliveryError, DestinationId, Incident, Notification, Subject};
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::types::{Lamport, Now, Span, Tick};
 use crate::util::text::truncate::shorten;
 

@@ -11,7 +11,7 @@ use crate::limits;
 use crate::model::{
     DestinationInfo, DestinationKind, DestinationList, EndpointInfo, PushSubscription, SecretString, Target,
 };
-use crate::node::view::View;
+use crate::node::View;
 use crate::types::AccountId;
 use crate::util::plain_text::repair_line;
 use crate::util::text::truncate::shorten;

@@ -27,10 +27,8 @@ pub(crate) use operator::ReportedOutage;
 pub(super) use health::{has_unreported_misses, recipients_of};
 pub(super) use listing::{check_change, list_destinations, users_without_destination};
 
-use super::context::Context;
 use super::reads::{Inboxes, Presence};
-use super::view::View;
-use super::{Effect, LogLevel};
+use super::{Context, Effect, LogLevel, View};
 use crate::chat::delivery::DeliveryCommand;
 use crate::limits;
 use crate::metrics::MetricsPage;

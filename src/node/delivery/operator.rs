@@ -7,9 +7,7 @@ use super::workers::Workers;
 use crate::chat::delivery::DeliveryCommand;
 use crate::limits;
 use crate::model::{Address, DeliveryError, DeliveryJob, Notice, Notification, Problem, Severity, Subject};
-use crate::node::context::Context;
-use crate::node::view::View;
-use crate::node::{Effect, LogLevel};
+use crate::node::{Context, Effect, LogLevel, View};
 use crate::types::{ClusterId, Lamport, Span, Tick};
 
 /// Builds a notification about this server.

@@ -13,9 +13,8 @@ use crate::chat::delivery::receipts::{PageProgress, ServiceState};
 use crate::config::EndpointRules;
 use crate::limits;
 use crate::model::{DestinationId, InboxItem, Incident, Subject};
-use crate::node::context::Context;
 use crate::node::reads::{ItemText, item_without_text};
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::types::{AccountId, Lamport, Now, Tick};
 
 #[derive(Clone, Copy, Debug, Default)]

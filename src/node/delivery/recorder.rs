@@ -10,7 +10,7 @@ use crate::chat::delivery::receipts::PageProgress;
 use crate::chat::delivery::{DeliveryCommand, Progress};
 use crate::limits;
 use crate::model::DestinationId;
-use crate::node::context::Context;
+use crate::node::Context;
 use crate::types::Tick;
 
 pub(super) type Lanes = BTreeMap<DestinationId, Lane>;

@@ -6,8 +6,8 @@ use crate::chat::delivery::pages::PageId;
 use crate::config::EndpointRules;
 use crate::limits;
 use crate::model::{Incident, Subject, Target};
+use crate::node::View;
 use crate::node::reads::{Inboxes, Presence};
-use crate::node::view::View;
 use crate::types::{Lamport, Tick};
 
 /// What the lanes share during one iteration.

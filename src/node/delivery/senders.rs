@@ -4,7 +4,7 @@ use crate::chat::delivery::Destination;
 use crate::chat::delivery::changes::sender_of;
 use crate::consensus::ReplicaRole;
 use crate::model::Condition;
-use crate::node::view::View;
+use crate::node::View;
 use crate::types::ServerId;
 use crate::util::marks::mark;
 

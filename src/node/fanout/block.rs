@@ -1,8 +1,7 @@
 //! The buffer that cursors point into: consecutive events of a room in their wire encoding.
 
 use crate::limits;
-use crate::model::RoomEvent;
-use crate::model::messages::presentation::EventDetails;
+use crate::model::{EventDetails, RoomEvent};
 use crate::protocol::Codec;
 use crate::types::{Lamport, Position};
 

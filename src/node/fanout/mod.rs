@@ -23,8 +23,7 @@ use cursor::{Cursor, CursorPosition};
 use stream::{RoomStream, SliceSource};
 
 use crate::limits;
-use crate::model::RoomEvent;
-use crate::model::messages::presentation::EventDetails;
+use crate::model::{EventDetails, RoomEvent};
 use crate::protocol::Codec;
 use crate::storage::log::ReadFrom;
 use crate::types::{ConnId, Lamport, Position, RoomId, Seq};

@@ -10,8 +10,7 @@ use crate::chat::authorization::Permission;
 use crate::chat::files::FileRecord;
 use crate::limits::{self, FILE_PIECE_BYTES};
 use crate::model::{Attachment, ErrorCode, FileResponse};
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::protocol::wire::files::PieceRequest;
 use crate::types::{Blob, ConnId, FileId};
 

@@ -10,9 +10,7 @@ use crate::limits;
 use crate::model::{
     CHANGE_WAITING, ChangeError, Member, MemberChange, Membership, Problem, Severity, count_files, list_files,
 };
-use crate::node::LogLevel;
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{Context, LogLevel, View};
 use crate::types::{DirectoryId, FileId, LogIndex, ServerId, Tick};
 
 /// Why a change waits, with the number of files.

@@ -7,7 +7,7 @@ use super::leader::has_majority;
 use crate::chat::State;
 use crate::limits;
 use crate::model::{FileHealth, Member, Problem, Severity, format_bytes};
-use crate::node::view::View;
+use crate::node::View;
 use crate::storage::files::StoreError;
 use crate::types::{FileId, Tick};
 

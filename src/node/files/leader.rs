@@ -5,8 +5,7 @@ use crate::chat::LeaderFileCommand;
 use crate::chat::command::LeaderCommand;
 use crate::consensus::{Cluster, ReplicaRole};
 use crate::model::{Member, Membership};
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::types::{DirectoryId, FeatureLevel};
 
 impl FileService {

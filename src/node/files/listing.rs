@@ -4,8 +4,7 @@ use crate::chat::Owner;
 use crate::chat::authorization::Permission;
 use crate::limits;
 use crate::model::{ErrorCode, FileCursor, OwnFile, OwnFiles, Response};
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::types::ConnId;
 
 pub(in crate::node) fn list_own_files(

@@ -2,7 +2,7 @@
 
 use crate::chat::operation::OperationView;
 use crate::model::{Operation, Outcome, Response};
-use crate::node::context::Context;
+use crate::node::Context;
 use crate::types::ConnId;
 
 /// Tells a client which limit has rejected its reservation. An outcome has only the code.

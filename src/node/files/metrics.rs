@@ -3,7 +3,7 @@
 use super::FileService;
 use crate::metrics::MetricsPage;
 use crate::model::{FileRequest, FileResponse};
-use crate::node::view::View;
+use crate::node::View;
 use crate::protocol::wire::files::FilePeerMessage;
 
 /// Counters since the process started.

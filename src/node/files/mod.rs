@@ -31,10 +31,8 @@ pub(super) use listing::list_own_files;
 pub(super) use messages::explain_file_limit;
 pub(super) use receivers::bind_uploads;
 
-use super::context::Context;
 use super::reads::FreshQuery;
-use super::view::View;
-use super::{Effect, LogLevel};
+use super::{Context, Effect, LogLevel, View};
 use crate::model::{ErrorCode, FileRequest, FileResponse, Response};
 use crate::protocol::wire::files::FilePeerMessage;
 use crate::protocol::wire::peer::PeerMessage;

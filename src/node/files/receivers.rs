@@ -7,8 +7,7 @@ use crate::chat::command::{Command, ServerCommand};
 use crate::chat::files::Receiver;
 use crate::chat::{LeaderFileCommand, ServerFileCommand};
 use crate::limits;
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::types::{ConnId, FeatureLevel, ServerId, Tick};
 
 /// Binds the uploads of a connection's session to this process, if that is a proxy session.

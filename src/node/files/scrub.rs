@@ -3,7 +3,7 @@
 use super::FileService;
 use super::pieces::Recipient;
 use crate::limits;
-use crate::node::context::Context;
+use crate::node::Context;
 use crate::protocol::wire::files::PieceRequest;
 use crate::types::{FileId, Tick};
 

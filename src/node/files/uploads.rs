@@ -11,8 +11,7 @@ use crate::chat::command::{Command, ServerCommand};
 use crate::chat::files::Reservation;
 use crate::limits::{self, FILE_PIECE_BYTES};
 use crate::model::{ErrorCode, FileResponse, format_bytes};
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::protocol::wire::files::FilePeerMessage;
 use crate::types::{Blob, ConnId, FileId, ServerId, Span, Tick};
 

@@ -5,9 +5,7 @@ use std::collections::BTreeMap;
 
 use super::FileService;
 use crate::limits;
-use crate::node::Effect;
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{Context, Effect, View};
 use crate::protocol::wire::peer::{PeerMessage, VERIFIES_FILES};
 use crate::types::{DirectoryId, FileId, LogIndex, ServerId, Tick};
 

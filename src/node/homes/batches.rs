@@ -3,10 +3,8 @@
 use crate::chat::LeaderHomeCommand;
 use crate::chat::command::{Command, LeaderCommand};
 use crate::limits;
-use crate::node::command_metadata::CommandMetadata;
-use crate::node::context::Context;
 use crate::node::proposer::entry_bytes_max;
-use crate::node::view::View;
+use crate::node::{CommandMetadata, Context, View};
 use crate::protocol::wire::command;
 use crate::types::{Blob, BlobBuilder, LogIndex, ServerId, Term};
 

@@ -11,10 +11,7 @@ use crate::chat::homes::routing::is_undecided;
 use crate::chat::{Proposal, Reply, Requester, RoomAction, ServerHomeCommand};
 use crate::limits;
 use crate::model::{ErrorCode, Response};
-use crate::node::LogLevel;
-use crate::node::command_metadata::CommandMetadata;
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{CommandMetadata, Context, LogLevel, View};
 use crate::protocol::wire::command;
 use crate::types::{Blob, ClientSeq, ConnId, RoomId, SessionId, Tick};
 

@@ -9,9 +9,7 @@ use crate::chat::command::LeaderCommand;
 use crate::chat::{Incarnation, LeaderHomeCommand};
 use crate::limits;
 use crate::model::{Abort, AbortCause};
-use crate::node::LogLevel;
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{Context, LogLevel, View};
 use crate::protocol::wire::homes::HomeMessage;
 use crate::types::{FeatureLevel, ServerId, Tick};
 

@@ -21,9 +21,8 @@ mod sequencer;
 pub(super) use coordinator::{abort_message, explain_abort};
 pub(super) use reports::{home_status, list_homes};
 
-use super::Effect;
-use super::context::Context;
-use super::view::{RESEND_DELAY, View};
+use super::view::RESEND_DELAY;
+use super::{Context, Effect, View};
 use crate::chat::command::{Command, LeaderCommand, ServerCommand};
 use crate::chat::{LeaderHomeCommand, Reply};
 use crate::model::RoomOrdering;

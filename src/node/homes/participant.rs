@@ -8,8 +8,7 @@ use crate::chat::homes::{Route, Transaction};
 use crate::chat::{RoomAction, ServerHomeCommand};
 use crate::limits;
 use crate::model::{AbortCause, MemberRole};
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::types::{ClientSeq, ConnId, LogIndex, Tick};
 
 #[derive(Clone, Debug)]

@@ -6,7 +6,7 @@ use crate::chat::authorization::is_cluster_room;
 use crate::limits;
 use crate::metrics::MetricsPage;
 use crate::model::{AccountResponse, HomeStatus, RoomHome, ServerRooms};
-use crate::node::view::View;
+use crate::node::View;
 use crate::types::{ConnId, RoomId};
 
 impl HomeService {

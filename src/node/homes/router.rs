@@ -9,10 +9,9 @@ use super::{HomeService, send_home_message};
 use crate::chat::command::Command;
 use crate::chat::homes::{Route, Target};
 use crate::model::OperationHeader;
-use crate::node::command_metadata::CommandMetadata;
-use crate::node::context::Context;
 use crate::node::output::split_into_frames;
-use crate::node::view::{HeldOperation, View};
+use crate::node::view::HeldOperation;
+use crate::node::{CommandMetadata, Context, View};
 use crate::protocol::wire::homes::HomeMessage;
 use crate::types::{Blob, BlobBuilder, ClientSeq, ConnId, ServerId, SessionId};
 

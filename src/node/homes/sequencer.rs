@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use super::batches::accept_batch;
 use super::leases::incarnation;
 use super::{HomeService, send_home_message};
-use crate::node::context::Context;
+use crate::node::Context;
 use crate::node::output::split_into_frames;
 use crate::protocol::wire::homes::HomeMessage;
 use crate::types::{Blob, ServerId};

@@ -2,8 +2,7 @@
 
 use crate::chat::command::{Command, ServerCommand};
 use crate::model::{BackupJobKind, BackupResult, ErrorCode, Problem, Response, Severity};
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::types::{ConnId, FeatureLevel};
 
 /// Responds with `Done` once the state shows the result. Until then, the client repeats its request.

@@ -8,12 +8,10 @@ use crate::metrics::MetricsPage;
 use crate::model::{
     CertificateStatus, CertificateValidity, HALTED, Problem, ServerHealth, Severity, StatusRow, missing_link_problem,
 };
-use crate::node::LogLevel;
 use crate::node::cluster::SettingsMonitor;
-use crate::node::context::Context;
 use crate::node::files::FileService;
 use crate::node::homes::home_status;
-use crate::node::view::View;
+use crate::node::{Context, LogLevel, View};
 use crate::types::{ServerId, Tick};
 
 #[derive(Clone, Debug, Default)]

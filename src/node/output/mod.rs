@@ -1,4 +1,5 @@
-//! Collects what the node and its features produce: effects, commands for the log, and log reads.
+//! Collects what the node and its features produce: effects, commands for the log, and log reads. It may call only `view`
+//! and `proposer`.
 
 mod counters;
 mod rejections;
@@ -8,11 +9,10 @@ pub(crate) use rejections::CredentialKind;
 
 use std::collections::{BTreeMap, VecDeque};
 
-use super::command_metadata::CommandMetadata;
 use super::fanout::Channel;
 use super::interface::{Effect, LogEvent};
 use super::proposer::Proposer;
-use super::view::View;
+use super::{CommandMetadata, View};
 use crate::chat::command::Command;
 use crate::consensus::{ReadPurpose, ReplicaRole};
 use crate::limits;

@@ -6,8 +6,7 @@
 use crate::limits;
 use crate::metrics::MetricsPage;
 use crate::model::{AuthMode, ErrorCode, Response};
-use crate::node::rate_limiter::RateLimiter;
-use crate::node::view::View;
+use crate::node::{RateLimiter, View};
 use crate::protocol::http::RejectedRequest;
 use crate::types::{ConnId, Network, Origin, Span, Tick};
 

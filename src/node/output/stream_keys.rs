@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use crate::chat::command::KeyId;
-use crate::node::view::View;
+use crate::node::View;
 use crate::types::{ConnId, Now, Span, Tick};
 
 /// The account keys that streams depend on.

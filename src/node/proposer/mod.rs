@@ -7,9 +7,8 @@ mod group_commit;
 
 use std::collections::VecDeque;
 
-use super::command_metadata::CommandMetadata;
 use super::retention::leader::{due_steps, next_step};
-use super::view::{AgePolicy, View};
+use super::{AgePolicy, CommandMetadata, View};
 use crate::chat::command::{Command, LeaderCommand, ServerCommand, Settings, Stamp};
 use crate::chat::delivery::DeliveryCommand;
 use crate::chat::{LeaderFileCommand, LeaderHomeCommand, State};

@@ -4,14 +4,13 @@ use std::sync::Arc;
 
 use super::watchers::Watchers;
 use crate::chat::alerts::table::{Alert, AlertId};
-use crate::chat::operation::mentions::ON_CALL;
+use crate::chat::operation::ON_CALL;
 use crate::limits;
 use crate::model::{
     AlertChunks, ErrorCode, Escalation, NotificationSettings, ON_CALL_NAME, OpenAlert, Paging, Problem, Response,
     Severity, Watched,
 };
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::types::{AccountId, ConnId, FeatureLevel, RoomId};
 use crate::util::rng::mix;
 

@@ -3,7 +3,7 @@
 use crate::chat::Room;
 use crate::limits;
 use crate::model::{Departure, OwnershipResponse, Privacy, participants_of};
-use crate::node::view::View;
+use crate::node::View;
 use crate::types::AccountId;
 
 pub(in crate::node) fn departure_from(view: &View, room: &Room) -> Option<Departure> {

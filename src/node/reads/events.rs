@@ -4,9 +4,8 @@ use std::sync::Arc;
 
 use crate::chat::EventLocation;
 use crate::chat::command::{Command, Stamp};
-use crate::model::messages::presentation::Presentation;
-use crate::model::{EventKind, RoomEvent};
-use crate::node::view::View;
+use crate::model::{EventKind, Presentation, RoomEvent};
+use crate::node::View;
 use crate::protocol::wire::entry;
 use crate::storage::log::FoundEvent;
 use crate::types::{Position, RoomId};

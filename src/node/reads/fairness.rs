@@ -9,7 +9,7 @@ use crate::model::{
     AccountRequest, AdminRequest, FileRequest, Operation, PersonalChange, Report, Request, RoomChange, RoomRole,
     is_direct_name,
 };
-use crate::node::view::View;
+use crate::node::View;
 use crate::types::{AccountId, ConnId, Origin};
 
 /// The user to whom a request is charged.

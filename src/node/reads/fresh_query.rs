@@ -8,7 +8,7 @@ use crate::model::{
     AccountRequest, EventMark, FileCursor, FileRequest, MemberChange, MessageQuery, MonitorCursor, Request, Search,
     StartAt, UnreadQuery,
 };
-use crate::node::view::Caller;
+use crate::node::Caller;
 use crate::types::{ConnId, Lamport, LogIndex, Origin, RoomId, Seq, SessionId, Span};
 
 /// How long to wait before retrying a query for which no leader could be confirmed.

@@ -15,15 +15,11 @@ use crate::chat::command::Command;
 use crate::chat::unread::inbox::Reference;
 use crate::chat::unread::selection::Selection;
 use crate::limits;
-use crate::model::messages::presentation::Presentation;
-use crate::model::messages::replacement::Slot;
 use crate::model::{
-    ErrorCode, EventKind, FileMessage, InboxFilter, InboxItem, InboxPage, InboxReason, Notice, Response, RoomEvent,
-    StartAt, ThreadPlace, Watched,
+    ErrorCode, EventKind, FileMessage, InboxFilter, InboxItem, InboxPage, InboxReason, Notice, Presentation, Response,
+    RoomEvent, Slot, StartAt, ThreadPlace, Watched,
 };
-use crate::node::context::Context;
-use crate::node::output::PendingRead;
-use crate::node::view::View;
+use crate::node::{Context, PendingRead, View};
 use crate::storage::log::{FoundEvent, LinkQuery, LinkResult};
 use crate::types::{AccountId, ConnId, Lamport, Position, RoomId, Seq};
 use crate::util::text::truncate::shorten;

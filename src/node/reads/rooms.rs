@@ -4,8 +4,7 @@ use super::room_changes::RoomChanges;
 use crate::chat::Room;
 use crate::limits;
 use crate::model::{ErrorCode, Response, RoomInfo, is_direct_name};
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::protocol::Codec;
 use crate::types::{ConnId, RoomId};
 

@@ -10,10 +10,7 @@ use crate::limits::{
     SEARCH_HITS, SEARCH_RESPONSE_BYTES, SEARCH_SCAN_TIME, SEARCH_WORDS_BYTES_MAX, SEARCH_WORDS_MAX, SEARCHES_MAX,
 };
 use crate::model::{ErrorCode, EventKind, Hit, Hits, Response, Search};
-use crate::node::Effect;
-use crate::node::context::Context;
-use crate::node::output::PendingRead;
-use crate::node::view::View;
+use crate::node::{Context, Effect, PendingRead, View};
 use crate::protocol::wire::entry::timestamps;
 use crate::protocol::wire::search::PreparedQuery;
 use crate::storage::log::{FoundEvent, LinkQuery, LinkResult, ReadRequest};

@@ -9,11 +9,10 @@ use super::fairness::{User, has_share, user_of};
 use crate::chat::messages::replies::participants_named;
 use crate::chat::unread::following::implied_followers;
 use crate::limits;
-use crate::model::messages::replacement::Identities;
-use crate::model::{ErrorCode, HistoryAnchor, HistoryInfo, MessagePage, MessageQuery, Response, RoomEvent, Selection};
-use crate::node::context::Context;
-use crate::node::output::PendingRead;
-use crate::node::view::View;
+use crate::model::{
+    ErrorCode, HistoryAnchor, HistoryInfo, Identities, MessagePage, MessageQuery, Response, RoomEvent, Selection,
+};
+use crate::node::{Context, PendingRead, View};
 use crate::protocol::Codec;
 use crate::storage::log::{FoundEvent, LinkQuery, LinkResult, PageEvent, Wanted};
 use crate::types::{ConnId, FeatureLevel, Lamport, LogIndex, RoomId, Seq};

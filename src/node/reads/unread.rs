@@ -5,8 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::chat::Room;
 use crate::limits;
 use crate::model::{ErrorCode, NotificationLevel, Response, UnreadPage, UnreadQuery, UnreadRoom};
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::types::{AccountId, ConnId, LogIndex, RoomId};
 
 /// When each room has last changed for all of its readers (`None`), and for single accounts.

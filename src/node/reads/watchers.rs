@@ -12,8 +12,7 @@ use crate::chat::operation::OperationView;
 use crate::chat::unread::inbox::Audience;
 use crate::chat::{EventLocation, Room};
 use crate::model::{Amendment, Operation, PersonalChange, Privacy, Response, UnreadQuery, Watched};
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::types::{AccountId, ConnId, LogIndex, RoomId};
 
 /// The connections that watch one thing, and the changes that they have not been told about.

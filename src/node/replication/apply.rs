@@ -9,18 +9,16 @@ use crate::chat::{LeaderHomeCommand, OperationStatus, Reply};
 use crate::consensus::ReplicaRole;
 use crate::consensus::message::{Entry, EntryKind};
 use crate::limits;
-use crate::model::messages::presentation::EventDetails;
 use crate::model::{
-    Ack, Amendment, Name, Operation, Outcome, PersonalChange, Response, RoomEvent, RoomRole, UNDECODABLE_ENTRY,
+    Ack, Amendment, EventDetails, Name, Operation, Outcome, PersonalChange, Response, RoomEvent, RoomRole,
+    UNDECODABLE_ENTRY,
 };
-use crate::node::context::context;
 use crate::node::fanout::Channel;
 use crate::node::files::explain_file_limit;
 use crate::node::homes::explain_abort;
-use crate::node::output::PendingRead;
 use crate::node::reads::{command_cost, command_of, event_of, room_info};
-use crate::node::view::{AccessChanges, AgePolicy, ApplyProgress};
-use crate::node::{Effect, Iteration, LogLevel, Node};
+use crate::node::view::{AccessChanges, ApplyProgress};
+use crate::node::{AgePolicy, Effect, Iteration, LogLevel, Node, PendingRead, context};
 use crate::protocol::Codec;
 use crate::protocol::wire::{Error, entry};
 use crate::storage::log::{EventRef, FoundEvent, ReadFrom, ReadRequest};

@@ -5,7 +5,7 @@
 //! peers, which follow the same schedule, still have them.
 
 use crate::limits;
-use crate::node::view::{AgePolicy, View};
+use crate::node::{AgePolicy, View};
 use crate::storage::maintenance::MaintenanceJob;
 use crate::types::{LogIndex, Tick};
 

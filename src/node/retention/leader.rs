@@ -3,7 +3,7 @@
 use crate::chat::State;
 use crate::chat::cluster::retention::RetentionCommand;
 use crate::config::{Config, Retention, Setting};
-use crate::node::view::{AgePolicy, View};
+use crate::node::{AgePolicy, View};
 use crate::types::FeatureLevel;
 
 /// Returns the commands that are due at this log age. They must become consecutive entries.

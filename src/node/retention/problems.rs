@@ -3,7 +3,7 @@
 use super::erasure::ErasureSchedule;
 use crate::config::Setting;
 use crate::model::{Problem, Severity};
-use crate::node::view::{AgePolicy, View};
+use crate::node::{AgePolicy, View};
 use crate::types::FeatureLevel;
 
 const DAY_MS: u64 = 86_400_000;

@@ -7,7 +7,7 @@ mod trims;
 
 use super::*;
 use crate::chat::command::PasswordHash;
-use crate::chat::operation::recall::ThreadSpan;
+use crate::chat::operation::ThreadSpan;
 use crate::model::{
     AccountRequest, Amendment, InboxItem, InboxPage, InboxReason, KeySecret, KeySpec, Notice, NotificationLevel,
     RoomRole, SecretString, Watched,

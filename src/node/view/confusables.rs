@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::chat::command::{Change, Command};
-use crate::chat::operation::mentions::GroupMention;
+use crate::chat::operation::GroupMention;
 use crate::chat::{OwnershipChange, State};
 use crate::model::{ErrorCode, Name, Operation, Privacy, RoomChange, bot_label};
 use crate::protocol::webhooks::WebhookSender;

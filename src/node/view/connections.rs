@@ -11,7 +11,7 @@ use super::lane::Lane;
 use crate::chat::command::{KeyId, OpenCommand, SecretHash};
 use crate::limits;
 use crate::model::OperationHeader;
-use crate::node::rate_limiter::RateLimiter;
+use crate::node::RateLimiter;
 use crate::protocol::Codec;
 use crate::types::{ClientSeq, ConnId, Origin, SessionId, Span, Tick};
 use crate::util::ordered_table::OrderedTable;

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use crate::chat::homes::{Route, Target};
-use crate::node::command_metadata::CommandMetadata;
+use crate::node::CommandMetadata;
 use crate::types::{Blob, ClientSeq, SessionId};
 
 /// The route of a connection's pending operations. It is reset when the client is asked to resend them.

@@ -1,4 +1,5 @@
-//! The state that all features of the node may read, and the facts that follow from it. No method here changes anything.
+//! The state that all features of the node may read, and the facts that follow from it. Only the node changes it, and it calls
+//! no feature. Start at `View` in this file. `authorization` has the permission checks, and `connections` each client's state.
 
 mod apply_progress;
 mod auth_mode;

@@ -1,13 +1,11 @@
 //! An authenticated request, and how it posts on behalf of its client.
 
-use super::admission::Credential;
-use super::error::HttpError;
-use super::pending::PendingResponse;
-use super::reply::Responder;
-use super::request::HttpRequest;
-use super::{HttpAccess, HttpStage, OK, Outgoing, PLAIN, publish, stage_after};
-use crate::model::KeySecret;
-use crate::model::proxy::{ProxyMessage, Submission};
+use super::Credential;
+use super::{
+    HttpAccess, HttpError, HttpRequest, HttpStage, OK, Outgoing, PLAIN, PendingResponse, Responder, publish,
+    stage_after,
+};
+use crate::model::{KeySecret, ProxyMessage, Submission};
 use crate::protocol::ClientMessage;
 use crate::protocol::webhooks::{WebhookDelivery, WebhookSender, restrict_key};
 use crate::types::Origin;

@@ -1,6 +1,6 @@
 //! A connection that was upgraded to the WebSocket chat protocol.
 
-use super::error::HttpError;
+use super::HttpError;
 use super::rejected::NO_STATUS;
 use crate::model::{ErrorCode, Outcome, Response};
 use crate::protocol::ClientMessage;

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::error::HttpError;
+use super::HttpError;
 use crate::limits;
 
 /// Progress through a chunked body. The chunks stay in the input until the body is complete, so this has a fixed size.

@@ -1,14 +1,12 @@
 //! Handles what the client sends: HTTP requests and, after an upgrade, WebSocket frames.
 
 use super::admission::{self, Authenticating, Gate, RequestSource};
-use super::call::Call;
 use super::endpoints::serve;
-use super::error::HttpError;
 use super::parser::ParseResult;
-use super::reply::Responder;
-use super::request::HttpRequest;
-use super::routes::{Route, allowed_methods, route};
-use super::{HttpProtocol, HttpStage, NO_ENDPOINT, Outgoing, StreamFormat};
+use super::routes::{allowed_methods, route};
+use super::{
+    Call, HttpError, HttpProtocol, HttpRequest, HttpStage, NO_ENDPOINT, Outgoing, Responder, Route, StreamFormat,
+};
 use crate::limits;
 use crate::model::{KeySecret, Request};
 use crate::protocol::websocket::files;

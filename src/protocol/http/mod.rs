@@ -47,19 +47,23 @@ use std::sync::Arc;
 
 use crate::config::{HttpTrust, PublicUrl};
 use crate::limits;
-use crate::model::AuthMode;
-use crate::model::proxy::UploadStep;
+use crate::model::{AuthMode, UploadStep};
 use crate::protocol::websocket::frame::MessageReader;
 use crate::protocol::{ClientMessage, TimeoutAction};
 use crate::tls::trust::TlsMode;
 use crate::types::{Origin, RoomId, ServerId, Span};
 use admission::{Authenticating, Credential};
+use call::Call;
 use chat::ChatSocket;
+use chunked::BodyStream;
 use endpoints::{AlertList, Authorizing, MessageList, SettingsRequest, Upload};
 use files::{FileDownload, FileUpload};
 use parser::HttpParser;
 use pending::PendingResponse;
+use publish::parameter;
 use reply::Responder;
+use request::HttpRequest;
+use routes::Route;
 use subscribe::{HttpSubscriber, Rewriter};
 
 /// Messages queued for the node.

@@ -1,12 +1,9 @@
 //! Handles the node's responses, according to what the connection is waiting for.
 
 use super::admission::Authenticating;
-use super::error::HttpError;
-use super::pending::PendingResponse;
-use super::reply::Responder;
 use super::routes::route;
 use super::subscribe::HttpSubscriber;
-use super::{HttpProtocol, HttpStage, rejected, stage_after};
+use super::{HttpError, HttpProtocol, HttpStage, PendingResponse, Responder, rejected, stage_after};
 use crate::model::{Request, Response};
 use crate::protocol::ClientMessage;
 use crate::types::RoomId;

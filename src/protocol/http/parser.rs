@@ -2,11 +2,10 @@
 
 use std::ops::Range;
 
-use super::chunked::{BodyStream, ChunkedBody, ChunkedProgress};
-use super::error::{HttpError, too_long};
-use super::request::HttpRequest;
-use super::routes::{Route, route};
-use super::{admission, publish};
+use super::chunked::{ChunkedBody, ChunkedProgress};
+use super::error::too_long;
+use super::routes::route;
+use super::{BodyStream, HttpError, HttpRequest, Route, admission, publish};
 use crate::limits;
 
 /// The result of parsing the input so far.

@@ -1,12 +1,10 @@
 //! Builds the HTTP response to a pending request once the node has responded.
 
-use super::error::HttpError;
-use super::reply::Responder;
-use super::{OK, PLAIN, monitoring, subscribe};
-use crate::model::messages::presentation::Presentation;
-use crate::model::proxy::Submission;
+use super::HttpError;
+use super::{OK, PLAIN, Responder, monitoring, subscribe};
 use crate::model::{
-    AccountResponse, AlertChange, Attachment, EventKind, FileMessage, Notice, Outcome, Response, RoomEvent, StatusRow,
+    AccountResponse, AlertChange, Attachment, EventKind, FileMessage, Notice, Outcome, Presentation, Response,
+    RoomEvent, StatusRow, Submission,
 };
 use crate::types::{ClientSeq, SessionId};
 use crate::util::text::json_line;

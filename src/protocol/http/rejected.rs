@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use super::HttpAccess;
-use super::error::HttpError;
+use super::{HttpAccess, HttpError};
 use crate::limits;
 use crate::types::Origin;
 

@@ -4,10 +4,8 @@ use jiff::Timestamp;
 use jiff::fmt::rfc2822::DateTimePrinter;
 
 use super::assets::Generated;
-use super::error::HttpError;
-use super::publish::parameter;
-use super::request::HttpRequest;
 use super::subscribe::{POLL, StreamFormat};
+use super::{HttpError, HttpRequest, parameter};
 
 /// The methods that a page of another origin may use.
 const CROSS_ORIGIN_METHODS: &str = "GET, HEAD, POST, PUT, OPTIONS";

@@ -1,6 +1,6 @@
 //! A parsed HTTP request.
 
-use super::chunked::BodyStream;
+use super::BodyStream;
 
 /// An HTTP request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -1,11 +1,9 @@
 //! Maps request paths to routes, and defines which routes need credentials.
 
 use super::assets;
-use super::error::HttpError;
 use super::reply::METHODS;
-use super::request::HttpRequest;
 use super::subscribe::StreamFormat;
-use super::{OK, PendingResponse};
+use super::{HttpError, HttpRequest, OK, PendingResponse};
 use crate::model::{AuthMode, DestinationId, ErrorCode, MonitorChange};
 use crate::protocol::webhooks::WebhookSender;
 use crate::types::FileId;

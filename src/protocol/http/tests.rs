@@ -2,9 +2,9 @@
 
 use core::net::Ipv4Addr;
 
-use super::request::HttpRequest;
-use super::routes::{HOME, OPENAPI, Route, route};
+use super::routes::{HOME, OPENAPI, route};
 use super::*;
+use super::{HttpRequest, Route};
 use crate::config::Secret;
 use crate::model::{Ack, ErrorCode, Notice, Outcome, Request, Response, Role, RoomInfo, StatusRow};
 use crate::protocol::{Codec, DecodeResult};
@@ -592,5 +592,19 @@ fn the_web_ui_can_find_out_why_its_handshake_fails() {
         connection.send(&format!("OPTIONS /api/v1/chat HTTP/1.1\r\nHost: x\r\n{headers}\r\n"));
         let output = connection.take_output();
         assert!(output.contains(expected), "{output}");
+    }
+}
+
+#[test]
+fn an_unfinished_webhook_gets_408_only_after_a_timeout_whatever_the_reason_says() {
+    let length = limits::HTTP_BODY_BYTES_MAX + 1;
+    let head = format!("POST /hooks/alertmanager/ops HTTP/1.1\r\nHost: x\r\nContent-Length: {length}\r\n\r\n");
+    for (times_out, text, status) in [(true, "reworded", "HTTP/1.1 408 "), (false, TIMED_OUT, "HTTP/1.1 503 ")] {
+        let mut connection = TestConnection::new();
+        connection.send(&head);
+        assert!(!times_out || matches!(connection.conversation.on_timeout(), TimeoutAction::End(Some(_))));
+        connection.respond(&Response::Fatal { text: text.to_string() });
+        let output = connection.take_output();
+        assert!(output.starts_with(status), "{output}");
     }
 }

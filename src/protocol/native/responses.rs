@@ -8,11 +8,10 @@ use std::sync::Arc;
 use super::fields::{FieldReader, FieldWriter};
 use super::frame_types::frame_types;
 use super::{RECORDS_VERSION, accounts};
-use crate::model::messages::replacement::{Folding, Identities};
 use crate::model::{
-    Ack, AlertChunks, AlertSettings, Amendment, Attachment, ClusterInfo, ErrorCode, EventKind, FileMessage, Hit, Hits,
-    InboxPage, MessagePage, Notice, OpenAlert, Outcome, OwnMessages, Response, Role, RoomEvent, RoomInfo,
-    ServerAddress, ServerHealth, StatusRow,
+    Ack, AlertChunks, AlertSettings, Amendment, Attachment, ClusterInfo, ErrorCode, EventKind, FileMessage, Folding,
+    Hit, Hits, Identities, InboxPage, MessagePage, Notice, OpenAlert, Outcome, OwnMessages, Response, Role, RoomEvent,
+    RoomInfo, ServerAddress, ServerHealth, StatusRow,
 };
 use crate::protocol::wire::{Error, frame};
 use crate::types::{FeatureLevel, FileId, Lamport, Position, RoomId, Seq, ServerId, Usage};

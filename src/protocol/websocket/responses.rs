@@ -8,12 +8,11 @@ use super::accounts::AccountResponseJson;
 use super::files::{self, AttachmentJson, PostedFileJson};
 use super::markup;
 use super::members::MembersResponseJson;
-use crate::model::messages::presentation::EventDetails;
 use crate::model::{
-    Ack, AlertChunks, AlertSettings, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse, HistoryCheck,
-    HistoryInfo, Hit, HomesJson, InboxItem, InboxPage, LinkStatus, MemberRole, Notice, NotificationSettings, OpenAlert,
-    Outcome, OwnFiles, OwnMessages, Privacy, Problem, QuorumJson, Response, RoomEvent, RoomInfo, RoomRole, ThreadPlace,
-    UnreadPage, UserInfo, Watched, is_bot, participants_of,
+    Ack, AlertChunks, AlertSettings, Amendment, ClusterHistory, ClusterInfo, EventDetails, EventKind, FileResponse,
+    HistoryCheck, HistoryInfo, Hit, HomesJson, InboxItem, InboxPage, LinkStatus, MemberRole, Notice,
+    NotificationSettings, OpenAlert, Outcome, OwnFiles, OwnMessages, Privacy, Problem, QuorumJson, Response, RoomEvent,
+    RoomInfo, RoomRole, ThreadPlace, UnreadPage, UserInfo, Watched, is_bot, participants_of,
 };
 use crate::protocol::websocket::frame;
 use crate::protocol::wire::peer;

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Error, decode as decode_body, decode_bounded, encode as encode_body, varint};
 use crate::chat::command::{AccountCommand, Command, LeaderCommand, OpenCommand, ServerCommand};
-use crate::chat::operation::recall::Recall;
+use crate::chat::operation::Recall;
 use crate::limits;
 use crate::model::{
     IdempotencyKey, Notice, Operation, OperationHeader, OperationKind, Ping, PingDetails, SequencedOperation,

@@ -7,8 +7,7 @@ use mio::net::TcpStream;
 
 use super::connection::Connection;
 use super::rate_limit::{self, ClientRateLimiter};
-use crate::model::proxy::UploadStep;
-use crate::model::{Ack, FileResponse, Outcome, Response};
+use crate::model::{Ack, FileResponse, Outcome, Response, UploadStep};
 use crate::node::Node;
 use crate::protocol::http::HttpProtocol;
 use crate::types::{ConnId, Tick};

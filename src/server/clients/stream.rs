@@ -8,17 +8,9 @@ use std::sync::Arc;
 use rustls::ServerConfig;
 
 use super::record_layer::RecordLayer;
-use crate::config::PlainFrom;
 use crate::protocol::wire::operator::PREAMBLE;
+pub use crate::server::tls_settings::TlsSettings;
 use crate::tls;
-
-/// The TLS settings for client connections.
-#[derive(Clone, Debug)]
-pub struct TlsSettings {
-    /// The TLS server configuration. `None` if TLS is disabled.
-    pub identity: Option<Arc<ServerConfig>>,
-    pub plain: PlainFrom,
-}
 
 /// A client socket that detects whether the client uses TLS.
 #[derive(Debug)]

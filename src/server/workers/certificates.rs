@@ -16,7 +16,7 @@ use jiff::{Timestamp, ToSpan};
 use crate::config::{Config, PlainFrom, TlsConfig, TlsFiles};
 use crate::model::CertificateStatus;
 use crate::server::ServerError;
-use crate::server::clients::stream::TlsSettings;
+use crate::server::tls_settings::TlsSettings;
 use crate::tls::identity::TlsIdentity;
 use crate::types::ServerId;
 

@@ -12,15 +12,13 @@ mod store;
 mod tests;
 mod verified;
 
+pub(crate) use crate::storage::log::FILES_DIR;
 pub use jobs::{FileJob, FileReport, StoreError};
 pub use store::FileStore;
 pub(crate) use store::is_corruption;
 pub(crate) use verified::VerifiedReader;
 
 use crate::types::FileId;
-
-/// The directory of the copies, relative to the data directory.
-pub(crate) const FILES_DIR: &str = "files";
 
 /// The state of a copy, which its name shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

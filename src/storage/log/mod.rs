@@ -61,6 +61,8 @@ use crate::types::{AppendId, GroupId, Lamport, LogIndex, Part, Position, RoomId,
 ///
 /// Operators search logs for it, so the value must not change.
 pub(crate) const CORRUPTION_PREFIX: &str = "damaged:";
+/// The directory of the attached files, relative to the data directory.
+pub(crate) const FILES_DIR: &str = "files";
 
 /// The records that the node passes to the log writer in one iteration.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

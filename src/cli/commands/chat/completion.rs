@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use super::input::canonical;
 use super::paths;
 use super::table::COMMANDS;
-use crate::chat::operation::mentions::{self, GroupMention};
+use crate::chat::operation::{GroupMention, mentions};
 use crate::cli::commands::render::sanitize;
 use crate::client::core::calls::Event;
 use crate::client::core::notifications::NotificationEvent;

@@ -20,12 +20,7 @@ const UNIX_TIME_AHEAD_MAX: SignedDuration = SignedDuration::from_hours(366 * 24)
 
 /// Parses a time into a period in Unix milliseconds. A time of day refers to its first occurrence that ends after
 /// `after` if that is given, and otherwise to its most recent occurrence.
-pub(in crate::cli::commands) fn parse(
-    text: &str,
-    zone: &TimeZone,
-    now: Timestamp,
-    after: Option<u64>,
-) -> Option<Range<u64>> {
+pub(crate) fn parse(text: &str, zone: &TimeZone, now: Timestamp, after: Option<u64>) -> Option<Range<u64>> {
     let typed = trim(text);
     let text = typed.to_lowercase();
     if let Some(ago) = if text == "now" { Some(Span(0)) } else { parse_duration(text.trim_end_matches("ago")) } {

@@ -5,8 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 pub use super::{edit, replaces};
 use crate::limits;
-use crate::model::messages::replacement::{Folding, Identities, Slot};
-use crate::model::{Amendment, EventKind, RoomEvent};
+use crate::model::{Amendment, EventKind, Folding, Identities, RoomEvent, Slot};
 use crate::types::{Lamport, Position};
 
 /// Maximum number of buffered events. Beyond this, the oldest events are shown even though a later event may still

@@ -6,9 +6,9 @@ use std::collections::VecDeque;
 
 use super::render::{self, Style};
 use crate::limits;
+use crate::model::messages::replacement::names;
 pub use crate::model::messages::replacement::replaces;
-use crate::model::messages::replacement::{Identities, Slot, names};
-use crate::model::{Amendment, EventKind, MARKED_DONE_TAG, MessagePage, RoomEvent};
+use crate::model::{Amendment, EventKind, Identities, MARKED_DONE_TAG, MessagePage, RoomEvent, Slot};
 use crate::types::{Lamport, Seq};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::model::messages::replacement::Folding;
-use crate::model::{Attachment, FileMessage, Notice};
+use crate::model::{Attachment, FileMessage, Folding, Notice};
 use crate::types::{ClientSeq, Position, RoomId, SessionId};
 
 #[test]

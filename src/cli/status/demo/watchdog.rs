@@ -13,7 +13,7 @@ pub(in crate::cli::status) struct Watchdog(Child);
 
 impl Watchdog {
     /// Starts a watchdog that removes `directory`. Returns `None` on a system without a shell.
-    pub(in crate::cli::status) fn start(directory: &Path) -> Option<Watchdog> {
+    pub fn start(directory: &Path) -> Option<Watchdog> {
         let mut shell = Command::new("/bin/sh");
         shell.args(["-c", SCRIPT, "syncnet-watchdog"]).arg(directory);
         // In its own process group, it survives a signal to ours.
@@ -22,7 +22,7 @@ impl Watchdog {
     }
 
     /// Sets the processes to kill. Call it again soon after reaping one, because its ID can then be reused.
-    pub(in crate::cli::status) fn watch(&mut self, processes: impl Iterator<Item = u32>) {
+    pub fn watch(&mut self, processes: impl Iterator<Item = u32>) {
         if let Some(pipe) = &mut self.0.stdin {
             let list = String::from_iter(processes.map(|id| format!("{id} ")));
             let _ = pipe.write_all((list + "\n").as_bytes());

@@ -3,7 +3,7 @@
 use super::Rejection;
 use crate::chat::admission::{fold_bot, fold_user};
 use crate::model::{ErrorCode, Name, bot_label};
-use crate::node::view::View;
+use crate::node::View;
 use crate::types::AccountId;
 
 /// Returns the name for a new token of an account's bot, or without an account, of a team integration.

@@ -7,7 +7,7 @@ use crate::chat::accounts::identities::{IdentityLink, LinkTrust};
 use crate::chat::ownership::dependents::{Cause, Dependents, Entry, Subject};
 use crate::limits;
 use crate::model::{Dependent, DependentEffect, DependentKind, ErrorCode, OwnershipResponse, PlannedChange, Target};
-use crate::node::view::View;
+use crate::node::View;
 use crate::types::ConnId;
 
 pub(super) fn list(

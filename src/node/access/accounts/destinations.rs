@@ -6,7 +6,7 @@ use crate::chat::authorization::Permission;
 use crate::chat::command::Change;
 use crate::chat::delivery::DestinationChange;
 use crate::model::{AccountResponse, DestinationRequest, ErrorCode, Response};
-use crate::node::context::Context;
+use crate::node::Context;
 use crate::node::delivery::{check_change, list_destinations};
 use crate::types::FeatureLevel;
 

@@ -14,8 +14,7 @@ use crate::model::{
     ErrorCode, KeySpec, Response, Scope, SecretString,
 };
 use crate::node::cluster::{check_setting, check_time_reset, describe_settings};
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::protocol::wire::auth;
 use crate::types::{AccountId, ConnId, FeatureLevel, Origin};
 

@@ -15,9 +15,8 @@ use crate::limits;
 use crate::model::{
     AccountResponse, AccountRole, ErrorCode, IdentityRequest, IdentityResponse, LinkedAccount, SecretString,
 };
-use crate::node::context::Context;
 use crate::node::interface::ProviderJob;
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::protocol::wire::auth;
 use crate::types::{ConnId, FeatureLevel};
 use crate::util::qr;

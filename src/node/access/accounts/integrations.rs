@@ -8,7 +8,7 @@ use crate::chat::command::KeyId;
 use crate::chat::ownership::integrations::rooms_lost_by_adoption;
 use crate::limits;
 use crate::model::{ErrorCode, IntegrationToken, OwnershipResponse, Problem, Severity, TokenState};
-use crate::node::view::View;
+use crate::node::View;
 use crate::types::ConnId;
 
 /// Returns one page, in the order of the tokens' ids. An integration without tokens is sorted by its pseudo key id.

@@ -2,7 +2,7 @@
 
 use crate::chat::accounts::Issuer;
 use crate::model::{InvitationInfo, KeyInfo};
-use crate::node::view::View;
+use crate::node::View;
 use crate::types::{AccountId, ConnId, RoomId};
 
 /// Lists an account's keys, each with the name of its bot.

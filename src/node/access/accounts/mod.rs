@@ -32,11 +32,9 @@ use crate::model::{
     AccountChange, AccountRequest, AccountResponse, AdminRequest, DestinationRequest, ErrorCode, IdentityRequest, Name,
     OwnershipRequest, Response, SecretString,
 };
-use crate::node::HashResult;
-use crate::node::context::Context;
 use crate::node::homes::abort_message;
 use crate::node::reads::{AccountCaller, DeferredRequest};
-use crate::node::view::{Caller, View};
+use crate::node::{Caller, Context, HashResult, View};
 use crate::types::{ConnId, FeatureLevel, Span, Tick};
 use crate::util::rng::Rng;
 use handlers::check_invitation;

@@ -14,9 +14,8 @@ use crate::model::{
     AccountResponse, DestinationId, ErrorCode, KeySpec, Name, OwnershipRequest, Scope, SecretString, TokenScope,
     bot_label,
 };
-use crate::node::context::Context;
 use crate::node::reads::list_departures;
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::protocol::wire::auth;
 use crate::types::{ConnId, FeatureLevel};
 

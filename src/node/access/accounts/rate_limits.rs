@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::limits;
 use crate::model::{ErrorCode, Name};
-use crate::node::rate_limiter::RateLimiter;
+use crate::node::RateLimiter;
 use crate::types::{AccountId, Origin, Span, Tick};
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

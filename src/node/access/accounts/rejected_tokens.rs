@@ -7,8 +7,7 @@ use crate::chat::command::{Command, KeyId, ServerCommand};
 use crate::chat::operation::OperationView;
 use crate::limits;
 use crate::model::ErrorCode;
-use crate::node::context::Context;
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::types::{ConnId, Tick};
 
 /// The tokens to report, each with whether a room has rejected it, and the time of its next attempt.

@@ -7,9 +7,8 @@ use crate::chat::command::Change;
 use crate::chat::homes::routing::authorize_room_action;
 use crate::chat::{RoomAction, admission};
 use crate::model::{AccountResponse, ErrorCode, Privacy, Response, RoomRequest};
-use crate::node::context::Context;
 use crate::node::homes::list_homes;
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::types::{FeatureLevel, ServerId};
 
 impl AccountService {

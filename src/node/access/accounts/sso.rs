@@ -17,10 +17,8 @@ use crate::model::{
     AccountResponse, AccountRole, CheckResult, ErrorCode, IdentityResponse, Name, Problem, Response, Severity,
     SsoCallback,
 };
-use crate::node::Effect;
-use crate::node::context::Context;
 use crate::node::interface::{ProviderError, ProviderJob, ProviderReport, ProviderUser};
-use crate::node::view::View;
+use crate::node::{Context, Effect, View};
 use crate::types::LogLevel;
 use crate::util::text::truncate::shorten;
 

@@ -9,8 +9,8 @@ use super::Rejection;
 use super::validation::secret_of;
 use crate::config::{OidcConfig, Secret};
 use crate::model::{AuthMode, ErrorCode, KeySecret, SecretString};
+use crate::node::View;
 use crate::node::interface::Flow;
-use crate::node::view::View;
 use crate::protocol::wire;
 use crate::types::AccountId;
 

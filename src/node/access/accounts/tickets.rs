@@ -4,7 +4,7 @@ use sha2::{Digest, Sha256};
 
 use crate::chat::command::KeyId;
 use crate::model::{AccountChange, AccountRequest, AdminRequest, IdentityRequest, OwnershipRequest, RoomRequest};
-use crate::node::view::Caller;
+use crate::node::Caller;
 use crate::protocol::wire::{self, auth};
 
 /// Hashes a client's retry key together with the principal, the operation and its target, so that an unrelated request

@@ -10,14 +10,12 @@ use std::collections::{BTreeMap, VecDeque};
 use crate::chat::authors::AuthorLog;
 use crate::chat::messages::replies::{named_thread, participants_named};
 use crate::chat::messages::versions::with_author_suffix;
-use crate::chat::operation::OperationDraft;
-use crate::chat::operation::OperationView;
-use crate::chat::operation::recall::{Identity, Recall, RecallDetails, RecalledThread, Sought, ThreadSpan};
+use crate::chat::operation::{
+    Identity, OperationDraft, OperationView, Recall, RecallDetails, RecalledThread, Sought, ThreadSpan,
+};
 use crate::limits;
 use crate::model::{Amendment, ErrorCode, Operation, OperationHeader};
-use crate::node::context::Context;
-use crate::node::output::PendingRead;
-use crate::node::view::View;
+use crate::node::{Context, PendingRead, View};
 use crate::storage::log::{LinkQuery, LinkResult};
 use crate::types::{Blob, ConnId, Lamport, LogIndex, MessageRef, RoomId, Seq, Tick};
 use crate::util::marks::mark;

@@ -3,13 +3,11 @@
 use crate::chat::authors::{AuthorLog, Authorship};
 use crate::chat::command::{Command, LeaderCommand};
 use crate::chat::messages::versions::unnamed_slot;
-use crate::chat::operation::OperationView;
-use crate::chat::operation::recall::{Identity, Target};
+use crate::chat::operation::{Identity, OperationView, Target};
 use crate::limits;
-use crate::model::messages::replacement::Slot;
-use crate::model::{Amendment, Operation};
+use crate::model::{Amendment, Operation, Slot};
+use crate::node::View;
 use crate::node::reads::{command_of, visible_event};
-use crate::node::view::View;
 use crate::storage::log::{FoundEvent, FoundTarget, LinkResult};
 use crate::types::{LogIndex, MessageRef, RoomId, Seq, SessionId};
 use crate::util::marks::mark;

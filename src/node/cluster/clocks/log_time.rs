@@ -3,7 +3,7 @@
 use crate::chat::cluster::time_resets::is_in_future;
 use crate::chat::command::Change;
 use crate::model::{Problem, Severity};
-use crate::node::view::View;
+use crate::node::View;
 
 fn format_time(time_ms: u64) -> String {
     let time = jiff::Timestamp::from_second((time_ms / 1000).cast_signed());

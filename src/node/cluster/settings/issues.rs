@@ -3,7 +3,7 @@
 use super::{SettingsMonitor, settings_of_members};
 use crate::config::{Config, ServerConfig, Setting};
 use crate::model::{ConfigIssue, ConfigIssueKind};
-use crate::node::view::View;
+use crate::node::View;
 
 const SERVER_KEY: &str = "[[server]]";
 

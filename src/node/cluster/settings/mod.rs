@@ -13,9 +13,8 @@ use std::sync::Arc;
 
 use crate::config::{Config, Setting, SettingSet};
 use crate::model::{ConfigIssue, ConfigIssueKind, Response};
-use crate::node::context::{Context, context};
-use crate::node::view::{View, forget_removed};
-use crate::node::{Effect, LogLevel, Node};
+use crate::node::view::forget_removed;
+use crate::node::{Context, Effect, LogLevel, Node, View, context};
 use crate::protocol::Codec;
 use crate::protocol::wire::peer::{ANNOUNCES_AUTH, ANNOUNCES_SETTINGS, AnnouncedSettings, PeerMessage};
 use crate::types::{LogIndex, ServerId};

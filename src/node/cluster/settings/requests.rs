@@ -4,7 +4,7 @@ use super::settings_of_members;
 use crate::config::{Config, Retention, Setting};
 use crate::model::{AuthMode, ErrorCode, SettingInfo};
 use crate::node::proposer::trim_due;
-use crate::node::view::{AgePolicy, View};
+use crate::node::{AgePolicy, View};
 use crate::types::{FeatureLevel, Span};
 
 /// An error code and its message.

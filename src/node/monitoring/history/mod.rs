@@ -11,9 +11,8 @@ use crate::limits;
 use crate::model::{
     ActivityChange, ClusterEvent, ClusterHistory, ErrorCode, MemberRole, OUTAGE_EVENT, Response, Sample, ServerActivity,
 };
-use crate::node::context::Context;
 use crate::node::replication::MaintenanceState;
-use crate::node::view::View;
+use crate::node::{Context, View};
 use crate::types::{AppendId, ConnId, FeatureLevel, LogIndex, Now, RingPosition, ServerId, Span, Tick};
 
 /// How often peer status is polled while the leader stays the same.

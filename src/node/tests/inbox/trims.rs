@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::model::{HistoryInfo, MessageQuery, Selection};
-use crate::node::context::context;
+use crate::node::context;
 use crate::types::AppendId;
 
 /// Returns a server with one message, and the append of a trim that removes it. The append is not durable yet.

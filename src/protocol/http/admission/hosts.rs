@@ -5,8 +5,7 @@ use core::net::IpAddr;
 
 use super::proxy::is_proxied;
 use crate::config::PublicUrl;
-use crate::protocol::http::error::HttpError;
-use crate::protocol::http::request::HttpRequest;
+use crate::protocol::http::{HttpError, HttpRequest};
 
 /// The host names and origins of this cluster's servers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

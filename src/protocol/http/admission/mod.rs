@@ -16,11 +16,7 @@ pub(crate) use source::{Gate, RequestSource};
 pub use tokens::Tokens;
 pub(super) use tokens::{SIGNATURE, SignatureCheck};
 
-use super::error::HttpError;
-use super::reply::Responder;
-use super::request::HttpRequest;
-use super::routes::Route;
-use super::{HttpAccess, Outgoing};
+use super::{HttpAccess, HttpError, HttpRequest, Outgoing, Responder, Route};
 use crate::model::{
     AccountRequest, AccountResponse, AuthMode, ErrorCode, INVALID_TOKEN, KeySecret, Request, Response, is_bot,
 };

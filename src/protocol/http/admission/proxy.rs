@@ -5,9 +5,7 @@
 
 use super::source::has_forwarding_header;
 use crate::config::PublicUrl;
-use crate::protocol::http::error::HttpError;
-use crate::protocol::http::request::HttpRequest;
-use crate::protocol::http::routes::Route;
+use crate::protocol::http::{HttpError, HttpRequest, Route};
 
 /// Returns true if the request appears to come from a proxy. This grants nothing, because any client can claim it.
 pub(super) fn is_proxied(request: &HttpRequest) -> bool {
@@ -16,10 +14,7 @@ pub(super) fn is_proxied(request: &HttpRequest) -> bool {
 }
 
 /// Returns `public_url` if it has a path and the request appears to have been sent to it.
-pub(in crate::protocol::http) fn sub_path_url<'a>(
-    request: &HttpRequest,
-    public_url: Option<&'a PublicUrl>,
-) -> Option<&'a PublicUrl> {
+pub(crate) fn sub_path_url<'a>(request: &HttpRequest, public_url: Option<&'a PublicUrl>) -> Option<&'a PublicUrl> {
     public_url.filter(|url| url.path() != "/" && is_sent_to(request, url))
 }
 

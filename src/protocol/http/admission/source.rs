@@ -6,8 +6,8 @@
 use core::net::{IpAddr, SocketAddr};
 
 use crate::config::HttpTrust;
+use crate::protocol::http::HttpRequest;
 use crate::protocol::http::error::too_long;
-use crate::protocol::http::request::HttpRequest;
 use crate::protocol::webhooks::WebhookReader;
 use crate::types::Origin;
 

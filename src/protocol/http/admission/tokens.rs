@@ -9,8 +9,7 @@ use sha2::{Digest, Sha256};
 
 use crate::config::Secret;
 use crate::model::KeySecret;
-use crate::protocol::http::error::HttpError;
-use crate::protocol::http::request::HttpRequest;
+use crate::protocol::http::{HttpError, HttpRequest};
 use crate::types::Origin;
 
 pub(in crate::protocol::http) const SIGNATURE: &str = "X-Hub-Signature-256";

@@ -3,15 +3,15 @@
 use serde_json::json;
 
 use crate::limits;
-use crate::model::proxy::{ProxyMessage, ProxyOperation, Submission};
-use crate::model::{AlertChange, ErrorCode, MonitorChange, MonitorCursor, Name, Outcome, Request, Response};
+use crate::model::{
+    AlertChange, ErrorCode, MonitorChange, MonitorCursor, Name, Outcome, ProxyMessage, ProxyOperation, Request,
+    Response, Submission,
+};
 use crate::protocol::ClientMessage;
-use crate::protocol::http::call::Call;
-use crate::protocol::http::error::{HttpError, check_settings_size};
-use crate::protocol::http::pending::PendingResponse;
-use crate::protocol::http::publish::parameter;
-use crate::protocol::http::reply::Responder;
-use crate::protocol::http::{HttpStage, OK, Outgoing, PLAIN, stage_after};
+use crate::protocol::http::error::check_settings_size;
+use crate::protocol::http::{
+    Call, HttpError, HttpStage, OK, Outgoing, PLAIN, PendingResponse, Responder, parameter, stage_after,
+};
 use crate::protocol::json::Document;
 use crate::types::RoomId;
 use crate::util::plain_text::repair_line;

@@ -3,12 +3,10 @@
 use crate::limits;
 use crate::model::{OpenAlert, Request, Response};
 use crate::protocol::ClientMessage;
-use crate::protocol::http::error::HttpError;
-use crate::protocol::http::publish::parameter;
-use crate::protocol::http::reply::Responder;
-use crate::protocol::http::request::HttpRequest;
 use crate::protocol::http::subscribe::StreamEncoding;
-use crate::protocol::http::{HttpStage, Outgoing, StreamFormat, stage_after};
+use crate::protocol::http::{
+    HttpError, HttpRequest, HttpStage, Outgoing, Responder, StreamFormat, parameter, stage_after,
+};
 use crate::types::{RoomId, Seq};
 use crate::util::text::json_line;
 

@@ -4,11 +4,8 @@
 use super::upgrade;
 use crate::model::{Request, Response};
 use crate::protocol::ClientMessage;
-use crate::protocol::http::error::HttpError;
-use crate::protocol::http::reply::Responder;
-use crate::protocol::http::request::HttpRequest;
 use crate::protocol::http::subscribe::{self, HttpSubscriber, StreamFormat};
-use crate::protocol::http::{HttpStage, Outgoing, stage_after};
+use crate::protocol::http::{HttpError, HttpRequest, HttpStage, Outgoing, Responder, stage_after};
 
 /// An HTTP request that is waiting for the node to look up its rooms.
 #[derive(Clone, Debug)]

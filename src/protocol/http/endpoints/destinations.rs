@@ -2,22 +2,15 @@
 
 use crate::model::{AccountRequest, DestinationRequest, ErrorCode, NewDestination, Request};
 use crate::protocol::ClientMessage;
-use crate::protocol::http::admission::Credential;
-use crate::protocol::http::call::Call;
-use crate::protocol::http::error::{HttpError, check_settings_size};
-use crate::protocol::http::pending::PendingResponse;
+use crate::protocol::http::error::check_settings_size;
 use crate::protocol::http::routes::DestinationAction;
-use crate::protocol::http::{HttpStage, Outgoing};
+use crate::protocol::http::{Call, Credential, HttpError, HttpStage, Outgoing, PendingResponse};
 
 const USAGE: &str = "GET /api/v1/destinations lists destinations, and POST adds one; DELETE /api/v1/destinations/ID \
                      removes one, and POST /api/v1/destinations/ID/test tests it";
 
 /// `path` is what follows `/api/v1/destinations`.
-pub(in crate::protocol::http) fn serve(
-    call: &Call<'_>,
-    path: &[String],
-    outgoing: &mut Outgoing,
-) -> Result<HttpStage, HttpError> {
+pub(crate) fn serve(call: &Call<'_>, path: &[String], outgoing: &mut Outgoing) -> Result<HttpStage, HttpError> {
     if call.credential != Credential::Key {
         return Err(HttpError::from_code(ErrorCode::LoginNeeded, "destinations need the token of an account"));
     }

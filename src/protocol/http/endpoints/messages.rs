@@ -5,11 +5,9 @@ use crate::model::{
     ErrorCode, EventKind, HistoryAnchor, HistoryRange, MessagePage, MessageQuery, Request, Response, Selection,
 };
 use crate::protocol::ClientMessage;
-use crate::protocol::http::error::HttpError;
-use crate::protocol::http::publish::parameter;
-use crate::protocol::http::reply::Responder;
-use crate::protocol::http::request::HttpRequest;
-use crate::protocol::http::{HttpStage, Outgoing, stage_after, subscribe};
+use crate::protocol::http::{
+    HttpError, HttpRequest, HttpStage, Outgoing, Responder, parameter, stage_after, subscribe,
+};
 use crate::types::{RoomId, Seq};
 
 /// A request that is waiting for its room, and then for its messages.

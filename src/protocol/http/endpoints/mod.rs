@@ -17,15 +17,13 @@ pub(super) use upload::Upload;
 
 use serde_json::json;
 
-use super::admission::{self, Credential};
-use super::call::Call;
-use super::error::HttpError;
 use super::files::{self, FileDownload, FileUpload};
-use super::pending::PendingResponse;
-use super::routes::{OPENAPI, Route};
-use super::{HttpStage, Outgoing, assets, publish, stage_after, subscribe};
-use crate::model::proxy::{ProxyOperation, Submission};
-use crate::model::{Request, is_bot};
+use super::routes::OPENAPI;
+use super::{
+    Call, Credential, HttpError, HttpStage, Outgoing, PendingResponse, Route, admission, assets, publish, stage_after,
+    subscribe,
+};
+use crate::model::{ProxyOperation, Request, Submission, is_bot};
 use crate::protocol::{ClientMessage, Codec, webhooks};
 
 /// Returns the connection's next stage.

@@ -4,8 +4,7 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 
 use crate::model::{CronSchedule, ErrorCode, Ping, PingSignal, RunId, duration_warning, parse_duration};
-use crate::protocol::http::error::HttpError;
-use crate::protocol::http::request::HttpRequest;
+use crate::protocol::http::{HttpError, HttpRequest};
 
 const SOURCE_STOPPED: &str = "Alertmanager reports that the alert has ended, so whatever kept it firing has stopped.";
 /// Keeps the response short.
@@ -20,11 +19,7 @@ struct Notification {
 }
 
 /// Reads a ping, and returns it with the body of its response. `suffix` is the path segment after the monitor's name.
-pub(in crate::protocol::http) fn read(
-    request: &HttpRequest,
-    name: &str,
-    suffix: Option<&str>,
-) -> Result<(Ping, String), HttpError> {
+pub(crate) fn read(request: &HttpRequest, name: &str, suffix: Option<&str>) -> Result<(Ping, String), HttpError> {
     let (every_ms, grace_ms) = (duration(request, "every")?, duration(request, "grace")?);
     let mut signal = signal(suffix)?;
     signal.set_output(&request.body);

@@ -4,8 +4,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use sha1::{Digest, Sha1};
 
-use crate::protocol::http::error::HttpError;
-use crate::protocol::http::request::HttpRequest;
+use crate::protocol::http::{HttpError, HttpRequest};
 
 /// The GUID that is appended to the key to compute `Sec-WebSocket-Accept`.
 const MAGIC: &str = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";

@@ -4,13 +4,9 @@
 use crate::limits;
 use crate::model::KeySecret;
 use crate::protocol::DecodeResult;
-use crate::protocol::http::admission::{Credential, Gate, SignatureCheck};
-use crate::protocol::http::call::Call;
-use crate::protocol::http::chunked::BodyStream;
-use crate::protocol::http::error::{HttpError, too_long};
-use crate::protocol::http::reply::Responder;
-use crate::protocol::http::request::HttpRequest;
-use crate::protocol::http::{HttpProtocol, HttpStage};
+use crate::protocol::http::admission::{Gate, SignatureCheck};
+use crate::protocol::http::error::too_long;
+use crate::protocol::http::{BodyStream, Call, Credential, HttpError, HttpProtocol, HttpRequest, HttpStage, Responder};
 use crate::protocol::webhooks::{WebhookReader, WebhookSender};
 
 /// A body that is being read. Its [`WebhookReader`] belongs to the [`Gate`], which limits their number.

@@ -1,8 +1,7 @@
 //! Removes the framing of an upload as it arrives: the chunks of the transfer coding, and a form around the file.
 
 use super::form::FormReader;
-use crate::protocol::http::chunked::BodyStream;
-use crate::protocol::http::error::HttpError;
+use crate::protocol::http::{BodyStream, HttpError};
 
 /// Extracts a file from the body of a request. It is public for the fuzz target.
 #[derive(Clone, Debug)]

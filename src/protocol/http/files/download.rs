@@ -8,10 +8,7 @@ use super::range::ByteRange;
 use crate::limits;
 use crate::model::{Attachment, ErrorCode, FileHash, FileRequest, FileResponse, Request, Response};
 use crate::protocol::ClientMessage;
-use crate::protocol::http::error::HttpError;
-use crate::protocol::http::reply::Responder;
-use crate::protocol::http::request::HttpRequest;
-use crate::protocol::http::{HttpProtocol, HttpStage, Outgoing, stage_after};
+use crate::protocol::http::{HttpError, HttpProtocol, HttpRequest, HttpStage, Outgoing, Responder, stage_after};
 use crate::types::FileId;
 
 #[derive(Clone, Debug)]

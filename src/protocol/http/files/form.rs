@@ -3,7 +3,7 @@
 use memchr::memmem::find;
 
 use crate::limits;
-use crate::protocol::http::error::HttpError;
+use crate::protocol::http::HttpError;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum FormStage {

@@ -1,13 +1,9 @@
 //! `GET /api/v1/files`: one page of the files of the caller's account.
 
-use super::super::admission::Credential;
-use super::super::call::Call;
-use super::super::error::HttpError;
-use super::super::pending::PendingResponse;
-use super::super::publish::parameter;
 use super::super::{HttpStage, Outgoing};
 use crate::model::{ErrorCode, FileCursor, Request};
 use crate::protocol::ClientMessage;
+use crate::protocol::http::{Call, Credential, HttpError, PendingResponse, parameter};
 use crate::types::FileId;
 
 pub(in crate::protocol::http) fn list(call: &Call<'_>, outgoing: &mut Outgoing) -> Result<HttpStage, HttpError> {

@@ -18,8 +18,7 @@ pub(super) use download::FileDownload;
 pub(super) use list::list;
 pub(super) use upload::FileUpload;
 
-use super::admission;
-use super::request::HttpRequest;
+use super::{HttpRequest, admission};
 use crate::config::PublicUrl;
 
 /// Headers that only a proxy sets, besides those that name the client.

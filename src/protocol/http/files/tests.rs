@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use crate::config::Secret;
 use crate::limits::{self, FILE_PIECE_BYTES};
-use crate::model::proxy::{NewFile, UploadStep};
-use crate::model::{Ack, Attachment, AuthMode, ErrorCode, FileRequest, FileResponse, Outcome, Request, Response};
+use crate::model::{
+    Ack, Attachment, AuthMode, ErrorCode, FileRequest, FileResponse, NewFile, Outcome, Request, Response, UploadStep,
+};
 use crate::protocol::http::{Gate, HttpAccess, HttpError, HttpProtocol, RequestSource, Tokens};
 use crate::protocol::webhooks::WebhookReader;
 use crate::protocol::{ClientMessage, DecodeResult, TimeoutAction};

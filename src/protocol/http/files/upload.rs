@@ -3,15 +3,10 @@
 
 use super::FileBody;
 use crate::limits::{self, FILE_PIECE_BYTES};
-use crate::model::proxy::{NewFile, Submission, UploadStep};
-use crate::model::{Attachment, FileResponse, Outcome, Response};
+use crate::model::{Attachment, FileResponse, NewFile, Outcome, Response, Submission, UploadStep};
 use crate::protocol::DecodeResult;
-use crate::protocol::http::call::Call;
-use crate::protocol::http::chunked::BodyStream;
-use crate::protocol::http::error::HttpError;
 use crate::protocol::http::pending::write_message;
-use crate::protocol::http::reply::Responder;
-use crate::protocol::http::{CONTINUE, HttpProtocol, HttpStage, stage_after};
+use crate::protocol::http::{BodyStream, CONTINUE, Call, HttpError, HttpProtocol, HttpStage, Responder, stage_after};
 use crate::types::{Blob, Span};
 
 #[derive(Clone, Debug, PartialEq, Eq)]

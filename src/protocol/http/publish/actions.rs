@@ -4,7 +4,7 @@
 
 use super::lenient_json::{self, field};
 use crate::limits;
-use crate::model::messages::presentation::{Button, ButtonKind};
+use crate::model::{Button, ButtonKind};
 use crate::protocol::json::Json;
 
 /// An action that has an HTTP or HTTPS URL.

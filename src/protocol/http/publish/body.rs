@@ -3,10 +3,8 @@
 use super::draft::{self, Draft};
 use super::parameters;
 use crate::limits;
-use crate::model::Notice;
-use crate::model::proxy::NewFile;
-use crate::protocol::http::error::HttpError;
-use crate::protocol::http::request::HttpRequest;
+use crate::model::{NewFile, Notice};
+use crate::protocol::http::{HttpError, HttpRequest};
 use crate::util::plain_text::{self, InvalidText};
 use crate::util::text::charset;
 

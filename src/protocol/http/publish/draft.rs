@@ -5,7 +5,7 @@ use super::actions::{self, Actions, Link};
 use crate::limits;
 use crate::model::messages::decoration::{self, add_line, tags, title};
 use crate::model::{Notice, with_reply_tag};
-use crate::protocol::http::error::HttpError;
+use crate::protocol::http::HttpError;
 use crate::types::Seq;
 use crate::util::plain_text::{InvalidText, repair, repair_line};
 

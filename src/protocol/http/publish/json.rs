@@ -5,7 +5,7 @@ use super::draft::{self, Draft};
 use super::lenient_json::{field, parse};
 use super::parameters::{CLICK, MESSAGE, PRIORITY, SEQUENCE, TAGS, TITLE, UNSUPPORTED};
 use crate::limits;
-use crate::protocol::http::error::HttpError;
+use crate::protocol::http::HttpError;
 use crate::protocol::json::Json;
 
 const EXAMPLE: &str = r#"{"topic": "ROOM", "message": "TEXT"}"#;

@@ -21,11 +21,9 @@ pub(super) use presented::PresentedFields;
 
 use sha2::{Digest, Sha256};
 
-use super::error::HttpError;
-use super::request::HttpRequest;
+use super::{HttpError, HttpRequest};
 use crate::limits;
-use crate::model::proxy::{NewFile, ProxyMessage, Submission};
-use crate::model::{IdempotencyKey, KeySecret, Notice};
+use crate::model::{IdempotencyKey, KeySecret, NewFile, Notice, ProxyMessage, Submission};
 use crate::types::Origin;
 use draft::Draft;
 pub(super) use parameters::{MESSAGE, PRIORITY, TAGS, TITLE, parameter};

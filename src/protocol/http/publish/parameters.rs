@@ -2,9 +2,8 @@
 
 use super::actions;
 use super::draft::Draft;
-use crate::protocol::http::error::HttpError;
 use crate::protocol::http::publish::presented;
-use crate::protocol::http::request::HttpRequest;
+use crate::protocol::http::{HttpError, HttpRequest};
 use crate::util::plain_text;
 use crate::util::text::charset;
 

@@ -7,9 +7,8 @@ use percent_encoding::percent_decode_str;
 use super::actions;
 use super::draft::Draft;
 use crate::limits;
-use crate::model::Notice;
-use crate::model::messages::presentation::{ExternalFile, Presentation};
-use crate::protocol::http::error::HttpError;
+use crate::model::{ExternalFile, Notice, Presentation};
+use crate::protocol::http::HttpError;
 use crate::util::plain_text::repair_line;
 
 /// Returns the presentation of `notice`, which was built from `draft`, if it needs one. An uploaded file takes the

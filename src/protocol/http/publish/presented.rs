@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use crate::model::messages::presentation::{Button, ButtonKind, ExternalFile, Presentation};
+use crate::model::{Button, ButtonKind, ExternalFile, Presentation};
 
 pub(super) const MARKDOWN: &str = "text/markdown";
 

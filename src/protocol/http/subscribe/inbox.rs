@@ -12,7 +12,7 @@ use std::collections::VecDeque;
 use super::rewrite::StreamEncoding;
 use super::stream::{PollId, StreamFormat, TEST_ITEM};
 use crate::model::{INBOX_TOPIC_PREFIX, InboxItem, InboxPage, Request, Response, StartAt, StopAt, Watched};
-use crate::protocol::http::error::HttpError;
+use crate::protocol::http::HttpError;
 use crate::types::{Lamport, RoomId};
 
 /// The request id of subscriptions that end.

@@ -13,9 +13,7 @@ pub use stream::StreamFormat;
 pub(super) use stream::json as stream_json;
 pub(crate) use stream::{PollId, TEST_ITEM};
 
-use super::error::HttpError;
-use super::publish::{self, parameter};
-use super::request::HttpRequest;
+use super::{HttpError, HttpRequest, parameter, publish};
 use crate::limits;
 use crate::model::{Request, Response, RoomInfo, StartAt, StopAt};
 use crate::protocol::websocket::frame;

@@ -5,8 +5,7 @@ use std::borrow::Cow;
 
 use serde::Serialize;
 
-use crate::model::messages::presentation::Presentation;
-use crate::model::{Attachment, EventKind, InboxItem, InboxReason, Notice, RoomEvent, is_bot};
+use crate::model::{Attachment, EventKind, InboxItem, InboxReason, Notice, Presentation, RoomEvent, is_bot};
 use crate::protocol::http::publish::PresentedFields;
 use crate::protocol::websocket::frame;
 use crate::types::{Lamport, Seq};

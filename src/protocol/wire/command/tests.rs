@@ -8,7 +8,7 @@ use crate::chat::authors::Authorship;
 use crate::chat::command::{
     Actor, Change, KeyId, LeaderCommand, NewKey, OpenCommand, PasswordHash, SecretHash, ServerCommand, Settings,
 };
-use crate::chat::operation::recall::{Identity, RecallDetails};
+use crate::chat::operation::{Identity, RecallDetails};
 use crate::model::{
     AccountRole, AlertGroup, Amendment, AuthMode, ErrorCode, GroupMember, IdempotencyKey, Name, NotificationLevel,
     Operation, OperationHeader, Report, RoomChange, RoomRole, Scope, SequencedOperation, TokenScope,
@@ -310,7 +310,7 @@ fn golden_bytes_of_files() {
 
 #[test]
 fn golden_bytes_of_a_presented_post() {
-    use crate::model::messages::presentation::{Button, ButtonKind, ExternalFile, Presentation};
+    use crate::model::{Button, ButtonKind, ExternalFile, Presentation};
     let [label, url, method, body, intent, value] = ["l", "u", "m", "b", "i", "v"].map(String::from);
     let [headers, extras] = ["h", "e"].map(|name| vec![(name.to_string(), String::new())]);
     let button =

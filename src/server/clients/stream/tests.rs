@@ -6,6 +6,7 @@ use std::net::Ipv4Addr;
 use std::rc::Rc;
 
 use super::*;
+use crate::config::PlainFrom;
 use crate::limits;
 use crate::model::Response;
 use crate::protocol::ClientProtocol;

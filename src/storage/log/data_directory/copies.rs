@@ -7,7 +7,7 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 
 use super::replacement;
-use crate::storage::files::FILES_DIR;
+use crate::storage::log::FILES_DIR;
 use crate::types::FileId;
 
 /// Returns the files of which there is a complete copy, in ascending order.

@@ -7,10 +7,9 @@
 use std::io;
 
 use super::identity::{DirectoryIdentity, IDENTITY, read_file, replace_file};
-use crate::storage::files::FILES_DIR;
-use crate::storage::log::CORRUPTION_PREFIX;
 use crate::storage::log::disk::{Disk, is_unreadable};
 use crate::storage::log::segment::DIR_NAME;
+use crate::storage::log::{CORRUPTION_PREFIX, FILES_DIR};
 use crate::types::{Boot, DirectoryId, Lsn, ServerId};
 
 /// The checkpoint subdirectory.

@@ -12,9 +12,8 @@ use super::identity::{read_file, replace_file};
 use super::quarantine::QUARANTINE;
 use super::succession::OUTAGE_CLUSTER_FILE;
 use super::{LOCK, create_and_lock};
-use crate::storage::files::FILES_DIR;
 use crate::storage::log::disk::{Disk, RealDisk};
-use crate::storage::log::{checkpoint, segment};
+use crate::storage::log::{FILES_DIR, checkpoint, segment};
 
 const INCOMING: &str = "incoming";
 pub(crate) const SET_ASIDE: &str = "set-aside";

@@ -9,9 +9,8 @@ use std::path::{Path, PathBuf};
 use super::identity::replace_file;
 use super::restored::FORMER_MEMBERS;
 use super::{DirError, DirectoryIdentity, IDENTITY, LOCK, create_and_lock, random_id};
-use crate::storage::files::FILES_DIR;
 use crate::storage::log::disk::{Disk, RealDisk};
-use crate::storage::log::{checkpoint, segment};
+use crate::storage::log::{FILES_DIR, checkpoint, segment};
 use crate::types::{Boot, DirectoryId, Lsn, ServerId};
 
 const MARKER: &str = "restore-unfinished";

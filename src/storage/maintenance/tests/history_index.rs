@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::chat::command::LeaderCommand;
-use crate::chat::operation::recall::Sought;
+use crate::chat::operation::Sought;
 use crate::model::{Amendment, Notice};
 use crate::storage::log::disk::DiskFile;
 use crate::storage::log::{FoundTarget, LinkQuery, LinkResult};

@@ -4,7 +4,7 @@ use super::attention::{AlertUpdate, as_item, marked};
 use super::joined::Skipped;
 use super::{ChatModel, Effect, PendingRequest};
 use crate::chat::admission::fold_user;
-use crate::chat::operation::mentions::{self, GroupMention};
+use crate::chat::operation::{GroupMention, mentions};
 use crate::cli::commands::render::{alert_subject, count, excerpt, sanitize};
 use crate::cli::commands::tail;
 use crate::client::core::calls::Query;
