@@ -65,18 +65,38 @@ impl<'a> Modules<'a> {
 fn reachable<'a>(graph: &Graph<'a>, from: &'a str) -> BTreeSet<&'a str> {
     let (mut found, mut pending) = (BTreeSet::new(), vec![from]);
     while let Some(file) = pending.pop() {
-        pending.extend(graph[file].keys().copied().filter(|used| found.insert(*used)));
+        pending
+            .extend(graph.get(file).into_iter().flat_map(BTreeMap::keys).copied().filter(|used| found.insert(*used)));
     }
     found
 }
 
 /// Describes every import that is part of a cycle.
 pub fn cycles(files: &[File]) -> Vec<String> {
-    let graph = Modules::new(files).graph();
-    let reach: BTreeMap<_, _> = graph.keys().map(|&file| (file, reachable(&graph, file))).collect();
+    cycles_in(&Modules::new(files).graph())
+}
+
+/// Like [`cycles`], for the entries of each directory, where a subdirectory counts as one.
+pub fn cycles_between_siblings(files: &[File]) -> Vec<String> {
+    let mut graph = Graph::new();
+    for (file, edges) in Modules::new(files).graph() {
+        for (used, path) in edges {
+            let shared = file.bytes().zip(used.bytes()).take_while(|(a, b)| a == b).count();
+            let start = file[..shared].rfind('/').map_or(0, |slash| slash + 1);
+            let [from, to] = [file, used].map(|it| &it[..start + it[start..].find(['/', '.']).unwrap_or(0)]);
+            if from != to && !from.ends_with("/mod") {
+                graph.entry(from).or_default().insert(to, path);
+            }
+        }
+    }
+    cycles_in(&graph)
+}
+
+fn cycles_in(graph: &Graph<'_>) -> Vec<String> {
+    let reach: BTreeMap<_, _> = graph.keys().map(|&file| (file, reachable(graph, file))).collect();
     let mut violations = Vec::new();
-    for (file, edges) in &graph {
-        for (used, path) in edges.iter().filter(|(used, _)| reach[*used].contains(file)) {
+    for (file, edges) in graph {
+        for (used, path) in edges.iter().filter(|(used, _)| reach.get(*used).is_some_and(|it| it.contains(file))) {
             violations.push(format!("{file}: `{path}` is in {used}, which depends on this file"));
         }
     }

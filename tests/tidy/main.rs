@@ -4,6 +4,7 @@
 
 mod chat;
 mod imports;
+mod layout;
 mod source;
 mod surface;
 mod wrappers;
@@ -203,8 +204,8 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("protocol::wire", &["consensus", "chat"]),
     ("storage", &[]),
     // Storage may use the entry types and their checksum chain, but not the consensus algorithm.
-    ("storage::log", &["consensus::message", "consensus::chain", "protocol::wire", "storage::files::FILES_DIR"]),
-    ("storage::files", &["protocol::wire", "storage::log::disk"]),
+    ("storage::log", &["consensus::message", "consensus::chain", "protocol::wire"]),
+    ("storage::files", &["protocol::wire", "storage::log::disk", "storage::log::FILES_DIR"]),
     (
         "storage::maintenance",
         &[
