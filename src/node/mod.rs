@@ -10,15 +10,16 @@
 //! `context::Context`, through which it reads the `view` and adds to the `output`.
 //!
 //! Start with `interface` and `driver` (inputs, effects and the event loop's other calls), this file (one iteration) and
-//! `housekeeping` (its deferrable part). Each of these groups may call only those before it:
+//! `housekeeping` (its deferrable part). Each group below imports only from those before it. A file with `impl Node`
+//! joins several features, so it may also call the node's methods in any group.
 //!
-//! - `view`, `retention`, `proposer`, `output`, `context`: what all features share. They import it from this module.
+//! - `view`, `retention`, `proposer`, [`fanout`], `output`, `context`: what all features share, and import from this module.
 //! - `reads`: requests that change nothing.
 //! - `files`, `homes`, `delivery`: attachments, room homes, and paging.
 //! - `cluster`: members, settings, clocks and takeovers.
 //! - `access`: logins and account changes.
 //! - `admission`: a command before it enters the log.
-//! - `replication`: a command after it has entered the log. [`fanout`] passes its events to subscribers.
+//! - `replication`: a command after it has entered the log.
 //! - `monitoring`: status, metrics and problems.
 //! - `clients`: sessions, and the dispatch of requests.
 

@@ -22,7 +22,11 @@ pub enum PersonalChange {
 
 impl PersonalChange {
     pub(crate) fn level(&self) -> FeatureLevel {
-        if let PersonalChange::UnreadReplies { .. } = self { FeatureLevel::UNREAD } else { FeatureLevel::THREADS }
+        match self {
+            PersonalChange::Follow { .. } | PersonalChange::MarkUnread { .. } => FeatureLevel::THREADS,
+            PersonalChange::FullName(_) | PersonalChange::ReadReplies { .. } => FeatureLevel::THREADS,
+            PersonalChange::UnreadReplies { .. } => FeatureLevel::UNREAD,
+        }
     }
 
     pub(crate) fn room(&self) -> Option<RoomId> {

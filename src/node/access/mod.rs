@@ -1,5 +1,5 @@
 //! Logins and account changes, and closing the connections that lose their access. The permission checks are in `view`. It
-//! may call `reads`, `delivery`, `homes` and `cluster`. Start at `accounts`.
+//! may call `reads`, `delivery`, `homes` and `cluster`, and ends sessions through the node. Start at `accounts`.
 
 mod accounts;
 mod auth_mode;

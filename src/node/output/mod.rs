@@ -1,5 +1,5 @@
-//! Collects what the node and its features produce: effects, commands for the log, and log reads. It may call only `view`
-//! and `proposer`.
+//! Collects what the node and its features produce: effects, commands for the log, and log reads. It may call only `view`,
+//! `proposer` and `fanout`.
 
 mod counters;
 mod rejections;

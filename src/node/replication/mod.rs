@@ -1,5 +1,5 @@
 //! What becomes of log entries on this server: they are written, applied, checkpointed, repaired and backed up. It may call
-//! `reads`, `files`, `homes` and `cluster`. Start at `apply`.
+//! `reads`, `files`, `homes` and `cluster`, and updates sessions and connections through the node. Start at `apply`.
 
 mod appender;
 mod apply;

@@ -146,15 +146,9 @@ impl HttpProtocol {
         let stage = self.serve(&request, admitted.route, (KeySecret::default(), ""), *responder, out)?;
         // Send a hello to reset the connection's identity on the node. A proxy can send requests from different users
         // over the same connection.
-        if matches!(
-            stage,
-            HttpStage::Authorizing(_)
-                | HttpStage::AlertSettings(_)
-                | HttpStage::ListingAlerts(_)
-                | HttpStage::ListingMessages(_)
-                | HttpStage::SendingFile(_)
-        ) || (self.is_known_to_node
-            && matches!(stage, HttpStage::Waiting(..) | HttpStage::Uploading(_) | HttpStage::ReceivingFile(_)))
+        if stage.is_read()
+            || (self.is_known_to_node
+                && matches!(stage, HttpStage::Waiting(..) | HttpStage::Uploading(_) | HttpStage::ReceivingFile(_)))
         {
             self.is_known_to_node = true;
             self.outgoing.push_front(hello);

@@ -171,6 +171,18 @@ enum HttpStage {
     Finished,
 }
 
+impl HttpStage {
+    /// Returns whether the stage reads as the request's user. It then needs that identity on the node, and ends if it is revoked.
+    fn is_read(&self) -> bool {
+        use HttpStage::*;
+        match self {
+            Authorizing(_) | Streaming(_) | SendingFile(_) => true,
+            AlertSettings(_) | ListingAlerts(_) | ListingMessages(_) => true,
+            Idle | Authenticating(_) | Waiting(..) | Uploading(_) | ReceivingFile(_) | Chatting(_) | Finished => false,
+        }
+    }
+}
+
 impl HttpProtocol {
     #[must_use]
     pub fn new(access: Arc<HttpAccess>, (from, origin): (IpAddr, Origin), auth: AuthMode) -> HttpProtocol {
@@ -221,18 +233,9 @@ impl HttpProtocol {
     /// Returns the reason if an open stream is no longer authorized. The caller must then close the connection.
     pub fn reconfigure(&mut self, access: Arc<HttpAccess>, auth: AuthMode) -> Result<(), &'static str> {
         (self.access, self.auth) = (access, auth);
-        let is_read = matches!(
-            self.stage,
-            HttpStage::Authorizing(_)
-                | HttpStage::ListingAlerts(_)
-                | HttpStage::AlertSettings(_)
-                | HttpStage::ListingMessages(_)
-                | HttpStage::Streaming(_)
-                | HttpStage::SendingFile(_)
-        );
         let is_upload = matches!(self.stage, HttpStage::Uploading(_) | HttpStage::ReceivingFile(_));
         match self.credential {
-            _ if !is_read && !is_upload => Ok(()),
+            _ if !self.stage.is_read() && !is_upload => Ok(()),
             Credential::None if auth == AuthMode::Closed || (is_upload && auth != AuthMode::Open) => {
                 Err("this cluster now requires authentication")
             }

@@ -601,7 +601,7 @@ fn an_unfinished_webhook_gets_408_only_after_a_timeout_whatever_the_reason_says(
     let head = format!("POST /hooks/alertmanager/ops HTTP/1.1\r\nHost: x\r\nContent-Length: {length}\r\n\r\n");
     for (times_out, text, status) in [(true, "reworded", "HTTP/1.1 408 "), (false, TIMED_OUT, "HTTP/1.1 503 ")] {
         let mut connection = TestConnection::new();
-        connection.send(&head);
+        connection.conversation.next(head.as_bytes(), 0, &mut connection.out);
         assert!(!times_out || matches!(connection.conversation.on_timeout(), TimeoutAction::End(Some(_))));
         connection.respond(&Response::Fatal { text: text.to_string() });
         let output = connection.take_output();

@@ -1,5 +1,5 @@
-//! The commands of `syncnetctl` that read or change replicated state, except for accounts. Each module is one command. It
-//! may call `connection`, `accounts`, `listing` and the formatting modules. Start at `rooms`.
+//! The commands of `syncnetctl` that read or change replicated state, except for accounts. It may call
+//! `connection`, `accounts`, `listing` and the formatting modules. Start at `rooms`.
 
 mod alerts;
 mod reset_time;

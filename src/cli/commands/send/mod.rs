@@ -1,5 +1,6 @@
 //! The `syncnet send` command, also used by the chat when stdin is not a terminal. It starts to read its input, or to run
 //! its job, before it contacts the cluster, so that the state of the cluster does not affect the program that reports.
+//! It may call `connection`, `accounts`, `listing` and the formatting modules. Start at `post_messages` in this file.
 
 mod fallback;
 mod file;
