@@ -9,4 +9,6 @@ mod settings;
 pub(crate) use alerts::run as run_alerts;
 pub(crate) use reset_time::run as reset_time;
 pub use rooms::run as run_rooms;
-pub use settings::{Report, run as run_config};
+#[cfg(not(no_compat))]
+pub use settings::Report;
+pub use settings::run as run_config;

@@ -64,6 +64,7 @@ impl LineSplitter {
 ///
 /// # Errors
 /// Fails if the thread cannot be spawned.
+#[cfg_attr(no_compat, expect(dead_code, reason = "only released programs use it"))]
 pub fn stdin() -> io::Result<Receiver<io::Result<InputLine>>> {
     let (lines, received) = bounded(limits::CLIENT_LINES_AHEAD_MAX);
     std::thread::Builder::new().name("syncnet-stdin".to_string()).spawn(move || {

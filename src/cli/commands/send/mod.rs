@@ -15,6 +15,7 @@ mod sender;
 mod stdin;
 mod token_check;
 
+#[cfg(not(no_compat))]
 pub(crate) use file::post_file;
 
 use std::io;
