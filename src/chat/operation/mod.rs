@@ -18,7 +18,9 @@ use super::actor::KeyId;
 use super::applied::EventLocations;
 use super::env::{Owner, Stamp};
 use super::sessions::Session;
-use crate::model::{Name, Operation, OperationHeader, PostExtras, Presentation, SequencedOperation, ThreadPlace};
+use crate::model::{
+    Name, Notice, Operation, OperationHeader, PostExtras, Presentation, SequencedOperation, ThreadPlace,
+};
 use crate::types::{FeatureLevel, RoomId, Seq, SessionId};
 
 /// A logged or received operation. Its `act` is never a wrapper.
@@ -61,8 +63,8 @@ impl<'a> OperationView<'a> {
 
     /// Returns the room, the answered message and the place of a reply.
     pub fn reply(&self) -> Option<(RoomId, Seq, ThreadPlace)> {
-        let (room, parent) = self.act.room_id().zip(self.act.reply_to())?;
-        Some((room, parent, ThreadPlace::of(parent, self.presentation.map(|it| &**it))))
+        let parent = self.act.reply_to()?;
+        Some((self.act.room_id()?, parent, ThreadPlace::of(parent, self.presentation.map(|it| &**it))))
     }
 }
 
@@ -77,6 +79,15 @@ pub(crate) struct OperationDraft<'a> {
 impl<'a> OperationDraft<'a> {
     pub fn of(SequencedOperation { head, user, mut act }: SequencedOperation<'a>) -> OperationDraft<'a> {
         OperationDraft { head, user, extras: act.take_extras(), act }
+    }
+
+    pub fn notice_mut(&mut self) -> Option<&mut Notice<'a>> {
+        match &mut self.act {
+            Operation::Notify { notice, .. }
+            | Operation::Report { notice, .. }
+            | Operation::PostFile { notice, .. } => Some(notice),
+            _ => None,
+        }
     }
 
     pub fn view(&self) -> OperationView<'_> {

@@ -323,15 +323,6 @@ impl<'a> Operation<'a> {
         }
     }
 
-    pub(crate) fn notice_mut(&mut self) -> Option<&mut Notice<'a>> {
-        match self {
-            Operation::Notify { notice, .. }
-            | Operation::Report { notice, .. }
-            | Operation::PostFile { notice, .. } => Some(notice),
-            _ => None,
-        }
-    }
-
     pub(crate) fn replacement_key(&self) -> Option<(RoomId, &str)> {
         self.notice().map(|(room, notice)| (room, &*notice.key)).filter(|(_, key)| !key.is_empty())
     }

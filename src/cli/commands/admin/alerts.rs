@@ -17,7 +17,7 @@ use crate::cli::commands::render::{
 use crate::cli::commands::time::LocalClock;
 use crate::cli::commands::{
     EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, EXIT_USAGE, accounts, describe_empty_cluster_room, print_error,
-    print_lines, report,
+    print_lines, rejection_code, report,
 };
 use crate::client::core::calls::{Event, Options, Query};
 use crate::client::core::notifications::{NotificationEvent, NotificationQuery};
@@ -247,7 +247,7 @@ impl AlertClient {
     fn submit(&mut self, operation: Operation<'static>, explain: impl Fn(ErrorCode) -> String) -> Result<(), Failure> {
         self.requester.reset_timeout(self.timeout);
         match self.requester.submit(operation)? {
-            Outcome::Refused(code) => Err((crate::cli::commands::rejection_code(code), sanitize(&explain(code)))),
+            Outcome::Refused(code) => Err((rejection_code(code), sanitize(&explain(code)))),
             _ => Ok(()),
         }
     }

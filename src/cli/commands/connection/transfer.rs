@@ -8,7 +8,8 @@ use super::requester::Failure;
 use crate::cli::commands::meter::StatusLine;
 use crate::cli::commands::render::{excerpt, sanitize};
 use crate::cli::commands::{
-    ConnectionStatus, EXIT_INTERRUPTED, EXIT_REJECTED, EXIT_UNKNOWN, print_error, rejection_code, timeout_code,
+    ConnectionStatus, EXIT_INTERRUPTED, EXIT_REJECTED, EXIT_UNKNOWN, cannot_start, interrupts, leader_excluded_warning,
+    open_failure, print_error, rejection_code, timeout_code, unmatched_warning, unreached_warning,
 };
 use crate::client::core::calls::{DeliveryStatus, Event, Options, Ticket};
 use crate::client::core::files::{FileCall, FileEvent, TransferError};
@@ -47,8 +48,7 @@ pub(in crate::cli::commands) struct TransferConnection<U> {
 
 impl<U: TransferUi> TransferConnection<U> {
     pub fn start(options: Options, trust: TlsConnector, ui: U) -> Result<TransferConnection<U>, Failure> {
-        let (client, events) =
-            Client::start(options, trust).map_err(|error| crate::cli::commands::cannot_start(&error))?;
+        let (client, events) = Client::start(options, trust).map_err(|error| cannot_start(&error))?;
         let status = ConnectionStatus::default();
         Ok(TransferConnection {
             client,
@@ -79,15 +79,11 @@ impl<U: TransferUi> TransferConnection<U> {
         };
         let outage = self.status.check(&event)?;
         let warning = match &event {
-            Event::OpenRefused { code, text } => return Err(crate::cli::commands::open_failure(*code, text)),
+            Event::OpenRefused { code, text } => return Err(open_failure(*code, text)),
             Event::NoQuorum => Some("no reachable server has a quorum; waiting".to_string()),
-            Event::Elsewhere { leader } => Some(crate::cli::commands::leader_excluded_warning(leader)),
-            Event::Notifications(NotificationEvent::Unmatched { mentions, .. }) => {
-                Some(crate::cli::commands::unmatched_warning(mentions))
-            }
-            Event::Notifications(NotificationEvent::Unreached { users, .. }) => {
-                Some(crate::cli::commands::unreached_warning(users))
-            }
+            Event::Elsewhere { leader } => Some(leader_excluded_warning(leader)),
+            Event::Notifications(NotificationEvent::Unmatched { mentions, .. }) => Some(unmatched_warning(mentions)),
+            Event::Notifications(NotificationEvent::Unreached { users, .. }) => Some(unreached_warning(users)),
             _ => outage,
         };
         if let Some(text) = warning {
@@ -198,6 +194,6 @@ impl TransferUi for ProgressLine {
 
     fn cancellations(&mut self) -> Receiver<()> {
         // Without a handler, a signal still ends the process, and the reservation expires.
-        self.catches_signals.then(|| crate::cli::commands::interrupts(|| ()).ok()).flatten().unwrap_or_else(never)
+        self.catches_signals.then(|| interrupts(|| ()).ok()).flatten().unwrap_or_else(never)
     }
 }

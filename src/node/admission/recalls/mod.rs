@@ -235,7 +235,7 @@ impl Recalls {
             return Ok(Some(recall(Some(read.started_at), target, details)));
         }
         let mut recall = recall(Some(read.started_at), target, None);
-        if let Some(notice) = operation.act.notice_mut().filter(|_| !is_rewritten) {
+        if let Some(notice) = operation.notice_mut().filter(|_| !is_rewritten) {
             match (&recall.target, read.qualified.take()) {
                 // Another author's message may have expired since it caused the sender's key to be rewritten.
                 (None, None) => {
@@ -247,7 +247,7 @@ impl Recalls {
                 _ => {}
             }
         }
-        if let Some(notice) = operation.act.notice_mut()
+        if let Some(notice) = operation.notice_mut()
             && recall.target.take_if(|target| target.author.id != recall.sender).is_some()
         {
             notice.key = with_author_suffix(&notice.key, recall.sender, Lamport(0)).into();

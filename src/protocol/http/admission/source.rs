@@ -6,8 +6,8 @@
 use core::net::{IpAddr, SocketAddr};
 
 use crate::config::HttpTrust;
-use crate::protocol::http::HttpRequest;
 use crate::protocol::http::error::too_long;
+use crate::protocol::http::{HttpError, HttpRequest};
 use crate::protocol::webhooks::WebhookReader;
 use crate::types::Origin;
 
@@ -29,7 +29,7 @@ pub(crate) struct RequestSource {
 /// Server-level checks for requests, including those that never reach the node.
 pub(crate) trait Gate {
     /// Decides whether a request from this client is served.
-    fn admit(&mut self, source: &RequestSource) -> Result<(), crate::protocol::http::HttpError>;
+    fn admit(&mut self, source: &RequestSource) -> Result<(), HttpError>;
     /// Returns whether an HTTP/1.1 request without a `Host` header is rejected, as RFC 9112 requires of a server.
     fn requires_host(&self) -> bool;
     /// Returns whether an uploaded file is stored. Otherwise its message is posted with a note.
@@ -57,12 +57,7 @@ pub(crate) trait Gate {
     fn token_rejected(&mut self, origin: Origin);
     /// Stores the reader of a large body, if the server has capacity. `client` is the sender's network, and whether it
     /// is authenticated.
-    fn begin_upload(
-        &mut self,
-        reader: WebhookReader,
-        client: (Origin, bool),
-        now_ms: u64,
-    ) -> Result<(), crate::protocol::http::HttpError>;
+    fn begin_upload(&mut self, reader: WebhookReader, client: (Origin, bool), now_ms: u64) -> Result<(), HttpError>;
     /// Returns the reader for the next `bytes` bytes, unless the client has lost it for being slow.
     fn continue_upload(&mut self, bytes: usize, now_ms: u64) -> Option<&mut WebhookReader>;
     fn end_upload(&mut self) -> Option<WebhookReader>;
@@ -72,7 +67,7 @@ pub(crate) trait Gate {
 pub(in crate::protocol::http) struct NoGate;
 
 impl Gate for NoGate {
-    fn admit(&mut self, _: &RequestSource) -> Result<(), crate::protocol::http::HttpError> {
+    fn admit(&mut self, _: &RequestSource) -> Result<(), HttpError> {
         Ok(())
     }
 
@@ -86,12 +81,7 @@ impl Gate for NoGate {
 
     fn token_rejected(&mut self, _: Origin) {}
 
-    fn begin_upload(
-        &mut self,
-        _: WebhookReader,
-        _: (Origin, bool),
-        _: u64,
-    ) -> Result<(), crate::protocol::http::HttpError> {
+    fn begin_upload(&mut self, _: WebhookReader, _: (Origin, bool), _: u64) -> Result<(), HttpError> {
         Err(too_long(crate::limits::HTTP_BODY_BYTES_MAX))
     }
 
