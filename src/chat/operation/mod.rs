@@ -62,6 +62,7 @@ impl<'a> OperationView<'a> {
     }
 
     /// Returns the room, the answered message and the place of a reply.
+    #[inline]
     pub fn reply(&self) -> Option<(RoomId, Seq, ThreadPlace)> {
         let parent = self.act.reply_to()?;
         Some((self.act.room_id()?, parent, ThreadPlace::of(parent, self.presentation.map(|it| &**it))))
@@ -115,6 +116,7 @@ pub(super) struct Author {
 }
 
 impl Author {
+    #[inline]
     pub fn of(accounts: &Accounts, principal: Principal<'_>, session: &Session) -> Author {
         let owner = principal.owner(&session.key, session.origin);
         let id = match principal {
