@@ -257,6 +257,12 @@ pub fn worsened_at(state: &State, room: RoomId, first: Seq) -> Option<u64> {
     state.alerts().table().get((room, first)).filter(|it| it.has_worsened()).map(|it| it.untaken_at)
 }
 
+/// Returns whether an open alert's latest message has notified the room's readers.
+#[must_use]
+pub fn has_latest_notified(state: &State, room: RoomId, first: Seq) -> bool {
+    state.alerts().table().get((room, first)).is_some_and(|it| it.has_latest_notified())
+}
+
 /// Returns the alerts that are listed as not paged.
 #[must_use]
 pub fn missed_alerts(state: &State) -> Vec<(RoomId, Seq)> {

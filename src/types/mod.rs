@@ -230,6 +230,8 @@ impl FeatureLevel {
     pub(crate) const PING_HOSTS: FeatureLevel = FeatureLevel(10);
     /// The cluster remembers which scheduled backups have failed.
     pub(crate) const BACKUP_RESULTS: FeatureLevel = FeatureLevel(10);
+    /// Starting at this level, a delayed notification that opens an alert counts for all of its members.
+    pub(crate) const WHOLE_NOTIFICATIONS: FeatureLevel = FeatureLevel(10);
     /// The highest level that this program supports.
     pub(crate) const SUPPORTED: FeatureLevel = FeatureLevel(10);
 

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::limits::{self, ALERT_TIME_TOLERANCE, REORDER_WINDOW};
 use crate::model::{AlertGroup, GroupMember};
+use crate::types::FeatureLevel;
 
 /// The order of the fields is part of the checkpoint format, here and in the types of the fields.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -43,6 +44,11 @@ struct Member {
 }
 
 impl Member {
+    /// Returns whether `alert` fires although the member has ended since that start.
+    fn has_ended(&self, alert: &GroupMember) -> bool {
+        alert.is_firing && !self.alert.is_firing && (1..=self.alert.time_ms).contains(&alert.time_ms)
+    }
+
     /// Takes the time of a later event that leaves the state unchanged. Otherwise a delayed notification from between
     /// the two events would appear to be new.
     fn advance(&mut self, alert: GroupMember, now: u64) {
@@ -165,8 +171,13 @@ impl GroupState {
         known.truncate(2 * limits::REPORT_SUBJECTS_MAX);
     }
 
-    /// Like [`GroupState::merge`], with the rules for unreported members.
-    pub fn merge_with_silences(&mut self, report: &AlertGroup, now: u64) -> Merged {
+    /// Merges a notification that arrives at the log age `now`.
+    pub fn merge(&mut self, report: &AlertGroup, now: u64, level: FeatureLevel) -> Merged {
+        if level < FeatureLevel::ALERTING {
+            return self.merge_except(report, &[], now);
+        }
+        let is_merged_whole = level >= FeatureLevel::WHOLE_NOTIFICATIONS;
+        let is_refire = is_merged_whole && self.accept_refire(report, now);
         let was_firing: Vec<_> =
             self.members.iter().map(|member| member.alert).filter(|alert| alert.is_firing).collect();
         let (was_complete, was_resolved) = (self.omitted.is_none(), !self.is_firing());
@@ -189,7 +200,7 @@ impl GroupState {
         let mut ends = report.members.iter().filter(|it| !it.is_firing && !ignored.contains(&it.fingerprint));
         merged.has_news |= ends.any(|it| self.details.unreported.contains(&it.fingerprint));
         let is_new_incident = was_resolved && self.is_firing();
-        let is_named = |fingerprint: &u64| lists(report, *fingerprint) && !ignored.contains(fingerprint);
+        let is_named = |fingerprint: &u64| listed(report, *fingerprint).is_some() && !ignored.contains(fingerprint);
         let mut unreported = std::mem::take(&mut self.details.unreported);
         unreported.retain(|it| {
             !is_new_incident && !is_named(it) && self.position(*it).is_ok_and(|at| !self.members[at].alert.is_firing)
@@ -212,8 +223,15 @@ impl GroupState {
         merged.starts_incident = merged.has_new_alert
             && was_complete
             && !was_resolved
+            && !is_refire
             && was_firing.iter().all(|old| unreported.contains(&old.fingerprint) || has_restarted(old));
         self.details.unreported = if merged.starts_incident { Vec::new() } else { unreported };
+        // The new alert's message shows the ignored members as firing, so a copy of it must not find them to be news.
+        if is_merged_whole && (is_new_incident || merged.starts_incident) {
+            for alert in report.members.iter().filter(|alert| alert.is_firing && ignored.contains(&alert.fingerprint)) {
+                self.merge_member(*alert, now, &mut merged);
+            }
+        }
         self.add_subjects(&report.subjects);
         // A resolution can overtake all firing notifications of its incident.
         let resolved_at = self.resolved_at.filter(|_| !merged.has_news);
@@ -221,9 +239,14 @@ impl GroupState {
         merged
     }
 
-    /// Merges a notification that arrives at the log age `now`.
-    pub fn merge(&mut self, report: &AlertGroup, now: u64) -> Merged {
-        self.merge_except(report, &[], now)
+    /// Returns whether an alert fires again with its old start time, too long after its end for a delayed copy. The
+    /// notification is then believed for all of its alerts, so the ends that it contradicts are forgotten.
+    fn accept_refire(&mut self, report: &AlertGroup, now: u64) -> bool {
+        let is_contradicted =
+            |member: &Member| listed(report, member.alert.fingerprint).is_some_and(|alert| member.has_ended(alert));
+        let is_refire = self.members.iter().any(|member| is_contradicted(member) && !is_recent(member.changed_at, now));
+        self.members.retain(|member| !is_refire || !is_contradicted(member));
+        is_refire
     }
 
     fn merge_except(&mut self, report: &AlertGroup, ignored: &[u64], now: u64) -> Merged {
@@ -272,10 +295,9 @@ impl GroupState {
 
     /// Returns the latest end among the alerts that the notification names as firing although they have just ended, or 0.
     fn ended_until(&self, report: &AlertGroup, now: u64) -> u64 {
-        let ends = report.members.iter().filter(|alert| alert.is_firing).filter_map(|alert| {
+        let ends = report.members.iter().filter_map(|alert| {
             let known = self.members[self.position(alert.fingerprint).ok()?];
-            let has_ended = !known.alert.is_firing && (1..=known.alert.time_ms).contains(&alert.time_ms);
-            (has_ended && is_recent(known.changed_at, now)).then_some(known.alert.time_ms)
+            (known.has_ended(alert) && is_recent(known.changed_at, now)).then_some(known.alert.time_ms)
         });
         ends.max().unwrap_or(0)
     }
@@ -378,11 +400,11 @@ fn is_later_occurrence(time_ms: u64, known_ms: u64) -> bool {
 }
 
 fn names(report: &AlertGroup, member: &Member) -> bool {
-    lists(report, member.alert.fingerprint)
+    listed(report, member.alert.fingerprint).is_some()
 }
 
-fn lists(report: &AlertGroup, fingerprint: u64) -> bool {
-    report.members.binary_search_by_key(&fingerprint, |alert| alert.fingerprint).is_ok()
+fn listed(report: &AlertGroup, fingerprint: u64) -> Option<&GroupMember> {
+    report.members.get(report.members.binary_search_by_key(&fingerprint, |alert| alert.fingerprint).ok()?)
 }
 
 fn total(report: &AlertGroup) -> u64 {

@@ -88,8 +88,7 @@ impl Alerts {
         let was_done =
             linked.first().is_some_and(|(_, alert)| matches!(alert.status, Status::Done(_) | Status::Disputed));
         state.correct_future_times(report, access.env.clock.age_ms, access.env.clock.time_ms);
-        let merge = if access.env.has_alerting() { GroupState::merge_with_silences } else { GroupState::merge };
-        let merged = merge(&mut state, report, access.env.clock.age_ms);
+        let merged = state.merge(report, access.env.clock.age_ms, access.env.level);
         if was_done && merged.has_new_alert {
             state.forget_unreported(report);
         }

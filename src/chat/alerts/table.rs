@@ -154,6 +154,11 @@ impl Alert {
         }
     }
 
+    #[cfg(feature = "internals")]
+    pub fn has_latest_notified(&self) -> bool {
+        self.details.notified == Some(self.seq)
+    }
+
     /// Returns the messages that have escalated the alert since it was opened or last released.
     pub(super) fn escalations(&self) -> impl Iterator<Item = Seq> {
         self.details.earlier_escalations.iter().copied().chain(self.escalation)

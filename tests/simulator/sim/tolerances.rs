@@ -105,6 +105,9 @@ tolerances! {
     RepeatNotifies, UsesPerSeed(5),
         "A repeated notification can notify users if it differs from the alert's last message, or if that message \
          has ended a silence but looked like a delayed copy.";
+    SecondCopyNotifies, PercentOfSeeds(1),
+        "Below feature level 10, if a delayed notification has opened an alert, a second one can notify users again or \
+         replace that alert.";
     LateTimer, PercentOfSeeds(5), "An escalation or a monitor's alert can be up to 5 seconds late.";
     LateTimerAfterFailover, PercentOfSeeds(50), "A monitor's alert can be up to 15 seconds late if the leader fails.";
     MergedOutages, PercentOfSeeds(2),

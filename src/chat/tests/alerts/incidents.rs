@@ -81,6 +81,60 @@ fn a_later_occurrence_supersedes_an_alert_that_ended_while_it_was_silenced() {
     assert_eq!(log.open_alerts(), []);
 }
 
+/// Runs a history in which the last notification is a delayed one, with Bob taking the alert before it. Returns whether
+/// that notification asks for another take.
+fn is_last_copy_news(level: FeatureLevel, history: &[(u64, AlertGroup)]) -> bool {
+    let (mut log, [ann, bob, _]) = at_level_8();
+    log.apply(&Command::Leader(LeaderCommand::Raise { level }));
+    for (number, (pause_ms, report)) in history.iter().enumerate() {
+        if number == history.len() - 1 {
+            let [(first, ..)] = log.open_alerts()[..] else { panic!("expected one alert") };
+            log.amend(bob, LOBBY, first, Amendment::Taken);
+        }
+        log.age_ms += pause_ms;
+        log.post_text(ann, LOBBY, "advances the log age");
+        log.report(ann, report.clone());
+    }
+    let [(_, alert)] = Vec::from_iter(log.state.alerts().table().open_after(Default::default()))[..] else {
+        panic!("expected one alert")
+    };
+    alert.is_unanswered()
+}
+
+#[test]
+fn a_second_delayed_copy_does_not_notify_again() {
+    let firing = |members: &[u64]| group(&Vec::from_iter(members.iter().map(|member| (*member, FIRING, 10))), 0);
+    let resolved = |member| group(&[(member, RESOLVED, 20)], 0);
+    // Member 2 is silenced, and member 3 appears only in the delayed copies.
+    let silenced = [(0, firing(&[1, 2])), (0, resolved(1)), (0, firing(&[1, 2, 3])), (0, firing(&[1, 2, 3]))];
+    // The first copy is too late to be recognized by the end of member 1, but not by that of member 2.
+    let one_ended = group(&[(1, RESOLVED, 15), (2, FIRING, 10)], 0);
+    let late = [
+        (0, firing(&[1, 2])),
+        (0, one_ended.clone()),
+        (20_000, resolved(2)),
+        (20_000, firing(&[1, 2])),
+        (20_000, one_ended),
+    ];
+    for history in [&silenced[..], &late] {
+        assert!(!is_last_copy_news(FeatureLevel::WHOLE_NOTIFICATIONS, history));
+        assert!(is_last_copy_news(FeatureLevel::PAGING, history), "released logs must replay unchanged");
+    }
+}
+
+#[test]
+fn an_old_start_time_does_not_supersede_an_alert() {
+    let (mut log, [ann, bob, _]) = at_level_8();
+    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::WHOLE_NOTIFICATIONS }));
+    log.report(ann, group(&[(1, FIRING, 10), (2, FIRING, 30)], 0));
+    log.report(ann, group(&[(1, FIRING, 10), (2, RESOLVED, 40)], 0));
+    log.amend(bob, LOBBY, 1, Amendment::Taken);
+    log.age_ms += HOUR_MS;
+    log.post_text(ann, LOBBY, "advances the log age");
+    log.report(ann, group(&[(2, FIRING, 30)], 0));
+    assert_eq!(log.open_alerts(), [(1, AlertState::Taken, Some("bob"))]);
+}
+
 #[test]
 fn a_resolution_can_overtake_the_truncated_start_of_a_later_incident() {
     let (mut log, [ann, ..]) = at_level_8();

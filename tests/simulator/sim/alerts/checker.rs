@@ -7,7 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use syncnet::chat::command::{Command, LeaderCommand, Stamp};
 use syncnet::chat::{OperationStatus, Reply, State};
 use syncnet::consensus::message::{Entry, EntryKind};
-use syncnet::internals::{AlertChange, ClusterNotice, MonitorChange, PingSignal, open_alert, worsened_at};
+use syncnet::internals::{
+    AlertChange, ClusterNotice, MonitorChange, PingSignal, has_latest_notified, open_alert, worsened_at,
+};
 use syncnet::model::{AlertState, Amendment, ErrorCode, Notice, OpenAlert, Operation, Outcome, RoomEvent};
 use syncnet::protocol::wire::entry;
 use syncnet::types::{ClientSeq, FeatureLevel, LogIndex, RoomId, Seq, SessionId};
@@ -280,7 +282,12 @@ impl Checker {
                 && (senders.sites[site].muting == Muting::Never || message.episodes.is_subset(&it.episodes))
         };
         let repeated = self.model.in_slot(&message).filter(|it| is_repeat && it.is_certain);
-        let is_repeat = repeated.is_some_and(is_same) && !may_confirm_return;
+        let is_second_copy = |it: &Alert| {
+            senders.sites[site].muting != Muting::Never
+                && has_latest_notified(&self.replica, it.room, it.messages[0])
+                && self.tolerates_second_copy(site)
+        };
+        let is_repeat = repeated.is_some_and(|it| is_same(it) && !may_confirm_return && !is_second_copy(it));
         if repeated.is_some() && !is_repeat && state == Some(AlertState::Firing) {
             tolerate(Tolerance::RepeatNotifies);
         }
@@ -297,6 +304,12 @@ impl Checker {
             Some(_) => "alerts updated",
         });
         Ok(())
+    }
+
+    fn tolerates_second_copy(&self, site: usize) -> bool {
+        self.replica.level() < FeatureLevel(10)
+            && self.delivered[&site].was_reordered
+            && tolerate(Tolerance::SecondCopyNotifies)
     }
 
     /// A new host must make a taken alert unanswered, and a repeat must not. The servers decide on the other updates.
@@ -355,7 +368,9 @@ impl Checker {
                 self.superseded.insert((alert.room, alert.slot), now);
                 continue;
             }
-            let is_new = message.state == Some(AlertState::Firing) && alert.episodes.is_disjoint(&message.episodes);
+            let is_new = message.state == Some(AlertState::Firing)
+                && (alert.episodes.is_disjoint(&message.episodes)
+                    || (self.delivered[&message.site].was_late && self.tolerates_second_copy(message.site)));
             ensure!(is_new, "a message with {:?} superseded {alert:?}", message.episodes);
             counts.increment(if alert.assignee.is_some() {
                 "taken alerts superseded"

@@ -11,7 +11,7 @@ const REORDER_WINDOW_MS: u64 = 30_000;
 #[derive(Default)]
 pub struct Delivered {
     pub was_late: bool,
-    was_reordered: bool,
+    pub was_reordered: bool,
     newest: usize,
     /// The host and start time of every alert that was reported as firing.
     episodes: BTreeSet<(u64, u64)>,
