@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use syncnet::chat::command::KeyId;
-use syncnet::model::{AccountRequest, AuthMode};
+use syncnet::model::{AccountChange, AccountRequest, AdminRequest, AuthMode};
 use syncnet::protocol::wire::auth::key_id;
 use syncnet::types::{LogIndex, RoomId};
 
@@ -78,7 +78,7 @@ impl Requests {
             | (AccountRequest::AddBot(key), AccountRequest::AddBot(again)) => {
                 key.secret == again.secret && is_same_sender(other)
             }
-            _ => earlier == request && is_same_sender(other),
+            _ => without_passwords(earlier) == without_passwords(request) && is_same_sender(other),
         };
         let first = attempts.iter().filter(|_| once != 0).find(is_repeated).map(|(other, _)| other.applied);
         if first.is_none() {
@@ -86,6 +86,21 @@ impl Requests {
         }
         first.map_or(sender.applied, |first| first.min(sender.applied))
     }
+}
+
+/// Clears the passwords of a change. They are never logged, so they cannot tell a retry from another request.
+fn without_passwords(request: &AccountRequest) -> AccountRequest {
+    let mut request = request.clone();
+    match &mut request {
+        AccountRequest::Password { old, new } => [old, new].into_iter().for_each(|it| it.0.clear()),
+        AccountRequest::Register { password, .. }
+        | AccountRequest::Administer(AdminRequest::Change {
+            change: AccountChange::Password(password) | AccountChange::PasswordAndRevoke(password),
+            ..
+        }) => password.0.clear(),
+        _ => {}
+    }
+    request
 }
 
 /// Finds the pool key that has this hash.
