@@ -9,8 +9,9 @@ use unicode_normalization::char::is_combining_mark;
 
 use crate::limits;
 use crate::model::{
-    AlertChange, Amendment, ErrorCode, MonitorChange, Name, Notice, Operation, PersonalChange, Ping, PingDetails,
-    PingSignal, PostExtras, Report, RoomChange, bot_label, bot_name, wrapper,
+    AlertChange, Amendment, ErrorCode, Extensions, MonitorChange, Name, Notice, Operation, OperationExtras,
+    PersonalChange, Ping, PingDetails, PingSignal, Report, RoomChange, Threshold, bot_label, bot_name,
+    is_take_duration, wrapper,
 };
 use crate::util::text::file_name::safe_file_name;
 
@@ -25,9 +26,10 @@ pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<boo
     result
 }
 
-/// Like [`check`], for what a sender has added to a post.
-pub(crate) fn check_extras(post: &Operation<'_>, extras: &mut PostExtras) -> Result<bool, ErrorCode> {
-    let PostExtras { room_name, presentation } = extras;
+/// Like [`check`], for what a sender has added to an operation.
+pub(crate) fn check_extras(post: &Operation<'_>, extras: &mut OperationExtras) -> Result<bool, ErrorCode> {
+    let OperationExtras { room_name, presentation, extensions } = extras;
+    check_extensions(post, *extensions)?;
     if !post.kind().is_post() && (room_name.is_some() || presentation.is_some()) {
         return Err(ErrorCode::Malformed);
     }
@@ -42,6 +44,22 @@ pub(crate) fn check_extras(post: &Operation<'_>, extras: &mut PostExtras) -> Res
         bytes > limits::PRESENTATION_BYTES_MAX || post.text_bytes() + bytes > limits::PRESENTED_MESSAGE_BYTES_MAX
     });
     if is_too_long { Err(ErrorCode::TextTooLong) } else { Ok(is_modified) }
+}
+
+fn check_extensions(
+    operation: &Operation<'_>,
+    Extensions { snooze_ms, is_unrated }: Extensions,
+) -> Result<(), ErrorCode> {
+    let is_take = matches!(operation, Operation::Amend { amendment: Amendment::Taken, .. });
+    if (snooze_ms.is_some() && !is_take) || (is_unrated && operation.notice().is_none()) {
+        return Err(ErrorCode::Malformed);
+    }
+    check_take_duration(snooze_ms)
+}
+
+/// Validates the duration of a snooze, or a room's limit for takes.
+pub(crate) fn check_take_duration(ms: Option<u64>) -> Result<(), ErrorCode> {
+    if ms.is_none_or(is_take_duration) { Ok(()) } else { Err(ErrorCode::BadTakeDuration) }
 }
 
 /// Replaces a name with its case-folded form, and returns whether that differs.
@@ -197,6 +215,9 @@ pub(crate) fn check_alert_change(change: &mut AlertChange) -> Result<(), ErrorCo
             *name = fold_monitor(&name.shown)?;
             users.iter_mut().try_for_each(|user| fold_author(&user.shown).map(|folded| *user = folded))
         }
+        AlertChange::Threshold(priority) if Threshold(*priority).is_valid() => Ok(()),
+        AlertChange::Threshold(_) => Err(ErrorCode::BadThreshold),
+        AlertChange::TakeLimit(ms) => check_take_duration(*ms),
         // Only a server may compute the next run.
         AlertChange::ResumeMonitor(..) => Err(ErrorCode::Malformed),
     }

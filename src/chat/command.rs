@@ -191,8 +191,7 @@ impl AccountCommand<'_> {
             Change::ResetTime { .. } => FeatureLevel::TIME_RESET,
             Change::RevokeKeys { .. } => FeatureLevel::AUDITED_KEYS,
             Change::AddBot { .. } => FeatureLevel::BOTS,
-            Change::Destination(DestinationChange::AddForDuty(..)) => FeatureLevel::PAGING,
-            Change::Destination(_) => FeatureLevel::DELIVERY,
+            Change::Destination(ref change) => change.level(),
             Change::Configure(setting) if setting.level() > FeatureLevel::SETTINGS => setting.level(),
             _ if self.by == Actor::Invited => FeatureLevel::ISSUERS,
             _ => FeatureLevel::ACCOUNTS,
@@ -372,6 +371,9 @@ pub enum LeaderCommand<'a> {
     /// Releases an alert if its assignee cannot read the room. `alert` and `seq` are its first and its latest message. Requires
     /// feature level 9.
     ReleaseAlert { room: RoomId, alert: Seq, seq: Seq },
+    /// Makes an alert page again if it is snoozed until the log age `end_ms`. `alert` is its first message. Requires feature
+    /// level 10.
+    EndTake { room: RoomId, alert: Seq, end_ms: u64 },
 }
 
 impl<'a> Command<'a> {
@@ -499,6 +501,7 @@ impl<'a> Command<'a> {
             Command::Account(command) => (&command.name, EventKind::Left),
             Command::Leader(
                 LeaderCommand::Expire { .. }
+                | LeaderCommand::EndTake { .. }
                 | LeaderCommand::ForgetKeys
                 | LeaderCommand::Files(_)
                 | LeaderCommand::Homes(_)

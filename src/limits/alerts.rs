@@ -59,7 +59,7 @@ pub(crate) const ESCALATION_DELAY_RANGE: (Span, Span) = (Span::from_ms(1_000), S
 /// While an escalation is pending, an idle leader writes an entry this often. A failover delays the escalation by at most
 /// this much, plus the election.
 pub(crate) const ESCALATION_AGE_INTERVAL: Span = Span::from_ms(2_000);
-/// The same interval while only a monitor or a reminder is pending. These are always pending in some clusters.
+/// The same interval while only a monitor, a reminder or the end of a take is pending. These are always pending in some clusters.
 pub(crate) const TIMER_AGE_INTERVAL: Span = Span::from_ms(10_000);
 /// Maximum users that an escalation step names, and that are on call in a room.
 pub(crate) const ESCALATION_USERS_MAX: usize = 16;
@@ -70,8 +70,22 @@ pub(crate) const ESCALATION_REPEATS_MAX: usize = 20;
 pub(crate) const ESCALATIONS_PER_ALERT_MAX: usize = ESCALATION_STEPS_MAX + ESCALATION_REPEATS_MAX;
 /// Maximum users who are responsible for an alert: those on call, those of each step, and the assignee.
 pub(crate) const RESPONSIBLE_USERS_MAX: usize = (1 + ESCALATION_STEPS_MAX) * ESCALATION_USERS_MAX + 1;
+/// Maximum destinations at which a page waits to be withdrawn after handovers, at 16 bytes each. The oldest give way.
+pub(crate) const WITHDRAWALS_PER_PAGE_MAX: usize = ESCALATION_USERS_MAX * super::DESTINATIONS_PER_ACCOUNT_MAX;
+/// Maximum removed destinations that wait for their pages to be withdrawn. The oldest gives way.
+pub(crate) const REMOVED_DESTINATIONS_MAX: usize = 256;
+/// Maximum pages that are withdrawn at one of them, at 24 bytes each.
+pub(crate) const REMOVED_PAGES_MAX: usize = 1024;
+/// A destination is not told of a resolution that has waited for this long, because it would look like news.
+pub(crate) const RESOLUTION_EXPIRY: Span = Span::from_ms(3_600_000);
 /// Alerts up to this priority are informational: they keep their priority in the inbox, and do not escalate.
 pub(crate) const QUIET_PRIORITY_MAX: u8 = 2;
+/// The paging threshold of a new room, at which warnings do not ring.
+pub(crate) const THRESHOLD_DEFAULT: u8 = 4;
+/// For how long a take keeps an alert quiet by default. It is below a day, so that a nightly job's next failure pages.
+pub(crate) const TAKE_LIMIT_DEFAULT: Span = Span::from_ms(12 * 3_600_000);
+/// Minimum and maximum duration of a snooze, and of a room's limit for takes.
+pub(crate) const TAKE_DURATION_RANGE: (Span, Span) = (Span::from_ms(1_000), Span::from_ms(30 * 24 * 3_600_000));
 
 /// Maximum job monitors, at 300 to 800 bytes each. Each also has a place in the table of alerts, beyond `ALERTS_MAX`.
 pub(crate) const MONITORS_MAX: usize = 4096;

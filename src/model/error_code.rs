@@ -319,6 +319,12 @@ error_codes! {
          to confirm the link with `syncnetctl user link`";
     /// No sign-on can succeed until an operator corrects the issuer, the client secret or a clock.
     SsoMisconfigured = 93, "sso_misconfigured", "single sign-on is misconfigured; an operator can run `syncnetctl test-sso`";
+    /// The duration of a snooze, or a room's limit for takes, is out of range.
+    BadTakeDuration = 94, "bad_take_duration", "a take must last between 1 second and 30 days";
+    /// A room's paging threshold is out of range.
+    BadThreshold = 95, "bad_threshold", "the threshold must be priority 3, 4 or 5";
+    /// The message that was to be snoozed belongs to no open alert.
+    NoOpenAlert = 96, "no_open_alert", "only an open alert can be taken for a stated time; list the open alerts";
 }
 
 impl From<ErrorCode> for u32 {

@@ -36,14 +36,19 @@ pub(crate) use accounts::ownership::{
     PlannedChange, TokenState,
 };
 pub(crate) use accounts::personal::PersonalChange;
-pub(crate) use alerts::alert::{AlertChunks, FIRING_TAG, MARKED_DONE_TAG, PageResult, PagedUser, Paging, RESOLVED_TAG};
+pub(crate) use alerts::alert::{
+    AlertChunks, FIRING_TAG, MARKED_DONE_TAG, PageResult, PagedUser, Paging, RESOLVED_TAG, TakeStatus,
+};
 pub use alerts::alert::{AlertState, OpenAlert};
-pub(crate) use alerts::alert_settings::{AlertChange, AlertSettings, MonitorCursor, ON_CALL_NAME, describe_steps};
+pub(crate) use alerts::alert_settings::{
+    AlertChange, AlertSettings, MonitorCursor, ON_CALL_NAME, PagingPolicy, describe_steps, is_take_duration,
+};
 pub(crate) use alerts::monitor::{
     CronInfo, MonitorChange, MonitorInfo, MonitorState, Ping, PingDetails, PingSignal, RunId, end_of_output,
 };
 pub use alerts::report::{AlertGroup, GroupMember, Report};
 pub(crate) use alerts::schedule::{CronSchedule, NextRun};
+pub(crate) use alerts::urgency::{PageCause, PageUrgency, Threshold};
 pub(crate) use bot::{POST_SCOPE, bot_label, bot_name, is_bot, split_names};
 pub use cluster::backup::{BackupHead, BackupRequest, BackupResponse};
 pub(crate) use cluster::continuity::KeyPins;
@@ -89,7 +94,7 @@ pub use messages::selection::{MessagePage, MessageQuery, Selection, UserInfo};
 pub use name::Name;
 pub(crate) use notifications::destination::{
     Attempt, DEFAULT_DESTINATION_PRIORITY, DestinationId, DestinationInfo, DestinationKind, DestinationList,
-    DestinationRequest, EndpointInfo, NewDestination, PushSubscription, Target,
+    DestinationOptions, DestinationRequest, EndpointInfo, NewDestination, PushSubscription, Target,
 };
 pub use notifications::inbox::{
     Escalation, InboxItem, InboxPage, InboxReason, NotificationLevel, NotificationSettings,
@@ -100,7 +105,8 @@ pub(crate) use notifications::notification::{
     Subject, VapidKey,
 };
 pub(crate) use notifications::unread::{InboxFilter, UnreadPage, UnreadQuery, UnreadRoom, UnreadThread};
-pub(crate) use operation::wrappers::{PostExtras, wrapper};
+pub(crate) use operation::extensions::Extensions;
+pub(crate) use operation::wrappers::{OperationExtras, wrapper};
 pub use operation::{IdempotencyKey, Operation, OperationHeader, SequencedOperation};
 pub(crate) use operation::{OperationKind, RoomUse, Weight};
 pub(crate) use proxy::{NewFile, ProxyMessage, ProxyOperation, Submission, UploadStep};

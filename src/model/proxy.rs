@@ -4,7 +4,9 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use super::messages::presentation::Presentation;
-use super::{AlertChange, IdempotencyKey, KeySecret, Name, Notice, Operation, Ping, PostExtras, Report};
+use super::{
+    AlertChange, Extensions, IdempotencyKey, KeySecret, Name, Notice, Operation, OperationExtras, Ping, Report,
+};
 use crate::types::{Blob, Origin, RoomId};
 
 /// A message from a client that has no outbox. Its room is created if it does not exist.
@@ -69,6 +71,7 @@ pub struct Submission {
     /// The room's name, and the room that has it in this server's state, which may be stale. If this is set, the message is
     /// posted as [`Operation::Named`].
     pub(crate) presumed_room: Option<(Name, RoomId)>,
+    pub(crate) extensions: Extensions,
 }
 
 impl Submission {
@@ -93,13 +96,19 @@ impl Submission {
 
     /// Adds the presentation to the operation that posts this message.
     pub(crate) fn present(&self, post: Operation<'static>) -> Operation<'static> {
-        post.wrap(PostExtras { presentation: self.presentation.clone(), room_name: None })
+        post.wrap(OperationExtras { presentation: self.presentation.clone(), ..OperationExtras::default() })
     }
 }
 
 impl From<ProxyMessage> for Submission {
     fn from(message: ProxyMessage) -> Submission {
-        Submission { message, presentation: None, operation: None, presumed_room: None }
+        Submission {
+            message,
+            presentation: None,
+            operation: None,
+            presumed_room: None,
+            extensions: Extensions::default(),
+        }
     }
 }
 

@@ -29,8 +29,9 @@ impl CommandMetadata {
         let act = command.act();
         let creates_room = matches!(act, Some(Operation::Create { .. } | Operation::Gather { .. }));
         // These can be expensive, and apply can only pause between entries.
-        let is_expensive = act
-            .is_some_and(|it| matches!(it, Operation::Place { .. } | Operation::Change { .. }) || it.sets_escalation());
+        let is_expensive = act.is_some_and(|it| {
+            matches!(it, Operation::Place { .. } | Operation::Change { .. }) || it.sets_alert_policy()
+        });
         // A new room, session or transaction takes its id from the entry's index, so its command needs its own entry.
         let (seen, is_batchable) = match command {
             Command::Open(open) => (open.lamport, false),

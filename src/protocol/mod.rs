@@ -94,7 +94,7 @@ pub enum ClientMessage<'a> {
     Post(Box<ProxyMessage>),
     /// A request for the server's metrics, to be answered through [`ClientProtocol::write_metrics`].
     Metrics,
-    /// Like `Post`, for a message with a presentation for ntfy clients, or for another operation.
+    /// Like `Post`, for a message with a presentation for ntfy clients or with extensions, or for another operation.
     Submit(Box<Submission>),
 }
 

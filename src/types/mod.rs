@@ -232,6 +232,8 @@ impl FeatureLevel {
     pub(crate) const BACKUP_RESULTS: FeatureLevel = FeatureLevel(10);
     /// Starting at this level, a delayed notification that opens an alert counts for all of its members.
     pub(crate) const WHOLE_NOTIFICATIONS: FeatureLevel = FeatureLevel(10);
+    /// Takes end, rooms have a paging threshold, and a missed page escalates at once.
+    pub(crate) const PAGING_POLICIES: FeatureLevel = FeatureLevel(10);
     /// The highest level that this program supports.
     pub(crate) const SUPPORTED: FeatureLevel = FeatureLevel(10);
 

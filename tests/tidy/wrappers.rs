@@ -17,11 +17,13 @@ const MAY_UNWRAP: &[&str] = &[
 const UNWRAPPING: &[&str] = &[
     "Operation::Presented",
     "Operation::Named",
+    "Operation::Extended",
     "Command::Act",
     "Command::Mentioning",
     "Command::Recalled",
     ".operation()",
     ".wrapped_name()",
+    ".wrapped_extensions()",
     ".wrapped_presentation()",
 ];
 

@@ -128,7 +128,7 @@ impl<'a> Access<'a> {
             }
             Operation::Place { room, .. } => Permission::Moderate(room_ref(*room)?),
             Operation::SetEscalation { room, .. } | Operation::ConfigureAlerts { room, .. } => {
-                if operation.sets_escalation() {
+                if operation.sets_alert_policy() {
                     authorize(auth, principal, Permission::Moderate(room_ref(*room)?))?;
                 }
                 // The operation posts a message. A user who may do so can also take every alert.

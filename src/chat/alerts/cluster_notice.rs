@@ -9,6 +9,9 @@ use crate::chat::operation::Mentions;
 use crate::model::{FIRING_TAG, Notice, RESOLVED_TAG, Severity};
 use crate::types::{AccountId, Lamport, RoomId, Seq};
 
+/// The author of the notices about a room's pages. No user can have this name.
+pub(in crate::chat) const PAGING_USER: &str = "alert paging";
+
 /// A notice from the cluster itself. The order of the fields is part of the log format.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -36,12 +39,14 @@ pub(crate) enum NoticeCause {
     Problem(ProblemChange),
     /// No one has accepted the room's pages that have a deadline up to this log age. Requires feature level 9.
     MissedPages { until_ms: u64 },
-    /// Like `Monitor`, with the account that has pinged it, which may delete the notice. Requires feature level 9, as do the rest.
+    /// Like `Monitor`, with the account that has pinged it, which may delete the notice. Requires feature level 9, as do the next two.
     PingedMonitor(Arc<str>, Lamport, AccountId),
     /// The pings up to this Lamport time have changed a monitor's schedule.
     Schedule(Arc<str>, Lamport),
     /// What the account change with this Lamport time means for the room.
     Announcement(Lamport, Mentions),
+    /// A warning has rung in a room that has never chosen a threshold. Requires feature level 10.
+    ThresholdHint,
 }
 
 impl ClusterNotice {
@@ -69,6 +74,7 @@ impl ClusterNotice {
             NoticeCause::PossibleRefire { .. }
             | NoticeCause::MissedPages { .. }
             | NoticeCause::Schedule(..)
+            | NoticeCause::ThresholdHint
             | NoticeCause::Announcement(..) => ("", Notice::DEFAULT_PRIORITY),
             NoticeCause::Problem(ProblemChange { severity: Severity::Critical, .. }) if self.is_firing => {
                 (FIRING_TAG, 5)

@@ -44,7 +44,7 @@ impl Alerts {
     /// Returns false if the alert is no longer abandoned.
     pub(in crate::chat) fn release_abandoned(&mut self, env: &Env, id: AlertId) -> bool {
         let Some(mut alert) = self.abandoned.take(&id).and_then(|id| self.table.remove(id)) else { return false };
-        alert.release(env.clock.age_ms);
+        alert.release(env);
         self.store(env, id, alert);
         self.table.note(id, AlertEvent::Released);
         true
@@ -105,8 +105,7 @@ impl Alerts {
             Vec::from_iter(kept.map(|user| if *user == old { new } else { *user }))
         };
         if self.on_call(room).contains(&old) {
-            self.set_on_call(room, replace(self.on_call(room)));
-            self.hand_over(room);
+            self.hand_over(env, room, replace(self.on_call(room)));
         }
         if let Some(policy) = self.escalation(room) {
             let steps = policy.steps.iter().map(|(after_ms, users)| (*after_ms, replace(users))).collect();

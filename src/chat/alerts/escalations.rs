@@ -1,16 +1,15 @@
-//! Applies changes to a room's escalation steps and users on call, and escalates the alerts that stay untaken.
+//! Applies changes to a room's alert settings, such as its escalation steps and users on call.
 
 use serde::{Deserialize, Serialize};
 
 use super::Alerts;
-use super::table::{Alert, AlertId, Status};
 use crate::chat::access::Access;
 use crate::chat::env::Env;
 use crate::chat::messages::Messages;
 use crate::chat::operation::{Author, ON_CALL, OperationContext};
 use crate::limits;
-use crate::model::{AlertChange, ErrorCode, MonitorChange, Name, ON_CALL_NAME, format_delay};
-use crate::types::{AccountId, RoomId, Seq, SessionId};
+use crate::model::{AlertChange, ErrorCode, MonitorChange, Name, ON_CALL_NAME, PagingPolicy, Threshold};
+use crate::types::{AccountId, RoomId, SessionId};
 
 /// The order of the fields is part of the checkpoint format.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -30,26 +29,6 @@ impl EscalationPolicy {
                 .all(|(ms, accounts)| *ms <= delay_max && accounts.len() <= limits::ESCALATION_USERS_MAX)
             && self.repeat_ms.is_none_or(|ms| ms <= delay_max)
     }
-}
-
-/// The message that escalates an alert.
-#[derive(PartialEq, Eq)]
-pub(in crate::chat) struct Escalation {
-    pub alert: AlertId,
-    /// The alert's latest message, and its author.
-    pub seq: Seq,
-    pub user: String,
-    pub text: String,
-}
-
-/// The next escalation of an alert.
-struct Step {
-    /// The log age at which it is due.
-    at: u64,
-    /// For how long the alert is untaken by the schedule.
-    after_ms: u64,
-    accounts: Vec<AccountId>,
-    is_last_repeat: bool,
 }
 
 impl Alerts {
@@ -92,8 +71,18 @@ impl Alerts {
                 if accounts == self.on_call(room) {
                     return Ok(false);
                 }
-                self.set_on_call(room, accounts);
-                self.hand_over(room);
+                self.hand_over(access.env, room, accounts);
+            }
+            AlertChange::Threshold(_) | AlertChange::TakeLimit(_) if !access.env.has_paging_policies() => {
+                return Err(ErrorCode::NotYet);
+            }
+            AlertChange::Threshold(priority) => {
+                access.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
+                self.set_policy(access.env, room, PagingPolicy { threshold: Threshold(*priority), ..self.policy(room) })
+            }
+            AlertChange::TakeLimit(ms) => {
+                access.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
+                self.set_policy(access.env, room, PagingPolicy { take_limit_ms: *ms, ..self.policy(room) })
             }
             AlertChange::Monitor(name, change) => {
                 self.change_monitor(access, messages, owner, (room, name), *change, None)?
@@ -161,106 +150,8 @@ impl Alerts {
     /// Reschedules the escalations of a room after its policy has changed.
     fn reschedule_escalations(&mut self, env: &Env, room: RoomId) {
         for id in self.table.in_room(room).collect::<Vec<_>>() {
-            if let Some(alert) = self.table.remove(id) {
-                self.store(env, id, alert);
-            }
+            self.update(env, id, |_| {});
         }
-    }
-
-    fn next_step(&self, env: &Env, room: RoomId, alert: &Alert) -> Option<Step> {
-        let is_quiet = env.has_alerting() && alert.priority <= limits::QUIET_PRIORITY_MAX;
-        let is_waiting = alert.status == Status::Open && alert.is_unanswered() && !is_quiet;
-        let policy = self.escalation(room).filter(|_| is_waiting)?;
-        let done = if env.has_paging() { alert.paging.steps_done.into() } else { alert.escalations().count() };
-        if let Some((after_ms, accounts)) = policy.steps.get(done).cloned() {
-            return Some(Step {
-                at: alert.untaken_at.saturating_add(after_ms),
-                after_ms,
-                accounts,
-                is_last_repeat: false,
-            });
-        }
-        let repeat = done + 1 - policy.steps.len();
-        let every_ms = policy.repeat_ms.filter(|_| repeat <= limits::ESCALATION_REPEATS_MAX)?;
-        let last_ms = policy.steps.last()?.0;
-        Some(Step {
-            // Counting from the previous message spares an old alert a burst of repeats.
-            at: alert.details.escalated_at.max(alert.untaken_at.saturating_add(last_ms)).saturating_add(every_ms),
-            after_ms: last_ms + repeat as u64 * every_ms,
-            accounts: policy.steps.iter().flat_map(|(_, accounts)| accounts).copied().collect(),
-            is_last_repeat: repeat == limits::ESCALATION_REPEATS_MAX,
-        })
-    }
-
-    /// Returns the log age of an alert's next escalation, if it has one.
-    pub(super) fn next_escalation_at(&self, env: &Env, room: RoomId, alert: &Alert) -> Option<u64> {
-        self.next_step(env, room, alert).map(|step| step.at)
-    }
-
-    /// Returns the accounts that a step notifies, or `None` if it notifies all readers because it would reach no one.
-    fn recipients(&self, access: Access<'_>, room: RoomId, step: &Step) -> Option<Vec<AccountId>> {
-        if !access.env.has_alerting() {
-            return Some(step.accounts.clone());
-        }
-        Some(self.readers_among(access, room, &step.accounts)).filter(|accounts| !accounts.is_empty())
-    }
-
-    /// Returns the escalations that are due at the log age `age_ms`.
-    pub(in crate::chat) fn due_escalations(&self, access: Access<'_>, age_ms: u64) -> impl Iterator<Item = Escalation> {
-        let due = self.table.escalations().take_while(move |(at, _)| *at <= age_ms);
-        due.filter_map(move |(_, id)| Some(self.next_escalation(access, id)?.0))
-    }
-
-    /// Returns the next escalation of an alert, and its recipients. Its text is part of the replicated history,
-    /// and differs between the steps.
-    fn next_escalation(
-        &self,
-        access: Access<'_>,
-        id @ (room, _): AlertId,
-    ) -> Option<(Escalation, Option<Vec<AccountId>>)> {
-        let alert = self.table.get(id)?;
-        let step = self.next_step(access.env, room, alert)?;
-        let recipients = self.recipients(access, room, &step);
-        let names: String = match &recipients {
-            Some(accounts) => {
-                let accounts = accounts.iter().filter_map(|account| access.accounts.get(*account));
-                accounts.map(|account| format!("@{} ", account.name.shown)).collect()
-            }
-            None => "@all the escalation reaches none of its users, and ".into(),
-        };
-        let (subject, again) = (alert.subject(), if alert.has_worsened() { " since it became worse" } else { "" });
-        let (delay, last) = (format_delay(step.after_ms), if step.is_last_repeat { " (last repeat)" } else { "" });
-        let text = format!("{names}no one has taken this alert for {delay}{again}{last}: {subject}");
-        Some((Escalation { alert: id, seq: alert.seq, user: alert.user.clone(), text }, recipients))
-    }
-
-    /// Returns the alert's priority and the recipients if an escalation is still due. One that two leaders proposed therefore takes
-    /// effect only once. If the alert has changed since the proposal, it stays due and the leader proposes it again.
-    pub(in crate::chat) fn check_escalation(
-        &self,
-        access: Access<'_>,
-        proposed: &Escalation,
-    ) -> Option<(u8, Option<Vec<AccountId>>)> {
-        let alert = self
-            .table
-            .get(proposed.alert)
-            .filter(|it| it.escalate_at.is_some_and(|at| at <= access.env.clock.age_ms))?;
-        let (due, recipients) = self.next_escalation(access, proposed.alert)?;
-        (due == *proposed).then_some((alert.priority, recipients))
-    }
-
-    /// Records the message that has escalated an alert, and schedules the next step.
-    pub(in crate::chat) fn record_escalation(&mut self, env: &Env, id: AlertId, seq: Seq) {
-        let Some(mut alert) = self.table.remove(id) else { return };
-        let earlier = &mut alert.details.earlier_escalations;
-        earlier.extend(alert.escalation.replace(seq));
-        earlier.drain(..earlier.len().saturating_sub(limits::ESCALATIONS_PER_ALERT_MAX - 1));
-        alert.paging.steps_done = alert.paging.steps_done.saturating_add(env.has_paging().into());
-        if env.has_alerting() {
-            alert.details.escalated_at = env.clock.age_ms;
-            alert.details.add_notification(seq);
-        }
-        self.store(env, id, alert);
     }
 }
 

@@ -12,12 +12,15 @@ mod next_runs;
 pub(crate) mod paging;
 pub(super) mod paging_state;
 mod pings;
+mod policies;
 mod problems;
 mod refires;
 pub(super) mod reports;
 mod senders;
 mod snapshot;
+pub(super) mod steps;
 pub(crate) mod table;
+mod takes;
 pub(super) mod tracking;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,6 +30,7 @@ use self::cluster_notice::{ClusterNotice, NoticeCause};
 use self::escalations::EscalationPolicy;
 use self::health::HealthAlerts;
 use self::monitors::Monitors;
+use self::policies::PagingPolicies;
 use self::table::{AlertId, AlertTable};
 use crate::chat::access::Access;
 use crate::chat::actor::KeyId;
@@ -42,6 +46,7 @@ pub(crate) struct Alerts {
     monitors: Monitors,
     health: HealthAlerts,
     policies: BTreeMap<RoomId, EscalationPolicy>,
+    paging: PagingPolicies,
     users_on_call: BTreeMap<RoomId, Vec<AccountId>>,
     /// The open alerts whose assignee cannot read their room. It follows from the other tables, so no checkpoint has it.
     abandoned: BTreeSet<AlertId>,
@@ -67,14 +72,17 @@ impl Alerts {
             .chain(self.superseded_notices())
             .chain(self.due_refire_warnings(age_ms))
             .chain(self.due_announcements())
+            .chain(self.due_hints())
     }
 
-    /// Returns the log age of the next escalation, release or notice.
+    /// Returns the log age of the next escalation, release, notice or end of a snooze.
     pub(super) fn next_due(&self) -> Option<u64> {
         [
             self.table.escalations().next().map(|(at_ms, _)| at_ms),
             self.monitors.timers().next().map(|(at_ms, _)| *at_ms),
             self.table.superseded().next().map(|_| 0),
+            self.table.snoozes().next().map(|(at_ms, _)| at_ms),
+            self.paging.hints.first().map(|_| 0),
             self.abandoned.first().map(|_| 0),
             self.announcements.first_key_value().map(|_| 0),
             self.table.possible_refires().next().map(|(at_ms, _)| at_ms),
@@ -104,6 +112,7 @@ impl Alerts {
                 self.accept_schedule_notice(access.env, &(notice.room, name.clone()), *until).then_some(cluster)
             }
             NoticeCause::Announcement(id, _) => self.announcements.remove(&(notice.room, *id)).map(|_| cluster),
+            NoticeCause::ThresholdHint => self.paging.hints.remove(&notice.room).then_some(cluster),
             // The pages decide on it.
             NoticeCause::MissedPages { .. } => None,
         }
@@ -127,6 +136,7 @@ impl Alerts {
     pub(super) fn archive_room(&mut self, room: RoomId) {
         self.table.forget_room(room);
         self.monitors.pause_room(room);
+        self.paging.hints.remove(&room);
         self.announcements.retain(|id, _| id.0 != room);
     }
 
@@ -135,6 +145,7 @@ impl Alerts {
         self.monitors.forget_room(room);
         self.announcements.retain(|id, _| id.0 != room);
         self.policies.remove(&room);
+        self.paging.forget_room(room);
         self.users_on_call.remove(&room);
     }
 

@@ -180,6 +180,13 @@ impl Monitor {
         }
     }
 
+    /// Tells the room of a failure that continues an outage, which [`Monitor::ping`] leaves out.
+    pub(super) fn repeat_failure(&mut self, ping: &Ping, now: Stamp) {
+        if let (PingSignal::Failure { exit_code, output }, []) = (&ping.signal, &self.pending[..]) {
+            self.pending.push((now.lamport, Transition::Failed { exit_code: *exit_code, output: output.clone() }));
+        }
+    }
+
     /// Updates the unfinished runs. Returns whether the ping's run is among them afterwards.
     fn track_run(&mut self, ping: &Ping, now: Stamp) -> bool {
         let runs = &mut self.details.runs;

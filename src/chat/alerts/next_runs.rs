@@ -34,6 +34,8 @@ impl Alerts {
                 AlertChange::Monitor(..)
                 | AlertChange::Escalation { .. }
                 | AlertChange::OnCall(_)
+                | AlertChange::Threshold(_)
+                | AlertChange::TakeLimit(_)
                 | AlertChange::MonitorSenders(..) => return None,
             },
             _ => return None,

@@ -11,7 +11,7 @@ use super::table::{Alert, AlertId, Status};
 use crate::chat::access::Access;
 use crate::chat::env::{Env, Owner};
 use crate::chat::operation::ON_CALL;
-use crate::limits;
+use crate::model::Slot;
 use crate::types::{AccountId, Lamport, RoomId};
 
 /// A round of paging only moves to later phases. The order of variants is part of the checkpoint format.
@@ -39,7 +39,7 @@ impl Alert {
         matches!(self.status, Status::Open | Status::Displaced(_)) && (self.assignee.is_none() || self.has_worsened())
     }
 
-    /// Returns whether the alert has become worse since it was taken.
+    /// Returns whether the alert has become worse since it was taken, or the take has lapsed.
     pub fn has_worsened(&self) -> bool {
         self.paging.take.is_outdated
     }
@@ -48,8 +48,12 @@ impl Alert {
     pub(super) fn worsen(&mut self, env: &Env) {
         if env.has_paging() && self.status == Status::Open && !self.is_unanswered() {
             self.paging.take.is_outdated = true;
-            self.restart_escalation(env.clock.age_ms);
+            self.restart_escalation(env);
         }
+    }
+
+    pub(in crate::chat) fn identity(&self) -> Slot {
+        self.slot
     }
 
     pub(in crate::chat) fn latest_id(&self) -> Option<Lamport> {
@@ -100,11 +104,12 @@ impl Alerts {
         self.table.paging_mut(id).into_iter().for_each(|paging| paging.sender = Some(sender));
     }
 
-    /// Makes the unanswered alerts of a room page the users who are on call now.
-    pub(super) fn hand_over(&mut self, room: RoomId) {
-        let is_urgent = |id| self.table.get(id).is_some_and(|alert| alert.priority > limits::QUIET_PRIORITY_MAX);
-        let waiting = self.table.in_room(room).filter(|id| self.phase(*id) == Phase::Unanswered && is_urgent(*id));
-        for id in waiting.collect::<Vec<_>>() {
+    /// Replaces the users on call in a room. Its emergencies then page the new ones, and the takes of the others end.
+    pub(super) fn hand_over(&mut self, env: &Env, room: RoomId, accounts: Vec<AccountId>) {
+        let former = Vec::from_iter(self.on_call(room).iter().copied().filter(|it| !accounts.contains(it)));
+        self.set_on_call(room, accounts);
+        self.end_takes_of(env, room, &former);
+        for id in self.ringing(room) {
             self.table.note(id, AlertEvent::HandedOver);
         }
     }

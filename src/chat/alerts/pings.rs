@@ -4,6 +4,7 @@ use super::Alerts;
 use super::cluster_notice::{ClusterNotice, NoticeCause};
 use super::monitors::{Cron, Monitor, MonitorId, Transition};
 use super::senders::PingSender;
+use super::table::Alert;
 use crate::chat::access::Access;
 use crate::chat::env::{Env, Owner};
 use crate::chat::messages::Messages;
@@ -42,9 +43,9 @@ impl Alerts {
         Ok(id)
     }
 
-    fn has_open_alert(&self, messages: &Messages, (room, folded): &MonitorId) -> bool {
+    fn open_alert_of(&self, messages: &Messages, (room, folded): &MonitorId) -> Option<&Alert> {
         let slot = messages.versions().family(*room, Slot::of(MONITOR_USER, &alert_key(folded)));
-        self.table.in_slot(*room, slot).and_then(|id| self.table.get(id)).is_some_and(|alert| alert.state().is_some())
+        self.table.in_slot(*room, slot).and_then(|id| self.table.get(id)).filter(|alert| alert.state().is_some())
     }
 
     pub(in crate::chat) fn ping(
@@ -65,7 +66,9 @@ impl Alerts {
             return Err(ErrorCode::NotSender);
         }
         let schedule_of = |it: &Monitor| (it.every_ms, it.grace_ms, it.cron().map(|cron| cron.schedule.clone()));
-        let (has_open_alert, now) = (self.has_open_alert(messages, &id), access.env.clock);
+        let (alert, now) = (self.open_alert_of(messages, &id), access.env.clock);
+        let has_open_alert = alert.is_some();
+        let has_take_ended = alert.is_some_and(|alert| self.has_take_ended(access.env, room, alert));
         self.monitors.update(&id, |monitor| {
             let before = schedule_of(monitor);
             match ping.details.schedule.as_ref().zip(ping.details.next) {
@@ -73,6 +76,9 @@ impl Alerts {
                 None => monitor.set_period(ping.every_ms, ping.grace_ms, now),
             }
             monitor.ping(ping, has_open_alert, now);
+            if has_take_ended {
+                monitor.repeat_failure(ping, now);
+            }
             if let Some(mut sender) = sender {
                 sender.host = ping.details.host.as_deref().map(Into::into);
                 let changes_schedule = !is_new && schedule_of(monitor) != before;
@@ -93,7 +99,7 @@ impl Alerts {
     ) -> Result<(), ErrorCode> {
         let every_ms = if let MonitorChange::Schedule { every_ms, .. } = change { Some(every_ms) } else { None };
         let (id, now) = (self.find_monitor(access, owner, monitor, every_ms)?, access.env.clock);
-        let has_open_alert = self.has_open_alert(messages, &id);
+        let has_open_alert = self.open_alert_of(messages, &id).is_some();
         self.monitors.update(&id, |monitor| match change {
             MonitorChange::Schedule { grace_ms, .. } => monitor.set_period(every_ms, grace_ms, now),
             MonitorChange::Pause => monitor.pause(now),

@@ -12,6 +12,7 @@ use crate::chat::actor::KeyId;
 use crate::chat::env::{Env, Owner};
 use crate::limits;
 use crate::model::Notice;
+use crate::model::PageUrgency;
 
 const WARNING: &str = "The sender reported it as firing just after its resolution, which can also be a delayed copy. \
                        Check the alert at its source.";
@@ -43,7 +44,7 @@ impl Alerts {
         due.filter_map(|(_, id @ (room, first))| {
             let alert = self.table.get(id)?;
             let PossibleRefire { title, link, .. } = alert.details.possible_refire.as_ref()?;
-            let notifies = alert.priority > limits::QUIET_PRIORITY_MAX;
+            let notifies = !PageUrgency::is_quiet(alert.priority);
             Some(ClusterNotice {
                 room,
                 cause: NoticeCause::PossibleRefire { first, notifies },

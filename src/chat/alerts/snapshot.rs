@@ -22,10 +22,16 @@ impl Alerts {
         }));
         out.map(&self.users_on_call, Record::OnCall);
         out.map(&self.announcements, Record::Announcement);
+        out.records(self.paging.first_new_room.map(Record::FirstNewRoom));
+        let has_hint = |room| self.paging.hints.contains(room);
+        out.records(self.paging.rooms.iter().map(move |(room, it)| Record::PagingPolicy(*room, *it, has_hint(room))));
         out.large(self.table.all().map(|(id, alert)| {
             let source = (alert.index > LogIndex(0)).then_some(Record::AlertSource(id, alert.index, alert.author));
             let mut alert = Alert { index: LogIndex(0), author: None, ..alert.clone() };
             let paging = Some(std::mem::take(&mut alert.paging)).filter(|paging| *paging != Default::default());
+            let later = Some(std::mem::take(&mut alert.paging_details)).filter(|it| *it != Default::default());
+            // A missed page can escalate in a room without steps, which the first record alone would not explain.
+            let later = later.map(|it| Record::AlertPagingDetails(id, it.into(), alert.escalate_at.take()));
             let details = Some(alert.take_details()).filter(|details| *details != Default::default());
             let details = details.map(|details| Record::AlertDetails(id, details.into()));
             [Record::Alert(id, alert.into())]
@@ -33,6 +39,7 @@ impl Alerts {
                 .chain(source)
                 .chain(details)
                 .chain(paging.map(|it| Record::AlertPaging(id, it)))
+                .chain(later)
                 .collect()
         }));
         out.large(self.monitors.all().map(|(id, monitor)| {
@@ -68,6 +75,23 @@ impl Alerts {
             }
             Record::AlertPaging(id, paging) => {
                 self.table.paging_mut(id).filter(|_| access.env.has_paging()).map(|it| *it = paging)
+            }
+            Record::AlertPagingDetails(id, details, escalate_at) => {
+                let can_escalate = escalate_at.is_none() || self.escalation(id.0).is_some() || details.miss.is_some();
+                let alert = Alert { paging_details: *details, escalate_at, ..self.table.remove(id)? };
+                (access.env.has_paging_policies() && can_escalate && alert.is_valid())
+                    .then(|| self.table.insert(id, alert))
+                    .map(|()| self.table.events.clear())
+            }
+            Record::FirstNewRoom(room) => {
+                (access.env.has_paging_policies() && self.paging.first_new_room.replace(room).is_none()).then_some(())
+            }
+            Record::PagingPolicy(room, policy, has_hint) => {
+                (access.env.has_paging_policies() && access.rooms.has_reached(room.at(Seq(0))) && policy.is_valid())
+                    .then(|| {
+                        self.paging.rooms.insert(room, policy);
+                        self.paging.hints.extend(has_hint.then_some(room));
+                    })
             }
             Record::DisplacedAlerts(displaced) => {
                 (std::mem::replace(&mut self.table.displaced, displaced).count == 0).then_some(())

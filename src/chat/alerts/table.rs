@@ -7,9 +7,9 @@ use std::ops::Bound;
 use serde::{Deserialize, Serialize};
 
 use super::group::{GroupDetails, GroupState};
-use super::paging_state::{AlertEvent, AlertPaging, Take};
+use super::paging_state::{AlertEvent, AlertPaging, PagingDetails, Take};
 use crate::chat::actor::KeyId;
-use crate::chat::env::{Counts, Owner, SharedTable, has_share};
+use crate::chat::env::{Counts, Env, Owner, SharedTable, has_share};
 use crate::limits;
 use crate::model::{AlertState, Notice, Slot};
 use crate::types::{Lamport, LogIndex, Position, RoomId, Seq};
@@ -75,6 +75,9 @@ pub(crate) struct Alert {
     /// Empty below feature level 9. It has its own checkpoint record.
     #[serde(skip)]
     pub(super) paging: AlertPaging,
+    /// Empty below feature level 10. It has its own checkpoint record.
+    #[serde(skip)]
+    pub(super) paging_details: PagingDetails,
 }
 
 /// The order of the fields is part of the checkpoint format.
@@ -159,20 +162,32 @@ impl Alert {
         self.details.notified == Some(self.seq)
     }
 
-    /// Returns the messages that have escalated the alert since it was opened or last released.
+    /// Returns the messages that have escalated the alert. Below feature level 10, a restart of the escalation forgets them.
     pub(super) fn escalations(&self) -> impl Iterator<Item = Seq> {
         self.details.earlier_escalations.iter().copied().chain(self.escalation)
     }
 
-    /// Makes the alert untaken, and restarts its escalation at the log age `now`.
-    pub(super) fn release(&mut self, now: u64) {
+    /// Makes the alert untaken, and restarts its escalation.
+    pub(super) fn release(&mut self, env: &Env) {
         (self.status, self.assignee, self.paging.take) = (Status::Open, None, Take::default());
-        self.restart_escalation(now);
+        self.paging_details.term = None;
+        self.restart_escalation(env);
     }
 
-    pub(super) fn restart_escalation(&mut self, now: u64) {
-        (self.untaken_at, self.escalation, self.paging.steps_done) = (now, None, 0);
-        self.details.earlier_escalations.clear();
+    pub(super) fn restart_escalation(&mut self, env: &Env) {
+        (self.untaken_at, self.paging.steps_done, self.paging_details.miss) = (env.clock.age_ms, 0, None);
+        self.replace_escalation(None);
+        // From level 10 on, a user can answer the alert through a notification of an earlier round.
+        if !env.has_paging_policies() {
+            self.details.earlier_escalations.clear();
+        }
+    }
+
+    /// Makes the latest escalation an earlier one.
+    pub(super) fn replace_escalation(&mut self, latest: Option<Seq>) {
+        let earlier = &mut self.details.earlier_escalations;
+        earlier.extend(std::mem::replace(&mut self.escalation, latest));
+        earlier.drain(..earlier.len().saturating_sub(limits::ESCALATIONS_PER_ALERT_MAX - 1));
     }
 
     /// Removes and returns what has its own checkpoint record.
@@ -217,6 +232,7 @@ impl Alert {
             && self.details.earlier_escalations.len() < limits::ESCALATIONS_PER_ALERT_MAX
             && self.details.notifications.len() <= limits::ALERT_NOTIFICATIONS_MAX
             && self.details.possible_refire.as_ref().is_none_or(PossibleRefire::is_valid)
+            && self.paging_details.miss.as_ref().is_none_or(|it| it.unreached.len() <= limits::RESPONSIBLE_USERS_MAX)
             && self.group.as_ref().is_none_or(|(_, group)| group.is_valid())
     }
 }
@@ -240,6 +256,9 @@ pub(crate) struct AlertTable {
     by_escalation: BTreeMap<(RoomId, Seq), Seq>,
     closed: BTreeSet<(u64, AlertId)>,
     escalations: BTreeSet<(u64, AlertId)>,
+    snoozes: BTreeSet<(u64, AlertId)>,
+    /// The number of alerts whose take has yet to lapse.
+    terms: usize,
     superseded: BTreeSet<AlertId>,
     possible_refires: BTreeSet<(u64, AlertId)>,
     /// The untaken alerts without a key, by owner and age.
@@ -341,6 +360,16 @@ impl AlertTable {
         self.escalations.iter().copied()
     }
 
+    /// Returns the snoozed alerts with the ends of their snoozes, earliest first.
+    pub(in crate::chat) fn snoozes(&self) -> impl Iterator<Item = (u64, AlertId)> {
+        self.snoozes.iter().copied()
+    }
+
+    /// Returns whether any alert is quiet because it is taken.
+    pub(in crate::chat) fn has_takes(&self) -> bool {
+        self.terms > 0
+    }
+
     pub(super) fn has_share(&self, owner: Owner) -> bool {
         owner == Owner::Unknown
             || has_share(self.open_counts.get(owner), self.limited_count(), limits::evicting(limits::ALERTS_MAX))
@@ -380,6 +409,8 @@ impl AlertTable {
         self.superseded.extend(alert.details.is_superseded.then_some(id));
         self.possible_refires.extend(alert.details.possible_refire.as_ref().map(|refire| (refire.due_at, id)));
         self.escalations.extend(alert.escalate_at.map(|at| (at, id)));
+        self.snoozes.extend(alert.snoozed_until().map(|at| (at, id)));
+        self.terms += usize::from(alert.current_term().is_some());
         match alert.closed_at() {
             Some(at) => drop(self.closed.insert((at, id))),
             None => self.open_counts.add(alert.owner, 1),
@@ -415,6 +446,10 @@ impl AlertTable {
         if let Some(at) = alert.escalate_at {
             self.escalations.remove(&(at, id));
         }
+        if let Some(at) = alert.snoozed_until() {
+            self.snoozes.remove(&(at, id));
+        }
+        self.terms -= usize::from(alert.current_term().is_some());
         match alert.closed_at() {
             Some(at) => drop(self.closed.remove(&(at, id))),
             None => self.open_counts.decrement(alert.owner),

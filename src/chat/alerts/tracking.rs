@@ -1,7 +1,7 @@
 //! Opens, updates and closes alerts when messages are posted and amended.
 
 use super::Alerts;
-use super::paging_state::{AlertEvent, Take};
+use super::paging_state::{AlertEvent, Take, TakeTerm};
 use super::reports::GroupUpdate;
 use super::table::{Alert, AlertId, Displacements, Status, excerpt, keep_latest};
 use crate::chat::actor::KeyId;
@@ -32,6 +32,31 @@ pub(in crate::chat) enum Handling {
     Untaken(u8),
     /// It is taken, done or resolved.
     Handled,
+}
+
+/// What a notice's source has said about it besides its fields.
+#[derive(Default)]
+pub(in crate::chat) struct SourceFacts {
+    /// Set if the notice describes an alert group.
+    pub update: Option<GroupUpdate>,
+    /// Whether it has no known severity.
+    pub is_unrated: bool,
+}
+
+/// The user who amends an alert.
+pub(in crate::chat) struct Responder<'a> {
+    pub name: &'a str,
+    pub account: Option<AccountId>,
+    /// The duration that they have given their take.
+    pub snooze_ms: Option<u64>,
+}
+
+/// Who has taken an alert or marked it as done.
+#[derive(Default)]
+struct Assignment {
+    name: Option<String>,
+    take: Take,
+    term: Option<TakeTerm>,
 }
 
 impl Alerts {
@@ -131,7 +156,7 @@ impl Alerts {
         })
     }
 
-    /// Updates the alerts for a notice that was just posted. `update` is given if the notice describes an alert group.
+    /// Updates the alerts for a notice that was just posted.
     pub(in crate::chat) fn track(
         &mut self,
         env: &Env,
@@ -139,7 +164,7 @@ impl Alerts {
         (user, author, owner): (&str, KeyId, Owner),
         posted: &PostedMessage,
         notice: &Notice<'_>,
-        update: Option<GroupUpdate>,
+        SourceFacts { update, is_unrated }: SourceFacts,
     ) -> Urgency {
         if !env.has_notifications() {
             return Urgency::Ordinary;
@@ -154,7 +179,7 @@ impl Alerts {
         };
         let stays_done = update.as_ref().is_some_and(|update| update.stays_done);
         let if_resolved = if is_firing { Urgency::Ordinary } else { self.end_notifications(&replaced) };
-        let (previous, assignee, take) = self.take_replaced(env, replaced, stays_done);
+        let (previous, assignment) = self.take_replaced(env, replaced, stays_done);
         match &update {
             Some(update) => self.supersede(env, &update.superseded),
             None if !is_firing => return if_resolved,
@@ -172,8 +197,8 @@ impl Alerts {
             (alert.slot, alert.key) = (slot, notice.key.to_string());
         }
         (alert.seq, alert.position, alert.last_ms) = (posted.seq, posted.position, posted.time_ms);
-        (alert.user, alert.assignee, alert.count) = (user.to_string(), assignee, alert.count.saturating_add(1));
-        alert.paging.take = take;
+        (alert.user, alert.assignee, alert.count) = (user.to_string(), assignment.name, alert.count.saturating_add(1));
+        (alert.paging.take, alert.paging_details.term) = (assignment.take, assignment.term);
         if env.level >= FeatureLevel::AGING {
             (alert.index, alert.author) = (env.applied, Some(author));
             let named = Lamport::from_message_id(&notice.key).filter(|_| id.1 != posted.seq);
@@ -184,13 +209,17 @@ impl Alerts {
             None => notice.title == alert.title && notice.text == alert.text,
             previous => previous == content,
         };
-        // The time as an informational alert does not count toward the escalation.
-        if env.has_alerting() && alert.priority <= limits::QUIET_PRIORITY_MAX {
+        let former_urgency = self.urgency_of(room, &alert);
+        // Only the time as an emergency counts toward the escalation.
+        if env.has_alerting() && !former_urgency.is_emergency() {
             alert.untaken_at = now;
         }
         if update.as_ref().is_none_or(|update| update.describes_alert) || alert.title.len() + alert.text.len() == 0 {
             alert.describe(notice);
+            alert.paging_details.is_unrated = is_unrated && env.has_paging_policies();
         }
+        // An alert can lose its severity without a change of priority.
+        let is_worse = is_worse || (alert.paging_details.is_unrated && self.urgency_of(room, &alert) > former_urgency);
         let fits = update.as_ref().is_none_or(|update| update.fits);
         alert.group = update.map(|update| (update.group, update.state.into()));
         alert.status = match is_firing {
@@ -199,12 +228,18 @@ impl Alerts {
             false => Status::Resolved(now),
         };
 
-        if is_worse {
+        let lapses = !is_worse && self.has_take_ended(env, room, &alert);
+        if lapses {
+            alert.lapse(env);
+        } else if is_worse {
             alert.worsen(env);
+        }
+        if is_worse && was_open && env.has_paging_policies() {
+            self.table.note(id, AlertEvent::Worsened);
         }
         let is_overdue = alert.is_unanswered() && now >= alert.notified_at + limits::ALERT_RENOTIFY_INTERVAL.as_ms();
         let urgency = match alert.status {
-            Status::Open if is_worse || is_overdue => Urgency::Alert,
+            Status::Open if is_worse || lapses || is_overdue => Urgency::Alert,
             Status::Open | Status::Disputed if is_repeat => Urgency::Repeat,
             Status::Resolved(_) => if_resolved,
             _ => Urgency::Ordinary,
@@ -229,12 +264,12 @@ impl Alerts {
 
     /// Records that the latest message of an alert notifies users, although it is only an update.
     pub(in crate::chat) fn note_notification(&mut self, env: &Env, message: MessageRef) {
-        let id = self.table.with_latest(message.room, message.seq);
-        let Some((id, mut alert)) = id.and_then(|id| Some((id, self.table.remove(id)?))) else { return };
-        alert.worsen(env);
-        (alert.notified_at, alert.details.notified) = (env.clock.age_ms, Some(message.seq));
-        alert.details.add_notification(message.seq);
-        self.store(env, id, alert);
+        let Some(id) = self.table.with_latest(message.room, message.seq) else { return };
+        self.update(env, id, |alert| {
+            alert.worsen(env);
+            (alert.notified_at, alert.details.notified) = (env.clock.age_ms, Some(message.seq));
+            alert.details.add_notification(message.seq);
+        });
     }
 
     /// Returns which notifications a message ends by resolving these alerts.
@@ -271,15 +306,15 @@ impl Alerts {
         env: &Env,
         ids: Vec<AlertId>,
         stays_done: bool,
-    ) -> (Option<(AlertId, Alert)>, Option<String>, Take) {
+    ) -> (Option<(AlertId, Alert)>, Assignment) {
         ids.iter().for_each(|id| self.table.note(*id, AlertEvent::Changed));
         let replaced: Vec<_> = ids.into_iter().filter_map(|id| Some((id, self.table.remove(id)?))).collect();
         let continues = |(_, alert): &(AlertId, Alert)| alert.status == Status::Open || stays_done;
-        let assignee = replaced
+        let assignment = replaced
             .iter()
             .filter(|entry| continues(entry))
-            .map(|(_, it)| (it.assignee.clone(), it.paging.take))
-            .find(|(name, _)| name.is_some());
+            .map(|(_, it)| Assignment { name: it.assignee.clone(), take: it.paging.take, term: it.paging_details.term })
+            .find(|it| it.name.is_some());
         let mut replaced = replaced.into_iter();
         let first = replaced.next();
         for (id, mut alert) in replaced {
@@ -288,8 +323,15 @@ impl Alerts {
                 self.store_superseded(env, id, alert);
             }
         }
-        let (assignee, take) = assignee.unwrap_or_default();
-        (first.filter(continues), assignee, take)
+        (first.filter(continues), assignment.unwrap_or_default())
+    }
+
+    /// Changes an alert if the table has it, and schedules its escalation again.
+    pub(super) fn update(&mut self, env: &Env, id: AlertId, change: impl FnOnce(&mut Alert)) {
+        if let Some(mut alert) = self.table.remove(id) {
+            change(&mut alert);
+            self.store(env, id, alert);
+        }
     }
 
     /// Stores an alert and schedules its escalation. Of most closed alerts, only what orders later notifications is kept.
@@ -306,14 +348,14 @@ impl Alerts {
         self.table.insert(id, alert);
     }
 
-    /// Applies an amendment by `user` to the alert that message `seq` belongs to, if any. Returns the messages whose
+    /// Applies an amendment to the alert that message `seq` belongs to, if any. Returns the messages whose
     /// reminders end with that.
     pub(in crate::chat) fn amend(
         &mut self,
         env: &Env,
         messages: &Messages,
         MessageRef { room, seq }: MessageRef,
-        (user, account): (&str, Option<AccountId>),
+        Responder { name: user, account, snooze_ms }: Responder<'_>,
         amendment: &Amendment<'_>,
     ) -> Vec<Seq> {
         if let Amendment::Reaction(..) | Amendment::Reminder { .. } | Amendment::Deleted = amendment {
@@ -336,7 +378,7 @@ impl Alerts {
             _ if alert.state().is_none() => return Vec::new(),
             Amendment::Taken => (alert.status, alert.assignee) = (Status::Open, Some(user.to_string())),
             Amendment::Released if alert.assignee.is_some() => {
-                alert.release(env.clock.age_ms);
+                alert.release(env);
                 self.table.note(id, AlertEvent::Released);
             }
             Amendment::Settled => {
@@ -346,6 +388,9 @@ impl Alerts {
         }
         if is_answer && env.has_paging() {
             alert.paging.take = Take { account, is_outdated: false };
+            let has_term = env.has_paging_policies() && *amendment == Amendment::Taken;
+            alert.paging_details.term = has_term.then(|| TakeTerm::new(env, snooze_ms));
+            alert.paging_details.miss = None;
         }
         let mut reminded = Vec::new();
         // A reminder may have been set on another version.
@@ -378,7 +423,7 @@ impl Alerts {
             return Err(ErrorCode::AlertsFull);
         }
         let mut alert = self.table.remove(id).ok_or(ErrorCode::CannotReopen)?;
-        alert.release(env.clock.age_ms);
+        alert.release(env);
         self.store(env, id, alert);
         self.table.note(id, AlertEvent::Released);
         Ok(())
@@ -419,5 +464,6 @@ fn new_alert(env: &Env, owner: Owner, slot: Slot, posted: &PostedMessage) -> Ale
         author: None,
         details: Default::default(),
         paging: Default::default(),
+        paging_details: Default::default(),
     }
 }

@@ -1,6 +1,8 @@
 //! Makes the pages follow their alerts, and decides which call a destination gets.
 
-use super::pages::{Call, Page, PageId, Readers};
+use std::collections::BTreeSet;
+
+use super::pages::{Call, CallCause, CallDetails, Page, PageId, PagedMessage, Readers, Withdrawal};
 use super::{Destination, Destinations};
 use crate::chat::access::Access;
 use crate::chat::alerts::Alerts;
@@ -11,7 +13,7 @@ use crate::chat::env::{Env, Owner};
 use crate::chat::unread::Unread;
 use crate::chat::unread::inbox::{Audience, Reference, Routing};
 use crate::limits;
-use crate::model::InboxReason;
+use crate::model::{InboxReason, PageCause, PageUrgency, Slot, Threshold};
 use crate::types::{AccountId, Lamport, RoomId};
 
 /// The parts of the state from which the pages follow.
@@ -22,16 +24,50 @@ pub(crate) struct PageInputs<'a> {
     pub unread: &'a Unread,
 }
 
+/// Whom a call addresses.
+pub(in crate::chat) struct Callees {
+    pub accounts: Vec<AccountId>,
+    pub readers: Readers,
+}
+
+/// The priority of an alert, and the threshold that applies to it.
+#[derive(Clone, Copy)]
+pub(in crate::chat) struct Rating {
+    pub priority: u8,
+    pub threshold: Threshold,
+}
+
+impl Rating {
+    pub fn of(alerts: &Alerts, room: RoomId, alert: &Alert) -> Rating {
+        Rating { priority: alert.priority, threshold: alerts.threshold_of(room, alert) }
+    }
+}
+
+/// The alert that a call is for.
+pub(in crate::chat) struct CalledAlert {
+    pub id: AlertId,
+    /// Whose quota its page counts against.
+    pub owner: Owner,
+    /// The slot of its replacement key, if the command has posted a message with that key.
+    pub identity: Option<Slot>,
+}
+
 impl Call {
     pub(in crate::chat) fn new(
         env: &Env,
         (item, reference): (Lamport, Reference),
-        priority: u8,
-        (accounts, readers): (Vec<AccountId>, Readers),
+        Rating { priority, threshold }: Rating,
+        Callees { accounts, readers }: Callees,
+        cause: CallCause,
     ) -> Call {
         let item = (item, Reference { routing: Routing::default(), ..reference });
         let (id, age_ms, (accepted, failed)) = (env.clock.lamport, env.clock.age_ms, Default::default());
-        Call { id, age_ms, item, index: env.applied, priority, accounts, readers, accepted, failed }
+        let details = if env.has_paging_policies() { CallDetails { threshold, cause } } else { CallDetails::default() };
+        Call { id, age_ms, item, index: env.applied, priority, accounts, readers, accepted, failed, details }
+    }
+
+    pub fn urgency(&self) -> PageUrgency {
+        PageUrgency::of(PageCause::Alert { priority: self.priority, threshold: self.details.threshold })
     }
 
     /// Returns whether its command has posted nothing about the alert. Such a command may call for several alerts.
@@ -40,14 +76,16 @@ impl Call {
     }
 
     /// Returns the priority with which it notifies.
-    pub(super) fn urgency(&self) -> u8 {
+    pub(super) fn shown_priority(&self) -> u8 {
         self.item.1.priority(self.priority)
     }
 
     /// Returns whether it addresses every destination that another call does.
     fn covers(&self, other: &Call) -> bool {
         self.readers >= other.readers
-            && self.urgency() >= other.urgency()
+            && self.shown_priority() >= other.shown_priority()
+            // An alert below the threshold skips the destinations for duty.
+            && (self.urgency() != PageUrgency::Normal || !other.urgency().is_emergency())
             && other.accounts.iter().all(|account| self.accounts.contains(account))
     }
 
@@ -60,7 +98,9 @@ impl Call {
             .get(Audience::Account(account), self.id)
             .filter(|own| own.seq == shared.seq && own.reason == InboxReason::Mention);
         let item = own.unwrap_or(shared);
-        let is_duty = self.readers == Readers::All || self.accounts.contains(&account) || item.routing.is_duty;
+        let is_skipped = destination.paging.is_for_duty && self.urgency() == PageUrgency::Normal;
+        let is_responsible = !is_skipped && (self.readers == Readers::All || self.accounts.contains(&account));
+        let is_duty = is_responsible || item.routing.is_duty;
         let is_reader = || {
             self.readers == Readers::Unmuted
                 && !destination.paging.is_for_duty
@@ -79,6 +119,27 @@ impl Page {
             false => Some((call, call.item_for(unread, destination)?)),
         })
     }
+
+    /// Returns whether any call addresses a destination now.
+    pub fn addresses(&self, unread: &Unread, destination: &Destination) -> bool {
+        self.calls.iter().any(|call| call.item_for(unread, destination).is_some())
+    }
+
+    /// Updates the details for a call that is about to be added.
+    fn note_call(&mut self, call: &mut Call, identity: Option<Slot>) {
+        let (id, reference) = call.item;
+        if reference.reason == InboxReason::Alert {
+            self.details.message = Some(PagedMessage { id, reference, index: call.index });
+        }
+        self.details.identity = self.details.identity.or(identity);
+        // A repeat must not take the place of a worsening that has yet to ring.
+        let is_pending = |earlier: &Call| {
+            earlier.details.cause == CallCause::MoreUrgent && !earlier.accepted.includes(&self.attempted)
+        };
+        if self.calls.iter().any(|earlier| call.covers(earlier) && is_pending(earlier)) {
+            call.details.cause = CallCause::MoreUrgent;
+        }
+    }
 }
 
 impl Destinations {
@@ -91,15 +152,15 @@ impl Destinations {
     }
 
     /// Adds a call to an alert's page. It starts a round unless the current one is unanswered.
-    pub(in crate::chat) fn call(&mut self, inputs: PageInputs<'_>, (alert, owner): (AlertId, Owner), call: Call) {
-        let env = inputs.access.env;
+    pub(in crate::chat) fn call(&mut self, inputs: PageInputs<'_>, called: CalledAlert, mut call: Call) {
+        let (env, CalledAlert { id: alert, owner, identity }) = (inputs.access.env, called);
         if !self.has_paging(env) {
             return;
         }
         let phase = if inputs.alerts.phase(alert) == Phase::Closed { Phase::Unlisted } else { Phase::Unanswered };
         let current = self.pages.of(alert).filter(|(_, page)| page.phase.is_calling()).map(|(id, _)| id);
         if current.is_none() {
-            self.set_phase(env, alert, Phase::Closed);
+            self.set_phase(inputs, alert, Phase::Closed);
         }
         let id = current.unwrap_or((alert, call.id));
         let mut page = self.pages.remove(id).unwrap_or_else(|| Page::new(owner, phase));
@@ -110,11 +171,14 @@ impl Destinations {
             page.deadline = Some((call.deadline_ms(), call.id));
         }
         page.changed = (call.id, call.age_ms);
+        if env.has_paging_policies() {
+            page.note_call(&mut call, identity);
+        }
         page.calls.retain(|earlier| !call.covers(earlier));
         page.calls.push(call);
         page.calls.drain(..page.calls.len().saturating_sub(limits::CALLS_PER_PAGE_MAX));
         self.pages.insert(id, page);
-        self.evict_pages(env);
+        self.evict_pages(inputs);
     }
 
     /// Returns whether alerts have pages, which they need only once the cluster has had a destination.
@@ -129,22 +193,41 @@ impl Destinations {
             return;
         }
         match event {
-            AlertEvent::Changed => self.set_phase(access.env, alert, alerts.phase(alert)),
-            AlertEvent::Displaced => self.set_phase(access.env, alert, Phase::Unlisted),
+            AlertEvent::Changed => self.set_phase(inputs, alert, alerts.phase(alert)),
+            AlertEvent::Worsened => {
+                self.set_phase(inputs, alert, alerts.phase(alert));
+                self.mark_more_urgent(access.env, alert);
+            }
+            AlertEvent::Displaced => self.set_phase(inputs, alert, Phase::Unlisted),
+            // That stops the ringing, and leaves the incident to be resolved with its alert.
+            AlertEvent::Silenced => self.set_phase(inputs, alert, Phase::Taken),
             AlertEvent::Released | AlertEvent::HandedOver => {
-                self.withdraw_calls(alert, &alerts.responsible(access, alert));
-                let on_call = alerts.readers_among(access, room, alerts.on_call(room));
-                if !on_call.is_empty() {
-                    self.call_again(inputs, alert, (on_call, Readers::None));
-                } else if event == AlertEvent::Released {
-                    self.call_again(inputs, alert, (on_call, Readers::Unmuted));
+                self.withdraw_calls(access.env, alert, &alerts.responsible(access, alert));
+                let accounts = alerts.readers_among(access, room, alerts.on_call(room));
+                let readers = if accounts.is_empty() { Readers::Unmuted } else { Readers::None };
+                if !accounts.is_empty() || event == AlertEvent::Released {
+                    self.call_again(inputs, alert, Callees { accounts, readers }, CallCause::Unanswered);
                 }
+            }
+            AlertEvent::SnoozeEnded => {
+                let callees = Callees { accounts: alerts.responsible(access, alert), readers: Readers::Unmuted };
+                self.call_again(inputs, alert, callees, CallCause::SnoozeEnded);
             }
         }
     }
 
+    /// Marks the call that the current command has made for an alert.
+    fn mark_more_urgent(&mut self, env: &Env, alert: AlertId) {
+        let Some((id, _)) = self.pages.of(alert) else { return };
+        self.pages.update(id, |page| {
+            if let Some(call) = page.calls.last_mut().filter(|call| call.id == env.clock.lamport) {
+                call.details.cause = CallCause::MoreUrgent;
+            }
+        });
+    }
+
     /// Makes a call with the alert's latest message.
-    fn call_again(&mut self, inputs: PageInputs<'_>, id @ (room, _): AlertId, audience: (Vec<AccountId>, Readers)) {
+    fn call_again(&mut self, inputs: PageInputs<'_>, id @ (room, _): AlertId, callees: Callees, cause: CallCause) {
         let (env, Some(alert)) = (inputs.access.env, inputs.alerts.table().get(id)) else { return };
         let reference = Reference {
             room,
@@ -156,55 +239,83 @@ impl Destinations {
             time_ms: alert.last_ms,
             routing: Routing::default(),
         };
-        let call = Call::new(
-            env,
-            (alert.latest_id().unwrap_or(env.clock.lamport.previous()), reference),
-            alert.priority,
-            audience,
-        );
-
-        self.call(inputs, (id, inputs.alerts.sender_of(id)), Call { index: alert.index, ..call });
+        let item = (alert.latest_id().unwrap_or(env.clock.lamport.previous()), reference);
+        let call = Call::new(env, item, Rating::of(inputs.alerts, room, alert), callees, cause);
+        let called = CalledAlert { id, owner: inputs.alerts.sender_of(id), identity: Some(alert.identity()) };
+        self.call(inputs, called, Call { index: alert.index, ..call });
     }
 
     /// Ends the calls to those who are no longer responsible. A request to them may be in flight.
-    fn withdraw_calls(&mut self, alert: AlertId, responsible: &[AccountId]) {
+    fn withdraw_calls(&mut self, env: &Env, alert: AlertId, responsible: &[AccountId]) {
         let Some((id, page)) = self.pages.of(alert) else { return };
         let former = page.responsible().filter(|account| !responsible.contains(account));
         let destinations = former.flat_map(|account| self.of(account)).map(|(_, it)| &it.paging);
-        let slots: Vec<_> = destinations.filter(|it| it.since < page.changed.0).map(|it| it.slot).collect();
+        let slots: BTreeSet<_> = destinations.filter(|it| it.since < page.changed.0).map(|it| it.slot).collect();
         self.pages.update(id, |page| {
-            slots.into_iter().for_each(|slot| page.attempted.insert(slot));
+            slots.iter().for_each(|slot| page.attempted.insert(*slot));
             page.calls.iter_mut().for_each(|call| call.accounts.retain(|account| responsible.contains(account)));
+            if env.has_paging_policies() && page.phase.is_calling() && !slots.is_empty() {
+                let withdrawals = &mut page.details.withdrawals;
+                withdrawals.retain(|it| !slots.contains(&it.slot));
+                withdrawals.extend(slots.iter().map(|&slot| Withdrawal { slot, id: env.clock.lamport }));
+                withdrawals.drain(..withdrawals.len().saturating_sub(limits::WITHDRAWALS_PER_PAGE_MAX));
+                page.changed = (env.clock.lamport, env.clock.age_ms);
+            }
         });
     }
 
     /// Moves an alert's latest round to a later phase.
-    fn set_phase(&mut self, env: &Env, alert: AlertId, phase: Phase) {
+    fn set_phase(&mut self, inputs: PageInputs<'_>, alert: AlertId, phase: Phase) {
         let Some((id, _)) = self.pages.of(alert).filter(|(_, page)| page.phase < phase) else { return };
+        let now = inputs.access.env.clock;
         self.pages.update(id, |page| {
-            (page.phase, page.changed) = (phase, (env.clock.lamport, env.clock.age_ms));
+            (page.phase, page.changed) = (phase, (now.lamport, now.age_ms));
             if !phase.is_calling() {
-                (page.ended, page.deadline, page.is_missed) = Default::default();
+                (page.ended, page.deadline, page.is_missed, page.details.withdrawals) = Default::default();
             }
         });
-        self.evict_pages(env);
+        self.evict_pages(inputs);
+    }
+
+    /// Closes the pages of alerts that are not in the list, because a message with their replacement key has followed.
+    pub(in crate::chat) fn close_unlisted(&mut self, inputs: PageInputs<'_>, room: RoomId, identity: Slot) {
+        for alert in Vec::from_iter(self.pages.unlisted_with(room, identity)) {
+            self.set_phase(inputs, alert, Phase::Closed);
+        }
     }
 
     /// Closes the pages of a room that is archived or deleted.
-    pub(in crate::chat) fn close_room(&mut self, env: &Env, room: RoomId) {
+    pub(in crate::chat) fn close_room(&mut self, inputs: PageInputs<'_>, room: RoomId) {
         for (alert, _) in self.pages.in_room(room).map(|(id, _)| id).collect::<Vec<PageId>>() {
-            self.set_phase(env, alert, Phase::Closed);
+            self.set_phase(inputs, alert, Phase::Closed);
         }
         self.coverage.forget_room(room);
         self.evicted_deadlines.remove(&room);
     }
 
-    fn evict_pages(&mut self, env: &Env) {
+    fn evict_pages(&mut self, inputs: PageInputs<'_>) {
+        let env = inputs.access.env;
         for _ in 0..limits::PRUNED_PER_ENTRY {
             let Some((((room, _), _), page)) = self.pages.evict(env.clock.age_ms) else { return };
             if let Some((at_ms, _)) = page.deadline {
                 let earliest = self.evicted_deadlines.entry(room).or_insert(at_ms);
                 *earliest = at_ms.min(*earliest);
+            }
+            if env.has_paging_policies() && page.phase.is_calling() {
+                self.count_lost(inputs, room, &page);
+            }
+        }
+    }
+
+    /// Counts an evicted page as missed at each destination that has yet to accept it.
+    fn count_lost(&mut self, PageInputs { access, unread, .. }: PageInputs<'_>, room: RoomId, page: &Page) {
+        let Some(room) = access.rooms.get(room) else { return };
+        for destination in self.all_mut().filter(|it| !it.progress.status.is_expired) {
+            let call = page.call_for(unread, destination).map(|(call, _)| call);
+            if call.is_some_and(|call| !call.accepted.contains(destination.paging.slot))
+                && access.can_read(destination.account, room)
+            {
+                destination.details.lost_pages = destination.details.lost_pages.saturating_add(1);
             }
         }
     }

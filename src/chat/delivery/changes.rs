@@ -1,13 +1,16 @@
 //! Applies changes to destinations, and the progress of their senders.
 
 use super::calls::PageInputs;
-use super::{DeliveryCommand, Destination, DestinationChange, DestinationPaging, Destinations, Progress};
+use super::{
+    DeliveryCommand, Destination, DestinationChange, DestinationDetails, DestinationPaging, Destinations, Progress,
+};
 use crate::chat::access::Access;
 use crate::chat::accounts::FormerKey;
 use crate::chat::actor::KeyId;
+use crate::chat::alerts::table::AlertId;
 use crate::chat::env::Env;
 use crate::limits;
-use crate::model::{DestinationId, ErrorCode, Target};
+use crate::model::{DestinationId, DestinationOptions, ErrorCode, Target};
 use crate::types::{AccountId, FeatureLevel, ServerId};
 
 impl Destinations {
@@ -23,19 +26,18 @@ impl Destinations {
         }
         let account = access.accounts.key(&key).ok_or(ErrorCode::LoginNeeded)?.account;
         let id = match *change {
-            DestinationChange::Add(ref target, priority) => {
-                return self.add_destination(access, account, key, target, (priority, false));
+            _ if access.env.level < change.level() => return Err(ErrorCode::NotYet),
+            DestinationChange::Add(..) | DestinationChange::AddForDuty(..) | DestinationChange::AddWithOptions(..) => {
+                let (target, options) = change.addition().ok_or(ErrorCode::BadDestination)?;
+                return self.add_destination(access, account, key, target, options);
             }
-            DestinationChange::AddForDuty(..) if !access.env.has_paging() => return Err(ErrorCode::NotYet),
-            DestinationChange::AddForDuty(ref target, priority) => {
-                return self.add_destination(access, account, key, target, (priority, true));
-            }
-            DestinationChange::Remove(id) | DestinationChange::Test(id) => id,
+            DestinationChange::Remove(id) | DestinationChange::Test(id) | DestinationChange::TestEmergency(id) => id,
         };
         let own = self.get_mut(id).filter(|destination| destination.account == account);
         let destination = own.ok_or(ErrorCode::NoSuchDestination)?;
-        if let DestinationChange::Test(_) = change {
+        if let DestinationChange::Test(_) | DestinationChange::TestEmergency(_) = change {
             destination.test = (access.env.clock.lamport, access.env.clock.time_ms);
+            destination.details.tests_emergency = matches!(change, DestinationChange::TestEmergency(_));
             return Ok(false);
         }
         self.remove(access.env, id);
@@ -48,20 +50,22 @@ impl Destinations {
         account: AccountId,
         key: KeyId,
         target: &Target,
-        (priority, is_for_duty): (u8, bool),
+        options @ DestinationOptions { priority, is_for_duty, gets_resolutions }: DestinationOptions,
     ) -> Result<bool, ErrorCode> {
         let progress = Progress { cursor: access.env.clock.lamport, ..Progress::default() };
         let (key, target, test) = (Some(key), target.clone(), Default::default());
         let paging = DestinationPaging { is_for_duty, ..DestinationPaging::default() };
-        let new = Destination { account, key, target, priority, test, sender: None, progress, paging };
+        let details = DestinationDetails { gets_resolutions, ..DestinationDetails::default() };
+        let new = Destination { account, key, target, priority, test, sender: None, progress, paging, details };
         if !new.is_valid() {
             return Err(ErrorCode::BadDestination);
         }
         let same = self.of(account).find(|(_, old)| old.target == new.target).map(|(id, _)| id);
         if let Some(old) = same.and_then(|id| self.get_mut(id)) {
-            let before = (old.key, old.priority, old.paging.is_for_duty);
+            let is_changed = old.key != key || old.options() != options;
             (old.key, old.priority, old.paging.is_for_duty) = (key, priority, is_for_duty);
-            return Ok(before != (key, priority, is_for_duty));
+            old.details.gets_resolutions = gets_resolutions;
+            return Ok(is_changed);
         }
         // A login has one subscription.
         self.retain(access.env, account, |old| !(new.is_push() && old.is_push() && old.key == key));
@@ -130,7 +134,12 @@ impl Destinations {
         });
     }
 
-    pub(in crate::chat) fn server_command(&mut self, inputs: PageInputs<'_>, command: &DeliveryCommand) {
+    /// Returns the alerts whose pages have thereby reached someone who must act on them.
+    pub(in crate::chat) fn server_command(
+        &mut self,
+        inputs: PageInputs<'_>,
+        command: &DeliveryCommand,
+    ) -> Vec<AlertId> {
         let env = inputs.access.env;
         let now = env.clock;
         let lease_end_ms = now.age_ms.saturating_add(limits::SENDER_LEASE.as_ms());
@@ -158,10 +167,17 @@ impl Destinations {
                 }
             }
             DeliveryCommand::Receipts(receipts) => {
-                for (receipt, slots) in receipts.iter().filter(|(_, slots)| slots.is_valid()) {
-                    self.record_receipt(inputs, *receipt, slots);
+                let valid = receipts.iter().filter(|(_, slots)| slots.is_valid());
+                let delivered = valid.filter(|(receipt, slots)| self.record_receipt(inputs, *receipt, slots));
+                return delivered.map(|(receipt, _)| receipt.page.0).collect();
+            }
+            DeliveryCommand::WarningStorms(storms) => {
+                for (id, storm) in storms {
+                    let Some(Destination { paging, .. }) = self.get_mut(*id) else { continue };
+                    paging.progress.warning_storm = paging.progress.warning_storm.max(storm.0);
                 }
             }
+            DeliveryCommand::PagesWithdrawn(id) => drop(self.removed.remove(id)),
             DeliveryCommand::HandOver(server, ids) => {
                 ids.iter().for_each(|id| self.lease(*id, *server, lease_end_ms));
             }
@@ -177,6 +193,7 @@ impl Destinations {
             DeliveryCommand::Key(key) if !key.is_valid() => {}
             DeliveryCommand::Key(key) => drop(self.shared.key.get_or_insert_with(|| key.clone())),
         }
+        Vec::new()
     }
 
     /// Leaves what was pending before a restore to the original cluster.
@@ -184,6 +201,7 @@ impl Destinations {
         if revokes_credentials {
             self.shared.key = None;
         }
+        self.removed.clear();
         for destination in self.all_mut() {
             (destination.progress.cursor, destination.progress.tested) = (env.clock.lamport, env.clock.lamport);
             destination.sender = None;

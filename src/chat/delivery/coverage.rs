@@ -77,7 +77,7 @@ impl Coverage {
                 && unread.wants_alert(account, &call.item.1, false)
         };
         let mut recent = self.accounts.iter().filter(|(_, loss)| loss.time > settled.max(room.id.0));
-        lost_priority.is_some_and(|priority| priority <= call.urgency())
-            || recent.any(|(account, loss)| loss.priority <= call.urgency() && was_reader(*account))
+        lost_priority.is_some_and(|priority| priority <= call.shown_priority())
+            || recent.any(|(account, loss)| loss.priority <= call.shown_priority() && was_reader(*account))
     }
 }

@@ -12,7 +12,7 @@ use crate::chat::rooms::Room;
 use crate::chat::unread::Unread;
 use crate::chat::unread::inbox::{Audience, Reference, Routing};
 use crate::limits;
-use crate::model::{InboxReason, Notice, NotificationLevel};
+use crate::model::{InboxReason, Notice, NotificationLevel, PageCause, PageUrgency, Threshold};
 use crate::types::Lamport;
 
 #[derive(Clone, Copy, Debug)]
@@ -20,8 +20,7 @@ pub(crate) struct DueItem {
     pub id: Lamport,
     pub reference: Reference,
     pub priority: u8,
-    /// Whether it is about an alert that no one has taken.
-    pub is_alert: bool,
+    pub urgency: PageUrgency,
 }
 
 /// The due items after a cursor.
@@ -76,14 +75,19 @@ pub(crate) fn backlog(
         (limits::SUMMARY_ITEMS_MAX, false),
         |room, _| is_readable(room),
     );
-    let is_wanted = |routing: Routing| !routing.is_paged && (routing.is_duty || !destination.paging.is_for_duty);
+    let is_wanted =
+        |routing: Routing| !routing.is_paged && (routing.concerns_duty() || !destination.paging.is_for_duty);
     let due = selection.items.into_iter().filter(|(_, item)| is_wanted(item.routing)).filter_map(|(id, reference)| {
-        let (notice_priority, is_alert) = match handling(access.env, messages, alerts, unread, &reference) {
-            Handling::Untaken(priority) => (priority, true),
+        let (notice_priority, urgency) = match handling(access.env, messages, alerts, unread, &reference) {
+            // Only an alert from before feature level 9 has no page, and it had no threshold.
+            Handling::Untaken(priority) => {
+                let priority = reference.priority(priority);
+                (priority, PageUrgency::of(PageCause::Alert { priority, threshold: Threshold::LOWEST }))
+            }
             Handling::Handled => return None,
             // A client that no one is watching may have marked it as read.
             Handling::NoAlert
-                if reference.routing.is_duty
+                if reference.routing.concerns_duty()
                     || unread.is_unread(
                         access.env,
                         messages,
@@ -91,12 +95,12 @@ pub(crate) fn backlog(
                         reference.room.at(reference.seq),
                     ) =>
             {
-                (Notice::DEFAULT_PRIORITY, false)
+                (Notice::DEFAULT_PRIORITY, reference.routing.urgency())
             }
             Handling::NoAlert => return None,
         };
         let priority = reference.priority(notice_priority);
-        (priority >= destination.priority).then_some(DueItem { id, reference, priority, is_alert })
+        (priority >= destination.priority).then_some(DueItem { id, reference, priority, urgency })
     });
     let end = selection.stopped_at.unwrap_or(latest.max(cursor));
     Backlog { items: due.collect(), end, scanned: selection.scanned }

@@ -4,31 +4,42 @@ use std::collections::BTreeSet;
 
 use super::Destinations;
 use super::calls::PageInputs;
-use super::pages::{Call, Page, PageId};
+use super::pages::{Call, Page, PageId, Readers};
 use crate::chat::access::Access;
-use crate::chat::alerts::cluster_notice::{ClusterNotice, NoticeCause};
+use crate::chat::alerts::cluster_notice::{ClusterNotice, NoticeCause, PAGING_USER};
+use crate::chat::alerts::table::AlertId;
 use crate::chat::env::{Env, Owner};
 use crate::limits;
 use crate::types::{AccountId, RoomId};
 
-/// The author of the notices. No user can have this name.
-const AUTHOR: &str = "alert paging";
+/// What a notice about missed pages has reported.
+pub(in crate::chat) struct MissedPages {
+    /// Who has sent one of the alerts.
+    pub owner: Owner,
+    /// The alerts that have not called all readers yet, each with the accounts that were not reached.
+    pub unreached: Vec<(AlertId, Vec<AccountId>)>,
+}
 
 impl Call {
     pub(super) fn deadline_ms(&self) -> u64 {
         self.age_ms.saturating_add(limits::PAGE_DEADLINE.as_ms())
     }
+}
 
-    pub fn is_informational(&self) -> bool {
-        self.priority <= limits::QUIET_PRIORITY_MAX
+impl Page {
+    /// Returns the calls of which one must be accepted before the deadline.
+    fn awaited_calls(&self) -> impl Iterator<Item = &Call> {
+        self.calls.iter().filter(|call| self.deadline.is_some_and(|(_, first)| first <= call.id))
     }
 }
 
 impl Destinations {
-    /// Returns false if a call is informational, or its room is not meant to page anyone.
+    /// Returns false if a call is no emergency, or its room is not meant to page anyone.
     pub(super) fn must_be_accepted(&self, inputs: PageInputs<'_>, call: &Call) -> bool {
         let PageInputs { access, alerts, unread } = inputs;
-        let Some(room) = access.rooms.get(call.item.1.room).filter(|_| !call.is_informational()) else { return false };
+        let Some(room) = access.rooms.get(call.item.1.room).filter(|_| call.urgency().is_emergency()) else {
+            return false;
+        };
         let mut live = self.all().map(|(_, it)| it).filter(|it| !it.progress.status.is_expired);
         alerts.has_duties(room.id)
             || live.any(|it| call.item_for(unread, it).is_some() && access.can_read(it.account, room))
@@ -75,7 +86,7 @@ impl Destinations {
             ClusterNotice {
                 room,
                 cause: NoticeCause::MissedPages { until_ms },
-                user: AUTHOR.to_string(),
+                user: PAGING_USER.to_string(),
                 key: String::new(),
                 title: format!("NOT PAGED: {}", self.describe(inputs, room, until_ms)),
                 text: format!("@all {}", self.explain(inputs, room, until_ms)),
@@ -98,9 +109,7 @@ impl Destinations {
     }
 
     fn explain(&self, PageInputs { access, alerts, .. }: PageInputs<'_>, room: RoomId, until_ms: u64) -> String {
-        let calls = self.overdue(room, until_ms).flat_map(|(_, page)| {
-            page.calls.iter().filter(|call| page.deadline.is_some_and(|(_, first)| first <= call.id))
-        });
+        let calls = self.overdue(room, until_ms).flat_map(|(_, page)| page.awaited_calls());
         let names = names_of(access, calls.flat_map(|call| &call.accounts).copied().collect());
         let cause = if access.env.is_delivery_paused() {
             "Delivery is paused, so no page was sent."
@@ -116,25 +125,33 @@ impl Destinations {
         format!("{cause} Open `/alerts`, and take what is unanswered.")
     }
 
-    /// Records that a room is told now, and returns who has sent one of the alerts. Returns `None` if no notice is due.
-    pub(in crate::chat) fn accept_notice(&mut self, env: &Env, room: RoomId, until_ms: u64) -> Option<Owner> {
+    /// Records that a room is told now. Returns `None` if no notice is due.
+    pub(in crate::chat) fn accept_notice(&mut self, env: &Env, room: RoomId, until_ms: u64) -> Option<MissedPages> {
         let now = env.clock;
         let evicted = self.evicted_deadlines.get(&room).filter(|at_ms| **at_ms <= now.age_ms).map(|_| Owner::Unknown);
         let owner = self.overdue(room, now.age_ms).next().map(|(_, page)| page.owner).or(evicted)?;
         let until_ms = until_ms.max(now.age_ms);
+        let unreached = self
+            .overdue(room, until_ms)
+            .filter(|(_, page)| page.awaited_calls().all(|call| call.readers != Readers::All))
+            .map(|((alert, _), page)| {
+                let accounts = BTreeSet::from_iter(page.awaited_calls().flat_map(|call| &call.accounts).copied());
+                (alert, Vec::from_iter(accounts))
+            })
+            .collect();
         for id in self.overdue(room, until_ms).map(|(id, _)| id).collect::<Vec<_>>() {
             self.pages.update(id, |page| {
                 // A recent handover gets its own time, and its own notice.
                 let recent = page
                     .calls
                     .iter()
-                    .find(|it| it.is_repeated_item() && !it.is_informational() && it.deadline_ms() > until_ms);
+                    .find(|it| it.is_repeated_item() && it.urgency().is_emergency() && it.deadline_ms() > until_ms);
                 (page.deadline, page.is_missed) = (recent.map(|call| (call.deadline_ms(), call.id)), true);
             });
         }
         self.evicted_deadlines.remove(&room);
         self.last_missed = (now.lamport, now.time_ms);
-        Some(owner)
+        Some(MissedPages { owner, unreached })
     }
 }
 

@@ -9,6 +9,7 @@ pub(crate) mod due_items;
 mod missed;
 pub(crate) mod pages;
 pub(crate) mod receipts;
+pub(crate) mod removed;
 pub(crate) mod slots;
 mod snapshot;
 pub(crate) mod storm;
@@ -21,11 +22,13 @@ use serde::{Deserialize, Serialize};
 use self::coverage::Coverage;
 use self::pages::Pages;
 use self::receipts::{PageProgress, Receipt};
+use self::removed::RemovedDestination;
 use self::slots::SlotSet;
+use self::storm::StormLimit;
 use crate::chat::actor::KeyId;
 use crate::chat::env::Env;
 use crate::limits;
-use crate::model::{Attempt, DestinationId, Target, VapidKey};
+use crate::model::{Attempt, DestinationId, DestinationOptions, Target, VapidKey};
 use crate::types::{AccountId, FeatureLevel, Lamport, RoomId, ServerId};
 
 /// A change that an account makes to its own destinations.
@@ -36,21 +39,47 @@ pub enum DestinationChange {
     Test(DestinationId),
     /// Like `Add`, but limited to the account's duty. Requires feature level 9.
     AddForDuty(Target, u8),
+    /// Requires feature level 10, as does the next.
+    AddWithOptions(Target, DestinationOptions),
+    TestEmergency(DestinationId),
 }
 
 impl DestinationChange {
+    pub(crate) fn level(&self) -> FeatureLevel {
+        match self {
+            DestinationChange::Add(..) | DestinationChange::Remove(_) | DestinationChange::Test(_) => {
+                FeatureLevel::DELIVERY
+            }
+            DestinationChange::AddForDuty(..) => FeatureLevel::PAGING,
+            DestinationChange::AddWithOptions(..) | DestinationChange::TestEmergency(_) => {
+                FeatureLevel::PAGING_POLICIES
+            }
+        }
+    }
+
+    /// Returns the destination that it adds or changes.
+    pub(crate) fn addition(&self) -> Option<(&Target, DestinationOptions)> {
+        match self {
+            DestinationChange::Add(target, priority) => Some((target, DestinationOptions::new(*priority, false))),
+            DestinationChange::AddForDuty(target, priority) => Some((target, DestinationOptions::new(*priority, true))),
+            DestinationChange::AddWithOptions(target, options) => Some((target, *options)),
+            DestinationChange::Remove(_) | DestinationChange::Test(_) | DestinationChange::TestEmergency(_) => None,
+        }
+    }
+
     /// Returns the text of the audit entry, which leaves out the recipient. It must not change.
     pub(super) fn audit_text(&self) -> String {
         match self {
-            DestinationChange::Add(Target::Endpoint { name, .. }, _)
-            | DestinationChange::AddForDuty(Target::Endpoint { name, .. }, _) => {
-                format!("attached their inbox to the endpoint {name}")
-            }
-            DestinationChange::Add(Target::Push(push), _) | DestinationChange::AddForDuty(Target::Push(push), _) => {
-                format!("turned on Web Push for \"{}\"", push.label)
-            }
+            DestinationChange::Add(target, _)
+            | DestinationChange::AddForDuty(target, _)
+            | DestinationChange::AddWithOptions(target, _) => match target {
+                Target::Endpoint { name, .. } => format!("attached their inbox to the endpoint {name}"),
+                Target::Push(push) => format!("turned on Web Push for \"{}\"", push.label),
+            },
             DestinationChange::Remove(id) => format!("removed their destination {id}"),
-            DestinationChange::Test(id) => format!("tested their destination {id}"),
+            DestinationChange::Test(id) | DestinationChange::TestEmergency(id) => {
+                format!("tested their destination {id}")
+            }
         }
     }
 }
@@ -71,7 +100,15 @@ pub enum DeliveryCommand {
     PageProgress(Vec<(DestinationId, PageProgress)>),
     /// Requires feature level 9.
     Receipts(Vec<(Receipt, SlotSet)>),
+    /// The part of `PageProgress` that requires feature level 10.
+    WarningStorms(Vec<(DestinationId, WarningStorm)>),
+    /// A removed destination has no more pages to withdraw. Requires feature level 10.
+    PagesWithdrawn(DestinationId),
 }
+
+/// How often a destination has been sent resolutions, and alerts below their threshold.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct WarningStorm(pub(crate) StormLimit);
 
 impl DeliveryCommand {
     pub(crate) fn level(&self) -> FeatureLevel {
@@ -82,6 +119,7 @@ impl DeliveryCommand {
             DeliveryCommand::ProblemsReported(_) => FeatureLevel::HEALTH_ALERTS,
             DeliveryCommand::Rewind(_) => FeatureLevel::TAKEOVER,
             DeliveryCommand::PageProgress(_) | DeliveryCommand::Receipts(_) => FeatureLevel::PAGING,
+            DeliveryCommand::WarningStorms(_) | DeliveryCommand::PagesWithdrawn(_) => FeatureLevel::PAGING_POLICIES,
         }
     }
 }
@@ -143,6 +181,18 @@ pub(crate) struct Destination {
     /// Empty below feature level 9. It has its own checkpoint record.
     #[serde(skip)]
     pub paging: DestinationPaging,
+    /// Empty below feature level 10. It has its own checkpoint record.
+    #[serde(skip)]
+    pub details: DestinationDetails,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct DestinationDetails {
+    pub gets_resolutions: bool,
+    /// Whether the latest test is to ring like an emergency.
+    pub tests_emergency: bool,
+    /// The number of pages that were evicted before it had accepted them.
+    pub lost_pages: u64,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -159,6 +209,16 @@ pub(crate) struct DestinationPaging {
 impl Destination {
     pub fn is_push(&self) -> bool {
         matches!(self.target, Target::Push(_))
+    }
+
+    fn options(&self) -> DestinationOptions {
+        let (is_for_duty, gets_resolutions) = (self.paging.is_for_duty, self.details.gets_resolutions);
+        DestinationOptions { priority: self.priority, is_for_duty, gets_resolutions }
+    }
+
+    /// Returns the number of notifications that it will never get.
+    pub fn missed(&self) -> u64 {
+        self.progress.missed.saturating_add(self.details.lost_pages)
     }
 
     /// Returns the lowest priority with which it pages its account as a mere reader, if it does.
@@ -205,6 +265,8 @@ pub(crate) struct Destinations {
     /// The Lamport time and the Unix time of the latest notice about missed pages.
     last_missed: (Lamport, u64),
     coverage: Coverage,
+    /// Empty below feature level 10.
+    removed: BTreeMap<DestinationId, RemovedDestination>,
 }
 
 impl Destinations {
@@ -253,6 +315,7 @@ impl Destinations {
             if let Some(priority) = destination.reader_priority(env) {
                 self.coverage.lose_destination(env, destination.account, priority);
             }
+            self.remember_open_pages(env, id, destination);
         }
     }
 

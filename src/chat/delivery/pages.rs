@@ -11,6 +11,7 @@ use crate::chat::alerts::table::AlertId;
 use crate::chat::env::{Entry, Owner, SharedTable};
 use crate::chat::unread::inbox::Reference;
 use crate::limits;
+use crate::model::{Slot, Threshold};
 use crate::types::{AccountId, Lamport, LogIndex, RoomId, Seq};
 
 /// An alert, and the id of the call that started the round.
@@ -44,6 +45,53 @@ pub(crate) struct Call {
     pub readers: Readers,
     pub accepted: SlotSet,
     pub failed: SlotSet,
+    /// Has its default below feature level 10. It is in a checkpoint record of its own.
+    #[serde(skip)]
+    pub details: CallDetails,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct CallDetails {
+    /// That of the alert at the time of the call.
+    pub threshold: Threshold,
+    pub cause: CallCause,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) enum CallCause {
+    /// The alert was opened, repeated, released or handed over.
+    #[default]
+    Unanswered,
+    /// It has become worse or was escalated, so it must ring even where a user has acknowledged an earlier call.
+    MoreUrgent,
+    SnoozeEnded,
+}
+
+/// The parts of a page that need feature level 10.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct PageDetails {
+    /// The slot of the alert's replacement key, by which its resolution finds a page that has outlasted the alert.
+    pub identity: Option<Slot>,
+    /// The latest message of the alert itself that a call has sent.
+    pub message: Option<PagedMessage>,
+    /// Oldest first, and at most one per destination.
+    pub withdrawals: Vec<Withdrawal>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct PagedMessage {
+    pub id: Lamport,
+    pub reference: Reference,
+    /// The entry with the message.
+    pub index: LogIndex,
+}
+
+/// The end of a page at one destination, whose user is no longer responsible.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Withdrawal {
+    pub slot: u16,
+    /// The Lamport time of the handover.
+    pub id: Lamport,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -64,12 +112,15 @@ pub(crate) struct Page {
     pub deadline: Option<(u64, Lamport)>,
     /// Whether the room was told, and the alert has been neither accepted nor answered since.
     pub is_missed: bool,
+    /// Empty below feature level 10. It is in a checkpoint record of its own.
+    #[serde(skip)]
+    pub details: PageDetails,
 }
 
 impl Page {
     pub(super) fn new(owner: Owner, phase: Phase) -> Page {
-        let (changed, calls, reached, attempted, ended) = Default::default();
-        Page { owner, phase, changed, calls, reached, attempted, ended, deadline: None, is_missed: false }
+        let (changed, calls, reached, attempted, ended, details) = Default::default();
+        Page { owner, phase, changed, calls, reached, attempted, ended, deadline: None, is_missed: false, details }
     }
 
     /// Returns the accounts that were called personally. One may appear several times.
@@ -79,10 +130,14 @@ impl Page {
 
     pub(super) fn is_valid(&self) -> bool {
         let fits = |call: &Call| {
-            call.accounts.len() <= limits::RESPONSIBLE_USERS_MAX && call.accepted.is_valid() && call.failed.is_valid()
+            call.accounts.len() <= limits::RESPONSIBLE_USERS_MAX
+                && call.accepted.is_valid()
+                && call.failed.is_valid()
+                && call.details.threshold.is_valid()
         };
         (1..=limits::CALLS_PER_PAGE_MAX).contains(&self.calls.len())
             && self.calls.iter().all(fits)
+            && self.details.withdrawals.len() <= limits::WITHDRAWALS_PER_PAGE_MAX
             && [&self.reached, &self.attempted, &self.ended].into_iter().all(SlotSet::is_valid)
     }
 }
@@ -95,6 +150,8 @@ pub(crate) struct Pages {
     missed: BTreeSet<PageId>,
     /// The pages without an open alert, by the log age of their last change. Only these are ever evicted.
     unlisted: SharedTable<PageId, ()>,
+    /// Those of them whose alert may still be firing.
+    by_identity: BTreeSet<(RoomId, Slot, PageId)>,
 }
 
 impl Pages {
@@ -118,6 +175,12 @@ impl Pages {
     pub(super) fn in_room(&self, room: RoomId) -> impl Iterator<Item = (PageId, &Page)> {
         let later = self.table.range(((room, Seq(0)), Lamport(0))..).map(|(id, page)| (*id, page));
         later.take_while(move |(((other, _), _), _)| *other == room)
+    }
+
+    /// Returns the alerts with this identity that have left the list, or did not fit, and whose pages are still open.
+    pub(super) fn unlisted_with(&self, room: RoomId, identity: Slot) -> impl Iterator<Item = AlertId> {
+        let later = self.by_identity.range((room, identity, PageId::default())..);
+        later.take_while(move |it| (it.0, it.1) == (room, identity)).map(|(.., (alert, _))| *alert)
     }
 
     pub fn changed_after(&self, time: Lamport) -> impl Iterator<Item = (PageId, &Page)> {
@@ -147,6 +210,9 @@ impl Pages {
         } else if page.is_missed {
             self.missed.insert(id);
         }
+        if let (Phase::Unlisted, Some(identity)) = (page.phase, page.details.identity) {
+            self.by_identity.insert((id.0.0, identity, id));
+        }
         self.table.insert(id, page);
     }
 
@@ -158,6 +224,9 @@ impl Pages {
         }
         self.missed.remove(&id);
         self.unlisted.remove(&id);
+        if let Some(identity) = page.details.identity {
+            self.by_identity.remove(&(id.0.0, identity, id));
+        }
         Some(page)
     }
 
@@ -178,7 +247,8 @@ impl Pages {
 
     /// Forgets the receipts of a slot's previous destination.
     pub(super) fn clear_slot(&mut self, slot: u16) {
-        for Page { calls, reached, attempted, ended, .. } in self.table.values_mut() {
+        for Page { calls, reached, attempted, ended, details, .. } in self.table.values_mut() {
+            details.withdrawals.retain(|it| it.slot != slot);
             let of_calls = calls.iter_mut().flat_map(|call| [&mut call.accepted, &mut call.failed]);
             of_calls.chain([reached, attempted, ended]).for_each(|set| set.remove(slot));
         }

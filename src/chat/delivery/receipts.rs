@@ -10,7 +10,7 @@ use super::storm::StormLimit;
 use super::{Destination, Destinations};
 use crate::chat::unread::inbox::Reference;
 use crate::limits;
-use crate::model::{InboxReason, Notice, PageResult, PagedUser};
+use crate::model::{InboxReason, Notice, PageResult, PagedUser, Target};
 use crate::types::{AccountId, Lamport, RoomId};
 
 /// The result of a request about a page.
@@ -31,6 +31,10 @@ pub struct PageProgress {
     pub(crate) page_storm: StormLimit,
     /// That of the inbox items, which the released format of their progress cannot hold.
     pub(crate) item_storm: StormLimit,
+    /// That of resolutions and of the alerts below their threshold, which must delay neither an emergency nor `@oncall`. It
+    /// is unused below feature level 10, and has its own command and checkpoint record.
+    #[serde(skip)]
+    pub(crate) warning_storm: StormLimit,
 }
 
 /// The higher value is the later one.
@@ -48,6 +52,7 @@ impl PageProgress {
         (self.cursor, self.service) = (self.cursor.max(other.cursor), self.service.max(other.service));
         self.page_storm = self.page_storm.max(other.page_storm);
         self.item_storm = self.item_storm.max(other.item_storm);
+        self.warning_storm = self.warning_storm.max(other.warning_storm);
     }
 
     /// Returns whether this has the result of a request that `other` lacks.
@@ -77,9 +82,12 @@ impl Destinations {
         !recorded.includes(&self.without_reused(receipt, slots.clone()))
     }
 
-    pub(super) fn record_receipt(&mut self, inputs: PageInputs<'_>, receipt: Receipt, slots: &SlotSet) {
+    /// Returns whether the page has thereby reached someone who must act on it.
+    pub(super) fn record_receipt(&mut self, inputs: PageInputs<'_>, receipt: Receipt, slots: &SlotSet) -> bool {
         let Receipt { page: id @ ((room, _), _), is_accepted, .. } = receipt;
-        let (slots, Some(page)) = (&self.without_reused(receipt, slots.clone()), self.pages.get(id)) else { return };
+        let (slots, Some(page)) = (&self.without_reused(receipt, slots.clone()), self.pages.get(id)) else {
+            return false;
+        };
         let is_awaited = page.deadline.map_or(page.is_missed, |(_, call)| call <= receipt.id);
         let is_delivered = is_accepted && is_awaited && self.is_sufficient(inputs, room, page, slots);
         if is_delivered && self.includes_reader(inputs, page, slots) {
@@ -98,10 +106,11 @@ impl Destinations {
                 page.ended.extend(slots);
             }
             if is_delivered {
-                let next = page.calls.iter().find(|call| call.id > receipt.id && !call.is_informational());
+                let next = page.calls.iter().find(|call| call.id > receipt.id && call.urgency().is_emergency());
                 (page.deadline, page.is_missed) = (next.map(|call| (call.deadline_ms(), call.id)), false);
             }
         });
+        is_delivered
     }
 
     /// Returns whether a page has reached someone who must act on it, if these destinations accept it.
@@ -128,6 +137,12 @@ impl Destinations {
         })
     }
 
+    /// Returns whether a page may have arrived at a destination with this target, and `is_wanted` holds for that one. A
+    /// service cannot tell apart the pages of two destinations with the same target.
+    pub fn shares_page(&self, page: &Page, target: &Target, is_wanted: impl Fn(&Destination) -> bool) -> bool {
+        page.attempted.iter().filter_map(|slot| self.in_slot(slot)).any(|it| it.target == *target && is_wanted(it))
+    }
+
     fn in_slot(&self, slot: u16) -> Option<&Destination> {
         self.get(*self.by_slot.get(&slot)?)
     }
@@ -143,7 +158,7 @@ impl Destinations {
         let slots = page.reached.iter().chain(page.attempted.iter());
         let others = slots.filter_map(|slot| self.in_slot(slot)).map(|it| it.account);
         let candidates = page.responsible().map(|account| (account, true)).chain(others.map(|it| (it, false)));
-        let is_urgent = page.calls.iter().any(|call| !call.is_informational());
+        let is_urgent = page.calls.iter().any(|call| call.urgency().is_emergency());
         let mut users: Vec<PagedUser> = Vec::new();
         for (account, is_responsible) in candidates {
             let Some(name) = inputs.access.accounts.get(account).map(|it| &*it.name.shown) else { continue };

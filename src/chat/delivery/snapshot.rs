@@ -1,6 +1,8 @@
 //! Writes the destinations and pages to a snapshot, and validates what it restores from one.
 
-use super::{Destination, Destinations};
+use std::mem::take;
+
+use super::Destinations;
 use crate::chat::access::Access;
 use crate::chat::snapshot::records::{PagingRecord, Record};
 use crate::chat::snapshot::writer::SnapshotWriter;
@@ -11,12 +13,23 @@ impl Destinations {
     pub(in crate::chat) fn write_snapshot<'a>(&'a self, out: &mut SnapshotWriter<'a>) {
         out.unless_default(self.shared.clone(), Record::Delivery);
         out.large(self.all().map(|(id, destination)| {
-            let paging =
-                (!self.by_slot.is_empty()).then(|| PagingRecord::Destination(id, destination.paging.into()).into());
-            let released = Destination { paging: Default::default(), ..destination.clone() };
-            [Record::Destination(id, released.into())].into_iter().chain(paging).collect()
+            let mut released = destination.clone();
+            let mut paging = take(&mut released.paging);
+            let details = (take(&mut released.details), take(&mut paging.progress.warning_storm));
+            let paging = (!self.by_slot.is_empty()).then(|| PagingRecord::Destination(id, paging.into()));
+            let details = (details != Default::default()).then(|| PagingRecord::DestinationDetails(id, details.into()));
+            let later = paging.into_iter().chain(details).map(Record::from);
+            [Record::Destination(id, released.into())].into_iter().chain(later).collect()
         }));
-        out.large(self.pages.all().map(|(id, page)| vec![PagingRecord::Page(id, page.clone().into()).into()]));
+        out.large(self.pages.all().map(|(id, page)| {
+            let mut page = page.clone();
+            let details = take(&mut page.details);
+            let of_calls = Vec::from_iter(page.calls.iter_mut().map(|call| take(&mut call.details)));
+            let has_details = details != Default::default() || of_calls.iter().any(|it| *it != Default::default());
+            let details = has_details.then(|| PagingRecord::PageDetails(id, details.into(), of_calls));
+            [PagingRecord::Page(id, page.into())].into_iter().chain(details).map(Record::from).collect()
+        }));
+        out.large(self.removed().map(|(id, it)| vec![PagingRecord::RemovedDestination(id, it.clone().into()).into()]));
         out.map(&self.evicted_deadlines, |room, at_ms| PagingRecord::EvictedDeadline(room, at_ms).into());
         out.unless_default(self.last_missed, |notice| PagingRecord::LastMissed(notice).into());
         out.map(&self.coverage.accounts, |account, loss| PagingRecord::Loss(account, loss).into());
@@ -54,6 +67,25 @@ impl Destinations {
                 let fits = self.pages.len() < limits::LISTED_ALERTS_MAX + limits::CLOSED_PAGES_MAX;
                 (fits && page.is_valid()).then(|| self.pages.insert(id, *page))
             }
+            PagingRecord::PageDetails(..)
+            | PagingRecord::DestinationDetails(..)
+            | PagingRecord::RemovedDestination(..)
+                if !access.env.has_paging_policies() =>
+            {
+                None
+            }
+            PagingRecord::PageDetails(id, details, of_calls) => {
+                let mut page = self.pages.remove(id).filter(|page| page.calls.len() == of_calls.len())?;
+                page.details = *details;
+                page.calls.iter_mut().zip(of_calls).for_each(|(call, details)| call.details = details);
+                page.is_valid().then(|| self.pages.insert(id, page))
+            }
+            PagingRecord::DestinationDetails(id, details) => {
+                self.get_mut(id).map(|it| (it.details, it.paging.progress.warning_storm) = *details)
+            }
+            PagingRecord::RemovedDestination(id, removed) => (self.removed.len() < limits::REMOVED_DESTINATIONS_MAX
+                && removed.is_valid())
+            .then(|| _ = self.removed.insert(id, *removed)),
             PagingRecord::EvictedDeadline(room, at_ms) => {
                 access.rooms.get(room).map(|_| _ = self.evicted_deadlines.insert(room, at_ms))
             }

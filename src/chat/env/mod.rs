@@ -96,6 +96,10 @@ impl Env {
         self.level >= FeatureLevel::PAGING
     }
 
+    pub(crate) fn has_paging_policies(&self) -> bool {
+        self.level >= FeatureLevel::PAGING_POLICIES
+    }
+
     pub(crate) fn has_ownership(&self) -> bool {
         self.level >= FeatureLevel::OWNERSHIP
     }

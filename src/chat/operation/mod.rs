@@ -1,6 +1,6 @@
 //! An operation as apply and admission see it: without wrappers, and with every fact that was added to it.
 //!
-//! The log nests a post as `Recalled(Named(Presented(Post)))`, and code that matched on that form could miss it. Admission
+//! The log nests a post as `Recalled(Extended(Named(Presented(Post))))`, and code that matched on that form could miss it. Admission
 //! changes an [`OperationDraft`], all other code reads an [`OperationView`], and apply passes that on in an [`OperationContext`].
 
 pub(crate) mod mentions;
@@ -19,7 +19,8 @@ use super::applied::EventLocations;
 use super::env::{Owner, Stamp};
 use super::sessions::Session;
 use crate::model::{
-    Name, Notice, Operation, OperationHeader, PostExtras, Presentation, SequencedOperation, ThreadPlace,
+    Extensions, Name, Notice, Operation, OperationExtras, OperationHeader, Presentation, SequencedOperation,
+    ThreadPlace,
 };
 use crate::types::{FeatureLevel, RoomId, Seq, SessionId};
 
@@ -32,6 +33,7 @@ pub(crate) struct OperationView<'a> {
     /// The name that must refer to the room of a post when that is applied.
     pub room_name: Option<&'a Name>,
     pub presentation: Option<&'a Arc<Presentation>>,
+    pub extensions: Extensions,
     pub mentions: Option<&'a Mentions>,
     pub recall: Option<&'a Recall>,
 }
@@ -41,7 +43,17 @@ impl<'a> OperationView<'a> {
     pub fn of(SequencedOperation { head, user, act }: &'a SequencedOperation<'a>) -> OperationView<'a> {
         let room_name = act.wrapped_name();
         let presentation = act.wrapped_presentation();
-        OperationView { head, user, act: act.unwrapped(), room_name, presentation, mentions: None, recall: None }
+        let extensions = act.wrapped_extensions();
+        OperationView {
+            head,
+            user,
+            act: act.unwrapped(),
+            room_name,
+            presentation,
+            extensions,
+            mentions: None,
+            recall: None,
+        }
     }
 
     /// Returns the feature level that the cluster needs in order to apply the operation with its facts.
@@ -52,7 +64,10 @@ impl<'a> OperationView<'a> {
             (self.room_name.is_some(), FeatureLevel::NAMED_POSTS),
             (self.recall.is_some_and(|recall| recall.details.is_some()), FeatureLevel::IDENTITIES),
         ];
-        facts.into_iter().filter_map(|(is_set, level)| is_set.then_some(level)).fold(self.act.level(), Ord::max)
+        facts
+            .into_iter()
+            .filter_map(|(is_set, level)| is_set.then_some(level))
+            .fold(self.act.level().max(self.extensions.level()), Ord::max)
     }
 
     /// Returns whether this posts a text, and nothing about that needs the attention of a feature.
@@ -74,7 +89,7 @@ pub(crate) struct OperationDraft<'a> {
     pub head: OperationHeader,
     pub user: Cow<'a, str>,
     pub act: Operation<'a>,
-    pub extras: PostExtras,
+    pub extras: OperationExtras,
 }
 
 impl<'a> OperationDraft<'a> {
@@ -92,9 +107,19 @@ impl<'a> OperationDraft<'a> {
     }
 
     pub fn view(&self) -> OperationView<'_> {
-        let OperationDraft { head, user, act, extras: PostExtras { room_name, presentation } } = self;
+        let OperationDraft { head, user, act, extras: OperationExtras { room_name, presentation, extensions } } = self;
         let room_name = room_name.as_ref();
-        OperationView { head, user, act, room_name, presentation: presentation.as_ref(), mentions: None, recall: None }
+        let presentation = presentation.as_ref();
+        OperationView {
+            head,
+            user,
+            act,
+            room_name,
+            presentation,
+            extensions: *extensions,
+            mentions: None,
+            recall: None,
+        }
     }
 }
 

@@ -16,14 +16,16 @@ use crate::chat::alerts::escalations::EscalationPolicy;
 use crate::chat::alerts::group::GroupDetails;
 use crate::chat::alerts::health::HealthAlert;
 use crate::chat::alerts::monitors::{Monitor, MonitorDetails, MonitorId};
-use crate::chat::alerts::paging_state::AlertPaging;
+use crate::chat::alerts::paging_state::{AlertPaging, PagingDetails};
 use crate::chat::alerts::table::{Alert, AlertId, Details, Displacements};
 use crate::chat::cluster::MemberAudit;
 use crate::chat::cluster::retention::RetentionState;
 use crate::chat::cluster::time_resets::TimeReset;
 use crate::chat::delivery::coverage::{Loss, RoomCoverage};
-use crate::chat::delivery::pages::{Page, PageId};
-use crate::chat::delivery::{DeliveryState, Destination, DestinationPaging};
+use crate::chat::delivery::pages::{CallDetails, Page, PageDetails, PageId};
+use crate::chat::delivery::removed::RemovedDestination;
+use crate::chat::delivery::storm::StormLimit;
+use crate::chat::delivery::{DeliveryState, Destination, DestinationDetails, DestinationPaging};
 use crate::chat::env::{Entry, Owner};
 use crate::chat::files::{FileRecord, Receiver};
 use crate::chat::homes::{Lease, Outcomes, Transaction};
@@ -36,7 +38,7 @@ use crate::chat::unread::inbox::{Audience, Reference, Routing};
 use crate::chat::unread::own_messages::Run;
 use crate::chat::unread::thread_replies::ReplyKey;
 use crate::chat::unread::unread_replies::{Reader, Reply};
-use crate::model::{DestinationId, FileLimits, NotificationLevel, RoomOrdering, Slot};
+use crate::model::{DestinationId, FileLimits, NotificationLevel, PagingPolicy, RoomOrdering, Slot};
 use crate::types::{AccountId, FileId, Lamport, LogIndex, MessageRef, Position, RoomId, Seq, ServerId, SessionId};
 
 /// A batch of table entries in a checkpoint. Its contents are not part of the library's API.
@@ -122,6 +124,13 @@ pub(in crate::chat) enum Record {
     Pairing(AccountId, SingleUseLink),
     MonitorWithHosts(MonitorId, Box<(Monitor, MonitorDetails)>, Vec<Option<Arc<str>>>),
     FailedBackup(crate::model::BackupJob, crate::chat::cluster::failed_backups::Failure),
+    /// With the log age of the alert's next escalation. Requires feature level 10, as do the rest.
+    AlertPagingDetails(AlertId, Box<PagingDetails>, Option<u64>),
+    FirstNewRoom(RoomId),
+    /// With whether the room has yet to be told of its threshold.
+    PagingPolicy(RoomId, PagingPolicy, bool),
+    /// An item that tells a user of the start of their shift.
+    ShiftInboxItem(Audience, Lamport, Box<(Entry<Reference>, Routing)>),
 }
 
 /// The part of the state that writes and validates a record.
@@ -166,7 +175,7 @@ impl Record {
             Record::DisplacedAlerts(..) => (21, Part::Alerts),
             Record::LastBackup(..) => (22, Part::Cluster),
             Record::KeyVersion(..) => (23, Part::Alerts),
-            Record::InboxItem(..) | Record::RoutedInboxItem(..) => (24, Part::Unread),
+            Record::InboxItem(..) | Record::RoutedInboxItem(..) | Record::ShiftInboxItem(..) => (24, Part::Unread),
             Record::TopicSeed(..) => (25, Part::Unread),
             Record::NotificationLevel(..) => (26, Part::Unread),
             Record::Escalation(..) | Record::EscalationSteps(..) => (27, Part::Alerts),
@@ -194,9 +203,11 @@ impl Record {
             Record::RoomNames(..) => (49, Part::Rooms),
             Record::Delivery(..) => (50, Part::Delivery),
             Record::Pin(..) => (51, Part::Messages),
-            Record::Alert(..) | Record::AlertSource(..) | Record::AlertDetails(..) | Record::AlertPaging(..) => {
-                (52, Part::Alerts)
-            }
+            Record::Alert(..)
+            | Record::AlertSource(..)
+            | Record::AlertDetails(..)
+            | Record::AlertPaging(..)
+            | Record::AlertPagingDetails(..) => (52, Part::Alerts),
             Record::Monitor(..) | Record::DetailedMonitor(..) | Record::MonitorWithHosts(..) => (53, Part::Alerts),
             Record::Destination(..) => (54, Part::Delivery),
             Record::Thread(..) => (55, Part::Messages),
@@ -213,6 +224,7 @@ impl Record {
             | Record::Pairing(..) => (60, Part::Accounts),
             Record::Announcement(..) => (61, Part::Alerts),
             Record::FailedBackup(..) => (62, Part::Cluster),
+            Record::FirstNewRoom(..) | Record::PagingPolicy(..) => (63, Part::Alerts),
         }
     }
 }
@@ -226,6 +238,10 @@ pub(in crate::chat) enum PagingRecord {
     LastMissed((Lamport, u64)),
     Loss(AccountId, Loss),
     Coverage(RoomId, RoomCoverage),
+    /// With the details of each call. Requires feature level 10, as do the rest.
+    PageDetails(PageId, Box<PageDetails>, Vec<CallDetails>),
+    DestinationDetails(DestinationId, Box<(DestinationDetails, StormLimit)>),
+    RemovedDestination(DestinationId, Box<RemovedDestination>),
 }
 
 impl From<PagingRecord> for Record {

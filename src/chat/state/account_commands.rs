@@ -7,7 +7,7 @@ use crate::chat::accounts::{Accounts, Principal};
 use crate::chat::actor::Actor;
 use crate::chat::authorization::{Permission, authorize};
 use crate::chat::command::{AccountCommand, Change};
-use crate::chat::delivery::{DestinationChange, Destinations};
+use crate::chat::delivery::Destinations;
 use crate::chat::homes::routing::authorize_room_action;
 use crate::chat::ownership::OwnershipChange;
 use crate::chat::ownership::dependents::Cause;
@@ -221,7 +221,7 @@ pub(super) fn account_notified_by(
             | IdentityChange::UsePairing { account, .. },
         ) => Some(account),
         Change::Identity(IdentityChange::Pair { account, .. }) => (own != Some(account)).then_some(account),
-        Change::Destination(DestinationChange::Add(ref target, _) | DestinationChange::AddForDuty(ref target, _)) => {
+        Change::Destination(ref change) if let Some((target, _)) = change.addition() => {
             own.filter(|own| access.env.has_ownership() && destinations.of(*own).all(|(_, old)| old.target != *target))
         }
         _ => None,

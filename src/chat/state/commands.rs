@@ -1,7 +1,7 @@
 //! Applies the commands of servers and the leader, and the changes that concern the whole cluster.
 
 use super::State;
-use crate::chat::alerts::escalations::Escalation;
+use crate::chat::alerts::steps::Escalation;
 use crate::chat::applied::{EventLocations, Reply};
 use crate::chat::cluster::time_resets::is_in_future;
 use crate::chat::command::{LeaderCommand, ServerCommand};
@@ -21,7 +21,11 @@ impl State {
             ServerCommand::Delivery(DeliveryCommand::ProblemsReported(until)) => {
                 self.alerts.mark_problems_reported(*until)
             }
-            ServerCommand::Delivery(command) => self.destinations.server_command(page_inputs!(self), command),
+            ServerCommand::Delivery(command) => {
+                for alert in self.destinations.server_command(page_inputs!(self), command) {
+                    self.alerts.end_miss(&self.env, alert);
+                }
+            }
             ServerCommand::Homes(command) => {
                 let aborted = self.homes.server_command(access!(self), command);
                 return self.reject_aborted(aborted);
@@ -110,6 +114,9 @@ impl State {
                 if self.alerts.release_abandoned(&self.env, (*room, *alert)) {
                     self.rooms.announce(*room, events);
                 }
+            }
+            LeaderCommand::EndTake { room, alert, end_ms } => {
+                self.alerts.end_snooze(&self.env, (*room, *alert), *end_ms)
             }
             LeaderCommand::Notice(notice) => self.post_cluster_notice(stamp, notice, events),
             LeaderCommand::Restored { first_id, revokes_credentials, .. } => {
@@ -212,7 +219,11 @@ impl State {
             self.unread.start_tracking(access!(self), &self.messages);
         }
         let starts_alerting = !self.env.has_alerting() && level >= FeatureLevel::ALERTING;
+        let starts_policies = !self.env.has_paging_policies() && level >= FeatureLevel::PAGING_POLICIES;
         self.env.level = self.env.level.max(level);
+        if starts_policies {
+            self.alerts.start_policies(access!(self));
+        }
         if starts_alerting {
             // Informational alerts no longer escalate.
             self.alerts.reschedule_all(&self.env);

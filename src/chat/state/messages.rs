@@ -4,10 +4,10 @@ use std::borrow::Cow;
 
 use super::State;
 use crate::chat::alerts::cluster_notice::{ClusterNotice, NoticeCause};
-use crate::chat::alerts::reports::GroupUpdate;
-use crate::chat::alerts::tracking::Urgency;
+use crate::chat::alerts::tracking::{Responder, SourceFacts, Urgency};
 use crate::chat::applied::EventLocations;
 use crate::chat::authors::Authorship;
+use crate::chat::delivery::calls::Rating;
 use crate::chat::env::{Owner, Stamp};
 use crate::chat::messages::dedup::PostedMessage;
 use crate::chat::messages::reminders::Reminder;
@@ -81,13 +81,19 @@ impl State {
             self.rooms.append_message(room, cx.events).ok_or(ErrorCode::NoSuchRoom)?;
         let posted = PostedMessage { room, seq, position, lamport: stamp.lamport, time_ms: stamp.time_ms };
         self.messages.record_post(&self.env, (&session.name, author), key, &posted);
-        let priority = notice.map_or(0, |notice| notice.priority);
+        let (priority, is_unrated) = (notice.map_or(0, |notice| notice.priority), operation.extensions.is_unrated);
         let notice = notice.map(|notice| (notice, session.name.shown.clone()));
         if let Owner::Account(account) = author.owner {
             self.confirm_room(account, room);
         }
         let urgency = notice.map_or(Urgency::Ordinary, |(notice, user)| {
-            self.track_notice(&user, (Some(id), author), &posted, (notice, operation.recall), update)
+            self.track_notice(
+                &user,
+                (Some(id), author),
+                &posted,
+                (notice, operation.recall),
+                SourceFacts { update, is_unrated },
+            )
         });
         if !self.accounts.is_unused() {
             if self.env.level >= FeatureLevel::AGING {
@@ -95,7 +101,11 @@ impl State {
             }
             self.unread.add_post(access!(self), &self.alerts, cx, location, &urgency);
             if urgency == Urgency::Alert {
-                self.page(Poster::Session(id), location, priority);
+                self.page(
+                    Poster::Session(id),
+                    location,
+                    Rating { priority, threshold: self.alerts.threshold(room, is_unrated) },
+                );
             }
         }
         Ok(posted.outcome())
@@ -135,10 +145,9 @@ impl State {
     pub(super) fn post_cluster_notice(&mut self, stamp: &Stamp, posted: &ClusterNotice, events: &mut EventLocations) {
         let monitor_owner = self.alerts.monitor_owner(&self.env, posted);
         let accepted = match posted.cause {
-            NoticeCause::MissedPages { until_ms } => self
-                .destinations
-                .accept_notice(&self.env, posted.room, until_ms)
-                .map(|it| (Authorship::default().id, it)),
+            NoticeCause::MissedPages { until_ms } => {
+                self.accept_missed_pages(posted.room, until_ms).map(|it| (Authorship::default().id, it))
+            }
             _ => self.alerts.accept_notice(access!(self), stamp, posted),
         };
         let Some((id, owner)) = accepted else { return };
@@ -154,19 +163,25 @@ impl State {
         self.rooms.note_post(&self.env, room);
         let (user, notice, cause) = (&posted.user, posted.notice(), &posted.cause);
         let posted = PostedMessage { room, seq, position, lamport: stamp.lamport, time_ms: stamp.time_ms };
-        let urgency =
-            match (self.track_notice(user, (None, Author { id, owner }), &posted, (&notice, None), None), cause) {
-                (_, NoticeCause::Problem(change)) if !change.recipients.inboxes => Urgency::Repeat,
-                (Urgency::Ordinary | Urgency::Repeat, NoticeCause::Problem(_)) if notice.is_firing() => {
-                    self.alerts.note_notification(&self.env, room.at(seq));
-                    Urgency::Alert
-                }
-                (urgency, _) => urgency,
-            };
+        let urgency = match (
+            self.track_notice(user, (None, Author { id, owner }), &posted, (&notice, None), SourceFacts::default()),
+            cause,
+        ) {
+            (_, NoticeCause::Problem(change)) if !change.recipients.inboxes => Urgency::Repeat,
+            (Urgency::Ordinary | Urgency::Repeat, NoticeCause::Problem(_)) if notice.is_firing() => {
+                self.alerts.note_notification(&self.env, room.at(seq));
+                Urgency::Alert
+            }
+            (urgency, _) => urgency,
+        };
         if !self.accounts.is_unused() {
             self.unread.notify_post(access!(self), &self.alerts, poster, location, &mentions, &urgency);
             if urgency == Urgency::Alert {
-                self.page(poster, location, notice.priority);
+                self.page(
+                    poster,
+                    location,
+                    Rating { priority: notice.priority, threshold: self.alerts.threshold(room, false) },
+                );
             }
         }
         self.messages.evict_versions();
@@ -179,7 +194,7 @@ impl State {
         (session, author): (Option<SessionId>, Author),
         posted: &PostedMessage,
         (notice, recall): (&Notice<'_>, Option<&Recall>),
-        update: Option<GroupUpdate>,
+        facts: SourceFacts,
     ) -> Urgency {
         let (room, mut identity) = (posted.room, None);
         if self.env.is_hardened() && !notice.key.is_empty() {
@@ -195,8 +210,9 @@ impl State {
             identity = Some((key, AlertStep { previous, resolves: recall.is_some_and(Recall::resolves) }));
         }
         let urgency =
-            self.alerts.track(&self.env, &self.messages, (user, author.id, author.owner), posted, notice, update);
+            self.alerts.track(&self.env, &self.messages, (user, author.id, author.owner), posted, notice, facts);
         if let Some((identity, step)) = identity {
+            self.destinations.close_unlisted(page_inputs!(self), room, identity);
             let (version, alert_start) = ((room.at(posted.seq), author.owner), |seq| self.alerts.start_of(room, seq));
             self.messages.extend_thread_span(&self.env, version, (identity, notice, step), alert_start);
         }
@@ -213,12 +229,15 @@ impl State {
         room: RoomId,
         change: &AlertChange,
     ) -> Result<Outcome, ErrorCode> {
+        let former = self.alerts.on_call(room).to_vec();
         if !self.alerts.change_settings(access!(self), &self.messages, cx, room, change)? {
             return Ok(Outcome::Done);
         }
         let location = self.rooms.append_message(room, cx.events).ok_or(ErrorCode::NoSuchRoom)?;
         match change {
-            AlertChange::OnCall(_) => self.unread.notify_on_call(access!(self), &self.alerts, cx.session, location),
+            AlertChange::OnCall(_) => {
+                self.unread.notify_on_call(access!(self), &self.alerts, cx.session, location, &former)
+            }
             AlertChange::Escalation { steps, .. } if steps.is_empty() => {
                 self.destinations.dismiss_losses(&self.env, room)
             }
@@ -240,7 +259,12 @@ impl State {
         let (session, author) = self.access().author_in(id)?;
         let (user, key) = (session.name.shown.clone(), session.key);
         let account = self.access().writer(id);
-        for version in self.alerts.amend(&self.env, &self.messages, message, (&user, account), amendment) {
+        let snooze_ms = cx.operation.extensions.snooze_ms;
+        if snooze_ms.is_some() && self.alerts.alert_of(&self.env, &self.messages, room, seq).is_none() {
+            return Err(ErrorCode::NoOpenAlert);
+        }
+        let responder = Responder { name: &user, account, snooze_ms };
+        for version in self.alerts.amend(&self.env, &self.messages, message, responder, amendment) {
             self.messages.cancel_reminder(room, version);
         }
         match amendment {

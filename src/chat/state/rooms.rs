@@ -196,7 +196,7 @@ impl State {
                     // would never end.
                     self.messages.cancel_reminders_in(room);
                     self.alerts.archive_room(room);
-                    self.destinations.close_room(&self.env, room);
+                    self.destinations.close_room(page_inputs!(self), room);
                 }
             }
             RoomChange::Deleted => {
@@ -236,7 +236,7 @@ impl State {
             self.files.forget_room(id);
             self.alerts.forget_room(id);
             self.unread.forget_room(id);
-            self.destinations.close_room(&self.env, id);
+            self.destinations.close_room(page_inputs!(self), id);
         }
     }
 

@@ -1,7 +1,7 @@
 //! The commands that the leader proposes when their time has come.
 
 use super::State;
-use crate::chat::alerts::escalations::Escalation;
+use crate::chat::alerts::steps::Escalation;
 use crate::chat::command::{Command, LeaderCommand};
 use crate::chat::files::LeaderFileCommand;
 use crate::limits;
@@ -46,6 +46,7 @@ impl State {
                 text: text.into(),
             },
         );
+        let snoozes = self.alerts.table().snoozes().take_while(|(end_ms, _)| *end_ms <= age_ms);
         let identified =
             |command: Command<'static>| match command.quoted().and_then(|it| self.readmission().known_identity(it)) {
                 Some(identity) => Command::Leader(LeaderCommand::Quote((command, identity).into())),
@@ -60,6 +61,7 @@ impl State {
             .chain(expires_files.then_some(LeaderCommand::Files(LeaderFileCommand::Expire)))
             .chain(reminders)
             .chain(escalations)
+            .chain(snoozes.map(|(end_ms, (room, alert))| LeaderCommand::EndTake { room, alert, end_ms }))
             .chain(notices.map(|notice| LeaderCommand::Notice(notice.into())))
             .chain(self.alerts.due_releases().map(|((room, alert), seq)| LeaderCommand::ReleaseAlert {
                 room,
@@ -104,6 +106,7 @@ impl State {
             None if self.alerts.monitors().timers().next().is_some() || self.messages.reminders().count() > 0 => {
                 limits::TIMER_AGE_INTERVAL
             }
+            None if self.alerts.table().has_takes() => limits::TIMER_AGE_INTERVAL,
             None if self.env.clock.age_ms < self.destinations.shared().leases_end_ms => limits::TIMER_AGE_INTERVAL,
             None => return None,
         };

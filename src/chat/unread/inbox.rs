@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::chat::env::{Entry, Owner, SharedTable};
 use crate::limits;
-use crate::model::InboxReason;
+use crate::model::{InboxReason, PageCause, PageUrgency};
 use crate::types::{AccountId, Lamport, LogIndex, MessageRef, Position, RoomId, Seq};
 use crate::util::ordered_set::OrderedSet;
 
@@ -55,10 +55,25 @@ pub(crate) struct Reference {
 pub(crate) struct Routing {
     /// It also notifies those who have muted or left the room.
     pub passes_mute: bool,
-    /// It also goes to destinations that are limited to their owner's duty.
+    /// It mentions its user with `@oncall`.
     pub is_duty: bool,
     /// Its alert's page delivers it, so the destinations' cursors skip it.
     pub is_paged: bool,
+    /// It puts its user on call. Requires feature level 10, and is in a checkpoint record of its own kind.
+    #[serde(skip)]
+    pub starts_shift: bool,
+}
+
+impl Routing {
+    /// Returns whether the item also goes to destinations that are limited to their owner's duty, even if it was read.
+    pub fn concerns_duty(self) -> bool {
+        self.is_duty || self.starts_shift
+    }
+
+    /// Returns how urgent the item is, apart from any alert that it is about.
+    pub fn urgency(self) -> PageUrgency {
+        PageUrgency::of(if self.is_duty { PageCause::OnCall } else { PageCause::Message })
+    }
 }
 
 impl Reference {
@@ -66,13 +81,14 @@ impl Reference {
         matches!(self.reason, InboxReason::Mention | InboxReason::Escalation)
     }
 
-    /// Returns how urgently to notify, given the priority of the message.
+    /// Returns the priority that clients and templates show, and that a destination's minimum applies to. `PageUrgency` decides
+    /// what rings.
     pub fn priority(&self, of_message: u8) -> u8 {
         match self.reason {
             InboxReason::Escalation => 5,
             // An escalation that has reached none of its users.
             InboxReason::Mention if self.quotes != self.seq => 5,
-            InboxReason::Alert if of_message <= limits::QUIET_PRIORITY_MAX => of_message,
+            InboxReason::Alert if PageUrgency::is_quiet(of_message) => of_message,
             InboxReason::Mention | InboxReason::Direct | InboxReason::Alert => of_message.max(4),
             InboxReason::Invitation | InboxReason::Message => of_message,
         }

@@ -66,6 +66,9 @@ impl Unread {
         for &account in &mentioned {
             self.markers.add_mention(account, room_id, seq);
             let sender = sender.for_duty(is_called(alerts, room_id, mentions, Audience::Account(account)));
+            // The cluster mentions a user by name when it passes a departed user's duties on to them.
+            let is_successor = matches!(poster, Poster::Urgent(_)) && alerts.on_call(room_id).contains(&account);
+            let sender = sender.starting_shift(access.env, is_successor);
             self.add_item(access.env, Audience::Account(account), location, sender, InboxReason::Mention);
         }
         if is_urgent {
@@ -279,16 +282,18 @@ impl Unread {
         sender.item(access.env, location, InboxReason::Escalation)
     }
 
-    /// Tells the users on call that a session has put them there.
+    /// Tells the users on call that a session has put them there. `former` were on call before.
     pub(in crate::chat) fn notify_on_call(
         &mut self,
         access: Access<'_>,
         alerts: &Alerts,
         id: SessionId,
         location @ (room, _, seq): EventLocation,
+        former: &[AccountId],
     ) {
         let Some(sender) = sender(access, id).map(Sender::passing_mute) else { return };
         for account in reachable(access, alerts, room, &Mentions { accounts: vec![ON_CALL], everyone: false }, sender) {
+            let sender = sender.starting_shift(access.env, !former.contains(&account));
             self.markers.add_mention(account, room, seq);
             self.add_item(access.env, Audience::Account(account), location, sender, InboxReason::Mention);
         }

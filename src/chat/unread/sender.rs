@@ -48,6 +48,10 @@ impl Sender {
         if is_duty { Sender { routing: Routing { is_duty, ..self.routing }, ..self }.passing_mute() } else { self }
     }
 
+    pub fn starting_shift(self, env: &Env, starts_shift: bool) -> Sender {
+        Sender { routing: Routing { starts_shift: starts_shift && env.has_paging_policies(), ..self.routing }, ..self }
+    }
+
     pub fn paging(self, is_paged: bool) -> Sender {
         Sender { routing: Routing { is_paged, ..self.routing }, ..self }
     }

@@ -1,6 +1,7 @@
 //! Writes the read markers, inboxes and notification levels to a snapshot, and validates what it restores from one.
 
 use super::Unread;
+use super::inbox::Routing;
 use super::marker_table::Marker;
 use super::marking::is_marker_evictable;
 use crate::chat::access::Access;
@@ -19,6 +20,9 @@ impl Unread {
         out.rows(markers.all_mentions().map(|(account, mentions)| SnapshotRow::Named(account, mentions)));
         out.records(self.inbox.all().map(|(audience, id, mut entry)| match std::mem::take(&mut entry.value.routing) {
             routing if routing == Default::default() => Record::InboxItem(audience, id, entry),
+            routing if routing.starts_shift => {
+                Record::ShiftInboxItem(audience, id, (entry, Routing { starts_shift: false, ..routing }).into())
+            }
             routing => Record::RoutedInboxItem(audience, id, (entry, routing).into()),
         }));
         out.unless_default(self.inbox.topic_seed, Record::TopicSeed);
@@ -60,6 +64,10 @@ impl Unread {
                 let (mut entry, routing) = Some(*parts).filter(|_| access.env.has_paging())?;
                 entry.value.routing = routing;
                 self.restore_record(access, Record::InboxItem(audience, id, entry))
+            }
+            Record::ShiftInboxItem(audience, id, mut parts) if access.env.has_paging_policies() => {
+                parts.1.starts_shift = true;
+                self.restore_record(access, Record::RoutedInboxItem(audience, id, parts))
             }
             Record::TopicSeed(seed) => (std::mem::replace(&mut self.inbox.topic_seed, seed) == 0).then_some(()),
             Record::NotificationLevel(account, room, level) => {

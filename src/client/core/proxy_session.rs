@@ -10,7 +10,7 @@ use super::{ClientCore, QUERY_ID_BASE};
 use crate::chat::admission;
 use crate::limits;
 use crate::model::{
-    Ack, Attachment, ErrorCode, KeySecret, NewFile, Operation, Outcome, Ping, PostExtras, ProxyOperation, Request,
+    Ack, Attachment, ErrorCode, KeySecret, NewFile, Operation, OperationExtras, Outcome, Ping, ProxyOperation, Request,
     Response, Submission, UploadStep,
 };
 use crate::types::{ClientSeq, ConnId, Origin, RoomId, Tick};
@@ -73,7 +73,7 @@ impl PendingMessage {
             }),
         };
         let room_name = self.message.presumed_room.clone().map(|(name, _)| name);
-        operation.wrap(PostExtras { room_name, presentation: None })
+        operation.wrap(OperationExtras { room_name, presentation: None, extensions: self.message.extensions })
     }
 }
 

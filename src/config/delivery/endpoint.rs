@@ -38,6 +38,13 @@ pub(crate) struct EndpointRules {
     pub gets_resolved: bool,
 }
 
+impl EndpointRules {
+    /// Returns whether each request opens an incident of its own, which stays open until it is resolved.
+    pub fn opens_incidents(self) -> bool {
+        self.gets_resolved && !self.summarizes
+    }
+}
+
 impl Default for EndpointRules {
     fn default() -> EndpointRules {
         EndpointRules { summarizes: true, is_ordered: false, gets_taken: false, gets_resolved: false }

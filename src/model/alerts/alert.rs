@@ -83,7 +83,7 @@ pub struct OpenAlert {
 /// Whom an alert has paged. The names are those of the JSON APIs, and their order is part of the native protocol.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Paging {
-    /// Whether the alert has become worse since it was taken, and must be taken again.
+    /// Whether the alert must be taken again, because it has become worse or its take has lapsed.
     pub worsened: bool,
     /// Whether the room was told that no one has accepted the page.
     pub missed: bool,
@@ -91,6 +91,20 @@ pub(crate) struct Paging {
     pub users: Vec<PagedUser>,
     /// Whether there are more users than these.
     pub more: bool,
+    /// Set while the alert has an assignee. The native protocol sends this after the other fields of all alerts.
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    pub take: Option<TakeStatus>,
+}
+
+/// When the take of an alert ends. The names are those of the JSON APIs, and their order is part of the native protocol.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct TakeStatus {
+    /// Until when the alert is quiet, as Unix time in milliseconds. `None` if the take has no time limit.
+    pub until: Option<u64>,
+    /// Whether the alert pages at that time. Otherwise it pages when it fires after that time.
+    pub snoozed: bool,
+    /// Whether the alert pages again because the take has ended, and not because it has become worse.
+    pub lapsed: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

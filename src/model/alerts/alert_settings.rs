@@ -6,6 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::monitor::{MonitorChange, MonitorInfo};
 use super::schedule::{CronSchedule, NextRun};
+use super::urgency::Threshold;
+use crate::limits;
 use crate::model::bot::split_names;
 use crate::model::duration::format_period;
 use crate::model::error_code::ErrorCode;
@@ -42,6 +44,30 @@ pub enum AlertChange {
     ResumeMonitor(Name, NextRun),
     /// Limits the pings of a monitor to these users and bots. No names allow all. Requires feature level 9.
     MonitorSenders(Name, Vec<Name>),
+    /// Sets the lowest priority at which an alert is an emergency, from 3 to 5. Requires feature level 10.
+    Threshold(u8),
+    /// Sets for how many milliseconds a take keeps an alert quiet. `None` removes the limit. Requires feature level 10.
+    TakeLimit(Option<u64>),
+}
+
+/// Which alerts of a room ring, and for how long a take lasts. The field names are those of the JSON APIs, and their order is
+/// part of the native protocol and the checkpoint format.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct PagingPolicy {
+    pub threshold: Threshold,
+    pub take_limit_ms: Option<u64>,
+}
+
+impl PagingPolicy {
+    pub fn is_valid(self) -> bool {
+        self.threshold.is_valid() && self.take_limit_ms.is_none_or(is_take_duration)
+    }
+}
+
+/// Returns whether a snooze or a take may last for this many milliseconds.
+pub(crate) fn is_take_duration(ms: u64) -> bool {
+    let (min, max) = limits::TAKE_DURATION_RANGE;
+    (min.as_ms()..=max.as_ms()).contains(&ms)
 }
 
 impl AlertChange {
@@ -69,7 +95,13 @@ impl AlertChange {
             }
             AlertChange::MonitorCron { .. } | AlertChange::ResumeMonitor(..) => FeatureLevel::SCHEDULES,
             AlertChange::MonitorSenders(..) => FeatureLevel::OWNERSHIP,
+            AlertChange::Threshold(_) | AlertChange::TakeLimit(_) => FeatureLevel::PAGING_POLICIES,
         }
+    }
+
+    /// Returns whether it applies to every alert of the room, so that only a moderator may make it.
+    pub(crate) fn is_policy(&self) -> bool {
+        matches!(self, AlertChange::Escalation { .. } | AlertChange::Threshold(_) | AlertChange::TakeLimit(_))
     }
 
     pub(crate) fn next_run(&self) -> Option<NextRun> {
@@ -77,7 +109,9 @@ impl AlertChange {
             AlertChange::Escalation { .. }
             | AlertChange::OnCall(_)
             | AlertChange::Monitor(..)
-            | AlertChange::MonitorSenders(..) => None,
+            | AlertChange::MonitorSenders(..)
+            | AlertChange::Threshold(_)
+            | AlertChange::TakeLimit(_) => None,
             AlertChange::MonitorCron { next, .. } => *next,
             AlertChange::ResumeMonitor(_, next) => Some(*next),
         }
@@ -117,6 +151,9 @@ impl AlertChange {
             AlertChange::MonitorSenders(name, users) => {
                 format!("let only {} ping the monitor {}", list(users), name.shown)
             }
+            AlertChange::Threshold(priority) => format!("set alerts to ring from priority {priority}"),
+            AlertChange::TakeLimit(Some(ms)) => format!("set takes to end after {}", format_period(*ms)),
+            AlertChange::TakeLimit(None) => "removed the time limit of takes".into(),
         }
     }
 
@@ -126,6 +163,10 @@ impl AlertChange {
             AlertChange::Escalation { .. } if code == ErrorCode::NotPermitted => {
                 return "permission denied; only a logged-in moderator of the room can change its escalation".into();
             }
+            AlertChange::Threshold(_) | AlertChange::TakeLimit(_) if code == ErrorCode::NotPermitted => {
+                return "permission denied; only a moderator of the room can change how it pages".into();
+            }
+            AlertChange::Threshold(_) | AlertChange::TakeLimit(_) => BTreeSet::new(),
             AlertChange::Escalation { steps, .. } => {
                 let users = steps.iter().flat_map(|(_, users)| users).map(|user| &*user.shown);
                 users.filter(|user| !user.eq_ignore_ascii_case(ON_CALL_NAME)).collect()
@@ -148,6 +189,7 @@ impl AlertChange {
             AlertChange::MonitorSenders(name, users) => name.shown.len() + bytes(users),
             AlertChange::Monitor(name, _) | AlertChange::ResumeMonitor(name, _) => name.shown.len(),
             AlertChange::MonitorCron { name, schedule, .. } => name.shown.len() + schedule.text_bytes(),
+            AlertChange::Threshold(_) | AlertChange::TakeLimit(_) => 0,
         }
     }
 }
@@ -184,6 +226,9 @@ pub struct AlertSettings {
     /// Whether an account has the name `oncall`. The native protocol sends this after the monitors' schedules.
     #[serde(skip_deserializing, skip_serializing_if = "std::ops::Not::not")]
     pub shadowed: bool,
+    /// `None` without a room, and below feature level 10. The native protocol sends this after the monitors' senders.
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    pub(crate) paging: Option<PagingPolicy>,
 }
 
 impl AlertSettings {

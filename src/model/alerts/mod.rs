@@ -5,3 +5,4 @@ pub(crate) mod alert_settings;
 pub(crate) mod monitor;
 pub(super) mod report;
 pub(crate) mod schedule;
+pub(super) mod urgency;

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::SecretString;
 use crate::model::warnings::NO_DESTINATION;
+use crate::types::FeatureLevel;
 
 /// Everything but informational alerts, which should wake no one.
 pub(crate) const DEFAULT_DESTINATION_PRIORITY: u8 = crate::limits::QUIET_PRIORITY_MAX + 1;
@@ -33,20 +34,61 @@ pub enum DestinationRequest {
     Test(DestinationId),
     /// Like `Add`, but only for the alerts that the account is responsible for, and for `@oncall`. Requires feature level 9.
     AddForDuty(Target, u8),
+    /// Like `Add`, with every option. Requires feature level 10.
+    AddWithOptions(Target, DestinationOptions),
+    /// Like `Test`, but at the service's emergency level. Requires feature level 10.
+    TestEmergency(DestinationId),
+}
+
+/// What a destination is sent. Also part of the log format.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct DestinationOptions {
+    /// The lowest priority.
+    pub(crate) priority: u8,
+    pub(crate) is_for_duty: bool,
+    /// Whether it is told, quietly, when an alert that has paged it is closed.
+    pub(crate) gets_resolutions: bool,
+}
+
+impl DestinationOptions {
+    pub(crate) fn new(priority: u8, is_for_duty: bool) -> DestinationOptions {
+        DestinationOptions { priority, is_for_duty, gets_resolutions: false }
+    }
 }
 
 impl DestinationRequest {
-    pub(crate) fn add(target: Target, priority: u8, is_for_duty: bool) -> DestinationRequest {
-        if is_for_duty {
-            DestinationRequest::AddForDuty(target, priority)
-        } else {
-            DestinationRequest::Add(target, priority)
+    /// Returns the oldest kind of request that has these options, so that it works with as many servers as possible.
+    pub(crate) fn add(target: Target, options: DestinationOptions) -> DestinationRequest {
+        match options {
+            DestinationOptions { gets_resolutions: true, .. } => DestinationRequest::AddWithOptions(target, options),
+            DestinationOptions { is_for_duty: true, priority, .. } => DestinationRequest::AddForDuty(target, priority),
+            DestinationOptions { priority, .. } => DestinationRequest::Add(target, priority),
+        }
+    }
+
+    pub(crate) fn test(id: DestinationId, is_emergency: bool) -> DestinationRequest {
+        if is_emergency { DestinationRequest::TestEmergency(id) } else { DestinationRequest::Test(id) }
+    }
+
+    /// Returns the feature level that the cluster needs for this request.
+    pub(crate) fn level(&self) -> FeatureLevel {
+        match self {
+            DestinationRequest::AddWithOptions(..) | DestinationRequest::TestEmergency(_) => {
+                FeatureLevel::PAGING_POLICIES
+            }
+            DestinationRequest::AddForDuty(..) => FeatureLevel::PAGING,
+            _ => FeatureLevel::DELIVERY,
         }
     }
 
     /// Returns the length of the longest text.
     pub(crate) fn text_bytes(&self) -> usize {
-        let (DestinationRequest::Add(target, _) | DestinationRequest::AddForDuty(target, _)) = self else { return 0 };
+        let (DestinationRequest::Add(target, _)
+        | DestinationRequest::AddForDuty(target, _)
+        | DestinationRequest::AddWithOptions(target, _)) = self
+        else {
+            return 0;
+        };
         match target {
             Target::Endpoint { name, recipient } => name.len().max(recipient.len()),
             Target::Push(push) => {
@@ -68,6 +110,8 @@ pub(crate) struct NewDestination {
     priority: Option<u8>,
     #[serde(default)]
     duty: bool,
+    #[serde(default)]
+    resolved: bool,
 }
 
 impl NewDestination {
@@ -77,7 +121,11 @@ impl NewDestination {
             (None, Some(push)) => Target::Push(push),
             _ => return Err("a destination has either endpoint or push".to_string()),
         };
-        Ok(DestinationRequest::add(target, self.priority.unwrap_or(DEFAULT_DESTINATION_PRIORITY), self.duty))
+        let priority = self.priority.unwrap_or(DEFAULT_DESTINATION_PRIORITY);
+        Ok(DestinationRequest::add(
+            target,
+            DestinationOptions { priority, is_for_duty: self.duty, gets_resolutions: self.resolved },
+        ))
     }
 }
 
@@ -146,6 +194,9 @@ pub struct DestinationInfo {
     /// Whether it is limited to its owner's duty. The native protocol sends this after the list.
     #[serde(skip_deserializing, skip_serializing_if = "std::ops::Not::not")]
     pub duty: bool,
+    /// Whether it is told of resolutions. The native protocol sends this after `duty`.
+    #[serde(skip_deserializing, skip_serializing_if = "std::ops::Not::not")]
+    pub resolved: bool,
 }
 
 impl DestinationInfo {

@@ -1,5 +1,6 @@
 //! Operations that a client performs in a session.
 
+pub(super) mod extensions;
 pub(super) mod wrappers;
 
 use std::borrow::Cow;
@@ -7,6 +8,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use self::extensions::Extensions;
+use self::wrappers::OperationExtras;
 use super::messages::presentation::Presentation;
 use super::{
     AlertChange, Amendment, Attachment, EventKind, FileMessage, Name, Notice, NotificationLevel, PersonalChange, Ping,
@@ -147,6 +150,11 @@ pub enum Operation<'a> {
         name: Name,
         post: Box<Operation<'a>>,
     },
+    /// Performs `operation`, which is not `Extended`, with facts that were added after its release. Requires feature level 10.
+    Extended {
+        operation: Box<Operation<'a>>,
+        extensions: Extensions,
+    },
 }
 
 /// How an operation counts against the rate limit.
@@ -285,6 +293,8 @@ operations! {
         text_bytes: post.text_bytes() + presentation.size_bound();
     Named { post } = 27, level: FeatureLevel::NAMED_POSTS,
         weight: SizedChange, needs_name: true, room: post.room_use(), text_bytes: post.text_bytes();
+    Extended { operation, extensions } = 28, level: extensions.level().max(operation.level()),
+        weight: SizedChange, needs_name: true, room: operation.room_use(), text_bytes: operation.text_bytes();
     Ping { room, ping } = 29, level: ping.level(),
         weight: Message, needs_name: true, room: RoomUse::Reference(*room), text_bytes: ping.text_bytes();
     ConfigureAlerts { room, change } = 30, level: change.level(),
@@ -327,6 +337,13 @@ impl<'a> Operation<'a> {
         self.notice().map(|(room, notice)| (room, &*notice.key)).filter(|(_, key)| !key.is_empty())
     }
 
+    /// Returns the operation that takes the alert of a message, for `snooze_ms` if that is given.
+    pub(crate) fn take(room: RoomId, seq: Seq, snooze_ms: Option<u64>) -> Operation<'a> {
+        let extensions = Extensions { snooze_ms, ..Extensions::default() };
+        Operation::Amend { room, seq, amendment: Amendment::Taken }
+            .wrap(OperationExtras { extensions, ..OperationExtras::default() })
+    }
+
     /// Returns the operation that posts a notice. One that has only a text becomes a plain message.
     pub(crate) fn posting(room: RoomId, notice: Notice<'a>, dedup: Option<IdempotencyKey>) -> Operation<'a> {
         if notice.len() == notice.text.len() && notice.priority == Notice::DEFAULT_PRIORITY {
@@ -346,10 +363,10 @@ impl Operation<'_> {
         }
     }
 
-    /// Returns whether the operation reschedules the escalations of all alerts in its room.
-    pub(crate) fn sets_escalation(&self) -> bool {
+    /// Returns whether the operation changes how all alerts of its room page or escalate.
+    pub(crate) fn sets_alert_policy(&self) -> bool {
         match self {
-            Operation::ConfigureAlerts { change, .. } => matches!(**change, AlertChange::Escalation { .. }),
+            Operation::ConfigureAlerts { change, .. } => change.is_policy(),
             other => matches!(other, Operation::SetEscalation { .. }),
         }
     }
@@ -387,6 +404,7 @@ impl Operation<'_> {
                 EventKind::File(FileMessage { notice, attachment, url: String::new() }.into())
             }
             Operation::Presented { post, .. } | Operation::Named { post, .. } => post.event_kind(),
+            Operation::Extended { operation, .. } => operation.event_kind(),
             // These texts are part of the replicated history, so they must not change.
             Operation::SetEscalation { users, .. } if users.is_empty() => {
                 EventKind::Message("turned off the escalation of alerts".into())

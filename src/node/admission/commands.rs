@@ -183,6 +183,8 @@ fn reduce_to_level(view: &View, OperationDraft { act: operation, extras, .. }: &
     {
         changed |= !std::mem::take(&mut group.subjects).is_empty();
     }
+    // Every alert that is not quiet rings during an upgrade.
+    changed |= !view.state.env().has_paging_policies() && std::mem::take(&mut extras.extensions.is_unrated);
     if let Operation::Ping { ping, .. } = operation {
         changed |= ping.reduce_to(view.state.level());
     }

@@ -3,7 +3,10 @@
 use crate::chat::admission::fold_user;
 use crate::chat::delivery::Destination;
 use crate::config::Endpoint;
-use crate::model::{Address, DeliveryError, DestinationId, DestinationKind, Incident, Notification, Subject, Target};
+use crate::model::{
+    Address, DeliveryError, DestinationId, DestinationKind, Incident, Notification, PageCause, PageUrgency, Subject,
+    Target,
+};
 use crate::node::View;
 use crate::types::{AccountId, ClusterId, ServerId};
 
@@ -62,7 +65,8 @@ pub(super) fn notification(
     let incident = match &subject {
         Subject::QuorumLost(server) | Subject::QuorumRestored(server, _) => Incident {
             key: outage_key(cluster, *server),
-            is_emergency: matches!(subject, Subject::QuorumLost(_)),
+            is_emergency: matches!(subject, Subject::QuorumLost(_))
+                && PageUrgency::of(PageCause::QuorumLost).is_emergency(),
             ..Incident::default()
         },
         Subject::Problems(summary) => {

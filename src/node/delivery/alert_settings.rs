@@ -38,6 +38,7 @@ pub(in crate::node) fn send_alert_settings(
         monitors,
         more,
         fresh,
+        paging: room.filter(|_| cx.state.env().has_paging_policies()).map(|room| table.policy(room)),
         shadowed: room.is_some() && GroupMention::in_effect(cx.state.accounts(), ON_CALL_NAME).is_none(),
     };
     cx.reply(conn, Response::AlertSettings { id, settings: settings.into() });

@@ -72,9 +72,10 @@ impl DuePages {
                 if !call.accepted.contains(slot) && due.awaits(progress, (id, call.id), receipts, slot) {
                     // An earlier call becomes due again if a handover withdraws this one.
                     due.hold(id.1);
-                    let (priority, is_alert) = (reference.priority(call.priority), !call.is_informational());
+                    let priority = reference.priority(call.priority);
+                    let urgency = if reference.routing.is_duty { reference.routing.urgency() } else { call.urgency() };
                     let (has_failed, is_new) = (call.failed.contains(slot), !page.reached.contains(slot));
-                    let item = DueItem { id: call.item.0, reference, priority, is_alert };
+                    let item = DueItem { id: call.item.0, reference, priority, urgency };
                     due.calls.push(DueCall { event: (id, call.id), item, index: call.index, has_failed, is_new });
                 }
             }

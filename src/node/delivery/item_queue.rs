@@ -6,7 +6,7 @@ use crate::chat::delivery::due_items::{Backlog, DueItem, backlog};
 use crate::chat::delivery::storm::StormLimit;
 use crate::chat::delivery::{Destination, Progress};
 use crate::limits;
-use crate::model::{DeliveryError, InboxItem, Incident, Subject};
+use crate::model::{DeliveryError, InboxItem, Incident, PageUrgency, Subject};
 use crate::node::reads::{ItemText, Presence, item_without_text};
 use crate::node::{Context, View};
 use crate::types::{Lamport, Now};
@@ -59,7 +59,7 @@ impl ItemQueue {
             let precedence = if self.backoff.count > 0 { Precedence::FailedItem } else { Precedence::New };
             let is_summary = rules.summarizes && storm.summarizes(cx.now, backlog.items.len());
             let count = if is_summary { backlog.items.len() } else { 1 };
-            let urgency = |it: &DueItem| (it.priority, it.is_alert, it.reference.routing.passes_mute);
+            let urgency = |it: &DueItem| (it.urgency, it.priority, it.reference.routing.passes_mute);
             let at = (0..count).max_by_key(|at| urgency(&backlog.items[*at]))?;
             let DueItem { id, reference, priority, .. } = backlog.items[at];
             let item = match sources.inboxes.item_for_delivery(cx, destination.account, (id, &reference)) {
@@ -107,7 +107,7 @@ impl ItemQueue {
 fn draft(backlog: &Backlog, count: usize, item: InboxItem) -> Option<Draft> {
     let due = &backlog.items[..count];
     let (first, last) = (due.first()?.id, due.last()?.id);
-    let is_emergency = due.iter().any(|it| it.is_alert && it.priority > limits::QUIET_PRIORITY_MAX);
+    let is_emergency = due.iter().any(|it| it.urgency.is_emergency());
     Some(Draft {
         request: Request::Items {
             items: due.iter().map(|it| (it.id, it.reference.time_ms)).collect(),
@@ -126,7 +126,7 @@ fn awaits_read_marker(view: &View, presence: &Presence, destination: &Destinatio
     let is_new =
         |item: &DueItem| view.now.wall_ms.abs_diff(item.reference.time_ms) < limits::DELIVERY_READ_DELAY.as_ms();
     items.first().is_some_and(is_new)
-        && !items.iter().any(|item| item.is_alert || item.reference.routing.is_duty)
+        && !items.iter().any(|item| item.urgency != PageUrgency::Normal || item.reference.routing.concerns_duty())
         && view
             .state
             .accounts()

@@ -9,7 +9,8 @@ use crate::chat::delivery::{Destination, DestinationChange};
 use crate::config::{Endpoint, Placeholder, PublicUrl};
 use crate::limits;
 use crate::model::{
-    DestinationInfo, DestinationKind, DestinationList, EndpointInfo, PushSubscription, SecretString, Target,
+    DestinationInfo, DestinationKind, DestinationList, DestinationOptions, EndpointInfo, PushSubscription,
+    SecretString, Target,
 };
 use crate::node::View;
 use crate::types::AccountId;
@@ -36,8 +37,9 @@ pub(in crate::node) fn list_destinations(view: &View, account: AccountId, key: O
             problem: problem_of(view, destination),
             last: progress.status.last.clone(),
             testing: destination.test.0 > progress.tested && !progress.status.is_expired,
-            missed: progress.missed,
+            missed: destination.missed(),
             duty: destination.paging.is_for_duty,
+            resolved: destination.details.gets_resolutions,
         }
     });
     let open = config.endpoints.iter().filter(|endpoint| is_open_to(view, endpoint, account));
@@ -93,8 +95,12 @@ pub(in crate::node) fn check_change(
     mut change: DestinationChange,
 ) -> Result<DestinationChange, String> {
     match &mut change {
-        DestinationChange::Test(_) if view.state.env().is_delivery_paused() => return Err(PAUSED.to_string()),
-        DestinationChange::Add(target, priority) | DestinationChange::AddForDuty(target, priority) => {
+        DestinationChange::Test(_) | DestinationChange::TestEmergency(_) if view.state.env().is_delivery_paused() => {
+            return Err(PAUSED.to_string());
+        }
+        DestinationChange::Add(target, priority)
+        | DestinationChange::AddForDuty(target, priority)
+        | DestinationChange::AddWithOptions(target, DestinationOptions { priority, .. }) => {
             *target = match target {
                 _ if !(1..=5).contains(priority) => {
                     return Err("the lowest priority to send must be 1 to 5".to_string());
@@ -103,7 +109,17 @@ pub(in crate::node) fn check_change(
                 Target::Endpoint { name, recipient } => check_endpoint(view, account, name, recipient)?,
             }
         }
-        DestinationChange::Test(_) | DestinationChange::Remove(_) => {}
+        DestinationChange::Test(_) | DestinationChange::TestEmergency(_) | DestinationChange::Remove(_) => {}
+    }
+    if let Some((Target::Endpoint { name, .. }, DestinationOptions { gets_resolutions: true, .. })) = change.addition()
+        && let Some(endpoint) = view.config.delivery().endpoint(name)
+    {
+        if endpoint.rules().opens_incidents() {
+            return Err(format!("{name} already resolves its incidents; leave out `resolved`"));
+        }
+        if endpoint.kind == DestinationKind::NtfyRelay {
+            return Err("the ntfy app already shows resolutions; leave out `resolved`".to_string());
+        }
     }
     Ok(change)
 }
@@ -127,8 +143,8 @@ fn check_endpoint(view: &View, account: AccountId, name: &str, recipient: &str) 
     // A further word is probably a mistyped option.
     if endpoint.has_preset && recipient.contains([' ', '"', '\'']) {
         return Err(format!(
-            "{name} takes one recipient without quotes, and a phone number starts with +; the options are `duty` and \
-             `priority N`"
+            "{name} takes one recipient without quotes, and a phone number starts with +; the options are `duty`, \
+             `resolved` and `priority N`"
         ));
     }
     if endpoint.kind == DestinationKind::NtfyRelay {

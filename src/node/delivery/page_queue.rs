@@ -192,7 +192,7 @@ impl PageQueue {
     ) -> Option<Draft> {
         let (head, last, count) = (calls.first()?, calls.last()?.event.1, calls.len());
         let (page @ ((_, number), _), first) = head.event;
-        let is_emergency = calls.iter().any(|it| it.item.is_alert && (it.is_new || count == 1));
+        let is_emergency = calls.iter().any(|it| it.item.urgency.is_emergency() && (it.is_new || count == 1));
         let key = if count == 1 { page_key(view, page) } else { summary_key(view, id) };
         let replaces = count > 1 && is_emergency && self.progress.service.summary.is_some();
         let range = if count == 1 { first.to_string() } else { format!("{first}-{last}") };
@@ -254,7 +254,7 @@ mod tests {
             time_ms: 0,
             routing: Routing::default(),
         };
-        let item = DueItem { id, reference, priority, is_alert: true };
+        let item = DueItem { id, reference, priority, urgency: crate::model::PageUrgency::Emergency };
         DueCall { event: (((room, seq), id), id), item, index: LogIndex(1), has_failed: false, is_new: true }
     }
 

@@ -157,6 +157,10 @@ fn digest(view: &View, chunk: &[Listed<'_>]) -> u64 {
             is_escalated,
             u64::from(alert.has_worsened()),
         ];
+        // The log age of the end stays the same, whereas its estimated time drifts.
+        let take = view.state.alerts().take_status(view.state.env(), *room, alert).map(|it| {
+            [view.state.alerts().take_end(*room, alert).unwrap_or_default(), it.snoozed.into(), it.lapsed.into()]
+        });
         let page = view.state.destinations().pages().of((*room, *first)).map(|(_, page)| {
             let counts =
                 page.calls.iter().map(|call| call.accepted.count() + call.failed.count() + call.accounts.len() as u32);
@@ -166,6 +170,7 @@ fn digest(view: &View, chunk: &[Listed<'_>]) -> u64 {
         numbers
             .into_iter()
             .chain(page.into_iter().flatten())
+            .chain(take.into_iter().flatten())
             .chain(texts.map(|text| u64::from(crc32c::crc32c(text.as_bytes()))))
     });
     values.fold(0, |hash, value| mix(hash ^ value)) >> (u64::BITS - f64::MANTISSA_DIGITS)
@@ -175,8 +180,9 @@ fn paging(view: &View, id: AlertId, alert: &Alert) -> Option<Paging> {
     let table = view.state.destinations();
     let page = table.pages().of(id).map(|(_, page)| page);
     let (users, more) = page.map(|page| table.paged_users(view.state.page_inputs(), page)).unwrap_or_default();
+    let take = view.state.alerts().take_status(view.state.env(), id.0, alert);
     let paging =
-        Paging { worsened: alert.has_worsened(), missed: page.is_some_and(|page| page.is_missed), users, more };
+        Paging { take, worsened: alert.has_worsened(), missed: page.is_some_and(|page| page.is_missed), users, more };
     Some(paging).filter(|paging| *paging != Paging::default())
 }
 

@@ -99,7 +99,7 @@ fn extra_cost(view: &View, operation: &Operation<'_>) -> usize {
         Operation::Notify { room, .. } | Operation::PostFile { room, .. } if operation.reply_to().is_some() => {
             return view.state.unread().levels().followers(*room).count();
         }
-        _ if operation.sets_escalation() => {
+        _ if operation.sets_alert_policy() => {
             return view.state.alerts().table().open_count() * limits::MESSAGES_PER_MEMBER;
         }
         _ => {}

@@ -238,7 +238,10 @@ fn may_change_alerts(command: &Command<'_>) -> bool {
         None => matches!(
             command.bare(),
             Command::Leader(
-                LeaderCommand::Escalate { .. } | LeaderCommand::Notice(_) | LeaderCommand::ReleaseAlert { .. }
+                LeaderCommand::Escalate { .. }
+                    | LeaderCommand::Notice(_)
+                    | LeaderCommand::ReleaseAlert { .. }
+                    | LeaderCommand::EndTake { .. }
             )
         ),
     }

@@ -5,9 +5,9 @@ use super::{
     HttpAccess, HttpError, HttpRequest, HttpStage, OK, Outgoing, PLAIN, PendingResponse, Responder, publish,
     stage_after,
 };
-use crate::model::{KeySecret, ProxyMessage, Submission};
+use crate::model::{Extensions, KeySecret, ProxyMessage, Submission};
 use crate::protocol::ClientMessage;
-use crate::protocol::webhooks::{WebhookDelivery, WebhookSender, restrict_key};
+use crate::protocol::webhooks::{WebhookDelivery, WebhookSender, is_unrated, restrict_key};
 use crate::types::Origin;
 
 /// An authenticated request.
@@ -71,11 +71,7 @@ impl Call<'_> {
     pub fn publish(&self, posting: Submission, outgoing: &mut Outgoing) -> HttpStage {
         let posting = self.with_caller(posting);
         let pending = PendingResponse::Message(posting.clone().into(), self.author(&posting).into());
-        let message = match posting.presentation {
-            Some(_) => ClientMessage::Submit(posting.into()),
-            None => ClientMessage::Post(posting.message.into()),
-        };
-        self.wait_for(message, pending, outgoing)
+        self.wait_for(post_message(posting), pending, outgoing)
     }
 
     /// Posts a webhook that has been read, or only acknowledges it if its event is not shown.
@@ -96,6 +92,7 @@ impl Call<'_> {
             restrict_key(&mut notice, &self.sender_id());
         }
         let dedup = delivery.once.map(|once| publish::idempotency_key(&[sender.name(), room, &once]));
+        let extensions = Extensions { is_unrated: is_unrated(&notice), ..Extensions::default() };
         let posting = ProxyMessage {
             author: sender.name(),
             room: publish::room(room)?,
@@ -105,6 +102,15 @@ impl Call<'_> {
             key: self.key,
             origin: self.quota_owner(),
         };
-        Ok(self.wait_for(ClientMessage::Post(posting.into()), PendingResponse::Webhook, outgoing))
+        Ok(self.wait_for(post_message(Submission { extensions, ..posting.into() }), PendingResponse::Webhook, outgoing))
+    }
+}
+
+/// Uses the released kind of message unless that would lose a part of the submission.
+fn post_message(posting: Submission) -> ClientMessage<'static> {
+    if posting.presentation.is_none() && posting.extensions.is_empty() {
+        ClientMessage::Post(posting.message.into())
+    } else {
+        ClientMessage::Submit(posting.into())
     }
 }

@@ -144,7 +144,9 @@ pub(super) fn write_response(response: &AccountResponse, out: &mut FieldWriter<'
         AccountResponse::Destinations(list) => {
             let mut list = list.clone();
             let duty = Vec::from_iter(list.destinations.iter_mut().map(|it| std::mem::take(&mut it.duty)));
-            out.field((10u8, list)).unless_default(&duty)
+            let resolved = Vec::from_iter(list.destinations.iter_mut().map(|it| std::mem::take(&mut it.resolved)));
+            out.field((10u8, list));
+            if resolved.contains(&true) { out.field((duty, resolved)) } else { out.unless_default(&duty) }
         }
         AccountResponse::KeyDetails(all) => {
             out.field(8u8).records(all, |(key, bot), out| write_key(key, out.field(bot)))
@@ -172,6 +174,7 @@ pub(super) fn read_response(fields: &mut FieldReader<'_>) -> Result<AccountRespo
         10 => {
             let mut list: Box<DestinationList> = fields.field()?;
             list.destinations.iter_mut().zip(fields.field::<Vec<_>>()?).for_each(|(it, duty)| it.duty = duty);
+            list.destinations.iter_mut().zip(fields.field::<Vec<_>>()?).for_each(|(it, is_on)| it.resolved = is_on);
             AccountResponse::Destinations(list)
         }
         11 => AccountResponse::Ownership(fields.field()?),

@@ -10,6 +10,7 @@ mod accounts;
 mod connection;
 mod fields;
 mod frame_types;
+mod paging_tail;
 mod requests;
 mod responses;
 

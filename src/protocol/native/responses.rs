@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use super::fields::{FieldReader, FieldWriter};
 use super::frame_types::frame_types;
+use super::paging_tail::PagingTail;
 use super::{RECORDS_VERSION, accounts};
 use crate::model::{
     Ack, AlertChunks, AlertSettings, Amendment, Attachment, ClusterInfo, ErrorCode, EventKind, FileMessage, Folding,
@@ -190,8 +191,11 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
                     settings.monitors.iter_mut().map(|it| (it.last_sender.take(), std::mem::take(&mut it.senders)));
                 let senders = Vec::from_iter(senders);
                 let has_tail = shadowed || senders.iter().any(|it| *it != Default::default());
+                let paging = settings.paging.take();
                 out.field((ALERT_SETTINGS, id, settings));
-                if has_tail {
+                if paging.is_some() {
+                    out.field((schedules, shadowed, senders, paging))
+                } else if has_tail {
                     out.field((schedules, shadowed)).unless_default(&senders)
                 } else {
                     out.unless_default(&schedules)
@@ -200,15 +204,13 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
             Response::Users { id, users, more } => out.field((USERS, id, more)).records(users, write_value),
             Response::Alerts { id, alerts, more, fresh } => {
                 let mut alerts = alerts.clone();
-                let paging = Vec::from_iter(alerts.iter_mut().map(|alert| alert.paging.take()));
-                out.field((ALERTS, id, more, fresh)).records(&alerts, write_value).unless_default(&paging)
+                let tail = PagingTail::take(alerts.iter_mut());
+                tail.write(out.field((ALERTS, id, more, fresh)).records(&alerts, write_value))
             }
             Response::AlertChunks { id, page } => {
                 let mut page = page.clone();
-                let paging = Vec::from_iter(
-                    page.chunks.iter_mut().flat_map(|(_, alerts)| alerts).map(|alert| alert.paging.take()),
-                );
-                out.field((ALERT_CHUNKS, id, page)).unless_default(&paging)
+                let tail = PagingTail::take(page.chunks.iter_mut().flat_map(|(_, alerts)| alerts));
+                tail.write(out.field((ALERT_CHUNKS, id, page)))
             }
             Response::Inbox { id, page } => {
                 out.field((INBOX, id, page.cursor, page.more, page.fresh)).records(&page.items, write_value)
@@ -405,6 +407,7 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
             settings.shadowed = fields.field()?;
             let senders: Vec<_> = fields.field()?;
             settings.monitors.iter_mut().zip(senders).for_each(|(it, senders)| (it.last_sender, it.senders) = senders);
+            settings.paging = fields.field()?;
             Response::AlertSettings { id, settings }
         }
         USERS => {
@@ -414,13 +417,12 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
         ALERTS => {
             let (id, more, fresh) = fields.field()?;
             let mut alerts: Vec<OpenAlert> = fields.records(FieldReader::field)?;
-            alerts.iter_mut().zip(fields.field::<Vec<_>>()?).for_each(|(alert, paging)| alert.paging = paging);
+            PagingTail::read(&mut fields)?.restore(alerts.iter_mut());
             Response::Alerts { id, alerts, more, fresh }
         }
         ALERT_CHUNKS => {
             let (id, mut page): (_, AlertChunks) = (fields.field()?, fields.field()?);
-            let alerts = page.chunks.iter_mut().flat_map(|(_, alerts)| alerts);
-            alerts.zip(fields.field::<Vec<_>>()?).for_each(|(alert, paging)| alert.paging = paging);
+            PagingTail::read(&mut fields)?.restore(page.chunks.iter_mut().flat_map(|(_, alerts)| alerts));
             Response::AlertChunks { id, page }
         }
         INBOX => {

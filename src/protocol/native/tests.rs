@@ -584,6 +584,7 @@ fn golden_bytes_of_destinations() {
         testing: true,
         missed: 8,
         duty: false,
+        resolved: false,
     };
     let endpoints = vec![EndpointInfo { name: "n".into(), kind: DestinationKind::NtfyRelay, needs_recipient: true }];
     let mut list = DestinationList { destinations: vec![destination], endpoints, push_key: Some("k".into()) };

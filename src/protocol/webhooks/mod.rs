@@ -25,6 +25,7 @@ mod tests;
 pub(in crate::protocol) use self::monitor::{MonitorState, restrict_key};
 pub(in crate::protocol) use self::payload::repair as repair_json;
 pub(crate) use self::reader::WebhookReader;
+pub(in crate::protocol) use self::text::is_unrated;
 use crate::model::{Notice, Report};
 
 /// The service that sends a webhook. Its name is the path segment after `/hooks/` and the author of its notices.

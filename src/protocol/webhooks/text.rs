@@ -114,14 +114,26 @@ pub fn link<'a>(links: impl IntoIterator<Item = &'a str>) -> &'a str {
 
 /// Maps a severity to a notice priority.
 pub fn priority(severity: &str) -> u8 {
-    match severity.trim().to_ascii_lowercase().as_str() {
+    known_priority(severity).unwrap_or(Notice::DEFAULT_PRIORITY)
+}
+
+/// Returns whether a notice opens an alert that has the default priority only for lack of a known severity. The parsers put
+/// the severity into the tags.
+pub(in crate::protocol) fn is_unrated(notice: &Notice<'_>) -> bool {
+    notice.is_firing()
+        && notice.priority == Notice::DEFAULT_PRIORITY
+        && notice.tags.split(',').all(|tag| known_priority(tag) != Some(Notice::DEFAULT_PRIORITY))
+}
+
+pub fn known_priority(severity: &str) -> Option<u8> {
+    Some(match severity.trim().to_ascii_lowercase().as_str() {
         "critical" | "page" | "emergency" | "disaster" | "fatal" | "p1" => 5,
         "error" | "high" | "major" | "p2" => 4,
+        "warning" | "warn" | "minor" | "medium" | "moderate" | "average" | "p3" => 3,
         "info" | "information" | "informational" | "notice" | "low" => 2,
         "none" | "debug" => 1,
-        // `warning` and custom severities.
-        _ => Notice::DEFAULT_PRIORITY,
-    }
+        _ => return None,
+    })
 }
 
 /// Hashes `names` into a fixed-length replacement key. A notice replaces an earlier notice with the same key.

@@ -66,6 +66,7 @@ command_kinds! {
     RELEASE_ALERT = 69,
     HOST_PING = 70,
     BACKUP_RESULT = 71,
+    END_TAKE = 72,
 }
 
 /// Encodes a command.
@@ -137,6 +138,7 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
             LeaderCommand::RecordSettings(settings) => write_command(RECORD_SETTINGS, settings, out),
             LeaderCommand::Retention(command) => write_command(RETENTION, command, out),
             LeaderCommand::ReleaseAlert { room, alert, seq } => write_command(RELEASE_ALERT, (room, alert, seq), out),
+            LeaderCommand::EndTake { room, alert, end_ms } => write_command(END_TAKE, (room, alert, end_ms), out),
             LeaderCommand::Notice(notice) => write_command(NOTICE, notice, out),
             LeaderCommand::Trim { index } => write_command(TRIM, index, out),
             // Releases up to 0.3.0 apply `RAISE` with any level, and would continue under their old rules.
@@ -179,6 +181,11 @@ fn encode_parts(head: &OperationHeader, user: &str, operation: &Operation<'_>, o
             let mut inner = Vec::new();
             encode_parts(head, user, post, &mut inner);
             write_command(kind, (name, Blob::new(&inner)), out);
+        }
+        Operation::Extended { operation, extensions } => {
+            let mut inner = Vec::new();
+            encode_parts(head, user, operation, &mut inner);
+            write_command(kind, (extensions, Blob::new(&inner)), out);
         }
         Operation::CancelFile { file } => write_command(kind, (head, user, file), out),
         Operation::SetNotificationLevel { room, level } => write_command(kind, (head, user, room, level), out),
@@ -286,6 +293,10 @@ pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
         RELEASE_ALERT => {
             let (room, alert, seq) = read_body(body, "alert release")?;
             Command::Leader(LeaderCommand::ReleaseAlert { room, alert, seq })
+        }
+        END_TAKE => {
+            let (room, alert, end_ms) = read_body(body, "end of a take")?;
+            Command::Leader(LeaderCommand::EndTake { room, alert, end_ms })
         }
         ESCALATE => {
             let (room, alert, seq, user, text): (_, _, _, &str, &str) = read_body(body, "escalate")?;
@@ -395,6 +406,7 @@ fn parse_operation(kind: u16, body: &[u8]) -> Result<Option<SequencedOperation<'
         }
         OperationKind::Presented => return parse_presented(body).map(Some),
         OperationKind::Named => return parse_named(body).map(Some),
+        OperationKind::Extended => return parse_extended(body).map(Some),
         OperationKind::CancelFile => {
             let (head, user, file) = read_operation(body, "cancel file")?;
             (head, user, Operation::CancelFile { file })
@@ -491,7 +503,14 @@ fn parse_named(body: &[u8]) -> Result<SequencedOperation<'_>, Error> {
     Ok(SequencedOperation { head, user, act: Operation::Named { name, post: post.into() } })
 }
 
-/// Decodes the post inside another operation.
+fn parse_extended(body: &[u8]) -> Result<SequencedOperation<'_>, Error> {
+    let (extensions, inner): (_, &[u8]) = read_operation(body, "extended")?;
+    let SequencedOperation { head, user, act } =
+        parse_wrapped(inner, "extended", |kind| kind != OperationKind::Extended)?;
+    Ok(SequencedOperation { head, user, act: Operation::Extended { operation: act.into(), extensions } })
+}
+
+/// Decodes the operation inside another one.
 fn parse_wrapped<'a>(
     inner: &'a [u8],
     what: &'static str,
@@ -500,7 +519,7 @@ fn parse_wrapped<'a>(
     // Checking the kind first also bounds the recursion.
     let (kind, _) = split_envelope(inner)?;
     if !OperationKind::from_number(kind).is_some_and(is_allowed) {
-        return Err(Error::Malformed { what, why: format!("command kind {kind} posts no message") });
+        return Err(Error::Malformed { what, why: format!("it cannot hold command kind {kind}") });
     }
     decode_operation(inner)
 }

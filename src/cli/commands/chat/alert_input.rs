@@ -126,8 +126,7 @@ pub(super) fn destination(arguments: &str) -> Option<DestinationRequest> {
             };
             DestinationRequest::add(
                 Target::Endpoint { name: name.to_string(), recipient: recipient.join(" ") },
-                priority,
-                !duty.is_empty(),
+                crate::model::DestinationOptions::new(priority, !duty.is_empty()),
             )
         }
         _ => return None,
@@ -187,7 +186,7 @@ mod tests {
                 Ok(AlertChange::MonitorSenders(name, users)) => {
                     json!({"name": &*name.shown, "change": {"senders": names(&users)}})
                 }
-                Ok(AlertChange::ResumeMonitor(..)) | Err(_) => Value::Null,
+                Ok(_) | Err(_) => Value::Null,
             };
             assert_eq!(parsed, case[1], "{case}");
         }

@@ -8,7 +8,6 @@ use crate::chat::delivery::DestinationChange;
 use crate::model::{AccountResponse, DestinationRequest, ErrorCode, Response};
 use crate::node::Context;
 use crate::node::delivery::{check_change, list_destinations};
-use crate::types::FeatureLevel;
 
 impl AccountService {
     pub(super) fn handle_destination_request(
@@ -20,7 +19,7 @@ impl AccountService {
         let AccountCaller { conn, id, .. } = requester;
         cx.authorize(conn, Permission::ManageOwnAccount)?;
         // The caller's key may have become known after the feature level was checked.
-        if cx.state.level() < FeatureLevel::DELIVERY {
+        if cx.state.level() < request.level() {
             return Err(ErrorCode::NotYet);
         }
         let (account, name) = own_account(cx, conn)?;
@@ -29,8 +28,9 @@ impl AccountService {
                 return Ok(Some(AccountResponse::Destinations(list_destinations(cx, account, cx.key_of(conn)).into())));
             }
             DestinationRequest::Add(target, priority) => DestinationChange::Add(target, priority),
-            DestinationRequest::AddForDuty(..) if !cx.state.env().has_paging() => return Err(ErrorCode::NotYet),
             DestinationRequest::AddForDuty(target, priority) => DestinationChange::AddForDuty(target, priority),
+            DestinationRequest::AddWithOptions(target, options) => DestinationChange::AddWithOptions(target, options),
+            DestinationRequest::TestEmergency(id) => DestinationChange::TestEmergency(id),
             DestinationRequest::Remove(id) => DestinationChange::Remove(id),
             DestinationRequest::Test(id) => DestinationChange::Test(id),
         };

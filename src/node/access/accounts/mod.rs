@@ -215,13 +215,8 @@ impl AccountService {
                 FeatureLevel::TIME_RESET
             }
             AccountRequest::AddBot(_) if cx.authorize(conn, Permission::ManageOwnAccount).is_ok() => FeatureLevel::BOTS,
-            AccountRequest::Destinations(DestinationRequest::AddForDuty(..))
-                if cx.authorize(conn, Permission::ManageOwnAccount).is_ok() =>
-            {
-                FeatureLevel::PAGING
-            }
-            AccountRequest::Destinations(_) if cx.authorize(conn, Permission::ManageOwnAccount).is_ok() => {
-                FeatureLevel::DELIVERY
+            AccountRequest::Destinations(ref request) if cx.authorize(conn, Permission::ManageOwnAccount).is_ok() => {
+                request.level()
             }
             _ => FeatureLevel::ACCOUNTS,
         };
@@ -414,9 +409,10 @@ impl AccountService {
         let budget = match (command.by, &command.change) {
             // The provider has admitted that user, who can register only once, and whose code is spent.
             (Actor::Operator, _) | (_, Change::Identity(IdentityChange::Register { .. })) => None,
-            (Actor::Key(key), Change::Destination(DestinationChange::Test(_))) => {
-                Some(Budget::Tests(accounts.key(&key).ok_or(ErrorCode::LoginNeeded)?.account))
-            }
+            (
+                Actor::Key(key),
+                Change::Destination(DestinationChange::Test(_) | DestinationChange::TestEmergency(_)),
+            ) => Some(Budget::Tests(accounts.key(&key).ok_or(ErrorCode::LoginNeeded)?.account)),
             (Actor::Key(key), _) => {
                 let account = accounts.key(&key).ok_or(ErrorCode::LoginNeeded)?.account;
                 Some(if accounts.is_token(&key) { Budget::Tokens(account) } else { Budget::LoginKeys(account) })

@@ -97,12 +97,10 @@ pub(super) fn serve(
         }
         Route::PublishJson => {
             let mut posting = publish::read_json(request)?;
-            publish::monitors::pair(
-                &mut posting.message.notice,
-                &request.body,
-                &call.sender_id(),
-                access.message_bytes_max,
-            );
+            let notice = &mut posting.message.notice;
+            let is_monitor =
+                publish::monitors::pair(notice, &request.body, &call.sender_id(), access.message_bytes_max);
+            posting.extensions.is_unrated = is_monitor && webhooks::is_unrated(notice);
             subscribe::check_not_inbox_topic(&posting.room)?;
             return Ok(call.publish(posting, outgoing));
         }

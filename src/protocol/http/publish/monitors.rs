@@ -7,10 +7,10 @@ use crate::protocol::webhooks::{MonitorState, restrict_key};
 use crate::util::text::truncate::shorten;
 
 /// Gives a monitor's notice its key and state. `body` is the JSON that it was read from, `credential` identifies the
-/// sender, and `bytes_max` is the message size limit.
-pub(crate) fn pair(notice: &mut Notice<'_>, body: &[u8], credential: &str, bytes_max: usize) {
+/// sender, and `bytes_max` is the message size limit. Returns false for the notice of any other sender.
+pub(crate) fn pair(notice: &mut Notice<'_>, body: &[u8], credential: &str, bytes_max: usize) -> bool {
     let Some(state) = uptime_kuma(notice).or_else(|| gatus(notice)).or_else(|| healthchecks(notice, body)) else {
-        return;
+        return false;
     };
     let (has_own_key, did_fit) = (!notice.key.is_empty(), notice.len() <= bytes_max);
     state.apply(notice);
@@ -21,6 +21,7 @@ pub(crate) fn pair(notice: &mut Notice<'_>, body: &[u8], credential: &str, bytes
         let space = bytes_max.saturating_sub(notice.len() - notice.text.len());
         notice.text = shorten(&notice.text, space).into();
     }
+    true
 }
 
 /// Returns whether the first tag is `down`, or `None` if it is not `up` either.

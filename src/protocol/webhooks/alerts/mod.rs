@@ -15,7 +15,7 @@ use self::notice::Group;
 use self::tally::Tally;
 use super::Post;
 use super::payload::text;
-use super::text::{priority, seconds_between};
+use super::text::{known_priority, priority, seconds_between};
 use crate::limits::{ALERT_LABEL_BYTES_MAX, ALERTS_LISTED_MAX};
 use crate::protocol::json::Json;
 use crate::util::text::truncate::cut;
@@ -118,7 +118,8 @@ impl Summary {
 impl Subset {
     fn add(&mut self, alert: Json<'_>) {
         let severity = text(alert, "labels.severity");
-        let rank = |severity: &str| (priority(severity), !severity.is_empty());
+        // An unknown severity outranks a warning, because it rings in every room.
+        let rank = |severity: &str| (priority(severity), known_priority(severity).is_none(), !severity.is_empty());
         if self.count == 0 || severity != self.severity && rank(severity) > rank(&self.severity) {
             self.severity = cut(severity.into(), ALERT_LABEL_BYTES_MAX).into_owned();
         }

@@ -243,6 +243,10 @@ fn operation(view: OperationView<'_>) -> Fields {
     let fields =
         view.presentation.iter().fold(act(view), |fields, it| fields.number("extra_bytes", it.size_bound() as u64));
     let mut fields = view.room_name.iter().fold(fields, |fields, name| fields.text("room_name", &*name.shown));
+    fields = view.extensions.snooze_ms.iter().fold(fields, |fields, ms| fields.number("snooze_ms", *ms));
+    if view.extensions.is_unrated {
+        fields = fields.with("unrated", FieldValue::Flag(true));
+    }
     if let Some(mentions) = view.mentions {
         let accounts = mentions.accounts.iter().map(|account| Fields::new().number("account", account.0));
         fields = fields
@@ -393,6 +397,8 @@ fn command(command: &Command) -> Fields {
             }
             DeliveryCommand::PageProgress(results) => of("page_progress").number("destinations", results.len() as u64),
             DeliveryCommand::Receipts(receipts) => of("page_receipts").number("receipts", receipts.len() as u64),
+            DeliveryCommand::WarningStorms(storms) => of("warning_storms").number("destinations", storms.len() as u64),
+            DeliveryCommand::PagesWithdrawn(id) => of("pages_withdrawn").number("destination", id.0),
             DeliveryCommand::Key(_) => of("push_key"),
             DeliveryCommand::Rewind(cursors) => of("delivery_rewind").number("destinations", cursors.len() as u64),
             DeliveryCommand::ProblemsReported(until) => of("problems_reported").number("until", until.0),
@@ -447,6 +453,7 @@ fn command(command: &Command) -> Fields {
             LeaderCommand::ReleaseAlert { room, seq, .. } => {
                 of("release-alert").number("room", room.0).number("of", seq.0)
             }
+            LeaderCommand::EndTake { room, alert, .. } => of("end-take").number("room", room.0).number("of", alert.0),
             LeaderCommand::Notice(notice) => of("cluster-notice")
                 .number("room", notice.room.0)
                 .text("user", &*notice.user)
