@@ -2,7 +2,7 @@
 //! module, and no release freezes it.
 
 use std::ffi::OsString;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use crate::chat::State;
 use crate::chat::command::Command;
@@ -11,6 +11,7 @@ use crate::chat::unread::inbox::Audience;
 use crate::cli::args;
 use crate::cli::commands::chat::paste::PasteFilter;
 use crate::client::core::proxy_pool::ProxyPool;
+use crate::config::Endpoint;
 use crate::consensus::{JoinPlan, JoinStage};
 use crate::limits;
 use crate::model::messages::presentation::{Button, ExternalFile, Presentation};
@@ -19,6 +20,7 @@ use crate::model::{AuthMode, BackupJob, BackupJobKind, Membership, MessagePage, 
 use crate::node::{JoinEvent, Node, Setup};
 pub use crate::protocol::wire::clocks::ClockMessage;
 use crate::protocol::wire::links::Slot;
+use crate::server::workers::delivery::Reply;
 use crate::storage::log::{FoundEvent, FoundTarget, FoundThread};
 use crate::types::{AccountId, Blob, ConnId, FeatureLevel, LogIndex, Now, RoomId, Seq, ServerId, Span, Tick};
 
@@ -42,11 +44,12 @@ pub use crate::model::alerts::monitor::{MonitorChange, MonitorState, Ping, PingS
 pub use crate::model::alerts::schedule::{CronSchedule, NextRun};
 pub use crate::model::cluster::operator_report::{BackupResult, OperatorReport};
 pub use crate::model::messages::selection::{HistoryAnchor, HistoryInfo, HistoryRange};
+pub use crate::model::notifications::delivery_error::DeliveryError;
 pub use crate::model::notifications::destination::{
     DestinationId, DestinationList, DestinationRequest, PushSubscription, Target,
 };
 pub use crate::model::notifications::notification::{
-    Address, DeliveryError, DeliveryJob, DeliveryReport, Notification, Subject, VapidKey,
+    Address, DeliveryJob, DeliveryReport, Notification, Subject, VapidKey,
 };
 pub use crate::model::notifications::unread::{InboxFilter, UnreadPage, UnreadQuery, UnreadRoom};
 pub use crate::node::interface::{Flow, ProviderError, ProviderJob, ProviderReport, ProviderUser};
@@ -112,6 +115,28 @@ pub fn normalize_addresses(text: &str) -> String {
 
 pub fn notification_text(notification: &Notification) -> String {
     notification.text()
+}
+
+/// Reads a body as each preset's reply with the statuses 200 and 400, and returns the errors.
+#[must_use]
+pub fn reply_errors(body: &[u8], recipient: &str) -> Vec<String> {
+    const PRESETS: &str = r#"
+        cluster.name = "x"
+        endpoint = [
+            { name = "a", preset = "pagerduty" },
+            { name = "b", preset = "pushover", credential_file = "c" },
+            { name = "c", preset = "twilio", credential_file = "c", sender = "+15550100" },
+            { name = "d", preset = "telegram", credential_file = "c" },
+        ]
+        server = [{ id = "x", ring_position = 0, host = "localhost", client_port = 1, heartbeat_port = 2, peer_port = 3 }]
+    "#;
+    static ENDPOINTS: LazyLock<Vec<Endpoint>> = LazyLock::new(|| {
+        let parsed = crate::config::parse(PRESETS, "".as_ref());
+        parsed.map(|parsed| parsed.config.delivery().endpoints.clone()).unwrap_or_default()
+    });
+    let replies = [200, 400].map(|status| Reply { status, retry_after: None, body: body.to_vec() });
+    let results = ENDPOINTS.iter().flat_map(|endpoint| replies.iter().map(|it| it.by_rules(endpoint, recipient)));
+    results.filter_map(|result| Some(result.err()?.to_string())).collect()
 }
 
 /// Returns what the timeouts of the link to a peer grow by.

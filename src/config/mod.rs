@@ -36,7 +36,9 @@ use crate::model::{AuthMode, FileLimits, RoomOrdering};
 use crate::types::{GroupId, RingPosition, ServerId, Span};
 
 pub(crate) use capacity::Capacity;
-pub(crate) use delivery::{BodyFormat, DeliveryConfig, Endpoint, EndpointRules, Placeholder, Proxy, RequestTemplate};
+pub(crate) use delivery::{
+    BodyFormat, DeliveryConfig, Endpoint, EndpointRules, Placeholder, Proxy, ReplyResult, ReplyRule, RequestTemplate,
+};
 pub use http::HttpTrust;
 pub(crate) use implicit::{check_implicit, find_trusted_config};
 pub use keys::OmittedKeys;

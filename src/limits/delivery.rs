@@ -43,9 +43,18 @@ pub(crate) const DELIVERY_SLOW_FAILURE: Span = Span::from_ms(10_000);
 pub(crate) const RETRY_AFTER_MAX: Span = Span::from_ms(3_600_000);
 /// Maximum bytes of the title, and of an untitled message's text, after a service has rejected the whole.
 pub(crate) const BRIEF_TEXT_BYTES: usize = 100;
+/// Maximum length of a text message, in characters. Twilio recommends it, because carriers may reject longer ones.
+pub(crate) const SMS_LENGTH_MAX: usize = 320;
+/// How long a destination gets nothing but tests after its service has rejected every server. Pushover blocks an address that
+/// sends many invalid requests within a few minutes, which would stop everyone's pages.
+pub(crate) const REJECTION_PAUSE: Span = Span::from_ms(300_000);
+/// Maximum `replies` of an endpoint, and maximum `error_fields`. Each may scan a whole reply.
+pub(crate) const REPLY_RULES_MAX: usize = 32;
+/// Maximum length of a service's reason, in bytes. With the status and a delay, it fits into [`DELIVERY_ERROR_BYTES_MAX`].
+pub(crate) const REPLY_REASON_BYTES_MAX: usize = 160;
 /// The deadline of a request's connection and TLS handshake.
 pub(crate) const DELIVERY_CONNECT_TIMEOUT: Span = Span::from_ms(4_000);
-/// Maximum bytes of a response's body that are read, so that its connection can be reused.
+/// Maximum bytes of a response's body that are read, for its endpoint's rules and so that its connection can be reused.
 pub(crate) const DELIVERY_RESPONSE_BYTES_MAX: u64 = 4096;
 /// The shortest and the longest delay before a retry. The delay is the time for which the attempts have failed.
 pub(crate) const DELIVERY_BACKOFF: (Span, Span) = (Span::from_ms(1_000), Span::from_ms(60_000));

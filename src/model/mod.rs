@@ -92,6 +92,7 @@ pub use messages::search::{Hit, Hits, Search};
 pub(crate) use messages::selection::{HistoryAnchor, HistoryInfo, HistoryRange};
 pub use messages::selection::{MessagePage, MessageQuery, Selection, UserInfo};
 pub use name::Name;
+pub(crate) use notifications::delivery_error::{DeliveryError, FailedReply, FailureKind};
 pub(crate) use notifications::destination::{
     Attempt, DEFAULT_DESTINATION_PRIORITY, DestinationId, DestinationInfo, DestinationKind, DestinationList,
     DestinationOptions, DestinationRequest, EndpointInfo, NewDestination, PushSubscription, Target,
@@ -101,8 +102,7 @@ pub use notifications::inbox::{
 };
 pub(crate) use notifications::inbox::{INBOX_TOPIC_PREFIX, format_delay};
 pub(crate) use notifications::notification::{
-    Address, DeliveryError, DeliveryJob, DeliveryReport, Incident, IncidentEvent, Notification, ProblemSummary,
-    Subject, VapidKey,
+    Address, DeliveryJob, DeliveryReport, Incident, IncidentEvent, Notification, ProblemSummary, Subject, VapidKey,
 };
 pub(crate) use notifications::unread::{InboxFilter, UnreadPage, UnreadQuery, UnreadRoom, UnreadThread};
 pub(crate) use operation::extensions::Extensions;

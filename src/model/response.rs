@@ -243,6 +243,10 @@ pub enum Response {
         id: u64,
         page: UnreadPage,
     },
+    /// Precedes the `Done` of a `TestEndpoint` if the service has only queued the test.
+    TestQueued {
+        id: u64,
+    },
 }
 
 /// What a client can watch. The order of variants is part of the native protocol.

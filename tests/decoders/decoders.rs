@@ -108,6 +108,8 @@ pub const ALL: &[Decoder] = &[
         64,
     ),
     decoder("id_token", id_token, 64 * KIB, 512),
+    // Each of four presets parses the JSON twice.
+    decoder("service_reply", service_reply, 64 * KIB, 4 * KIB),
     decoder("arguments", arguments, 256 * KIB, 4096),
     decoder("typed_line", typed_line, 64 * KIB, 64),
     decoder("paste", paste, 16 * KIB, 256),
@@ -146,6 +148,15 @@ pub fn operator_handshake(bytes: &[u8]) -> bool {
 pub fn membership_file(bytes: &[u8]) -> bool {
     let file = [bytes, &crc32c::crc32c(bytes).to_le_bytes()].concat();
     LastMembership::decode(&file).inspect(|last| assert_eq!(last.encode(), file)).is_some()
+}
+
+/// Reads the body of a paging service's reply.
+pub fn service_reply(bytes: &[u8]) -> bool {
+    let errors = syncnet::internals::reply_errors(bytes, "ann-phone");
+    for error in &errors {
+        assert!(error.len() <= 200 && !error.contains(char::is_control) && !error.contains("ann-phone"), "{error}");
+    }
+    errors.iter().any(|error| error.contains(": "))
 }
 
 /// Parses a file of remembered addresses.

@@ -122,6 +122,12 @@ vec![shipped.collect::<String>().into(), CONFIGURATION.into()]
         ],
         "arguments" => ARGUMENTS.iter().map(|line| line.replace(' ', "\n").into_bytes()).collect(),
         "paste" => vec![b"a\x1b[1;5D\x1b[200~\x1b[01;34mlogs\x1b[0m\r\x1b]0;title\x07\tb\x1b[201~\r".to_vec()],
+        "service_reply" => vec![
+            br#"{"user":"invalid","errors":["ann-phone is invalid"],"status":0,"info":"no active devices"}"#.to_vec(),
+            br#"{"code":21211,"message":"+1 (202) 555-0123 is not valid","status":"failed"}"#.to_vec(),
+            br#"{"description":"upgraded","parameters":{"migrate_to_chat_id":-1001}}"#.to_vec(),
+            b"Invalid routing key".to_vec(),
+        ],
         "typed_line" => vec![TYPED.into()],
 "directory_export" | "id_token" => Vec::new(),
         other => panic!("no samples for {other}"),

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
-use std::sync::atomic::{AtomicU16, Ordering};
 use std::sync::{Arc, Mutex};
 
 use serde_json::Value;
@@ -31,10 +30,16 @@ impl Received {
     }
 }
 
+#[derive(Clone, Copy)]
+struct Reply {
+    status: u16,
+    text: &'static str,
+}
+
 #[derive(Clone)]
 pub struct Receiver {
     pub url: String,
-    status: Arc<AtomicU16>,
+    reply: Arc<Mutex<Reply>>,
     received: Arc<Mutex<Vec<Received>>>,
 }
 
@@ -45,7 +50,8 @@ impl Receiver {
 
     pub fn on(listener: TcpListener) -> Receiver {
         let url = format!("http://{}", listener.local_addr().unwrap());
-        let receiver = Receiver { url, status: Arc::new(200.into()), received: Arc::default() };
+        let reply = Arc::new(Mutex::new(Reply { status: 200, text: "" }));
+        let receiver = Receiver { url, reply, received: Arc::default() };
         let shared = receiver.clone();
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
@@ -66,18 +72,24 @@ impl Receiver {
                 fields.map(|(name, value)| (name.to_lowercase(), value.to_string())).collect();
             let mut body = vec![0; headers.get("content-length")?.parse().ok()?];
             stream.read_exact(&mut body).ok()?;
-            let (status, body) = (self.status.load(Ordering::SeqCst), String::from_utf8(body).ok()?);
+            let body = String::from_utf8(body).ok()?;
+            let Reply { status, text } = *self.reply.lock().unwrap();
             self.received.lock().unwrap().push(Received { path, headers, body, status });
             if status != HANG {
                 let header = if status == THROTTLED { "Retry-After: 600" } else { "Location: /redirected" };
-                let response = format!("HTTP/1.1 {status} X\r\n{header}\r\nContent-Length: 0\r\n\r\n");
+                let response =
+                    format!("HTTP/1.1 {status} X\r\n{header}\r\nContent-Length: {}\r\n\r\n{text}", text.len());
                 stream.get_mut().write_all(response.as_bytes()).ok()?;
             }
         }
     }
 
     pub fn respond_with(&self, status: u16) {
-        self.status.store(status, Ordering::SeqCst);
+        self.reply_with(status, "");
+    }
+
+    pub fn reply_with(&self, status: u16, text: &'static str) {
+        *self.reply.lock().unwrap() = Reply { status, text };
     }
 
     pub fn all(&self) -> Vec<Received> {

@@ -380,11 +380,18 @@ fn lead(args: &Args, (servers, client): &(Vec<String>, StatusClient), server: Se
 fn test_endpoint(args: &Args, (servers, client): &(Vec<String>, StatusClient), test: &EndpointTest) -> ExitCode {
     let Some(survey) = find_cluster(servers, args, client) else { return ExitCode::from(3) };
     let mut has_failed = false;
+    let mut is_queued = false;
     let printed = endpoint_test::run(&survey, test, args.timeout, client).try_for_each(|(server, result)| {
         has_failed |= result.is_err();
-        let text = result.map_or_else(|cause| format!("FAILED: {cause}"), |()| "accepted".to_string());
+        is_queued |= result.as_ref().is_ok_and(|accepted| accepted.is_queued);
+        let text = result.map_or_else(|cause| format!("FAILED: {cause}"), |_| "accepted".to_string());
         print(&(sanitize(&format!("{server}: {text}")) + "\n"))
     });
+    if is_queued {
+        eprintln_quietly(
+            "syncnetctl: the service has only queued the test, which can still fail; check that it arrives",
+        );
+    }
     exit_code(printed, has_failed.into())
 }
 

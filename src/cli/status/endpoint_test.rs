@@ -7,17 +7,27 @@ use crate::limits;
 use crate::model::{Request, Response};
 use crate::types::{FeatureLevel, Span};
 
+/// A test that the service has accepted.
+pub(crate) struct Accepted {
+    /// Whether the service has yet to find out if it can deliver the test.
+    pub is_queued: bool,
+}
+
 /// Returns each server's name and result. One is asked after the other, because services limit parallel requests.
 pub(crate) fn run<'a>(
     survey: &'a Survey,
     test: &EndpointTest,
     timeout: Span,
     client: &StatusClient,
-) -> impl Iterator<Item = (&'a str, Result<(), String>)> {
+) -> impl Iterator<Item = (&'a str, Result<Accepted, String>)> {
     let request = Request::TestEndpoint { id: REQUEST_ID, name: test.name.clone(), recipient: test.recipient.clone() };
     let timeout = Span(timeout.0.saturating_add(limits::DELIVERY_TIMEOUT.0));
-    let is_done = |response| (response == Response::Done { id: REQUEST_ID }).then_some(());
-    let ask = move |name| ask_server((survey, name), (timeout, client), (&request, FeatureLevel::PAGING), is_done);
+    let accepted = |response| match response {
+        Response::TestQueued { id: REQUEST_ID } => Some(Accepted { is_queued: true }),
+        Response::Done { id: REQUEST_ID } => Some(Accepted { is_queued: false }),
+        _ => None,
+    };
+    let ask = move |name| ask_server((survey, name), (timeout, client), (&request, FeatureLevel::PAGING), accepted);
     survey.rows.iter().map(move |row| (&*row.name, ask(&row.name)))
 }
 

@@ -448,6 +448,7 @@ impl ClientCore {
             | Response::Backup { .. }
             | Response::Past { .. }
             | Response::Done { .. }
+            | Response::TestQueued { .. }
             | Response::Typing { .. } => {}
             Response::Members { .. } | Response::MembersChanged { .. } => {}
         }

@@ -7,10 +7,12 @@ use base64::engine::general_purpose::STANDARD_NO_PAD;
 use serde::Deserialize;
 
 use super::super::{ConfigError, Secret, secret};
+use super::replies::ReplyRules;
 use super::template::{Placeholder, Template};
 use crate::config::secret::credential;
 use crate::limits;
 use crate::model::DestinationKind;
+use crate::types::Span;
 use crate::util::text::shell;
 
 /// How the values in a body are escaped.
@@ -36,6 +38,8 @@ pub(crate) struct EndpointRules {
     pub is_ordered: bool,
     pub gets_taken: bool,
     pub gets_resolved: bool,
+    /// The least time from a temporary failure to the next request.
+    pub retry_min: Option<Span>,
 }
 
 impl EndpointRules {
@@ -47,7 +51,7 @@ impl EndpointRules {
 
 impl Default for EndpointRules {
     fn default() -> EndpointRules {
-        EndpointRules { summarizes: true, is_ordered: false, gets_taken: false, gets_resolved: false }
+        EndpointRules { summarizes: true, is_ordered: false, gets_taken: false, gets_resolved: false, retry_min: None }
     }
 }
 
@@ -74,6 +78,11 @@ pub(crate) struct Endpoint {
     /// The values of `{{level}}` for the priorities 1 to 5, and for an emergency.
     pub(super) levels: Option<[String; 5]>,
     pub(super) emergency_level: Option<String>,
+    pub replies: ReplyRules,
+    pub(super) retry_min: Option<Span>,
+    pub(super) concurrency: Option<usize>,
+    /// What its table in the file has that the latest release rejects.
+    pub(super) unreleased_keys: Vec<&'static str>,
     pub(super) secret_file: Option<PathBuf>,
     pub(super) credential_file: Option<PathBuf>,
     /// The contents of those files, once they are loaded.
@@ -84,7 +93,13 @@ pub(crate) struct Endpoint {
 impl Endpoint {
     pub fn rules(&self) -> EndpointRules {
         let (gets_taken, gets_resolved) = (self.on_taken.is_some(), self.on_resolved.is_some());
-        EndpointRules { summarizes: self.summarizes, is_ordered: self.is_ordered, gets_taken, gets_resolved }
+        EndpointRules {
+            summarizes: self.summarizes,
+            is_ordered: self.is_ordered,
+            gets_taken,
+            gets_resolved,
+            retry_min: self.retry_min,
+        }
     }
 
     pub fn level(&self, priority: u8, is_emergency: bool) -> Option<&String> {

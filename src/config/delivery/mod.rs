@@ -4,10 +4,12 @@ mod endpoint;
 mod preset;
 mod proxy;
 mod raw_endpoint;
+mod replies;
 mod template;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
@@ -16,6 +18,7 @@ use toml::Spanned;
 pub(crate) use endpoint::{BodyFormat, Endpoint, EndpointRules, RequestTemplate};
 pub(crate) use proxy::Proxy;
 pub(super) use raw_endpoint::RawEndpoint;
+pub(crate) use replies::{ReplyResult, ReplyRule};
 pub(crate) use template::Placeholder;
 
 use super::{ConfigError, Invalid, PublicUrl, Secret};
@@ -79,7 +82,8 @@ impl RawDelivery {
     ) -> Result<DeliveryConfig, Invalid> {
         let mut endpoints: Vec<Endpoint> = Vec::new();
         for raw in raw_endpoints {
-            let endpoint = raw.with_preset()?.validate(&resolve_path)?;
+            let endpoint =
+                Endpoint { unreleased_keys: raw.unreleased_keys(), ..raw.with_preset()?.validate(&resolve_path)? };
             if endpoints.iter().any(|other| other.name == endpoint.name) {
                 return Err((raw.span(), format!("two endpoints have the name {}; they must differ", endpoint.name)));
             }
@@ -201,6 +205,16 @@ impl DeliveryConfig {
 
     pub fn endpoint(&self, name: &str) -> Option<&Endpoint> {
         self.endpoints.iter().find(|endpoint| endpoint.name == name)
+    }
+
+    /// Returns the most requests that may be in flight to an origin. Its endpoints share the lowest of their limits.
+    pub fn concurrency(&self, origin: &str) -> Option<usize> {
+        self.endpoints.iter().filter(|it| it.origin == origin).filter_map(|it| it.concurrency).min()
+    }
+
+    /// Returns the keys and placeholders in the file that the latest release rejects.
+    pub fn unreleased_keys(&self) -> BTreeSet<&'static str> {
+        self.endpoints.iter().flat_map(|endpoint| endpoint.unreleased_keys.iter().copied()).collect()
     }
 
     /// Checks that a subscription may be sent to, and splits its URL like [`split_url`].

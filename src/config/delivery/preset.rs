@@ -46,6 +46,10 @@ impl RawEndpoint {
             emergency_level: own.emergency_level.or(preset.emergency_level),
             on_taken: own.on_taken.or(preset.on_taken),
             on_resolved: own.on_resolved.or(preset.on_resolved),
+            replies: own.replies.or(preset.replies),
+            error_fields: own.error_fields.or(preset.error_fields),
+            retry_min: own.retry_min.or(preset.retry_min),
+            concurrency: own.concurrency.or(preset.concurrency),
             ..own
         })
     }

@@ -8,10 +8,12 @@ use toml::Spanned;
 
 use super::super::Invalid;
 use super::endpoint::{BodyFormat, Endpoint, RequestTemplate};
+use super::replies::{RawReplyRule, ReplyRules, parse_delay};
 use super::split_url;
 use super::template::{Placeholder, Template};
 use crate::limits;
 use crate::model::DestinationKind;
+use crate::types::Span;
 
 #[derive(Clone, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -42,6 +44,10 @@ pub(in crate::config) struct RawEndpoint {
     pub(super) emergency_level: Option<String>,
     pub(super) on_taken: Option<RawEvent>,
     pub(super) on_resolved: Option<RawEvent>,
+    pub(super) replies: Option<Vec<RawReplyRule>>,
+    pub(super) error_fields: Option<Vec<String>>,
+    pub(super) retry_min: Option<String>,
+    pub(super) concurrency: Option<usize>,
 }
 
 /// How the request for an event differs from the endpoint's usual one.
@@ -89,6 +95,7 @@ impl RawEndpoint {
         };
         let (on_taken, on_resolved) = (event("on_taken", &self.on_taken)?, event("on_resolved", &self.on_resolved)?);
         let is_relay = matches!(self.kind, Some(RawKind::NtfyRelay));
+        let in_table = |problem: String| invalid(self.span(), &problem);
         let endpoint = Endpoint {
             name: name.clone(),
             kind: if is_relay { DestinationKind::NtfyRelay } else { DestinationKind::Webhook },
@@ -105,12 +112,50 @@ impl RawEndpoint {
             sender: self.sender.as_ref().map(|sender| sender.trim().to_string()),
             levels: self.levels.clone(),
             emergency_level: self.emergency_level.clone(),
+            replies: self.parse_replies().map_err(in_table)?,
+            retry_min: self.parse_retry_min().map_err(in_table)?,
+            concurrency: self.parse_concurrency().map_err(in_table)?,
+            unreleased_keys: Vec::new(),
             secret_file: self.secret_file.clone().map(resolve_path),
             credential_file: self.credential_file.clone().map(resolve_path),
             secrets: Vec::new(),
             credential: None,
         };
         endpoint.contradiction().map_or(Ok(()), |problem| Err(invalid(self.span(), problem))).map(|()| endpoint)
+    }
+
+    /// Returns the keys and placeholders of this table that release 0.4.0 rejects. Call it before adding a preset's defaults.
+    pub(super) fn unreleased_keys(&self) -> Vec<&'static str> {
+        let events = self.on_taken.iter().chain(&self.on_resolved).flat_map(|it| it.path.iter().chain(&it.body));
+        let usual = self.url.iter().chain(&self.body).chain(self.headers.values()).map(Spanned::get_ref);
+        let uses_sms = usual.chain(events).any(|text| Template::parse(text).is_ok_and(|it| it.uses(Placeholder::Sms)));
+        let keys = [
+            self.replies.as_ref().map(|_| "replies"),
+            self.error_fields.as_ref().map(|_| "error_fields"),
+            self.retry_min.as_ref().map(|_| "retry_min"),
+            self.concurrency.map(|_| "concurrency"),
+            uses_sms.then_some("{{sms}}"),
+        ];
+        keys.into_iter().flatten().collect()
+    }
+
+    fn parse_replies(&self) -> Result<ReplyRules, String> {
+        ReplyRules::validate(
+            self.replies.as_deref().unwrap_or_default(),
+            self.error_fields.as_deref().unwrap_or_default(),
+        )
+    }
+
+    fn parse_retry_min(&self) -> Result<Option<Span>, String> {
+        let (_, longest) = limits::DELIVERY_BACKOFF;
+        self.retry_min.as_deref().map(|text| parse_delay("retry_min", text, longest)).transpose()
+    }
+
+    fn parse_concurrency(&self) -> Result<Option<usize>, String> {
+        match self.concurrency {
+            Some(0) => Err("concurrency must be 1 or more".into()),
+            concurrency => Ok(concurrency),
+        }
     }
 
     fn parse_event(
@@ -134,7 +179,7 @@ impl RawEndpoint {
         let levels = self.levels.iter().flatten().chain(&self.emergency_level).map(String::as_str);
         for level in levels.chain(["1"]).filter(|_| format == BodyFormat::Json) {
             // Only the priority and the operator's levels are valid outside a string, so no user can add to the structure.
-            let sample = |placeholder| match placeholder {
+            let sample = |placeholder, _| match placeholder {
                 Placeholder::Priority => "1".to_string(),
                 Placeholder::Level => level.to_string(),
                 _ => "x".to_string(),

@@ -28,9 +28,11 @@ pub(crate) enum Placeholder {
     Event,
     Level,
     Sender,
+    // Release 0.4.0 has none of the following.
+    Sms,
 }
 
-const NAMES: [(&str, Placeholder); 19] = [
+const NAMES: [(&str, Placeholder); 20] = [
     ("id", Placeholder::Id),
     ("type", Placeholder::Type),
     ("title", Placeholder::Title),
@@ -50,6 +52,7 @@ const NAMES: [(&str, Placeholder); 19] = [
     ("event", Placeholder::Event),
     ("level", Placeholder::Level),
     ("sender", Placeholder::Sender),
+    ("sms", Placeholder::Sms),
 ];
 
 impl Placeholder {
@@ -91,15 +94,18 @@ impl Template {
         self.0.iter().any(|(_, other, _)| *other == Some(placeholder))
     }
 
-    /// Fills in the placeholders. A value is cut before it is escaped.
+    /// Fills in the placeholders. A value is cut before it is escaped. `value` gets the limit, and may shorten the text
+    /// in its own way.
     pub fn render(
         &self,
-        value: impl Fn(Placeholder) -> String,
+        value: impl Fn(Placeholder, usize) -> String,
         escape: impl Fn(Placeholder, &str) -> String,
     ) -> String {
-        let fill = |placeholder, limit: usize| match value(placeholder) {
+        let fill = |placeholder, limit: usize| match value(placeholder, limit) {
             // Part of a link leads nowhere.
             url if placeholder == Placeholder::Url && url.len() > limit => String::new(),
+            // Its limit counts characters, and `value` has applied it.
+            sms if placeholder == Placeholder::Sms => escape(placeholder, &sms),
             text => escape(placeholder, &shorten(&text, limit)),
         };
         let parts = self.0.iter().map(|(literal, next, limit)| {
@@ -124,7 +130,7 @@ mod tests {
             let Ok(template) = Template::parse(&text) else { continue };
             let name = |wanted| NAMES.iter().find(|(_, other)| *other == wanted).unwrap().0;
             let rendered =
-                template.render(|placeholder| format!("{{{{{}}}}}", name(placeholder)), |_, text| text.into());
+                template.render(|placeholder, _| format!("{{{{{}}}}}", name(placeholder)), |_, text| text.into());
             assert_eq!(rendered.replace(' ', ""), text.replace(' ', ""));
             accepted += 1;
         }
@@ -140,7 +146,7 @@ mod tests {
             let render = |name| {
                 Template::parse(&format!("{{{{ {name} : {limit} }}}}"))
                     .unwrap()
-                    .render(|_| text.clone(), |_, it| hex::encode(it))
+                    .render(|_, _| text.clone(), |_, it| hex::encode(it))
             };
             let cut = String::from_utf8(hex::decode(render("text")).unwrap()).unwrap();
             assert!(cut.len() <= limit && text.starts_with(cut.trim_end_matches('…')), "{cut}");

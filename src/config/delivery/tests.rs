@@ -113,6 +113,13 @@ fn a_wrong_endpoint_is_rejected_with_the_cause() {
         (format!("{valid}on_resolved.body = 'x'"), "on_resolved.body is not JSON"),
         (format!("{valid}body = '{{\"a\": {{{{text}}}}}}'"), "put placeholders in quotes"),
         (format!("{valid}body = '\"{{{{txet}}}}\"'"), "unknown placeholder \"txet\""),
+        (format!("{valid}replies = [{{ status = '4x', result = 'retry' }}]"), "rule 1: status \"4x\" must be"),
+        (format!("{valid}replies = [{{ status = 600, result = 'retry' }}]"), "from 200 to 599"),
+        (format!("{valid}replies = [{{ status = 400, result = 'fail' }}]"), "too_long"),
+        (format!("{valid}replies = [{{ status = 400, result = 'rejected', delay = '1s' }}]"), "delay has no effect"),
+        (format!("{valid}error_fields = ['errors.0']"), "must be a JSON pointer"),
+        (format!("{valid}retry_min = '2m'"), "at most 60 seconds"),
+        (format!("{valid}concurrency = 0"), "1 or more"),
         (format!("{valid}headers.Host = 'b'"), "is set by the server"),
         (format!("{valid}headers.A = '{{{{credential}}}}'"), "must be used together"),
         (format!("{valid}kind = 'ntfy_relay'"), "a relay sends no text"),
@@ -124,6 +131,21 @@ fn a_wrong_endpoint_is_rejected_with_the_cause() {
         let error = parse(&text).unwrap_err();
         assert!(error.contains(cause), "{text}: {error}");
     }
+}
+
+#[test]
+fn a_preset_supplies_its_limits_without_adding_keys_that_the_previous_release_rejects() {
+    let presets = "[[endpoint]]\nname = 'a'\npreset = 'pushover'\ncredential_file = 'c'\n\
+                   [[endpoint]]\nname = 'b'\npreset = 'twilio'\ncredential_file = 'c'\nsender = '1'\n";
+    let config = parse(presets).unwrap();
+    assert_eq!(
+        ["https://api.pushover.net", "https://api.twilio.com"].map(|it| config.concurrency(it)),
+        [Some(2), None]
+    );
+    assert_eq!(config.endpoints[0].rules().retry_min.map(|min| min.as_ms()), Some(5000));
+    assert!(config.unreleased_keys().is_empty());
+    let own = parse(&format!("{presets}replies = []\nbody = 'Body={{{{sms}}}}'")).unwrap();
+    assert_eq!(Vec::from_iter(own.unreleased_keys()), ["replies", "{{sms}}"]);
 }
 
 #[test]

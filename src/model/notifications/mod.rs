@@ -1,5 +1,6 @@
 //! What an account has not read, and where the cluster sends it. It may use `messages`. Start at `inbox`.
 
+pub(crate) mod delivery_error;
 pub(crate) mod destination;
 pub(super) mod inbox;
 pub(crate) mod notification;

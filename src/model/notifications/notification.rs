@@ -3,9 +3,11 @@
 use std::sync::Arc;
 
 use crate::limits;
-use crate::model::{InboxItem, InboxReason, PushSubscription};
-use crate::types::{Lamport, RoomId, Seq, ServerId, Span};
+use crate::model::{DeliveryError, InboxItem, InboxReason, PushSubscription};
+use crate::types::{Lamport, RoomId, Seq, ServerId};
+use crate::util::text::job_report::{is_job_report, keep_first_and_last_lines, shorten_message};
 use crate::util::text::percent::percent_encode;
+use crate::util::text::sms;
 use crate::util::text::truncate::shorten;
 
 /// What a notification is about.
@@ -197,9 +199,9 @@ impl Notification {
         let (text, link) = (self.whole_text(), self.link());
         if !self.is_brief {
             text
-        } else if link.is_empty() || self.item().is_some_and(|item| item.title.is_empty()) {
-            // The title of such a message says only who wrote it.
-            format!("{} {link}", shorten(&text, limits::BRIEF_TEXT_BYTES)).trim_end().to_string()
+        } else if link.is_empty() || self.item().is_some_and(|item| item.title.is_empty()) || self.is_job_report() {
+            // The title of such a message says only who wrote it, or which job has failed.
+            format!("{} {link}", shorten_message(&text, limits::BRIEF_TEXT_BYTES)).trim_end().to_string()
         } else {
             link
         }
@@ -208,6 +210,25 @@ impl Notification {
     pub(crate) fn summary(&self) -> String {
         let (title, text) = (self.title(), self.text());
         if title == text { title } else { format!("{title}: {text}") }
+    }
+
+    pub(crate) fn is_job_report(&self) -> bool {
+        self.item().is_some_and(|item| is_job_report(&item.text))
+    }
+
+    /// Shortens its text or its summary. Unlike the text, the summary does not show whether it is a job report.
+    pub(crate) fn shorten(&self, text: &str, bytes_max: usize) -> String {
+        if self.is_job_report() { keep_first_and_last_lines(text, bytes_max) } else { shorten(text, bytes_max) }
+    }
+
+    /// Returns the summary and the link as a text message of at most `length_max` characters.
+    pub(crate) fn sms(&self, length_max: usize) -> String {
+        let summary = self.summary();
+        let link = self.link();
+        // A brief text already ends with the link.
+        let without_link = summary.strip_suffix(&link).filter(|_| self.is_brief);
+        let summary = without_link.map_or(summary.as_str(), |rest| rest.trim_end_matches([':', ' ']));
+        sms::compose(|bytes| self.shorten(summary, bytes), &link, length_max)
     }
 
     fn whole_text(&self) -> String {
@@ -275,43 +296,7 @@ pub enum DeliveryJob {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum DeliveryReport {
     Sent(u64, Result<(), DeliveryError>),
+    /// Like a success in `Sent`, but the service has yet to find out whether it can deliver.
+    Queued(u64),
     Key(VapidKey),
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum DeliveryError {
-    /// There was no response, for this reason. Another server may do better.
-    Unreachable(String),
-    /// The response had this status, which is not 2xx.
-    Status(u16),
-    /// The same, with the delay from its `Retry-After`.
-    Throttled(u16, Span),
-    /// No request can be built, on any server.
-    Invalid(String),
-}
-
-impl DeliveryError {
-    pub(crate) fn is_temporary(&self) -> bool {
-        matches!(
-            self,
-            DeliveryError::Unreachable(_) | DeliveryError::Status(408 | 429 | 500..) | DeliveryError::Throttled(..)
-        )
-    }
-
-    pub(crate) fn may_be_too_long(&self) -> bool {
-        matches!(self, DeliveryError::Status(400 | 413 | 414 | 422 | 431))
-    }
-}
-
-impl std::fmt::Display for DeliveryError {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            DeliveryError::Unreachable(cause) | DeliveryError::Invalid(cause) => f.write_str(cause),
-            DeliveryError::Status(status @ 300..400) => write!(f, "HTTP {status}, and redirects are not followed"),
-            DeliveryError::Throttled(status, delay) => {
-                write!(f, "HTTP {status}, retry after {} seconds", delay.as_ms() / 1000)
-            }
-            DeliveryError::Status(status) => write!(f, "HTTP {status}"),
-        }
-    }
 }

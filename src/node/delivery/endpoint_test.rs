@@ -10,9 +10,17 @@ use crate::node::{Context, Effect};
 use crate::types::ConnId;
 use crate::util::text::truncate::shorten;
 
-/// The ticket of the test in flight, with the connection and the id of its request.
 #[derive(Clone, Debug, Default)]
-pub(super) struct EndpointTest(Option<(u64, ConnId, u64)>);
+pub(super) struct EndpointTest(Option<InFlight>);
+
+#[derive(Clone, Debug)]
+struct InFlight {
+    ticket: u64,
+    conn: ConnId,
+    /// The id of the client's request.
+    id: u64,
+    address: Address,
+}
 
 impl EndpointTest {
     pub fn start(&mut self, cx: &mut Context<'_>, workers: &mut Workers, (conn, id): (ConnId, u64), to: (&str, &str)) {
@@ -25,18 +33,32 @@ impl EndpointTest {
                 let (ticket, now_ms) = (workers.next_ticket(), cx.now.wall_ms);
                 let local_id = format!("test-{}-{now_ms}", cx.me).replace('.', "_");
                 let test = notification(cx, None, (local_id, now_ms), Subject::ServerTest(cx.me));
-                self.0 = Some((ticket, conn, id));
+                self.0 = Some(InFlight { ticket, conn, id, address: address.clone() });
                 cx.output.emit(Effect::Delivery(DeliveryJob::Send(ticket, (address, test).into())));
             }
             Err(text) => cx.reply(conn, Response::Refused { id, code: ErrorCode::BadDestination, text }),
         }
     }
 
-    pub fn on_result(&mut self, cx: &mut Context<'_>, ticket: u64, result: &Result<(), DeliveryError>) {
-        let Some((_, conn, id)) = self.0.take_if(|(own, ..)| *own == ticket) else { return };
+    /// Tells the client that the service has only queued the test. The result follows.
+    pub fn on_queued(&self, cx: &mut Context<'_>, ticket: u64) {
+        if let Some(test) = self.0.as_ref().filter(|test| test.ticket == ticket) {
+            cx.reply(test.conn, Response::TestQueued { id: test.id });
+        }
+    }
+
+    /// Responds to the client if this is the test's result. Returns the address of a test that was accepted.
+    pub fn on_result(
+        &mut self,
+        cx: &mut Context<'_>,
+        ticket: u64,
+        result: &Result<(), DeliveryError>,
+    ) -> Option<Address> {
+        let InFlight { conn, id, address, .. } = self.0.take_if(|test| test.ticket == ticket)?;
         let failed =
             |error: &DeliveryError| Response::Refused { id, code: ErrorCode::BadDestination, text: error.to_string() };
         cx.reply(conn, result.as_ref().err().map_or(Response::Done { id }, failed));
+        result.is_ok().then_some(address)
     }
 }
 

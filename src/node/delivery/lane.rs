@@ -6,11 +6,13 @@ use super::backoff::Backoff;
 use super::item_queue::ItemQueue;
 use super::page_queue::PageQueue;
 use super::receipts::{PageEvent, Receipts};
+use super::rejection::Rejection;
 use super::request::{Draft, Offer, Precedence, Recipient, Request, Sources, rules_of};
+use super::senders::sender_count;
 use crate::chat::delivery::{Destination, Progress, Status};
 use crate::config::EndpointRules;
 use crate::limits;
-use crate::model::{Attempt, DeliveryError, DestinationId, Incident, Notification, Subject};
+use crate::model::{Attempt, DeliveryError, DestinationId, FailureKind, Incident, Notification, Subject};
 use crate::node::{Context, View};
 use crate::types::{Lamport, Now, Span, Tick};
 use crate::util::text::truncate::shorten;
@@ -38,7 +40,9 @@ pub(super) struct Lane {
     /// Nothing but a test is sent before this time.
     paused_until: Tick,
     /// The request whose text the service has just rejected.
-    rejected: Option<PageEvent>,
+    too_long: Option<PageEvent>,
+    /// Set until the next attempt or pause.
+    rejection: Option<Rejection>,
 }
 
 impl Lane {
@@ -58,6 +62,7 @@ impl Lane {
         if self.test.0 != destination.test.0 {
             (self.test, self.items.backoff) = ((destination.test.0, Backoff::default()), Backoff::default());
             self.pages.end_backoffs();
+            self.rejection = None;
         }
         if destination.progress.cursor > self.progress.cursor {
             self.items.backoff = Backoff::default();
@@ -69,6 +74,8 @@ impl Lane {
             let left_ms = service.pause.map(|(end_ms, length_ms)| end_ms.saturating_sub(now_ms).min(length_ms));
             self.paused_until = now.tick.after(Span::from_ms(left_ms.unwrap_or(0)));
             self.pages.wake();
+            // After another server's pause, every server gets a new attempt.
+            self.rejection.take_if(|_| service.pause != self.pages.progress.service.pause);
         }
         self.progress.merge(&destination.progress);
         self.pages.progress.merge(destination.paging.progress);
@@ -80,6 +87,37 @@ impl Lane {
 
     pub fn pause(&mut self, until: Tick) {
         self.paused_until = self.paused_until.max(until);
+    }
+
+    /// Pauses the destination on every server.
+    fn pause_all(&mut self, now: Now, length: Span) {
+        self.pause(now.tick.after(length));
+        let end_ms = now.wall_ms.saturating_add(length.as_ms());
+        self.pages.change_service(|service| service.pause = Some((end_ms, length.as_ms())));
+    }
+
+    /// Pauses the destination if its service has now rejected every server, and returns whether it has.
+    pub fn pause_if_rejected(&mut self, view: &View) -> bool {
+        let pause = |it: Rejection| it.pause(view.now.tick, &self.progress.status, sender_count(view));
+        let Some(length) = self.rejection.and_then(pause) else { return false };
+        self.rejection = None;
+        self.pause_all(view.now, length);
+        true
+    }
+
+    /// Ends the pause on every server, because the service has accepted the operator's test for the same recipient.
+    pub fn resume(&mut self, now: Now, destination: &Destination) {
+        self.merge(now, destination);
+        self.end_pause();
+        self.pages.end_backoffs();
+    }
+
+    fn end_pause(&mut self) {
+        self.paused_until = Tick::default();
+        self.rejection = None;
+        if self.pages.progress.service.pause.is_some() {
+            self.pages.change_service(|service| service.pause = None);
+        }
     }
 
     /// Returns the next notification, which is then in flight, or moves the cursors if nothing is due.
@@ -101,7 +139,7 @@ impl Lane {
         {
             self.pages.change_service(|it| it.summary = Some(it.summary.map_or(first, |open| open.min(first))));
         }
-        let is_brief = self.rejected.take_if(|rejected| Some(*rejected) == draft.request.head()).is_some();
+        let is_brief = self.too_long.take_if(|head| Some(*head) == draft.request.head()).is_some();
         self.in_flight = Some(InFlight { request: draft.request, started: cx.now.tick, is_brief });
         let built = notification(cx, Some(destination), (format!("{id}-{}", draft.id), draft.time_ms), draft.subject);
         Some(Notification { incident: draft.incident, is_brief, ..built })
@@ -153,32 +191,24 @@ impl Lane {
         self.merge(now, destination);
         self.pages.wake();
         if !is_brief && request.head().is_some() && result.as_ref().is_err_and(DeliveryError::may_be_too_long) {
-            self.rejected = request.head();
+            self.too_long = request.head();
             return false;
         }
-        if result.is_ok() && self.pages.progress.service.pause.is_some() {
-            self.pages.change_service(|service| service.pause = None);
-        }
+        let rules = rules_of(view, destination);
+        // A service may reject the end of a page and still accept pages, and a test is often sent before a repair.
+        let is_rejected = request.head().is_some() && result.as_ref().is_err_and(DeliveryError::is_rejection);
         match result {
-            Ok(()) => (self.failures, self.handover_failures, self.paused_until) = Default::default(),
-            Err(DeliveryError::Throttled(_, delay)) => {
-                self.pause(now.tick.after(*delay));
-                self.pages.change_service(|service| {
-                    service.pause = Some((now.wall_ms.saturating_add(delay.as_ms()), delay.as_ms()))
-                });
-                self.handover_failures += 1;
+            Ok(()) => {
+                (self.failures, self.handover_failures) = Default::default();
+                self.end_pause();
             }
-            Err(DeliveryError::Invalid(_)) => {}
-            // Two timeouts on each server would take longer than a page may.
-            Err(_) if now.tick.since(started) >= limits::DELIVERY_SLOW_FAILURE => {
-                self.handover_failures += limits::HANDOVER_FAILURES
+            Err(error) => {
+                // Two timeouts on each server would take longer than a page may.
+                let is_slow = now.tick.since(started) >= limits::DELIVERY_SLOW_FAILURE;
+                self.count_failure(now, rules, error, is_slow || is_rejected);
             }
-            Err(_) => self.handover_failures += 1,
         }
-        if result.is_err() {
-            self.failures.fail(now.tick);
-        }
-        self.finish_request(now, (destination.paging.slot, rules_of(view, destination)), request, receipts, result);
+        self.finish_request(now, (destination.paging.slot, rules), request, receipts, result);
         let error = result.as_ref().err().map(|error| shorten(&error.to_string(), limits::DELIVERY_ERROR_BYTES_MAX));
         self.progress.status = Status {
             is_expired: self.progress.status.is_expired
@@ -186,11 +216,31 @@ impl Lane {
             attempts: self.progress.status.attempts.saturating_add(1),
             last: Some(Attempt { time: now.wall_ms, error }),
         };
+        self.rejection = is_rejected.then(|| Rejection::new(now.tick, &self.progress.status));
         let hands_over = self.handover_failures >= limits::HANDOVER_FAILURES;
         if hands_over {
             self.handover_failures = 0;
         }
         hands_over
+    }
+
+    /// Counts a failure toward the backoff and the next handover, and starts the pause that the service asks for.
+    fn count_failure(&mut self, now: Now, rules: EndpointRules, error: &DeliveryError, hands_over: bool) {
+        self.failures.fail(now.tick);
+        self.handover_failures += match error {
+            DeliveryError::Invalid(_) => 0,
+            _ if hands_over && !error.is_throttled() => limits::HANDOVER_FAILURES,
+            _ => 1,
+        };
+        let delay = match error.kind() {
+            FailureKind::Throttled(delay) => rules.retry_min.max(Some(delay)),
+            // A test that fails during a longer pause must not shorten it.
+            FailureKind::Temporary => rules.retry_min.filter(|min| now.tick.after(*min) > self.paused_until),
+            FailureKind::TooLong | FailureKind::Rejected | FailureKind::Permanent => None,
+        };
+        if let Some(delay) = delay {
+            self.pause_all(now, delay);
+        }
     }
 
     fn finish_request(
@@ -211,10 +261,11 @@ impl Lane {
             Request::Test { id, requested_ms } => {
                 let is_over =
                     !is_temporary || now.wall_ms.abs_diff(requested_ms) >= limits::DELIVERY_TEST_EXPIRY.as_ms();
-                if is_over || matches!(result, Err(DeliveryError::Throttled(..))) {
+                if is_over || result.as_ref().is_err_and(DeliveryError::is_throttled) {
                     self.progress.tested = self.progress.tested.max(id);
                 } else {
-                    self.test.1.fail(now.tick);
+                    // A test ignores pauses, so its backoff starts when a retry is allowed.
+                    self.test.1.fail(rules.retry_min.map_or(now.tick, |min| now.tick.after(min)));
                 }
             }
             Request::Items { items, end, is_urgent } => {
@@ -233,6 +284,10 @@ impl Lane {
                 if is_limited {
                     self.pages.progress.page_storm.count(now);
                 }
+            }
+            // Only this request waits, by starting its backoff after the length of a pause.
+            Request::End(event) if result.as_ref().is_err_and(DeliveryError::is_rejection) => {
+                self.pages.fail(now.tick.after(limits::REJECTION_PAUSE), event, false)
             }
             Request::End(event) if result.is_err() => self.pages.fail(now.tick, event, false),
             Request::End(Some(event)) => receipts.add(event, slot, true),

@@ -17,6 +17,7 @@ mod operator;
 mod page_queue;
 mod receipts;
 mod recorder;
+mod rejection;
 mod request;
 mod senders;
 mod workers;
@@ -32,7 +33,7 @@ use super::{Context, Effect, LogLevel, View};
 use crate::chat::delivery::DeliveryCommand;
 use crate::limits;
 use crate::metrics::MetricsPage;
-use crate::model::{DeliveryError, DeliveryJob, DeliveryReport, DestinationId, Problem};
+use crate::model::{Address, DeliveryError, DeliveryJob, DeliveryReport, DestinationId, Problem, Target};
 use crate::types::{ConnId, FeatureLevel, LogIndex, Tick};
 use address::{address_of, describe, service_of};
 use endpoint_test::EndpointTest;
@@ -111,7 +112,17 @@ impl DeliveryService {
     fn visit(&mut self, cx: &mut Context<'_>, id: DestinationId, sources: &mut Sources<'_>) {
         let Some(destination) = cx.state.destinations().get(id).filter(|it| is_sender(cx, it)) else { return };
         let lane = self.lanes.entry(id).or_default();
-        if !lane.has_work(cx, destination, sources.latest) || !self.workers.admit(service_of(cx, destination), id) {
+        if !lane.has_work(cx, destination, sources.latest) {
+            return;
+        }
+        if lane.pause_if_rejected(cx) {
+            self.recorder.note_result();
+            let cause = lane.progress.error().unwrap_or_default();
+            let text = format!("{} is paused, because its service rejects it: {cause}", describe(cx, id));
+            return cx.output.log_event(LogLevel::Warn, text);
+        }
+        let service = service_of(cx, destination);
+        if !self.workers.admit(service, cx.config.delivery().concurrency(service), id) {
             return;
         }
         let (destination, missed) = (destination.clone(), lane.progress.missed);
@@ -136,13 +147,33 @@ impl DeliveryService {
     pub fn on_report(&mut self, cx: &mut Context<'_>, report: DeliveryReport) {
         match report {
             DeliveryReport::Key(key) => propose(cx, DeliveryCommand::Key(key.into())),
-            DeliveryReport::Sent(ticket, result) => match self.workers.finish(ticket) {
-                Some(id) => self.finish(cx, id, result),
-                None => {
-                    self.test.on_result(cx, ticket, &result);
-                    self.operator.on_result(cx, ticket, result);
-                }
-            },
+            DeliveryReport::Sent(ticket, result) => self.on_result(cx, ticket, result),
+            DeliveryReport::Queued(ticket) => {
+                self.test.on_queued(cx, ticket);
+                self.on_result(cx, ticket, Ok(()));
+            }
+        }
+    }
+
+    fn on_result(&mut self, cx: &mut Context<'_>, ticket: u64, result: Result<(), DeliveryError>) {
+        if let Some(id) = self.workers.finish(ticket) {
+            return self.finish(cx, id, result);
+        }
+        if let Some(Address::Webhook { endpoint, recipient }) = self.test.on_result(cx, ticket, &result)
+            && cx.config.delivery().endpoint(&endpoint).is_some_and(|it| !it.replies.is_empty())
+        {
+            self.resume(cx, &Target::Endpoint { name: endpoint, recipient });
+        }
+        self.operator.on_result(cx, ticket, result);
+    }
+
+    /// Ends the pauses of the destinations with this target for which this server is the sender.
+    fn resume(&mut self, view: &View, target: &Target) {
+        for (id, destination) in view.state.destinations().all() {
+            if destination.target == *target && is_sender(view, destination) {
+                self.lanes.entry(id).or_default().resume(view.now, destination);
+                self.recorder.note_result();
+            }
         }
     }
 
@@ -152,9 +183,8 @@ impl DeliveryService {
             return;
         };
         // A late failure must not replace the result of the new sender.
-        if matches!(result, Err(DeliveryError::Unreachable(_) | DeliveryError::Status(_)))
-            && !is_sender(cx, destination)
-        {
+        let may_be_local = |error: &DeliveryError| !error.is_throttled() && !matches!(error, DeliveryError::Invalid(_));
+        if result.as_ref().is_err_and(may_be_local) && !is_sender(cx, destination) {
             return lane.abandon();
         }
         let (service, name) = (service_of(cx, destination).to_string(), describe(cx, id));

@@ -6,7 +6,9 @@ use super::recorder::propose;
 use super::workers::Workers;
 use crate::chat::delivery::DeliveryCommand;
 use crate::limits;
-use crate::model::{Address, DeliveryError, DeliveryJob, Notice, Notification, Problem, Severity, Subject};
+use crate::model::{
+    Address, DeliveryError, DeliveryJob, FailureKind, Notice, Notification, Problem, Severity, Subject,
+};
 use crate::node::{Context, Effect, LogLevel, View};
 use crate::types::{ClusterId, Lamport, Span, Tick};
 
@@ -23,6 +25,8 @@ struct Channel {
     /// The ticket of the request in flight, and the id of its notification.
     in_flight: Option<(u64, String)>,
     retry_at: Tick,
+    /// Set if the service has rejected the pending notification. A reload may fix the cause, so it ends this wait.
+    rejected_until: Tick,
     /// The endpoint and the cause of the last attempt, if it failed.
     error: Option<(String, String)>,
 }
@@ -35,11 +39,12 @@ impl Channel {
     fn replace_with(&mut self, view: &View, notification: Notification) {
         self.pending = Some((notification, view.now.tick));
         self.retry_at = view.now.tick;
+        self.rejected_until = Tick(0);
     }
 
     fn send(&mut self, cx: &mut Context<'_>, workers: &mut Workers, endpoint: Option<&String>, recipient: &str) {
         let (Some((notification, _)), Some(endpoint)) = (&self.pending, endpoint) else { return };
-        if self.in_flight.is_none() && cx.now.tick >= self.retry_at {
+        if self.in_flight.is_none() && cx.now.tick >= self.retry_at.max(self.rejected_until) {
             let address = Address::Webhook { endpoint: endpoint.clone(), recipient: recipient.to_string() };
             let ticket = workers.next_ticket();
             self.in_flight = Some((ticket, notification.id.clone()));
@@ -48,6 +53,7 @@ impl Channel {
     }
 
     fn on_result(&mut self, cx: &mut Context<'_>, endpoint: String, result: &Result<(), DeliveryError>) {
+        let retry_min = cx.config.delivery().endpoint(&endpoint).and_then(|it| it.rules().retry_min);
         let error = result.as_ref().err().map(|error| (endpoint, error.to_string()));
         if let Some((endpoint, cause)) = error.as_ref().filter(|_| error != self.error) {
             cx.output.log_event(LogLevel::Warn, format!("cannot notify the endpoint {endpoint}: {cause}"));
@@ -58,14 +64,14 @@ impl Channel {
             return;
         };
         let (now, (shortest, longest)) = (cx.now.tick, limits::DELIVERY_BACKOFF);
-        let backoff = now.since(*since).clamp(shortest, longest);
-        match result {
-            Err(error) if error.may_be_too_long() && !notification.is_brief => notification.is_brief = true,
-            Err(DeliveryError::Throttled(_, delay)) => self.retry_at = now.after(backoff.max(*delay)),
-            // The news of an outage or a problem is retried like a page.
-            Err(error) if error.is_temporary() || notification.priority() > Notice::DEFAULT_PRIORITY => {
-                self.retry_at = now.after(backoff)
-            }
+        let backoff = now.since(*since).clamp(retry_min.unwrap_or(shortest).max(shortest), longest);
+        // The news of an outage or a problem is retried like a page.
+        let is_page = notification.priority() > Notice::DEFAULT_PRIORITY;
+        match result.as_ref().map_err(DeliveryError::kind) {
+            Err(FailureKind::TooLong) if !notification.is_brief => notification.is_brief = true,
+            Err(FailureKind::Throttled(delay)) => self.retry_at = now.after(backoff.max(delay)),
+            Err(FailureKind::Rejected) if is_page => self.rejected_until = now.after(limits::REJECTION_PAUSE),
+            Err(kind) if kind == FailureKind::Temporary || is_page => self.retry_at = now.after(backoff),
             _ => self.pending = None,
         }
     }
@@ -202,6 +208,9 @@ impl OperatorNotices {
     /// Forgets the failures, because the operator may have corrected the endpoints.
     pub fn on_reload(&mut self) {
         (self.outages.error, self.heartbeats.error, self.summaries.error) = (None, None, None);
+        for channel in [&mut self.outages, &mut self.heartbeats, &mut self.summaries] {
+            channel.rejected_until = Tick(0);
+        }
         self.unreported = None;
         self.heartbeat_at = Tick(0);
     }

@@ -30,6 +30,11 @@ pub(super) fn is_sender(view: &View, destination: &Destination) -> bool {
     }
 }
 
+/// Returns the number of members that the handovers of a destination pass through.
+pub(super) fn sender_count(view: &View) -> usize {
+    view.quorum.members.iter().filter(|member| is_working(view, member.id)).count()
+}
+
 /// Returns the working member to which this server hands over.
 pub(super) fn next_sender(view: &View) -> Option<ServerId> {
     let others = view.quorum.members.iter().map(|it| it.id).filter(|id| *id != view.me && is_working(view, *id));

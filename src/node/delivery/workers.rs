@@ -10,6 +10,8 @@ use crate::types::Tick;
 #[derive(Clone, Debug, Default)]
 struct Service {
     in_flight: usize,
+    /// The most requests that it allows at once, as configured when a destination last asked for a worker.
+    concurrency: Option<usize>,
     waiting: BTreeSet<DestinationId>,
     /// The destination whose turn it was last. The next one follows it in a circle.
     last_turn: DestinationId,
@@ -29,12 +31,15 @@ pub(super) struct Workers {
 
 impl Workers {
     fn has_worker_for(&self, service: &str) -> bool {
-        let own = self.services.get(service).map_or(0, |service| service.in_flight);
-        has_share(own, self.in_flight.len(), limits::DELIVERY_WORKERS_MAX)
+        let service = self.services.get(service);
+        let own = service.map_or(0, |service| service.in_flight);
+        let is_allowed = service.and_then(|service| service.concurrency).is_none_or(|max| own < max);
+        is_allowed && has_share(own, self.in_flight.len(), limits::DELIVERY_WORKERS_MAX)
     }
 
     /// Returns whether a destination may start a request now. If not, it waits for its turn.
-    pub fn admit(&mut self, service: &str, id: DestinationId) -> bool {
+    pub fn admit(&mut self, service: &str, concurrency: Option<usize>, id: DestinationId) -> bool {
+        self.services.entry(service.to_string()).or_default().concurrency = concurrency;
         let has_worker = self.has_worker_for(service);
         if !has_worker {
             self.enqueue(service, id);
@@ -104,5 +109,23 @@ impl Workers {
             (service.failures, service.handed_over) = (0, Some(now));
         }
         is_due
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_service_gets_no_more_requests_at_once_than_it_allows() {
+        let mut workers = Workers::default();
+        let mut start = |service, concurrency, id| {
+            workers.admit(service, concurrency, DestinationId(id)).then(|| workers.start(service, DestinationId(id)))
+        };
+        assert_eq!([1, 2, 3].map(|id| start("limited", Some(2), id)), [Some(1), Some(2), None]);
+        assert_eq!([4, 5, 6].map(|id| start("other", None, id)), [Some(3), Some(4), Some(5)]);
+        assert!(!workers.has_startable());
+        workers.finish(1);
+        assert_eq!(workers.next_startable(), Some(DestinationId(3)));
     }
 }

@@ -63,6 +63,7 @@ frame_types! {
     TYPING = 41 since 2 => Typing { room, thread, user };
     IDENTITY = 42 since 2 => Identity { room, event, message };
     UNREAD = 43 since 2 => Unread { id, page };
+    TEST_QUEUED = 44 since 2 => TestQueued { id };
 }
 
 /// A decoded server frame.

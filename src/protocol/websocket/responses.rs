@@ -561,6 +561,7 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         | Response::End { .. }
         | Response::Usage { .. }
         | Response::Backup { .. }
+        | Response::TestQueued { .. }
         | Response::Redirect { .. } => return,
     };
     frame(&message, out);

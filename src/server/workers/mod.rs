@@ -1,7 +1,7 @@
 //! Worker threads for everything that may block, and the event loop's handles to them.
 
 pub mod certificates;
-pub(super) mod delivery;
+pub(crate) mod delivery;
 pub(super) mod files;
 pub mod hashing;
 mod http_client;

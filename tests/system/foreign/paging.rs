@@ -12,7 +12,7 @@ use crate::processes::paging::Team;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::environment::isolated;
 use crate::support::ports::tcp_port;
-use crate::support::run::{run, spawn};
+use crate::support::run::{Running, run, spawn};
 use crate::support::{package_dir, wait_until};
 
 /// The mock's services, each with its credential and a recipient.
@@ -22,6 +22,15 @@ const SERVICES: [(&str, &str, &str); 4] = [
     ("twilio", "AC00000000000000000000000000000001:00112233445566778899aabbccddeeff", "+12025550123"),
     ("telegram", "123456789:AAFake-Token_0123456789012345678901", "111111111"),
 ];
+
+/// Returns the mock's process and URL.
+fn start_mock() -> (Running, String) {
+    let (port, mut mock) = (tcp_port(), isolated(PYTHON));
+    mock.arg(package_dir().join("tests/system/foreign/paging_services.py")).args(["127.0.0.1", &port.to_string()]);
+    let running = spawn(mock);
+    wait_until("the mock listens", || TcpStream::connect(("127.0.0.1", port)).is_ok());
+    (running, format!("http://127.0.0.1:{port}"))
+}
 
 /// Starts a server with the manual's endpoints, which differ only in their host and name.
 fn start_server(url: &str) -> Cluster {
@@ -66,10 +75,7 @@ fn each_preset_pages_for_a_long_alert_and_ends_the_page_where_it_can() {
     if !is_installed(PYTHON, &["--version"]) || !has_curl() {
         return;
     }
-    let (port, mut mock) = (tcp_port(), isolated(PYTHON));
-    mock.arg(package_dir().join("tests/system/foreign/paging_services.py")).args(["127.0.0.1", &port.to_string()]);
-    let (_mock, url) = (spawn(mock), format!("http://127.0.0.1:{port}"));
-    wait_until("the mock listens", || TcpStream::connect(("127.0.0.1", port)).is_ok());
+    let (_mock, url) = start_mock();
     let team = Team::new(start_server(&url));
     for (name, _, recipient) in SERVICES {
         let recipient = recipient.replace("+1202555", "+1 (202) 555-");
@@ -82,6 +88,7 @@ fn each_preset_pages_for_a_long_alert_and_ends_the_page_where_it_can() {
     for page in await_pages(&url, ["ringing critical", "ringing 2", "sent", "sent"]) {
         let shown = format!("{} {}", page["text"].as_str().unwrap(), page["url"]);
         assert!(shown.contains("\"db1\" & é=100% 😀") && shown.contains("/#ops/"), "{page}");
+        assert!(page["service"] != "twilio" || page["text"].as_str().unwrap().encode_utf16().count() <= 320, "{page}");
     }
     team.ctl("ann", "alert take ops disk");
     await_pages(&url, ["acknowledged critical", "cancelled 2", "sent", "sent"]);
@@ -103,10 +110,64 @@ fn each_preset_pages_for_a_long_alert_and_ends_the_page_where_it_can() {
 
     for (name, _, recipient) in SERVICES {
         let recipient = recipient.replace("+1202555", "+1-202-555.");
-        assert_eq!(
-            ctl(&team.cluster, &format!("test-endpoint {name} {recipient}")).code(0).lines(),
-            ["server1: accepted"]
-        );
+        let tested = ctl(&team.cluster, &format!("test-endpoint {name} {recipient}")).code(0);
+        assert_eq!(tested.lines(), ["server1: accepted"]);
+        assert_eq!(tested.stderr.contains("only queued"), name == "twilio");
     }
     await_pages(&url, ["ringing warning", "sent 0", "sent", "sent"]);
+}
+
+#[test]
+#[ignore = "CI: needs other programs"]
+fn each_preset_shows_why_its_service_denies_delivery_and_pauses() {
+    if !is_installed(PYTHON, &["--version"]) {
+        return;
+    }
+    let (_mock, url) = start_mock();
+    let team = Team::new(start_server(&url));
+    let denials = [
+        ("pagerduty", "unknown", "HTTP 400: Event object is invalid: routing_key is invalid"),
+        ("pushover", "uFakeNoDevice01234567890123456", "HTTP 200: no active devices to send to"),
+        ("pushover", "unknown", "HTTP 400: user is invalid"),
+        ("twilio", "+12025550166", "HTTP 400: 21610: [redacted] has unsubscribed from [redacted] of [redacted]"),
+        ("twilio", "+12025550177", "HTTP 201: status failed"),
+        ("telegram", "-333333333", "HTTP 400: group chat was upgraded to a supergroup chat"),
+    ];
+    for (name, recipient, reason) in denials {
+        let mut test = team.cluster.command("syncnetctl", &["test-endpoint", "--config", "cluster.toml"]);
+        test.args(["--", name, recipient]);
+        assert_eq!(run(test, "").code(1).lines(), [format!("server1: FAILED: {reason}")]);
+        team.attach("ann", &json!({"endpoint": name, "recipient": recipient, "duty": true}));
+    }
+    team.ctl("ann", "oncall set ops ann");
+    team.alert("disk?priority=5", "full");
+    for (_, recipient, reason) in denials {
+        let paused = format!("is paused, because its service rejects it: {reason}");
+        wait_until(&paused, || team.cluster.log("server1").contains(&paused));
+        wait_until("the list has the reason", || team.call("ann", "GET /api/v1/destinations", "").contains(reason));
+        assert!(recipient == "unknown" || !team.cluster.log("server1").contains(recipient));
+    }
+}
+
+#[test]
+#[ignore = "CI: needs other programs"]
+fn each_preset_shows_the_error_of_a_job() {
+    if !is_installed(PYTHON, &["--version"]) || !has_curl() {
+        return;
+    }
+    let (_mock, url) = start_mock();
+    let team = Team::new(start_server(&url));
+    for (name, _, recipient) in SERVICES {
+        team.attach("ann", &json!({"endpoint": name, "recipient": recipient, "duty": true}));
+    }
+    team.ctl("ann", "oncall set ops ann");
+    let job = "seq -f 'copied /srv/data/file-%g' 200; echo 'ERROR: no space left on device'; exit 1";
+    let mut send = team.cluster.command("syncnet", &["send", "--run", "--replace", "backup", "ops"]);
+    send.args(["--", "sh", "-c", job]).env("SYNCNET_KEY_FILE", team.cluster.path("bob")).env("SYNCNET_USER", "bob");
+    run(send, "").code(1);
+    for page in await_pages(&url, ["ringing critical", "ringing 2", "sent", "sent"]) {
+        let text = page["text"].as_str().unwrap();
+        assert!(text.contains("The job exited with 1") && text.contains("\nERROR: no space left on device"), "{page}");
+        assert!(page["service"] != "twilio" || (text.is_ascii() && text.len() <= 320), "{page}");
+    }
 }

@@ -24,6 +24,11 @@ TWILIO_FROM = "+12025550100"
 TELEGRAM_TOKEN = "123456789:AAFake-Token_0123456789012345678901"
 TELEGRAM_CHATS = ("111111111", "222222222", "-1001234567890", "@oncall_channel")
 
+# Recipients that get a reply which denies delivery.
+PUSHOVER_WITHOUT_DEVICES = "uFakeNoDevice01234567890123456"
+TWILIO_UNSUBSCRIBED, TWILIO_FAILING = "+12025550166", "+12025550177"
+TELEGRAM_UPGRADED = "-333333333"
+
 JSON, FORM = "application/json", "application/x-www-form-urlencoded"
 WEB_URL = r"https?://[^\s/]+\S*"
 TIMESTAMP = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:?\d\d)?"
@@ -33,12 +38,12 @@ incidents = {}  # (routing key, dedup key) -> unresolved page
 
 
 class Refusal(Exception):
-    """Carries the reason, the HTTP status and Twilio's error code."""
+    """Carries the reason, the HTTP status, Twilio's error code and further fields of the reply."""
 
 
-def require(condition, reason, status=400, code=20001):
+def require(condition, reason, status=400, code=20001, **fields):
     if not condition:
-        raise Refusal(reason, status, code)
+        raise Refusal(reason, status, code, fields)
 
 
 def matches(pattern, value):
@@ -122,9 +127,11 @@ def pagerduty(headers, body):
 # Source: pushover.net/api, which counts code points. An empty optional field counts as absent.
 def pushover(headers, body):
     fields = parameters(headers, body)
-    require(fields.get("token") == PUSHOVER_TOKEN, "token is invalid")
+    require(fields.get("token") == PUSHOVER_TOKEN, "token is invalid", token="invalid")
     users = string(fields, "user").split(",")
-    require(all(user in PUSHOVER_USERS for user in users), "user is invalid")
+    if users == [PUSHOVER_WITHOUT_DEVICES]:  # Source: client libraries.
+        return 200, {"status": 1, "info": "no active devices to send to", "request": str(uuid.uuid4())}
+    require(all(user in PUSHOVER_USERS for user in users), "user is invalid", user="invalid")
     message, title = string(fields, "message", 1024, required=True), string(fields, "title", 250)
     url = string(fields, "url", 512)
     require(not url or matches(r"[A-Za-z][A-Za-z0-9+.-]*:\S+", url), "url is invalid")
@@ -168,6 +175,9 @@ def twilio(headers, body, sid):
     require(sender == TWILIO_FROM, "From is not a number of this account", code=21606)
     require(to != sender, "To equals From", code=21266)
     require(utf16_length(text) <= 1600, "Body is longer than 1600 characters", code=21617)
+    require(to != TWILIO_UNSUBSCRIBED, f"{to} has unsubscribed from {sender} of {sid}", code=21610)
+    if to == TWILIO_FAILING:
+        return 201, {"sid": "SM" + uuid.uuid4().hex, "status": "failed", "error_code": None, "to": to, "body": text}
     page("twilio", to, text)
     return 201, {"sid": "SM" + uuid.uuid4().hex, "status": "queued", "to": to, "from": sender, "body": text}
 
@@ -182,6 +192,8 @@ def telegram(headers, body, token):
     require(mode in ("", "none", "html", "markdown", "markdownv2"), "parse_mode is invalid")
     for name in ("link_preview_options", "reply_markup"):
         require(matches(r"(?s)(\{.*\})?", string(fields, name)), f"{name} is not an object")
+    upgraded = "group chat was upgraded to a supergroup chat"
+    require(chat != TELEGRAM_UPGRADED, upgraded, parameters={"migrate_to_chat_id": -1001234567890})
     require(chat in TELEGRAM_CHATS, "chat not found")
     require(utf16_length(text) <= 4096, "text is longer than 4096 characters")
     page("telegram", chat, text)
@@ -207,14 +219,14 @@ def dispatch(method, path, headers, body):
         require(body is not None, "Content-Length is missing or invalid", 411)
         return handler(headers, body, *map(unquote, matches(pattern, path).groups()))
     except Refusal as refusal:
-        reason, status, code = refusal.args
+        reason, status, code, fields = refusal.args
     rejected.append({"service": service, "status": status, "reason": reason})
     return status, {
         "pagerduty": {"status": "invalid event", "message": "Event object is invalid", "errors": [reason]},
         "pushover": {"status": 0, "errors": [reason], "request": str(uuid.uuid4())},
         "twilio": {"code": code, "message": reason, "status": status},
         "telegram": {"ok": False, "error_code": status, "description": reason},
-    }.get(service, {"error": reason})
+    }.get(service, {"error": reason}) | fields
 
 
 class Handler(BaseHTTPRequestHandler):

@@ -54,6 +54,7 @@ mod readiness;
 mod recipes;
 mod rejections;
 mod remembered;
+mod replies;
 mod resize;
 mod resolutions;
 mod restore;

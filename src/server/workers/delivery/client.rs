@@ -1,7 +1,8 @@
-//! Sends one POST request, and tells whether it was accepted.
+//! Sends one POST request, and returns the reply.
 
-use std::io::{self, Read};
+use std::io::Read;
 
+use super::reply::Reply;
 use super::vapid::TokenCache;
 use crate::config::DeliveryConfig;
 use crate::limits;
@@ -30,17 +31,14 @@ impl Client {
     }
 
     /// `now_ms` is the Unix time.
-    pub fn send(&self, post: Post, now_ms: u64) -> Result<(), DeliveryError> {
+    pub fn send(&self, post: Post, now_ms: u64) -> Result<Reply, DeliveryError> {
         let response = self.http.send(&post.url, &post.headers, Some(&post.body))?;
-        let status = response.status();
+        let status = response.status().as_u16();
         let delay = response.headers().get("retry-after").and_then(|value| retry_after(value.to_str().ok()?, now_ms));
-        let mut body = response.into_body().into_reader().take(limits::DELIVERY_RESPONSE_BYTES_MAX);
-        let _ = io::copy(&mut body, &mut io::sink());
-        match (status.as_u16(), delay) {
-            (200..300, _) => Ok(()),
-            (status @ 400.., Some(delay)) => Err(DeliveryError::Throttled(status, delay)),
-            (status, _) => Err(DeliveryError::Status(status)),
-        }
+        let mut body = Vec::new();
+        // The status counts even if the body does not arrive.
+        let _ = response.into_body().into_reader().take(limits::DELIVERY_RESPONSE_BYTES_MAX).read_to_end(&mut body);
+        Ok(Reply { status, retry_after: delay, body })
     }
 }
 

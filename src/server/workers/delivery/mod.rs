@@ -2,6 +2,7 @@
 
 mod client;
 mod outage_file;
+mod reply;
 #[cfg(test)]
 mod sample;
 mod vapid;
@@ -19,6 +20,9 @@ use crate::limits;
 use crate::model::{Address, DeliveryError, DeliveryJob, DeliveryReport, Notification, Subject};
 use client::{Client, Post};
 pub(in crate::server) use outage_file::OutageFile;
+use reply::Acceptance;
+#[cfg(feature = "internals")]
+pub(crate) use reply::Reply;
 
 /// Besides the jobs for destinations, the node has at most four for the operator, and one for the key.
 const JOBS_MAX: usize = limits::DELIVERY_WORKERS_MAX + 8;
@@ -107,26 +111,43 @@ fn run(job: DeliveryJob, client: &Client, outage: &OutageFile, now_ms: u64) -> O
             .map(DeliveryReport::Key),
         DeliveryJob::Send(ticket, send) => {
             let (address, notification) = &*send;
-            Some(DeliveryReport::Sent(
-                ticket,
-                outage.track(notification, || deliver(client, address, notification, now_ms)),
-            ))
+            Some(match outage.track(notification, || deliver(client, address, notification, now_ms)) {
+                Ok(Acceptance::Queued) => DeliveryReport::Queued(ticket),
+                result => DeliveryReport::Sent(ticket, result.map(drop)),
+            })
         }
     }
 }
 
-fn deliver(client: &Client, to: &Address, notification: &Notification, now_ms: u64) -> Result<(), DeliveryError> {
-    let send = |notification: &Notification| client.send(build(client, to, notification, now_ms / 1000)?, now_ms);
+fn deliver(
+    client: &Client,
+    to: &Address,
+    notification: &Notification,
+    now_ms: u64,
+) -> Result<Acceptance, DeliveryError> {
+    let send = |notification: &Notification| send(client, to, notification, now_ms);
     let endpoint = if let Address::Webhook { endpoint, .. } = to { client.config.endpoint(endpoint) } else { None };
     if notification.incident.replaces && endpoint.is_some_and(|it| it.on_resolved.is_some()) {
         let end =
             Notification { id: format!("{}-end", notification.id), subject: Subject::Resolved, ..notification.clone() };
         // A service may reject the end of an incident that it does not have.
-        if let error @ Err(DeliveryError::Unreachable(_) | DeliveryError::Throttled(..)) = send(&end) {
-            return error;
+        if let Err(error) = send(&end)
+            && (error.is_throttled() || matches!(error, DeliveryError::Unreachable(_)))
+        {
+            return Err(error);
         }
     }
     send(notification)
+}
+
+fn send(client: &Client, to: &Address, notification: &Notification, now_ms: u64) -> Result<Acceptance, DeliveryError> {
+    let reply = client.send(build(client, to, notification, now_ms / 1000)?, now_ms)?;
+    match to {
+        Address::Webhook { endpoint, recipient } | Address::NtfyRelay { endpoint, topic_url: recipient } => {
+            client.config.endpoint(endpoint).map_or_else(|| reply.by_status(), |it| reply.by_rules(it, recipient))
+        }
+        Address::Push(..) => reply.by_status(),
+    }
 }
 
 fn build(client: &Client, to: &Address, notification: &Notification, now: u64) -> Result<Post, DeliveryError> {

@@ -35,11 +35,11 @@ impl OutageFile {
 
     /// Calls `send`, and updates the file if the notification is about an outage. The file is written afterwards, because a
     /// hung disk may be the cause of the outage.
-    pub(super) fn track(
+    pub(super) fn track<T>(
         &self,
         notification: &Notification,
-        send: impl FnOnce() -> Result<(), DeliveryError>,
-    ) -> Result<(), DeliveryError> {
+        send: impl FnOnce() -> Result<T, DeliveryError>,
+    ) -> Result<T, DeliveryError> {
         let result = send();
         let updated = match notification.subject {
             Subject::QuorumLost(_) => {

@@ -68,7 +68,7 @@ fn payload(notification: &Notification) -> String {
     let with_limit = |bytes: usize| {
         let shown = json!({
             "title": shorten(&title, bytes),
-            "body": shorten(&text, bytes),
+            "body": notification.shorten(&text, bytes),
             "navigate": url,
             "tag": tag,
             "renotify": !notification.incident.alerts.is_empty(),

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::client::Post;
 use crate::config::{BodyFormat, Endpoint, Placeholder, RequestTemplate};
+use crate::limits;
 use crate::model::{InboxItem, IncidentEvent, Notification, Subject};
 use crate::protocol::http::{PollId, TEST_ITEM};
 use crate::util::plain_text::repair_line;
@@ -18,14 +19,23 @@ use crate::util::text::truncate::shorten;
 /// Servers reject long URLs and headers, so the values in them are cut.
 const SHORT_VALUE_BYTES: usize = 1024;
 
-fn value(placeholder: Placeholder, endpoint: &Endpoint, recipient: &str, notification: &Notification) -> String {
+/// Returns the value of a placeholder. The template cuts the end of one that exceeds `limit`.
+fn value(
+    placeholder: Placeholder,
+    limit: usize,
+    endpoint: &Endpoint,
+    recipient: &str,
+    notification: &Notification,
+) -> String {
     let item = notification.item();
     let credential = || String::from_utf8_lossy(endpoint.credential.as_ref().map_or(&[], |it| &it.0));
+    let keep_error =
+        |text: String| if notification.is_job_report() { notification.shorten(&text, limit) } else { text };
     match placeholder {
         Placeholder::Id => notification.id.clone(),
         Placeholder::Type => notification.type_name().to_string(),
         Placeholder::Title => notification.title(),
-        Placeholder::Text => notification.text(),
+        Placeholder::Text => keep_error(notification.text()),
         Placeholder::Url => notification.link(),
         Placeholder::Priority => notification.priority().to_string(),
         Placeholder::Room => item.map_or(String::new(), |item| item.room.clone()),
@@ -36,7 +46,8 @@ fn value(placeholder: Placeholder, endpoint: &Endpoint, recipient: &str, notific
         Placeholder::Credential => credential().into_owned(),
         Placeholder::CredentialUser => credential().split(':').take(1).collect(),
         Placeholder::CredentialBase64 => STANDARD.encode(&*credential()),
-        Placeholder::Summary => notification.summary(),
+        Placeholder::Summary => keep_error(notification.summary()),
+        Placeholder::Sms => notification.sms(limit.min(limits::SMS_LENGTH_MAX)),
         Placeholder::Key => notification.key().to_string(),
         Placeholder::Event => notification.event().name().to_string(),
         Placeholder::Level => {
@@ -59,7 +70,8 @@ fn path_value(text: &str) -> String {
 }
 
 /// Builds the URL and the configured headers.
-fn addressed(endpoint: &Endpoint, request: &RequestTemplate, value: &impl Fn(Placeholder) -> String) -> Post {
+fn addressed(endpoint: &Endpoint, request: &RequestTemplate, value: &impl Fn(Placeholder, usize) -> String) -> Post {
+    let value = |placeholder, limit: usize| value(placeholder, limit.min(SHORT_VALUE_BYTES));
     // The credential is the operator's own, and may be long or have several path segments.
     let escaped = |escape: fn(&str) -> String| {
         move |it: Placeholder, text: &str| if it.is_credential() { text.to_string() } else { escape(text) }
@@ -101,7 +113,7 @@ fn default_body(recipient: &str, notification: &Notification) -> String {
 
 /// Builds a webhook. `now` is the Unix time in seconds.
 pub(super) fn signed(endpoint: &Endpoint, recipient: &str, notification: &Notification, now: u64) -> Post {
-    let value = |placeholder| value(placeholder, endpoint, recipient, notification);
+    let value = |placeholder, limit| value(placeholder, limit, endpoint, recipient, notification);
     let (content_type, escape): (_, fn(&str) -> String) = match endpoint.format {
         BodyFormat::Json => ("application/json", |text| {
             let quoted = json_line::to_string(&text);
@@ -135,8 +147,9 @@ pub(super) fn signed(endpoint: &Endpoint, recipient: &str, notification: &Notifi
 
 /// Builds the request that makes ntfy's iOS app fetch an item from the cluster. It has only a poll id and a hash.
 pub(super) fn relayed(endpoint: &Endpoint, topic_url: &str, notification: &Notification) -> Post {
-    let mut post =
-        addressed(endpoint, &endpoint.request, &|placeholder| value(placeholder, endpoint, "", notification));
+    let mut post = addressed(endpoint, &endpoint.request, &|placeholder, limit| {
+        value(placeholder, limit, endpoint, "", notification)
+    });
     let topic = hex::encode(digest::digest(&digest::SHA256, topic_url.as_bytes()));
     post.url = format!("{}/{topic}", post.url.trim_end_matches('/'));
     let item = notification.item().map_or(TEST_ITEM, |item| item.id);

@@ -3,7 +3,7 @@
 use ring::signature::{ECDSA_P256_SHA256_FIXED, UnparsedPublicKey};
 use serde_json::Value;
 
-use super::super::sample::about;
+use super::super::sample::{about, job_report};
 use super::super::vapid::generate_key;
 use super::*;
 use crate::config::DeliveryConfig;
@@ -87,4 +87,11 @@ fn any_text_fits_into_one_push_message() {
         assert!(shown["body"].as_str().unwrap().starts_with(&piece.repeat(16)));
         assert_eq!(shown["navigate"], "https://chat.example.org/#ann%20%26%20bob/7");
     }
+}
+
+#[test]
+fn a_shortened_job_report_keeps_its_status_and_its_error() {
+    let payload: Value = serde_json::from_str(&payload(&job_report())).unwrap();
+    let body = payload["notification"]["body"].as_str().unwrap();
+    assert!(body.starts_with("The job exited with 1") && body.ends_with("\nERROR: no space left on device"), "{body}");
 }

@@ -1,19 +1,8 @@
 //! Tests that user text stays text in a webhook. `tests/system/foreign/delivery.rs` checks signatures with the standard's library.
 
-use std::path::Path;
-
-use super::super::sample::about;
+use super::super::sample::{about, endpoint, job_report};
 use super::*;
-use crate::config::Secret;
 use crate::util::rng::Rng;
-
-fn endpoint(settings: &str) -> Endpoint {
-    let text = format!("{}\n[[endpoint]]\nname = 'a'\n{settings}", include_str!("../../../../../conf/cluster.toml"));
-    let mut endpoint = crate::config::parse(&text, Path::new("")).unwrap().config.delivery().endpoints[0].clone();
-    (endpoint.secrets, endpoint.credential) =
-        (vec![Secret(vec![1; 32]), Secret(vec![2; 32])], Some(Secret(b"k/1".into())));
-    endpoint
-}
 
 fn header<'a>(post: &'a Post, name: &str) -> &'a str {
     &post.headers.iter().find(|(other, _)| other == name).unwrap().1
@@ -90,4 +79,55 @@ fn the_id_of_a_relayed_summary_counts_the_other_items() {
     *count = 8;
     let post = relayed(&endpoint("kind = 'ntfy_relay'\nurl = 'https://relay.test/'"), "abc", &summary);
     assert_eq!(header(&post, "x-poll-id"), "000000000009-i-7");
+}
+
+/// Returns a field of the form that an endpoint is sent.
+fn form_field(settings: &str, notification: &Notification, name: &str) -> String {
+    let post = signed(&endpoint(settings), "+1555", notification, 0);
+    form_urlencoded::parse(&post.body).find(|(other, _)| other == name).unwrap().1.into_owned()
+}
+
+const PUSHOVER: &str = "preset = 'pushover'\ncredential_file = 'c'";
+const TWILIO: &str = "preset = 'twilio'\ncredential_file = 'c'\nsender = '+1556'";
+const LINK: &str = "https://chat.example.org/#ann%20%26%20bob/7";
+
+#[test]
+fn a_shortened_job_report_keeps_its_status_and_its_error() {
+    let brief = Notification { is_brief: true, ..job_report() };
+    let pagerduty = signed(&endpoint("preset = 'pagerduty'"), "", &job_report(), 0);
+    let pagerduty: Value = serde_json::from_slice(&pagerduty.body).unwrap();
+    let in_url = signed(&endpoint("secret_file = 's'\nurl = 'https://a.test/?{{text}}'"), "", &job_report(), 0).url;
+    for (text, bytes_max) in [
+        (form_field(PUSHOVER, &job_report(), "message"), 1024),
+        (form_field(PUSHOVER, &brief, "message"), 101 + LINK.len()),
+        (form_field(TWILIO, &job_report(), "Body"), 320),
+        (form_field(TWILIO, &brief, "Body"), 320),
+        (pagerduty["payload"]["summary"].as_str().unwrap().to_string(), 1024),
+        (form_urlencoded::parse(in_url.split_once('?').unwrap().1.as_bytes()).next().unwrap().0.into_owned(), 1024),
+    ] {
+        assert!(text.contains("The job exited with 1 after 2s on db1.\n["), "{text}");
+        assert!(text.contains("\nERROR: no space left on device") && text.len() <= bytes_max, "{text}");
+    }
+}
+
+#[test]
+fn any_other_text_loses_its_end_and_is_only_a_link_when_brief() {
+    let text = "db1: the disk is full\n".repeat(100);
+    let group = about("FIRING: DiskFull", &text);
+    assert_eq!(form_field(PUSHOVER, &group, "message"), format!("{}…", &text[..1021]));
+    assert_eq!(form_field(PUSHOVER, &Notification { is_brief: true, ..group }, "message"), LINK);
+}
+
+#[test]
+fn a_text_message_has_320_characters_of_gsm_7_unless_the_operator_has_written_the_body() {
+    let long = about("Disk", &"full ".repeat(300));
+    let sms = form_field(TWILIO, &long, "Body");
+    assert!(sms.len() == 320 && sms.is_ascii() && sms.ends_with(&format!("...\n{LINK}")), "{sms}");
+    assert!(form_field(TWILIO, &job_report(), "Body").is_ascii());
+    let titled_link = format!("Disk (ann in ann & bob)\n{LINK}");
+    assert_eq!(form_field(TWILIO, &Notification { is_brief: true, ..long.clone() }, "Body"), titled_link);
+
+    let own = |body: &str| form_field(&format!("{TWILIO}\nbody = 'Body={body}'"), &long, "Body");
+    assert_eq!(own("{{summary:1080}}"), format!("{}…", &long.summary()[..1077]));
+    assert_eq!(own("{{sms:160}}").len(), 160);
 }
