@@ -85,6 +85,10 @@ pub(crate) const CALLS_PER_PAGE_MAX: usize = 16;
 pub(crate) const CLOSED_PAGES_MAX: usize = 8192;
 /// How long such a page is kept, and how long the end of a page is retried.
 pub(crate) const CLOSED_PAGE_LIFETIME: Span = Span::from_ms(24 * 3_600_000);
+/// For how long the incident of a message stays open at a preset's service. No alert would ever resolve it.
+pub(crate) const MESSAGE_INCIDENT_LIFETIME: Span = Span::from_ms(3_600_000);
+/// With this many open at one destination, the oldest is resolved early. Each takes about 80 bytes.
+pub(crate) const MESSAGE_INCIDENTS_MAX: usize = 32;
 /// Maximum paged users that an alert lists.
 pub(crate) const PAGED_USERS_SHOWN_MAX: usize = 8;
 /// Maximum receipts in one command, at up to 550 bytes each.

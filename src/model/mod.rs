@@ -102,7 +102,8 @@ pub use notifications::inbox::{
 };
 pub(crate) use notifications::inbox::{INBOX_TOPIC_PREFIX, format_delay};
 pub(crate) use notifications::notification::{
-    Address, DeliveryJob, DeliveryReport, Incident, IncidentEvent, Notification, ProblemSummary, Subject, VapidKey,
+    Address, DeliveryJob, DeliveryReport, Incident, IncidentEvent, Notification, ProblemSummary, Resolution, Subject,
+    VapidKey,
 };
 pub(crate) use notifications::unread::{InboxFilter, UnreadPage, UnreadQuery, UnreadRoom, UnreadThread};
 pub(crate) use operation::extensions::Extensions;

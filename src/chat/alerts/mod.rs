@@ -10,7 +10,7 @@ mod keys;
 pub(super) mod monitors;
 mod next_runs;
 pub(crate) mod paging;
-pub(super) mod paging_state;
+pub(crate) mod paging_state;
 mod pings;
 mod policies;
 mod problems;

@@ -11,6 +11,7 @@ pub(in crate::chat) enum AlertEvent {
     Changed,
     /// It has become worse while it was open.
     Worsened,
+    Closed(Closure),
     Displaced,
     /// Its room has raised the threshold above its priority.
     Silenced,
@@ -19,6 +20,15 @@ pub(in crate::chat) enum AlertEvent {
     /// It was released or reopened, or its room has lowered the threshold to its priority.
     Released,
     SnoozeEnded,
+}
+
+/// Who has closed an alert. The order of variants is part of the checkpoint format.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub(crate) enum Closure {
+    /// Its source.
+    Resolved,
+    /// A user.
+    Done,
 }
 
 /// The order of the fields is part of the checkpoint format.

@@ -13,6 +13,8 @@ use crate::chat::env::{Counts, Env, Owner, SharedTable, has_share};
 use crate::limits;
 use crate::model::{AlertState, Notice, Slot};
 use crate::types::{Lamport, LogIndex, Position, RoomId, Seq};
+use crate::util::text::job_report::shorten_message;
+use crate::util::text::truncate::shorten;
 
 /// An alert's room and the number of the message that opened it.
 pub(crate) type AlertId = (RoomId, Seq);
@@ -218,8 +220,9 @@ impl Alert {
         }
     }
 
-    pub(super) fn describe(&mut self, notice: &Notice<'_>) {
-        (self.title, self.text) = (excerpt(&notice.title), excerpt(&notice.text));
+    pub(super) fn describe(&mut self, env: &Env, notice: &Notice<'_>) {
+        let shorten = if env.has_paging_policies() { shorten_message } else { shorten };
+        (self.title, self.text) = (excerpt(&notice.title), shorten(&notice.text, limits::ALERT_EXCERPT_BYTES));
         self.link = stored_link(&notice.link);
         self.priority = notice.priority;
     }
@@ -243,7 +246,7 @@ pub(super) fn stored_link(link: &str) -> String {
 }
 
 pub(super) fn excerpt(text: &str) -> String {
-    crate::util::text::truncate::shorten(text, limits::ALERT_EXCERPT_BYTES)
+    shorten(text, limits::ALERT_EXCERPT_BYTES)
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

@@ -1,7 +1,7 @@
 //! Opens, updates and closes alerts when messages are posted and amended.
 
 use super::Alerts;
-use super::paging_state::{AlertEvent, Take, TakeTerm};
+use super::paging_state::{AlertEvent, Closure, Take, TakeTerm};
 use super::reports::GroupUpdate;
 use super::table::{Alert, AlertId, Displacements, Status, excerpt, keep_latest};
 use crate::chat::actor::KeyId;
@@ -179,6 +179,9 @@ impl Alerts {
         };
         let stays_done = update.as_ref().is_some_and(|update| update.stays_done);
         let if_resolved = if is_firing { Urgency::Ordinary } else { self.end_notifications(&replaced) };
+        if let Some(id) = replaced.first().filter(|_| !is_firing) {
+            self.table.note(*id, AlertEvent::Closed(Closure::Resolved));
+        }
         let (previous, assignment) = self.take_replaced(env, replaced, stays_done);
         match &update {
             Some(update) => self.supersede(env, &update.superseded),
@@ -215,7 +218,7 @@ impl Alerts {
             alert.untaken_at = now;
         }
         if update.as_ref().is_none_or(|update| update.describes_alert) || alert.title.len() + alert.text.len() == 0 {
-            alert.describe(notice);
+            alert.describe(env, notice);
             alert.paging_details.is_unrated = is_unrated && env.has_paging_policies();
         }
         // An alert can lose its severity without a change of priority.
@@ -382,7 +385,8 @@ impl Alerts {
                 self.table.note(id, AlertEvent::Released);
             }
             Amendment::Settled => {
-                (alert.status, alert.assignee) = (Status::Done(env.clock.age_ms), Some(user.to_string()))
+                (alert.status, alert.assignee) = (Status::Done(env.clock.age_ms), Some(user.to_string()));
+                self.table.note(id, AlertEvent::Closed(Closure::Done));
             }
             _ => return Vec::new(),
         }

@@ -7,7 +7,7 @@ use super::{Destination, Destinations};
 use crate::chat::access::Access;
 use crate::chat::alerts::Alerts;
 use crate::chat::alerts::paging::Phase;
-use crate::chat::alerts::paging_state::AlertEvent;
+use crate::chat::alerts::paging_state::{AlertEvent, Closure};
 use crate::chat::alerts::table::{Alert, AlertId};
 use crate::chat::env::{Env, Owner};
 use crate::chat::unread::Unread;
@@ -120,6 +120,10 @@ impl Page {
         })
     }
 
+    pub(super) fn is_emergency(&self) -> bool {
+        self.calls.iter().any(|call| call.urgency().is_emergency())
+    }
+
     /// Returns whether any call addresses a destination now.
     pub fn addresses(&self, unread: &Unread, destination: &Destination) -> bool {
         self.calls.iter().any(|call| call.item_for(unread, destination).is_some())
@@ -151,14 +155,18 @@ impl Destinations {
         calls.find_map(|call| self.of(account).find_map(|(_, destination)| call.item_for(unread, destination)))
     }
 
-    /// Adds a call to an alert's page. It starts a round unless the current one is unanswered.
+    /// Adds a call to an alert's page. It starts a round unless the current one is unanswered. From feature level 10 on, so
+    /// does an alert's first emergency, which must ring like a new alert.
     pub(in crate::chat) fn call(&mut self, inputs: PageInputs<'_>, called: CalledAlert, mut call: Call) {
         let (env, CalledAlert { id: alert, owner, identity }) = (inputs.access.env, called);
         if !self.has_paging(env) {
             return;
         }
         let phase = if inputs.alerts.phase(alert) == Phase::Closed { Phase::Unlisted } else { Phase::Unanswered };
-        let current = self.pages.of(alert).filter(|(_, page)| page.phase.is_calling()).map(|(id, _)| id);
+        let starts_ringing =
+            |page: &Page| env.has_paging_policies() && call.urgency().is_emergency() && !page.is_emergency();
+        let current =
+            self.pages.of(alert).filter(|(_, it)| it.phase.is_calling() && !starts_ringing(it)).map(|(id, _)| id);
         if current.is_none() {
             self.set_phase(inputs, alert, Phase::Closed);
         }
@@ -198,6 +206,7 @@ impl Destinations {
                 self.set_phase(inputs, alert, alerts.phase(alert));
                 self.mark_more_urgent(access.env, alert);
             }
+            AlertEvent::Closed(closure) => self.close(inputs, alert, closure),
             AlertEvent::Displaced => self.set_phase(inputs, alert, Phase::Unlisted),
             // That stops the ringing, and leaves the incident to be resolved with its alert.
             AlertEvent::Silenced => self.set_phase(inputs, alert, Phase::Taken),
@@ -277,10 +286,27 @@ impl Destinations {
         self.evict_pages(inputs);
     }
 
+    fn close(&mut self, inputs: PageInputs<'_>, alert: AlertId, closure: Closure) {
+        let open = self.pages.of(alert).filter(|(_, page)| page.phase != Phase::Closed);
+        if let Some((id, _)) = open.filter(|_| inputs.access.env.has_paging_policies()) {
+            self.pages.update(id, |page| page.details.closure = Some(closure));
+        }
+        self.set_phase(inputs, alert, Phase::Closed);
+    }
+
     /// Closes the pages of alerts that are not in the list, because a message with their replacement key has followed.
-    pub(in crate::chat) fn close_unlisted(&mut self, inputs: PageInputs<'_>, room: RoomId, identity: Slot) {
+    pub(in crate::chat) fn close_unlisted(
+        &mut self,
+        inputs: PageInputs<'_>,
+        room: RoomId,
+        identity: Slot,
+        is_firing: bool,
+    ) {
         for alert in Vec::from_iter(self.pages.unlisted_with(room, identity)) {
-            self.set_phase(inputs, alert, Phase::Closed);
+            match is_firing {
+                true => self.set_phase(inputs, alert, Phase::Closed),
+                false => self.close(inputs, alert, Closure::Resolved),
+            }
         }
     }
 

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::slots::SlotSet;
 use crate::chat::alerts::paging::Phase;
+use crate::chat::alerts::paging_state::Closure;
 use crate::chat::alerts::table::AlertId;
 use crate::chat::env::{Entry, Owner, SharedTable};
 use crate::chat::unread::inbox::Reference;
@@ -76,6 +77,8 @@ pub(crate) struct PageDetails {
     pub message: Option<PagedMessage>,
     /// Oldest first, and at most one per destination.
     pub withdrawals: Vec<Withdrawal>,
+    /// `None` if the page is open, or has ended for another reason, such as a new round.
+    pub closure: Option<Closure>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

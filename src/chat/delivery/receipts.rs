@@ -8,6 +8,7 @@ use super::pages::{Page, PageId, Readers};
 use super::slots::SlotSet;
 use super::storm::StormLimit;
 use super::{Destination, Destinations};
+use crate::chat::unread::Unread;
 use crate::chat::unread::inbox::Reference;
 use crate::limits;
 use crate::model::{InboxReason, Notice, PageResult, PagedUser, Target};
@@ -137,10 +138,16 @@ impl Destinations {
         })
     }
 
-    /// Returns whether a page may have arrived at a destination with this target, and `is_wanted` holds for that one. A
-    /// service cannot tell apart the pages of two destinations with the same target.
-    pub fn shares_page(&self, page: &Page, target: &Target, is_wanted: impl Fn(&Destination) -> bool) -> bool {
-        page.attempted.iter().filter_map(|slot| self.in_slot(slot)).any(|it| it.target == *target && is_wanted(it))
+    /// Returns whether a service has accepted a page for this target, which several destinations can share.
+    pub fn has_reached(&self, page: &Page, target: &Target) -> bool {
+        page.reached.iter().filter_map(|slot| self.in_slot(slot)).any(|it| it.target == *target)
+    }
+
+    /// Returns whether a destination with this target still needs a page, which must then not be withdrawn there.
+    pub fn still_needs(&self, unread: &Unread, page: &Page, target: &Target) -> bool {
+        let responsible = page.responsible().flat_map(|account| self.of(account)).map(|(_, it)| it);
+        let mut known = page.attempted.iter().filter_map(|slot| self.in_slot(slot)).chain(responsible);
+        known.any(|it| it.target == *target && page.addresses(unread, it))
     }
 
     fn in_slot(&self, slot: u16) -> Option<&Destination> {
@@ -158,7 +165,7 @@ impl Destinations {
         let slots = page.reached.iter().chain(page.attempted.iter());
         let others = slots.filter_map(|slot| self.in_slot(slot)).map(|it| it.account);
         let candidates = page.responsible().map(|account| (account, true)).chain(others.map(|it| (it, false)));
-        let is_urgent = page.calls.iter().any(|call| call.urgency().is_emergency());
+        let is_urgent = page.is_emergency();
         let mut users: Vec<PagedUser> = Vec::new();
         for (account, is_responsible) in candidates {
             let Some(name) = inputs.access.accounts.get(account).map(|it| &*it.name.shown) else { continue };

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use super::State;
+use super::notifications::accept_missed_pages;
 use crate::chat::alerts::cluster_notice::{ClusterNotice, NoticeCause};
 use crate::chat::alerts::tracking::{Responder, SourceFacts, Urgency};
 use crate::chat::applied::EventLocations;
@@ -146,7 +147,7 @@ impl State {
         let monitor_owner = self.alerts.monitor_owner(&self.env, posted);
         let accepted = match posted.cause {
             NoticeCause::MissedPages { until_ms } => {
-                self.accept_missed_pages(posted.room, until_ms).map(|it| (Authorship::default().id, it))
+                accept_missed_pages(self, posted.room, until_ms).map(|it| (Authorship::default().id, it))
             }
             _ => self.alerts.accept_notice(access!(self), stamp, posted),
         };
@@ -212,7 +213,7 @@ impl State {
         let urgency =
             self.alerts.track(&self.env, &self.messages, (user, author.id, author.owner), posted, notice, facts);
         if let Some((identity, step)) = identity {
-            self.destinations.close_unlisted(page_inputs!(self), room, identity);
+            self.destinations.close_unlisted(page_inputs!(self), room, identity, notice.is_firing());
             let (version, alert_start) = ((room.at(posted.seq), author.owner), |seq| self.alerts.start_of(room, seq));
             self.messages.extend_thread_span(&self.env, version, (identity, notice, step), alert_start);
         }

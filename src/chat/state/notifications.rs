@@ -61,17 +61,16 @@ impl State {
         let call = Call::new(&self.env, (self.env.clock.lamport, item), rating, callees, CallCause::MoreUrgent);
         self.destinations.call(page_inputs!(self), CalledAlert { id, owner, identity: None }, call);
     }
+}
 
-    /// Records that a room is told of missed pages, and makes their alerts escalate. Returns who has sent one of them, or
-    /// `None` if no notice is due.
-    pub(super) fn accept_missed_pages(&mut self, room: RoomId, until_ms: u64) -> Option<Owner> {
-        let missed = self.destinations.accept_notice(&self.env, room, until_ms)?;
-        // While delivery is paused, the next step would reach no one either.
-        if self.env.has_paging_policies() && !self.env.is_delivery_paused() {
-            for (alert, unreached) in missed.unreached {
-                self.alerts.start_miss(&self.env, alert, unreached);
-            }
-        }
-        Some(missed.owner)
+/// Records that a room is told of missed pages, and makes their alerts escalate. Returns who has sent one of them, or `None`
+/// if no notice is due.
+pub(super) fn accept_missed_pages(state: &mut State, room: RoomId, until_ms: u64) -> Option<Owner> {
+    let State { env, alerts, destinations, .. } = state;
+    let missed = destinations.accept_notice(env, room, until_ms)?;
+    // While delivery is paused, the next step would reach no one either.
+    if env.has_paging_policies() && !env.is_delivery_paused() {
+        missed.unreached.into_iter().for_each(|(alert, unreached)| alerts.start_miss(env, alert, unreached));
     }
+    Some(missed.owner)
 }

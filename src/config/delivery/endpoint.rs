@@ -38,6 +38,9 @@ pub(crate) struct EndpointRules {
     pub is_ordered: bool,
     pub gets_taken: bool,
     pub gets_resolved: bool,
+    pub gets_withdrawn: bool,
+    /// Whether the incidents that messages open are resolved after a while.
+    pub resolves_messages: bool,
     /// The least time from a temporary failure to the next request.
     pub retry_min: Option<Span>,
 }
@@ -51,7 +54,15 @@ impl EndpointRules {
 
 impl Default for EndpointRules {
     fn default() -> EndpointRules {
-        EndpointRules { summarizes: true, is_ordered: false, gets_taken: false, gets_resolved: false, retry_min: None }
+        EndpointRules {
+            summarizes: true,
+            is_ordered: false,
+            gets_taken: false,
+            gets_resolved: false,
+            gets_withdrawn: false,
+            resolves_messages: false,
+            retry_min: None,
+        }
     }
 }
 
@@ -66,6 +77,7 @@ pub(crate) struct Endpoint {
     /// `None` unless the endpoint gets that event.
     pub on_taken: Option<RequestTemplate>,
     pub on_resolved: Option<RequestTemplate>,
+    pub on_withdrawn: Option<RequestTemplate>,
     pub headers: Vec<(String, Template)>,
 
     pub format: BodyFormat,
@@ -98,6 +110,9 @@ impl Endpoint {
             is_ordered: self.is_ordered,
             gets_taken,
             gets_resolved,
+            gets_withdrawn: self.on_withdrawn.is_some(),
+            // The service behind an operator's own template may not expect that.
+            resolves_messages: self.has_preset && gets_resolved && !self.summarizes,
             retry_min: self.retry_min,
         }
     }
@@ -108,7 +123,8 @@ impl Endpoint {
     }
 
     fn templates(&self) -> impl Iterator<Item = &Template> {
-        let requests = [&self.request].into_iter().chain(&self.on_taken).chain(&self.on_resolved);
+        let requests =
+            [&self.request].into_iter().chain(&self.on_taken).chain(&self.on_resolved).chain(&self.on_withdrawn);
         requests.flat_map(|it| it.body.iter().chain([&it.path])).chain(self.headers.iter().map(|(_, value)| value))
     }
 
@@ -127,7 +143,7 @@ impl Endpoint {
     }
 
     fn has_events(&self) -> bool {
-        self.on_taken.is_some() || self.on_resolved.is_some()
+        self.on_taken.is_some() || self.on_resolved.is_some() || self.on_withdrawn.is_some()
     }
 
     pub(super) fn contradiction(&self) -> Option<&'static str> {

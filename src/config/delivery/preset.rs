@@ -46,6 +46,7 @@ impl RawEndpoint {
             emergency_level: own.emergency_level.or(preset.emergency_level),
             on_taken: own.on_taken.or(preset.on_taken),
             on_resolved: own.on_resolved.or(preset.on_resolved),
+            on_withdrawn: own.on_withdrawn.or(preset.on_withdrawn),
             replies: own.replies.or(preset.replies),
             error_fields: own.error_fields.or(preset.error_fields),
             retry_min: own.retry_min.or(preset.retry_min),

@@ -44,6 +44,7 @@ pub(in crate::config) struct RawEndpoint {
     pub(super) emergency_level: Option<String>,
     pub(super) on_taken: Option<RawEvent>,
     pub(super) on_resolved: Option<RawEvent>,
+    pub(super) on_withdrawn: Option<RawEvent>,
     pub(super) replies: Option<Vec<RawReplyRule>>,
     pub(super) error_fields: Option<Vec<String>>,
     pub(super) retry_min: Option<String>,
@@ -94,6 +95,7 @@ impl RawEndpoint {
             parsed.map_err(|problem| invalid(self.span(), &format!("{key}.{problem}")))
         };
         let (on_taken, on_resolved) = (event("on_taken", &self.on_taken)?, event("on_resolved", &self.on_resolved)?);
+        let on_withdrawn = event("on_withdrawn", &self.on_withdrawn)?;
         let is_relay = matches!(self.kind, Some(RawKind::NtfyRelay));
         let in_table = |problem: String| invalid(self.span(), &problem);
         let endpoint = Endpoint {
@@ -103,6 +105,7 @@ impl RawEndpoint {
             request,
             on_taken,
             on_resolved,
+            on_withdrawn,
             headers: headers.collect::<Result<_, _>>()?,
             format,
             users: self.users.iter().map(|user| user.trim().trim_start_matches('@').to_string()).collect(),
@@ -128,13 +131,16 @@ impl RawEndpoint {
     pub(super) fn unreleased_keys(&self) -> Vec<&'static str> {
         let events = self.on_taken.iter().chain(&self.on_resolved).flat_map(|it| it.path.iter().chain(&it.body));
         let usual = self.url.iter().chain(&self.body).chain(self.headers.values()).map(Spanned::get_ref);
-        let uses_sms = usual.chain(events).any(|text| Template::parse(text).is_ok_and(|it| it.uses(Placeholder::Sms)));
+        let templates = Vec::from_iter(usual.chain(events).filter_map(|text| Template::parse(text).ok()));
+        let uses = |placeholder| templates.iter().any(|template| template.uses(placeholder));
         let keys = [
             self.replies.as_ref().map(|_| "replies"),
             self.error_fields.as_ref().map(|_| "error_fields"),
             self.retry_min.as_ref().map(|_| "retry_min"),
             self.concurrency.map(|_| "concurrency"),
-            uses_sms.then_some("{{sms}}"),
+            self.on_withdrawn.as_ref().map(|_| "on_withdrawn"),
+            uses(Placeholder::Sms).then_some("{{sms}}"),
+            uses(Placeholder::Destination).then_some("{{destination}}"),
         ];
         keys.into_iter().flatten().collect()
     }

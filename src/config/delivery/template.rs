@@ -30,9 +30,10 @@ pub(crate) enum Placeholder {
     Sender,
     // Release 0.4.0 has none of the following.
     Sms,
+    Destination,
 }
 
-const NAMES: [(&str, Placeholder); 20] = [
+const NAMES: [(&str, Placeholder); 21] = [
     ("id", Placeholder::Id),
     ("type", Placeholder::Type),
     ("title", Placeholder::Title),
@@ -53,6 +54,7 @@ const NAMES: [(&str, Placeholder); 20] = [
     ("level", Placeholder::Level),
     ("sender", Placeholder::Sender),
     ("sms", Placeholder::Sms),
+    ("destination", Placeholder::Destination),
 ];
 
 impl Placeholder {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::limits;
-use crate::model::{DeliveryError, InboxItem, InboxReason, PushSubscription};
+use crate::model::{DeliveryError, DestinationId, InboxItem, InboxReason, PushSubscription};
 use crate::types::{Lamport, RoomId, Seq, ServerId};
 use crate::util::text::job_report::{is_job_report, keep_first_and_last_lines, shorten_message};
 use crate::util::text::percent::percent_encode;
@@ -23,6 +23,10 @@ pub enum Subject {
     /// The end of a page, which has no text.
     Taken,
     Resolved,
+    /// The end of a page at one destination only.
+    Withdrawn,
+    /// A quiet notification that alerts were closed, for a destination that has asked for it.
+    Resolution(Box<Resolution>),
     Test,
     /// The operator's test.
     ServerTest(ServerId),
@@ -30,6 +34,36 @@ pub enum Subject {
     QuorumRestored(ServerId, u64),
     Heartbeat(ServerId),
     Problems(Box<ProblemSummary>),
+}
+
+/// Alerts that have paged a destination, and were closed.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct Resolution {
+    /// The message of the most urgent one.
+    pub(crate) item: InboxItem,
+    /// Whether a user has closed that one, and not its source.
+    pub(crate) is_done: bool,
+    pub(crate) count: usize,
+}
+
+impl Resolution {
+    fn title(&self) -> String {
+        let InboxItem { title, text, .. } = &self.item;
+        let name = match title.strip_prefix("FIRING: ").unwrap_or(title) {
+            "" => shorten(text.lines().next().unwrap_or_default(), limits::BRIEF_TEXT_BYTES),
+            name => name.to_string(),
+        };
+        let more = if self.count > 1 { format!(" and {} more", self.count - 1) } else { String::new() };
+        format!("{}: {name}{more}", if self.is_done { "Marked as done" } else { "Resolved" })
+    }
+
+    fn text(&self) -> String {
+        match self.count {
+            1 => format!("The alert in {} is closed.", self.item.room),
+            count => format!("{count} alerts are closed."),
+        }
+    }
 }
 
 /// The changes of the cluster's health alerts, by their causes.
@@ -92,6 +126,10 @@ pub struct Incident {
     pub is_emergency: bool,
     /// Whether the open incident with this key is resolved first, so that only one rings, and an acknowledged one rings again.
     pub replaces: bool,
+    /// Whether the page is withdrawn at this destination first, so that it rings even if it was acknowledged there.
+    pub renews: bool,
+    /// 0 for the operator.
+    pub destination: DestinationId,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -99,6 +137,7 @@ pub(crate) enum IncidentEvent {
     Triggered,
     Taken,
     Resolved,
+    Withdrawn,
 }
 
 impl IncidentEvent {
@@ -107,6 +146,7 @@ impl IncidentEvent {
             IncidentEvent::Triggered => "triggered",
             IncidentEvent::Taken => "taken",
             IncidentEvent::Resolved => "resolved",
+            IncidentEvent::Withdrawn => "withdrawn",
         }
     }
 }
@@ -123,6 +163,7 @@ impl Notification {
     pub(crate) fn event(&self) -> IncidentEvent {
         match &self.subject {
             Subject::Taken => IncidentEvent::Taken,
+            Subject::Withdrawn => IncidentEvent::Withdrawn,
             Subject::Resolved | Subject::QuorumRestored(..) => IncidentEvent::Resolved,
             Subject::Problems(summary) if summary.opened.is_empty() && summary.lasting.is_empty() => {
                 IncidentEvent::Resolved
@@ -133,7 +174,8 @@ impl Notification {
 
     /// Returns the link that opens its message in the web UI.
     pub(crate) fn link(&self) -> String {
-        match self.item() {
+        let item = if let Subject::Resolution(it) = &self.subject { Some(&it.item) } else { self.item() };
+        match item {
             Some(item) if !self.base_url.is_empty() => {
                 format!("{}#{}/{}", self.base_url, percent_encode(&item.room), item.position)
             }
@@ -157,7 +199,8 @@ impl Notification {
                 InboxReason::Alert => "alert",
                 InboxReason::Escalation => "escalation",
             },
-            Subject::Taken | Subject::Resolved => self.event().name(),
+            Subject::Taken | Subject::Resolved | Subject::Withdrawn => self.event().name(),
+            Subject::Resolution(_) => "resolution",
             Subject::Test | Subject::ServerTest(_) => "test",
             Subject::QuorumLost(_) => "quorum_lost",
             Subject::QuorumRestored(..) => "quorum_restored",
@@ -171,9 +214,10 @@ impl Notification {
         match &self.subject {
             Subject::Items { item, .. } => item.priority,
             Subject::QuorumLost(_) => 5,
-            Subject::Test | Subject::ServerTest(_) => 4,
+            Subject::Test | Subject::ServerTest(_) => 4 + u8::from(self.incident.is_emergency),
+            Subject::Resolution(_) => limits::QUIET_PRIORITY_MAX,
             Subject::QuorumRestored(..) => 3,
-            Subject::Heartbeat(_) | Subject::Taken | Subject::Resolved => 1,
+            Subject::Heartbeat(_) | Subject::Taken | Subject::Resolved | Subject::Withdrawn => 1,
             Subject::Problems(summary) if summary.opened.is_empty() => 3,
             Subject::Problems(summary) => 4 + u8::from(summary.is_critical),
         }
@@ -183,6 +227,9 @@ impl Notification {
         let cluster = &self.cluster;
         let title = match &self.subject {
             Subject::Items { item, count, .. } => item.summary_title(count.saturating_sub(1)),
+            Subject::Resolution(resolution) => resolution.title(),
+            Subject::Withdrawn => format!("A page from {cluster} was withdrawn"),
+            Subject::Test if self.incident.is_emergency => format!("Emergency test from {cluster}"),
             Subject::Test => format!("Test from {cluster}"),
             Subject::ServerTest(server) => format!("Test from {server} of {cluster}"),
             Subject::Taken | Subject::Resolved => format!("An alert in {cluster} was {}", self.event().name()),
@@ -234,6 +281,8 @@ impl Notification {
     fn whole_text(&self) -> String {
         match &self.subject {
             Subject::Items { item, .. } if !item.text.is_empty() => item.text.clone(),
+            Subject::Resolution(resolution) => resolution.text(),
+            Subject::Test if self.incident.is_emergency => format!("Emergencies for {} ring like this.", self.account),
             Subject::Test => format!("Notifications for {} arrive here.", self.account),
             Subject::QuorumLost(_) => {
                 "Unless a majority of the servers still works without it, no message or alert is \
@@ -245,7 +294,9 @@ impl Notification {
             }
             Subject::Problems(summary) => summary.text(),
             Subject::ServerTest(_) => "This server can send to this endpoint.".to_string(),
-            Subject::Items { .. } | Subject::Heartbeat(_) | Subject::Taken | Subject::Resolved => self.title(),
+            Subject::Items { .. } | Subject::Heartbeat(_) | Subject::Taken | Subject::Resolved | Subject::Withdrawn => {
+                self.title()
+            }
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::chat::admission::fold_user;
 use crate::chat::delivery::Destination;
+use crate::chat::delivery::pages::PageId;
 use crate::config::Endpoint;
 use crate::model::{
     Address, DeliveryError, DestinationId, DestinationKind, Incident, Notification, PageCause, PageUrgency, Subject,
@@ -63,12 +64,12 @@ pub(super) fn notification(
     let account = destination.and_then(|it| view.state.accounts().get(it.account));
     let cluster = view.cluster.sender().cluster;
     let incident = match &subject {
-        Subject::QuorumLost(server) | Subject::QuorumRestored(server, _) => Incident {
+        Subject::QuorumLost(server) => Incident {
             key: outage_key(cluster, *server),
-            is_emergency: matches!(subject, Subject::QuorumLost(_))
-                && PageUrgency::of(PageCause::QuorumLost).is_emergency(),
+            is_emergency: PageUrgency::of(PageCause::QuorumLost).is_emergency(),
             ..Incident::default()
         },
+        Subject::QuorumRestored(server, _) => Incident { key: outage_key(cluster, *server), ..Incident::default() },
         Subject::Problems(summary) => {
             let cluster = view.takeover().and_then(|it| it.details.health_key_cluster).unwrap_or(cluster);
             Incident {
@@ -92,6 +93,15 @@ pub(super) fn notification(
         },
         subject,
     }
+}
+
+pub(super) fn page_key(view: &View, ((room, number), round): PageId) -> String {
+    format!("{}-{room}-{number}-{round}", view.state.unread().paging_prefix())
+}
+
+/// Returns the key that a destination's summaries of emergencies share.
+pub(super) fn summary_key(view: &View, destination: DestinationId) -> String {
+    format!("{}-summary-{destination}", view.state.unread().paging_prefix())
 }
 
 /// Returns the key of the page about a server's loss of its quorum.

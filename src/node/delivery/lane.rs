@@ -4,11 +4,13 @@
 use super::address::notification;
 use super::backoff::Backoff;
 use super::item_queue::ItemQueue;
+use super::message_incidents::MessageIncidents;
 use super::page_queue::PageQueue;
 use super::receipts::{PageEvent, Receipts};
 use super::rejection::Rejection;
 use super::request::{Draft, Offer, Precedence, Recipient, Request, Sources, rules_of};
 use super::senders::sender_count;
+use crate::chat::delivery::receipts::PageProgress;
 use crate::chat::delivery::{Destination, Progress, Status};
 use crate::config::EndpointRules;
 use crate::limits;
@@ -22,6 +24,8 @@ struct InFlight {
     request: Request,
     started: Tick,
     is_brief: bool,
+    /// The key of the incident that it opens, if that is a message's and must be resolved later.
+    message_key: Option<String>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -30,6 +34,7 @@ pub(super) struct Lane {
     pub progress: Progress,
     items: ItemQueue,
     pub pages: PageQueue,
+    message_incidents: MessageIncidents,
     /// The latest test, with its failures.
     test: (Lamport, Backoff),
     in_flight: Option<InFlight>,
@@ -52,6 +57,7 @@ impl Lane {
         let is_queued = || {
             self.items.has_work(view, destination, (&self.progress, &self.pages.progress.item_storm), latest)
                 || self.pages.has_work(view, rules_of(view, destination))
+                || self.message_incidents.has_work(view.now.tick)
         };
         let is_idle = self.in_flight.is_none() && !self.progress.status.is_expired;
         is_idle && (self.has_test(view.now.tick) || (self.paused_until <= view.now.tick && is_queued()))
@@ -134,15 +140,19 @@ impl Lane {
         } else {
             self.choose(cx, (id, recipient), sources)?.draft?
         };
-        if let (Request::Calls { calls, .. }, true) = (&draft.request, recipient.rules.gets_resolved)
+        if let (Request::Calls { calls, are_warnings: false, .. }, true) =
+            (&draft.request, recipient.rules.gets_resolved)
             && let [(_, first), _, ..] = calls[..]
         {
             self.pages.change_service(|it| it.summary = Some(it.summary.map_or(first, |open| open.min(first))));
         }
         let is_brief = self.too_long.take_if(|head| Some(*head) == draft.request.head()).is_some();
-        self.in_flight = Some(InFlight { request: draft.request, started: cx.now.tick, is_brief });
         let built = notification(cx, Some(destination), (format!("{id}-{}", draft.id), draft.time_ms), draft.subject);
-        Some(Notification { incident: draft.incident, is_brief, ..built })
+        // An `@oncall` stays open, because its user can acknowledge it only at the service.
+        let is_message = matches!(draft.request, Request::Items { .. }) && !draft.incident.is_emergency;
+        let message_key = (is_message && recipient.rules.resolves_messages).then(|| built.id.clone());
+        self.in_flight = Some(InFlight { request: draft.request, started: cx.now.tick, is_brief, message_key });
+        Some(Notification { incident: Incident { destination: id, ..draft.incident }, is_brief, ..built })
     }
 
     /// Returns the older of the queues' requests. Only one that has failed is passed.
@@ -161,9 +171,11 @@ impl Lane {
             .then(|| self.items.offer(cx, recipient, (&mut self.progress, storm), has_call, sources))
             .flatten();
         let keeps_order = self.failures.count == 0 || recipient.rules.is_ordered;
-        page.into_iter().chain(item).min_by_key(|offer| match offer.precedence {
-            Precedence::FailedPage | Precedence::FailedItem if keeps_order => (Precedence::New, offer.first),
-            precedence => (precedence, offer.first),
+        page.into_iter().chain(item).chain(self.message_incidents.offer(cx.now)).min_by_key(|offer| {
+            match offer.precedence {
+                Precedence::FailedPage | Precedence::FailedItem if keeps_order => (Precedence::New, offer.first),
+                precedence => (precedence, offer.first),
+            }
         })
     }
 
@@ -185,7 +197,8 @@ impl Lane {
         receipts: &mut Receipts,
         result: &Result<(), DeliveryError>,
     ) -> bool {
-        let (now, Some(InFlight { request, started, is_brief })) = (view.now, self.in_flight.take()) else {
+        let (now, Some(InFlight { request, started, is_brief, message_key })) = (view.now, self.in_flight.take())
+        else {
             return false;
         };
         self.merge(now, destination);
@@ -207,6 +220,9 @@ impl Lane {
                 let is_slow = now.tick.since(started) >= limits::DELIVERY_SLOW_FAILURE;
                 self.count_failure(now, rules, error, is_slow || is_rejected);
             }
+        }
+        if let (Some(key), Some((_, id)), Ok(())) = (message_key, request.head(), result) {
+            self.message_incidents.add(now.tick, key, id);
         }
         self.finish_request(now, (destination.paging.slot, rules), request, receipts, result);
         let error = result.as_ref().err().map(|error| shorten(&error.to_string(), limits::DELIVERY_ERROR_BYTES_MAX));
@@ -274,30 +290,47 @@ impl Lane {
                     self.pages.progress.item_storm.count(now);
                 }
             }
-            Request::Calls { calls, shown } => {
+            Request::Calls { calls, shown, are_warnings } => {
                 for call in calls {
                     receipts.add(call, slot, result.is_ok());
                     if result.is_err() && !blocks {
                         self.pages.fail(now.tick, Some(call), call == shown);
                     }
                 }
+                if result.is_ok() {
+                    self.pages.note_shown(shown.0);
+                }
                 if is_limited {
-                    self.pages.progress.page_storm.count(now);
+                    let PageProgress { page_storm, warning_storm, .. } = &mut self.pages.progress;
+                    (if are_warnings { warning_storm } else { page_storm }).count(now);
                 }
             }
-            // Only this request waits, by starting its backoff after the length of a pause.
-            Request::End(event) if result.as_ref().is_err_and(DeliveryError::is_rejection) => {
-                self.pages.fail(now.tick.after(limits::REJECTION_PAUSE), event, false)
+            Request::Withdrawal(event) if result.is_ok() => self.pages.note_sent(event),
+            Request::Withdrawal(event) => self.fail_end(now.tick, Some(event), result),
+            Request::Resolutions(_) if is_temporary => self.pages.fail_resolutions(now.tick),
+            Request::Resolutions(events) => {
+                events.into_iter().for_each(|event| self.pages.note_sent(event));
+                if is_limited {
+                    self.pages.progress.warning_storm.count(now);
+                }
             }
-            Request::End(event) if result.is_err() => self.pages.fail(now.tick, event, false),
+            Request::MessageEnd => self.message_incidents.finish(now.tick, result),
+            Request::End(event) if result.is_err() => self.fail_end(now.tick, event, result),
             Request::End(Some(event)) => receipts.add(event, slot, true),
             Request::End(None) => self.pages.change_service(|service| service.summary = None),
         }
+    }
+
+    fn fail_end(&mut self, now: Tick, event: Option<PageEvent>, result: &Result<(), DeliveryError>) {
+        // After a rejection, only this request waits, by starting its backoff after the length of a pause.
+        let is_rejected = result.as_ref().is_err_and(DeliveryError::is_rejection);
+        self.pages.fail(if is_rejected { now.after(limits::REJECTION_PAUSE) } else { now }, event, false);
     }
 }
 
 fn test_draft(destination: &Destination) -> Draft {
     let (id, requested_ms) = destination.test;
     let request = Request::Test { id, requested_ms };
-    Draft { request, id: id.to_string(), time_ms: requested_ms, subject: Subject::Test, incident: Incident::default() }
+    let incident = Incident { is_emergency: destination.details.tests_emergency, ..Incident::default() };
+    Draft { request, id: id.to_string(), time_ms: requested_ms, subject: Subject::Test, incident }
 }

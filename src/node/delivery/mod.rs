@@ -13,11 +13,14 @@ mod health;
 mod item_queue;
 mod lane;
 mod listing;
+mod message_incidents;
 mod operator;
+mod page_drafts;
 mod page_queue;
 mod receipts;
 mod recorder;
 mod rejection;
+mod removals;
 mod request;
 mod senders;
 mod workers;
@@ -39,6 +42,7 @@ use address::{address_of, describe, service_of};
 use endpoint_test::EndpointTest;
 use operator::OperatorNotices;
 use recorder::{Lanes, Recorder, propose};
+use removals::Removals;
 use request::Sources;
 use senders::{is_sender, may_send, next_sender};
 use workers::Workers;
@@ -50,6 +54,7 @@ pub(super) struct DeliveryService {
     lanes: Lanes,
     workers: Workers,
     recorder: Recorder,
+    removals: Removals,
     operator: OperatorNotices,
     test: EndpointTest,
     /// Where the current pass continues.
@@ -83,6 +88,9 @@ impl DeliveryService {
         self.operator.advance(cx, &mut self.workers);
         self.request_key(cx);
         self.recorder.advance(cx, &mut self.lanes);
+        if cx.state.destinations().removed().next().is_some() && may_send(cx) {
+            self.removals.advance(cx, &mut self.workers);
+        }
         if cx.state.destinations().is_empty() || !may_send(cx) {
             return;
         }
@@ -126,7 +134,11 @@ impl DeliveryService {
             return;
         }
         let (destination, missed) = (destination.clone(), lane.progress.missed);
+        let service = lane.pages.progress.service;
         let next = lane.start(cx, (id, &destination), &self.recorder.receipts, sources);
+        if next.is_none() && lane.pages.progress.service > service {
+            self.recorder.note_result();
+        }
         if lane.progress.missed > missed {
             self.count_missed(cx, id, 1, DROPPED);
         }
@@ -157,7 +169,10 @@ impl DeliveryService {
 
     fn on_result(&mut self, cx: &mut Context<'_>, ticket: u64, result: Result<(), DeliveryError>) {
         if let Some(id) = self.workers.finish(ticket) {
-            return self.finish(cx, id, result);
+            if !self.removals.on_result(cx.now.tick, id, ticket, &result) {
+                self.finish(cx, id, result);
+            }
+            return;
         }
         if let Some(Address::Webhook { endpoint, recipient }) = self.test.on_result(cx, ticket, &result)
             && cx.config.delivery().endpoint(&endpoint).is_some_and(|it| !it.replies.is_empty())

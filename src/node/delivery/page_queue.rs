@@ -4,18 +4,18 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::backoff::Backoff;
-use super::due_pages::{DueCall, DuePages};
+use super::due_pages::{DueCall, DueEnd, DuePages, DueResolution, EndKind, PageSearch};
+use super::page_drafts::PageDrafts;
 use super::receipts::PageEvent;
-use super::request::{Draft, Offer, Precedence, Recipient, Request, Sources, TextWait};
-use crate::chat::delivery::due_items::DueItem;
-use crate::chat::delivery::pages::PageId;
+use super::request::{Offer, Precedence, Recipient, Sources, TextWait};
+use crate::chat::delivery::pages::{PageId, PagedMessage};
 use crate::chat::delivery::receipts::{PageProgress, ServiceState};
+use crate::chat::delivery::storm::StormLimit;
 use crate::config::EndpointRules;
 use crate::limits;
-use crate::model::{DestinationId, InboxItem, Incident, Subject};
-use crate::node::reads::{ItemText, item_without_text};
+use crate::model::DestinationId;
 use crate::node::{Context, View};
-use crate::types::{AccountId, Lamport, Now, Tick};
+use crate::types::{Lamport, Now, Tick};
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Retry {
@@ -33,13 +33,22 @@ pub(super) struct PageQueue {
     /// The latest change that was examined, and when to look again even without another.
     examined: (Lamport, Option<Tick>),
     text_wait: TextWait,
+    /// The unanswered pages whose text this server has delivered.
+    shown: BTreeSet<PageId>,
+    /// See [`PageSearch::sent`].
+    sent: BTreeSet<PageEvent>,
+    resolution_backoff: Backoff,
 }
 
 impl PageQueue {
     pub fn has_work(&self, view: &View, rules: EndpointRules) -> bool {
         let ((change, again_at), now) = (self.examined, view.now.tick);
         let is_due = change != view.state.destinations().pages().last_change() || again_at.is_some_and(|at| at <= now);
-        is_due && (rules.gets_taken || rules.gets_resolved || !self.progress.page_storm.holds(view.now))
+        is_due
+            && (rules.gets_taken
+                || rules.gets_resolved
+                || rules.gets_withdrawn
+                || !self.progress.page_storm.holds(view.now))
     }
 
     /// Returns whether a time has come, and makes the queue be examined again then.
@@ -68,6 +77,19 @@ impl PageQueue {
         retry.shown = retry.shown.saturating_add(was_shown.into());
     }
 
+    pub fn note_shown(&mut self, page: PageId) {
+        self.shown.insert(page);
+    }
+
+    /// Records a withdrawal or a resolution that needs no further attempt.
+    pub fn note_sent(&mut self, event: PageEvent) {
+        self.sent.insert(event);
+    }
+
+    pub fn fail_resolutions(&mut self, now: Tick) {
+        self.resolution_backoff.fail(now);
+    }
+
     fn retry(&self, event: Option<PageEvent>) -> Retry {
         self.retries.get(&event).copied().unwrap_or_default()
     }
@@ -81,42 +103,77 @@ impl PageQueue {
         sources: &mut Sources<'_>,
     ) -> Option<Offer> {
         let (now, latest) = (cx.now.tick, cx.state.destinations().pages().last_change());
-        let due = DuePages::find(cx, recipient, self.progress);
+        let due = DuePages::find(cx, PageSearch { recipient, progress: self.progress, sent: &self.sent });
         sources.steps += due.scanned;
-        let events: BTreeSet<_> = due.events().collect();
-        self.retries.retain(|event, _| event.map_or(due.ends_summary, |event| events.contains(&event)));
+        self.advance(cx, &due);
 
-        self.progress.cursor = self.progress.cursor.max(due.oldest.map_or(latest, Lamport::previous));
-        self.examined = (latest, due.has_unrecorded.then(|| now.after(limits::DELIVERY_RECORD_INTERVAL)));
-
-        let Some((precedence, calls)) = self.next_calls(cx.now, recipient.rules, failures, &due.calls) else {
+        let (destination, summary) = (recipient.destination, self.progress.service.summary);
+        // Warnings have a limit of their own, so that a storm of them delays no emergency.
+        let (warnings, others): (Vec<_>, Vec<_>) = due.calls.iter().partition(|call| call.is_warning());
+        let groups = [(others, self.progress.page_storm), (warnings, self.progress.warning_storm)];
+        if let Some((precedence, calls)) =
+            groups.iter().find_map(|(calls, storm)| self.next_calls(cx.now, recipient.rules, *storm, failures, calls))
+        {
+            let shown = self.call_to_show(&calls)?;
+            let message = PagedMessage { id: shown.item.id, reference: shown.item.reference, index: shown.index };
+            let item = self.text_wait.item(cx, destination.account, message, sources);
+            let draft =
+                item.and_then(|item| PageDrafts { view: cx, id, destination, summary }.calls(&calls, shown, item));
+            return Some(Offer { precedence, first: calls.first()?.event.1, draft });
+        }
+        let draft = if let Some(end) = self.next_end(now, failures, &due) {
             self.text_wait = TextWait::default();
-            let end = self.next_end(now, failures, &due)?;
-            return Some(Offer {
-                precedence: Precedence::End,
-                first: latest,
-                draft: Some(self.end_draft(cx, id, end)),
-            });
+            Some(PageDrafts { view: cx, id, destination, summary }.end(end))
+        } else if let Some(shown) = self.next_resolution(cx.now, failures, &due.resolutions) {
+            let item = self.text_wait.item(cx, destination.account, shown.message, sources);
+            item.map(|item| {
+                PageDrafts { view: cx, id, destination, summary }.resolutions(&due.resolutions, shown, item)
+            })
+        } else {
+            self.text_wait = TextWait::default();
+            return None;
         };
-        let shown = self.call_to_show(&calls)?;
-        let priority = calls.iter().map(|it| it.item.priority).max()?;
-        let item =
-            self.text_of(cx, recipient.destination.account, shown, sources).map(|item| InboxItem { priority, ..item });
-        let draft = item.and_then(|item| self.call_draft(cx, id, &calls, (shown, item)));
-        Some(Offer { precedence, first: calls.first()?.event.1, draft })
+        Some(Offer { precedence: Precedence::End, first: latest, draft })
     }
 
-    /// Returns the call whose text stands for all, which is normally the most urgent one. A text that the service rejects must
-    /// not make every summary fail, so from the third attempt on, every other one has the text that has failed least.
+    /// Moves the cursor, and forgets what is no longer due.
+    fn advance(&mut self, view: &View, due: &DuePages) {
+        let pages = view.state.destinations().pages();
+        let events: BTreeSet<_> = due.events().collect();
+        self.retries.retain(|event, _| event.map_or(due.ends_summary, |event| events.contains(&event)));
+        self.shown.retain(|id| pages.get(*id).is_some_and(|page| page.phase.is_calling()));
+        if due.resolutions.is_empty() {
+            self.resolution_backoff = Backoff::default();
+        }
+
+        let cursor = self.progress.cursor.max(due.oldest.map_or(pages.last_change(), Lamport::previous));
+        self.progress.cursor = cursor;
+        // A new version has the cursor recorded at once, so that the next sender does not repeat these.
+        if self.sent.extract_if(.., |(_, id)| *id <= cursor).count() > 0 {
+            self.change_service(|_| {});
+        }
+        let again_at = due.has_unrecorded.then(|| view.now.tick.after(limits::DELIVERY_RECORD_INTERVAL));
+        self.examined = (pages.last_change(), again_at);
+    }
+
+    /// Returns the call whose text stands for all. That is normally the worst alert, and among equals one that was not shown
+    /// yet. A text that the service rejects must not make every summary fail, so from the third attempt on, every other one has
+    /// the text that has failed least.
     fn call_to_show(&self, calls: &[DueCall]) -> Option<DueCall> {
         let failures = |call: &DueCall| self.retry(Some(call.event)).shown;
+        let rank = |call: &DueCall| (call.item.urgency, call.source_priority, !self.shown.contains(&call.event.0));
         let total: u64 = calls.iter().map(|call| u64::from(failures(call))).sum();
         let calls = calls.iter().copied();
         if total > 0 && total.is_multiple_of(2) {
-            calls.max_by_key(|call| (Reverse(failures(call)), call.item.priority))
+            calls.max_by_key(|call| (Reverse(failures(call)), rank(call)))
         } else {
-            calls.max_by_key(|call| (call.item.priority, Reverse(failures(call))))
+            calls.max_by_key(|call| (rank(call), Reverse(failures(call))))
         }
+    }
+
+    /// Returns whether a storm holds back the next request, and makes the queue be examined again when that ends.
+    fn is_held(&mut self, now: Now, storm: StormLimit) -> bool {
+        storm.next_summary(now).is_some_and(|at| at > now.tick && !self.is_reached(now.tick, at))
     }
 
     /// Returns the calls for one request: new ones, or else those whose retry has waited longest.
@@ -124,11 +181,12 @@ impl PageQueue {
         &mut self,
         time: Now,
         rules: EndpointRules,
+        storm: StormLimit,
         failures: Backoff,
         due: &[DueCall],
     ) -> Option<(Precedence, Vec<DueCall>)> {
-        let (now, storm) = (time.tick, self.progress.page_storm);
-        if due.is_empty() || storm.next_summary(time).is_some_and(|at| at > now && !self.is_reached(now, at)) {
+        let now = time.tick;
+        if due.is_empty() || self.is_held(time, storm) {
             return None;
         }
         let has_failed =
@@ -147,125 +205,78 @@ impl PageQueue {
         Some((precedence, if rules.summarizes && storm.summarizes(time, all.len()) { all } else { vec![next] }))
     }
 
-    /// Returns the next end, with whether it is a take.
-    fn next_end(&mut self, now: Tick, failures: Backoff, due: &DuePages) -> Option<(Option<PageEvent>, bool)> {
+    fn next_end(&mut self, now: Tick, failures: Backoff, due: &DuePages) -> Option<DueEnd> {
         // A round ends at the service only after the next one has started there.
         let calling: BTreeSet<_> = due.calls.iter().map(|call| call.event.0.0).collect();
-        let of_pages = due.ends.iter().filter(|(((alert, _), _), _)| !calling.contains(alert));
-        let of_summary = due.ends_summary.then_some((None, false));
-        let mut ends =
-            Vec::from_iter(of_summary.into_iter().chain(of_pages.map(|(event, is_take)| (Some(*event), *is_take))));
-        ends.retain(|(event, _)| {
-            self.is_reached(now, self.retries.get(event).map_or(now, |it| it.backoff.retry_behind(failures)))
+        let of_pages = due.ends.iter().filter(|end| end.event.is_none_or(|((alert, _), _)| !calling.contains(&alert)));
+        let of_summary = due.ends_summary.then_some(DueEnd { event: None, kind: EndKind::Resolved });
+        let mut ends = Vec::from_iter(of_summary.into_iter().chain(of_pages.copied()));
+        ends.retain(|end| {
+            self.is_reached(now, self.retries.get(&end.event).map_or(now, |it| it.backoff.retry_behind(failures)))
         });
-        ends.into_iter().min_by_key(|(event, _)| self.retry(*event).backoff.last)
+        ends.into_iter().min_by_key(|end| self.retry(end.event).backoff.last)
     }
 
-    /// Returns the item of a call, or `None` while its text is being read. The alert stands in for a message that is gone.
-    fn text_of(
-        &mut self,
-        cx: &mut Context<'_>,
-        account: AccountId,
-        call: DueCall,
-        sources: &mut Sources<'_>,
-    ) -> Option<InboxItem> {
-        let DueItem { id, reference, .. } = call.item;
-        let is_gone =
-            call.index <= cx.state.trimmed() || cx.state.message_tables().is_deleted(reference.room, reference.seq);
-        let text =
-            if is_gone { ItemText::Gone } else { sources.inboxes.item_for_delivery(cx, account, (id, &reference)) };
-        let item = match text {
-            ItemText::Ready(item) => *item,
-            ItemText::Pending if !self.text_wait.is_over(cx.now.tick) => return None,
-            ItemText::Pending | ItemText::Gone => item_without_text(cx, account, (id, &reference))?,
-        };
-        self.text_wait = TextWait::default();
-        Some(item)
+    /// Returns the resolution whose alert is named, if one notification for all of them may be sent now.
+    fn next_resolution(&mut self, now: Now, failures: Backoff, due: &[DueResolution]) -> Option<DueResolution> {
+        let worst = *due.iter().max_by_key(|it| it.source_priority)?;
+        let retry_at = self.resolution_backoff.retry_behind(failures);
+        (!self.is_held(now, self.progress.warning_storm) && self.is_reached(now.tick, retry_at)).then_some(worst)
     }
-
-    fn call_draft(
-        &self,
-        view: &View,
-        id: DestinationId,
-        calls: &[DueCall],
-        (shown, item): (DueCall, InboxItem),
-    ) -> Option<Draft> {
-        let (head, last, count) = (calls.first()?, calls.last()?.event.1, calls.len());
-        let (page @ ((_, number), _), first) = head.event;
-        let is_emergency = calls.iter().any(|it| it.item.urgency.is_emergency() && (it.is_new || count == 1));
-        let key = if count == 1 { page_key(view, page) } else { summary_key(view, id) };
-        let replaces = count > 1 && is_emergency && self.progress.service.summary.is_some();
-        let range = if count == 1 { first.to_string() } else { format!("{first}-{last}") };
-        Some(Draft {
-            request: Request::Calls { calls: calls.iter().map(|it| it.event).collect(), shown: shown.event },
-            // One handover calls for several alerts.
-            id: if head.item.id == first { range } else { format!("{range}-a{number}") },
-            time_ms: item.time,
-            subject: Subject::Items { item: item.into(), count, first, last },
-            incident: Incident { key, alerts: calls.iter().map(|it| it.event.0.0).collect(), is_emergency, replaces },
-        })
-    }
-
-    fn end_draft(&self, view: &View, destination: DestinationId, (event, is_take): (Option<PageEvent>, bool)) -> Draft {
-        let (id, key) = match event {
-            Some((page @ ((_, number), round), change)) => {
-                (format!("{change}-a{number}-r{round}"), page_key(view, page))
-            }
-            None => (
-                format!("summary{}", self.progress.service.summary.unwrap_or_default()),
-                summary_key(view, destination),
-            ),
-        };
-        let subject = if is_take { Subject::Taken } else { Subject::Resolved };
-        Draft {
-            request: Request::End(event),
-            id,
-            time_ms: view.now.wall_ms,
-            subject,
-            incident: Incident { key, ..Incident::default() },
-        }
-    }
-}
-
-fn page_key(view: &View, ((room, number), round): PageId) -> String {
-    format!("{}-{room}-{number}-{round}", view.state.unread().paging_prefix())
-}
-
-fn summary_key(view: &View, destination: DestinationId) -> String {
-    format!("{}-summary-{destination}", view.state.unread().paging_prefix())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::chat::delivery::due_items::DueItem;
+    use crate::chat::delivery::pages::CallCause;
     use crate::chat::unread::inbox::{Reference, Routing};
-    use crate::model::InboxReason;
+    use crate::model::{InboxReason, PageUrgency};
     use crate::types::{LogIndex, Position, RoomId, Seq};
 
-    fn call(priority: u8) -> DueCall {
-        let (id, room, seq) = (Lamport(priority.into()), RoomId::LOBBY, Seq(priority.into()));
+    /// Returns the escalation of an alert, which always has priority 5.
+    fn call(number: u64, source_priority: u8) -> DueCall {
+        let (id, room, seq) = (Lamport(number), RoomId::LOBBY, Seq(number));
         let reference = Reference {
             room,
             position: Position(1),
             seq,
             quotes: seq,
-            reason: InboxReason::Alert,
+            reason: InboxReason::Escalation,
             author: None,
             time_ms: 0,
             routing: Routing::default(),
         };
-        let item = DueItem { id, reference, priority, urgency: crate::model::PageUrgency::Emergency };
-        DueCall { event: (((room, seq), id), id), item, index: LogIndex(1), has_failed: false, is_new: true }
+        DueCall {
+            event: (((room, seq), id), id),
+            item: DueItem { id, reference, priority: 5, urgency: PageUrgency::Emergency },
+            index: LogIndex(1),
+            source_priority,
+            cause: CallCause::MoreUrgent,
+            has_failed: false,
+            is_new: true,
+        }
     }
 
     #[test]
     fn a_failing_summary_prefers_the_most_urgent_text_and_tries_every_other() {
-        let (mut queue, calls) = (PageQueue::default(), [3, 5, 4].map(call));
+        let (mut queue, calls) = (PageQueue::default(), [call(1, 3), call(2, 5), call(3, 4)]);
         let shown = [(); 6].map(|()| {
             let shown = queue.call_to_show(&calls).unwrap();
             queue.fail(Tick(0), Some(shown.event), true);
-            shown.item.priority
+            shown.source_priority
         });
         assert_eq!(shown, [5, 5, 4, 5, 3, 5]);
+    }
+
+    #[test]
+    fn a_summary_names_the_worst_alert_and_among_equals_one_that_it_has_not_named() {
+        let (mut queue, calls) = (PageQueue::default(), [call(1, 5), call(2, 5), call(3, 4), call(4, 3)]);
+        let shown = [(); 3].map(|()| {
+            let (page, id) = queue.call_to_show(&calls).unwrap().event;
+            queue.note_shown(page);
+            id.0
+        });
+        assert_eq!(shown, [2, 1, 2]);
     }
 }

@@ -7,7 +7,7 @@ use super::receipts::Receipts;
 use super::senders::next_sender;
 use crate::chat::command::{Command, ServerCommand};
 use crate::chat::delivery::receipts::PageProgress;
-use crate::chat::delivery::{DeliveryCommand, Progress};
+use crate::chat::delivery::{DeliveryCommand, Progress, WarningStorm};
 use crate::limits;
 use crate::model::DestinationId;
 use crate::node::Context;
@@ -55,6 +55,7 @@ impl Recorder {
             own.status > recorded.status || own.missed > recorded.missed || own.tested > recorded.tested
         });
         self.has_results |= record_pages(cx, lanes, PageProgress::has_later_result);
+        self.has_results |= record_warning_storms(cx, lanes);
         for receipts in self.receipts.unrecorded(cx.state.destinations()).chunks(limits::RECEIPTS_PER_COMMAND) {
             self.has_results = true;
             propose(cx, DeliveryCommand::Receipts(receipts.to_vec()));
@@ -95,4 +96,15 @@ fn record_pages(cx: &mut Context<'_>, lanes: &Lanes, is_ahead: fn(PageProgress, 
         propose(cx, DeliveryCommand::PageProgress(results.to_vec()));
     }
     !results.is_empty()
+}
+
+/// Like [`record`], for the part of the pages' progress that requires feature level 10.
+fn record_warning_storms(cx: &mut Context<'_>, lanes: &Lanes) -> bool {
+    let recorded = |id| cx.state.destinations().get(id).map(|it| it.paging.progress.warning_storm);
+    let own = lanes.iter().map(|(id, lane)| (*id, WarningStorm(lane.pages.progress.warning_storm)));
+    let storms: Vec<_> = own.filter(|(id, own)| recorded(*id).is_some_and(|it| own.0 > it)).collect();
+    for storms in storms.chunks(limits::DELIVERY_RESULTS_PER_COMMAND) {
+        propose(cx, DeliveryCommand::WarningStorms(storms.to_vec()));
+    }
+    !storms.is_empty()
 }

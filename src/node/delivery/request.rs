@@ -1,14 +1,14 @@
-//! What the two queues of a lane offer to send, and what they need for that.
+//! What the queues of a lane offer to send, and what they need for that.
 
 use super::receipts::{PageEvent, Receipts};
 use crate::chat::delivery::Destination;
-use crate::chat::delivery::pages::PageId;
+use crate::chat::delivery::pages::{PageId, PagedMessage};
 use crate::config::EndpointRules;
 use crate::limits;
-use crate::model::{Incident, Subject, Target};
-use crate::node::View;
-use crate::node::reads::{Inboxes, Presence};
-use crate::types::{Lamport, Tick};
+use crate::model::{InboxItem, Incident, Subject, Target};
+use crate::node::reads::{Inboxes, ItemText, Presence, item_without_text};
+use crate::node::{Context, View};
+use crate::types::{AccountId, Lamport, Tick};
 
 /// What the lanes share during one iteration.
 pub(super) struct Sources<'a> {
@@ -48,9 +48,15 @@ pub(super) enum Request {
     Calls {
         calls: Vec<PageEvent>,
         shown: PageEvent,
+        /// Whether their alerts are below the threshold.
+        are_warnings: bool,
     },
     /// The end of a page, or else of the open summary.
     End(Option<PageEvent>),
+    Withdrawal(PageEvent),
+    Resolutions(Vec<PageEvent>),
+    /// The end of the oldest incident that a message has opened.
+    MessageEnd,
 }
 
 impl Request {
@@ -59,7 +65,11 @@ impl Request {
         match self {
             Request::Items { items, .. } => Some((PageId::default(), items.first()?.0)),
             Request::Calls { calls, .. } => calls.first().copied(),
-            Request::Test { .. } | Request::End(_) => None,
+            Request::Test { .. }
+            | Request::End(_)
+            | Request::Withdrawal(_)
+            | Request::Resolutions(_)
+            | Request::MessageEnd => None,
         }
     }
 }
@@ -95,6 +105,28 @@ pub(super) struct Draft {
 pub(super) struct TextWait(Option<Tick>);
 
 impl TextWait {
+    /// Returns the item of an alert's message, or `None` while its text is being read. The alert stands in for a message that
+    /// is gone.
+    pub fn item(
+        &mut self,
+        cx: &mut Context<'_>,
+        account: AccountId,
+        PagedMessage { id, reference, index }: PagedMessage,
+        sources: &mut Sources<'_>,
+    ) -> Option<InboxItem> {
+        let is_gone =
+            index <= cx.state.trimmed() || cx.state.message_tables().is_deleted(reference.room, reference.seq);
+        let text =
+            if is_gone { ItemText::Gone } else { sources.inboxes.item_for_delivery(cx, account, (id, &reference)) };
+        let item = match text {
+            ItemText::Ready(item) => *item,
+            ItemText::Pending if !self.is_over(cx.now.tick) => return None,
+            ItemText::Pending | ItemText::Gone => item_without_text(cx, account, (id, &reference))?,
+        };
+        *self = TextWait::default();
+        Some(item)
+    }
+
     pub fn is_over(&mut self, now: Tick) -> bool {
         now.since(*self.0.get_or_insert(now)) >= limits::DELIVERY_TEXT_TIMEOUT
     }

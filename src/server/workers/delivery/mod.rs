@@ -127,9 +127,10 @@ fn deliver(
 ) -> Result<Acceptance, DeliveryError> {
     let send = |notification: &Notification| send(client, to, notification, now_ms);
     let endpoint = if let Address::Webhook { endpoint, .. } = to { client.config.endpoint(endpoint) } else { None };
-    if notification.incident.replaces && endpoint.is_some_and(|it| it.on_resolved.is_some()) {
-        let end =
-            Notification { id: format!("{}-end", notification.id), subject: Subject::Resolved, ..notification.clone() };
+    let (rules, incident) = (endpoint.map(Endpoint::rules).unwrap_or_default(), &notification.incident);
+    let replaced = (incident.replaces && rules.gets_resolved).then_some(Subject::Resolved);
+    if let Some(subject) = replaced.or((incident.renews && rules.gets_withdrawn).then_some(Subject::Withdrawn)) {
+        let end = Notification { id: format!("{}-end", notification.id), subject, ..notification.clone() };
         // A service may reject the end of an incident that it does not have.
         if let Err(error) = send(&end)
             && (error.is_throttled() || matches!(error, DeliveryError::Unreachable(_)))

@@ -10,7 +10,7 @@ use serde_json::json;
 
 use super::client::{Client, Post};
 use crate::limits;
-use crate::model::{DeliveryError, Notification, PushSubscription, VapidKey};
+use crate::model::{DeliveryError, Notification, PushSubscription, Subject, VapidKey};
 use crate::util::text::truncate::shorten;
 
 /// The record size that the header announces. The only record is shorter.
@@ -66,7 +66,7 @@ fn payload(notification: &Notification) -> String {
     let (item, tag) = (notification.item(), tag(notification));
     let data = item.map(|item| json!({"room": item.room_id, "position": item.position, "url": url}));
     let with_limit = |bytes: usize| {
-        let shown = json!({
+        let mut shown = json!({
             "title": shorten(&title, bytes),
             "body": notification.shorten(&text, bytes),
             "navigate": url,
@@ -76,6 +76,9 @@ fn payload(notification: &Notification) -> String {
             "requireInteraction": notification.priority() == 5,
             "data": data,
         });
+        if let Subject::Resolution(_) = notification.subject {
+            (shown["renotify"], shown["silent"]) = (false.into(), true.into());
+        }
         json!({"web_push": 8030, "notification": shown}).to_string()
     };
     let fitting =

@@ -53,6 +53,7 @@ fn value(
         Placeholder::Level => {
             endpoint.level(notification.priority(), notification.incident.is_emergency).cloned().unwrap_or_default()
         }
+        Placeholder::Destination => notification.incident.destination.to_string(),
         Placeholder::Sender => endpoint.sender.clone().unwrap_or_default(),
     }
 }
@@ -126,6 +127,7 @@ pub(super) fn signed(endpoint: &Endpoint, recipient: &str, notification: &Notifi
         IncidentEvent::Triggered => None,
         IncidentEvent::Taken => endpoint.on_taken.as_ref(),
         IncidentEvent::Resolved => endpoint.on_resolved.as_ref(),
+        IncidentEvent::Withdrawn => endpoint.on_withdrawn.as_ref(),
     };
     let request = of_event.unwrap_or(&endpoint.request);
     let body = match &request.body {
