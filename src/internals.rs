@@ -16,7 +16,10 @@ use crate::consensus::{JoinPlan, JoinStage};
 use crate::limits;
 use crate::model::messages::presentation::{Button, ExternalFile, Presentation};
 use crate::model::proxy::{NewFile, ProxyMessage, ProxyOperation, Submission, UploadStep};
-use crate::model::{AuthMode, BackupJob, BackupJobKind, Membership, MessagePage, Operation, ReportContent, RoomEvent};
+use crate::model::{
+    AuthMode, BackupJob, BackupJobKind, Extensions, FailedReply, FailureKind, Membership, MessagePage, Operation,
+    OperationExtras, ReportContent, RoomEvent,
+};
 use crate::node::{JoinEvent, Node, Setup};
 pub use crate::protocol::wire::clocks::ClockMessage;
 use crate::protocol::wire::links::Slot;
@@ -46,7 +49,7 @@ pub use crate::model::cluster::operator_report::{BackupResult, OperatorReport};
 pub use crate::model::messages::selection::{HistoryAnchor, HistoryInfo, HistoryRange};
 pub use crate::model::notifications::delivery_error::DeliveryError;
 pub use crate::model::notifications::destination::{
-    DestinationId, DestinationList, DestinationRequest, PushSubscription, Target,
+    DestinationId, DestinationList, DestinationOptions, DestinationRequest, PushSubscription, Target,
 };
 pub use crate::model::notifications::notification::{
     Address, DeliveryJob, DeliveryReport, Notification, Subject, VapidKey,
@@ -286,6 +289,59 @@ pub fn worsened_at(state: &State, room: RoomId, first: Seq) -> Option<u64> {
 #[must_use]
 pub fn has_latest_notified(state: &State, room: RoomId, first: Seq) -> bool {
     state.alerts().table().get((room, first)).is_some_and(|it| it.has_latest_notified())
+}
+
+/// Returns the operation that takes an alert for a stated time.
+#[must_use]
+pub fn snooze(room: RoomId, seq: Seq, ms: u64) -> Operation<'static> {
+    Operation::take(room, seq, Some(ms))
+}
+
+/// Marks an alert as having no known severity.
+#[must_use]
+pub fn unrated(post: Operation<'static>) -> Operation<'static> {
+    let extensions = Extensions { is_unrated: true, ..Extensions::default() };
+    post.wrap(OperationExtras { extensions, ..OperationExtras::default() })
+}
+
+/// Returns the duration of a snooze.
+#[must_use]
+pub fn snooze_ms(operation: &Operation<'_>) -> Option<u64> {
+    operation.wrapped_extensions().snooze_ms
+}
+
+#[must_use]
+pub fn is_unrated(operation: &Operation<'_>) -> bool {
+    operation.wrapped_extensions().is_unrated
+}
+
+#[must_use]
+pub fn unextended<'a, 'b>(operation: &'a Operation<'b>) -> &'a Operation<'b> {
+    if let Operation::Extended { operation, .. } = operation { operation } else { operation }
+}
+
+/// Returns the options of a destination that is told of resolutions.
+#[must_use]
+pub fn with_resolutions(priority: u8, is_for_duty: bool) -> DestinationOptions {
+    DestinationOptions { priority, is_for_duty, gets_resolutions: true }
+}
+
+/// Returns the target of a new destination, its lowest priority, whether it is for duty, and whether it gets resolutions.
+#[must_use]
+pub fn added_destination(change: &DestinationChange) -> Option<(&Target, u8, bool, bool)> {
+    change.addition().map(|(target, it)| (target, it.priority, it.is_for_duty, it.gets_resolutions))
+}
+
+/// Returns how many of a destination's pages were evicted before it had accepted them.
+#[must_use]
+pub fn lost_pages(state: &State, id: DestinationId) -> u64 {
+    state.destinations().get(id).map_or(0, |destination| destination.details.lost_pages)
+}
+
+/// Returns a service's reply that it does not know the recipient.
+#[must_use]
+pub fn rejection() -> DeliveryError {
+    DeliveryError::Reply(FailedReply { status: 400, kind: FailureKind::Rejected, reason: "unknown recipient".into() })
 }
 
 /// Returns the alerts that are listed as not paged.

@@ -2,7 +2,7 @@
 
 use crate::types::tick::Span;
 
-/// Maximum open alerts. Each takes up to 2 KiB, and 32 bytes per tracked member of its group. A further alert
+/// Maximum open alerts. Each takes up to 2 KiB, and about 60 bytes per tracked member of its group. A further alert
 /// displaces one of its sender's. If it cannot, it is posted but not listed, and the cluster reports itself as degraded.
 pub(crate) const ALERTS_MAX: usize = 4096;
 /// Maximum closed alerts that are remembered: groups, in order to recognize outdated notifications, and those that were
@@ -38,7 +38,10 @@ pub(crate) const CLIENT_CLOSING_ALERTS_MAX: usize = 32;
 /// delayed copy. After that it is believed, because Alertmanager reuses the start time of an alert that timed out while
 /// it was still firing. Covers `PROXY_TIMEOUT` and the 15 seconds by which Alertmanager's second instance lags.
 pub(crate) const REORDER_WINDOW: Span = Span::from_ms(30_000);
-/// How long the sender of such a notification has to report the resolution too, before users are warned that the alert
+/// No notification is assumed to be on its way for longer than this. Alertmanager retries one until its group's next flush,
+/// by default after five minutes.
+pub(crate) const REPORT_DELAY_MAX: Span = Span::from_ms(600_000);
+/// How long the sender of an apparent delayed copy has to report the resolution too, before users are warned that the alert
 /// may be firing.
 pub(crate) const REFIRE_WARNING_DELAY: Span = Span::from_ms(60_000);
 /// Two instances of a sender can disagree on an alert's start time. A smaller difference is not a new occurrence.

@@ -5,6 +5,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::arrivals::Arrivals;
+use crate::chat::env::Env;
 use crate::limits::{self, ALERT_TIME_TOLERANCE, REORDER_WINDOW};
 use crate::model::{AlertGroup, GroupMember};
 use crate::types::FeatureLevel;
@@ -25,6 +27,9 @@ pub(in crate::chat) struct GroupState {
     /// Empty below feature level 8. It has its own checkpoint record.
     #[serde(skip)]
     pub(super) details: GroupDetails,
+    /// Empty below feature level 10. It has its own checkpoint record.
+    #[serde(skip)]
+    pub(super) arrivals: Arrivals,
 }
 
 /// The order of the fields is part of the checkpoint format.
@@ -78,6 +83,8 @@ pub(in crate::chat) struct Merged {
     pub is_contradicted: bool,
     /// Whether an alert has started, and all that fired before have ended or become unreported without a resolution.
     pub starts_incident: bool,
+    /// Whether a notification that has arrived earlier may be newer, so that the alerts that this one omits may be firing.
+    pub may_be_older: bool,
 }
 
 impl GroupState {
@@ -90,6 +97,7 @@ impl GroupState {
             && self.sites.len() <= limits::GROUP_SITES_MAX
             && self.details.subjects.len() <= 2 * limits::REPORT_SUBJECTS_MAX
             && self.details.unreported.len() <= limits::GROUP_MEMBERS_MAX
+            && self.arrivals.is_valid()
             && self.members.is_sorted_by(|a, b| a.alert.fingerprint < b.alert.fingerprint)
     }
 
@@ -123,6 +131,7 @@ impl GroupState {
             }
         }
         self.add_subjects(&other.details.subjects);
+        self.arrivals.absorb(&other.arrivals);
         self.omitted = self.omitted.max(other.omitted);
         self.latest_ms = self.latest_ms.max(other.latest_ms);
         self.resolved_at = self.resolved_at.max(other.resolved_at);
@@ -156,11 +165,36 @@ impl GroupState {
     }
 
     /// Records the times in a notification that is not posted.
-    pub fn advance(&mut self, report: &AlertGroup, now: u64) {
+    pub fn advance(&mut self, report: &AlertGroup, env: &Env) {
         for alert in &report.members {
             if let Ok(at) = self.position(alert.fingerprint) {
-                self.members[at].advance(*alert, now);
+                self.members[at].advance(*alert, env.clock.age_ms);
             }
+        }
+        self.record_arrival(report, env);
+    }
+
+    fn record_arrival(&mut self, report: &AlertGroup, env: &Env) {
+        if env.level < FeatureLevel::ORDERED_SILENCES {
+            return;
+        }
+        let firing = self.members.iter().filter(|member| member.alert.is_firing);
+        self.arrivals.record(report, firing.map(|member| member.alert.fingerprint), env.clock.time_ms);
+        let may_be_new = self.ended_until(report, env.clock.age_ms) == 0;
+        let is_doubted = |fingerprint: &u64| {
+            self.arrivals.doubted.contains(fingerprint)
+                || (may_be_new && listed(report, *fingerprint).is_some_and(|alert| alert.is_firing))
+        };
+        self.arrivals.doubted = self.details.unreported.iter().copied().filter(is_doubted).collect();
+    }
+
+    /// Makes the unreported members fire again that may have returned. This keeps a group open that would otherwise resolve.
+    fn revive_doubted(&mut self, now: u64) {
+        let doubted = std::mem::take(&mut self.arrivals.doubted);
+        for fingerprint in self.details.unreported.extract_if(.., |it| doubted.contains(it)).collect::<Vec<_>>() {
+            let Ok(at) = self.position(fingerprint) else { continue };
+            let time_ms = self.members[at].alert.time_ms.saturating_add(1);
+            self.members[at] = Member { alert: GroupMember { fingerprint, is_firing: true, time_ms }, changed_at: now };
         }
     }
 
@@ -171,8 +205,9 @@ impl GroupState {
         known.truncate(2 * limits::REPORT_SUBJECTS_MAX);
     }
 
-    /// Merges a notification that arrives at the log age `now`.
-    pub fn merge(&mut self, report: &AlertGroup, now: u64, level: FeatureLevel) -> Merged {
+    /// Merges a notification that arrives now.
+    pub fn merge(&mut self, report: &AlertGroup, env: &Env) -> Merged {
+        let (now, level) = (env.clock.age_ms, env.level);
         if level < FeatureLevel::ALERTING {
             return self.merge_except(report, &[], now);
         }
@@ -195,6 +230,8 @@ impl GroupState {
         let ignored: Vec<u64> =
             report.members.iter().filter(|alert| is_ignored(alert)).map(|alert| alert.fingerprint).collect();
         let mut merged = self.merge_except(report, &ignored, now);
+        merged.may_be_older =
+            level >= FeatureLevel::ORDERED_SILENCES && !self.arrivals.are_older_than(report, env.clock.time_ms);
 
         // The end of an unreported member is news, although it had stopped counting as firing.
         let mut ends = report.members.iter().filter(|it| !it.is_firing && !ignored.contains(&it.fingerprint));
@@ -206,7 +243,8 @@ impl GroupState {
             !is_new_incident && !is_named(it) && self.position(*it).is_ok_and(|at| !self.members[at].alert.is_firing)
         });
         // A copy has no news, and may be older than the notification that has last named a member.
-        if merged.has_news && !merged.is_contradicted && !omits_firing(report) {
+        if merged.has_news && !merged.is_contradicted && !merged.may_be_older && !omits_firing(report) {
+            self.arrivals.doubted.clear();
             let is_older =
                 |member: &&mut Member| member.alert.is_firing && (1..report.time_ms).contains(&member.alert.time_ms);
             for member in self.members.iter_mut().filter(is_older).filter(|member| !names(report, member)) {
@@ -232,6 +270,10 @@ impl GroupState {
                 self.merge_member(*alert, now, &mut merged);
             }
         }
+        if !was_resolved && !self.is_firing() {
+            self.revive_doubted(now);
+        }
+        self.record_arrival(report, env);
         self.add_subjects(&report.subjects);
         // A resolution can overtake all firing notifications of its incident.
         let resolved_at = self.resolved_at.filter(|_| !merged.has_news);

@@ -1,6 +1,7 @@
 //! Alerts, and what opens and escalates them: webhook reports, job monitors, the cluster's problems and who is on call.
 
 pub(super) mod announcements;
+pub(super) mod arrivals;
 pub(crate) mod cluster_notice;
 mod departures;
 pub(super) mod escalations;

@@ -88,8 +88,8 @@ impl Alerts {
         let was_done =
             linked.first().is_some_and(|(_, alert)| matches!(alert.status, Status::Done(_) | Status::Disputed));
         state.correct_future_times(report, access.env.clock.age_ms, access.env.clock.time_ms);
-        let merged = state.merge(report, access.env.clock.age_ms, access.env.level);
-        if was_done && merged.has_new_alert {
+        let merged = state.merge(report, access.env);
+        if was_done && merged.has_new_alert && !merged.may_be_older {
             state.forget_unreported(report);
         }
         let is_open = linked.first().is_some_and(|(_, alert)| alert.status == Status::Open);
@@ -220,7 +220,7 @@ impl Alerts {
             self.track_refire(access.env, &update, notice);
             for id in update.linked {
                 if let Some(state) = self.table.group_mut(id) {
-                    state.advance(report, access.env.clock.age_ms);
+                    state.advance(report, access.env);
                 }
             }
             return Ok(None);

@@ -32,6 +32,9 @@ impl Alerts {
             let later = Some(std::mem::take(&mut alert.paging_details)).filter(|it| *it != Default::default());
             // A missed page can escalate in a room without steps, which the first record alone would not explain.
             let later = later.map(|it| Record::AlertPagingDetails(id, it.into(), alert.escalate_at.take()));
+            let arrivals = alert.group.as_mut().map(|(_, group)| std::mem::take(&mut group.arrivals));
+            let arrivals =
+                arrivals.filter(|it| *it != Default::default()).map(|it| Record::GroupArrivals(id, it.into()));
             let details = Some(alert.take_details()).filter(|details| *details != Default::default());
             let details = details.map(|details| Record::AlertDetails(id, details.into()));
             [Record::Alert(id, alert.into())]
@@ -40,6 +43,7 @@ impl Alerts {
                 .chain(details)
                 .chain(paging.map(|it| Record::AlertPaging(id, it)))
                 .chain(later)
+                .chain(arrivals)
                 .collect()
         }));
         out.large(self.monitors.all().map(|(id, monitor)| {
@@ -82,6 +86,10 @@ impl Alerts {
                 (access.env.has_paging_policies() && can_escalate && alert.is_valid())
                     .then(|| self.table.insert(id, alert))
                     .map(|()| self.table.events.clear())
+            }
+            Record::GroupArrivals(id, arrivals) => {
+                let is_valid = access.env.level >= FeatureLevel::ORDERED_SILENCES && arrivals.is_valid();
+                self.table.group_mut(id).filter(|_| is_valid).map(|group| group.arrivals = *arrivals)
             }
             Record::FirstNewRoom(room) => {
                 (access.env.has_paging_policies() && self.paging.first_new_room.replace(room).is_none()).then_some(())

@@ -12,6 +12,7 @@ use crate::chat::accounts::single_use_links::SingleUseLink;
 use crate::chat::accounts::{FormerKey, Issuer};
 use crate::chat::actor::KeyId;
 use crate::chat::alerts::announcements::Announcement;
+use crate::chat::alerts::arrivals::Arrivals;
 use crate::chat::alerts::escalations::EscalationPolicy;
 use crate::chat::alerts::group::GroupDetails;
 use crate::chat::alerts::health::HealthAlert;
@@ -131,6 +132,7 @@ pub(in crate::chat) enum Record {
     PagingPolicy(RoomId, PagingPolicy, bool),
     /// An item that tells a user of the start of their shift.
     ShiftInboxItem(Audience, Lamport, Box<(Entry<Reference>, Routing)>),
+    GroupArrivals(AlertId, Box<Arrivals>),
 }
 
 /// The part of the state that writes and validates a record.
@@ -207,7 +209,8 @@ impl Record {
             | Record::AlertSource(..)
             | Record::AlertDetails(..)
             | Record::AlertPaging(..)
-            | Record::AlertPagingDetails(..) => (52, Part::Alerts),
+            | Record::AlertPagingDetails(..)
+            | Record::GroupArrivals(..) => (52, Part::Alerts),
             Record::Monitor(..) | Record::DetailedMonitor(..) | Record::MonitorWithHosts(..) => (53, Part::Alerts),
             Record::Destination(..) => (54, Part::Delivery),
             Record::Thread(..) => (55, Part::Messages),

@@ -158,6 +158,15 @@ fn random_operation(
             ping.details.host = (state.level() >= FeatureLevel::PING_HOSTS && rng.chance(50)).then(|| "db1".into());
             Operation::Ping { room, ping: ping.into() }
         }
+        63 if state.env().has_paging_policies() => {
+            let seq = Seq(rng.below(state.room(room).map_or(0, |room| room.seq.0) + 2));
+            let configure = |change: AlertChange| Operation::ConfigureAlerts { room, change: change.into() };
+            match rng.below(4) {
+                0 => configure(AlertChange::Threshold(rng.between(3, 5) as u8)),
+                1 => configure(AlertChange::TakeLimit(rng.chance(80).then_some(1_000))),
+                _ => Operation::take(room, seq, Some(rng.between(1_000, 60_000))),
+            }
+        }
         62 | 63 if state.env().has_alerting() => {
             let steps = vec![(1_000, vec![name("oncall")]), (2_000, vec![any_name.clone()])];
             let changes = [

@@ -46,7 +46,7 @@ impl Removals {
     pub fn on_result(&mut self, now: Tick, id: DestinationId, ticket: u64, result: &Result<(), DeliveryError>) -> bool {
         let Some(removal) = self.0.get_mut(&id).filter(|it| it.in_flight == Some(ticket)) else { return false };
         match result {
-            Err(error) if error.is_temporary() => {
+            Err(error) if !error.is_rejection() => {
                 removal.backoff.fail(now);
                 removal.in_flight = None;
                 if let FailureKind::Throttled(delay) = error.kind() {

@@ -134,7 +134,10 @@ impl Mix {
         let mut rng = Rng::new(seed ^ 0xB025_7ED0);
         plan.burst_threshold = rng.chance(40).then(|| rng.between(1, 4));
         // A hold ends with the membership of its server.
-        if rng.chance(35) && !plan.changes_members() && self != Mix::Paging {
+        if self == Mix::Paging {
+            // The mix itself restarts that server.
+            (plan.held_incarnations, plan.held_level) = (if rng.chance(35) { 2 } else { 0 }, HELD_LEVELS[1]);
+        } else if rng.chance(35) && !plan.changes_members() {
             plan.held_incarnations = *rng.pick(&[2, 4, u64::MAX]).expect("three");
             // The older level differs far more from the current one.
             plan.held_level = HELD_LEVELS[usize::from(rng.chance(30))];

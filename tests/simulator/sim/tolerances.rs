@@ -91,9 +91,9 @@ tolerances! {
         "An adopted bot can be refused the plain name of a private room that its former owner was invited to and never \
          used. The model cannot tell whether that name was ambiguous for the owner.";
 
-    MissingAlert, PercentOfSeeds(2),
-        "**A firing alert can be missing** if its source uses silences and its notifications have arrived out of \
-         order. A lifted silence then looks like a new one.";
+    ReorderedSilenceBelowLevel10, PercentOfSeeds(25),
+        "Below feature level 10, a lifted silence looks like a new one if notifications arrive out of order, so a firing \
+         alert can be missing.";
     FiringIgnoredAsCopy, PercentOfSeeds(10),
         "A firing notification is ignored for 30 seconds if it looks like a delayed copy.";
     ExtraAlert, UsesPerSeed(2),
@@ -113,8 +113,9 @@ tolerances! {
     MergedOutages, PercentOfSeeds(2),
         "If four outages of a job are still waiting to be posted, the fifth is merged with the fourth.";
 
-    LostPage, PercentOfSeeds(2),
-        "**A page can be neither sent nor reported** if its alert has been pushed out of the full list of open alerts.";
+    EvictedPageBelowLevel10, PercentOfSeeds(2),
+        "Below feature level 10, a destination does not count a page that was evicted with its alert as missed. Another \
+         destination has accepted that page, or its room was told.";
     UncountedMisses, PercentOfSeeds(30),
         "If eviction or retention drops notifications, one reported miss can stand for any number of them.";
     LatePageDuringFailures, PercentOfSeeds(8),

@@ -5,6 +5,7 @@ mod health_alerts;
 mod incidents;
 mod monitors;
 mod paging;
+mod policies;
 mod schedules;
 
 use super::rooms::{is_posted, three_users};

@@ -11,21 +11,21 @@ use crate::model::{AlertChange, Amendment, DestinationId, Ping, PingSignal, Room
 use crate::types::FeatureLevel;
 use crate::util::table_size::shrink_tables;
 
-const DEADLINE_MS: u64 = limits::PAGE_DEADLINE.as_ms();
+pub(super) const DEADLINE_MS: u64 = limits::PAGE_DEADLINE.as_ms();
 
 /// Bob has a pager.
-fn with_pager() -> (TestLog, [SessionId; 3]) {
+pub(super) fn with_pager() -> (TestLog, [SessionId; 3]) {
     let (mut log, sessions) = at_level_8();
     log.change_pager(add_pager());
     log.raise_to_paging();
     (log, sessions)
 }
 
-fn add_pager() -> DestinationChange {
+pub(super) fn add_pager() -> DestinationChange {
     DestinationChange::Add(Target::Endpoint { name: "pager".into(), recipient: String::new() }, 3)
 }
 
-fn escalation(room: RoomId, steps: &[(u64, &str)]) -> Operation<'static> {
+pub(super) fn escalation(room: RoomId, steps: &[(u64, &str)]) -> Operation<'static> {
     let steps = steps.iter().map(|(after_ms, user)| (*after_ms, vec![name(user)])).collect();
     Operation::ConfigureAlerts { room, change: AlertChange::Escalation { steps, repeat_ms: None }.into() }
 }
@@ -35,24 +35,24 @@ impl TestLog {
         self.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::PAGING }));
     }
 
-    fn change_pager(&mut self, change: DestinationChange) {
+    pub(super) fn change_pager(&mut self, change: DestinationChange) {
         self.change(Actor::Key(key(2)), "bob", Change::Destination(change)).0.unwrap();
     }
 
-    fn find_or_create(&mut self, session: SessionId, room: &str, or_find: bool) -> RoomId {
+    pub(super) fn find_or_create(&mut self, session: SessionId, room: &str, or_find: bool) -> RoomId {
         match self.perform(session, Operation::Create { room: name(room), or_find }) {
             Outcome::Room { room, .. } => room,
             other => panic!("{other:?}"),
         }
     }
 
-    fn alert_in(&mut self, session: SessionId, room: RoomId, key: &str) {
+    pub(super) fn alert_in(&mut self, session: SessionId, room: RoomId, key: &str) {
         let Operation::Notify { notice, .. } = notice(key, 4) else { unreachable!() };
         self.perform(session, Operation::Notify { room, notice, dedup: None });
     }
 
     /// Returns the receipts that Bob's pager has yet to give.
-    fn due_calls(&self) -> Vec<Receipt> {
+    pub(super) fn due_calls(&self) -> Vec<Receipt> {
         let (_, pager) = self.state.destinations().all().next().unwrap();
         let pages = self.state.destinations().pages().changed_after(pager.paging.progress.cursor);
         let calls = pages
@@ -64,7 +64,7 @@ impl TestLog {
             .collect()
     }
 
-    fn accept(&mut self, receipt: Receipt) {
+    pub(super) fn accept(&mut self, receipt: Receipt) {
         let mut slots = SlotSet::default();
         slots.insert(0);
         self.apply(&Command::Server(ServerCommand::Delivery(DeliveryCommand::Receipts(vec![(receipt, slots)]))));

@@ -354,6 +354,22 @@ fn golden_bytes_of_a_named_post() {
 }
 
 #[test]
+fn extensions_have_one_encoding_and_do_not_nest() {
+    let inner = encode(&operation_command(Operation::Close));
+    let extended = |fields: &str, inner: &[u8]| {
+        let body = [&hex::decode(fields.replace(' ', "")).unwrap()[..], &[inner.len() as u8], inner].concat();
+        [&[28, 0, 1, 0][..], &(body.len() as u32).to_le_bytes(), &body].concat()
+    };
+    let valid = extended("02 0009 01", &inner);
+    assert_eq!(*encode(&decode(&valid).unwrap()), valid);
+    // None, a repeated one, the wrong order, and an unknown one.
+    let invalid = ["00", "02 01 01", "02 01 0009", "01 02"].map(|fields| extended(fields, &inner));
+    for bytes in invalid.into_iter().chain([extended("01 01", &valid)]) {
+        assert!(matches!(decode(&bytes), Err(Error::Malformed { .. })), "{bytes:?}");
+    }
+}
+
+#[test]
 fn golden_bytes_of_identities() {
     let author = Authorship { id: KeyId([2; 16]), account: Some(AccountId(3)) };
     let identity = Identity { slot: Default::default(), author };
@@ -442,6 +458,11 @@ fn golden_bytes_of_alerting() {
             71,
             "01 0168 01 0166",
         ),
+        (Command::Leader(LeaderCommand::EndTake { room, alert: Seq(5), end_ms: 7 }), 72, "01 05 07"),
+        (configure(AlertChange::Threshold(4)), 30, "START 06 04"),
+        (configure(AlertChange::TakeLimit(Some(9))), 30, "START 07 0109"),
+        (notice(NoticeCause::ThresholdHint), 60, "01 08 0175 016b 0154 0174 01"),
+        (operation_command(Operation::take(room, Seq(7), Some(9))), 28, "01 0009 19 0d000100 11000000 START 07 03"),
         (notice(NoticeCause::Superseded(Seq(5))), 60, "01 01 05 0175 016b 0154 0174 01"),
         (
             notice(NoticeCause::PossibleRefire { first: Seq(5), notifies: true }),
@@ -528,6 +549,8 @@ fn golden_bytes_of_delivery() {
     let [endpoint, auth] = ["u", "a"].map(|it| SecretString(it.into()));
     let push = PushSubscription { endpoint, p256dh: "p".into(), auth, base_url: "b".into(), label: "l".into() };
     let target = Target::Endpoint { name: "n".into(), recipient: "r".into() };
+    let empty = Target::Endpoint { name: String::new(), recipient: String::new() };
+    let options = crate::model::DestinationOptions { priority: 3, is_for_duty: false, gets_resolutions: true };
     let key = VapidKey { public: vec![1], private: vec![2] };
     for (command, end) in [
         (
@@ -540,6 +563,9 @@ fn golden_bytes_of_delivery() {
         (change(DestinationChange::Add(Target::Push(push.into()), 3)), "12 00 01 0175 0170 0161 0162 016c 03"),
         (change(DestinationChange::Remove(id)), "12 01 09"),
         (change(DestinationChange::Test(id)), "12 02 09"),
+        (change(DestinationChange::AddWithOptions(empty, options)), "12 04 00 00 00 03 00 01"),
+        (change(DestinationChange::TestEmergency(id)), "12 05 09"),
+        (delivery(DeliveryCommand::PagesWithdrawn(id)), "08 09"),
         (account_command(Change::Configure(crate::config::Setting::DeliveryPaused(true))), "0d 14 01"),
     ] {
         let bytes = hex::encode(&*encode(&command));

@@ -117,6 +117,7 @@ impl Checker {
     ) -> Result<(), String> {
         let applied = self.replica.command(stamp, command);
         self.inboxes.has_paging = self.replica.level() >= FeatureLevel(9);
+        self.model.has_level_10 = self.replica.level() >= FeatureLevel(10);
         let event = applied.items.iter().find_map(|place| command.event(stamp, *place));
         let is_returned = matches!(applied.result, Reply::Act { seq, fate: OperationStatus::Gap { expected }, .. } if seq == expected);
         let outcome = match &applied.result {
@@ -172,6 +173,9 @@ impl Checker {
                 let job = job_named(&ping.monitor.shown);
                 let has_alert = self.has_alert(job);
                 self.monitors[job].ping(job, ping, has_alert, self.replica.clock().age_ms)?;
+                if self.model.alerts.iter().any(|it| it.site == FIRST_JOB_SITE + job && it.has_take_ended) {
+                    self.monitors[job].repeat_failure(ping, self.replica.clock().age_ms);
+                }
                 counts.increment("pings applied");
                 let is_overlapping = ping.signal == PingSignal::Success && self.monitors[job].has_unfinished_run();
                 counts.add("successes beside an unfinished run", u64::from(is_overlapping));
@@ -228,7 +232,13 @@ impl Checker {
         let notification = &senders.sent[number];
         let (site, is_tracked) = (notification.site, senders.sites[notification.site].is_fully_tracked());
         let now = self.replica.clock().age_ms;
-        let arrival = Arrival { number, time_ms: stamp.time_ms, age_ms: now, is_posted: event.is_some() };
+        let arrival = Arrival {
+            number,
+            time_ms: stamp.time_ms,
+            age_ms: now,
+            is_posted: event.is_some(),
+            is_below_level_10: self.replica.level() < FeatureLevel(10),
+        };
         let Evidence {
             is_newest,
             has_new_host,
@@ -287,15 +297,18 @@ impl Checker {
                 && has_latest_notified(&self.replica, it.room, it.messages[0])
                 && self.tolerates_second_copy(site)
         };
-        let is_repeat = repeated.is_some_and(|it| is_same(it) && !may_confirm_return && !is_second_copy(it));
-        if repeated.is_some() && !is_repeat && state == Some(AlertState::Firing) {
+        let lapses = state == Some(AlertState::Firing)
+            && self.model.in_slot(&message).is_some_and(|it| it.has_take_ended && it.is_certain);
+        let is_repeat = repeated.is_some_and(|it| is_same(it) && !may_confirm_return && !is_second_copy(it)) && !lapses;
+        if repeated.is_some() && !is_repeat && !lapses && state == Some(AlertState::Firing) {
             tolerate(Tolerance::RepeatNotifies);
         }
         let is_new = self.model.post(message, now)?;
         ensure!(!is_new || !is_repeat, "a repeat reopened an alert that was marked as done: {notification:?}");
+        counts.add("takes lapsed", lapses.into());
         self.check_worsening(event, (has_new_host, is_repeat), counts)?;
         if state == Some(AlertState::Firing) && !is_repeat {
-            self.inboxes.alert((event, self.model.alerts.last()), self.index, is_new || has_new_host);
+            self.inboxes.alert((event, self.model.alerts.last()), self.index, is_new || has_new_host || lapses);
         }
         counts.increment(match state {
             None => "alerts resolved",
@@ -312,23 +325,25 @@ impl Checker {
             && tolerate(Tolerance::SecondCopyNotifies)
     }
 
-    /// A new host must make a taken alert unanswered, and a repeat must not. The servers decide on the other updates.
+    /// A new host or an ended take must make a taken alert unanswered, and a repeat must not. The servers decide on the other updates.
     fn check_worsening(
         &mut self,
         event: &RoomEvent<'_>,
         (has_new_host, is_repeat): (bool, bool),
         counts: &mut Coverage,
     ) -> Result<(), String> {
+        let has_level_10 = self.model.has_level_10;
         let taken = self.model.alert_of(event.room, event.seq).filter(|it| it.assignee.is_some() && !it.has_worsened);
         let Some(alert) = taken.filter(|it| it.is_certain && self.inboxes.has_paging) else { return Ok(()) };
         let at = worsened_at(&self.replica, alert.room, alert.messages[0]);
         alert.has_worsened = at.is_some();
+        let has_new_host = std::mem::take(&mut alert.has_take_ended) || has_new_host;
         ensure!(
             if alert.has_worsened { !is_repeat } else { !has_new_host },
             "a take covers the wrong updates: {alert:?}"
         );
         if let Some(now) = at.filter(|at| *at == self.replica.clock().age_ms) {
-            (alert.untaken_at, alert.escalations) = (now, Vec::new());
+            alert.restart_escalation(now, has_level_10);
             counts.increment("taken alerts worsened");
         }
         Ok(())
@@ -399,7 +414,10 @@ impl Checker {
         match change {
             AlertChange::OnCall(users) => {
                 let users = (0..USERS.len()).filter(|user| users.iter().any(|name| *name.shown == *USERS[*user]));
-                self.inboxes.set_on_call(users.collect(), event, self.index);
+                let users = Vec::from_iter(users);
+                let former = self.inboxes.on_call.iter().filter(|user| !users.contains(user));
+                self.model.end_takes(event.room, &Vec::from_iter(former.map(|user| USERS[*user])));
+                self.inboxes.set_on_call(users, event, self.index);
             }
             AlertChange::Monitor(name, MonitorChange::Resume) | AlertChange::ResumeMonitor(name, _) => {
                 let job = job_named(&name.shown);
@@ -433,10 +451,15 @@ impl Checker {
         let is_certain = self.model.alerts.iter().all(|alert| alert.site != site || alert.is_certain);
         let is_new = self.model.post(Message { site, room, seq: event.seq, slot, state, hosts, episodes }, now)?;
         if notice.is_firing {
+            let lapses = self.model.alerts.last().is_some_and(|it| it.has_take_ended);
+            self.check_worsening(event, (false, false), &mut Coverage::default())?;
             self.model.firing_sites.insert(site);
-            self.inboxes.alert((event, self.model.alerts.last()), self.index, is_new);
+            self.inboxes.alert((event, self.model.alerts.last()), self.index, is_new || lapses);
             // A user can reopen the previous alert while a notice is in flight.
-            ensure!(is_new || !is_certain || self.targets.last_done.is_some(), "{notice:?} opened no alert");
+            ensure!(
+                is_new || !is_certain || counter == "failures repeated" || self.targets.last_done.is_some(),
+                "{notice:?} opened no alert"
+            );
         } else {
             self.model.firing_sites.remove(&site);
         }

@@ -26,6 +26,13 @@ pub struct Delivered {
     resolved_at: Option<u64>,
     /// Whether a silenced host has returned in a notification that looked like a delayed copy, as have all since.
     has_doubtful_return: bool,
+    /// Whether a notification has arrived below feature level 10.
+    is_legacy: bool,
+    /// When the last firing notification has arrived that did not name a host as firing, by host. A host without an entry was
+    /// left out of all.
+    omitted_ms: BTreeMap<u64, u64>,
+    /// When the last firing notification has arrived.
+    fired_ms: u64,
 }
 
 /// The arrival of a notification in the log.
@@ -35,6 +42,7 @@ pub struct Arrival {
     pub age_ms: u64,
     /// False if the servers considered it outdated.
     pub is_posted: bool,
+    pub is_below_level_10: bool,
 }
 
 /// What a notification adds to the earlier ones.
@@ -61,18 +69,23 @@ impl Delivered {
         let is_clear = is_tracked && !self.was_reordered;
         let last_start = self.episodes.iter().map(|(_, start)| *start).max();
         let mut listed = notification.listed.iter();
-        let ends_group =
-            listed.clone().any(|(host, it)| self.firing.contains(&(*host, it.start)) && it.end > last_start);
+        self.is_legacy |= arrival.is_below_level_10;
+        // A notification that lacks a host, and has arrived after its end, may be newer than the one with that end.
+        let is_after_all = |host: &u64, end: Option<u64>| {
+            site.muting == Muting::Never || end > Some(self.omitted_ms.get(host).copied().unwrap_or(self.fired_ms))
+        };
+        let ends_group = listed.clone().any(|(host, it)| {
+            self.firing.contains(&(*host, it.start)) && it.end > last_start && is_after_all(host, it.end)
+        });
         let is_all_new = listed.all(|(host, it)| it.end.is_none() && !self.episodes.contains(&(*host, it.start)));
-        // After a reordering, a silence that was lifted cannot be told from one that was added.
-        let is_ambiguous = self.was_reordered && site.muting != Muting::Never;
+        let is_ambiguous = self.is_legacy
+            && self.was_reordered
+            && site.muting != Muting::Never
+            && tolerate(Tolerance::ReorderedSilenceBelowLevel10);
         let is_ignored_copy = !arrival.is_posted && self.is_like_copy(notification, arrival.age_ms);
         let is_resolution = (is_newest || !self.is_firing) && !notification.is_firing && notification.truncated == 0;
         let is_news =
             is_newest && notification.is_firing && !(is_ignored_copy && tolerate(Tolerance::FiringIgnoredAsCopy));
-        if is_news && is_ambiguous && !arrival.is_posted {
-            tolerate(Tolerance::MissingAlert);
-        }
         let evidence = Evidence {
             is_newest,
             has_new_host: is_newest && is_tracked && notification.firing().any(|it| !self.hosts.contains(&it.0)),
@@ -98,6 +111,12 @@ impl Delivered {
             }
             self.newest = arrival.number;
             (self.firing, self.is_firing) = (notification.firing().collect(), notification.is_firing);
+        }
+        if notification.is_firing {
+            let named = BTreeSet::from_iter(notification.firing().map(|(host, _)| host));
+            self.omitted_ms.retain(|host, _| named.contains(host));
+            named.into_iter().for_each(|host| _ = self.omitted_ms.entry(host).or_insert(self.fired_ms));
+            self.fired_ms = arrival.time_ms;
         }
         if is_resolution {
             self.resolved_at = Some(arrival.age_ms);

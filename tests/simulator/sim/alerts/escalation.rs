@@ -53,7 +53,7 @@ impl Policy {
 
     /// Returns whom an escalation names, given its text.
     pub fn users(text: &str, on_call: &[usize]) -> Vec<usize> {
-        let text = text.replace(" since it became worse", "");
+        let text = text.replace(" since it became worse", "").replace(" since its take ended", "");
         let is_after = |ms: u64| text.contains(&format!(" for {}s: ", ms / 1000));
         match () {
             () if is_after(FIRST_MS) => FIRST_USERS.into(),

@@ -115,6 +115,8 @@ pub struct OwedNotice {
     /// The log age of its cause.
     caused_at: u64,
     is_firing: bool,
+    /// Whether it continues an outage whose take has ended.
+    is_repeat: bool,
     /// The host of the ping that caused it.
     host: Option<String>,
 }
@@ -170,12 +172,21 @@ impl Monitor {
                     self.owed.push_back(OwedNotice {
                         caused_at: now,
                         is_firing: true,
+                        is_repeat: false,
                         host: ping.details.host.clone(),
                     });
                 }
             }
         }
         Ok(())
+    }
+
+    /// Applies a ping again, because the take of the monitor's alert has ended.
+    pub fn repeat_failure(&mut self, ping: &Ping, now: u64) {
+        if matches!(ping.signal, PingSignal::Failure { .. }) && self.owed.is_empty() {
+            let host = ping.details.host.clone();
+            self.owed.push_back(OwedNotice { caused_at: now, is_firing: true, is_repeat: true, host });
+        }
     }
 
     /// `None` stands for the period.
@@ -249,7 +260,7 @@ impl Monitor {
     }
 
     fn end_outage(&mut self, now: u64, host: Option<String>) {
-        let notice = OwedNotice { caused_at: now, is_firing: false, host };
+        let notice = OwedNotice { caused_at: now, is_firing: false, is_repeat: false, host };
         self.owed.extend(std::mem::take(&mut self.is_down).then_some(notice));
     }
 
@@ -259,7 +270,11 @@ impl Monitor {
             ensure!(is_firing == expected.is_firing, "a monitor's notice is out of order: {self:?}");
             let host = text.split_once(" on ").and_then(|(_, rest)| rest.split('.').next());
             ensure!(host == expected.host.as_deref(), "{text:?} does not name the host of {expected:?}");
-            return Ok(if is_firing { "failed jobs reported" } else { "outages of jobs ended" });
+            return Ok(match expected {
+                OwedNotice { is_repeat: true, .. } => "failures repeated",
+                OwedNotice { is_firing: true, .. } => "failed jobs reported",
+                _ => "outages of jobs ended",
+            });
         }
         ensure!(
             is_firing && self.deadline.is_some_and(|at| at <= now),

@@ -26,11 +26,15 @@ pub struct Alert {
     pub assignee: Option<String>,
     /// Whether it has become worse since it was taken.
     pub has_worsened: bool,
+    /// Whether its assignee has gone off call, so that its next firing message makes it unanswered.
+    pub has_take_ended: bool,
     /// The log age at which the alert was opened or last released.
     pub untaken_at: u64,
     /// The escalations since then, and the log age of the last one.
     pub escalations: Vec<Seq>,
     pub escalated_at: u64,
+    /// The escalations before `untaken_at`, through which it can still be answered from feature level 10 on.
+    pub former_escalations: Vec<Seq>,
     /// The hosts that the latest message names.
     pub hosts: BTreeSet<u64>,
     /// Those of them that fire, with their start times.
@@ -57,6 +61,7 @@ pub struct Model {
     pub alerts: Vec<Alert>,
     /// The sites whose newest delivered notification is firing, unless a user has marked them as done since.
     pub firing_sites: BTreeSet<usize>,
+    pub has_level_10: bool,
 }
 
 impl Alert {
@@ -69,6 +74,12 @@ impl Alert {
         if std::mem::take(&mut self.is_certain) {
             tolerate(Tolerance::MergedAlertUnchecked);
         }
+    }
+
+    pub fn restart_escalation(&mut self, now: u64, has_level_10: bool) {
+        self.untaken_at = now;
+        self.former_escalations.append(&mut self.escalations);
+        self.former_escalations.retain(|_| has_level_10);
     }
 
     pub fn escalation_due(&self, policy: Policy) -> Option<u64> {
@@ -111,6 +122,8 @@ impl Model {
             state,
             assignee,
             has_worsened: false,
+            has_take_ended: false,
+            former_escalations: Vec::new(),
             untaken_at: now,
             escalations,
             escalated_at: 0,
@@ -133,6 +146,7 @@ impl Model {
         let (site, hosts) = (alert.site, &alert.hosts);
         let is_same = |other: &mut Alert| other.site == site && other.is_certain && !other.hosts.is_disjoint(hosts);
         let merged: Vec<_> = self.alerts.extract_if(.., is_same).filter(Alert::is_active).collect();
+        alert.has_take_ended |= alert.assignee.is_none() && merged.iter().any(|other| other.has_take_ended);
         let mut assignees: BTreeSet<_> = merged.into_iter().filter_map(|other| other.assignee).collect();
         let mut is_ambiguous = assignees.len() > 1;
         for other in self.alerts.iter_mut().filter(|other| other.site == site) {
@@ -150,7 +164,15 @@ impl Model {
     /// Returns the listed alert that a message belongs to.
     pub fn alert_of(&mut self, room: RoomId, seq: Seq) -> Option<&mut Alert> {
         let mut alerts = self.alerts.iter_mut().filter(|alert| alert.room == room && alert.state.is_some());
-        alerts.find(|alert| alert.messages.contains(&seq) || alert.escalations.contains(&seq))
+        alerts.find(|it| [&it.messages, &it.escalations, &it.former_escalations].iter().any(|all| all.contains(&seq)))
+    }
+
+    /// Ends the takes of users who have gone off call in a room.
+    pub fn end_takes(&mut self, room: RoomId, users: &[&str]) {
+        for alert in self.alerts.iter_mut().filter(|it| self.has_level_10 && it.room == room && !it.has_worsened) {
+            let is_theirs = alert.assignee.as_deref().is_some_and(|user| users.contains(&user));
+            alert.has_take_ended |= is_theirs && alert.state == Some(AlertState::Taken);
+        }
     }
 
     /// Applies an amendment. Returns the name of the coverage counter to increment.
@@ -161,18 +183,19 @@ impl Model {
         amendment: &Amendment<'_>,
         now: u64,
     ) -> &'static str {
+        let has_level_10 = self.has_level_10;
         let Some(alert) = self.alert_of(room, seq) else { return "amendments without an effect" };
         let (state, assignee, counter) = match amendment {
             Amendment::Taken => (Some(AlertState::Taken), Some(user), "alerts taken"),
             Amendment::Settled => (None, Some(user), "alerts marked as done"),
             Amendment::Released if alert.assignee.is_some() => {
-                (alert.untaken_at, alert.escalations) = (now, Vec::new());
+                alert.restart_escalation(now, has_level_10);
                 (Some(AlertState::Firing), None, "alerts released")
             }
             _ => return "amendments without an effect",
         };
         (alert.state, alert.assignee) = (state, assignee.map(str::to_string));
-        alert.has_worsened = false;
+        (alert.has_worsened, alert.has_take_ended) = (false, false);
         counter
     }
 
@@ -183,7 +206,7 @@ impl Model {
         ensure!(is_correct, "reopening {alert:?} was accepted: {is_accepted}");
         let Some(alert) = alert.filter(|_| is_accepted) else { return Ok("amendments without an effect") };
         (alert.state, alert.assignee) = (Some(AlertState::Firing), None);
-        (alert.untaken_at, alert.escalations) = (now, Vec::new());
+        alert.restart_escalation(now, self.has_level_10);
         Ok("alerts reopened")
     }
 

@@ -6,7 +6,7 @@ use syncnet::model::{
     OpenAlert, Operation, OperationHeader, Outcome, Request, Response, SecretString, SequencedOperation,
 };
 use syncnet::protocol::wire::auth::operator_key;
-use syncnet::types::{ClientSeq, ConnId, Lamport, RoomId, Seq, SessionId};
+use syncnet::types::{ClientSeq, ConnId, FeatureLevel, Lamport, RoomId, Seq, SessionId};
 use syncnet::util::rng::Rng;
 
 use super::alertmanager::ACCOUNT_KEYS;
@@ -90,6 +90,7 @@ impl Users {
             }
         }
         let policy = Policy::of(world.plan.seed);
+        let has_thresholds = world.oracle.model().level() >= FeatureLevel(10);
         let mut last = USERS.map(|_| ClientSeq(0));
         let mut operate = |user: usize, operation| {
             last[user] = last[user].next();
@@ -104,6 +105,10 @@ impl Users {
         let direct = operate(0, Operation::Gather { name: None, people: vec![USERS[1].into()] })?;
         let room = public[0];
         operate(0, policy.operation(room))?;
+        // The paging mix checks thresholds. A room from before level 10 has this one.
+        if has_thresholds {
+            operate(0, Operation::ConfigureAlerts { room, change: AlertChange::Threshold(3).into() })?;
+        }
         operate(MUTING_USER, Operation::SetNotificationLevel { room, level: Some(NotificationLevel::Muted) })?;
         Ok(Users { rooms: Rooms { public, direct }, users, texts: 0 })
     }

@@ -42,7 +42,7 @@ pub struct Checker {
     pub trimmed: LogIndex,
     /// The model after each command that changed it.
     history: Vec<(LogIndex, Model)>,
-    replica: State,
+    pub replica: State,
     sessions: BTreeMap<SessionId, Credential>,
     /// Commands that have succeeded. A retry reports the same result and has no effect.
     done_operations: BTreeSet<(SessionId, ClientSeq)>,
@@ -306,6 +306,7 @@ impl Checker {
         time_ms: u64,
     ) -> Result<&'static str, String> {
         let credential = *self.sessions.get(&head.session).ok_or("the session was never opened")?;
+        let operation = syncnet::internals::unextended(operation);
         let (name, operation) =
             if let Operation::Named { name, post } = operation { (Some(name), &**post) } else { (None, operation) };
         let operation = if let Operation::Presented { post, .. } = operation { &**post } else { operation };

@@ -47,11 +47,17 @@ fn must_permit(checker: &Checker, actor: Actor, user: &str, operation: &Operatio
             matches!(resolve(model, actor, &name.shown), Resolution::Room(room) if posts_to(post) == Some(room))
                 && must_permit(checker, actor, user, post)
         }
+        Operation::Extended { ref operation, .. } => must_permit(checker, actor, user, operation),
         Operation::Ping { room, .. } if !monitors::accepts(model, room, actor) => false,
         _ if let Some(room) = posts_to(operation) => has(Permission::Post(room)),
         Operation::Topic { room, .. } => has(Permission::Write(room)),
         Operation::Amend { room, seq, ref amendment } => may_amend(checker, actor, user, (room, seq), amendment),
-        Operation::ConfigureAlerts { room, ref change } if !matches!(**change, AlertChange::Escalation { .. }) => {
+        Operation::ConfigureAlerts { room, ref change }
+            if !matches!(
+                **change,
+                AlertChange::Escalation { .. } | AlertChange::Threshold(_) | AlertChange::TakeLimit(_)
+            ) =>
+        {
             has(Permission::Write(room))
         }
         Operation::SetEscalation { room, .. } | Operation::ConfigureAlerts { room, .. } => {

@@ -33,6 +33,7 @@ pub fn is_request_for(request: &DestinationRequest, change: &DestinationChange) 
     match (request, change) {
         (DestinationRequest::Add(requested, _), DestinationChange::Add(target, _)) => requested == target,
         (DestinationRequest::Remove(requested), DestinationChange::Remove(id))
+        | (DestinationRequest::TestEmergency(requested), DestinationChange::TestEmergency(id))
         | (DestinationRequest::Test(requested), DestinationChange::Test(id)) => requested == id,
         _ => false,
     }
@@ -43,7 +44,9 @@ pub fn apply(model: &mut Model, actor: Actor, change: &DestinationChange) -> Res
         return Err("a destination changed without an account".into());
     };
     match change {
-        DestinationChange::Add(target, _) | DestinationChange::AddForDuty(target, _) => {
+        DestinationChange::Add(target, _)
+        | DestinationChange::AddForDuty(target, _)
+        | DestinationChange::AddWithOptions(target, _) => {
             if let Some(same) = model.destinations.values_mut().find(|it| it.account == account && it.target == *target)
             {
                 same.key = Some(key);
@@ -55,14 +58,16 @@ pub fn apply(model: &mut Model, actor: Actor, change: &DestinationChange) -> Res
                 .insert(model.last_destination, Destination { account, key: Some(key), target: target.clone() });
             Ok("destinations added")
         }
-        DestinationChange::Remove(id) | DestinationChange::Test(id) if !of(model, account).contains(&id.0) => {
+        DestinationChange::Remove(id) | DestinationChange::Test(id) | DestinationChange::TestEmergency(id)
+            if !of(model, account).contains(&id.0) =>
+        {
             Err(format!("{actor:?} used a destination that is not its own"))
         }
         DestinationChange::Remove(id) => {
             model.destinations.remove(&id.0);
             Ok("destinations removed")
         }
-        DestinationChange::Test(_) => Ok("destinations tested"),
+        DestinationChange::Test(_) | DestinationChange::TestEmergency(_) => Ok("destinations tested"),
     }
 }
 

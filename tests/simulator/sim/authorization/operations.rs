@@ -157,6 +157,9 @@ fn configure_alerts(
             model.on_call.insert(room, named);
             Ok("users put on call")
         }
+        AlertChange::Threshold(_) | AlertChange::TakeLimit(_) => {
+            actor.require(model, Permission::Moderate(room)).map(|()| "paging policies set")
+        }
         _ => monitors::change(model, room, change),
     }
 }

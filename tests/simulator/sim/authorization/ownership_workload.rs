@@ -208,9 +208,11 @@ fn recent_destination(workload: &mut Workload<'_>) -> u64 {
 }
 
 fn destination_request(workload: &mut Workload<'_>) -> DestinationRequest {
+    let has_level_10 = workload.checker.replica.level() >= syncnet::types::FeatureLevel(10);
     let id = DestinationId(recent_destination(workload));
     match workload.rng.below(8) {
         0 => DestinationRequest::Remove(id),
+        1 if id.0.is_multiple_of(2) && has_level_10 => DestinationRequest::TestEmergency(id),
         1 => DestinationRequest::Test(id),
         2..5 => DestinationRequest::List,
         roll => DestinationRequest::Add(Target::Endpoint { name: "pager".into(), recipient: roll.to_string() }, 1),

@@ -363,6 +363,15 @@ impl Workload<'_> {
         let room = self.room(if roll < 3 { Permission::Moderate } else { Permission::Read });
         match roll {
             _ if self.rng.chance(25) => self.alert_settings_operation(room),
+            _ if self.checker.replica.level() >= syncnet::types::FeatureLevel(10) && self.rng.chance(10) => {
+                match self.message(room).map(|message| message.item.seq).filter(|_| self.rng.chance(50)) {
+                    Some(seq) => syncnet::internals::snooze(room, seq, 3_600_000),
+                    None => {
+                        let change = self.pick(&[AlertChange::Threshold(3), AlertChange::TakeLimit(None)]);
+                        Operation::ConfigureAlerts { room, change: change.into() }
+                    }
+                }
+            }
             _ if self.rng.chance(10) => {
                 let (seq, is_on) = (Seq(self.rng.between(1, 3)), self.rng.chance(70));
                 let follow = PersonalChange::Follow { room, thread: seq, is_on };

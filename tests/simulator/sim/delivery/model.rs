@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use syncnet::chat::command::{AccountCommand, Actor, Change, Command, KeyId, LeaderCommand, ServerCommand, Stamp};
 use syncnet::chat::{OperationStatus, Reply, State};
 use syncnet::consensus::message::{Entry, EntryKind};
-use syncnet::internals::{Address, DeliveryCommand, DestinationChange, Subject, Target, open_alert};
+use syncnet::internals::{
+    Address, DeliveryCommand, DestinationChange, DestinationId, Subject, Target, bare, lost_pages, open_alert,
+};
 use syncnet::model::{Amendment, InboxReason, Operation, Outcome, RoomEvent, RoomRole};
 use syncnet::protocol::wire::entry;
 use syncnet::types::{AccountId, FeatureLevel, Lamport, LogIndex, RoomId, Seq};
@@ -26,6 +28,9 @@ struct Item {
     text: String,
     /// Whether it is an alert that bypasses the cursor, and is never given up.
     is_paged: bool,
+    /// Whether it escalates the alert `seq`, whose page was missed.
+    is_escalation: bool,
+    is_below_level_10: bool,
 }
 
 impl Item {
@@ -57,6 +62,8 @@ struct Situation {
     markers: BTreeMap<(usize, RoomId), Seq>,
     /// The alerts that were taken or resolved.
     handled: BTreeSet<(RoomId, Seq)>,
+    /// The alerts whose escalation has taken the place of their own message.
+    escalated: BTreeSet<(RoomId, Seq)>,
 }
 
 #[derive(Default)]
@@ -111,7 +118,17 @@ impl Model {
 
     fn command(&mut self, stamp: &Stamp, command: &Command<'_>, counts: &mut Coverage) -> Result<(), String> {
         let applied = self.replica.command(stamp, command);
-        match (command, applied.result) {
+        match (bare(command), applied.result) {
+            (&Command::Leader(LeaderCommand::Escalate { room, alert, ref text, .. }), _)
+                if !applied.items.is_empty() =>
+            {
+                ensure!(
+                    text.starts_with("@all the page for this alert has reached no one: "),
+                    "an escalation without steps: {text}"
+                );
+                self.escalate(stamp.lamport, (room, alert), text);
+                counts.increment("missed pages escalated");
+            }
             (Command::Account(change), Reply::Account { ticket, result: Ok(()) }) if self.tickets.insert(ticket) => {
                 let last_destination = self.last_destination;
                 self.account_command(stamp, change, counts)?;
@@ -169,11 +186,29 @@ impl Model {
             reason: InboxReason::Direct,
             text: notice.what.text().unwrap_or_default().to_string(),
             is_paged: false,
+            is_escalation: false,
+            is_below_level_10: false,
         });
+    }
+
+    fn escalate(&mut self, id: Lamport, alert: (RoomId, Seq), text: &str) {
+        self.now.escalated.insert(alert);
+        let own = self.items.iter().filter(|it| it.is_paged && (it.room, it.seq) == alert);
+        let index = self.index;
+        let escalations = own.map(|it| Item {
+            id,
+            index,
+            text: text.to_string(),
+            is_escalation: true,
+            is_below_level_10: false,
+            ..*it
+        });
+        self.items.append(&mut escalations.collect());
     }
 
     fn operation(&mut self, id: Lamport, operation: &Operation<'_>, seq: Seq) {
         let (index, has_paging) = (self.index, self.replica.level() >= FeatureLevel(9));
+        let is_below_level_10 = self.replica.level() < FeatureLevel(10);
         let item = |user, room, reason, text: &str| Item {
             id,
             index,
@@ -183,6 +218,8 @@ impl Model {
             reason,
             text: text.to_string(),
             is_paged: has_paging && reason == InboxReason::Alert,
+            is_escalation: false,
+            is_below_level_10,
         };
         match *operation {
             Operation::Post { room, ref text, .. } => {
@@ -255,7 +292,11 @@ impl Model {
         let all = &mut self.now.destinations;
         let (target, priority) = match change {
             DestinationChange::Add(target, priority) => (target.clone(), *priority),
-            DestinationChange::AddForDuty(..) => return Err("only the paging mix has duties".into()),
+            DestinationChange::AddForDuty(..)
+            | DestinationChange::AddWithOptions(..)
+            | DestinationChange::TestEmergency(_) => {
+                return Err("only the paging mix has these options".into());
+            }
             DestinationChange::Remove(id) | DestinationChange::Test(id) => {
                 ensure!(all.get(&id.0).is_some_and(|it| it.user == user), "{change:?} by another user");
                 let is_removal = matches!(change, DestinationChange::Remove(_));
@@ -292,7 +333,10 @@ impl Model {
 
     fn is_due(&self, situation: &Situation, id: u64, item: &Item) -> bool {
         let is_wanted = match item.reason {
-            InboxReason::Alert => !situation.handled.contains(&(item.room, item.seq)),
+            InboxReason::Alert => {
+                let alert = (item.room, item.seq);
+                !situation.handled.contains(&alert) && situation.escalated.contains(&alert) == item.is_escalation
+            }
             _ => situation.markers.get(&(item.user, item.room)).is_none_or(|read| *read < item.seq),
         };
         self.may_receive(situation, id, item) && is_wanted && item.priority() >= situation.destinations[&id].priority
@@ -332,7 +376,9 @@ impl Model {
         let has_text = item.text == shown.text
             || item.text.starts_with("The server cannot read")
             || (self.is_lossy && item.text == "(the message has expired)");
-        ensure!(has_text && (item.room_id, item.reason) == (shown.room, shown.reason), "the item is {shown:?}");
+        let has_text = has_text || (self.is_lossy && shown.is_escalation);
+        let reason = if shown.is_escalation { InboxReason::Mention } else { shown.reason };
+        ensure!(has_text && (item.room_id, item.reason) == (shown.room, reason), "the item is {shown:?}");
         let due: Vec<_> = covered.iter().filter(|it| self.is_due(situation, id, it)).collect();
         if !self.is_lossy {
             ensure!(due.len() == count && self.is_due(situation, id, shown), "due are {due:?}");
@@ -360,11 +406,17 @@ impl Model {
         items.into_iter().any(|item| self.accepted.iter().any(|(_, id)| *id == item.id))
     }
 
+    /// Returns whether some destination has accepted a page, or its room was told of missed pages afterwards.
+    fn is_known(&self, page: &Item) -> bool {
+        let is_notice = |it: &Item| it.room == page.room && it.id > page.id && it.text.contains("Open `/alerts`");
+        self.accepted.iter().any(|(_, id)| *id == page.id) || self.items.iter().any(is_notice)
+    }
+
     /// Checks that every item that was due until the recorded cursor passed it was accepted or counted as missed.
     pub fn check_complete(&self, counts: &mut Coverage) -> Result<(), String> {
         for id in 1..=self.last_destination {
             let (cursors, missed) = self.progress.get(&id).cloned().unwrap_or_default();
-            let mut lost = Vec::new();
+            let (mut lost, mut evicted) = (Vec::new(), Vec::new());
             for item in self.items.iter().filter(|item| !self.accepted.contains(&(id, item.id))) {
                 let passed =
                     cursors.iter().find(|(cursor, _)| *cursor >= item.id && !item.is_paged).map(|(_, index)| *index);
@@ -373,8 +425,9 @@ impl Model {
                     if item.is_paged
                         && self.has_small_tables
                         && open_alert(&self.replica, item.room, item.seq).is_none()
-                        && tolerate(Tolerance::LostPage)
                     {
+                        let is_legacy = item.is_below_level_10 && self.is_known(item);
+                        evicted.extend((!is_legacy || !tolerate(Tolerance::EvictedPageBelowLevel10)).then_some(item));
                         continue;
                     }
                     ensure!(
@@ -386,6 +439,12 @@ impl Model {
                     counts.increment("items skipped");
                 }
             }
+            let counted = lost_pages(&self.replica, DestinationId(id));
+            ensure!(
+                evicted.len() as u64 <= counted,
+                "destination {id} counts {counted} lost pages, but lacks {evicted:?}"
+            );
+            counts.add("evicted pages counted", evicted.len() as u64);
             // The servers cannot count the items that the inbox has dropped.
             let is_reported =
                 lost.len() <= missed as usize || (self.is_lossy && missed > 0 && tolerate(Tolerance::UncountedMisses));

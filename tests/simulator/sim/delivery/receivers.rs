@@ -24,6 +24,8 @@ pub enum Behavior {
     Throttles(u64),
     RejectsLongText,
     RejectsOneText,
+    /// Says that it does not know the recipient.
+    RejectsRecipient,
 }
 
 /// A request that a server has started.
@@ -95,6 +97,7 @@ impl Receivers {
                 (soon, Ok(()))
             }
             Behavior::Throttles(seconds) => (soon, Err(DeliveryError::Throttled(429, Span::from_ms(1_000 * seconds)))),
+            Behavior::RejectsRecipient => (soon, Err(syncnet::internals::rejection())),
             Behavior::Hangs => (Span::from_ms(25_000), unreachable("no response")),
             Behavior::Refuses => (soon, unreachable("refused")),
             Behavior::Responds(status) => (soon, Err(DeliveryError::Status(status))),

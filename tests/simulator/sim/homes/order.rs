@@ -60,6 +60,7 @@ fn ordered_room(operation: &Operation<'_>) -> Option<RoomId> {
     match *operation {
         Operation::Change { change: RoomChange::Deleted, .. } => None,
         Operation::Presented { ref post, .. } | Operation::Named { ref post, .. } => ordered_room(post),
+        Operation::Extended { ref operation, .. } => ordered_room(operation),
         Operation::Post { room, .. }
         | Operation::Notify { room, .. }
         | Operation::Report { room, .. }

@@ -1,9 +1,9 @@
 //! The paging mix checks the promise of the manual: within two minutes, a destination of a responsible user accepts each
-//! unanswered alert, or the room and the administrators are told.
+//! unanswered emergency, or the room and the administrators are told, and the alert escalates. Nothing else rings.
 //!
 //! First, servers and services fail, and the two minutes count only while the cluster commits. Then only the services fail.
 //! Next, they fail only in ways that some server or a shorter text overcomes, and a notice is not enough. Every fourth seed
-//! ends with a storm of alerts.
+//! ends with a storm of alerts. About every third seed starts at feature level 9, and upgrades while servers fail.
 //!
 //! | module | job |
 //! |---|---|
@@ -89,11 +89,20 @@ impl Workload {
     fn run(&mut self, world: &mut World) -> Result<(), String> {
         world.faults_active = true;
         world.schedule_after(Span::from_ms(2_000), SimEvent::Fault);
-        self.act(world, Span::from_ms(125_000), true)?;
+        self.act(world, Span::from_ms(60_000), true)?;
+        if world.servers[0].incarnation <= world.plan.held_incarnations && world.servers[0].process.is_some() {
+            world.kill(0);
+            world.start(0);
+        }
+        self.act(world, Span::from_ms(65_000), true)?;
         world.heal_all();
         self.wait_until(world, Span::from_ms(30_000), |_| false)?;
         self.model.promise.stage = Stage::FailingServices;
         self.act(world, Span::from_ms(40_000), true)?;
+        if world.plan.seed % 8 == 1 {
+            receivers(world).behaviors[0] = Behavior::RejectsRecipient;
+            self.open_alerts(world, 2)?;
+        }
         self.wait_until(world, PROMISE, |it| it.model.promise.is_kept())?;
         self.settle(world)?;
 
@@ -155,15 +164,17 @@ impl Workload {
 
     fn settle(&mut self, world: &mut World) -> Result<(), String> {
         receivers(world).heal();
-        self.wait_until(world, SETTLE, |it| it.check_settled().is_ok())?;
+        let pause = self.services.busy_until.since(world.now);
+        self.wait_until(world, Span(SETTLE.0 + pause.0), |it| it.check_settled().is_ok())?;
         self.check_settled()
     }
 
     fn check_settled(&self) -> Result<(), String> {
         let abandoned = self.model.now.abandoned().next();
         ensure!(abandoned.is_none(), "an alert is still taken by a user who cannot read it: {abandoned:?}");
+        self.model.check_snoozes()?;
         self.model.promise.check_settled()?;
-        self.services.check_settled(&self.model.now, self.model.promise.now)
+        self.services.check_settled(&self.model)
     }
 
     fn wait_until(&mut self, world: &mut World, longest: Span, is_done: fn(&Workload) -> bool) -> Result<(), String> {
@@ -189,10 +200,14 @@ impl Workload {
             let delay = match sent.result {
                 Err(DeliveryError::Throttled(_, delay)) => delay,
                 Err(DeliveryError::Unreachable(_)) => Span::from_ms(25_000),
+                Err(DeliveryError::Reply(_)) => {
+                    world.coverage.increment("requests rejected");
+                    Span::from_ms(310_000)
+                }
                 _ => Span(0),
             };
             self.services.busy_until = self.services.busy_until.max(sent.at.after(delay));
-            if !sent.notification.account.is_empty() {
+            if !sent.notification.account.is_empty() || sent.notification.subject == Subject::Withdrawn {
                 let checked = self.services.receive(&sent, &mut self.model, &mut world.coverage);
                 checked.map_err(|text| format!("{text}, in {sent:?}"))?;
             } else if let Subject::Problems(_) = sent.notification.subject

@@ -6,16 +6,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use syncnet::chat::command::{AccountCommand, Actor, Change, Command, LeaderCommand, ServerCommand, Stamp};
 use syncnet::chat::{OperationStatus, Reply, State};
 use syncnet::consensus::message::{Entry, EntryKind};
-use syncnet::internals::{AlertChange, DeliveryCommand, DestinationChange, OwnershipChange, bare, missed_alerts};
+use syncnet::internals::{
+    AlertChange, DeliveryCommand, DestinationChange, OwnershipChange, added_destination, bare, is_unrated,
+    missed_alerts, snooze_ms, unextended,
+};
 use syncnet::model::{Amendment, Notice, Operation, Outcome};
 use syncnet::protocol::wire::entry;
-use syncnet::types::{AccountId, LogIndex, RoomId, Seq};
+use syncnet::types::{AccountId, FeatureLevel, LogIndex, RoomId, Seq, Tick};
 
 use super::USERS;
 use super::promise::Promise;
-use super::situation::{Alert, AlertId, Call, Destination, Situation};
+use super::situation::{Alert, AlertId, Call, Destination, Situation, Term, Urgency, UserSet};
 use crate::sim::coverage::Coverage;
 use crate::sim::delivery::receivers::REJECTED_TITLE;
+
+/// An unanswered alert notifies again if it is repeated after this long.
+const RENOTIFY_MS: u64 = 300_000;
 
 #[derive(Default)]
 pub struct Model {
@@ -27,7 +33,12 @@ pub struct Model {
     /// The tickets and the operations that were applied.
     applied: BTreeSet<(u64, u64)>,
     last_destination: u64,
-    alert_of: BTreeMap<(RoomId, Seq), AlertId>,
+    pub alert_of: BTreeMap<(RoomId, Seq), AlertId>,
+    /// The destinations that were removed at feature level 10, and when.
+    pub removed: BTreeMap<u64, (Destination, Tick)>,
+    /// The rooms that exist, and those that were told how to sleep through warnings.
+    created: BTreeSet<RoomId>,
+    hinted: BTreeSet<RoomId>,
     /// The rooms that have lost their last destination, unless the users have changed their settings since.
     orphaned: BTreeSet<RoomId>,
 }
@@ -67,9 +78,22 @@ impl Model {
     }
 
     fn command(&mut self, stamp: &Stamp, command: &Command<'_>, counts: &mut Coverage) -> Result<(), String> {
+        let missed = missed_alerts(&self.replica);
         let applied = self.replica.command(stamp, command);
         self.promise.advance(self.replica.clock().age_ms);
+        self.created.extend(applied.items.iter().map(|(room, ..)| *room));
+        if !self.now.has_level_10 && self.replica.level() >= FeatureLevel(10) {
+            self.upgrade(counts);
+        }
+        let is_receipt = matches!(command, Command::Server(ServerCommand::Delivery(DeliveryCommand::Receipts(_))));
+        if is_receipt {
+            let still_missed = missed_alerts(&self.replica);
+            self.promise.unescalated.retain(|alert, _| still_missed.contains(alert));
+        }
         match (bare(command), applied.result) {
+            (&Command::Leader(LeaderCommand::EndTake { room, alert, end_ms }), _) => {
+                self.end_snooze((room, alert), end_ms, counts)
+            }
             (Command::Account(command), Reply::Account { ticket, result: Ok(()) })
                 if self.applied.insert((ticket, 0)) =>
             {
@@ -86,11 +110,24 @@ impl Model {
                 counts.increment("abandoned alerts released");
                 self.release((room, alert));
             }
-            (&Command::Leader(LeaderCommand::Escalate { room, alert, .. }), _) => {
-                self.escalate((room, alert), counts)?
+            (&Command::Leader(LeaderCommand::Escalate { room, alert, ref text, .. }), _) => {
+                self.alert_of.insert((room, applied.items[0].2), (room, alert));
+                self.escalate((room, alert), text, missed.contains(&(room, alert)), counts)?
+            }
+            (Command::Leader(LeaderCommand::Notice(notice)), _) if notice.text.contains("/paging threshold 4") => {
+                let is_due = self.now.thresholds.get(&notice.room) == Some(&3) && self.hinted.insert(notice.room);
+                ensure!(is_due, "a room was told of the threshold twice, or without cause");
+                counts.increment("rooms told of the threshold");
             }
             (Command::Leader(LeaderCommand::Notice(notice)), _) if notice.title.starts_with("NOT PAGED") => {
-                self.promise.tell_room(notice.room, &missed_alerts(&self.replica), counts)?
+                let marked = missed_alerts(&self.replica);
+                self.promise.tell_room(notice.room, &marked, counts)?;
+                let has_called_all = |id| self.now.calls(id).iter().any(|call| call.is_fallback);
+                let new =
+                    marked.into_iter().filter(|id| id.0 == notice.room && !missed.contains(id) && !has_called_all(*id));
+                for alert in new.filter(|id| self.now.has_level_10 && self.now.ringing(notice.room).contains(id)) {
+                    self.promise.expect_escalation(alert);
+                }
             }
             (Command::Leader(LeaderCommand::Notice(notice)), _) if notice.key == "page_missed" && notice.is_firing => {
                 self.promise.tell_administrators(counts)
@@ -105,6 +142,32 @@ impl Model {
             _ => {}
         }
         Ok(())
+    }
+
+    fn upgrade(&mut self, counts: &mut Coverage) {
+        self.now.has_level_10 = true;
+        let rooms = self.now.rooms.into_iter().filter(|room| self.created.contains(room));
+        self.now.thresholds.extend(rooms.map(|room| (room, 3)));
+        counts.add("upgrades with open alerts", (!self.now.alerts.is_empty()).into());
+        for alert in self.now.alerts.values_mut() {
+            alert.term = Some(Term::Since(self.replica.clock().age_ms));
+            alert.is_unrated = alert.priority == 3;
+        }
+    }
+
+    fn end_snooze(&mut self, id: AlertId, end_ms: u64, counts: &mut Coverage) {
+        let is_due = |it: &Alert| it.is_answered && it.term == Some(Term::SnoozedUntil(end_ms));
+        if end_ms <= self.replica.clock().age_ms && self.now.alerts.get(&id).is_some_and(is_due) {
+            counts.increment("snoozes ended");
+            self.call_everyone(id, false);
+        }
+    }
+
+    /// Checks that no snooze is waiting for its end.
+    pub fn check_snoozes(&self) -> Result<(), String> {
+        let is_snoozed = |it: &&Alert| it.is_answered && matches!(it.term, Some(Term::SnoozedUntil(_)));
+        let snoozed = self.now.alerts.values().find(is_snoozed);
+        snoozed.map_or(Ok(()), |alert| Err(format!("a snooze has not ended: {alert:?}")))
     }
 
     /// Makes a change by which rooms may lose their last destination.
@@ -130,28 +193,26 @@ impl Model {
                 self.offboard(self.user_of(account), self.user_of(successor), counts)
             }
             (Change::Destination(DestinationChange::Remove(id)), _) => {
+                let removed = self.now.destinations.get(&id.0).filter(|_| self.now.has_level_10);
+                self.removed.extend(removed.map(|it| (id.0, (it.clone(), self.promise.now))));
                 self.lose(|now| drop(now.destinations.remove(&id.0)))
             }
-            (
-                Change::Destination(
-                    change @ (DestinationChange::Add(target, priority)
-                    | DestinationChange::AddForDuty(target, priority)),
-                ),
-                Actor::Key(key),
-            ) => {
+            (Change::Destination(change), Actor::Key(key))
+                if let Some((target, priority, is_for_duty, gets_resolutions)) = added_destination(change) =>
+            {
                 let user = self.user_of(self.replica.accounts().key(&key).expect("a login").account);
-                let (priority, is_for_duty) = (*priority, matches!(change, DestinationChange::AddForDuty(..)));
                 self.orphaned.clear();
                 if let Some(same) =
                     self.now.destinations.values_mut().find(|it| it.user == user && it.target == *target)
                 {
-                    return (same.priority, same.is_for_duty) = (priority, is_for_duty);
+                    return (same.priority, same.is_for_duty, same.gets_resolutions) =
+                        (priority, is_for_duty, gets_resolutions);
                 }
                 let (target, since) = (target.clone(), self.replica.clock().lamport);
                 self.last_destination += 1;
                 self.now.destinations.insert(
                     self.last_destination,
-                    Destination { user, target, priority, is_for_duty, since, is_expired: false },
+                    Destination { user, target, priority, is_for_duty, gets_resolutions, since, is_expired: false },
                 );
             }
             _ => {}
@@ -159,14 +220,19 @@ impl Model {
     }
 
     fn operation(&mut self, user: usize, operation: &Operation<'_>, seq: Seq, counts: &mut Coverage) {
-        match *operation {
-            Operation::Notify { room, ref notice, .. } => counts.increment(self.notify(room, notice, seq)),
+        let age_ms = self.replica.clock().age_ms;
+        match *unextended(operation) {
+            Operation::Notify { room, ref notice, .. } => {
+                counts.increment(self.notify(room, notice, seq, is_unrated(operation)))
+            }
             Operation::Amend { room, seq, ref amendment } => {
                 // Admission may have named a later message of the alert.
                 let id = self.alert_of[&(room, seq)];
                 let Some(alert) = self.now.alerts.get_mut(&id) else { return };
                 if *amendment == Amendment::Taken {
                     (alert.assignee, alert.is_answered) = (Some(user), true);
+                    let term = snooze_ms(operation).map_or(Term::Since(age_ms), |ms| Term::SnoozedUntil(age_ms + ms));
+                    alert.term = Some(term).filter(|_| self.now.has_level_10);
                 } else if alert.assignee.is_some() {
                     counts.increment("alerts released");
                     self.release(id);
@@ -193,17 +259,45 @@ impl Model {
                 let users = Vec::from_iter(users.iter().filter_map(|name| user_named(&name.shown)));
                 self.set_on_call(room, users, counts);
             }
+            Operation::ConfigureAlerts { room, ref change } => match **change {
+                AlertChange::Threshold(threshold) => self.set_threshold(room, threshold, counts),
+                AlertChange::TakeLimit(limit_ms) => _ = self.now.take_limits.insert(room, limit_ms),
+                _ => {}
+            },
             _ => {}
         }
     }
 
     fn set_on_call(&mut self, room: RoomId, users: Vec<usize>, counts: &mut Coverage) {
-        let is_new = self.now.on_call.insert(room, users.clone()).unwrap_or_default() != users;
-        let waiting =
-            self.now.alerts.iter().filter(|(id, it)| is_new && id.0 == room && !it.is_answered && it.priority > 2);
-        for id in waiting.map(|(id, _)| *id).collect::<Vec<_>>() {
+        let former = self.now.on_call.insert(room, users.clone()).unwrap_or_default();
+        for (_, alert) in self.now.alerts.iter_mut().filter(|(id, _)| id.0 == room) {
+            let has_left = alert.assignee.is_some_and(|user| former.contains(&user) && !users.contains(&user));
+            if has_left && matches!(alert.term, Some(Term::Since(_))) {
+                alert.term = Some(Term::HandedOver);
+            }
+        }
+        for id in self.now.ringing(room).into_iter().filter(|_| former != users) {
             counts.increment("alerts handed over");
             self.call_again(id, false);
+        }
+    }
+
+    fn set_threshold(&mut self, room: RoomId, threshold: u8, counts: &mut Coverage) {
+        let before = self.now.ringing(room);
+        self.now.thresholds.insert(room, threshold);
+        self.hinted.insert(room);
+        let after = self.now.ringing(room);
+        for &id in before.symmetric_difference(&after) {
+            let alert = self.now.alerts.get_mut(&id).expect("an open alert");
+            alert.is_escalated = false;
+            self.promise.unescalated.remove(&id);
+            if after.contains(&id) {
+                counts.increment("warnings that have become emergencies");
+                self.call_again(id, true);
+            } else {
+                counts.increment("emergencies that have become warnings");
+                alert.is_silenced = true;
+            }
         }
     }
 
@@ -232,11 +326,12 @@ impl Model {
 
     fn release(&mut self, id: AlertId) {
         self.now.alerts.entry(id).and_modify(|alert| (alert.assignee, alert.is_escalated) = (None, false));
+        self.promise.unescalated.remove(&id);
         self.call_again(id, true);
     }
 
     /// Applies a notice. Returns the name of the coverage counter to increment.
-    fn notify(&mut self, room: RoomId, notice: &Notice<'_>, seq: Seq) -> &'static str {
+    fn notify(&mut self, room: RoomId, notice: &Notice<'_>, seq: Seq, is_unrated: bool) -> &'static str {
         let id = self.now.alerts.iter().find(|(_, it)| it.key == notice.key).map_or((room, seq), |(id, _)| *id);
         self.alert_of.insert((room, seq), id);
         if notice.tags == "resolved" {
@@ -246,35 +341,83 @@ impl Model {
         let new =
             || Alert { key: notice.key.to_string(), is_rejectable: notice.title == REJECTED_TITLE, ..Alert::default() };
         let alert = self.now.alerts.entry(id).or_insert_with(new);
-        if notice.priority <= std::mem::replace(&mut alert.priority, notice.priority) {
-            return "alerts repeated";
+        let (was_taken, former_priority, notified_at) = (alert.is_answered, alert.priority, alert.notified_at);
+        let (was_warning, age_ms) = (self.now.urgency(id) == Urgency::Warning, self.replica.clock().age_ms);
+        self.now.alerts.entry(id).and_modify(|it| (it.priority, it.is_unrated) = (notice.priority, is_unrated));
+        if notice.priority > former_priority || (was_warning && self.now.urgency(id) == Urgency::Emergency) {
+            self.call_everyone(id, former_priority > 0);
+            if was_taken { "taken alerts worsened" } else { "alerts opened or worsened" }
+        } else if self.now.has_take_ended(id, age_ms) {
+            self.call_everyone(id, false);
+            "takes lapsed"
+        } else if !was_taken && age_ms >= notified_at + RENOTIFY_MS {
+            self.call_everyone(id, false);
+            "alerts repeated after a while"
+        } else {
+            "alerts repeated"
         }
-        let was_taken = alert.is_answered;
-        alert.is_escalated &= !was_taken;
-        let personal = self.now.responsible(id);
-        self.call(id, Call { priority: notice.priority, personal, has_readers: true, ..Call::default() }, false);
-        if was_taken { "taken alerts worsened" } else { "alerts opened or worsened" }
     }
 
-    fn escalate(&mut self, id @ (room, _): AlertId, counts: &mut Coverage) -> Result<(), String> {
-        self.now
-            .alerts
-            .get_mut(&id)
-            .filter(|it| !it.is_answered)
-            .ok_or("an answered alert was escalated")?
-            .is_escalated = true;
-        let personal =
-            self.now.steps[&room].map_or(self.now.readers_on_call(room), |user| self.now.readers(room, [user]));
+    /// Calls the readers and those who are responsible.
+    fn call_everyone(&mut self, id: AlertId, is_worse: bool) {
+        let alert = self.now.alerts.get_mut(&id).expect("an open alert");
+        alert.is_escalated &= !alert.is_answered;
+        alert.notified_at = self.replica.clock().age_ms;
+        let (priority, personal) = (alert.priority, self.now.responsible(id));
+        self.call(id, Call { priority, personal, has_readers: true, must_renew: is_worse, ..Call::default() }, false);
+    }
+
+    fn escalate(
+        &mut self,
+        id @ (room, _): AlertId,
+        text: &str,
+        is_missed: bool,
+        counts: &mut Coverage,
+    ) -> Result<(), String> {
+        ensure!(self.now.ringing(room).contains(&id), "an answered alert or a warning was escalated");
+        self.promise.unescalated.remove(&id);
+        let step = self.now.steps.get(&room).filter(|_| !self.now.alerts[&id].is_escalated);
+        let readers =
+            |step: &Option<usize>| step.map_or(self.now.readers_on_call(room), |user| self.now.readers(room, [user]));
+        let mut personal = step.map(readers).unwrap_or_default();
+        if text.contains("the page for this alert") {
+            ensure!(is_missed, "an alert whose page was not missed has escalated early: {text}");
+            let called: UserSet = self.now.alerts[&id].calls.iter().flat_map(|call| call.personal.clone()).collect();
+            // The step is skipped if its users were not reached, whom a handover since may have removed from the calls.
+            if text.starts_with("@all ") {
+                let is_skipped = |user: &usize| called.contains(user) || text.contains(USERS[*user]);
+                ensure!(personal.iter().all(is_skipped), "a step to {personal:?} was skipped: {text}");
+                personal.clear();
+            }
+            ensure!(text.starts_with("@all ") || !personal.is_empty(), "a step that is not due has run: {text}");
+            counts.increment(if personal.is_empty() {
+                "missed pages escalated to everyone"
+            } else {
+                "missed pages escalated by a step"
+            });
+            self.now.alerts.entry(id).and_modify(|alert| alert.is_escalated |= !personal.is_empty());
+        } else {
+            ensure!(step.is_some(), "a step that is not due has run: {text}");
+            counts.increment(if personal.is_empty() {
+                "escalations to everyone"
+            } else {
+                "escalations to their users"
+            });
+            self.now.alerts.entry(id).and_modify(|alert| alert.is_escalated = true);
+        }
         let is_fallback = personal.is_empty();
-        counts.increment(if is_fallback { "escalations to everyone" } else { "escalations to their users" });
-        self.call(id, Call { priority: 5, personal, is_fallback, ..Call::default() }, false);
+        self.call(id, Call { priority: 5, personal, is_fallback, must_renew: true, ..Call::default() }, false);
         Ok(())
     }
 
     fn call_again(&mut self, id: AlertId, is_release: bool) {
         let (responsible, personal) = (self.now.responsible(id), self.now.readers_on_call(id.0));
+        let former = UserSet::from_iter(self.now.calls(id).iter().flat_map(|call| &call.personal - &responsible));
+        let pagers = self.now.destinations.iter().filter(|(_, it)| it.is_for_duty && former.contains(&it.user));
+        let withdrawn = Vec::from_iter(pagers.map(|(id, _)| *id).filter(|_| self.now.has_level_10));
         let alert = self.now.alerts.get_mut(&id).expect("an open alert");
         alert.calls.iter_mut().for_each(|call| call.personal.retain(|user| responsible.contains(user)));
+        alert.withdrawn.extend(withdrawn);
         let (priority, has_readers) = (alert.priority, personal.is_empty());
         if is_release || !has_readers {
             self.call(id, Call { priority, personal, has_readers, ..Call::default() }, true);
@@ -282,21 +425,26 @@ impl Model {
     }
 
     fn call(&mut self, id @ (room, _): AlertId, call: Call, is_reported_again: bool) {
-        let call = Call { id: self.replica.clock().lamport, ..call };
+        let (urgency, has_level_10) = (self.now.urgency(id), self.now.has_level_10);
         let alert = self.now.alerts.get_mut(&id).expect("an open alert");
-        if alert.is_answered {
-            alert.calls.clear();
+        let must_renew = call.must_renew && has_level_10;
+        let call =
+            Call { id: self.replica.clock().lamport, source_priority: alert.priority, urgency, must_renew, ..call };
+        let is_first_emergency = urgency == Urgency::Emergency && alert.calls.iter().all(|it| it.urgency != urgency);
+        if alert.is_answered || alert.is_silenced || (has_level_10 && is_first_emergency) {
+            (alert.calls, alert.withdrawn) = Default::default();
             self.promise.update(&self.now);
         }
         let alert = self.now.alerts.get_mut(&id).expect("an open alert");
-        alert.is_answered = false;
+        (alert.is_answered, alert.is_silenced) = (false, false);
+        alert.withdrawn.retain(|id| self.now.destinations.get(id).is_none_or(|it| !call.personal.contains(&it.user)));
         alert.calls.push(call.clone());
         let is_expected = self.now.has_duties(room) || self.now.addressed(room, &call).next().is_some();
         if is_expected {
             // Someone may accept this call, which shows that the room still pages.
             self.orphaned.remove(&room);
         }
-        let is_exempt = call.priority <= 2 || !(is_expected || self.orphaned.contains(&room));
+        let is_exempt = urgency != Urgency::Emergency || !(is_expected || self.orphaned.contains(&room));
         self.promise.add(&self.now, (id, &call), is_exempt, is_reported_again);
     }
 }

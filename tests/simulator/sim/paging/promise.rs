@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use syncnet::types::{Lamport, RoomId, Span, Tick};
 
-use super::situation::{AlertId, Call, Situation};
+use super::situation::{AlertId, Call, Situation, Urgency};
 use super::{PROMISE, Stage};
 use crate::sim::coverage::Coverage;
 use crate::sim::tolerances::{Tolerance, tolerate};
@@ -15,6 +15,8 @@ const ENTRY_INTERVAL_MS: u64 = 2_000;
 const EARLIEST_NOTICE_MS: u64 = 80_000;
 /// The time that a sender has to record an acceptance.
 const RECORDING: Span = Span::from_ms(3_000);
+/// The working time within which an alert escalates after its page was reported as missed.
+const ESCALATION_MS: u64 = 8_000;
 /// The time that a working service needs for all calls that are due at once.
 const BACKLOG: Span = Span::from_ms(20_000);
 
@@ -62,6 +64,8 @@ pub struct Promise {
     passed_over: BTreeMap<(AlertId, u64, Lamport), Tick>,
     /// The oldest reported call that the administrators, and the outage endpoint, do not know of.
     untold: [Option<Start>; 2],
+    /// The alerts that must escalate because their page was missed, each with the working time of that notice.
+    pub unescalated: BTreeMap<AlertId, u64>,
 }
 
 impl Promise {
@@ -72,7 +76,7 @@ impl Promise {
     pub fn add(&mut self, now: &Situation, (alert, call): (AlertId, &Call), is_exempt: bool, is_reported_again: bool) {
         let start = Start { at: self.now, age_ms: self.age_ms, working_ms: self.working_ms, stage: self.stage };
         let is_exempt = is_exempt || (self.reported.contains(&alert) && !is_reported_again);
-        if call.priority > 2 {
+        if call.urgency == Urgency::Emergency {
             self.pending.insert((alert, call.id), Pending { start, is_exempt, accepted: BTreeSet::new() });
         }
         let stage = if now.alerts[&alert].is_rejectable { Stage::FailingServices } else { self.stage };
@@ -80,8 +84,13 @@ impl Promise {
             .extend(now.addressed(alert.0, call).map(|id| ((alert, id, call.id), Start { stage, ..start })));
     }
 
+    pub fn expect_escalation(&mut self, alert: AlertId) {
+        self.unescalated.insert(alert, self.working_ms);
+    }
+
     /// Ends what is no longer due.
     pub fn update(&mut self, now: &Situation) {
+        self.unescalated.retain(|id, _| !now.calls(*id).is_empty() && now.urgency(*id) == Urgency::Emergency);
         self.reported.retain(|alert| !now.calls(*alert).is_empty());
         self.pending.retain(|(alert, _), _| !now.calls(*alert).is_empty());
         // A user who has accepted the alert may have become responsible since.
@@ -172,6 +181,8 @@ impl Promise {
                 || self.working_ms - start.working_ms > PROMISE.as_ms();
             ensure!(!is_late, "a page was neither accepted nor reported: {id:?}, {start:?}");
         }
+        let late = self.unescalated.iter().find(|(_, since_ms)| self.working_ms - **since_ms > ESCALATION_MS);
+        ensure!(late.is_none(), "a missed page was not escalated: {late:?}");
         let rules = [
             (Stage::FailingServices, Tolerance::LatePageDuringFailures),
             (Stage::Deliverable, Tolerance::LateOutageReport),
@@ -198,6 +209,7 @@ impl Promise {
         let silent = self.pending.iter().find(|(_, it)| !it.is_exempt);
         ensure!(silent.is_none(), "a page was neither accepted nor reported: {silent:?}");
         ensure!(self.untold.iter().all(Option::is_none), "the operators were not told: {:?}", self.untold);
+        ensure!(self.unescalated.is_empty(), "a missed page was not escalated: {:?}", self.unescalated);
         ensure!(self.undelivered.is_empty(), "a page that could be delivered was not: {:?}", self.undelivered);
         Ok(())
     }

@@ -6,7 +6,7 @@ use syncnet::internals::{DeliveryError, Subject};
 use syncnet::types::{Lamport, Span, Tick};
 
 use super::model::Model;
-use super::situation::{AlertId, Situation};
+use super::situation::{AlertId, Call, Situation, Urgency};
 use super::{Stage, USERS};
 use crate::sim::coverage::Coverage;
 use crate::sim::delivery::receivers::Sent;
@@ -16,6 +16,9 @@ use crate::sim::tolerances::{Tolerance, tolerate};
 const PAGES_PER_TWO_MINUTES_MAX: usize = 13;
 /// Another server may have started a request before it learns of a `Retry-After`.
 const THROTTLE_SLACK: Span = Span::from_ms(3_000);
+
+/// The time that a sender has to record a request, and the other servers to apply that.
+const RECORDING: Span = Span::from_ms(5_000);
 
 /// An alert, and the first call of one of its rounds.
 type Round = (AlertId, Lamport);
@@ -38,6 +41,7 @@ struct Incident {
     /// `None` for a summary.
     round: Option<Round>,
     is_acknowledged: bool,
+    opened: Tick,
     /// Whether it was paged only while servers failed. Only the sender knows of a request until it has recorded it.
     may_be_unrecorded: bool,
 }
@@ -47,12 +51,18 @@ struct Incident {
 struct Pacing {
     /// When each destination's latest `Retry-After` starts and ends.
     throttled: BTreeMap<u64, (Tick, Tick)>,
-    /// When each destination has accepted pages.
-    accepted: BTreeMap<u64, Vec<Tick>>,
+    /// When each destination has accepted pages, separately for those that must not delay an emergency.
+    accepted: BTreeMap<(u64, bool), Vec<Tick>>,
 }
 
 impl Pacing {
-    fn check(&mut self, id: u64, sent: &Sent, summarizes: bool, counts: &mut Coverage) -> Result<(), String> {
+    fn check(
+        &mut self,
+        (id, is_minor): (u64, bool),
+        sent: &Sent,
+        summarizes: bool,
+        counts: &mut Coverage,
+    ) -> Result<(), String> {
         if let Some((from, to)) = self.throttled.get(&id).filter(|(from, to)| *from < sent.at && sent.at < *to) {
             let is_marginal = sent.at <= from.after(THROTTLE_SLACK) || sent.at.after(THROTTLE_SLACK) >= *to;
             ensure!(
@@ -64,7 +74,7 @@ impl Pacing {
             self.throttled.insert(id, (sent.at, sent.at.after(delay)));
             counts.increment("requests throttled");
         }
-        let times = self.accepted.entry(id).or_default();
+        let times = self.accepted.entry((id, is_minor)).or_default();
         times.retain(|at| sent.at.since(*at) < Span::from_ms(120_000));
         times.extend(
             (summarizes && sent.is_accepted() && !sent.notification.incident.alerts.is_empty()).then_some(sent.at),
@@ -78,24 +88,65 @@ impl Services {
     pub fn receive(&mut self, sent: &Sent, model: &mut Model, counts: &mut Coverage) -> Result<(), String> {
         let id: u64 = sent.notification.id.split('-').nth(1).and_then(|id| id.parse().ok()).ok_or("a malformed id")?;
         let (seen, incident) = (model.at(sent.applied), &sent.notification.incident);
+        if sent.notification.subject == Subject::Withdrawn {
+            counts.add("pages withdrawn", sent.is_accepted().into());
+            return self.withdraw((id, incident.key.clone()), sent, model);
+        }
         let destination = seen.destinations.get(&id).ok_or("the destination does not exist")?;
+        let calls = Vec::from_iter(incident.alerts.iter().filter_map(|alert| seen.call_for(*alert, id)));
+        let is_resolution = matches!(sent.notification.subject, Subject::Resolution(_));
+        let lane = (id, is_resolution || calls.iter().any(|call| call.urgency == Urgency::Warning));
         ensure!(sent.notification.account == USERS[destination.user], "misdirected: {destination:?}");
         let summarizes = destination.endpoint() != Some("incidents");
         let are_servers_failing = model.promise.stage <= Stage::FailingServers;
         if !are_servers_failing {
-            self.pacing.check(id, sent, summarizes, counts)?;
-        } else if self.pacing_during_failures.check(id, sent, summarizes, counts).is_err() {
+            self.pacing.check(lane, sent, summarizes, counts)?;
+        } else if self.pacing_during_failures.check(lane, sent, summarizes, counts).is_err() {
             tolerate(Tolerance::UnpacedDuringFailures);
         }
         let (gets_ends, key) =
             (matches!(destination.endpoint(), Some("incidents" | "rings")), (id, incident.key.clone()));
-        let Subject::Items { count, last, .. } = sent.notification.subject else {
+        if is_resolution {
+            ensure!(destination.gets_resolutions && !incident.is_emergency, "the resolution is unwanted, or rings");
+            ensure!(
+                incident.alerts.iter().all(|id| !seen.alerts.contains_key(id)),
+                "an open alert is shown as resolved"
+            );
+            counts.add("resolutions accepted", sent.is_accepted().into());
+            return Ok(());
+        }
+        let Subject::Items { ref item, count, last, .. } = sent.notification.subject else {
             ensure!(gets_ends, "the endpoint has not asked for the end of a page");
             counts.add("ends of pages accepted", sent.is_accepted().into());
             return self.end(key, sent, seen);
         };
         ensure!(count == 1 || destination.endpoint() != Some("incidents"), "the endpoint takes no summaries");
-        ensure!(!destination.is_for_duty || !incident.alerts.is_empty(), "someone was paged who is not responsible");
+        if incident.alerts.is_empty() {
+            let is_call = item.text.starts_with("@oncall");
+            let is_shift = seen.has_level_10 && item.text.contains("on call") && !item.title.starts_with("NOT PAGED");
+            ensure!(!destination.is_for_duty || is_call || is_shift, "someone was paged who is not responsible");
+            ensure!(incident.is_emergency == is_call, "among messages, only @oncall must ring");
+            counts.add("calls of @oncall", is_call.into());
+            counts.add("shifts announced", (destination.is_for_duty && is_shift).into());
+        } else {
+            check_urgency(sent, &calls)?;
+            counts.add("warnings sent", lane.1.into());
+        }
+        if count > 1 && !incident.alerts.is_empty() && model.promise.stage == Stage::Working {
+            let shown = seen
+                .call_for(model.alert_of[&(item.room_id, item.seq)], id)
+                .ok_or("an alert without a call is shown")?;
+            let rank = |call: &Call| (call.urgency == Urgency::Emergency, call.source_priority);
+            ensure!(calls.iter().all(|call| rank(call) <= rank(shown)), "a summary hides a worse alert: {calls:?}");
+        }
+        if let ([call], Some(open)) = (&calls[..], self.open.get(&key).filter(|it| !it.may_be_unrecorded))
+            && call.must_renew
+            && call.urgency == Urgency::Emergency
+            && sent.at.since(open.opened) > RECORDING
+        {
+            ensure!(incident.renews, "an acknowledged incident would not ring again");
+            counts.increment("incidents renewed");
+        }
         for alert in &incident.alerts {
             ensure!(
                 seen.is_paged(*alert, id),
@@ -114,8 +165,12 @@ impl Services {
         if !sent.is_accepted() || incident.alerts.is_empty() {
             return Ok(());
         }
-        if gets_ends && self.open.get(&key).is_none_or(|it| it.may_be_unrecorded) {
-            self.open.insert(key, Incident { round, is_acknowledged: false, may_be_unrecorded: are_servers_failing });
+        // A summary of warnings has no key, because nothing ends it.
+        if gets_ends && !key.1.is_empty() && self.open.get(&key).is_none_or(|it| it.may_be_unrecorded) {
+            self.open.insert(
+                key,
+                Incident { round, is_acknowledged: false, opened: sent.at, may_be_unrecorded: are_servers_failing },
+            );
         }
         counts.increment(match (count, sent.notification.is_brief) {
             (_, true) => "brief pages accepted",
@@ -135,6 +190,17 @@ impl Services {
         Ok(())
     }
 
+    fn withdraw(&mut self, key: (u64, String), sent: &Sent, model: &Model) -> Result<(), String> {
+        let seen = model.at(sent.applied);
+        let round = self.keys.iter().find(|(_, other)| **other == key.1).map(|(round, _)| *round);
+        let is_needed = |round: Round| is_ringing(seen, round) && seen.is_paged(round.0, key.0);
+        ensure!(!round.is_some_and(is_needed), "a page was withdrawn from a user who must get it");
+        if sent.is_accepted() {
+            self.open.remove(&key);
+        }
+        Ok(())
+    }
+
     fn end(&mut self, key: (u64, String), sent: &Sent, seen: &Situation) -> Result<(), String> {
         let round = self.keys.iter().find(|(_, other)| **other == key.1).map(|(round, _)| *round);
         ensure!(!round.is_some_and(|round| is_ringing(seen, round)), "the page of an unanswered alert was ended");
@@ -149,16 +215,23 @@ impl Services {
     }
 
     /// Checks that only unanswered alerts ring, and that only open ones have an incident.
-    pub fn check_settled(&self, now: &Situation, time: Tick) -> Result<(), String> {
-        ensure!(time >= self.busy_until, "a request still hangs or is throttled");
-        for ((id, key), Incident { round, is_acknowledged, may_be_unrecorded }) in
-            self.open.iter().filter(|(it, _)| now.destinations.contains_key(&it.0))
-        {
+    pub fn check_settled(&self, model: &Model) -> Result<(), String> {
+        ensure!(model.promise.now >= self.busy_until, "a request still hangs or is throttled");
+        let now = &model.now;
+        for ((id, key), Incident { round, is_acknowledged, opened, may_be_unrecorded }) in &self.open {
             let is_right = match *round {
-                Some(round @ (alert, first)) => {
-                    now.alerts.get(&alert).is_some_and(|it| it.calls[0].id == first)
-                        && is_ringing(now, round) != *is_acknowledged
-                }
+                // Only a recorded page is withdrawn at a removed destination, unless its successor needs it.
+                _ if !now.destinations.contains_key(id) => model.removed.get(id).is_none_or(|(removed, at)| {
+                    let mut others =
+                        now.destinations.values().chain(model.removed.range(id + 1..).map(|(_, it)| &it.0));
+                    at.since(*opened) <= RECORDING || others.any(|it| it.target == removed.target)
+                }),
+                Some(round @ (alert, first)) => now.alerts.get(&alert).is_some_and(|it| {
+                    let is_everyones =
+                        it.calls.iter().any(|call| call.is_fallback) || !now.destinations[id].is_for_duty;
+                    let is_withdrawn = is_ringing(now, round) && it.withdrawn.contains(id) && !is_everyones;
+                    it.calls[0].id == first && is_ringing(now, round) != *is_acknowledged && !is_withdrawn
+                }),
                 None => now.alerts.values().any(|alert| !alert.is_answered),
             };
             let is_right = is_right || (*may_be_unrecorded && tolerate(Tolerance::RingingAfterFailures));
@@ -170,4 +243,16 @@ impl Services {
 
 fn is_ringing(situation: &Situation, (alert, first): Round) -> bool {
     situation.calls(alert).first().is_some_and(|call| call.id == first)
+}
+
+/// Checks that a page rings if it is an emergency, and that nothing else does. `calls` are those that it stands for.
+fn check_urgency(sent: &Sent, calls: &[&Call]) -> Result<(), String> {
+    let has = |urgency| calls.iter().any(|call| call.urgency == urgency);
+    if sent.notification.incident.is_emergency {
+        ensure!(has(Urgency::Emergency) && !has(Urgency::Warning), "an alert below the threshold rings: {calls:?}");
+    } else {
+        // A summary rings only for the alerts that are new to its destination.
+        ensure!(calls.len() > 1 || !has(Urgency::Emergency), "an emergency does not ring: {calls:?}");
+    }
+    Ok(())
 }

@@ -14,6 +14,7 @@ pub struct Destination {
     pub target: Target,
     pub priority: u8,
     pub is_for_duty: bool,
+    pub gets_resolutions: bool,
     pub since: Lamport,
     pub is_expired: bool,
 }
@@ -24,10 +25,34 @@ impl Destination {
     }
 }
 
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub enum Urgency {
+    Quiet,
+    /// Below the room's threshold.
+    Warning,
+    #[default]
+    Emergency,
+}
+
+/// When a take ends, as a log age.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Term {
+    /// The room's limit counts from this time.
+    Since(u64),
+    HandedOver,
+    SnoozedUntil(u64),
+}
+
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Call {
     pub id: Lamport,
+    /// What a destination's minimum applies to.
     pub priority: u8,
+    /// That of the alert.
+    pub source_priority: u8,
+    pub urgency: Urgency,
+    /// Whether it must ring even where a user has acknowledged an earlier call.
+    pub must_renew: bool,
     pub personal: UserSet,
     pub has_readers: bool,
     pub is_fallback: bool,
@@ -38,7 +63,15 @@ pub struct Alert {
     pub key: String,
     pub priority: u8,
     pub assignee: Option<usize>,
+    pub is_unrated: bool,
+    pub term: Option<Term>,
     pub is_answered: bool,
+    /// Whether a higher threshold has ended its round.
+    pub is_silenced: bool,
+    /// The log age of its last notification.
+    pub notified_at: u64,
+    /// The destinations at which a handover must have ended the current round.
+    pub withdrawn: BTreeSet<u64>,
     pub is_escalated: bool,
     /// Whether a service may reject every request with its title.
     pub is_rejectable: bool,
@@ -58,6 +91,10 @@ pub struct Situation {
     pub on_call: BTreeMap<RoomId, Vec<usize>>,
     /// The user of each room's escalation, or `None` for those on call.
     pub steps: BTreeMap<RoomId, Option<usize>>,
+    pub has_level_10: bool,
+    pub thresholds: BTreeMap<RoomId, u8>,
+    /// Of the rooms that have changed the default.
+    pub take_limits: BTreeMap<RoomId, Option<u64>>,
     /// The open ones.
     pub alerts: BTreeMap<AlertId, Alert>,
 }
@@ -89,19 +126,50 @@ impl Situation {
             .map(|(id, _)| *id)
     }
 
+    pub fn urgency(&self, id @ (room, _): AlertId) -> Urgency {
+        let Alert { priority, is_unrated, .. } = self.alerts[&id];
+        let threshold = self.thresholds.get(&room).copied().unwrap_or(if self.has_level_10 { 4 } else { 3 });
+        match priority {
+            ..=2 => Urgency::Quiet,
+            _ if is_unrated || priority >= threshold => Urgency::Emergency,
+            _ => Urgency::Warning,
+        }
+    }
+
+    /// Returns the unanswered emergencies of a room.
+    pub fn ringing(&self, room: RoomId) -> BTreeSet<AlertId> {
+        let unanswered = self.alerts.iter().filter(|(id, it)| id.0 == room && !it.is_answered).map(|(id, _)| *id);
+        unanswered.filter(|id| self.urgency(*id) == Urgency::Emergency).collect()
+    }
+
+    pub fn has_take_ended(&self, id @ (room, _): AlertId, age_ms: u64) -> bool {
+        let limit_ms = self.take_limits.get(&room).copied().unwrap_or(Some(12 * 3_600_000));
+        self.alerts[&id].term.filter(|_| self.alerts[&id].is_answered).is_some_and(|term| match term {
+            Term::Since(at) => limit_ms.is_some_and(|limit_ms| at + limit_ms <= age_ms),
+            Term::HandedOver => true,
+            Term::SnoozedUntil(at) => at <= age_ms,
+        })
+    }
+
+    /// Returns the call of an alert that a destination gets.
+    pub fn call_for(&self, alert: AlertId, destination: u64) -> Option<&Call> {
+        self.calls(alert).iter().rfind(|call| self.addresses(alert.0, call, destination))
+    }
+
     pub fn has_duties(&self, room: RoomId) -> bool {
         self.steps.contains_key(&room) || self.on_call.get(&room).is_some_and(|users| !users.is_empty())
     }
 
     /// Returns the calls of an alert if it is unanswered.
     pub fn calls(&self, alert: AlertId) -> &[Call] {
-        self.alerts.get(&alert).filter(|it| !it.is_answered).map_or(&[], |it| &it.calls)
+        self.alerts.get(&alert).filter(|it| !it.is_answered && !it.is_silenced).map_or(&[], |it| &it.calls)
     }
 
     pub fn addresses(&self, room: RoomId, call: &Call, destination: u64) -> bool {
         self.destinations.get(&destination).is_some_and(|it| {
             let is_reader = call.has_readers && !it.is_for_duty && !self.muted.contains(&(it.user, room));
             (is_reader || call.is_fallback || call.personal.contains(&it.user))
+                && !(it.is_for_duty && call.urgency == Urgency::Warning)
                 && (it.since < call.id && call.priority >= it.priority && !it.is_expired)
                 && self.can_read(it.user, room)
         })

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use syncnet::internals::{AlertChange, DestinationId, DestinationRequest, OwnershipRequest, Target};
+use syncnet::internals::{
+    AlertChange, DestinationId, DestinationRequest, OwnershipRequest, Target, snooze, unrated, with_resolutions,
+};
 use syncnet::model::{
     AccountChange, AccountRequest, AdminRequest, Amendment, KeySecret, Notice, NotificationLevel, Operation,
     OperationHeader, Outcome, Request, Response, RoomRole, SequencedOperation,
@@ -40,13 +42,20 @@ fn act(user: usize, session: SessionId, seq: u64, act: Operation<'static>) -> Re
     Request::Act(SequencedOperation { head, user: USERS[user].into(), act })
 }
 
-fn new_destination(user: usize, rng: &mut Rng) -> AccountRequest {
+fn new_destination(user: usize, has_level_10: bool, rng: &mut Rng) -> AccountRequest {
     let target = match ENDPOINTS.get(rng.below(4) as usize) {
         Some(name) => Target::Endpoint { name: name.to_string(), recipient: user.to_string() },
         None => push_target("https://push.test", user as u64),
     };
-    let add = if rng.chance(50) { DestinationRequest::AddForDuty } else { DestinationRequest::Add };
-    AccountRequest::Destinations(add(target, *rng.pick(&[1, 3, 3, 3, 5]).expect("a priority")))
+    let (priority, is_for_duty) = (*rng.pick(&[1, 3, 3, 3, 5]).expect("a priority"), rng.chance(50));
+    let opens_incidents = matches!(&target, Target::Endpoint { name, .. } if name == ENDPOINTS[0]);
+    AccountRequest::Destinations(match is_for_duty {
+        _ if has_level_10 && !opens_incidents && rng.chance(30) => {
+            DestinationRequest::AddWithOptions(target, with_resolutions(priority, is_for_duty))
+        }
+        true => DestinationRequest::AddForDuty(target, priority),
+        false => DestinationRequest::Add(target, priority),
+    })
 }
 
 /// Suspends, offboards or restores a user. Those on call are offboarded more often.
@@ -82,7 +91,8 @@ impl Users {
         USERS.iter().enumerate().try_for_each(|(user, name)| add_account(world, name, &[key(user)]))?;
         for user in (1..USERS.len()).cycle().take(rng.between(1, 7) as usize) {
             let connection = Connection::open(world, 0, key(user));
-            let response = connection.call(world, account(connection, new_destination(user, rng)))?;
+            let response = connection
+                .call(world, account(connection, new_destination(user, world.plan.held_incarnations == 0, rng)))?;
             ensure!(matches!(response, Response::Account { .. }), "cannot set up a destination: {response:?}");
         }
         let connection = Connection::open(world, 0, key(0));
@@ -97,7 +107,9 @@ impl Users {
         let private =
             create(2, Operation::Gather { name: Some("private".into()), people: USERS.map(Into::into).into() })?;
         if let Some(user) = ["oncall", "dee"].get(rng.below(3) as usize) {
-            let step = Operation::SetEscalation { room: public, after_ms: 20_000, users: vec![(*user).into()] };
+            // A missed page runs a late step early.
+            let after_ms = if rng.chance(60) { 20_000 } else { 3_600_000 };
+            let step = Operation::SetEscalation { room: public, after_ms, users: vec![(*user).into()] };
             connection.call(world, act(0, session, 3, step))?;
         }
         Ok(Users { rooms: [public, private], waiting: BTreeMap::new(), alerts: 0 })
@@ -108,7 +120,7 @@ impl Users {
         let (server, user) = (rng.below(world.servers.len() as u64) as usize, 1 + rng.below(3) as usize);
         let existing = rng.pick(&Vec::from_iter(&now.destinations)).copied();
         let (key, request) = match (rng.below(100), existing) {
-            (..4, _) => (key(user), new_destination(user, rng)),
+            (..4, _) => (key(user), new_destination(user, now.has_level_10, rng)),
             (4..7, Some((id, it))) => {
                 (key(it.user), AccountRequest::Destinations(DestinationRequest::Remove(DestinationId(*id))))
             }
@@ -140,19 +152,17 @@ impl Users {
         self.alerts += 1;
         let title = if rng.chance(10) { REJECTED_TITLE } else { "down" };
         let text = rng.draw().to_string() + &"x".repeat(if rng.chance(30) { TEXT_BYTES_MAX + 1 } else { 10 });
-        notify(
-            room,
-            &format!("alert-{}", self.alerts),
-            (title, text),
-            "firing",
-            *rng.pick(&[2, 4, 4, 4, 5]).expect("five"),
-        )
+        let priority = *rng.pick(&[2, 3, 3, 4, 4, 4, 5]).expect("a priority");
+        let alert = notify(room, &format!("alert-{}", self.alerts), (title, text), "firing", priority);
+        // Below level 10, admission removes the mark.
+        if priority == 3 && rng.chance(25) { unrated(alert) } else { alert }
     }
 
     /// Returns who does what. `user` is a reader.
     fn operations(&mut self, user: usize, now: &Situation, rng: &mut Rng) -> (usize, Vec<Operation<'static>>) {
         let room = *rng.pick(&self.rooms).expect("a room");
         let (user, operation) = match (rng.below(100), rng.pick(&Vec::from_iter(&now.alerts)).copied()) {
+            (..6, Some((&(room, seq), _))) => (user, snooze(room, seq, rng.between(1_000, 40_000))),
             (..20, Some((&(room, seq), _))) => (user, Operation::Amend { room, seq, amendment: Amendment::Taken }),
             (20..26, Some((&(room, seq), _))) => (user, Operation::Amend { room, seq, amendment: Amendment::Released }),
             (26..38, Some((&(room, _), it))) if it.priority < 5 => {
@@ -175,6 +185,15 @@ impl Users {
                 (0, Operation::Place { room: self.rooms[1], person: USERS[user].into(), standing })
             }
             (77, _) => return (0, (0..20).map(|_| self.new_alert(room, rng)).collect()),
+            (78..81, _) => {
+                let limit_ms = rng.chance(80).then(|| rng.between(1_000, 30_000));
+                let changes = [AlertChange::Threshold(rng.between(3, 5) as u8), AlertChange::TakeLimit(limit_ms)];
+                (0, Operation::ConfigureAlerts { room, change: rng.pick(&changes).expect("a change").clone().into() })
+            }
+            (81, _) => (0, Operation::Post { room, text: format!("@oncall {}", rng.draw()).into(), dedup: None }),
+            (82..90, _) if let Some((&(room, _), it)) = now.alerts.iter().rfind(|(_, it)| it.assignee.is_some()) => {
+                (0, notify(room, &it.key, ("down", rng.draw().to_string()), "firing", it.priority))
+            }
             _ => (0, self.new_alert(room, rng)),
         };
         (user, vec![operation])
