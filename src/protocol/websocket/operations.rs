@@ -74,6 +74,7 @@ pub(super) enum WebSocketOperation {
     Take {
         room: RoomId,
         seq: Seq,
+        for_ms: Option<u64>,
     },
     Settle {
         room: RoomId,
@@ -115,6 +116,16 @@ pub(super) enum WebSocketOperation {
     OnCall {
         room: RoomId,
         users: Vec<String>,
+    },
+    PagingThreshold {
+        room: RoomId,
+        priority: u8,
+    },
+    TakeLimit {
+        room: RoomId,
+        /// Required, so that a misspelled field does not remove the limit.
+        #[serde(deserialize_with = "Option::deserialize")]
+        limit_ms: Option<u64>,
     },
     Monitor {
         room: RoomId,
@@ -226,7 +237,7 @@ impl WebSocketOperation {
             WebSocketOperation::Edit { room, seq, text } => amend(room, seq, Amendment::Text(text.into())),
             WebSocketOperation::Delete { room, seq } => amend(room, seq, Amendment::Deleted),
             WebSocketOperation::React { room, seq, sign, on } => amend(room, seq, Amendment::Reaction(sign.into(), on)),
-            WebSocketOperation::Take { room, seq } => amend(room, seq, Amendment::Taken),
+            WebSocketOperation::Take { room, seq, for_ms } => Operation::take(room, seq, for_ms),
             WebSocketOperation::Settle { room, seq } => amend(room, seq, Amendment::Settled),
             WebSocketOperation::Release { room, seq } => amend(room, seq, Amendment::Released),
             WebSocketOperation::Reopen { room, seq } => amend(room, seq, Amendment::Reopened),
@@ -243,6 +254,8 @@ impl WebSocketOperation {
                 configure(room, AlertChange::Escalation { steps, repeat_ms })
             }
             WebSocketOperation::OnCall { room, users } => configure(room, AlertChange::OnCall(names(users))),
+            WebSocketOperation::PagingThreshold { room, priority } => configure(room, AlertChange::Threshold(priority)),
+            WebSocketOperation::TakeLimit { room, limit_ms } => configure(room, AlertChange::TakeLimit(limit_ms)),
             WebSocketOperation::Monitor { room, name: monitor, change } => {
                 configure(room, change.into_change(&monitor))
             }

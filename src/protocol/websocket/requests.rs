@@ -298,6 +298,8 @@ enum WebSocketRequest {
         id: u64,
         once: u64,
         destination: DestinationId,
+        #[serde(default)]
+        emergency: bool,
     },
     FinishFile {
         id: u64,
@@ -474,8 +476,8 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
         WebSocketRequest::RemoveDestination { id, once, destination } => {
             destinations(id, once, DestinationRequest::Remove(destination))
         }
-        WebSocketRequest::TestDestination { id, once, destination } => {
-            destinations(id, once, DestinationRequest::Test(destination))
+        WebSocketRequest::TestDestination { id, once, destination, emergency } => {
+            destinations(id, once, DestinationRequest::test(destination, emergency))
         }
         WebSocketRequest::OwnFiles { id, after } => Request::OwnFiles { id, after },
         WebSocketRequest::Alerts { id, after, known: Some(known), watch } => {
@@ -533,7 +535,7 @@ fn digits<const N: usize>(text: &str) -> Result<[u8; N], String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{Ack, ErrorCode, Outcome, Response};
+    use crate::model::{Ack, AlertChange, ErrorCode, Operation, Outcome, Response};
 
     fn opened_state() -> WebSocketState {
         let mut state = WebSocketState::default();
@@ -574,6 +576,30 @@ mod tests {
             state.on_response(&Response::Acks(vec![Ack { seq: ClientSeq(3), outcome }]));
             assert_eq!(submit(&mut state, operation(5, post)), after);
         }
+    }
+
+    #[test]
+    fn decodes_snoozes_paging_policies_and_emergency_tests() {
+        let (room, seq) = (RoomId(1), Seq(2));
+        let configure = |change| Some(Operation::ConfigureAlerts { room, change: Box::new(change) });
+        for (json, expected) in [
+            (r#"{"take":{"room":1,"seq":2}}"#, Some(Operation::take(room, seq, None))),
+            (r#"{"take":{"room":1,"seq":2,"for_ms":5000}}"#, Some(Operation::take(room, seq, Some(5000)))),
+            (r#"{"paging_threshold":{"room":1,"priority":5}}"#, configure(AlertChange::Threshold(5))),
+            (r#"{"take_limit":{"room":1,"limit_ms":5000}}"#, configure(AlertChange::TakeLimit(Some(5000)))),
+            (r#"{"take_limit":{"room":1,"limit_ms":null}}"#, configure(AlertChange::TakeLimit(None))),
+            (r#"{"take_limit":{"room":1,"ms":5000}}"#, None),
+        ] {
+            let text = format!(r#"{{"type":"act","n":1,"oldest":1,"act":{json}}}"#);
+            let decoded = read(text.as_bytes(), &opened_state()).ok().map(|message| match message {
+                ClientMessage::Act(operation, _) => operation.act,
+                _ => panic!("expected an operation"),
+            });
+            assert_eq!(decoded, expected, "{json}");
+        }
+        let text = br#"{"type":"test_destination","id":1,"once":2,"destination":3,"emergency":true}"#;
+        let Ok(ClientMessage::Ask(request)) = read(text, &opened_state()) else { panic!("expected a request") };
+        assert_eq!(request, destinations(1, 2, DestinationRequest::TestEmergency(DestinationId(3))));
     }
 
     #[test]

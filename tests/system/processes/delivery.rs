@@ -100,6 +100,10 @@ fn a_failure_is_retried_with_the_same_id_and_shown_until_the_endpoint_works() {
     receiver.respond_with(200);
     assert_eq!(call(&cluster, &token, "POST /api/v1/destinations/1/test", "").0, 200);
     assert_eq!(receiver.expect("Test from test", 200).json()["type"], "test");
+    for (value, status) in [("loud", 400), ("1", 200)] {
+        let request = format!("POST /api/v1/destinations/1/test?emergency={value}");
+        assert_eq!(call(&cluster, &token, &request, "").0, status);
+    }
 }
 
 #[test]

@@ -4,7 +4,7 @@ use crate::model::{AccountRequest, DestinationRequest, ErrorCode, NewDestination
 use crate::protocol::ClientMessage;
 use crate::protocol::http::error::check_settings_size;
 use crate::protocol::http::routes::DestinationAction;
-use crate::protocol::http::{Call, Credential, HttpError, HttpStage, Outgoing, PendingResponse};
+use crate::protocol::http::{Call, Credential, HttpError, HttpStage, Outgoing, PendingResponse, parameter};
 
 const USAGE: &str = "GET /api/v1/destinations lists destinations, and POST adds one; DELETE /api/v1/destinations/ID \
                      removes one, and POST /api/v1/destinations/ID/test tests it";
@@ -18,11 +18,20 @@ pub(crate) fn serve(call: &Call<'_>, path: &[String], outgoing: &mut Outgoing) -
         Some(DestinationAction::List) => DestinationRequest::List,
         Some(DestinationAction::Add) => read(&call.request.body)?,
         Some(DestinationAction::Remove(id)) => DestinationRequest::Remove(id),
-        Some(DestinationAction::Test(id)) => DestinationRequest::Test(id),
+        Some(DestinationAction::Test(id)) => DestinationRequest::test(id, is_emergency(call)?),
         None => return Err(HttpError::new(404, "no_such_path", USAGE)),
     };
     let request = Request::Account { id: 0, once: 0, ask: AccountRequest::Destinations(request).into() };
     Ok(call.wait_for(ClientMessage::Ask(request), PendingResponse::Destinations, outgoing))
+}
+
+/// Rejects an unknown value, because an ordinary test would say nothing about how an emergency rings.
+fn is_emergency(call: &Call<'_>) -> Result<bool, HttpError> {
+    match parameter(call.request, &["emergency"]).map(|value| value.to_lowercase()).as_deref() {
+        None | Some("0" | "no" | "false") => Ok(false),
+        Some("1" | "yes" | "true") => Ok(true),
+        Some(_) => Err(HttpError::new(400, "bad_parameter", "emergency takes 1 or 0, as in emergency=1")),
+    }
 }
 
 fn read(body: &[u8]) -> Result<DestinationRequest, HttpError> {
