@@ -2,7 +2,9 @@
 
 use super::ping::{self, Timing};
 use super::{Matches, Opt, TLS, Table, UsageError};
-use crate::model::{AlertChange, Amendment, MonitorChange, Name};
+use crate::model::{
+    AlertChange, Amendment, ErrorCode, MonitorChange, Name, duration_warning, is_take_duration, parse_duration,
+};
 
 /// Unlike the other subcommands, these act as a user, so they take no cluster configuration.
 const CONNECTION: &[Opt] = &[
@@ -15,13 +17,21 @@ const CONNECTION: &[Opt] = &[
 pub(super) static ALERT: Table = Table {
     name: "syncnetctl alert",
     summary: "List, take, release or close open alerts",
-    usage: &["list [OPTIONS] [ROOM]", "take|release|done [OPTIONS] ROOM NUMBER|KEY"],
-    options: &[CONNECTION],
+    usage: &[
+        "list [OPTIONS] [ROOM]",
+        "take|release|done [OPTIONS] ROOM NUMBER|KEY",
+        "paging [OPTIONS] ROOM [threshold N | take TIME|off]",
+    ],
+    options: &[
+        &[Opt::value("for", "DURATION", "For take: snooze the alert, so that it pages again after this time")],
+        CONNECTION,
+    ],
     subcommands: &[
         ("list", "List the open alerts of one room, or of all that you can read"),
         ("take", "Take an alert, which stops its escalation"),
         ("release", "Make an alert untaken again"),
         ("done", "Mark an alert as done"),
+        ("paging", "Show or set the priority from which alerts ring, and how long a take lasts"),
     ],
     notes: "The command uses your login or token, as syncnet does, and has its exit codes.",
     misuse: 2,
@@ -59,6 +69,7 @@ pub(super) static ON_CALL: Table = Table {
     name: "syncnetctl oncall",
     summary: "Show or change who is on call",
     usage: &["list [OPTIONS] [ROOM]", "set [OPTIONS] ROOM NAME...", "clear [OPTIONS] ROOM"],
+    options: &[CONNECTION],
     subcommands: &[
         ("list", "Show who is on call in one room, or in all that you can read"),
         ("set", "Replace the users on call"),
@@ -86,12 +97,33 @@ pub(crate) enum AlertAction {
     ListOnCall,
     /// Amends the alert with this message number or key.
     Amend(String, Amendment<'static>),
+    /// Takes it for this many milliseconds.
+    Snooze(String, u64),
+    ShowPaging,
     SetMonitor(String, Timing),
     Configure(AlertChange),
 }
 
 pub(super) fn table(word: &str) -> Option<&'static Table> {
     [&ALERT, &MONITOR, &ON_CALL].into_iter().find(|table| table.name.strip_prefix("syncnetctl ") == Some(word))
+}
+
+/// Parses `threshold N`, `take TIME` or `take off`, for `alert paging` and the chat's `/paging`. The caller checks the range.
+pub(crate) fn paging_change(text: &str) -> Option<AlertChange> {
+    let (setting, value) = text.trim().split_once(char::is_whitespace)?;
+    match (&*setting.to_ascii_lowercase(), value.trim_start()) {
+        ("threshold", priority) => priority.parse().ok().map(AlertChange::Threshold),
+        ("take", off) if off.eq_ignore_ascii_case("off") => Some(AlertChange::TakeLimit(None)),
+        ("take", limit) => parse_duration(limit).map(|limit| AlertChange::TakeLimit(Some(limit.as_ms()))),
+        _ => None,
+    }
+}
+
+fn paging(table: &Table, words: &[String], hints: &mut Vec<String>) -> Result<AlertAction, UsageError> {
+    let Some(value) = words.last() else { return Ok(AlertAction::ShowPaging) };
+    hints.extend(duration_warning(value).map(|warning| format!("warning: {warning}")));
+    let change = paging_change(&words.join(" ")).map(AlertAction::Configure);
+    change.ok_or_else(|| table.usage_error("expected threshold 3|4|5, or take with a time such as 8h, or take off"))
 }
 
 /// Parses one of the commands and removes its positional arguments from `matches`. Returns `None` for other commands.
@@ -107,6 +139,9 @@ pub(super) fn parse(table: &Table, matches: &mut Matches) -> Result<Option<Alert
     if let Some(name) = ping::SCHEDULE_OPTIONS.iter().find(|name| verb != "set" && matches.flag(name)) {
         return Err(table.usage_error(format!("--{name} applies only to set")));
     }
+    if verb != "take" && matches.flag("for") {
+        return Err(table.usage_error("--for applies only to take"));
+    }
     let (room, mut hints) = (words.next(), Vec::new());
     if room.is_none() && verb != "list" {
         return Err(table.usage_error("ROOM is missing"));
@@ -117,7 +152,12 @@ pub(super) fn parse(table: &Table, matches: &mut Matches) -> Result<Option<Alert
         "list" if table == &ALERT => AlertAction::ListAlerts,
         "list" if table == &MONITOR => AlertAction::ListMonitors,
         "list" => AlertAction::ListOnCall,
-        "take" => AlertAction::Amend(next("NUMBER or KEY")?, Amendment::Taken),
+        "take" => match ping::duration(table, matches, "for", &mut hints)? {
+            Some(ms) if is_take_duration(ms) => AlertAction::Snooze(next("NUMBER or KEY")?, ms),
+            Some(_) => return Err(table.usage_error(ErrorCode::BadTakeDuration)),
+            None => AlertAction::Amend(next("NUMBER or KEY")?, Amendment::Taken),
+        },
+        "paging" => paging(table, &Vec::from_iter(words.by_ref()), &mut hints)?,
         "release" => AlertAction::Amend(next("NUMBER or KEY")?, Amendment::Released),
         "done" => AlertAction::Amend(next("NUMBER or KEY")?, Amendment::Settled),
         "senders" => {
@@ -142,4 +182,41 @@ pub(super) fn parse(table: &Table, matches: &mut Matches) -> Result<Option<Alert
     };
     table.reject_extra(words.map(Into::into))?;
     Ok(Some(AlertCommand { room, action, json: matches.flag("json"), hints }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::args::Parsed;
+    use crate::cli::args::syncnetctl::{Command, parse_invocation};
+
+    #[test]
+    fn parses_snoozes_and_the_paging_policy() {
+        let configure = |change| Some(AlertAction::Configure(change));
+        for (line, expected) in [
+            ("alert take --for 8h ops 12", Some(AlertAction::Snooze("12".into(), 28_800_000))),
+            ("alert take ops 12", Some(AlertAction::Amend("12".into(), Amendment::Taken))),
+            ("alert take ops 12 8h", None),
+            ("alert take --for 8 ops 12", None),
+            ("alert take --for 31d ops 12", None),
+            ("alert done --for 8h ops 12", None),
+            ("oncall set --for 8h ops ann", None),
+            ("alert paging ops", Some(AlertAction::ShowPaging)),
+            ("alert paging ops threshold 5", configure(AlertChange::Threshold(5))),
+            ("alert paging ops take 1s", configure(AlertChange::TakeLimit(Some(1000)))),
+            ("alert paging ops take off", configure(AlertChange::TakeLimit(None))),
+            ("alert paging ops take", None),
+            ("alert paging", None),
+        ] {
+            let action =
+                parse_invocation(line.split(' ').map(std::ffi::OsString::from)).ok().map(|parsed| match parsed {
+                    Parsed::Run(args) => match args.args.command {
+                        Command::Alerts(command) => command.action,
+                        other => panic!("{line}: {other:?}"),
+                    },
+                    _ => panic!("{line}"),
+                });
+            assert_eq!(action, expected, "{line}");
+        }
+    }
 }

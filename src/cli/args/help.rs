@@ -53,6 +53,7 @@ const EXAMPLES: &[(&str, &str)] = &[
     ("syncnetctl", "alert list"),
     ("syncnetctl", "help backup create"),
     ("syncnetctl alert", "list ops"),
+    ("syncnetctl alert", "take --for 8h ops 12"),
     ("syncnetctl alert", "done ops 12"),
     ("syncnetctl monitor", "set --schedule '30 2 * * 1-5' --grace 1h ops backup"),
     ("syncnetctl monitor", "pause ops backup"),

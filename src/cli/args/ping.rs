@@ -55,7 +55,12 @@ fn schedule(table: &Table, matches: &Matches) -> Result<Option<CronSchedule>, Us
     }
 }
 
-fn duration(table: &Table, matches: &Matches, name: &str, hints: &mut Vec<String>) -> Result<Option<u64>, UsageError> {
+pub(super) fn duration(
+    table: &Table,
+    matches: &Matches,
+    name: &str,
+    hints: &mut Vec<String>,
+) -> Result<Option<u64>, UsageError> {
     let Some(text) = table.option_text(matches, name)? else { return Ok(None) };
     let invalid = || table.usage_error(format!("--{name} takes a number and a unit, as in 90s, 15m, 24h or 7d"));
     hints.extend(duration_warning(&text).map(|warning| format!("warning: {warning}")));

@@ -85,7 +85,8 @@ fn syncnetctl_manages_alerts_monitors_and_on_call_through_a_failover() {
         run(command, "")
     };
     assert_eq!(ctl("alert list --json").code(0).json(), list(&cluster, "alerts", ""));
-    assert_eq!(ctl("alert take '#ops' disk").code(0).stdout, "took \"db1 is full\" in ops\n");
+    let taken = ctl("alert take '#ops' disk").code(0);
+    assert!(taken.stdout.starts_with("took \"db1 is full\" in ops\nquiet until "), "{taken:?}");
     let table = ctl("alert list ops").code(0);
     assert!(table.lines().len() == 2 && table.lines()[1].contains("taken by ann"), "{table:?}");
     ctl("alert release ops '#1'").code(0);

@@ -13,6 +13,30 @@ fn publish(cluster: &Cluster, room: &str, title: &str, query: &str) {
 }
 
 #[test]
+fn an_alert_is_snoozed_and_the_paging_policy_is_changed() {
+    let cluster = Cluster::start(Options::default());
+    let mut ann = member(&cluster, "ann", "server1");
+    ann.enter("/create prod");
+    ann.expect_text("you are in prod");
+    publish(&cluster, "prod", "DiskFull", "priority=4&message=db1");
+    ann.expect_text("DiskFull");
+    for (line, expected) in [
+        ("/take disk 8h", ["you snoozed \"DiskFull\" in prod for 8h", "then it pages if it is still open"]),
+        ("/alerts", ["(snoozed by ann)", "quiet until"]),
+        ("/paging", ["alerts in prod ring from priority 4", "a take ends after 12h"]),
+    ] {
+        ann.enter(line);
+        for text in expected {
+            ann.expect_text(text);
+        }
+    }
+    ann.enter("/paging take off");
+    ann.expect_text("you removed the time limit of takes in prod");
+    ann.enter("/take 1");
+    ann.expect_text("quiet without a time limit");
+}
+
+#[test]
 fn alerts_of_other_rooms_are_announced_listed_and_handled() {
     let cluster = Cluster::start(Options::default());
     let mut ann = member(&cluster, "ann", "server1");

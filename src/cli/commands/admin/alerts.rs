@@ -12,9 +12,10 @@ use crate::cli::commands::connection::{self, Failure, Requester};
 use crate::cli::commands::json::to_json;
 use crate::cli::commands::listing::{self, OUT_OF_DATE};
 use crate::cli::commands::render::{
-    MONITOR_HEADING, alert_state, alert_subject, columns, monitor_row, sanitize, sender_notes,
+    MONITOR_HEADING, UPGRADE_NEEDED, alert_state_until, alert_subject, columns, monitor_row, policy_lines, sanitize,
+    sender_notes, take_end,
 };
-use crate::cli::commands::time::LocalClock;
+use crate::cli::commands::time::{LocalClock, now_ms};
 use crate::cli::commands::{
     EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, EXIT_USAGE, accounts, describe_empty_cluster_room, print_error,
     print_lines, rejection_code, report,
@@ -23,10 +24,10 @@ use crate::client::core::calls::{Event, Options, Query};
 use crate::client::core::notifications::{NotificationEvent, NotificationQuery};
 use crate::model::{
     AlertChange, AlertSettings, Amendment, CronSchedule, ErrorCode, MonitorChange, OpenAlert, Operation, Outcome,
-    RoomInfo,
+    RoomInfo, format_period,
 };
 use crate::tls::trust::TlsConnector;
-use crate::types::RoomId;
+use crate::types::{FeatureLevel, RoomId};
 
 /// Runs the command, and returns its exit code. The timeout applies to each request.
 pub(crate) fn run(options: Options, trust: TlsConnector, command: AlertCommand, timeout: Duration) -> u8 {
@@ -82,11 +83,12 @@ impl AlertClient {
         match (action, self.room.clone()) {
             (AlertAction::ListAlerts, _) => {
                 let (alerts, clock) = (self.alerts()?, LocalClock::for_reports());
+                let now = now_ms();
                 Ok(self.format(&alerts, ["ROOM", "NUMBER", "KEY", "OPENED", "STATE", "ALERT"], |alert| {
-                    let (number, opened) = (alert.first_seq.to_string(), clock.format_full(alert.first_time));
+                    let (number, opened) = (alert.first_seq.to_string(), clock.format_near(alert.first_time, now));
                     let (room, key) = (sanitize(&alert.room), sanitize(&alert.key));
                     let missed = if alert.paging.as_ref().is_some_and(|it| it.missed) { ", NOT PAGED" } else { "" };
-                    [room, number, key, opened, alert_state(alert) + missed, alert_subject(alert)]
+                    [room, number, key, opened, alert_state_until(alert, &clock, now) + missed, alert_subject(alert)]
                 }))
             }
             (AlertAction::ListMonitors, room) => {
@@ -96,7 +98,12 @@ impl AlertClient {
                 Ok(self.format(&monitors, MONITOR_HEADING, |monitor| monitor_row(monitor, &clock)))
             }
             (AlertAction::ListOnCall, room) => self.list_on_call(room),
-            (AlertAction::Amend(name, amendment), Some(room)) => self.amend(&room, &name, amendment),
+            (AlertAction::Amend(name, amendment), Some(room)) => self.amend(&room, &name, amendment, None),
+            (AlertAction::Snooze(name, ms), Some(room)) => {
+                self.requester.require_level(FeatureLevel::PAGING_POLICIES, "--for")?;
+                self.amend(&room, &name, Amendment::Taken, Some(ms))
+            }
+            (AlertAction::ShowPaging, Some(room)) => self.show_paging(&room),
             (AlertAction::SetMonitor(name, timing), Some(room)) => {
                 let change = self.complete(&room, &name, timing)?;
                 self.configure(&room, change)
@@ -172,8 +179,22 @@ impl AlertClient {
         }))
     }
 
+    fn show_paging(&mut self, room: &RoomInfo) -> Result<Vec<String>, Failure> {
+        let Some(policy) = self.settings(Some(room.room))?.paging else {
+            return Err((EXIT_REJECTED, format!("cannot show the paging policy: {UPGRADE_NEEDED}")));
+        };
+        let json = json!({"room": room.name, "threshold": policy.threshold, "take_limit_ms": policy.take_limit_ms});
+        Ok(if self.json { vec![to_json(&json)] } else { policy_lines(&sanitize(&room.name), policy).into() })
+    }
+
     /// `name` is the number of the alert's first or latest message, or else its key.
-    fn amend(&mut self, room: &RoomInfo, name: &str, amendment: Amendment<'static>) -> Result<Vec<String>, Failure> {
+    fn amend(
+        &mut self,
+        room: &RoomInfo,
+        name: &str,
+        amendment: Amendment<'static>,
+        snooze_ms: Option<u64>,
+    ) -> Result<Vec<String>, Failure> {
         let alerts = self.alerts()?;
         let by_number = |alert: &&OpenAlert| {
             name.trim_start_matches('#').parse().is_ok_and(|seq| [alert.first_seq.0, alert.seq.0].contains(&seq))
@@ -190,7 +211,7 @@ impl AlertClient {
             })?,
         };
         let (state, verb) = match amendment {
-            Amendment::Taken => ("taken", "took"),
+            Amendment::Taken => return self.take(room, alert, snooze_ms),
             Amendment::Released => ("firing", "released"),
             _ => ("done", "closed"),
         };
@@ -199,6 +220,27 @@ impl AlertClient {
             true => to_json(&json!({"room": room.name, "first_seq": alert.first_seq, "state": state})),
             false => format!("{verb} \"{}\" in {}", alert_subject(alert), sanitize(&room.name)),
         }])
+    }
+
+    fn take(&mut self, room: &RoomInfo, alert: &OpenAlert, snooze_ms: Option<u64>) -> Result<Vec<String>, Failure> {
+        self.submit(Operation::take(room.room, alert.seq, snooze_ms), |code| code.to_string())?;
+        let taken = self.alerts().unwrap_or_default().into_iter().find(|it| it.first_seq == alert.first_seq);
+        // The take is stored, whatever that response was.
+        self.is_fresh = true;
+        if self.json {
+            let mut json = json!({"room": room.name, "first_seq": alert.first_seq, "state": "taken"});
+            if let Some(take) = taken.and_then(|it| it.paging?.take) {
+                json["take"] = json!(take);
+            }
+            return Ok(vec![to_json(&json)]);
+        }
+        let subject = format!("\"{}\" in {}", alert_subject(alert), sanitize(&room.name));
+        let confirmation = match snooze_ms {
+            Some(ms) => format!("snoozed {subject} for {}", format_period(ms)),
+            None => format!("took {subject}"),
+        };
+        let end = taken.and_then(|it| take_end(&it, &LocalClock::local(), now_ms()));
+        Ok([confirmation].into_iter().chain(end).collect())
     }
 
     /// Returns the change that sets a monitor's timing. An existing monitor supplies what is missing.
@@ -225,6 +267,7 @@ impl AlertClient {
         let command = match change {
             AlertChange::MonitorCron { .. } => "--schedule",
             AlertChange::MonitorSenders(..) => "monitor senders",
+            AlertChange::Threshold(_) | AlertChange::TakeLimit(_) => "alert paging",
             _ => "syncnetctl",
         };
         self.requester.require_level(change.level(), command)?;

@@ -1,11 +1,13 @@
-//! Parses the arguments of `/escalate`, `/oncall` and `/monitor`. The web UI follows the same rules, and both pass the
-//! cases in `tests/cases/commands.json`.
+//! Parses the arguments of `/take`, `/escalate`, `/oncall`, `/paging`, `/monitor` and `/destination`. The web UI follows
+//! the same rules, and both pass the cases in `tests/cases/commands.json`.
 
 use crate::chat::admission::check_alert_change;
+use crate::cli::args::alerts::paging_change;
 use crate::model::{
-    AlertChange, CronSchedule, DEFAULT_DESTINATION_PRIORITY, DestinationId, DestinationRequest, MonitorChange, Name,
-    Target, parse_duration, split_names,
+    AlertChange, CronSchedule, DEFAULT_DESTINATION_PRIORITY, DestinationId, DestinationOptions, DestinationRequest,
+    MonitorChange, Name, Target, parse_duration, split_names,
 };
+use crate::types::Span;
 use crate::util::plain_text::AT_SIGNS;
 
 const ESCALATE_USAGE: &str = "usage: /escalate TIME NAME..., with up to five steps and a repeat, as in 5m ann, 15m bob, repeat 15m; or /escalate off";
@@ -58,6 +60,22 @@ pub(super) fn on_call(arguments: &str) -> Result<AlertChange, String> {
         Err("usage: /oncall NAME..., or /oncall off".to_string())
     } else {
         checked(AlertChange::OnCall(users))
+    }
+}
+
+pub(super) fn paging(arguments: &str) -> Result<AlertChange, String> {
+    checked(paging_change(arguments).ok_or("usage: /paging threshold 3|4|5, or /paging take TIME|off")?)
+}
+
+/// Splits the arguments of `/take` into the words that select an alert, and the duration at their end. Only after `for`
+/// can the duration have several words, because a number before it would otherwise be ambiguous.
+pub(super) fn split_duration(arguments: &str) -> (String, Option<Span>) {
+    let words = Vec::from_iter(arguments.split_whitespace());
+    let keyword = words.iter().rposition(|word| word.eq_ignore_ascii_case("for"));
+    let after_keyword = keyword.and_then(|at| Some((&words[..at], parse_duration(&words[at + 1..].join(" "))?)));
+    match after_keyword.or_else(|| words.split_last().and_then(|(last, rest)| Some((rest, parse_duration(last)?)))) {
+        Some((selector, duration)) => (selector.join(" "), Some(duration)),
+        None => (arguments.to_string(), None),
     }
 }
 
@@ -114,10 +132,14 @@ pub(super) fn destination(arguments: &str) -> Option<DestinationRequest> {
     let (action, rest) = words.split_first()?;
     Some(match (&*action.to_ascii_lowercase(), rest) {
         ("test", [id]) => DestinationRequest::Test(DestinationId(id.parse().ok()?)),
+        ("test", [id, word]) if word.eq_ignore_ascii_case("emergency") => {
+            DestinationRequest::test(DestinationId(id.parse().ok()?), true)
+        }
         ("remove", [id]) => DestinationRequest::Remove(DestinationId(id.parse().ok()?)),
         ("add", [name, rest @ ..]) => {
-            let is_duty = |word: &&str| word.eq_ignore_ascii_case("duty");
-            let (duty, rest): (Vec<&str>, Vec<&str>) = rest.iter().copied().partition(is_duty);
+            let is_flag = |word: &&str| ["duty", "resolved"].iter().any(|flag| word.eq_ignore_ascii_case(flag));
+            let (flags, rest): (Vec<&str>, Vec<&str>) = rest.iter().copied().partition(is_flag);
+            let has = |flag| flags.iter().any(|word| word.eq_ignore_ascii_case(flag));
             let (recipient, priority) = match &rest[..] {
                 [recipient @ .., word, n] if word.eq_ignore_ascii_case("priority") => (recipient, n.parse().ok()?),
                 // A priority without its keyword must not become part of a phone number.
@@ -126,7 +148,10 @@ pub(super) fn destination(arguments: &str) -> Option<DestinationRequest> {
             };
             DestinationRequest::add(
                 Target::Endpoint { name: name.to_string(), recipient: recipient.join(" ") },
-                crate::model::DestinationOptions::new(priority, !duty.is_empty()),
+                DestinationOptions {
+                    gets_resolutions: has("resolved"),
+                    ..DestinationOptions::new(priority, has("duty"))
+                },
             )
         }
         _ => return None,
@@ -148,6 +173,17 @@ mod tests {
                 "add_destination",
                 json!({"endpoint": name, "recipient": recipient, "priority": priority, "duty": true}),
             ),
+            DestinationRequest::AddWithOptions(Target::Endpoint { name, recipient }, options) => {
+                let DestinationOptions { priority, is_for_duty, gets_resolutions } = options;
+                let mut destination = json!({"endpoint": name, "recipient": recipient, "priority": priority, "resolved": gets_resolutions});
+                if is_for_duty {
+                    destination["duty"] = json!(true);
+                }
+                ("add_destination", destination)
+            }
+            DestinationRequest::TestEmergency(id) => {
+                return json!({"type": "test_destination", "destination": id, "emergency": true});
+            }
             DestinationRequest::Test(id) => ("test_destination", json!(id)),
             DestinationRequest::Remove(id) => ("remove_destination", json!(id)),
             other => panic!("{other:?}"),
@@ -168,6 +204,7 @@ mod tests {
                 }
                 "/escalate" => escalation,
                 "/oncall" => on_call,
+                "/paging" => paging,
                 _ => monitor,
             };
             let parsed = match parse(arguments) {
@@ -186,6 +223,8 @@ mod tests {
                 Ok(AlertChange::MonitorSenders(name, users)) => {
                     json!({"name": &*name.shown, "change": {"senders": names(&users)}})
                 }
+                Ok(AlertChange::Threshold(priority)) => json!({"priority": priority}),
+                Ok(AlertChange::TakeLimit(ms)) => json!({"limit_ms": ms}),
                 Ok(_) | Err(_) => Value::Null,
             };
             assert_eq!(parsed, case[1], "{case}");

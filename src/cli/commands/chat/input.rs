@@ -2,6 +2,7 @@
 
 use super::table::{ALIASES, COMMANDS, HISTORY_DEFAULT};
 use super::{alert_input, help, paths};
+use crate::chat::admission::check_take_duration;
 use crate::cli::commands::search;
 use crate::cli::commands::time::time_warning;
 use crate::limits;
@@ -56,7 +57,7 @@ pub enum ChatInput {
     /// `/edit`, `/undo`, `/react`, `/take`, `/release`, `/done` or `/remind`, with optional words that select the target
     /// message.
     Amend(Amendment<'static>, String),
-    /// `/alerts`, `/inbox`, `/notify`, `/escalate`, `/oncall` or `/monitor`
+    /// `/alerts`, `/inbox`, `/notify`, `/escalate`, `/oncall`, `/paging`, `/monitor`, or `/take` with a duration
     Notifications(NotificationCommand),
     /// `/upload`, `/download` or `/cancel`
     File(FileCommand),
@@ -106,7 +107,7 @@ pub enum NotificationCommand {
     ShowEscalation,
     /// `/escalate DELAY USER...`, or `/escalate off` if there are no users.
     SetEscalation(Span, Vec<String>),
-    /// `/escalate` with several steps or a repeat, `/oncall NAME...`, or `/monitor`
+    /// `/escalate` with several steps or a repeat, `/oncall NAME...`, `/paging` with a setting, or `/monitor`
     Configure(AlertChange),
     /// `/oncall`
     ShowOnCall,
@@ -120,6 +121,10 @@ pub enum NotificationCommand {
     Reopen(String),
     /// The same, once the words have selected the message with this number and subject.
     ReopenMessage(Seq, String),
+    /// `/take [N|WORDS] TIME`
+    Snooze(String, Span),
+    /// `/paging`
+    ShowPaging,
 }
 
 /// A command about threads, pins or older messages. Words select the last displayed message that contains them.
@@ -310,7 +315,10 @@ pub fn parse(line: &str) -> ChatInput {
         "users" => ChatInput::Users,
         "react" if rest.is_empty() => usage("EMOJI"),
         "react" => ChatInput::Amend(Amendment::Reaction(first.to_string().into(), true), more.to_string()),
-        "take" | "ack" => ChatInput::Amend(Amendment::Taken, rest.to_string()),
+        "take" | "ack" => parse_take(rest),
+        "release" | "done" | "settle" if alert_input::split_duration(rest).1.is_some() => {
+            ChatInput::Wrong(format!("nothing was done: /{name} takes no duration; /take with one snoozes an alert"))
+        }
         "release" => ChatInput::Amend(Amendment::Released, rest.to_string()),
         "done" | "settle" => ChatInput::Amend(Amendment::Settled, rest.to_string()),
         "upload" => parse_upload(rest).map_or_else(|| usage("PATH [TEXT] (close all quotes in PATH)"), ChatInput::File),
@@ -331,9 +339,11 @@ pub fn parse(line: &str) -> ChatInput {
         "escalate" => configure(alert_input::escalation(rest)),
         "oncall" if rest.is_empty() => ChatInput::Notifications(NotificationCommand::ShowOnCall),
         "oncall" => configure(alert_input::on_call(rest)),
+        "paging" if rest.is_empty() => ChatInput::Notifications(NotificationCommand::ShowPaging),
+        "paging" => configure(alert_input::paging(rest)),
         "destinations" => ChatInput::Notifications(NotificationCommand::Destinations(DestinationRequest::List)),
         "destination" => alert_input::destination(rest).map_or_else(
-            || usage("add ENDPOINT [RECIPIENT] [duty] [priority N]; or test N; or remove N"),
+            || usage("add ENDPOINT [RECIPIENT] [duty] [resolved] [priority N]; or test N [emergency]; or remove N"),
             |request| ChatInput::Notifications(NotificationCommand::Destinations(request)),
         ),
         "monitors" => ChatInput::Notifications(NotificationCommand::Monitors),
@@ -417,7 +427,8 @@ pub(super) fn unit_warning(line: &str) -> Option<String> {
         "since" => time_warning(rest),
         "search" => search::query_warning(&search::split(rest)),
         "remind" => words.next().and_then(duration_warning),
-        "escalate" => words.find_map(duration_warning),
+        "take" | "ack" => words.next_back().and_then(duration_warning),
+        "escalate" | "paging" => words.find_map(duration_warning),
         "monitor" => words.skip(1).find_map(duration_warning),
         _ => None,
     }
@@ -463,6 +474,16 @@ fn parse_history(argument: &str) -> ChatInput {
         _ => ChatInput::Wrong(format!(
             "/history: {argument} is not a valid number of messages, `more`, `newer` or #NUMBER"
         )),
+    }
+}
+
+fn parse_take(arguments: &str) -> ChatInput {
+    match alert_input::split_duration(arguments) {
+        (_, None) => ChatInput::Amend(Amendment::Taken, arguments.to_string()),
+        (words, Some(duration)) => match check_take_duration(Some(duration.as_ms())) {
+            Ok(()) => ChatInput::Notifications(NotificationCommand::Snooze(words, duration)),
+            Err(code) => ChatInput::Wrong(format!("nothing was done: {code}")),
+        },
     }
 }
 
@@ -568,6 +589,21 @@ mod tests {
                 let (before, after) = (parse(&line), parse(&format!("{line} extra")));
                 assert!(before != after || matches!(after, ChatInput::Wrong(_)), "{line}");
             }
+        }
+    }
+
+    #[test]
+    fn a_take_with_a_duration_is_a_snooze() {
+        for (line, expected) in shared_cases()["takes"].as_object().unwrap() {
+            let parsed = match parse(line) {
+                ChatInput::Amend(_, words) => serde_json::json!({"words": words, "for_ms": null}),
+                ChatInput::Notifications(NotificationCommand::Snooze(words, duration)) => {
+                    serde_json::json!({"words": words, "for_ms": duration.as_ms()})
+                }
+                ChatInput::Wrong(_) => serde_json::Value::Null,
+                other => panic!("{line}: {other:?}"),
+            };
+            assert_eq!(&parsed, expected, "{line}");
         }
     }
 

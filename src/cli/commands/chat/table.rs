@@ -80,8 +80,9 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
         .in_web_ui("", "List and delete your files"),
     command("alerts", "", "List the open alerts of all rooms")
         .in_web_ui("", "List the open alerts of all rooms, with numbers"),
-    command("take", "[N|WORDS]", "Take alert N, or the matching or latest alert or message"),
-    command("ack", "[N|WORDS]", "Same as /take"),
+    command("take", "[N|WORDS]", "Take an alert or a message; /take 1 8h snoozes an alert")
+        .in_web_ui("[N|WORDS] [TIME]", "Take an alert or a message; with a TIME such as 8h, snooze an alert"),
+    command("ack", "[N|WORDS]", "Same as /take").in_web_ui("[N|WORDS] [TIME]", "Same as /take"),
     command("release", "[N|WORDS]", "Release an alert, so that it is untaken again"),
     command("done", "[N|WORDS]", "Mark an alert or a message as done"),
     command("settle", "[N|WORDS]", "Same as /done"),
@@ -95,9 +96,15 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
         .in_web_ui("[TIME NAME...|off]", "Show or set who is notified of untaken alerts: 5m ann, 15m bob, repeat 15m"),
     command("oncall", "[NAME...]", "Show or replace the users on call; /oncall off clears it")
         .in_web_ui("[NAME...|off]", "Show or set whom @oncall notifies in the room"),
+    command("paging", "[ACTION]", "Show or set how alerts page: threshold N; take TIME|off").in_web_ui(
+        "[threshold N|take TIME|take off]",
+        "Show or set the priority from which alerts ring, and how long a take lasts",
+    ),
     command("destinations", "", "List where your inbox is sent, with the last results"),
-    command("destination", "ACTION", "add ENDPOINT [TO] [duty] [priority N]; test N; remove N")
-        .in_web_ui("add ENDPOINT [RECIPIENT] [duty] [priority N]|test N|remove N", "Change or test a destination"),
+    command("destination", "ACTION", "Add, test or remove one; type it alone to see the options").in_web_ui(
+        "add ENDPOINT [RECIPIENT] [duty] [resolved] [priority N]|test N [emergency]|remove N",
+        "Change or test a destination",
+    ),
     command("monitors", "", "List the job monitors of all rooms"),
     command("monitor", "NAME ACTION", "Expect a job by TIME or CRON; or pause, resume, remove").in_web_ui(
         "NAME EVERY [GRACE]|CRON [ZONE] [GRACE]|pause|resume|remove|senders USER...",

@@ -2,7 +2,10 @@
 
 mod alert_rows;
 
-pub(super) use alert_rows::{MONITOR_HEADING, alert_pages, alert_state, alert_subject, monitor_row, sender_notes};
+pub(super) use alert_rows::{
+    MONITOR_HEADING, UPGRADE_NEEDED, alert_pages, alert_state, alert_state_until, alert_subject, has_lapsed,
+    monitor_row, policy_lines, sender_notes, take_end,
+};
 
 use std::borrow::Cow;
 use std::fmt::Write;

@@ -84,6 +84,18 @@ impl LocalClock {
         self.zone.to_datetime(timestamp(ms)).strftime("%F %T").to_string()
     }
 
+    /// Formats a Unix time in milliseconds to the minute, with only as much of its date as distinguishes it from `now_ms`.
+    pub(super) fn format_near(&self, ms: u64, now_ms: u64) -> String {
+        let [at, now] = [ms, now_ms].map(|ms| self.zone.to_datetime(timestamp(ms)));
+        let format = match at.date().duration_since(now.date()).as_hours().abs() / 24 {
+            0 => "%H:%M",
+            1..=6 => "%a %H:%M",
+            7..=180 => "%b %-d %H:%M",
+            _ => "%F %H:%M",
+        };
+        at.strftime(format).to_string()
+    }
+
     /// Parses a time into Unix milliseconds. Accepts a duration before `now` (`10m`, `1 hour ago`), a time of day
     /// (`02:10`), a day (`2026-12-20`, `yesterday`), or both, with an optional UTC offset. A time of day refers to its
     /// first occurrence from `after` on if that is given, and otherwise to its most recent occurrence.

@@ -8,6 +8,8 @@ use crate::types::{RoomId, Seq};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct AlertAction {
     pub amendment: Amendment<'static>,
+    /// The duration of a take that is a snooze.
+    pub snooze_ms: Option<u64>,
     pub selector: Selector,
     /// The current room when the command was typed.
     pub room: Option<RoomId>,

@@ -1,15 +1,17 @@
-//! The chat's commands for escalation steps, the users on call, job monitors, and reopening an alert.
+//! The chat's commands for escalation steps, the users on call, the paging policy, job monitors, and reopening an alert.
 
 use super::super::input::NotificationCommand;
+use super::requests::GatedCommand;
 use super::{ChatModel, PendingRequest};
-use crate::cli::commands::render::{self, MONITOR_HEADING, columns, monitor_row, sanitize, sender_notes};
+use crate::cli::commands::render::{
+    self, MONITOR_HEADING, UPGRADE_NEEDED, columns, monitor_row, policy_lines, sanitize, sender_notes,
+};
 use crate::client::core::calls::{Query, Ticket};
 use crate::client::core::notifications::NotificationQuery;
 use crate::model::{
-    AlertChange, AlertSettings, Amendment, ErrorCode, Escalation, Operation, RoomChange, StatusRow, describe_steps,
-    format_delay,
+    AlertChange, AlertSettings, Amendment, Escalation, Operation, RoomChange, describe_steps, format_delay,
 };
-use crate::types::RoomId;
+use crate::types::{FeatureLevel, RoomId, ServerId};
 
 impl ChatModel {
     /// Requests the settings. A change also starts with that, because an older server rejects the query, but would close
@@ -54,17 +56,28 @@ impl ChatModel {
         self.submit(request, operation);
     }
 
-    /// Continues with a cron schedule once the server's status is known. The zone defaults to the user's.
-    pub(super) fn set_schedule(&mut self, room: RoomId, mut change: AlertChange, server: &StatusRow) {
-        if server.supports < change.level() {
-            return self.note(&format!("{} cannot store a cron schedule: {}", server.id, ErrorCode::NotYet));
+    /// Starts a command by asking which feature level the server supports.
+    pub(super) fn check_level(&mut self, command: GatedCommand) {
+        self.query(PendingRequest::CheckLevel(command), Query::Status);
+    }
+
+    /// Continues the command if the server can decode it. The server itself checks the level of the cluster.
+    pub(super) fn on_level_known(&mut self, command: GatedCommand, server: ServerId, supports: FeatureLevel) {
+        if supports < command.level() {
+            return self.note(&format!("{server} cannot {}: {UPGRADE_NEEDED}", command.action()));
         }
-        if let AlertChange::MonitorCron { schedule, .. } = &mut change
-            && schedule.zone.is_empty()
-        {
-            schedule.zone = self.clock.schedule_zone().to_string();
+        match command {
+            GatedCommand::Configure(room, mut change) => {
+                if let AlertChange::MonitorCron { schedule, .. } = &mut change
+                    && schedule.zone.is_empty()
+                {
+                    schedule.zone = self.clock.schedule_zone().to_string();
+                }
+                self.query_alert_settings(Some(room), NotificationCommand::Configure(change));
+            }
+            GatedCommand::Destinations(request) => self.request_destinations(request),
+            GatedCommand::Snooze(action) => self.query_alerts(PendingRequest::AlertAction(action)),
         }
-        self.query_alert_settings(Some(room), NotificationCommand::Configure(change));
     }
 
     pub(super) fn on_configured(&mut self, room: RoomId, confirmation: &str, change: &AlertChange) {
@@ -80,6 +93,12 @@ impl ChatModel {
     fn show_alert_settings(&mut self, room: &str, command: &NotificationCommand, settings: &AlertSettings) {
         match command {
             NotificationCommand::CheckDestinations => {}
+            NotificationCommand::ShowPaging => {
+                return match settings.paging {
+                    Some(policy) => policy_lines(room, policy).iter().for_each(|line| self.note(line)),
+                    None => self.note(&format!("cannot show the paging policy: {UPGRADE_NEEDED}")),
+                };
+            }
             NotificationCommand::ShowEscalation => {
                 self.note(&describe_escalation(room, &settings.steps, settings.repeat_ms))
             }

@@ -2,13 +2,16 @@
 //! the user has joined or how much history has been shown.
 
 use super::alert_action::{AlertAction, ClosingAlerts, Selector};
+use super::requests::GatedCommand;
 use super::{ChatModel, PendingRequest};
 use crate::cli::commands::render;
-use crate::cli::commands::render::{alert_pages, alert_state, alert_subject};
+use crate::cli::commands::render::{alert_pages, alert_state, alert_subject, take_end};
+use crate::cli::commands::time::now_ms;
 use crate::client::core::calls::Query;
 use crate::client::core::notifications::NotificationQuery;
 use crate::limits;
-use crate::model::{AlertState, Amendment, ErrorCode, Notice, OpenAlert, Operation, Outcome};
+use crate::model::{AlertState, Amendment, ErrorCode, Notice, OpenAlert, Operation, Outcome, format_period};
+use crate::types::{RoomId, Seq};
 
 const OUT_OF_DATE: &str = "no quorum; the list of alerts may be out of date";
 
@@ -36,8 +39,8 @@ impl ChatModel {
             let content = self.style.notice(&Notice { title, text: summary, priority, ..Notice::default() });
             let (room, state) = (render::sanitize(&alert.room), alert_state(alert));
             self.print(format!("{number:>3}. {time} [{room}] ({state}) {content}"));
-            if let Some(pages) = alert_pages(alert) {
-                self.print(format!("     {pages}"));
+            for detail in [take_end(alert, &clock, now_ms()), alert_pages(alert)].into_iter().flatten() {
+                self.print(format!("     {detail}"));
             }
         }
         match (fresh, alerts.is_empty()) {
@@ -48,8 +51,16 @@ impl ChatModel {
         }
     }
 
+    /// Says until when the alert with this room and first message is quiet, after the user has taken it.
+    pub(super) fn show_take_end(&mut self, id: (RoomId, Seq), alerts: &[OpenAlert]) {
+        let alert = alerts.iter().find(|alert| (alert.room_id, alert.first_seq) == id);
+        if let Some(text) = alert.and_then(|alert| take_end(alert, &self.clock, now_ms())) {
+            self.note(&text);
+        }
+    }
+
     /// Starts a `/take`, `/release` or `/done`. `argument` is a number from the last list, or words.
-    pub(super) fn act_on_alert(&mut self, amendment: Amendment<'static>, argument: &str) {
+    pub(super) fn act_on_alert(&mut self, amendment: Amendment<'static>, argument: &str, snooze_ms: Option<u64>) {
         // Without a list, a long number is a word of the message, such as a status code.
         let may_be_index = argument.len() < 3 || !self.listed_alerts.is_empty();
         let selector = if argument.is_empty() {
@@ -70,10 +81,18 @@ impl ChatModel {
             Selector::Words(_) => shown.next(),
             Selector::Nothing => shown.find(|message| message.item.user != self.name),
         };
-        let action =
-            AlertAction { amendment, selector, room: self.rooms.current, message: message.cloned().map(Box::new) };
+        let action = AlertAction {
+            amendment,
+            snooze_ms,
+            selector,
+            room: self.rooms.current,
+            message: message.cloned().map(Box::new),
+        };
         drop(shown);
-        self.query_alerts(PendingRequest::AlertAction(action));
+        match snooze_ms {
+            Some(_) => self.check_level(GatedCommand::Snooze(action)),
+            None => self.query_alerts(PendingRequest::AlertAction(action)),
+        }
     }
 
     /// Completes an action once the open alerts are known.
@@ -95,7 +114,7 @@ impl ChatModel {
             self.note(OUT_OF_DATE);
         }
         match alerts.first() {
-            Some(alert) => self.amend_alert(action.amendment, alert),
+            Some(alert) => self.amend_alert(action, alert),
             None => self.amend_shown_message(action),
         }
     }
@@ -114,7 +133,7 @@ impl ChatModel {
             |alert: &OpenAlert| action.amendment == Amendment::Taken || alert.assignee.as_ref() == Some(&self.name);
         match &alerts[..] {
             [] => self.amend_shown_message(action),
-            [alert] if alert.last_time >= message_time && is_safe(alert) => self.amend_alert(action.amendment, alert),
+            [alert] if alert.last_time >= message_time && is_safe(alert) => self.amend_alert(action, alert),
             _ => {
                 self.note("nothing was done; add the number of one of these alerts, or a word of a message");
                 return self.show_alerts(alerts, fresh);
@@ -127,7 +146,7 @@ impl ChatModel {
 
     /// Completes an action on a cluster that does not track alerts yet. Such a cluster cannot release a message.
     pub(super) fn finish_without_alerts(&mut self, action: AlertAction, reason: &str) {
-        if action.message.is_none() || action.amendment == Amendment::Released {
+        if action.message.is_none() || action.snooze_ms.is_some() || action.amendment == Amendment::Released {
             return self.note(&render::sanitize(reason));
         }
         self.amend_shown_message(action);
@@ -181,20 +200,26 @@ impl ChatModel {
         }
     }
 
-    fn amend_alert(&mut self, amendment: Amendment<'static>, alert: &OpenAlert) {
+    fn amend_alert(&mut self, AlertAction { amendment, snooze_ms, .. }: AlertAction, alert: &OpenAlert) {
         let subject = format!("\"{}\" in {}", alert_subject(alert), render::sanitize(&alert.room));
         let other = alert.assignee.as_deref().filter(|user| *user != self.name && alert.state == AlertState::Taken);
+        let duration = snooze_ms.map(|ms| format!(" for {}", format_period(ms))).unwrap_or_default();
         let confirmation = match (&amendment, other.map(render::sanitize)) {
             (Amendment::Released, _) if alert.assignee.is_none() => {
                 return self.note(&format!("no one has taken {subject}"));
             }
             (Amendment::Released, Some(other)) => format!("you released {subject}, which {other} had taken"),
             (Amendment::Released, None) => format!("you released {subject}"),
-            (Amendment::Taken, Some(other)) => format!("you took over {subject} from {other}"),
+            (Amendment::Taken, Some(other)) => format!("you took over {subject} from {other}{duration}"),
+            (Amendment::Taken, None) if snooze_ms.is_some() => format!("you snoozed {subject}{duration}"),
             (Amendment::Taken, None) if self.has_prompt => format!("you took {subject}; it stays open until /done"),
             (Amendment::Taken, None) => format!("you took {subject}"),
             _ => format!("you marked {subject} as done"),
         };
+        if amendment == Amendment::Taken {
+            let request = PendingRequest::Take(confirmation, (alert.room_id, alert.first_seq));
+            return self.submit(request, Operation::take(alert.room_id, alert.seq, snooze_ms));
+        }
         let operation = Operation::Amend { room: alert.room_id, seq: alert.seq, amendment };
         self.submit(PendingRequest::Confirm(confirmation), operation);
     }
@@ -207,6 +232,9 @@ impl ChatModel {
                 Selector::Nothing => "no recent message from another user in this room; /alerts lists the open alerts",
             });
         };
+        if action.snooze_ms.is_some() {
+            return self.note("nothing was done: only an open alert can be snoozed; /alerts lists them");
+        }
         let (room, seq) = (message.item.room, message.reminded.unwrap_or(message.item.seq));
         self.submit(PendingRequest::Change, Operation::Amend { room, seq, amendment: action.amendment });
     }

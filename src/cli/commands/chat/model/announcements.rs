@@ -5,7 +5,7 @@ use super::joined::Skipped;
 use super::{ChatModel, Effect, PendingRequest};
 use crate::chat::admission::fold_user;
 use crate::chat::operation::{GroupMention, mentions};
-use crate::cli::commands::render::{alert_subject, count, excerpt, sanitize};
+use crate::cli::commands::render::{alert_state, alert_subject, count, excerpt, sanitize};
 use crate::cli::commands::tail;
 use crate::client::core::calls::Query;
 use crate::client::core::notifications::NotificationQuery;
@@ -99,6 +99,7 @@ impl ChatModel {
         for update in updates {
             match update {
                 AlertUpdate::Firing(alert) => self.announce(&as_item(&alert)),
+                AlertUpdate::Lapsed(alert) => self.announce_lapse(&alert),
                 // The room's own events show these.
                 AlertUpdate::Taken(alert) | AlertUpdate::Closed(alert) if self.is_displayed(alert.room_id) => {}
                 AlertUpdate::Taken(alert) => {
@@ -114,6 +115,14 @@ impl ChatModel {
             ..=ALERTS_NAMED_MAX => closed.iter().for_each(|alert| self.note_alert(alert, "alert closed:")),
             number => self.note(&format!("{number} alerts closed")),
         }
+    }
+
+    /// Rings for an alert whose take has ended. `announce` would skip it if its message has concerned the user before.
+    fn announce_lapse(&mut self, alert: &OpenAlert) {
+        let hint = self.style.dim(&format!("({})", self.attention.take_hint(&as_item(alert))));
+        let line = format!("[{}] {}: {} {hint}", sanitize(&alert.room), alert_state(alert), alert_subject(alert));
+        self.print(marked(&line, self.style));
+        self.attention.rings |= alert.priority >= Notice::DEFAULT_PRIORITY;
     }
 
     fn note_alert(&mut self, alert: &OpenAlert, what: &str) {

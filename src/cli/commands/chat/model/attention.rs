@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use crate::cli::commands::render::{Style, count};
+use crate::cli::commands::render::{Style, count, has_lapsed};
 use crate::limits;
 use crate::model::{AlertState, InboxItem, InboxReason, Notice, OpenAlert};
 use crate::types::{Lamport, RoomId, Seq};
@@ -15,6 +15,8 @@ type MessageId = (RoomId, Seq);
 pub(super) enum AlertUpdate {
     /// It is new or has become worse, and needs someone to take it.
     Firing(OpenAlert),
+    /// Its take has ended, and it needs someone to take it again. That can happen without a new message.
+    Lapsed(OpenAlert),
     Taken(OpenAlert),
     Closed(OpenAlert),
 }
@@ -97,6 +99,10 @@ impl Attention {
         let mut updates = Vec::new();
         for (id, alert) in self.alerts.iter().flatten().filter(|(_, alert)| !self.muted.contains(&alert.room_id)) {
             match earlier.remove(id) {
+                Some(old) if is_untaken(alert) && has_lapsed(alert) && !has_worsened(&old) => {
+                    updates.extend((alert.seq != old.seq).then(|| AlertUpdate::Firing(alert.clone())));
+                    updates.push(AlertUpdate::Lapsed(alert.clone()));
+                }
                 old if is_untaken(alert) && old.as_ref().is_none_or(|old| is_worse(alert, old)) => {
                     updates.push(AlertUpdate::Firing(alert.clone()))
                 }

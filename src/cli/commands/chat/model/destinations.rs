@@ -16,6 +16,10 @@ impl ChatModel {
         match (request, response) {
             (_, AccountResponse::Destinations(list)) => self.show_destinations(list),
             (DestinationRequest::Test(_), _) => self.note("the test is being sent; /destinations shows its result"),
+            (DestinationRequest::TestEmergency(_), _) => {
+                self.note("the test rings like a real emergency until you acknowledge it at the service");
+                self.note("/destinations shows whether the service has accepted it");
+            }
             _ => self.request_destinations(DestinationRequest::List),
         }
     }
@@ -26,8 +30,9 @@ impl ChatModel {
         }
         for info in &list.destinations {
             let duty = if info.duty { "duty only, " } else { "" };
+            let resolved = if info.resolved { "with resolutions, " } else { "" };
             let line = format!(
-                "  {}  {}, {duty}priority {} and up: {}",
+                "  {}  {}, {duty}{resolved}priority {} and up: {}",
                 info.id,
                 info.name(),
                 info.priority,

@@ -122,7 +122,7 @@ impl ChatModel {
                 Some(PendingRequest::ShownReplies(room, replies)) => {
                     self.submit_read_replies(room, &replies, row.level)
                 }
-                Some(PendingRequest::Schedule(room, change)) => self.set_schedule(room, change, &row),
+                Some(PendingRequest::CheckLevel(command)) => self.on_level_known(command, row.id, row.supports),
                 Some(_) => self.show_status(&row, &cluster),
                 None => {}
             },
@@ -158,7 +158,10 @@ impl ChatModel {
             }
             Some(PendingRequest::CloseAlert) => self.on_alert_closed(Err("the session ended; repeat the command")),
             Some(
-                PendingRequest::Confirm(text) | PendingRequest::SetLevel(text) | PendingRequest::Configure(_, text, _),
+                PendingRequest::Confirm(text)
+                | PendingRequest::Take(text, _)
+                | PendingRequest::SetLevel(text)
+                | PendingRequest::Configure(_, text, _),
             ) => self.note(&format!("? this may or may not have happened: {text}")),
             Some(PendingRequest::Delete(_, name)) => {
                 self.note(&format!("? {} may or may not have been deleted", render::sanitize(&name)));
@@ -371,6 +374,10 @@ impl ChatModel {
                 self.note(&format!("✓ deleted {}; /rooms lists the other rooms", render::sanitize(&name)));
             }
             (PendingRequest::Confirm(text), Outcome::Done) => self.note(&text),
+            (PendingRequest::Take(text, alert), Outcome::Done) => {
+                self.note(&text);
+                self.query_alerts(PendingRequest::TakeEnd(alert));
+            }
             (PendingRequest::SetLevel(text), Outcome::Done) => {
                 self.note(&text);
                 self.query_muted_rooms();

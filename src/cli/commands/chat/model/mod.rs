@@ -293,7 +293,7 @@ impl ChatModel {
             ChatInput::Archive(is_archived) => self.change_room(RoomChange::Archived(is_archived)),
             ChatInput::Delete(name) => self.delete_room(&name),
             ChatInput::Amend(amendment @ (Amendment::Taken | Amendment::Released | Amendment::Settled), words) => {
-                self.act_on_alert(amendment, &words);
+                self.act_on_alert(amendment, &words, None);
             }
             ChatInput::Notifications(command) => self.execute_notification_command(command),
             ChatInput::Amend(amendment, words) => self.amend(amendment, &words),

@@ -4,16 +4,17 @@ use std::collections::VecDeque;
 
 use super::super::input::{LOG_IN, NotificationCommand};
 use super::alert_settings::describe_escalation;
+use super::requests::GatedCommand;
 use super::{ChatModel, PendingRequest};
 use crate::cli::commands::{self, render, tail};
 use crate::client::core::calls::{Query, Ticket, user_name};
 use crate::client::core::notifications::{NotificationEvent, NotificationQuery};
 use crate::limits;
 use crate::model::{
-    AlertChange, ErrorCode, Escalation, InboxItem, InboxPage, NotificationLevel, NotificationSettings, Operation,
-    Outcome, StartAt,
+    AlertChange, Amendment, ErrorCode, Escalation, InboxItem, InboxPage, NotificationLevel, NotificationSettings,
+    Operation, Outcome, StartAt,
 };
-use crate::types::{Lamport, RoomId, Seq};
+use crate::types::{FeatureLevel, Lamport, RoomId, Seq};
 
 /// Number of items that `/inbox` shows.
 const INBOX_SHOWN: u32 = 20;
@@ -57,6 +58,12 @@ impl ChatModel {
                 let query = NotificationQuery::Inbox { from: StartAt::Last(INBOX_SHOWN), watch: false };
                 self.query(PendingRequest::Inbox(Vec::new()), Query::Notifications(query));
             }
+            (NotificationCommand::Snooze(words, duration), _) => {
+                self.act_on_alert(Amendment::Taken, &words, Some(duration.as_ms()))
+            }
+            (NotificationCommand::Destinations(request), _) if request.level() > FeatureLevel::DELIVERY => {
+                self.check_level(GatedCommand::Destinations(request))
+            }
             (command @ (NotificationCommand::Monitors | NotificationCommand::Destinations(_)), _) => {
                 self.query_alert_settings(None, command)
             }
@@ -67,8 +74,8 @@ impl ChatModel {
                 | NotificationCommand::SetEscalation(..)),
                 Some(room),
             ) => self.query_settings(room, command),
-            (NotificationCommand::Configure(change @ AlertChange::MonitorCron { .. }), Some(room)) => {
-                self.query(PendingRequest::Schedule(room, change), Query::Status)
+            (NotificationCommand::Configure(change), Some(room)) if change.level() >= FeatureLevel::SCHEDULES => {
+                self.check_level(GatedCommand::Configure(room, change))
             }
             (command, Some(room)) => self.query_alert_settings(Some(room), command),
             (_, None) => self.report_no_room(None),
@@ -102,6 +109,7 @@ impl ChatModel {
                 }
                 Some(PendingRequest::RecheckAlerts) => self.on_alerts_changed(alerts, fresh),
                 Some(PendingRequest::AlertAction(action)) => self.finish_alert_action(action, alerts, fresh),
+                Some(PendingRequest::TakeEnd(alert)) => self.show_take_end(alert, &alerts),
                 Some(PendingRequest::CloseAlertsOf(room)) => self.close_alerts(&room, alerts, fresh),
                 _ => self.show_alerts(alerts, fresh),
             },

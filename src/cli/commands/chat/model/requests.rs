@@ -9,7 +9,7 @@ use crate::cli::commands::timeline::Message;
 use crate::client::core::calls::Ticket;
 use crate::client::core::subscriptions::ResumePoint;
 use crate::model::{AlertChange, DestinationRequest, HistoryRange, Hit, InboxItem, MessagePage, Search};
-use crate::types::{RoomId, Seq};
+use crate::types::{FeatureLevel, RoomId, Seq};
 
 /// What a pending request is for, which determines how its result is handled.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,6 +70,10 @@ pub(super) enum PendingRequest {
     OwnFiles,
     /// An operation whose success is reported with this text.
     Confirm(String),
+    /// Like `Confirm`, for a take of the alert with this room and first message.
+    Take(String, (RoomId, Seq)),
+    /// Finds out until when that alert is quiet.
+    TakeEnd((RoomId, Seq)),
     /// Like `Confirm`, for a change of alert settings.
     Configure(RoomId, String, AlertChange),
     /// `/inbox`, with the items received so far.
@@ -88,8 +92,8 @@ pub(super) enum PendingRequest {
     Settings(RoomId, NotificationCommand),
     /// A command that shows or changes the alert settings of a room, or lists the monitors of all rooms.
     AlertSettings(Option<RoomId>, NotificationCommand),
-    /// Finds out whether the server can decode this change to a cron schedule.
-    Schedule(RoomId, AlertChange),
+    /// Finds out whether the server can decode what this command sends.
+    CheckLevel(GatedCommand),
     Destinations(DestinationRequest),
     Messages(MessageRequest),
     History(HistoryRequest),
@@ -125,6 +129,7 @@ impl PendingRequest {
                 | Self::UnreadRooms(_)
                 | Self::ShownReplies(..)
                 | Self::WatchAlerts
+                | Self::TakeEnd(_)
                 | Self::RecheckAlerts
                 | Self::MutedRooms
                 | Self::CountUnread(_)
@@ -147,17 +152,51 @@ impl PendingRequest {
                 | Self::Confirm(_)
                 | Self::SetLevel(_)
                 | Self::Configure(..)
-                | Self::Schedule(..)
+                | Self::Take(..)
+                | Self::CheckLevel(_)
                 | Self::AlertAction(_)
                 | Self::Create(_)
                 | Self::CreatePrivate(_)
                 | Self::CloseAlertsOf(_)
                 | Self::CloseAlert
                 | Self::Destinations(
-                    DestinationRequest::Add(..) | DestinationRequest::AddForDuty(..) | DestinationRequest::Remove(_)
+                    DestinationRequest::Add(..)
+                        | DestinationRequest::AddForDuty(..)
+                        | DestinationRequest::AddWithOptions(..)
+                        | DestinationRequest::Remove(_)
                 )
                 | Self::AlertSettings(_, Configure(_) | ReopenMessage(..))
         )
+    }
+}
+
+/// A command that needs a recent feature level. An older server would close the connection each time that it receives the
+/// command's operation or request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum GatedCommand {
+    Configure(RoomId, AlertChange),
+    Destinations(DestinationRequest),
+    Snooze(AlertAction),
+}
+
+impl GatedCommand {
+    pub fn level(&self) -> FeatureLevel {
+        match self {
+            Self::Configure(_, change) => change.level(),
+            Self::Destinations(request) => request.level(),
+            Self::Snooze(_) => FeatureLevel::PAGING_POLICIES,
+        }
+    }
+
+    /// Returns what an older server cannot do.
+    pub fn action(&self) -> &'static str {
+        match self {
+            Self::Configure(_, AlertChange::MonitorCron { .. }) => "store a cron schedule",
+            Self::Configure(..) => "store this setting",
+            Self::Destinations(DestinationRequest::TestEmergency(_)) => "send an emergency test",
+            Self::Destinations(_) => "store a destination with this option",
+            Self::Snooze(_) => "snooze an alert",
+        }
     }
 }
 
@@ -305,7 +344,13 @@ impl PendingRequests {
         self.table.values().any(|request| {
             matches!(
                 request,
-                DirectMessage { .. } | AlertAction(_) | CloseAlertsOf(_) | CloseAlert | Settings(..) | Messages(_)
+                DirectMessage { .. }
+                    | AlertAction(_)
+                    | CloseAlertsOf(_)
+                    | CloseAlert
+                    | Settings(..)
+                    | Messages(_)
+                    | PendingRequest::CheckLevel(GatedCommand::Snooze(_))
             )
         })
     }
@@ -351,6 +396,8 @@ impl PendingRequests {
                     | History(_)
                     | ReadMarker(_)
                     | PendingRequest::FirstUnread(_)
+                    | PendingRequest::TakeEnd(_)
+                    | PendingRequest::CheckLevel(GatedCommand::Configure(..) | GatedCommand::Snooze(_))
                     | PendingRequest::UnreadRooms(_)
                     | ShownReplies(..)
                     | UnreadItems { .. }
