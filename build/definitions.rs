@@ -118,6 +118,7 @@ fn exported_limits() -> String {
         REMINDER_INTERVAL_RANGE,
         ROOM_NAME_BYTES_MAX,
         SESSION_EXPIRY_DEFAULT,
+        TAKE_DURATION_RANGE,
         TOPIC_BYTES_MAX
     )
 }

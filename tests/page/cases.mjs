@@ -133,7 +133,7 @@ assert.deepEqual(find_terms("Größe  der Straße", ["strasse", "grösse der", "
   [11, 17],
 ]);
 
-const { unit_warnings, extra_words, direct_messages, alert_settings } = load("commands");
+const { unit_warnings, extra_words, takes, direct_messages, alert_settings } = load("commands");
 for (const [line, has_extra] of Object.entries(extra_words)) {
   assert.equal("error" in parse_input(line), has_extra, line);
 }
@@ -141,12 +141,17 @@ for (const [line, is_warned] of Object.entries(unit_warnings)) {
   const input = parse_input(line);
   assert.equal("command" in input && unit_warning(input.command, input.rest) !== undefined, is_warned, line);
 }
+for (const [line, expected] of Object.entries(takes)) {
+  const { command, rest } = parse_input(line);
+  assert.deepEqual(settings.parse_take(rest, ["take", "ack"].includes(command)), expected, line);
+}
 for (const [rest, expected] of direct_messages) assert.deepEqual(parse_direct_message(rest), expected, rest);
 /** @type {Record<string, (text: string) => object | null>} */
 const parsers = {
   escalate: settings.parse_escalation,
   oncall: settings.parse_on_call,
   monitor: settings.parse_monitor,
+  paging: settings.parse_paging,
   destination: settings.parse_destination,
 };
 for (const [input, expected] of alert_settings) {

@@ -1,16 +1,21 @@
 // The open alerts of all rooms, as the server lists them.
 
+import { short_moment } from "../base/time.js";
 import { Watcher } from "./watcher.js";
 
 /** The pause between two requests for the list, for each of its pages. */
 const PAUSE_MS = 200;
 const PAUSE_MAX_MS = 3000;
+/** A timer cannot wait for as long as a take can last. */
+const TIMER_MAX_MS = 86_400_000;
 
 /**
  * @typedef {{room: string, room_id: number, first_seq: number, seq: number, position: number, user: string,
  *   title: string, text: string, link: string, priority: number, state: "firing" | "taken" | "done",
  *   assignee: string | null, first_time: number, count: number, escalated: boolean, paging?: Paging}} Alert
- * @typedef {{worsened: boolean, missed: boolean, users: {user: string, result: keyof typeof RESULTS}[], more: boolean}} Paging
+ * @typedef {{worsened: boolean, missed: boolean, users: {user: string, result: keyof typeof RESULTS}[], more: boolean,
+ *   take?: Take}} Paging
+ * @typedef {{until: number | null, snoozed: boolean, lapsed: boolean}} Take
  */
 
 /**
@@ -41,6 +46,36 @@ export function describe_pages(paging) {
   return [paging.missed ? "Not paged" : "Pages", list].filter(Boolean).join(": ");
 }
 
+/**
+ * Returns whether a take has ended, so that its alert pages when it fires again.
+ * @type {(take: Take | undefined) => boolean}
+ */
+export const has_ended = (take) => Boolean(take?.until && !take.snoozed && take.until <= Date.now());
+
+/**
+ * @param {Take} take The take of an alert that does not have to be taken again yet.
+ * @returns {string[]} Until when the alert is quiet, and what happens then.
+ */
+export function describe_take(take) {
+  if (take.until === null) return ["Quiet without a time limit"];
+  const time = short_moment(take.until);
+  if (has_ended(take)) return [`Take ended at ${time}`, "It pages when it fires again"];
+  const then = take.snoozed ? "Then it pages if it is still open" : "After that, it pages when it fires again";
+  return [`Quiet until ${time}`, then];
+}
+
+/**
+ * @param {Alert} alert
+ * @returns {string} Its state in a list, with the end of its take.
+ */
+export function describe_alert_state({ state, assignee, paging }) {
+  if (!assignee) return `(${state})`;
+  if (paging?.take?.lapsed) return `(firing, ${assignee}’s take has ended)`;
+  if (paging?.worsened) return `(worse since ${assignee} took it)`;
+  const end = paging?.take ? ` ${describe_take(paging.take).join(". ")}.` : "";
+  return `(${paging?.take?.snoozed ? "snoozed" : state} by ${assignee})${end}`;
+}
+
 const STATE_ORDER = { firing: 0, taken: 1, done: 2 };
 
 export class OpenAlerts {
@@ -51,15 +86,22 @@ export class OpenAlerts {
   /** The chunks of the last list, by digest. The server sends only the others. @type {Map<number, Alert[]>} */
   #chunks = new Map();
   #is_loaded = false;
+  #timer = 0;
   #ask;
+  #on_change;
   #on_raised;
+  #on_lapsed;
 
   /**
    * @param {(request: object) => Promise<any>} ask
    * @param {() => void} on_change
    * @param {(alert: Alert) => void} on_raised Called when an alert opens or its priority rises, after the first load.
+   * @param {(alert: Alert, has_new_message: boolean) => void} on_lapsed Called when an alert pages again because its
+   *   take has ended.
    */
-  constructor(ask, on_change, on_raised) {
+  constructor(ask, on_change, on_raised, on_lapsed) {
+    this.#on_change = on_change;
+    this.#on_lapsed = on_lapsed;
     this.#ask = ask;
     this.#on_raised = on_raised;
     this.watcher = new Watcher(() => this.#load(), on_change);
@@ -111,7 +153,7 @@ export class OpenAlerts {
   #replace(alerts) {
     // A take covers only what preceded it.
     for (const alert of alerts) if (alert.paging?.worsened) alert.state = "firing";
-    const priorities = new Map(this.all.map((alert) => [`${alert.room_id}:${alert.first_seq}`, alert.priority]));
+    const earlier = new Map(this.all.map((alert) => [`${alert.room_id}:${alert.first_seq}`, alert]));
     this.all = alerts.sort(
       (a, b) => STATE_ORDER[a.state] - STATE_ORDER[b.state] || b.priority - a.priority || b.first_time - a.first_time,
     );
@@ -122,9 +164,25 @@ export class OpenAlerts {
       this.#by_room.set(alert.room_id, in_room);
     }
     for (const alert of this.#is_loaded ? alerts : []) {
-      const before = priorities.get(`${alert.room_id}:${alert.first_seq}`) ?? 0;
-      if (alert.state !== "done" && alert.priority > before) this.#on_raised(alert);
+      const before = earlier.get(`${alert.room_id}:${alert.first_seq}`);
+      if (alert.paging?.take?.lapsed && before?.state === "taken") this.#on_lapsed(alert, alert.seq !== before.seq);
+      else if (alert.state !== "done" && alert.priority > (before?.priority ?? 0)) this.#on_raised(alert);
     }
     this.#is_loaded = true;
+    this.#await_next_end();
+  }
+
+  /** Reports a change when the next take ends, because the server's list stays the same until the alert fires again. */
+  #await_next_end() {
+    clearTimeout(this.#timer);
+    const waits = this.all.map(({ paging }) => (paging?.take?.until ?? 0) - Date.now()).filter((ms) => ms > 0);
+    if (!waits.length) return;
+    this.#timer = setTimeout(
+      () => {
+        this.#on_change();
+        this.#await_next_end();
+      },
+      Math.min(TIMER_MAX_MS, ...waits),
+    );
   }
 }

@@ -9,7 +9,7 @@ import { as_written } from "../files/attachment.js";
 import { FileChannel } from "../files/channel.js";
 import { Uploads } from "../files/uploads.js";
 import { CONTAINS } from "../search/query.js";
-import { OpenAlerts } from "./alerts.js";
+import { OpenAlerts, subject } from "./alerts.js";
 import { Continuity } from "./connection/continuity.js";
 import { Departures } from "./rooms/departures.js";
 import { Directory } from "./directory.js";
@@ -44,6 +44,7 @@ const RELEASED = new Set(
 /** Those that need a server that supports feature level 8, and that are sent without asking first. */
 const LEVEL_8 = new Set(["profiles", "typing", "watch_typing", "follow", "mark_unread", "full_name"]);
 const LEVEL_9 = new Set("ownership identity members change_members unread earlier_inbox unread_replies".split(" "));
+const LEVEL_10 = new Set(["paging_threshold", "take_limit"]);
 
 /** @typedef {import("./rooms/rooms.js").Item} Item */
 /** @typedef {import("./rooms/rooms.js").Room} Room */
@@ -139,6 +140,7 @@ export class Chat {
         if (this.account || alert.user === this.me || this.membership.has_left(alert.room_id)) return;
         by.notify(this.rooms.discover(alert), { ...alert, reason: "alert" });
       },
+      (alert, has_new_message) => this.#on_lapsed(alert, has_new_message),
     );
     this.unread = new Unread(this);
     this.inbox = this.unread.inbox;
@@ -219,6 +221,9 @@ export class Chat {
     const kind = request.type ?? Object.keys(request)[0];
     const { cron, senders } = request.monitor?.change ?? {};
     const has_substring = request.words?.some((/** @type {string} */ word) => CONTAINS.test(word));
+    // An older server would ignore these fields.
+    const has_new_field = request.take?.for_ms || request.emergency || request.destination?.resolved;
+    if (has_new_field || LEVEL_10.has(kind)) return this.#server_level >= 10;
     if (cron || senders || has_substring || LEVEL_9.has(kind)) return this.#server_level >= 9;
     return LEVEL_8.has(kind) ? this.#server_level >= 8 : !this.continuity.is_server_outdated || RELEASED.has(kind);
   }
@@ -532,6 +537,20 @@ export class Chat {
     if (list === "alerts") this.alerts.watcher.refresh();
     if (list === "inbox" && this.account) this.inbox.watcher.refresh();
     if (list === "unread") this.unread.list.refresh();
+  }
+
+  /**
+   * Draws attention to an alert whose take has ended.
+   * @param {import("./alerts.js").Alert} alert
+   * @param {boolean} has_new_message If so, an account's inbox notifies of that message.
+   */
+  #on_lapsed(alert, has_new_message) {
+    const room = this.rooms.discover(alert);
+    if (this.membership.has_left(room.id) || this.membership.is_muted(room)) return;
+    const text = `${alert.assignee}’s take has ended`;
+    this.by.note(`[${alert.room}] ${text}: ${subject(alert) || alert.text.split("\n", 1)[0]}`, true);
+    if (this.account && has_new_message) return;
+    this.by.notify(room, { ...alert, reason: "alert", alert: alert.first_seq, text: `${text}. ${alert.text}` });
   }
 
   /** Adds the rooms of new alerts. */

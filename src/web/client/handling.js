@@ -1,5 +1,7 @@
 // Determines who handles an alert or a message, from the open alerts, the loaded history and the pending operations.
 
+import { has_ended } from "./alerts.js";
+
 /** @typedef {import("./chat.js").Chat} Chat */
 
 /**
@@ -7,7 +9,7 @@
  * an alert that is marked as done, and `is_waiting` that the user's own change is not acknowledged yet.
  * @typedef {{room: number, seq: number, state: string, assignee?: string | null, is_alert: boolean,
  *   is_disputed: boolean, is_waiting: boolean, may_write: boolean, may_handle: boolean, since: number, until?: number,
- *   paging?: import("./alerts.js").Paging}} Handling
+ *   paging?: import("./alerts.js").Paging, has_take_ended?: boolean, may_snooze?: boolean}} Handling
  */
 
 /**
@@ -51,6 +53,8 @@ export function handling_of_alert(chat, { room_id: room, seq, first_seq, state, 
     is_disputed,
     since,
     paging,
+    has_take_ended: has_ended(paging?.take),
+    may_snooze: !is_disputed && chat.supports({ take: { for_ms: 1 } }),
     ...own,
   };
 }

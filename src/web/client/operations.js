@@ -26,7 +26,7 @@ export const at_names = (names) => names.map((name) => `@${name}`).join(", ");
 export const thread_of = (item) => item.thread ?? item.reply_to ?? item.first_seq ?? item.seq;
 
 /** A server of the previous release rejects these without saying which operation it means, so a query precedes them. */
-const NEWEST = ["reopen", "escalation_steps", "on_call", "monitor"];
+const NEWEST = ["reopen", "escalation_steps", "on_call", "monitor", "paging_threshold", "take_limit"];
 
 /**
  * Adds to the server's text what only the operation says.
@@ -34,7 +34,12 @@ const NEWEST = ["reopen", "escalation_steps", "on_call", "monitor"];
  * @param {{code?: string, text?: string}} outcome
  * @returns {string}
  */
-export function describe_rejection({ escalation, escalation_steps, on_call }, { code, text = "" }) {
+export function describe_rejection(
+  { escalation, escalation_steps, on_call, paging_threshold, take_limit },
+  { code, text = "" },
+) {
+  if ((paging_threshold || take_limit) && code === "not_permitted")
+    return "Only the room’s moderators can change how it pages.";
   /** @type {{users: string[]}[] | undefined} */
   const steps = escalation ? [escalation] : escalation_steps?.steps;
   if (steps && code === "not_permitted") return "Only the room’s moderators can change its escalation.";

@@ -1,5 +1,6 @@
-// Parses and formats escalation steps, users on call and monitor schedules. This module has no DOM dependencies. It
-// follows the rules of src/cli/commands/chat/alert_input.rs, and both pass the cases in tests/cases/commands.json.
+// Parses and formats snoozes, escalation steps, users on call, paging policies and monitor schedules. This module has
+// no DOM dependencies. It follows the rules of src/cli/commands/chat/alert_input.rs, and both pass the cases in
+// tests/cases/commands.json.
 
 import { DURATION_UNITS, LIMITS, WARNINGS } from "../base/definitions.js";
 import { parse_duration } from "../base/parse_time.js";
@@ -9,11 +10,20 @@ const [HOUR, DAY] = [3_600_000, 86_400_000];
 const STEPS_MAX = LIMITS.ESCALATION_STEPS_MAX;
 const DELAY = LIMITS.ESCALATION_DELAY_RANGE;
 const PERIOD = LIMITS.MONITOR_PERIOD_RANGE;
+const TAKE = LIMITS.TAKE_DURATION_RANGE;
 
 export const ESCALATION_HELP =
   `Give up to ${STEPS_MAX} steps, each with a longer time (${format_range(DELAY)}) and up to ` +
   `${LIMITS.ESCALATION_USERS_MAX} users, as in: 5m ann, 15m bob, repeat 15m.`;
 export const ON_CALL_HELP = `Give up to ${LIMITS.ESCALATION_USERS_MAX} users.`;
+export const EMERGENCY_TEST_EFFECT = "The test rings like a real emergency until you acknowledge it at the service.";
+export const TAKE_HELP = `A take can last from ${format_range(TAKE)}, such as 8h.`;
+/** @type {[number, string][]} */
+export const THRESHOLDS = [
+  [3, "3: warnings and above"],
+  [4, "4: high and critical alerts"],
+  [5, "5: only critical alerts"],
+];
 export const SCHEDULE_HELP =
   `Give a period from ${format_range(PERIOD)}, such as 24h, or a cron schedule, such as 0 3 * * 1-5 or @daily, and a ` +
   `grace time of at most ${format_period(PERIOD.max)}.`;
@@ -88,6 +98,60 @@ export function parse_on_call(text) {
   if (text.toLowerCase() === "off") return { users: [] };
   const users = parse_users(text);
   return is_user_list(users) ? { users } : null;
+}
+
+/** @type {(ms: number) => boolean} */
+const is_take_duration = (ms) => ms >= TAKE.min && ms <= TAKE.max;
+
+/**
+ * Splits the arguments of `/take`, `/release` or `/done` into the words that select an alert, and the duration at their
+ * end. Only after `for` can the duration have several words, because a number before it would otherwise be ambiguous.
+ * @param {string} text
+ * @param {boolean} is_take The other commands have no duration.
+ * @returns {{words: string, for_ms: number | null} | null}
+ */
+export function parse_take(text, is_take) {
+  const words = text.split(/\s+/);
+  const keyword = words.findLastIndex((word) => word.toLowerCase() === "for");
+  const after_keyword = keyword < 0 ? null : parse_duration(words.slice(keyword + 1).join(" "));
+  const for_ms = after_keyword ?? parse_duration(words.at(-1) ?? "");
+  if (for_ms === null) return { words: text, for_ms };
+  const selector = words.slice(0, after_keyword === null ? -1 : keyword).join(" ");
+  return is_take && is_take_duration(for_ms) ? { words: selector, for_ms } : null;
+}
+
+/** @typedef {{priority: number} | {limit_ms: number | null}} PagingChange */
+/** @typedef {{threshold: number, take_limit_ms: number | null}} PagingPolicy */
+
+/**
+ * Parses the arguments of `/paging`.
+ * @param {string} text
+ * @returns {PagingChange | null}
+ */
+export function parse_paging(text) {
+  const [setting, value] = split_word(text.toLowerCase());
+  const priority = /^\+?\d+$/.test(value) ? Number(value) : 0;
+  if (setting === "threshold") return new Map(THRESHOLDS).has(priority) ? { priority } : null;
+  if (setting !== "take") return null;
+  const limit_ms = value === "off" ? null : (parse_duration(value) ?? 0);
+  return limit_ms === null || is_take_duration(limit_ms) ? { limit_ms } : null;
+}
+
+/** @type {(room: number, change: PagingChange) => object} */
+export const paging_operation = (room, change) => ({
+  ["priority" in change ? "paging_threshold" : "take_limit"]: { room, ...change },
+});
+
+/**
+ * @param {PagingPolicy} policy
+ * @returns {string}
+ */
+export function describe_policy({ threshold, take_limit_ms }) {
+  const end = take_limit_ms ? `ends after ${format_period(take_limit_ms)}, or` : "has no time limit, but ends";
+  return (
+    `Alerts ring from priority ${threshold}, or if their severity is unknown. ` +
+    `A take ${end} when its assignee goes off call.`
+  );
 }
 
 /**
@@ -201,13 +265,16 @@ export const DEFAULT_DESTINATION_PRIORITY = LIMITS.QUIET_PRIORITY_MAX + 1;
 /**
  * Parses the arguments of `/destination`.
  * @param {string} text
- * @returns {{type: string, destination: number | object} | null} The request.
+ * @returns {{type: string, destination: number | object, emergency?: boolean} | null} The request.
  */
 export function parse_destination(text) {
+  const [, tested] = /^test\s+(\+?\d+)\s+emergency$/i.exec(text) ?? [];
+  if (tested) return { type: "test_destination", destination: Number(tested), emergency: true };
   const [, action, id] = /^(test|remove)\s+(\+?\d+)$/i.exec(text) ?? [];
   if (action) return { type: `${action.toLowerCase()}_destination`, destination: Number(id) };
   const words = text.split(/\s+/);
-  const others = words.filter((word, index) => index < 2 || word.toLowerCase() !== "duty");
+  const flags = ["duty", "resolved"].filter((flag) => words.slice(2).some((word) => word.toLowerCase() === flag));
+  const others = words.filter((word, index) => index < 2 || !flags.includes(word.toLowerCase()));
   const [, endpoint, rest = "", given] =
     /^add\s+(\S+)(\s.*?)??(?:\s+priority\s+(\S+))?$/is.exec(others.join(" ")) ?? [];
   const [recipient, priority] = [rest.trim(), Number(given ?? DEFAULT_DESTINATION_PRIORITY)];
@@ -216,6 +283,6 @@ export function parse_destination(text) {
   if (!endpoint || (!given && /\s[1-5]$/.test(rest))) return null;
   return {
     type: "add_destination",
-    destination: { endpoint, recipient, priority, ...(others.length < words.length && { duty: true }) },
+    destination: { endpoint, recipient, priority, ...Object.fromEntries(flags.map((flag) => [flag, true])) },
   };
 }

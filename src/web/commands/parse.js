@@ -44,6 +44,9 @@ export function unit_warning(name, rest) {
     since: [rest],
     search: words.map((word) => /^(?:after|before):(.*)/i.exec(word)?.[1] ?? ""),
     remind: words.slice(0, 1),
+    take: words.slice(-1),
+    ack: words.slice(-1),
+    paging: words,
     escalate: words,
     monitor: words.slice(1),
   };

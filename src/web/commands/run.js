@@ -2,7 +2,7 @@
 
 import { COMMANDS, ESCAPE_HELP, GROUPS, HISTORY_DEFAULT, LIMITS } from "../base/definitions.js";
 import { ARCHIVE_EFFECT, DELETE_EFFECT, confirm_leave } from "../panels/about.js";
-import { describe_pages } from "../client/alerts.js";
+import { describe_alert_state, describe_pages, describe_take } from "../client/alerts.js";
 import { close_alerts } from "../panels/close_alerts.js";
 import { show_users } from "../panels/directory.js";
 import { show_monitors } from "../panels/monitors.js";
@@ -16,18 +16,24 @@ import { invalid_time } from "../search/query.js";
 import { thread_of } from "../client/operations.js";
 import { is_message } from "../client/rooms/timeline.js";
 import {
+  EMERGENCY_TEST_EFFECT,
   ESCALATION_HELP,
   ON_CALL_HELP,
   SCHEDULE_HELP,
+  TAKE_HELP,
   describe_escalation,
   describe_on_call,
+  describe_policy,
   escalation_operation,
   format_range,
   no_destination_warning,
+  paging_operation,
   parse_destination,
   parse_escalation,
   parse_monitor,
   parse_on_call,
+  parse_paging,
+  parse_take,
 } from "./alert_settings.js";
 import {
   CommandError,
@@ -44,6 +50,7 @@ import {
 import { describe_alert, find_alert, find_message, find_messages, find_others, last_own_message } from "./targets.js";
 
 const ROLES = ["owner", "moderator", "member", "muted", "banned"];
+const UNAVAILABLE = "This is unavailable until all servers are upgraded.";
 const LEVELS = ["all", "mentions", "muted", "left", "default"];
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
@@ -105,11 +112,35 @@ const report = async ({ chat, views }, query, format) => {
 let numbered = [];
 
 /**
+ * Takes an alert, and says until when it is quiet, unless its card in this room shows that.
+ * @param {Call} call
+ * @param {import("../client/alerts.js").Alert} alert
+ * @param {number | null} for_ms
+ * @returns {Promise<void>}
+ */
+async function take_alert({ chat, views, room }, alert, for_ms) {
+  const operation = { take: { room: alert.room_id, seq: alert.seq, ...(for_ms && { for_ms }) } };
+  const outcome = chat.operations.perform(operation);
+  chat.by.sent();
+  const { code, text = "" } = await outcome;
+  if (code) return chat.by.note(text);
+  if (!for_ms && alert.room_id === room.id) return;
+  const ms = for_ms ?? (await chat.ask({ type: "alert_settings", room: alert.room_id })).paging?.take_limit_ms;
+  if (!ms) return;
+  const end = describe_take({ until: Date.now() + ms, snoozed: Boolean(for_ms), lapsed: false });
+  views.print(`${for_ms ? `Snoozed ${describe_alert(alert)}\n` : ""}${end.join(". ")}.`);
+}
+
+/**
  * @param {"take" | "release" | "settle"} action
  * @returns {Handler}
  */
 function handle(action) {
-  return ({ chat, views, room, rest }) => {
+  return (call) => {
+    const { chat, views, room, name } = call;
+    const why = action === "take" ? TAKE_HELP : `/${name} takes no duration. /take with one snoozes an alert.`;
+    const { words: rest, for_ms } = parse_take(call.rest, action === "take") ?? fail(`Nothing was done. ${why}`);
+    if (!chat.supports({ take: { for_ms } })) fail(`Nothing was done. ${UNAVAILABLE}`);
     const { all } = chat.alerts;
     let alert;
     if (/^\d+$/.test(rest) && numbered.length) {
@@ -125,11 +156,14 @@ function handle(action) {
       );
     }
     const is_own_release = action === "release" && !rest;
-    const { seq } =
+    const target =
       alert ??
       (is_own_release ? find_message(room, "", (item) => item.assignee === chat.me) : find_others(chat, room, rest));
-    chat.operations.submit({ [action]: { room: alert?.room_id ?? room.id, seq } });
-    if (alert && alert.room_id !== room.id) views.print(`/${action}: ${describe_alert(alert)}`);
+    if (for_ms)
+      alert ??= chat.alerts.find(room.id, target) ?? fail("Nothing was done. Only an open alert can be snoozed.");
+    if (alert && action === "take") take_alert(call, alert, for_ms);
+    else chat.operations.submit({ [action]: { room: alert?.room_id ?? room.id, seq: target.seq } });
+    if (alert && alert.room_id !== room.id && !for_ms) views.print(`/${action}: ${describe_alert(alert)}`);
   };
 }
 
@@ -277,11 +311,8 @@ const ALERT_COMMANDS = {
   alerts: ({ chat, views }) => {
     numbered = chat.alerts.all;
     const lines = numbered.map((alert, index) => {
-      const taken = alert.paging?.worsened
-        ? `worse since ${alert.assignee} took it`
-        : `${alert.state} by ${alert.assignee}`;
-      const state = alert.assignee ? taken : alert.state;
-      return `${index + 1}. ${describe_alert(alert)} (${state}) ${describe_pages(alert.paging)}`.trimEnd();
+      const state = describe_alert_state(alert);
+      return `${index + 1}. ${describe_alert(alert)} ${state} ${describe_pages(alert.paging)}`.trimEnd();
     });
     if (chat.alerts.watcher.status !== "fresh") lines.push("The list of alerts could not be confirmed with a quorum.");
     views.print(lines.join("\n") || "No open alerts.");
@@ -309,6 +340,16 @@ const ALERT_COMMANDS = {
     const { users } = parse_on_call(rest) ?? fail(`Usage: ${usage("oncall")}. ${ON_CALL_HELP}`);
     return chat.operations.submit({ on_call: { room: room.id, users } });
   },
+  paging: ({ chat, views, room, rest }) => {
+    if (rest) {
+      const change =
+        parse_paging(rest) ?? fail(`Usage: /paging threshold 3|4|5, or /paging take TIME|off. ${TAKE_HELP}`);
+      return chat.operations.submit(paging_operation(room.id, change));
+    }
+    return chat
+      .ask({ type: "alert_settings", room: room.id })
+      .then(({ code, text, paging }) => views.print(code ? text : paging ? describe_policy(paging) : UNAVAILABLE));
+  },
   destinations: (call) => {
     require_account(call);
     call.views.show_notifications();
@@ -316,7 +357,11 @@ const ALERT_COMMANDS = {
   destination: (call) => {
     const request = parse_destination(call.rest) ?? misused(call);
     require_account(call);
-    call.chat.change(request).then((error) => (error ? call.views.print(error) : call.views.show_notifications()));
+    call.chat.change(request).then((error) => {
+      if (error) call.views.print(error);
+      else if (request.emergency) call.views.print(`${EMERGENCY_TEST_EFFECT} /destinations shows its result.`);
+      else call.views.show_notifications();
+    });
   },
   monitors: ({ chat }) => show_monitors(chat),
   monitor: ({ chat, room, rest }) => {

@@ -5,8 +5,9 @@ import { icon } from "../base/icons.js";
 import { phrase } from "../base/names.js";
 import { link, rich } from "../base/rich.js";
 import { span } from "../base/time.js";
-import { describe_pages, subject } from "../client/alerts.js";
+import { describe_pages, describe_take, subject } from "../client/alerts.js";
 import { expanded, render } from "./markup.js";
+import { pick_snooze } from "./pickers.js";
 
 /** A longer first line is cut until the user expands the alert. Beside the state, there is space for less. */
 const SUMMARY_LENGTH_MAX = { alone: 240, beside_state: 36 };
@@ -35,9 +36,10 @@ const state_of = ({ state, assignee, paging }) =>
  * @param {Handling} handling
  * @returns {HTMLElement | string}
  */
-export function assignment(chat, { state, assignee }) {
+export function assignment(chat, { state, assignee, paging }) {
   if (!assignee) return state === "done" ? "Marked done" : "";
-  return phrase(state === "done" ? "Marked done by " : "Taken by ", chat.profiles.label(assignee));
+  const taken = paging?.take?.snoozed ? "Snoozed by " : "Taken by ";
+  return phrase(state === "done" ? "Marked done by " : taken, chat.profiles.label(assignee));
 }
 
 /**
@@ -55,15 +57,20 @@ export const waiting_label = (chat) => (chat.is_live ? "Saving…" : "Queued");
 export function handling_actions(chat, handling) {
   const { room, seq, state, assignee, is_alert } = handling;
   if (!handling.may_handle || handling.is_waiting || (is_alert && state_of(handling) === "resolved")) return [];
+  const is_taken = assignee && state !== "done" && !handling.paging?.worsened;
   const [take, release, settle, reopen] = [
-    ["take", assignee && state !== "done" && !handling.paging?.worsened ? "Take over" : "Take"],
+    ["take", !is_taken ? "Take" : assignee === chat.me ? "Take again" : "Take over"],
     ["release", "Release"],
     ["settle", "Mark done"],
     ["reopen", "Reopen"],
   ].map(([id, label]) => ({ id, label, run: () => chat.operations.submit({ [id]: { room, seq } }) }));
   if (state === "done") return !is_alert ? [take] : handling.is_disputed ? [reopen, take] : [reopen];
-  if (!assignee) return is_alert ? [take, settle] : [take];
-  return assignee === chat.me && !handling.paging?.worsened ? [settle, release] : [take, release, settle];
+  /** @type {() => void} */
+  const run = () => pick_snooze((for_ms) => chat.operations.submit({ take: { room, seq, for_ms } }));
+  const snooze = handling.may_snooze ? [{ id: "snooze", label: "Snooze", run }] : [];
+  if (!assignee) return is_alert ? [take, ...snooze, settle] : [take];
+  if (!is_taken || assignee !== chat.me) return [take, ...snooze, release, settle];
+  return [settle, ...(handling.has_take_ended ? [take] : []), ...snooze, release];
 }
 
 /**
@@ -97,11 +104,17 @@ function describe_state(chat, handling) {
   const strong = (...parts) => make("b", { class: "lasts" }, ...parts);
   switch (state_of(handling)) {
     case "firing":
+      if (handling.paging?.take?.lapsed)
+        return [strong("Take has ended"), phrase("Was taken by ", chat.profiles.label(handling.assignee ?? ""))];
       if (handling.paging?.worsened)
         return [strong(phrase("Worse since ", chat.profiles.label(handling.assignee ?? ""), " took it"))];
       return [strong("Firing for ", age)];
-    case "taken":
-      return [strong(assignment(chat, handling)), make("span", {}, "Open for ", age)];
+    case "taken": {
+      const end = handling.paging?.take ? describe_take(handling.paging.take) : [];
+      const until = end.length ? [make("span", { title: `${end.join(". ")}.` }, end[0])] : [];
+      const warning = handling.has_take_ended ? end.slice(1) : [];
+      return [strong(assignment(chat, handling)), ...until, ...warning, make("span", {}, "Open for ", age)];
+    }
     case "done":
       return [
         strong(assignment(chat, handling)),
@@ -158,13 +171,16 @@ export function alert_card(chat, alert, handling) {
     " ",
     make("div", { class: "facts" }, lasts, make("span", { class: "others" }, ...facts.slice(1))),
   );
-  const [action] = handling_actions(chat, handling);
+  const [action, ...other_actions] = handling_actions(chat, handling);
+  const snooze = other_actions.find((it) => it.id === "snooze");
   if (!action && buttons.has(id)) buttons.set(id, { label: "", since: 0 });
   const side = make(
     "div",
     { class: "side" },
     (summary !== full || pages !== "") && more,
     /^https?:/.test(address) && link("View", address),
+    // The empty element keeps the card's height the same in every state.
+    snooze ? button(snooze.label, snooze.run, { "data-action": snooze.id }) : make("span", { class: "placeholder" }),
     handling.is_waiting && make("span", { class: "waiting" }, waiting_label(chat)),
     action && guarded_button(id, action),
   );

@@ -1,4 +1,4 @@
-// The dialogs that choose an emoji, or the interval of a reminder.
+// The dialogs that choose an emoji, the interval of a reminder, or the duration of a snooze.
 
 import { LIMITS } from "../base/definitions.js";
 import { dialog, input, labeled } from "../base/dialog.js";
@@ -8,6 +8,13 @@ import { emoji_names, load_emoji } from "./emoji.js";
 
 const COMMON = "👍 👎 👀 ✅ ❌ 🔥 🚨 ⚠️ 🙏 🎉 ❤️ 😄 😅 😢 🤔 👏 🚀 🐛 🔧 ⏳ ☕ 💯 ❓ ➕".split(" ");
 const RECENT_MAX = 8;
+/** @type {[string, number][]} */
+const SNOOZE_HOURS = [
+  ["1 hour", 1],
+  ["8 hours", 8],
+  ["1 day", 24],
+  ["1 week", 168],
+];
 /** @type {[string, number][]} */
 const INTERVALS = [
   ["5 minutes", 5],
@@ -89,4 +96,17 @@ export function pick_reminder(remind) {
   );
   const explanation = make("p", {}, "The message is repeated in the room until someone takes it or marks it as done.");
   const box = dialog("Set a reminder", explanation, make("div", { class: "choices" }, ...choices));
+}
+
+/** @param {(for_ms: number) => void} snooze */
+export function pick_snooze(snooze) {
+  const choices = SNOOZE_HOURS.map(([label, hours]) =>
+    button(`For ${label}`, () => {
+      box.close();
+      snooze(hours * 3_600_000);
+    }),
+  );
+  const text =
+    "You take the alert, and it stays quiet unless it gets worse. If it is still open after this time, it pages again.";
+  const box = dialog("Snooze the alert", make("p", {}, text), make("div", { class: "choices" }, ...choices));
 }

@@ -1,19 +1,24 @@
-// The forms for a room's users on call and its escalation steps.
+// The forms for a room's users on call, its escalation steps and its paging policy.
 
 import { LIMITS } from "../base/definitions.js";
-import { field, form, input, labeled } from "../base/dialog.js";
+import { field, form, input, labeled, select } from "../base/dialog.js";
 import { button, make } from "../base/dom.js";
 import { duration_warning, parse_duration } from "../base/parse_time.js";
 import { describe_rejection } from "../client/operations.js";
 import {
   ON_CALL_HELP,
+  TAKE_HELP,
+  THRESHOLDS,
   describe_escalation,
   describe_on_call,
+  describe_policy,
   escalation_operation,
   escalation_problem,
   format_period,
   no_destination_warning,
+  paging_operation,
   parse_on_call,
+  parse_paging,
   parse_users,
 } from "../commands/alert_settings.js";
 import { waiting_label } from "../messages/alert.js";
@@ -37,8 +42,9 @@ export function paging_settings(chat, room) {
   const load = async (prefix = "") => {
     const settings = await chat.ask({ type: "alert_settings", room: room.id });
     const text = settings.code ? "" : `${describe_escalation(settings)} ${describe_on_call(settings.on_call)} `;
+    const policy = settings.paging ? `${describe_policy(settings.paging)} ` : "";
     const warning = settings.code ? settings.text : no_destination_warning(settings);
-    summary.replaceChildren(make("b", {}, prefix), text, make("span", { class: "fault" }, warning));
+    summary.replaceChildren(make("b", {}, prefix), text, policy, make("span", { class: "fault" }, warning));
     return settings;
   };
   /** @type {(operation: object) => Promise<string>} */
@@ -59,8 +65,39 @@ export function paging_settings(chat, room) {
     });
     if (room.may_write) element.append(on_call_form);
     if (chat.moderates(room)) element.append(steps_form(settings, (it) => save(escalation_operation(room.id, it))));
+    if (chat.moderates(room) && settings.paging)
+      element.append(...policy_forms(settings.paging, (it) => save(paging_operation(room.id, it))));
   });
   return element;
+}
+
+/**
+ * @param {import("../commands/alert_settings.js").PagingPolicy} current
+ * @param {(change: import("../commands/alert_settings.js").PagingChange) => Promise<string>} save Returns the error, if
+ *   there is one.
+ * @returns {HTMLElement[]}
+ */
+function policy_forms({ threshold, take_limit_ms }, save) {
+  const priority = select(THRESHOLDS, threshold);
+  const about =
+    "Alerts below this priority are sent at the ordinary level, skip duty destinations, and do not escalate.";
+  const controls = [labeled("Ring from priority", priority), make("p", { class: "small" }, about)];
+  const limit = {
+    id: "take-limit",
+    value: take_limit_ms && format_period(take_limit_ms),
+    placeholder: "No time limit",
+  };
+  return [
+    make(
+      "div",
+      { id: "threshold" },
+      form(controls, "Save threshold", () => save({ priority: Number(priority.value) })),
+    ),
+    field("A take ends after", "Save limit", { ...limit, autocapitalize: "none" }, async (text) => {
+      const change = parse_paging(`take ${text || "off"}`);
+      return change ? (await save(change)) || duration_warning(text) : TAKE_HELP;
+    }),
+  ];
 }
 
 /**

@@ -1,18 +1,18 @@
 // Lists and adds the destinations to which the cluster sends the user's inbox.
 
 import { LIMITS } from "../base/definitions.js";
-import { form, input, labeled, select } from "../base/dialog.js";
-import { confirming, make } from "../base/dom.js";
+import { dialog, form, input, labeled, select } from "../base/dialog.js";
+import { button, confirming, make } from "../base/dom.js";
 import { icon } from "../base/icons.js";
 import { SHARED_BASE } from "../base/site.js";
 import { moment } from "../base/time.js";
-import { DEFAULT_DESTINATION_PRIORITY } from "../commands/alert_settings.js";
+import { DEFAULT_DESTINATION_PRIORITY, EMERGENCY_TEST_EFFECT } from "../commands/alert_settings.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
 /**
  * @typedef {{id: number, endpoint: string | null, recipient: string, priority: number, current: boolean,
  *   expired: boolean, problem: string | null, last: {time: number} | null, testing: boolean, missed: number,
- *   duty?: boolean}} Destination
+ *   duty?: boolean, resolved?: boolean}} Destination
  */
 /** @typedef {{name: string, kind: "webhook" | "ntfy_relay", needs_recipient: boolean}} Endpoint */
 /** @typedef {{destinations: Destination[], endpoints: Endpoint[], push_key: string | null}} Listing */
@@ -42,6 +42,23 @@ function last_delivery({ endpoint, problem, last, testing, missed }) {
 }
 
 /**
+ * Asks before it sends the test, which is loud.
+ * @param {Chat} chat
+ * @param {Destination} destination
+ * @param {() => Promise<void>} reload
+ */
+function test_emergency(chat, { id, endpoint, recipient }, reload) {
+  const about = make("p", {}, `${EMERGENCY_TEST_EFFECT} It goes only to ${endpoint}${recipient && ` (${recipient})`}.`);
+  const send = form([about], "Send emergency test", async () => {
+    const error = await chat.change({ type: "test_destination", destination: id, emergency: true });
+    if (error) return error;
+    box.close();
+    return reload();
+  });
+  const box = dialog("Test an emergency", send);
+}
+
+/**
  * @param {Chat} chat
  * @param {Destination[]} destinations
  * @param {() => Promise<void>} reload
@@ -50,7 +67,7 @@ function last_delivery({ endpoint, problem, last, testing, missed }) {
 export function destination_table(chat, destinations, reload) {
   const fault = make("p", { class: "fault", role: "alert" });
   const rows = destinations.map((destination) => {
-    const { id, endpoint, recipient, priority, duty } = destination;
+    const { id, endpoint, recipient, priority, duty, resolved } = destination;
     /** @type {() => Promise<void>} */
     const remove = async () => {
       fault.textContent = (await chat.change({ type: "remove_destination", destination: id })) ?? "";
@@ -62,15 +79,17 @@ export function destination_table(chat, destinations, reload) {
     const facts = make(
       "span",
       { class: "small" },
-      [` No. ${id}`, endpoint && recipient, duty && "Only on duty", level].filter(Boolean).join(" · "),
+      [` No. ${id}`, endpoint && recipient, duty && "Only on duty", resolved && "With resolutions", level]
+        .filter(Boolean)
+        .join(" · "),
     );
     const symbol = icon(endpoint ? "server" : /Android|iPhone|iPad/.test(recipient) ? "phone" : "computer");
-    const cells = [
-      make("div", {}, symbol, make("span", {}, make("bdi", {}, name), facts)),
-      last_delivery(destination),
+    const cells = [make("div", {}, symbol, make("span", {}, make("bdi", {}, name), facts)), last_delivery(destination)];
+    const actions = [
       !is_this_browser(destination) && confirming("Remove", remove),
+      endpoint !== null && button("Test emergency", () => test_emergency(chat, destination, reload)),
     ];
-    return make("tr", {}, ...cells.map((cell) => make("td", {}, cell)));
+    return make("tr", {}, ...cells.map((cell) => make("td", {}, cell)), make("td", {}, ...actions));
   });
   const titles = ["Device", "Last delivery", make("span", { class: "unseen" }, "Action")];
   const head = make("thead", {}, make("tr", {}, ...titles.map((title) => make("th", {}, title))));
@@ -101,8 +120,18 @@ export function add_form(chat, endpoints, reload) {
     ["", "Always"],
     ["duty", "Only when I am on call or responsible"],
   ]);
+  const resolved = select([
+    ["", "Send nothing"],
+    ["resolved", "Send a quiet notification"],
+  ]);
   return form(
-    [labeled("Endpoint", choice), label, labeled("When", duty), labeled("Send", priority)],
+    [
+      labeled("Endpoint", choice),
+      label,
+      labeled("When", duty),
+      labeled("Send", priority),
+      labeled("Once its alert is closed", resolved),
+    ],
     "Add destination",
     async () => {
       const destination = {
@@ -110,6 +139,7 @@ export function add_form(chat, endpoints, reload) {
         recipient: recipient.value,
         priority: Number(priority.value),
         ...(duty.value && { duty: true }),
+        ...(resolved.value && { resolved: true }),
       };
       return (await chat.change({ type: "add_destination", destination })) ?? reload();
     },
