@@ -75,11 +75,15 @@ impl Alerts {
         }
     }
 
-    /// Returns the readers who are on call, have taken the alert, or were named by one of its escalations.
+    /// Returns the readers who are on call, have taken the alert, or were named by one of its escalations. An assignee
+    /// who has gone off call counts only if no one has taken their place.
     pub(in crate::chat) fn responsible(&self, access: Access<'_>, id @ (room, _): AlertId) -> Vec<AccountId> {
         let paging = self.table.get(id).map(|alert| alert.paging).unwrap_or_default();
         let steps = self.escalation(room).into_iter().flat_map(|it| &it.steps).take(paging.steps_done.into());
-        let named = steps.flat_map(|(_, accounts)| accounts).copied().chain(paging.take.account);
+        let is_relieved = self.table.get(id).is_some_and(Alert::is_handed_over)
+            && !self.readers_among(access, room, &[ON_CALL]).is_empty();
+        let assignee = paging.take.account.filter(|_| !is_relieved);
+        let named = steps.flat_map(|(_, accounts)| accounts).copied().chain(assignee);
         self.readers_among(access, room, &Vec::from_iter([ON_CALL].into_iter().chain(named)))
     }
 

@@ -26,6 +26,11 @@ impl Alert {
         if let TakeEnd::Snooze(at) = self.current_term()?.end { Some(at) } else { None }
     }
 
+    /// Returns whether the assignee has gone off call since taking the alert.
+    pub(super) fn is_handed_over(&self) -> bool {
+        self.paging_details.term.is_some_and(|term| matches!(term.end, TakeEnd::Handover(_)))
+    }
+
     /// Makes a taken alert unanswered, because its take has ended.
     pub(super) fn lapse(&mut self, env: &Env) {
         self.paging_details.term = self.current_term().map(|term| TakeTerm { has_lapsed: true, ..term });
@@ -62,15 +67,10 @@ impl Alerts {
     pub(super) fn end_takes_of(&mut self, env: &Env, room: RoomId, accounts: &[AccountId]) {
         let taken = Vec::from_iter(self.taken(Some(room)).filter(|(_, account)| accounts.contains(account)));
         for (id, _) in taken {
-            let ends_now = self.table.get(id).is_some_and(|alert| {
-                alert.current_term().is_some()
-                    && alert.snoozed_until().is_none()
-                    && !self.has_take_ended(env, room, alert)
-            });
-            if ends_now {
-                let end = TakeEnd::Handover(env.clock.age_ms);
-                self.update(env, id, |alert| alert.paging_details.term = Some(TakeTerm { end, has_lapsed: false }));
-            }
+            let Some(alert) = self.table.get(id).filter(|alert| alert.snoozed_until().is_none()) else { continue };
+            let Some(term) = alert.paging_details.term else { continue };
+            let end = TakeEnd::Handover(self.take_end(room, alert).unwrap_or(u64::MAX).min(env.clock.age_ms));
+            self.update(env, id, |alert| alert.paging_details.term = Some(TakeTerm { end, ..term }));
         }
     }
 

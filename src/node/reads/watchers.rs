@@ -183,10 +183,14 @@ impl Watchers {
         };
     }
 
-    /// Tells the watchers of alerts if a command has recorded who was paged.
-    pub fn record_receipts(&mut self, command: &Command<'_>) {
-        if let Command::Server(ServerCommand::Delivery(DeliveryCommand::Receipts(receipts))) = command {
-            self.alerts.changed_rooms.extend(receipts.iter().map(|(receipt, _)| receipt.page.0.0));
+    /// Tells the watchers of alerts if a command has changed their paging without an event in their room.
+    pub fn record_paging(&mut self, command: &Command<'_>) {
+        match command {
+            Command::Server(ServerCommand::Delivery(DeliveryCommand::Receipts(receipts))) => {
+                self.alerts.changed_rooms.extend(receipts.iter().map(|(receipt, _)| receipt.page.0.0))
+            }
+            Command::Leader(LeaderCommand::EndTake { room, .. }) => self.alerts.changed_rooms.extend([*room]),
+            _ => {}
         }
     }
 
@@ -238,10 +242,7 @@ fn may_change_alerts(command: &Command<'_>) -> bool {
         None => matches!(
             command.bare(),
             Command::Leader(
-                LeaderCommand::Escalate { .. }
-                    | LeaderCommand::Notice(_)
-                    | LeaderCommand::ReleaseAlert { .. }
-                    | LeaderCommand::EndTake { .. }
+                LeaderCommand::Escalate { .. } | LeaderCommand::Notice(_) | LeaderCommand::ReleaseAlert { .. }
             )
         ),
     }

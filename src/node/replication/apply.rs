@@ -229,7 +229,7 @@ impl Node {
             self.handle_side_effects(index, operation.act);
         }
         self.watchers.record_read_replies(&self.view, command, reply_count);
-        self.watchers.record_receipts(command);
+        self.watchers.record_paging(command);
         self.watchers.record_unread(&self.view, command, &applied.items);
         self.handle_reply(index, command, applied.result);
     }

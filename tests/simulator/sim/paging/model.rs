@@ -272,7 +272,8 @@ impl Model {
         let former = self.now.on_call.insert(room, users.clone()).unwrap_or_default();
         for (_, alert) in self.now.alerts.iter_mut().filter(|(id, _)| id.0 == room) {
             let has_left = alert.assignee.is_some_and(|user| former.contains(&user) && !users.contains(&user));
-            if has_left && matches!(alert.term, Some(Term::Since(_))) {
+            let is_snoozed = alert.is_answered && matches!(alert.term, Some(Term::SnoozedUntil(_)));
+            if has_left && alert.term.is_some() && !is_snoozed {
                 alert.term = Some(Term::HandedOver);
             }
         }

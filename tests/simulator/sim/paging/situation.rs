@@ -115,7 +115,9 @@ impl Situation {
     pub fn responsible(&self, id @ (room, _): AlertId) -> UserSet {
         let alert = &self.alerts[&id];
         let named = self.steps.get(&room).copied().flatten().filter(|_| alert.is_escalated);
-        self.readers(room, self.readers_on_call(room).into_iter().chain(named).chain(alert.assignee))
+        let on_call = self.readers_on_call(room);
+        let assignee = alert.assignee.filter(|_| alert.term != Some(Term::HandedOver) || on_call.is_empty());
+        self.readers(room, on_call.into_iter().chain(named).chain(assignee))
     }
 
     /// Returns the alerts whose assignees can no longer read them.
