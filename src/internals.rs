@@ -350,6 +350,11 @@ pub fn missed_alerts(state: &State) -> Vec<(RoomId, Seq)> {
     state.destinations().pages().missed().map(|(alert, _)| alert).collect()
 }
 
+/// Clears the time at which an alert's take ends. That is estimated anew for each request, from a log age.
+pub fn clear_take_time(alert: &mut crate::model::OpenAlert) {
+    alert.paging.iter_mut().flat_map(|paging| &mut paging.take).flat_map(|take| &mut take.until).for_each(|ms| *ms = 0);
+}
+
 /// Returns the latest message and the assignee of the open alert whose first message is `first`.
 pub fn open_alert(state: &State, room: RoomId, first: Seq) -> Option<(Seq, Option<String>)> {
     state

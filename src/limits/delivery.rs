@@ -85,6 +85,9 @@ pub(crate) const CALLS_PER_PAGE_MAX: usize = 16;
 pub(crate) const CLOSED_PAGES_MAX: usize = 8192;
 /// How long such a page is kept, and how long the end of a page is retried.
 pub(crate) const CLOSED_PAGE_LIFETIME: Span = Span::from_ms(24 * 3_600_000);
+/// How often a destination looks for warnings and resolutions while a storm holds back its emergencies. Each look reads all its
+/// due pages.
+pub(crate) const STORM_EXAMINATION_INTERVAL: Span = Span::from_ms(2_000);
 /// For how long the incident of a message stays open at a preset's service. No alert would ever resolve it.
 pub(crate) const MESSAGE_INCIDENT_LIFETIME: Span = Span::from_ms(3_600_000);
 /// With this many open at one destination, the oldest is resolved early. Each takes about 80 bytes.

@@ -77,12 +77,13 @@ impl Alerts {
                 return Err(ErrorCode::NotYet);
             }
             AlertChange::Threshold(priority) => {
-                access.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
-                self.set_policy(access.env, room, PagingPolicy { threshold: Threshold(*priority), ..self.policy(room) })
+                let policy =
+                    PagingPolicy { threshold: Threshold(*priority), ..self.policy_to_change(access, id, room)? };
+                self.set_policy(access.env, room, policy)
             }
             AlertChange::TakeLimit(ms) => {
-                access.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
-                self.set_policy(access.env, room, PagingPolicy { take_limit_ms: *ms, ..self.policy(room) })
+                let policy = PagingPolicy { take_limit_ms: *ms, ..self.policy_to_change(access, id, room)? };
+                self.set_policy(access.env, room, policy)
             }
             AlertChange::Monitor(name, change) => {
                 self.change_monitor(access, messages, owner, (room, name), *change, None)?
@@ -101,6 +102,13 @@ impl Alerts {
     pub(super) fn set_on_call(&mut self, room: RoomId, accounts: Vec<AccountId>) {
         self.users_on_call.remove(&room);
         self.users_on_call.extend((!accounts.is_empty()).then_some((room, accounts)));
+    }
+
+    /// Returns a room's paging policy. A guest must not change it, even in a room that has no owner.
+    fn policy_to_change(&self, access: Access<'_>, id: SessionId, room: RoomId) -> Result<PagingPolicy, ErrorCode> {
+        access.account_of(id)?;
+        access.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
+        Ok(self.policy(room))
     }
 
     fn set_escalation(

@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::calls::PageInputs;
-use super::pages::{Page, PageId, Readers};
+use super::pages::{Call, Page, PageId, Readers};
 use super::slots::SlotSet;
 use super::storm::StormLimit;
 use super::{Destination, Destinations};
@@ -94,6 +94,7 @@ impl Destinations {
         if is_delivered && self.includes_reader(inputs, page, slots) {
             self.coverage.settle(inputs.access.env, room);
         }
+        let skips_void = inputs.access.env.has_paging_policies();
         self.pages.update(id, |page| {
             page.attempted.extend(slots);
             if let Some(call) = page.calls.iter_mut().find(|call| call.id == receipt.id) {
@@ -107,7 +108,10 @@ impl Destinations {
                 page.ended.extend(slots);
             }
             if is_delivered {
-                let next = page.calls.iter().find(|call| call.id > receipt.id && call.urgency().is_emergency());
+                // A handover can have left a later call without anyone who could accept it.
+                let is_void = |call: &Call| skips_void && call.accounts.is_empty() && call.readers == Readers::None;
+                let mut later = page.calls.iter().filter(|call| call.id > receipt.id);
+                let next = later.find(|call| call.urgency().is_emergency() && !is_void(call));
                 (page.deadline, page.is_missed) = (next.map(|call| (call.deadline_ms(), call.id)), false);
             }
         });

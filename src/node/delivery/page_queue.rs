@@ -32,6 +32,8 @@ pub(super) struct PageQueue {
     retries: BTreeMap<Option<PageEvent>, Retry>,
     /// The latest change that was examined, and when to look again even without another.
     examined: (Lamport, Option<Tick>),
+    /// While a storm holds back the emergencies, the queue is not examined before this time.
+    rests_until: Tick,
     text_wait: TextWait,
     /// The unanswered pages whose text this server has delivered.
     shown: BTreeSet<PageId>,
@@ -48,6 +50,7 @@ impl PageQueue {
             && (rules.gets_taken
                 || rules.gets_resolved
                 || rules.gets_withdrawn
+                || self.rests_until <= now
                 || !self.progress.page_storm.holds(view.now))
     }
 
@@ -154,6 +157,7 @@ impl PageQueue {
         }
         let again_at = due.has_unrecorded.then(|| view.now.tick.after(limits::DELIVERY_RECORD_INTERVAL));
         self.examined = (pages.last_change(), again_at);
+        self.rests_until = view.now.tick.after(limits::STORM_EXAMINATION_INTERVAL);
     }
 
     /// Returns the call whose text stands for all. That is normally the worst alert, and among equals one that was not shown

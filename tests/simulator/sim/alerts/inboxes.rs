@@ -70,8 +70,9 @@ impl Inboxes {
     pub fn alert(&mut self, (event, alert): (&RoomEvent<'_>, Option<&Alert>), index: LogIndex, is_required: bool) {
         let alert = alert.expect("the alert of a firing message");
         // The first step names the user who has muted the room.
+        let is_relieved = alert.is_handed_over && !self.on_call.is_empty();
         let is_responsible = self.on_call.contains(&MUTING_USER)
-            || alert.assignee.as_deref() == Some(USERS[MUTING_USER])
+            || (alert.assignee.as_deref() == Some(USERS[MUTING_USER]) && !is_relieved)
             || !alert.escalations.is_empty();
         for user in 0..USERS.len() {
             let is_required =

@@ -220,9 +220,10 @@ impl Workload {
             Subject::Alerts(list) => Some(list),
             Subject::Inbox { .. } => None,
         });
-        let lists: Vec<&Vec<OpenAlert>> = lists.collect();
+        let mut lists: Vec<Vec<OpenAlert>> = lists.cloned().collect();
+        lists.iter_mut().flatten().for_each(syncnet::internals::clear_take_time);
         ensure!(lists.iter().all(|list| *list == lists[0]), "the servers list different alerts: {lists:?}");
-        let listed = self.checker.sites_of(lists[0])?;
+        let listed = self.checker.sites_of(&lists[0])?;
         for (number, site) in self.sites.iter().enumerate() {
             let (count, expected) = (listed.iter().filter(|it| **it == number).count(), usize::from(site.is_firing()));
             let is_decidable = self.checker.is_decidable(number, site);

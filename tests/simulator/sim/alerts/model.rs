@@ -28,6 +28,8 @@ pub struct Alert {
     pub has_worsened: bool,
     /// Whether its assignee has gone off call, so that its next firing message makes it unanswered.
     pub has_take_ended: bool,
+    /// Whether its assignee has gone off call since taking it, even if it was unanswered then.
+    pub is_handed_over: bool,
     /// The log age at which the alert was opened or last released.
     pub untaken_at: u64,
     /// The escalations since then, and the log age of the last one.
@@ -123,6 +125,7 @@ impl Model {
             assignee,
             has_worsened: false,
             has_take_ended: false,
+            is_handed_over: false,
             former_escalations: Vec::new(),
             untaken_at: now,
             escalations,
@@ -147,6 +150,7 @@ impl Model {
         let is_same = |other: &mut Alert| other.site == site && other.is_certain && !other.hosts.is_disjoint(hosts);
         let merged: Vec<_> = self.alerts.extract_if(.., is_same).filter(Alert::is_active).collect();
         alert.has_take_ended |= alert.assignee.is_none() && merged.iter().any(|other| other.has_take_ended);
+        alert.is_handed_over |= alert.assignee.is_none() && merged.iter().any(|other| other.is_handed_over);
         let mut assignees: BTreeSet<_> = merged.into_iter().filter_map(|other| other.assignee).collect();
         let mut is_ambiguous = assignees.len() > 1;
         for other in self.alerts.iter_mut().filter(|other| other.site == site) {
@@ -169,9 +173,11 @@ impl Model {
 
     /// Ends the takes of users who have gone off call in a room.
     pub fn end_takes(&mut self, room: RoomId, users: &[&str]) {
-        for alert in self.alerts.iter_mut().filter(|it| self.has_level_10 && it.room == room && !it.has_worsened) {
+        for alert in self.alerts.iter_mut().filter(|it| self.has_level_10 && it.room == room) {
             let is_theirs = alert.assignee.as_deref().is_some_and(|user| users.contains(&user));
-            alert.has_take_ended |= is_theirs && alert.state == Some(AlertState::Taken);
+            let is_theirs = is_theirs && alert.state == Some(AlertState::Taken);
+            alert.is_handed_over |= is_theirs;
+            alert.has_take_ended |= is_theirs && !alert.has_worsened;
         }
     }
 
@@ -195,7 +201,7 @@ impl Model {
             _ => return "amendments without an effect",
         };
         (alert.state, alert.assignee) = (state, assignee.map(str::to_string));
-        (alert.has_worsened, alert.has_take_ended) = (false, false);
+        (alert.has_worsened, alert.has_take_ended, alert.is_handed_over) = (false, false, false);
         counter
     }
 

@@ -12,7 +12,7 @@ use syncnet::internals::{
 };
 use syncnet::model::{Amendment, Notice, Operation, Outcome};
 use syncnet::protocol::wire::entry;
-use syncnet::types::{AccountId, FeatureLevel, LogIndex, RoomId, Seq, Tick};
+use syncnet::types::{AccountId, FeatureLevel, Lamport, LogIndex, RoomId, Seq, Tick};
 
 use super::USERS;
 use super::promise::Promise;
@@ -36,6 +36,8 @@ pub struct Model {
     pub alert_of: BTreeMap<(RoomId, Seq), AlertId>,
     /// The destinations that were removed at feature level 10, and when.
     pub removed: BTreeMap<u64, (Destination, Tick)>,
+    /// The notices that have passed on a departed user's duties, each with the users who were then on call in its room.
+    pub successions: BTreeMap<Lamport, UserSet>,
     /// The rooms that exist, and those that were told how to sleep through warnings.
     created: BTreeSet<RoomId>,
     hinted: BTreeSet<RoomId>,
@@ -118,6 +120,9 @@ impl Model {
                 let is_due = self.now.thresholds.get(&notice.room) == Some(&3) && self.hinted.insert(notice.room);
                 ensure!(is_due, "a room was told of the threshold twice, or without cause");
                 counts.increment("rooms told of the threshold");
+            }
+            (Command::Leader(LeaderCommand::Notice(notice)), _) if notice.text.contains("replaces them") => {
+                self.successions.insert(stamp.lamport, self.now.readers_on_call(notice.room));
             }
             (Command::Leader(LeaderCommand::Notice(notice)), _) if notice.title.starts_with("NOT PAGED") => {
                 let marked = missed_alerts(&self.replica);
@@ -309,9 +314,6 @@ impl Model {
             if !self.now.can_read(successor, room) {
                 continue;
             }
-            if self.now.steps.get(&room) == Some(&Some(leaver)) {
-                self.now.steps.insert(room, Some(successor));
-            }
             let mut users = self.now.on_call.get(&room).cloned().unwrap_or_default();
             if let Some(at) = users.iter().position(|user| *user == leaver) {
                 if users.contains(&successor) {
@@ -321,6 +323,12 @@ impl Model {
                 }
                 counts.increment("successors put on call");
                 self.set_on_call(room, users, counts);
+            }
+            // A step that has changed runs again.
+            if self.now.steps.get(&room) == Some(&Some(leaver)) {
+                self.now.steps.insert(room, Some(successor));
+                let alerts = self.now.alerts.iter_mut().filter(|(id, _)| id.0 == room);
+                alerts.for_each(|(_, alert)| alert.is_escalated = false);
             }
         }
     }

@@ -120,10 +120,19 @@ impl Promise {
         }
     }
 
+    /// Records that an alert has reached someone, so that its calls which a handover has left without an audience are not due.
+    pub fn exempt_void_calls(&mut self, alert: AlertId, now: &Situation) {
+        for call in now.calls(alert).iter().filter(|it| it.personal.is_empty() && !it.has_readers && !it.is_fallback) {
+            self.pending.entry((alert, call.id)).and_modify(|it| it.is_exempt = true);
+        }
+    }
+
     /// Records that a destination has accepted a request. Its other calls, which the sender has `seen`, must follow without a pause.
-    pub fn pass_over(&mut self, destination: u64, seen: &Situation) {
+    /// Warnings and the other calls have separate limits for storms, so neither follow from each other.
+    pub fn pass_over(&mut self, destination: u64, is_warning: bool, seen: &Situation) {
         for &call @ (alert, other, id) in self.undelivered.keys() {
-            if other == destination && seen.calls(alert).iter().any(|it| it.id == id) {
+            let is_alike = |it: &Call| it.id == id && (it.urgency == Urgency::Warning) == is_warning;
+            if other == destination && seen.calls(alert).iter().any(is_alike) {
                 self.passed_over.entry(call).or_insert(self.now);
             }
         }

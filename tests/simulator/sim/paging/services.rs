@@ -123,7 +123,8 @@ impl Services {
         ensure!(count == 1 || destination.endpoint() != Some("incidents"), "the endpoint takes no summaries");
         if incident.alerts.is_empty() {
             let is_call = item.text.starts_with("@oncall");
-            let is_shift = seen.has_level_10 && item.text.contains("on call") && !item.title.starts_with("NOT PAGED");
+            let is_successor = model.successions.get(&item.id).is_some_and(|users| users.contains(&destination.user));
+            let is_shift = seen.has_level_10 && (item.text.starts_with("put ") || is_successor);
             ensure!(!destination.is_for_duty || is_call || is_shift, "someone was paged who is not responsible");
             ensure!(incident.is_emergency == is_call, "among messages, only @oncall must ring");
             counts.add("calls of @oncall", is_call.into());
@@ -183,9 +184,12 @@ impl Services {
         });
         for (call, counts) in accepted.collect::<Vec<_>>() {
             model.promise.accept(call, id, counts);
+            if counts == [true; 2] {
+                model.promise.exempt_void_calls(call.0, &model.now);
+            }
         }
         if model.promise.stage == Stage::Working {
-            model.promise.pass_over(id, &model.at(sent.applied).clone());
+            model.promise.pass_over(id, lane.1, &model.at(sent.applied).clone());
         }
         Ok(())
     }

@@ -106,11 +106,17 @@ impl Users {
         let public = create(1, Operation::Create { room: "ops".into(), or_find: false })?;
         let private =
             create(2, Operation::Gather { name: Some("private".into()), people: USERS.map(Into::into).into() })?;
-        if let Some(user) = ["oncall", "dee"].get(rng.below(3) as usize) {
+        let step_user = ["oncall", "dee"].get(rng.below(3) as usize);
+        if let Some(user) = step_user {
             // A missed page runs a late step early.
-            let after_ms = if rng.chance(60) { 20_000 } else { 3_600_000 };
+            let after_ms = if rng.chance(45) { 20_000 } else { 3_600_000 };
             let step = Operation::SetEscalation { room: public, after_ms, users: vec![(*user).into()] };
             connection.call(world, act(0, session, 3, step))?;
+        }
+        if world.plan.held_incarnations == 0 && rng.chance(40) {
+            let change = AlertChange::TakeLimit(Some(rng.between(1_000, 10_000))).into();
+            let seq = 3 + u64::from(step_user.is_some());
+            connection.call(world, act(0, session, seq, Operation::ConfigureAlerts { room: public, change }))?;
         }
         Ok(Users { rooms: [public, private], waiting: BTreeMap::new(), alerts: 0 })
     }
