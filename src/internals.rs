@@ -350,6 +350,10 @@ pub fn missed_alerts(state: &State) -> Vec<(RoomId, Seq)> {
     state.destinations().pages().missed().map(|(alert, _)| alert).collect()
 }
 
+pub fn submitted_message(submission: Submission) -> ProxyMessage {
+    submission.message
+}
+
 /// Clears the time at which an alert's take ends. That is estimated anew for each request, from a log age.
 pub fn clear_take_time(alert: &mut crate::model::OpenAlert) {
     alert.paging.iter_mut().flat_map(|paging| &mut paging.take).flat_map(|take| &mut take.until).for_each(|ms| *ms = 0);

@@ -5,6 +5,7 @@ use std::net::Ipv4Addr;
 use std::sync::{Arc, PoisonError};
 
 use stats_alloc::Region;
+use syncnet::internals::submitted_message;
 use syncnet::limits::{CLIENT_FRAME_BYTES_MAX, HTTP_BODY_BYTES_MAX};
 use syncnet::model::AuthMode;
 use syncnet::protocol::http::HttpProtocol;
@@ -53,8 +54,10 @@ fn post(path: &str, body: &str) -> (Option<String>, usize) {
             panic!("{path}: incomplete")
         };
         rest = &rest[used..];
-        if let Some(ClientMessage::Post(posting)) = parsed {
-            title = Some(posting.notice.title.to_string());
+        match parsed {
+            Some(ClientMessage::Post(posting)) => title = Some(posting.notice.title.to_string()),
+            Some(ClientMessage::Submit(it)) => title = Some(submitted_message(*it).notice.title.to_string()),
+            _ => {}
         }
     }
     assert!(title.is_some() || out.starts_with(b"HTTP/1.1 4"), "{path}: neither posted nor rejected");

@@ -237,8 +237,9 @@ fn send_pings_through_a_failover() {
     cluster.kill("server3");
     let output = format!("{}the end\n", "line\n".repeat(100_000));
     send(&cluster, &["--exit-code", "2", "--multiline"], &output).code(0);
-    let start = format!("The job exited with 2. Pinged by ann on {}.\n…", super::jobs::host());
-    assert!(await_alert(&cluster)["text"].as_str().unwrap().starts_with(&start));
+    let start = format!("The job exited with 2. Pinged by ann on {}.\n[…]\n", super::jobs::host());
+    let listed = await_alert(&cluster)["text"].as_str().unwrap().to_string();
+    assert!(listed.starts_with(&start) && listed.ends_with("line\nthe end"), "{listed}");
     assert!(cluster.messages("server1", "ops").texts("text")[1].ends_with("line\nthe end"));
     send(&cluster, &["--exit-code", "0"], "").code(0);
     await_no_alert(&cluster);

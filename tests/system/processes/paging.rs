@@ -97,9 +97,11 @@ fn only_the_user_on_call_is_paged_even_in_a_muted_or_renamed_room() {
     team.await_results(&json!([{"user": "ann", "result": "accepted"}]));
     team.call("ann", "PUT /api/v1/oncall/ops", "bob");
     team.await_results(&json!([{"user": "bob", "result": "accepted"}, {"user": "ann", "result": "accepted"}]));
+    receiver.expect("put bob on call", 200);
     team.call("ann", "POST /ops", "@oncall help");
     receiver.expect("help", 200);
-    assert_eq!(accepted(&receiver), ["ann alert full", "bob alert full", "bob mention @oncall help"]);
+    let expected = ["ann alert full", "bob alert full", "bob mention put bob on call", "bob mention @oncall help"];
+    assert_eq!(accepted(&receiver), expected);
     assert!(!team.ctl("ann", "alert list --json").stdout.contains("+1555"));
 
     // ntfy's iOS app finds the alert, although Bob's inbox does not show it.
