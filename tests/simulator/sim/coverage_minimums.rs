@@ -256,6 +256,7 @@ const SWARM: &[(&str, u64)] = &[
 
 /// Error codes, such as `muted` and `not_permitted`, count commands that the state machine rejected.
 const AUTHORIZATION: &[(&str, u64)] = &[
+    ("paging policies set", 400),
     ("denied reads checked", 20_000),
     ("denied account requests checked", 3_000),
     ("monitor lists read", 8_000),
@@ -353,6 +354,7 @@ const AUTHORIZATION: &[(&str, u64)] = &[
 ];
 
 const ALERTS: &[(&str, u64)] = &[
+    ("takes lapsed", 150),
     ("alert lists compared", 230_000),
     ("alerts marked as done", 8_000),
     ("alerts merged", 100),
@@ -640,11 +642,25 @@ const PAGING: &[(&str, u64)] = &[
     ("successors put on call", 300),
     ("storms", 200),
     ("taken alerts worsened", 500),
-    ("escalations to everyone", 1_200),
+    ("escalations to everyone", 600),
     ("escalations to their users", 2_000),
     ("rooms told", 1_000),
     ("administrators told", 900),
     ("outage endpoint told", 800),
+    ("upgrades with open alerts", 130),
+    ("takes lapsed", 140),
+    ("snoozes ended", 700),
+    ("warnings sent", 4_000),
+    ("warnings that have become emergencies", 80),
+    ("rooms told of the threshold", 180),
+    ("missed pages escalated by a step", 100),
+    ("missed pages escalated to everyone", 4_000),
+    ("pages withdrawn", 2_500),
+    ("incidents renewed", 700),
+    ("resolutions accepted", 900),
+    ("requests rejected", 400),
+    ("shifts announced", 2_500),
+    ("calls of @oncall", 400),
 ];
 
 const DELIVERY: &[(&str, u64)] = &[

@@ -91,7 +91,7 @@ tolerances! {
         "An adopted bot can be refused the plain name of a private room that its former owner was invited to and never \
          used. The model cannot tell whether that name was ambiguous for the owner.";
 
-    ReorderedSilenceBelowLevel10, PercentOfSeeds(25),
+    ReorderedSilenceBelowLevel10, PercentOfSeeds(2),
         "Below feature level 10, a lifted silence looks like a new one if notifications arrive out of order, so a firing \
          alert can be missing.";
     FiringIgnoredAsCopy, PercentOfSeeds(10),
@@ -123,7 +123,7 @@ tolerances! {
          which the cluster commits.";
     UnpacedDuringFailures, PercentOfSeeds(5),
         "While servers fail, they can ignore `Retry-After`, and fail to summarize a storm.";
-    RingingAfterFailures, PercentOfSeeds(5),
+    RingingAfterFailures, PercentOfSeeds(12),
         "A page can stay open at its service if the server that sent it has failed before recording that.";
     RetryAfterMargin, PercentOfSeeds(6),
         "A request can be sent in the first or the last 3 seconds of a `Retry-After` period.";

@@ -78,14 +78,15 @@ impl Delivered {
             self.firing.contains(&(*host, it.start)) && it.end > last_start && is_after_all(host, it.end)
         });
         let is_all_new = listed.all(|(host, it)| it.end.is_none() && !self.episodes.contains(&(*host, it.start)));
-        let is_ambiguous = self.is_legacy
-            && self.was_reordered
-            && site.muting != Muting::Never
-            && tolerate(Tolerance::ReorderedSilenceBelowLevel10);
+        // Below level 10, a silence that was lifted cannot be told from one that was added after a reordering.
+        let is_ambiguous = self.is_legacy && self.was_reordered && site.muting != Muting::Never;
         let is_ignored_copy = !arrival.is_posted && self.is_like_copy(notification, arrival.age_ms);
         let is_resolution = (is_newest || !self.is_firing) && !notification.is_firing && notification.truncated == 0;
         let is_news =
             is_newest && notification.is_firing && !(is_ignored_copy && tolerate(Tolerance::FiringIgnoredAsCopy));
+        if is_news && is_ambiguous && !arrival.is_posted {
+            tolerate(Tolerance::ReorderedSilenceBelowLevel10);
+        }
         let evidence = Evidence {
             is_newest,
             has_new_host: is_newest && is_tracked && notification.firing().any(|it| !self.hosts.contains(&it.0)),
