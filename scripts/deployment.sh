@@ -41,6 +41,8 @@ source "$parts/drills.sh"
 source "$parts/link_drills.sh"
 # shellcheck source=tests/deployment/paging_drill.sh
 source "$parts/paging_drill.sh"
+# shellcheck source=tests/deployment/night_drill.sh
+source "$parts/night_drill.sh"
 # shellcheck source=tests/deployment/offboarding_drill.sh
 source "$parts/offboarding_drill.sh"
 # shellcheck source=tests/deployment/sso_drill.sh

@@ -25,20 +25,35 @@ has_one_incident() {
         (.pages[0] | .recipient == $key and .state == $state and .requests >= $requests and (.text | contains("InstanceDown")))' <<<"$state"
 }
 
-# add_duty_destination HOST KEY: adds it for the user who has logged in on that host.
+# add_destination HOST JSON: adds it for the user who has logged in on that host.
+add_destination() {
+    on "$1" "curl --fail-with-body --silent --show-error -H \"Authorization: Bearer \$(syncnet token new --scope all paging$(now) 2>/dev/null)\" \
+        --json '$2' https://chat1.example.org/api/v1/destinations"
+}
+
+# add_duty_destination HOST KEY
 add_duty_destination() {
-    on "$1" "curl --fail --silent --show-error -H \"Authorization: Bearer \$(syncnet token new --scope all paging 2>/dev/null)\" \
-        --json '{\"endpoint\": \"pagerduty\", \"recipient\": \"$2\", \"duty\": true}' https://chat1.example.org/api/v1/destinations"
+    add_destination "$1" "{\"endpoint\": \"pagerduty\", \"recipient\": \"$2\", \"duty\": true}"
+}
+
+# add_endpoint HOST PRESET [LINE...]: adds an endpoint at the mock, which has the name of its preset.
+add_endpoint() {
+    printf '%s\n' '[[endpoint]]' "name = \"$2\"" "preset = \"$2\"" "url = \"$incidents_url\"" 'users = ["*"]' "${@:3}" |
+        on "$1" 'sudo tee -a /etc/syncnet/cluster.toml >/dev/null && sudo systemctl reload syncnetd'
+}
+
+# Starts the mock in the background.
+start_paging_services() {
+    ip netns exec provider python3 "$root/tests/system/foreign/paging_services.py" "${address[provider]}" 8443 "$provider_files"/tls.{crt,key} &
 }
 
 # It ends its lane, because it changes the configuration.
 drill_large_incident() {
     local host mock since
-    ip netns exec provider python3 "$root/tests/system/foreign/paging_services.py" "${address[provider]}" 8443 "$provider_files"/tls.{crt,key} &
+    start_paging_services
     mock=$!
     for host in "${servers[@]}"; do
-        printf '%s\n' '[[endpoint]]' 'name = "pagerduty"' 'preset = "pagerduty"' "url = \"$incidents_url\"" 'users = ["*"]' |
-            on "$host" 'sudo tee -a /etc/syncnet/cluster.toml >/dev/null && sudo systemctl reload syncnetd'
+        add_endpoint "$host" pagerduty
     done
     on monitor "sudo sed -i 's/^  group_wait.*/&\n  group_interval: 10s/' /etc/prometheus/alertmanager.yml &&
         sudo systemctl restart prometheus-alertmanager"

@@ -17,6 +17,7 @@ lanes=(
     'no-fault rolling-restart large-incident'
     'dns-silent dns-nxdomain dns-half-dead pauses'
     'two-sites-lost two-sites-split sso-outage'
+    'one-night'
 )
 
 is_up() {
