@@ -15,6 +15,7 @@ mod json;
 mod largest_inputs;
 mod message_samples;
 mod ownership_samples;
+mod paging_samples;
 mod presentation_samples;
 mod samples;
 mod sign_on_samples;

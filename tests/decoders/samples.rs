@@ -53,6 +53,7 @@ pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
         crate::thread_samples::for_decoder(decoder),
         crate::identity_samples::for_decoder(decoder),
         crate::sign_on_samples::for_decoder(decoder),
+        crate::paging_samples::for_decoder(decoder),
     ]
     .concat()
 }
