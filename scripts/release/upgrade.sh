@@ -3,8 +3,8 @@
 # Tests a rolling upgrade from each release to the current source tree, while that release's clients post and read. Fails
 # if a message is lost, duplicated or reordered, or if a writer stalls for longer than a server restart takes. Also runs
 # those clients against a cluster that orders rooms by their homes, and upgrades a data directory with reverted edits.
-# With the latest release, also takes over and rejoins between the two versions. With SYNCNET_FULL=1, also downgrades to that
-# release, with and without a held feature level.
+# With the latest release, also takes over and rejoins between the two versions, and compares their requests to paging
+# services. With SYNCNET_FULL=1, also downgrades to that release, with and without a held feature level.
 #
 #   scripts/release/upgrade.sh [--latest | --from COMMIT] [--build-only]
 #
@@ -47,7 +47,7 @@ for commit in $from; do
     }
     echo "$release"
     tests=(release::upgrade:: release::reverted_edits::)
-    [[ ${release##*/} != "$latest"* ]] || tests+=(release::takeover::)
+    [[ ${release##*/} != "$latest"* ]] || tests+=(release::takeover:: release::requests::)
     [[ ${SYNCNET_FULL:-} != 1 || ${release##*/} != "$latest"* ]] || tests+=(release::downgrade::)
     $build_only || SYNCNET_RELEASE=$release SYNCNET_RELEASE_COMMIT=${release##*/} \
         cargo test --locked --test system -- --ignored --nocapture "${tests[@]}"

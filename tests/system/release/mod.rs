@@ -11,6 +11,7 @@ mod level5;
 mod recorder;
 mod recording;
 mod replay;
+mod requests;
 mod reverted_edits;
 mod takeover;
 mod transcript;
