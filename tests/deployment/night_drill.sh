@@ -134,7 +134,8 @@ drill_one_night() {
     await_phone sms 1 'not reached cy'
     verify 'Bob takes it' take laptop ShopDown
     restore_site chat3
-    await_phone ann 2 '^sent -1 Resolved' 120
+    # A health alert ends after two minutes without its problem.
+    await_phone ann 2 '^sent -1 Resolved' 160
     sleep 10
 
     for name in "${!phone[@]}"; do

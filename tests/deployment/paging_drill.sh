@@ -16,13 +16,13 @@ report_hosts() {
         on monitor curl --fail --silent --show-error --json @- localhost:9093/api/v2/alerts
 }
 
-# has_one_incident STATE REQUESTS: checks that only Bob's incident exists, with at least this many requests.
-has_one_incident() {
+# has_incidents STATES: checks the states of all incidents, which must be Bob's and have one key.
+has_incidents() {
     local state
     state=$(on monitor curl --fail --silent --show-error "$incidents_url/state")
     echo "$state"
-    jq --exit-status --arg key "$bob_key" --arg state "$1" --argjson requests "$2" '.rejected == [] and (.pages | length == 1) and
-        (.pages[0] | .recipient == $key and .state == $state and .requests >= $requests and (.text | contains("InstanceDown")))' <<<"$state"
+    jq --exit-status --arg key "$bob_key" --arg states "$1" '.rejected == [] and (.pages | map(.state) | join(" ") == $states) and
+        (.pages | unique_by(.key) | length == 1) and all(.pages[]; .recipient == $key and (.text | contains("InstanceDown")))' <<<"$state"
 }
 
 # add_destination HOST JSON: adds it for the user who has logged in on that host.
@@ -68,14 +68,14 @@ drill_large_incident() {
     # Alertmanager sends the group after five seconds.
     sleep 5
     lose_site chat3
-    verify_within "$alert_limit" "$since" 'only Bob is paged' has_one_incident ringing 1
+    verify_within "$alert_limit" "$since" 'only Bob is paged' has_incidents ringing
     since=$(now)
     report_hosts 50
     verify_within "$alert_limit" "$since" 'the room shows 50 hosts' prints chat1 'syncnetctl alert list alerts' '\b50\b.*InstanceDown|InstanceDown.*\b50\b'
-    verify_within "$alert_limit" "$since" 'they page him under the same key' has_one_incident ringing 2
+    verify_within "$alert_limit" "$since" 'they renew his incident' has_incidents 'resolved ringing'
     verify_within "$alert_limit" "$(now)" 'the browser shows who was paged' browser_shows '#log' 'bob (accepted by the service)'
     report_hosts 50 'endsAt: (now | todate)'
-    verify_within 60 "$(now)" 'the incident is resolved' has_one_incident resolved 3
+    verify_within 60 "$(now)" 'the incident is resolved' has_incidents 'resolved resolved'
     restore_site chat3
     verify_health
     kill "$mock"
