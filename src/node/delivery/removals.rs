@@ -46,14 +46,16 @@ impl Removals {
     pub fn on_result(&mut self, now: Tick, id: DestinationId, ticket: u64, result: &Result<(), DeliveryError>) -> bool {
         let Some(removal) = self.0.get_mut(&id).filter(|it| it.in_flight == Some(ticket)) else { return false };
         match result {
-            Err(error) if !error.is_rejection() => {
+            Err(error) => {
                 removal.backoff.fail(now);
                 removal.in_flight = None;
-                if let FailureKind::Throttled(delay) = error.kind() {
-                    removal.paused_until = now.after(delay);
+                match error.kind() {
+                    FailureKind::Throttled(delay) => removal.paused_until = now.after(delay),
+                    FailureKind::Rejected => removal.paused_until = now.after(limits::REJECTION_PAUSE),
+                    _ => {}
                 }
             }
-            _ => *removal = Removal { done: removal.done + 1, ..Removal::default() },
+            Ok(()) => *removal = Removal { done: removal.done + 1, ..Removal::default() },
         }
         true
     }

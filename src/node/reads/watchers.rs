@@ -190,6 +190,8 @@ impl Watchers {
                 self.alerts.changed_rooms.extend(receipts.iter().map(|(receipt, _)| receipt.page.0.0))
             }
             Command::Leader(LeaderCommand::EndTake { room, .. }) => self.alerts.changed_rooms.extend([*room]),
+            // Level 10 gives the existing takes an end.
+            Command::Leader(LeaderCommand::Raise { .. }) => self.alerts.is_all_changed = true,
             _ => {}
         }
     }

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use syncnet::chat::command::Command;
 use syncnet::chat::{Applied, OperationStatus, Reply, State};
-use syncnet::internals::{AlertChange, MonitorChange};
+use syncnet::internals::{AlertChange, MonitorChange, unextended, unnamed};
 use syncnet::model::{Operation, OperationHeader};
 use syncnet::types::{ClientSeq, LogIndex, SessionId};
 
@@ -28,18 +28,17 @@ impl SequenceChecker {
     /// current facts about that message. The same goes for an operation that relies on a monitor's current cron schedule. Its
     /// client sends it again under the same number.
     pub fn needs_readmission(command: &Command, applied: &Applied, coverage: &mut Coverage) -> bool {
-        let has_target =
-            command.operation().is_some_and(|operation| match syncnet::internals::unnamed(&operation.act) {
-                Operation::Notify { notice, .. }
-                | Operation::Report { notice, .. }
-                | Operation::PostFile { notice, .. } => !notice.key.is_empty(),
-                Operation::Ping { ping, .. } => ping.every_ms.is_none() && ping.details.schedule.is_none(),
-                Operation::ConfigureAlerts { change, .. } => {
-                    matches!(**change, AlertChange::Monitor(_, MonitorChange::Resume) | AlertChange::ResumeMonitor(..))
-                }
-                Operation::Personal { change } => matches!(**change, syncnet::internals::PersonalChange::Follow { .. }),
-                other => matches!(other, Operation::Amend { .. }),
-            });
+        let has_target = command.operation().is_some_and(|operation| match unextended(unnamed(&operation.act)) {
+            Operation::Notify { notice, .. }
+            | Operation::Report { notice, .. }
+            | Operation::PostFile { notice, .. } => !notice.key.is_empty(),
+            Operation::Ping { ping, .. } => ping.every_ms.is_none() && ping.details.schedule.is_none(),
+            Operation::ConfigureAlerts { change, .. } => {
+                matches!(**change, AlertChange::Monitor(_, MonitorChange::Resume) | AlertChange::ResumeMonitor(..))
+            }
+            Operation::Personal { change } => matches!(**change, syncnet::internals::PersonalChange::Follow { .. }),
+            other => matches!(other, Operation::Amend { .. }),
+        });
         let is_gap = matches!(applied.result, Reply::Act { seq, fate: OperationStatus::Gap { expected }, .. } if seq == expected);
         let is_reply = command.operation().is_some_and(|it| syncnet::internals::thread_place(&it.act).is_some());
         let is_returned = (has_target || is_reply) && is_gap && applied.items.is_empty();
