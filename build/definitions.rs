@@ -117,6 +117,7 @@ fn exported_limits() -> String {
         RECIPIENT_BYTES_MAX,
         REMINDER_INTERVAL_RANGE,
         ROOM_NAME_BYTES_MAX,
+        ROTATION_USERS_MAX,
         SESSION_EXPIRY_DEFAULT,
         TAKE_DURATION_RANGE,
         TOPIC_BYTES_MAX

@@ -17,8 +17,8 @@ use crate::limits;
 use crate::model::messages::presentation::{Button, ExternalFile, Presentation};
 use crate::model::proxy::{NewFile, ProxyMessage, ProxyOperation, Submission, UploadStep};
 use crate::model::{
-    AuthMode, BackupJob, BackupJobKind, Extensions, FailedReply, FailureKind, Membership, MessagePage, Operation,
-    OperationExtras, ReportContent, RoomEvent,
+    AuthMode, BackupJob, BackupJobKind, Extensions, FailedReply, FailureKind, InboxItem, Membership, MessagePage,
+    Operation, OperationExtras, ReportContent, RoomEvent, SecretString,
 };
 use crate::node::{JoinEvent, Node, Setup};
 pub use crate::protocol::wire::clocks::ClockMessage;
@@ -31,6 +31,7 @@ pub use crate::chat::accounts::identities::ExternalId;
 pub use crate::chat::accounts::identity_change::IdentityChange;
 pub use crate::chat::alerts::cluster_notice::ClusterNotice;
 pub use crate::chat::cluster::retention::RetentionCommand;
+pub use crate::chat::delivery::take_links::{LinkedTake, TakeLink};
 pub use crate::chat::delivery::{DeliveryCommand, DestinationChange, Progress};
 pub use crate::chat::operation::recall::Sought;
 pub use crate::chat::ownership::OwnershipChange;
@@ -44,6 +45,7 @@ pub use crate::model::accounts::ownership::{
 pub use crate::model::accounts::personal::PersonalChange;
 pub use crate::model::alerts::alert_settings::{AlertChange, AlertSettings};
 pub use crate::model::alerts::monitor::{MonitorChange, MonitorState, Ping, PingSignal, RunId};
+pub use crate::model::alerts::rotation::{OverridePlan, RotationPlan};
 pub use crate::model::alerts::schedule::{CronSchedule, NextRun};
 pub use crate::model::cluster::operator_report::{BackupResult, OperatorReport};
 pub use crate::model::messages::selection::{HistoryAnchor, HistoryInfo, HistoryRange};
@@ -54,6 +56,7 @@ pub use crate::model::notifications::destination::{
 pub use crate::model::notifications::notification::{
     Address, DeliveryJob, DeliveryReport, Notification, Subject, VapidKey,
 };
+pub use crate::model::notifications::take_link::{TakeLinkKey, TakeOutcome};
 pub use crate::model::notifications::unread::{InboxFilter, UnreadPage, UnreadQuery, UnreadRoom};
 pub use crate::node::interface::{Flow, ProviderError, ProviderJob, ProviderReport, ProviderUser};
 pub use crate::storage::log::link_query::{LinkQuery, LinkResult};
@@ -169,6 +172,11 @@ pub fn submit_http_post(pool: &mut ProxyPool, now: Tick, requester: ConnId, mess
     crate::server::proxy_sessions::post(pool, now, requester, message.into(), node);
 }
 
+/// Like [`submit_http_post`], for another operation.
+pub fn submit_http_operation(pool: &mut ProxyPool, now: Tick, requester: ConnId, it: Submission, node: &Node) {
+    crate::server::proxy_sessions::post(pool, now, requester, it, node);
+}
+
 /// Returns an operation without the check of its room's name.
 pub fn unnamed<'a, 'b>(operation: &'a Operation<'b>) -> &'a Operation<'b> {
     if let Operation::Named { post, .. } = operation { post } else { operation }
@@ -182,6 +190,17 @@ pub fn submit_http_ping(pool: &mut ProxyPool, now: Tick, requester: ConnId, mess
 /// Returns the first run of a cron schedule after a Unix time in milliseconds.
 pub fn next_cron_run(expression: &str, zone: &str, after_ms: u64) -> Option<u64> {
     crate::util::cron::Calendar::new(expression, zone).ok()?.next_after(after_ms)
+}
+
+/// Parses a text as the schedule of a rotation, as the times of an override, and as the token of a take link.
+pub fn parse_on_call_input(text: &str, now_ms: u64) {
+    let mut rotation = RotationPlan::new(Vec::new(), text, "America/Havana");
+    if let (Ok(()), Some(handovers)) = (rotation.resolve(None, now_ms), rotation.handovers) {
+        assert!(handovers.is_valid() && handovers.calendar().turn_at(now_ms).end_ms > now_ms);
+    }
+    let (from, to) = text.split_once(" to ").unwrap_or((text, ""));
+    OverridePlan::new(Vec::new(), from, to).resolve("Pacific/Apia", now_ms);
+    assert_eq!(crate::protocol::wire::take_link::verify(&TakeLinkKey([0; 32]), text), None);
 }
 
 /// Reserves a file of one byte for an HTTP client.
@@ -320,16 +339,47 @@ pub fn unextended<'a, 'b>(operation: &'a Operation<'b>) -> &'a Operation<'b> {
     if let Operation::Extended { operation, .. } = operation { operation } else { operation }
 }
 
-/// Returns the options of a destination that is told of resolutions.
-#[must_use]
-pub fn with_resolutions(priority: u8, is_for_duty: bool) -> DestinationOptions {
-    DestinationOptions { priority, is_for_duty, gets_resolutions: true }
+/// The values of [`DestinationOptions`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct OptionValues {
+    pub priority: u8,
+    pub is_for_duty: bool,
+    pub gets_resolutions: bool,
+    pub can_take: bool,
 }
 
-/// Returns the target of a new destination, its lowest priority, whether it is for duty, and whether it gets resolutions.
+impl OptionValues {
+    /// Returns the oldest kind of request that adds a destination with these options.
+    #[must_use]
+    pub fn add_request(self, target: Target) -> DestinationRequest {
+        let OptionValues { priority, is_for_duty, gets_resolutions, can_take } = self;
+        DestinationRequest::add(target, DestinationOptions { priority, is_for_duty, gets_resolutions, can_take })
+    }
+}
+
 #[must_use]
-pub fn added_destination(change: &DestinationChange) -> Option<(&Target, u8, bool, bool)> {
-    change.addition().map(|(target, it)| (target, it.priority, it.is_for_duty, it.gets_resolutions))
+pub fn added_destination(change: &DestinationChange) -> Option<(&Target, OptionValues)> {
+    let (target, DestinationOptions { priority, is_for_duty, gets_resolutions, can_take }) = change.addition()?;
+    Some((target, OptionValues { priority, is_for_duty, gets_resolutions, can_take }))
+}
+
+/// What an inbox item has only for the ntfy app.
+pub struct AppItem<'a> {
+    /// The first message of the alert that it pages for.
+    pub alert: Option<Seq>,
+    pub take_token: Option<&'a SecretString>,
+    /// Whether it is a page that the inbox lacks.
+    pub is_extra: bool,
+}
+
+#[must_use]
+pub fn app_item(item: &InboxItem) -> AppItem<'_> {
+    AppItem { alert: item.alert, take_token: item.take_token.as_ref(), is_extra: item.is_extra }
+}
+
+#[must_use]
+pub fn users_on_call(state: &State, room: RoomId) -> &[AccountId] {
+    state.alerts().on_call(room)
 }
 
 /// Returns how many of a destination's pages were evicted before it had accepted them.

@@ -218,6 +218,11 @@ pub(crate) fn check_alert_change(change: &mut AlertChange) -> Result<(), ErrorCo
         AlertChange::Threshold(priority) if Threshold(*priority).is_valid() => Ok(()),
         AlertChange::Threshold(_) => Err(ErrorCode::BadThreshold),
         AlertChange::TakeLimit(ms) => check_take_duration(*ms),
+        AlertChange::Rotation(Some(plan)) if plan.fits() => fold_users(&mut plan.users).map(drop),
+        AlertChange::Rotation(Some(_)) => Err(ErrorCode::BadRotation),
+        AlertChange::Override(plan) if plan.fits() => fold_users(&mut plan.users).map(drop),
+        AlertChange::Override(_) => Err(ErrorCode::BadOverride),
+        AlertChange::Rotation(None) | AlertChange::RemoveOverride(_) => Ok(()),
         // Only a server may compute the next run.
         AlertChange::ResumeMonitor(..) => Err(ErrorCode::Malformed),
     }

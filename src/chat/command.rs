@@ -14,6 +14,7 @@ use super::accounts::identity_change::IdentityChange;
 use super::alerts::announcements::ANNOUNCER;
 use super::alerts::cluster_notice::ClusterNotice;
 use super::cluster::retention::RetentionCommand;
+use super::delivery::take_links::LinkedTake;
 use super::delivery::{DeliveryCommand, DestinationChange};
 use super::files::{LeaderFileCommand, ServerFileCommand};
 use super::homes::{LeaderHomeCommand, RoomAction, ServerHomeCommand};
@@ -179,6 +180,8 @@ pub enum Change {
     Ownership(OwnershipChange),
     /// Requires feature level 9.
     Identity(IdentityChange),
+    /// Takes an alert as the account of a take link, whose name is the command's author. Requires feature level 10.
+    TakeAlert(LinkedTake),
 }
 
 impl AccountCommand<'_> {
@@ -192,6 +195,7 @@ impl AccountCommand<'_> {
             Change::RevokeKeys { .. } => FeatureLevel::AUDITED_KEYS,
             Change::AddBot { .. } => FeatureLevel::BOTS,
             Change::Destination(ref change) => change.level(),
+            Change::TakeAlert(_) => FeatureLevel::TAKE_LINKS,
             Change::Configure(setting) if setting.level() > FeatureLevel::SETTINGS => setting.level(),
             _ if self.by == Actor::Invited => FeatureLevel::ISSUERS,
             _ => FeatureLevel::ACCOUNTS,
@@ -270,6 +274,9 @@ impl AccountCommand<'_> {
             Change::Unban { network } => format!("let {network} in again"),
             Change::ResetTime { .. } => "set the cluster's time back to the servers' clocks".to_string(),
             Change::Destination(change) => change.audit_text(),
+            Change::TakeAlert(take) => {
+                format!("took an alert with a link of their destination {}", take.link.destination)
+            }
             Change::Ownership(change) => change.audit_text(name),
             Change::Identity(change) => change.audit_text(name),
             Change::Configure(setting) => format!("set {} to {setting}", setting.key()),
@@ -434,6 +441,17 @@ impl<'a> Command<'a> {
         }
     }
 
+    /// Returns the message of the alert that the command takes or releases, if it does so without a session.
+    pub(crate) fn amended_alert(&self) -> Option<(MessageRef, Amendment<'static>)> {
+        match self {
+            Command::Leader(LeaderCommand::ReleaseAlert { room, seq, .. }) => {
+                Some((room.at(*seq), Amendment::Released))
+            }
+            Command::Account(it) if let Change::TakeAlert(take) = it.change => Some((take.message(), Amendment::Taken)),
+            _ => None,
+        }
+    }
+
     /// Returns the recorded identity of the message that the command replaces, amends or quotes.
     pub(crate) fn identity(&self) -> Option<Identity> {
         match self {
@@ -494,7 +512,11 @@ impl<'a> Command<'a> {
             Command::Leader(LeaderCommand::ReleaseAlert { seq, .. }) => {
                 (ANNOUNCER, EventKind::Amended(*seq, Amendment::Released.into()))
             }
-            // An account command produces a message in the audit log or in account notices, and elsewhere a leave event.
+            Command::Account(command) if let Change::TakeAlert(take) = command.change => {
+                (&command.author, EventKind::Amended(take.seq, Amendment::Taken.into()))
+            }
+            // Any other account command produces a message in the audit log or in account notices, and elsewhere
+            // a leave event.
             Command::Account(command) if seq != Seq(0) => {
                 (&command.author, EventKind::Message(command.audit_text().into()))
             }

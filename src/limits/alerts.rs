@@ -90,6 +90,18 @@ pub(crate) const TAKE_LIMIT_DEFAULT: Span = Span::from_ms(12 * 3_600_000);
 /// Minimum and maximum duration of a snooze, and of a room's limit for takes.
 pub(crate) const TAKE_DURATION_RANGE: (Span, Span) = (Span::from_ms(1_000), Span::from_ms(30 * 24 * 3_600_000));
 
+/// Maximum places in a room's rotation, at 8 bytes each.
+pub(crate) const ROTATION_USERS_MAX: usize = 32;
+/// Maximum overrides of a rotation that have a stated end, at up to 200 bytes each. With the shifts that they split, they fit
+/// into a response beside a page of monitors.
+pub(crate) const OVERRIDES_MAX: usize = 16;
+/// Maximum length of a rotation's schedule, and of each time of an override, as typed.
+pub(crate) const PLANNED_TIME_BYTES_MAX: usize = 128;
+/// How far ahead clients are shown a rotation's shifts.
+pub(crate) const SHIFTS_SHOWN: Span = Span::from_ms(28 * 24 * 3_600_000);
+/// How far ahead a rotation can start. A later date is more likely a mistyped year.
+pub(crate) const FIRST_HANDOVER_AHEAD_MAX: Span = Span::from_ms(366 * 24 * 3_600_000);
+
 /// Maximum job monitors, at 300 to 800 bytes each. Each also has a place in the table of alerts, beyond `ALERTS_MAX`.
 pub(crate) const MONITORS_MAX: usize = 4096;
 /// Maximum length of the list of open alerts.

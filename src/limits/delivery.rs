@@ -63,6 +63,17 @@ pub(crate) const DELIVERY_EXPIRY: Span = Span::from_ms(3_600_000);
 /// What a test costs against [`ACCOUNT_CHANGE_BURST`](super::ACCOUNT_CHANGE_BURST), which then covers all of an account's destinations
 /// once. A test goes to a recipient of the user's choice, at the operator's expense.
 pub(crate) const DESTINATION_TEST_COST: Span = Span::from_ms(14_000);
+/// How long a test waits for the ntfy app's stream.
+pub(crate) const APP_TEST_TIMEOUT: Span = Span::from_ms(10_000);
+/// If one command calls the ntfy app for more alerts than this without a message of theirs, it gets one summary.
+pub(crate) const APP_CALLS_MAX: usize = 5;
+/// Maximum buttons on a page in the ntfy app, which shows no more.
+pub(crate) const APP_BUTTONS_MAX: usize = 3;
+/// For how long after the latest call of its page a take link works, in log age.
+pub(crate) const TAKE_LINK_LIFETIME: Span = Span::from_ms(24 * 3_600_000);
+/// What a take link that does not work costs its sender's network against [`LOGIN_ATTEMPT_BURST`](super::LOGIN_ATTEMPT_BURST).
+/// Each needs a quorum read. A server thus answers 28 at once, and then one every two seconds.
+pub(crate) const BAD_TAKE_LINK_COST: Span = Span::from_ms(2_000);
 /// How long a test is retried. It covers a handover.
 pub(crate) const DELIVERY_TEST_EXPIRY: Span = Span::from_ms(30_000);
 /// The number of consecutive failures after which another server sends to a destination, or without responses, to its service.

@@ -325,6 +325,34 @@ error_codes! {
     BadThreshold = 95, "bad_threshold", "the threshold must be priority 3, 4 or 5";
     /// The message that was to be snoozed belongs to no open alert.
     NoOpenAlert = 96, "no_open_alert", "only an open alert can be taken for a stated time; list the open alerts";
+    /// The schedule of a rotation cannot be parsed, or it has no users or too many.
+    BadRotation = 97, "bad_rotation",
+        "invalid rotation; give a schedule such as `weekly mon 09:00`, `daily 18:00 Europe/Berlin` or `weekly 2027-01-11 09:00` \
+         that starts within a year, and 1 to 32 users";
+    /// The times of an override cannot be parsed or have passed, or it has no users or too many.
+    BadOverride = 98, "bad_override",
+        "invalid override; give one day, or a start and an end that has not passed, such as `on sat`, `until 18:00` or `from \
+         2027-01-08 18:00 to mon 09:00`, and 1 to 16 users";
+    /// The room has no rotation to override.
+    NoRotation = 99, "no_rotation", "the room has no rotation; set one up first, or put users on call directly";
+    /// The rotation has the maximum number of overrides.
+    OverridesFull = 100, "overrides_full", "a rotation can have 16 overrides that have not ended; remove one first";
+    /// The rotation has no override with that number.
+    NoSuchOverride = 101, "no_such_override", "the rotation has no override with that number; it may have ended";
+    /// The signature of a take link is wrong.
+    BadTakeLink = 102, "bad_take_link",
+        "this link is incomplete, or is from another cluster or from before a restore; log in to take the alert";
+    /// The round of a take link's alert has ended.
+    TakeLinkExpired = 103, "take_link_expired",
+        "this link has expired; if the alert has paged you again, use the newest page, or else log in to take it";
+    /// The destination of a take link is gone, or its account may not take the alert.
+    TakeLinkRevoked = 104, "take_link_revoked",
+        "this link was revoked, because its destination was removed or has lost its access; log in to take the alert";
+    /// Another user has the alert of a take link.
+    AlreadyTaken = 105, "already_taken", "another user has already taken this alert";
+    /// The caller's network has sent too many take links that do not work.
+    TooManyBadLinks = 106, "too_many_bad_links",
+        "your network has sent too many links that do not work; try again in a minute, or log in to take the alert";
 }
 
 impl From<ErrorCode> for u32 {
@@ -418,6 +446,9 @@ mod tests {
             (ErrorCode::BadSteps, limits::ESCALATION_USERS_MAX),
             (ErrorCode::TooManyOnCall, limits::ESCALATION_USERS_MAX),
             (ErrorCode::DeletionsFull, limits::DELETED_MAX),
+            (ErrorCode::BadRotation, limits::ROTATION_USERS_MAX),
+            (ErrorCode::BadOverride, limits::ESCALATION_USERS_MAX),
+            (ErrorCode::OverridesFull, limits::OVERRIDES_MAX),
         ] {
             assert!(code.message().split(' ').any(|word| word == limit.to_string()), "{code}");
         }

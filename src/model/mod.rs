@@ -17,6 +17,7 @@ pub(crate) mod messages;
 mod name;
 pub(crate) mod notifications;
 mod operation;
+pub(crate) mod period;
 pub(crate) mod proxy;
 mod reply;
 mod request;
@@ -37,16 +38,18 @@ pub(crate) use accounts::ownership::{
 };
 pub(crate) use accounts::personal::PersonalChange;
 pub(crate) use alerts::alert::{
-    AlertChunks, FIRING_TAG, MARKED_DONE_TAG, PageResult, PagedUser, Paging, RESOLVED_TAG, TakeStatus,
+    AlertChunks, FIRING_TAG, HandledAlert, MARKED_DONE_TAG, PageResult, PagedUser, Paging, RESOLVED_TAG, TakeStatus,
 };
 pub use alerts::alert::{AlertState, OpenAlert};
 pub(crate) use alerts::alert_settings::{
     AlertChange, AlertSettings, MonitorCursor, ON_CALL_NAME, PagingPolicy, describe_steps, is_take_duration,
 };
+pub(crate) use alerts::handovers::{HandoverCalendar, Handovers};
 pub(crate) use alerts::monitor::{
     CronInfo, MonitorChange, MonitorInfo, MonitorState, Ping, PingDetails, PingSignal, RunId, end_of_output,
 };
 pub use alerts::report::{AlertGroup, GroupMember, Report};
+pub(crate) use alerts::rotation::{OverridePlan, RotationInfo, RotationPlan, ShiftInfo};
 pub(crate) use alerts::schedule::{CronSchedule, NextRun};
 pub(crate) use alerts::urgency::{PageCause, PageUrgency, Threshold};
 pub(crate) use bot::{POST_SCOPE, bot_label, bot_name, is_bot, split_names};
@@ -95,7 +98,7 @@ pub use name::Name;
 pub(crate) use notifications::delivery_error::{DeliveryError, FailedReply, FailureKind};
 pub(crate) use notifications::destination::{
     Attempt, DEFAULT_DESTINATION_PRIORITY, DestinationId, DestinationInfo, DestinationKind, DestinationList,
-    DestinationOptions, DestinationRequest, EndpointInfo, NewDestination, PushSubscription, Target,
+    DestinationOptions, DestinationRequest, EndpointInfo, NTFY_APP, NewDestination, PushSubscription, Target,
 };
 pub use notifications::inbox::{
     Escalation, InboxItem, InboxPage, InboxReason, NotificationLevel, NotificationSettings,
@@ -105,6 +108,7 @@ pub(crate) use notifications::notification::{
     Address, DeliveryJob, DeliveryReport, Incident, IncidentEvent, Notification, ProblemSummary, Resolution, Subject,
     VapidKey,
 };
+pub(crate) use notifications::take_link::{TAKE_PATH, TakeLinkKey, TakeOutcome};
 pub(crate) use notifications::unread::{InboxFilter, UnreadPage, UnreadQuery, UnreadRoom, UnreadThread};
 pub(crate) use operation::extensions::Extensions;
 pub(crate) use operation::wrappers::{OperationExtras, wrapper};

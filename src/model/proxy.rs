@@ -5,9 +5,10 @@ use std::sync::Arc;
 
 use super::messages::presentation::Presentation;
 use super::{
-    AlertChange, Extensions, IdempotencyKey, KeySecret, Name, Notice, Operation, OperationExtras, Ping, Report,
+    AlertChange, Amendment, Extensions, IdempotencyKey, KeySecret, Name, Notice, Operation, OperationExtras, Ping,
+    Report,
 };
-use crate::types::{Blob, Origin, RoomId};
+use crate::types::{Blob, MessageRef, Origin, RoomId};
 
 /// A message from a client that has no outbox. Its room is created if it does not exist.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -50,6 +51,7 @@ pub(crate) enum ProxyOperation {
     Ping(Ping),
     /// The client has looked up the room, because a change must not create one.
     ConfigureAlerts(RoomId, AlertChange),
+    Amend(MessageRef, Amendment<'static>),
 }
 
 impl ProxyOperation {
@@ -57,6 +59,15 @@ impl ProxyOperation {
         match self.clone() {
             ProxyOperation::Ping(ping) => Operation::Ping { room, ping: ping.into() },
             ProxyOperation::ConfigureAlerts(_, change) => Operation::ConfigureAlerts { room, change: change.into() },
+            ProxyOperation::Amend(MessageRef { seq, .. }, amendment) => Operation::Amend { room, seq, amendment },
+        }
+    }
+
+    /// Returns the room if the client has looked it up.
+    pub(crate) fn room(&self) -> Option<RoomId> {
+        match *self {
+            ProxyOperation::Ping(_) => None,
+            ProxyOperation::ConfigureAlerts(room, _) | ProxyOperation::Amend(MessageRef { room, .. }, _) => Some(room),
         }
     }
 }

@@ -236,6 +236,10 @@ impl FeatureLevel {
     pub(crate) const ORDERED_SILENCES: FeatureLevel = FeatureLevel(10);
     /// Takes end, rooms have a paging threshold, and a missed page escalates at once.
     pub(crate) const PAGING_POLICIES: FeatureLevel = FeatureLevel(10);
+    /// A room's users on call can follow a rotation.
+    pub(crate) const ROTATIONS: FeatureLevel = FeatureLevel(10);
+    /// A page can have a link that takes its alert, and the ntfy app can be a destination.
+    pub(crate) const TAKE_LINKS: FeatureLevel = FeatureLevel(10);
     /// Starting at this level, a reply stays in an ended thread whose last version follows the start of the next thread.
     pub(crate) const OVERLAPPING_THREADS: FeatureLevel = FeatureLevel(10);
     /// The highest level that this program supports.

@@ -1,14 +1,15 @@
 //! Computes when cron runs a job, by the rules of Vixie cron and cronie.
 //!
 //! `croner` parses the expression and matches its fields. Its own search is not used, because it can take thousands of years
-//! of calendar to find that an expression never runs. Time zones come from the database in the program, so the event loop
-//! reads no file, and a server needs no `tzdata` package.
+//! of calendar to find that an expression never runs.
 
 use croner::parser::{CronParser, Seconds, Year};
 use croner::{CronPattern, Weekday};
+use jiff::SignedDuration;
 use jiff::civil::{Date, Time, date};
-use jiff::tz::{AmbiguousOffset, TimeZone, TimeZoneDatabase};
-use jiff::{SignedDuration, Timestamp};
+use jiff::tz::{AmbiguousOffset, TimeZone};
+
+use super::zone::{self, timestamp};
 
 /// How far ahead a run is sought. February 29 can be eight years away.
 const SEARCH_DAYS: usize = 8 * 366;
@@ -47,8 +48,8 @@ impl Calendar {
         let cause =
             |error: croner::errors::CronError| error.to_string().trim_end_matches('.').replace(char::is_control, "");
         let pattern = cron.map_err(|error| CronError::Expression(cause(error)))?.pattern;
-        let zone = TimeZoneDatabase::bundled().get(zone).ok().filter(|zone| zone.iana_name().is_some());
-        Ok(Calendar { pattern, zone: zone.ok_or(CronError::Zone)?, is_fixed_time: !is_wildcard(0) && !is_wildcard(1) })
+        let zone = zone::find(zone).ok_or(CronError::Zone)?;
+        Ok(Calendar { pattern, zone, is_fixed_time: !is_wildcard(0) && !is_wildcard(1) })
     }
 
     pub fn zone_name(&self) -> &str {
@@ -64,18 +65,14 @@ impl Calendar {
         let local = self.days(from.date(), SEARCH_DAYS).flat_map(|day| self.times().map(move |at| day.to_datetime(at)));
         let mut repeated = None;
         for local in local.filter(|local| *local >= from) {
-            let at = |offset: jiff::tz::Offset| offset.to_timestamp(local).ok();
-            let first = match self.zone.to_ambiguous_timestamp(local).offset() {
-                AmbiguousOffset::Unambiguous { offset } => at(offset),
-                AmbiguousOffset::Gap { after: offset, .. } if self.is_fixed_time => {
-                    self.zone.following(at(offset)?).next().map(|change| change.timestamp())
+            match self.zone.to_ambiguous_timestamp(local).offset() {
+                AmbiguousOffset::Gap { .. } if !self.is_fixed_time => continue,
+                AmbiguousOffset::Fold { after: offset, .. } if !self.is_fixed_time => {
+                    repeated = repeated.or(offset.to_timestamp(local).ok().filter(|run| *run > after));
                 }
-                AmbiguousOffset::Gap { .. } => None,
-                AmbiguousOffset::Fold { before, after: offset } => {
-                    repeated = repeated.or(at(offset).filter(|run| *run > after && !self.is_fixed_time));
-                    at(before)
-                }
-            };
+                _ => {}
+            }
+            let first = zone::first_reached(&self.zone, local);
             if let Some(run) = first.filter(|run| *run > after) {
                 return run.min(repeated.unwrap_or(run)).as_millisecond().try_into().ok();
             }
@@ -95,7 +92,7 @@ impl Calendar {
 
     /// Formats a Unix time in milliseconds, as in `Mon 2027-01-04 03:00 CET`.
     pub fn format(&self, time_ms: u64) -> Option<String> {
-        Some(timestamp(time_ms)?.to_zoned_datetime(self.zone.clone()).strftime("%a %Y-%m-%d %H:%M %Z").to_string())
+        zone::format(&self.zone, time_ms)
     }
 
     /// Returns the days with runs among `count` days.
@@ -119,10 +116,6 @@ impl Calendar {
     }
 }
 
-fn timestamp(ms: u64) -> Option<Timestamp> {
-    Timestamp::from_millisecond(ms.try_into().ok()?).ok()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -130,7 +123,7 @@ mod tests {
     /// Returns the next runs as local times with their zone's abbreviation, without the weekday and the year.
     fn runs(expression: &str, zone: &str, after: &str, count: usize) -> String {
         let calendar = Calendar::new(expression, zone).unwrap();
-        let after = after.parse::<Timestamp>().unwrap().as_millisecond().cast_unsigned();
+        let after = after.parse::<jiff::Timestamp>().unwrap().as_millisecond().cast_unsigned();
         let runs = std::iter::successors(Some(after), |at| calendar.next_after(*at)).skip(1).take(count);
         Vec::from_iter(runs.map(|at| calendar.format(at).unwrap()[9..].to_string())).join(", ")
     }

@@ -19,3 +19,4 @@ pub(crate) mod tcp;
 #[cfg(test)]
 pub(crate) mod test_length;
 pub(crate) mod text;
+pub(crate) mod zone;

@@ -7,6 +7,11 @@ const PATIENCE = 1500;
 /** A slow response still updates the cache, unless it takes this long. */
 const TIMEOUT = 60_000;
 const BASE = self.registration.scope;
+/** The server fills in the HTTP addresses of all servers. */
+const SERVERS = "/* http-addresses */".split(",").filter(Boolean);
+/** How long a server may take to store a take. */
+const TAKE_TIMEOUT = 15_000;
+const ICON = `${BASE}app/mark.svg`;
 
 /** Caches the document and every file that it names. */
 async function cache_all() {
@@ -57,10 +62,43 @@ addEventListener("fetch", (event) => {
   event.respondWith(Promise.race([usable, late]).then(async (response) => response ?? (await caches.match(key)) ?? fresh));
 });
 
+/**
+ * Uses a take link at all servers at once, because its own may be down, and a repeat changes nothing.
+ * @param {string} url
+ * @param {string} body
+ * @returns {Promise<{error?: string, snoozed?: boolean} | null>} The first final response, if there is one.
+ */
+function use_take_link(url, body) {
+  const others = SERVERS.map((address) => `${address.endsWith(":443") ? "https:" : location.protocol}//${address}/`);
+  const attempts = [...new Set([BASE, ...others])].map(async (base) => {
+    const options = { method: "POST", body, signal: AbortSignal.timeout(TAKE_TIMEOUT) };
+    const response = await fetch(base + url.slice(url.lastIndexOf("api/v1/take/")), options);
+    const result = await response.json();
+    if (!result.assignee && !(result.code && response.status < 500)) throw new Error("no final response");
+    return result;
+  });
+  return Promise.any(attempts).catch(() => null);
+}
+
+/**
+ * Takes or snoozes the alert of a notification, and replaces that with the result.
+ * @param {Notification} notification
+ * @param {string} action
+ */
+async function answer({ title, tag, data, actions }, action) {
+  const result = await use_take_link(data.take_url, action === "snooze" ? "for=1h" : "");
+  const is_taken = Boolean(result) && !result.error;
+  const error = result?.error ?? "no server has confirmed it; try again";
+  const body = !is_taken ? `Not taken: ${error}.` : result.snoozed ? "You have snoozed this alert." : "You have taken this alert.";
+  const rest = result ? { data: { ...data, take_url: null } } : { data, actions: actions.map(({ action, title }) => ({ action, title })) };
+  await self.registration.showNotification(title, { body, tag, icon: ICON, silent: is_taken, requireInteraction: !result, ...rest });
+}
+
 // On a phone, notifications belong to the worker. One leads to its message, in an open window if there is one.
 addEventListener("notificationclick", (event) => {
   const { data } = event.notification;
   event.notification.close();
+  if (event.action && data?.take_url) return event.waitUntil(answer(event.notification, event.action));
   event.waitUntil(self.clients.matchAll({ type: "window" }).then(([client]) => {
     if (!client) return self.clients.openWindow(data?.url ?? BASE);
     if (data) client.postMessage(data);
@@ -70,13 +108,15 @@ addEventListener("notificationclick", (event) => {
 
 // Safari ends a subscription after pushes that show nothing, so every push is shown, without a request to the server.
 addEventListener("push", (event) => {
-  const { title, body, tag, renotify, timestamp, requireInteraction, data } = event.data.json().notification;
-  event.waitUntil(self.registration.showNotification(title, { body, tag, renotify, timestamp, requireInteraction, data, icon: `${BASE}app/mark.svg` }));
+  const { title, body, tag, renotify, timestamp, requireInteraction, data, actions = [] } = event.data.json().notification;
+  // With `navigate`, a browser would open the link's form instead of calling the worker.
+  const buttons = actions.map(({ action, title }) => ({ action, title }));
+  event.waitUntil(self.registration.showNotification(title, { body, tag, renotify, timestamp, requireInteraction, data, actions: buttons, icon: ICON }));
 });
 
 // Only a page has the login that a new subscription needs. It closes this notification once it has subscribed again.
 addEventListener("pushsubscriptionchange", (event) => {
-  const options = { body: "Open SyncNet to turn them on again.", tag: "push-ended", requireInteraction: true, icon: `${BASE}app/mark.svg` };
+  const options = { body: "Open SyncNet to turn them on again.", tag: "push-ended", requireInteraction: true, icon: ICON };
   const tell_pages = async () => (await self.clients.matchAll()).forEach((client) => client.postMessage({ is_push_ended: true }));
   event.waitUntil(self.registration.showNotification("Notifications have stopped", options).finally(tell_pages));
 });

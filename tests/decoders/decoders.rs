@@ -594,6 +594,9 @@ pub fn arguments(bytes: &[u8]) -> bool {
 pub fn typed_line(bytes: &[u8]) -> bool {
     let text = String::from_utf8_lossy(bytes);
     let _ = syncnet::cli::commands::chat::input::parse(&text);
+    if text.len() <= 256 {
+        syncnet::internals::parse_on_call_input(&text, 1_799_150_400_000);
+    }
     let lines = |chunks: &mut dyn Iterator<Item = &[u8]>| {
         let (mut splitter, mut lines) = (LineSplitter::default(), Vec::new());
         let mut emit = |number, line| {

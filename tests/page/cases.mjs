@@ -9,6 +9,7 @@ import { parse_time } from "../../src/web/base/parse_time.js";
 import { day_of, exactly, moment, short_moment } from "../../src/web/base/time.js";
 import * as settings from "../../src/web/commands/alert_settings.js";
 import { parse_direct_message, parse_input, unit_warning } from "../../src/web/commands/parse.js";
+import { parse_override, parse_rotation } from "../../src/web/commands/rotation.js";
 import { EmojiNames } from "../../src/web/messages/emoji_names.js";
 import { find_terms } from "../../src/web/search/highlight.js";
 import { inside_words, parse_query } from "../../src/web/search/query.js";
@@ -152,6 +153,8 @@ const parsers = {
   oncall: settings.parse_on_call,
   monitor: settings.parse_monitor,
   paging: settings.parse_paging,
+  rotation: parse_rotation,
+  override: parse_override,
   destination: settings.parse_destination,
 };
 for (const [input, expected] of alert_settings) {

@@ -9,7 +9,7 @@ import { push_service } from "./push_service.mjs";
 import { cluster, modules, person, until } from "./stage.mjs";
 
 /** Runs in the page. */
-function replace_push_manager() {
+export function replace_push_manager() {
   Object.defineProperty(Notification, "permission", { get: () => "granted" });
   Notification.requestPermission = async () => "granted";
   PushManager.prototype.getSubscription = async () => {
@@ -26,14 +26,20 @@ function replace_push_manager() {
   };
 }
 
-/** @returns {Promise<void>} */
-export default async function destinations() {
+/** @returns {Promise<{model: any, service: Awaited<ReturnType<typeof push_service>>}>} */
+export async function start_push_library() {
   const require = createRequire(join(modules, "/"));
   const model = new (require("web-push-testing/src/PushApiModel").PushApiModel)();
   const library = new (require("web-push-testing/src/server"))(model, 0);
   library.setRequestHandlers();
   const service = await push_service(library._app);
   model.notifyUrl = `${service.origin}/notify/`;
+  return { model, service };
+}
+
+/** @returns {Promise<void>} */
+export default async function destinations() {
+  const { model, service } = await start_push_library();
   const pager = `name = "pager"\nurl = "${service.origin}/missing"\nsecret_file = "${service.folder}/hook.secret"`;
   const { http, post, running, end } = await cluster(`${service.settings}[[endpoint]]\n${pager}\nusers = ["mara"]\n`);
   try {

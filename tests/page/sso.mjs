@@ -131,8 +131,10 @@ async function create_pairing(page, base) {
   await page.goto(new URL("?view=settings&section=password", page.url()).href);
   await shows(page, "#settings-content", /has no password/);
   await press(page, "Log in another device");
-  assert.ok(!page.url().startsWith(await page.getByLabel("Address").inputValue()), "the page's own server is down");
-  await page.getByLabel("Address").selectOption(base);
+  const offered = await page.getByLabel("Address").inputValue();
+  assert.ok(!page.url().startsWith(offered), "the page's own server is down");
+  // Playwright reports a change even for the same option, and the redrawn code would replace this one during the screenshot.
+  if (offered !== base) await page.getByLabel("Address").selectOption(base);
   await shows(page, "dialog .snippet code", new RegExp(`^${base}#pair=`));
   const require = createRequire(join(modules, "index.js"));
   const { data, width, height } = require("pngjs").PNG.sync.read(await page.locator(".qr").screenshot());

@@ -179,6 +179,20 @@ fn every_page_is_accepted_for_someone_responsible_or_reported() {
 }
 
 #[test]
+fn rotations_match_the_reference_for_five_years_and_hand_over_exactly_once() {
+    let is_full = test_length::is_full();
+    let seeds = if is_full { first_commit_seed()..first_commit_seed() + 12 } else { 1..2 };
+    for seed in env_number("SYNCNET_SEED").map_or(seeds, |seed| seed..seed + 1) {
+        let coverage = sim::rotations::run(seed, is_full).unwrap_or_else(|text| panic!("{text}"));
+        let minimums = [("handovers", 1_000), ("leaders failed at a handover", 80), ("outages across a handover", 10)];
+        for (name, minimum) in minimums.into_iter().chain([("overrides", 30), ("suspensions and returns", 10)]) {
+            println!("seed {seed}: {} {name}", coverage.get(name));
+            assert!(coverage.get(name) >= minimum, "too few {name}");
+        }
+    }
+}
+
+#[test]
 fn eviction_changes_no_read_of_history() {
     assert_fixed_seeds_pass(Mix::Aging);
 }

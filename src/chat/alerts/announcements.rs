@@ -25,7 +25,7 @@ pub(in crate::chat) struct Announcement {
 impl Alerts {
     /// Queues a notice. A command can have one per room.
     pub(in crate::chat) fn announce(&mut self, access: Access<'_>, room: RoomId, mut announcement: Announcement) {
-        if access.rooms.get(room).is_some_and(|room| !room.group.as_ref().is_some_and(|group| group.is_archived)) {
+        if access.rooms.get(room).is_some_and(|room| !room.is_archived()) {
             announcement.text = shorten(&announcement.text, limits::ANNOUNCEMENT_BYTES_MAX);
             self.queue_announcement((room, access.env.clock.lamport), announcement);
         }

@@ -45,8 +45,25 @@ pub(crate) enum NoticeCause {
     Schedule(Arc<str>, Lamport),
     /// What the account change with this Lamport time means for the room.
     Announcement(Lamport, Mentions),
-    /// A warning has rung in a room that has never chosen a threshold. Requires feature level 10.
+    /// A warning has rung in a room that has never chosen a threshold. Requires feature level 10, as does the next.
     ThresholdHint,
+    /// The room's rotation was due.
+    Shift(Box<ShiftChange>),
+}
+
+/// Who is on call from now on, as the leader has worked it out.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct ShiftChange {
+    /// That of the rotation.
+    pub revision: Lamport,
+    pub accounts: Vec<AccountId>,
+    /// Those of them who were not on call before.
+    pub newcomers: Vec<AccountId>,
+    /// Whether no one is on call because none of the rotation's users can read the room.
+    pub is_vacant: bool,
+    /// The Unix time of the latest handover.
+    pub turn_start_ms: u64,
+    pub due_ms: u64,
 }
 
 impl ClusterNotice {
@@ -75,6 +92,7 @@ impl ClusterNotice {
             | NoticeCause::MissedPages { .. }
             | NoticeCause::Schedule(..)
             | NoticeCause::ThresholdHint
+            | NoticeCause::Shift(_)
             | NoticeCause::Announcement(..) => ("", Notice::DEFAULT_PRIORITY),
             NoticeCause::Problem(ProblemChange { severity: Severity::Critical, .. }) if self.is_firing => {
                 (FIRING_TAG, 5)
@@ -90,11 +108,19 @@ impl ClusterNotice {
     pub(in crate::chat) fn mentions(&self) -> Mentions {
         match &self.cause {
             NoticeCause::Announcement(_, mentions) => mentions.clone(),
+            NoticeCause::Shift(change) => Mentions { accounts: change.newcomers.clone(), everyone: change.is_vacant },
             NoticeCause::PossibleRefire { notifies: true, .. } | NoticeCause::MissedPages { .. } => {
                 Mentions { accounts: Vec::new(), everyone: true }
             }
             _ => Mentions::default(),
         }
+    }
+
+    /// Returns whether it reaches users who have muted its room: pages were missed, a user has a new duty, or no one has.
+    pub(in crate::chat) fn passes_mutes(&self) -> bool {
+        self.reports_missed_pages()
+            || matches!(self.cause, NoticeCause::Shift(_))
+            || !self.mentions().accounts.is_empty()
     }
 
     /// Returns whether it tells a room or the administrators that pages were missed.

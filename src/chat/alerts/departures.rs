@@ -21,7 +21,13 @@ impl Alerts {
             .filter_map(|(id, alert)| Some((id, alert.paging.take.account.filter(|_| alert.status == Status::Open)?)))
     }
 
-    /// Finds the abandoned alerts again, after the readers of one room or of any have changed.
+    /// Follows a change of the readers of one room or of any.
+    pub(in crate::chat) fn review_readers(&mut self, access: Access<'_>, room: Option<RoomId>) {
+        self.review_assignees(access, room);
+        self.rotations.review(access, room);
+    }
+
+    /// Finds the abandoned alerts of one room or of all again.
     pub(in crate::chat) fn review_assignees(&mut self, access: Access<'_>, room: Option<RoomId>) {
         let can_read = |(room, _), account| access.rooms.get(room).is_some_and(|it| access.can_read(account, it));
         let found = Vec::from_iter(self.taken(room).filter(|(id, it)| !can_read(*id, *it)).map(|(id, _)| id));
@@ -50,8 +56,11 @@ impl Alerts {
         true
     }
 
+    /// Returns the rooms in which an account is on call or has shifts.
     pub(in crate::chat) fn rooms_on_call(&self, account: AccountId) -> impl Iterator<Item = RoomId> {
-        self.users_on_call.iter().filter(move |(_, users)| users.contains(&account)).map(|(room, _)| *room)
+        let now = self.users_on_call.iter().filter(|(_, users)| users.contains(&account)).map(|(room, _)| *room);
+        let later = self.rotations.all().iter().filter(|(_, it)| it.members().any(|member| member == account));
+        BTreeSet::from_iter(now.chain(later.map(|(room, _)| *room))).into_iter()
     }
 
     pub(in crate::chat) fn rooms_escalating_to(&self, account: AccountId) -> impl Iterator<Item = RoomId> {
@@ -98,7 +107,7 @@ impl Alerts {
         rooms
     }
 
-    /// Replaces a user on call and in the escalation steps of a room.
+    /// Replaces a user on call, in the rotation and in the escalation steps of a room.
     pub(in crate::chat) fn replace_user(&mut self, env: &Env, room: RoomId, [old, new]: [AccountId; 2]) {
         let replace = |users: &[AccountId]| {
             let kept = users.iter().filter(|user| **user != old || !users.contains(&new));
@@ -107,6 +116,7 @@ impl Alerts {
         if self.on_call(room).contains(&old) {
             self.hand_over(env, room, replace(self.on_call(room)));
         }
+        self.rotations.replace_user(env, room, [old, new]);
         if let Some(policy) = self.escalation(room) {
             let steps = policy.steps.iter().map(|(after_ms, users)| (*after_ms, replace(users))).collect();
             self.store_escalation(env, room, steps, policy.repeat_ms);

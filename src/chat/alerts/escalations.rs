@@ -71,8 +71,20 @@ impl Alerts {
                 if accounts == self.on_call(room) {
                     return Ok(false);
                 }
+                self.override_turn(access.env, room, &accounts);
                 self.hand_over(access.env, room, accounts);
             }
+            _ if change.changes_shifts() && access.env.level < change.level() => return Err(ErrorCode::NotYet),
+            AlertChange::Rotation(plan) => {
+                check_account_and_room(access, id, room)?;
+                let Some(plan) = plan else { return Ok(self.rotations.remove(room).is_some()) };
+                let places = plan.users.chunks(1).map(|user| readers_named(access, room, user, false));
+                return self.set_rotation(access.env, room, plan, places.collect::<Result<Vec<_>, _>>()?.concat());
+            }
+            AlertChange::Override(plan) => {
+                return self.plan_override(access.env, room, plan, readers_named(access, room, &plan.users, false)?);
+            }
+            AlertChange::RemoveOverride(number) => self.remove_override(access.env, room, *number)?,
             AlertChange::Threshold(_) | AlertChange::TakeLimit(_) if !access.env.has_paging_policies() => {
                 return Err(ErrorCode::NotYet);
             }

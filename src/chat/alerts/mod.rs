@@ -17,6 +17,7 @@ mod policies;
 mod problems;
 mod refires;
 pub(super) mod reports;
+pub(crate) mod rotations;
 mod senders;
 mod snapshot;
 pub(super) mod steps;
@@ -32,6 +33,7 @@ use self::escalations::EscalationPolicy;
 use self::health::HealthAlerts;
 use self::monitors::Monitors;
 use self::policies::PagingPolicies;
+use self::rotations::Rotations;
 use self::table::{AlertId, AlertTable};
 use crate::chat::access::Access;
 use crate::chat::actor::KeyId;
@@ -49,6 +51,7 @@ pub(crate) struct Alerts {
     policies: BTreeMap<RoomId, EscalationPolicy>,
     paging: PagingPolicies,
     users_on_call: BTreeMap<RoomId, Vec<AccountId>>,
+    rotations: Rotations,
     /// The open alerts whose assignee cannot read their room. It follows from the other tables, so no checkpoint has it.
     abandoned: BTreeSet<AlertId>,
     announcements: BTreeMap<(RoomId, Lamport), Announcement>,
@@ -114,6 +117,11 @@ impl Alerts {
             }
             NoticeCause::Announcement(id, _) => self.announcements.remove(&(notice.room, *id)).map(|_| cluster),
             NoticeCause::ThresholdHint => self.paging.hints.remove(&notice.room).then_some(cluster),
+            NoticeCause::Shift(change) => {
+                let is_applied = self.change_shift(access, notice.room, change);
+                let is_archived = access.rooms.get(notice.room).is_some_and(|room| room.is_archived());
+                (is_applied && !is_archived && !notice.text.is_empty()).then_some(cluster)
+            }
             // The pages decide on it.
             NoticeCause::MissedPages { .. } => None,
         }
@@ -148,6 +156,7 @@ impl Alerts {
         self.policies.remove(&room);
         self.paging.forget_room(room);
         self.users_on_call.remove(&room);
+        self.rotations.remove(room);
     }
 
     /// Lowers the times that came from the log's wall clock to at most `max_ms`.

@@ -36,6 +36,9 @@ impl Alerts {
                 | AlertChange::OnCall(_)
                 | AlertChange::Threshold(_)
                 | AlertChange::TakeLimit(_)
+                | AlertChange::Rotation(_)
+                | AlertChange::Override(_)
+                | AlertChange::RemoveOverride(_)
                 | AlertChange::MonitorSenders(..) => return None,
             },
             _ => return None,

@@ -87,9 +87,9 @@ impl Alerts {
         self.readers_among(access, room, &Vec::from_iter([ON_CALL].into_iter().chain(named)))
     }
 
-    /// Returns whether a room has an escalation or users on call, even if those have left.
+    /// Returns whether a room has an escalation, a rotation or users on call, even if those have left.
     pub(in crate::chat) fn has_duties(&self, room: RoomId) -> bool {
-        self.policies.contains_key(&room) || self.users_on_call.contains_key(&room)
+        self.policies.contains_key(&room) || self.users_on_call.contains_key(&room) || self.rotation(room).is_some()
     }
 
     /// Returns whether a room has duties, monitors or open alerts, which its senders would miss in another room.

@@ -25,6 +25,7 @@ impl Alerts {
         out.records(self.paging.first_new_room.map(Record::FirstNewRoom));
         let has_hint = |room| self.paging.hints.contains(room);
         out.records(self.paging.rooms.iter().map(move |(room, it)| Record::PagingPolicy(*room, *it, has_hint(room))));
+        out.large(self.rotations.all().iter().map(|(room, it)| vec![Record::Rotation(*room, it.clone().into())]));
         out.large(self.table.all().map(|(id, alert)| {
             let source = (alert.index > LogIndex(0)).then_some(Record::AlertSource(id, alert.index, alert.author));
             let mut alert = Alert { index: LogIndex(0), author: None, ..alert.clone() };
@@ -101,6 +102,10 @@ impl Alerts {
                         self.paging.hints.extend(has_hint.then_some(room));
                     })
             }
+            Record::Rotation(room, rotation) => (access.env.level >= FeatureLevel::ROTATIONS
+                && access.rooms.has_reached(room.at(Seq(0)))
+                && rotation.is_valid())
+            .then(|| self.rotations.insert(room, *rotation)),
             Record::DisplacedAlerts(displaced) => {
                 (std::mem::replace(&mut self.table.displaced, displaced).count == 0).then_some(())
             }

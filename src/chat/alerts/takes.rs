@@ -22,7 +22,7 @@ impl Alert {
         self.paging_details.term.filter(|_| self.status == Status::Open && !self.is_unanswered())
     }
 
-    pub(super) fn snoozed_until(&self) -> Option<u64> {
+    pub(in crate::chat) fn snoozed_until(&self) -> Option<u64> {
         if let TakeEnd::Snooze(at) = self.current_term()?.end { Some(at) } else { None }
     }
 

@@ -4,7 +4,7 @@ use super::calls::PageInputs;
 use super::{
     DeliveryCommand, Destination, DestinationChange, DestinationDetails, DestinationPaging, Destinations, Progress,
 };
-use crate::chat::accounts::FormerKey;
+use crate::chat::accounts::{Accounts, FormerKey};
 use crate::chat::actor::KeyId;
 use crate::chat::alerts::table::AlertId;
 use crate::chat::env::Env;
@@ -49,21 +49,21 @@ impl Destinations {
         account: AccountId,
         key: KeyId,
         target: &Target,
-        options @ DestinationOptions { priority, is_for_duty, gets_resolutions }: DestinationOptions,
+        options @ DestinationOptions { priority, is_for_duty, gets_resolutions, can_take }: DestinationOptions,
     ) -> Result<bool, ErrorCode> {
         let progress = Progress { cursor: access.env.clock.lamport, ..Progress::default() };
         let (key, target, test) = (Some(key), target.clone(), Default::default());
         let paging = DestinationPaging { is_for_duty, ..DestinationPaging::default() };
-        let details = DestinationDetails { gets_resolutions, ..DestinationDetails::default() };
+        let details = DestinationDetails { gets_resolutions, can_take, ..DestinationDetails::default() };
         let new = Destination { account, key, target, priority, test, sender: None, progress, paging, details };
-        if !new.is_valid() {
+        if !new.is_valid() || new.app_token().is_some_and(|token| !can_read_inbox(access.accounts, account, token)) {
             return Err(ErrorCode::BadDestination);
         }
         let same = self.of(account).find(|(_, old)| old.target == new.target).map(|(id, _)| id);
         if let Some(old) = same.and_then(|id| self.get_mut(id)) {
             let is_changed = old.key != key || old.options() != options;
             (old.key, old.priority, old.paging.is_for_duty) = (key, priority, is_for_duty);
-            old.details.gets_resolutions = gets_resolutions;
+            (old.details.gets_resolutions, old.details.can_take) = (gets_resolutions, can_take);
             return Ok(is_changed);
         }
         // A login has one subscription.
@@ -107,9 +107,9 @@ impl Destinations {
         account: Option<AccountId>,
     ) -> Result<(), ErrorCode> {
         let is_evictable = |it: &Destination| {
-            let key = it.key.and_then(|key| access.accounts.key(&key));
+            let mut keys = it.keys().filter_map(|key| access.accounts.key(&key));
             account.is_none_or(|account| account == it.account)
-                && (it.progress.status.is_expired || key.is_some_and(|key| key.is_expired(access.env.clock.time_ms)))
+                && (it.progress.status.is_expired || keys.any(|key| key.is_expired(access.env.clock.time_ms)))
         };
         let (id, _) = self.all().find(|(_, it)| is_evictable(it)).ok_or(ErrorCode::DestinationsFull)?;
         self.remove(inputs, id);
@@ -131,9 +131,13 @@ impl Destinations {
         login_kind: FormerKey,
     ) {
         self.retain(inputs, account, |destination| {
-            destination.key.take_if(|key| keys.contains(key)).is_none_or(|key| {
-                login_kind == FormerKey::LoggedOut && !destination.is_push() && !inputs.access.accounts.is_token(&key)
-            })
+            let loses_token = destination.app_token().is_some_and(|token| keys.contains(&token));
+            !loses_token
+                && destination.key.take_if(|key| keys.contains(key)).is_none_or(|key| {
+                    login_kind == FormerKey::LoggedOut
+                        && !destination.is_push()
+                        && !inputs.access.accounts.is_token(&key)
+                })
         });
     }
 
@@ -193,6 +197,7 @@ impl Destinations {
                     (progress.cursor, paging.progress.cursor) = (progress.cursor.min(*cursor), paging.since);
                 }
             }
+            DeliveryCommand::TakeLinkKey(key) => _ = self.take_link_key.get_or_insert(*key),
             DeliveryCommand::Key(key) if !key.is_valid() => {}
             DeliveryCommand::Key(key) => drop(self.shared.key.get_or_insert_with(|| key.clone())),
         }
@@ -205,6 +210,8 @@ impl Destinations {
             self.shared.key = None;
         }
         self.removed.clear();
+        // The ids in the links of the original cluster may come to mean other pages.
+        self.take_link_key = None;
         for destination in self.all_mut() {
             (destination.progress.cursor, destination.progress.tested) = (env.clock.lamport, env.clock.lamport);
             destination.sender = None;
@@ -213,6 +220,13 @@ impl Destinations {
             }
         }
     }
+}
+
+/// Returns whether a key is a token with which the ntfy app can subscribe to an account's inbox.
+pub(crate) fn can_read_inbox(accounts: &Accounts, account: AccountId, token: KeyId) -> bool {
+    accounts.key(&token).is_some_and(|key| key.account == account)
+        && accounts.is_token(&token)
+        && accounts.bot(&token).is_none()
 }
 
 /// Returns the server that sends to a destination instead of the leader. The log age decides, so that the servers agree

@@ -13,6 +13,7 @@ pub(crate) mod removed;
 pub(crate) mod slots;
 mod snapshot;
 pub(crate) mod storm;
+pub(crate) mod take_links;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -29,7 +30,7 @@ use self::storm::StormLimit;
 use crate::chat::actor::KeyId;
 use crate::chat::env::Env;
 use crate::limits;
-use crate::model::{Attempt, DestinationId, DestinationOptions, Target, VapidKey};
+use crate::model::{Attempt, DestinationId, DestinationOptions, TakeLinkKey, Target, VapidKey};
 use crate::types::{AccountId, FeatureLevel, Lamport, RoomId, ServerId};
 
 /// A change that an account makes to its own destinations.
@@ -48,6 +49,7 @@ pub enum DestinationChange {
 impl DestinationChange {
     pub(crate) fn level(&self) -> FeatureLevel {
         match self {
+            _ if matches!(self.addition(), Some((Target::NtfyApp(_), _))) => FeatureLevel::TAKE_LINKS,
             DestinationChange::Add(..) | DestinationChange::Remove(_) | DestinationChange::Test(_) => {
                 FeatureLevel::DELIVERY
             }
@@ -76,6 +78,9 @@ impl DestinationChange {
             | DestinationChange::AddWithOptions(target, _) => match target {
                 Target::Endpoint { name, .. } => format!("attached their inbox to the endpoint {name}"),
                 Target::Push(push) => format!("turned on Web Push for \"{}\"", push.label),
+                Target::NtfyApp(token) => {
+                    format!("made the ntfy app with the token {} a destination", KeyId(*token).short())
+                }
             },
             DestinationChange::Remove(id) => format!("removed their destination {id}"),
             DestinationChange::Test(id) | DestinationChange::TestEmergency(id) => {
@@ -105,6 +110,8 @@ pub enum DeliveryCommand {
     WarningStorms(Vec<(DestinationId, WarningStorm)>),
     /// A removed destination has no more pages to withdraw. Requires feature level 10.
     PagesWithdrawn(DestinationId),
+    /// Sets the key for take links, unless there is one. Requires feature level 10.
+    TakeLinkKey(TakeLinkKey),
 }
 
 /// How often a destination has been sent resolutions, and alerts below their threshold.
@@ -121,6 +128,7 @@ impl DeliveryCommand {
             DeliveryCommand::Rewind(_) => FeatureLevel::TAKEOVER,
             DeliveryCommand::PageProgress(_) | DeliveryCommand::Receipts(_) => FeatureLevel::PAGING,
             DeliveryCommand::WarningStorms(_) | DeliveryCommand::PagesWithdrawn(_) => FeatureLevel::PAGING_POLICIES,
+            DeliveryCommand::TakeLinkKey(_) => FeatureLevel::TAKE_LINKS,
         }
     }
 }
@@ -194,6 +202,7 @@ pub(crate) struct DestinationDetails {
     pub tests_emergency: bool,
     /// The number of pages that were evicted before it had accepted them.
     pub lost_pages: u64,
+    pub can_take: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -212,9 +221,19 @@ impl Destination {
         matches!(self.target, Target::Push(_))
     }
 
+    /// Returns the token whose streams are the destination, if it is the ntfy app.
+    pub fn app_token(&self) -> Option<KeyId> {
+        if let Target::NtfyApp(token) = self.target { Some(KeyId(token)) } else { None }
+    }
+
+    /// Returns the keys with which it ends.
+    pub fn keys(&self) -> impl Iterator<Item = KeyId> {
+        self.key.into_iter().chain(self.app_token())
+    }
+
     fn options(&self) -> DestinationOptions {
-        let (is_for_duty, gets_resolutions) = (self.paging.is_for_duty, self.details.gets_resolutions);
-        DestinationOptions { priority: self.priority, is_for_duty, gets_resolutions }
+        let DestinationDetails { gets_resolutions, can_take, .. } = self.details;
+        DestinationOptions { priority: self.priority, is_for_duty: self.paging.is_for_duty, gets_resolutions, can_take }
     }
 
     /// Returns the number of notifications that it will never get.
@@ -237,6 +256,7 @@ impl Destination {
                     && push.p256dh.len().max(push.auth.0.len()) <= limits::RECIPIENT_BYTES_MAX
                     && push.label.len() <= limits::DESTINATION_NAME_BYTES_MAX
             }
+            Target::NtfyApp(_) => true,
         };
         fits && (1..=5).contains(&self.priority) && self.progress.is_valid()
     }
@@ -266,8 +286,9 @@ pub(crate) struct Destinations {
     /// The Lamport time and the Unix time of the latest notice about missed pages.
     last_missed: (Lamport, u64),
     coverage: Coverage,
-    /// Empty below feature level 10.
+    /// Empty below feature level 10, as is the next.
     removed: BTreeMap<DestinationId, RemovedDestination>,
+    take_link_key: Option<TakeLinkKey>,
 }
 
 impl Destinations {

@@ -68,6 +68,17 @@ pub(crate) enum CallCause {
     SnoozeEnded,
 }
 
+impl CallCause {
+    /// Returns the title of the call, given that of its message. An old message would not explain why a snoozed alert rings.
+    pub fn title(self, title: String) -> String {
+        match self {
+            CallCause::SnoozeEnded if title.is_empty() => "Snooze ended".into(),
+            CallCause::SnoozeEnded => format!("Snooze ended: {title}"),
+            CallCause::Unanswered | CallCause::MoreUrgent => title,
+        }
+    }
+}
+
 /// The parts of a page that need feature level 10.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct PageDetails {

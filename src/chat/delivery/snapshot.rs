@@ -30,6 +30,7 @@ impl Destinations {
             [PagingRecord::Page(id, page.into())].into_iter().chain(details).map(Record::from).collect()
         }));
         out.large(self.removed().map(|(id, it)| vec![PagingRecord::RemovedDestination(id, it.clone().into()).into()]));
+        out.records(self.take_link_key.map(|key| PagingRecord::TakeLinkKey(key).into()));
         out.map(&self.evicted_deadlines, |room, at_ms| PagingRecord::EvictedDeadline(room, at_ms).into());
         out.unless_default(self.last_missed, |notice| PagingRecord::LastMissed(notice).into());
         out.map(&self.coverage.accounts, |account, loss| PagingRecord::Loss(account, loss).into());
@@ -46,9 +47,7 @@ impl Destinations {
                 let account = access.accounts.get(destination.account)?.id;
                 let fits = self.len() < limits::DESTINATIONS_MAX
                     && self.of(account).count() < limits::DESTINATIONS_PER_ACCOUNT_MAX
-                    && destination
-                        .key
-                        .is_none_or(|key| access.accounts.key(&key).is_some_and(|it| it.account == account));
+                    && destination.keys().all(|key| access.accounts.key(&key).is_some_and(|it| it.account == account));
                 (fits && self.get(id).is_none() && id <= self.shared.last_id && destination.is_valid())
                     .then(|| self.insert(id, *destination))
             }
@@ -70,6 +69,7 @@ impl Destinations {
             PagingRecord::PageDetails(..)
             | PagingRecord::DestinationDetails(..)
             | PagingRecord::RemovedDestination(..)
+            | PagingRecord::TakeLinkKey(_)
                 if !access.env.has_paging_policies() =>
             {
                 None
@@ -86,6 +86,7 @@ impl Destinations {
             PagingRecord::RemovedDestination(id, removed) => (self.removed.len() < limits::REMOVED_DESTINATIONS_MAX
                 && removed.is_valid())
             .then(|| _ = self.removed.insert(id, *removed)),
+            PagingRecord::TakeLinkKey(key) => self.take_link_key.replace(key).is_none().then_some(()),
             PagingRecord::EvictedDeadline(room, at_ms) => {
                 access.rooms.get(room).map(|_| _ = self.evicted_deadlines.insert(room, at_ms))
             }

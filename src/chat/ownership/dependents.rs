@@ -192,8 +192,9 @@ impl Dependents {
     /// Returns whether the account loses its last destination.
     fn add_destinations(&mut self, destinations: &Destinations) -> bool {
         let mut effects = BTreeSet::new();
-        for (id, Destination { key, progress, .. }) in destinations.of(self.account.id) {
-            let effect = self.cause.on_key(*key);
+        for (id, destination @ Destination { key, progress, .. }) in destinations.of(self.account.id) {
+            let ends_with_token = destination.app_token().is_some_and(|it| self.cause.on_key(Some(it)) == Ended);
+            let effect = if ends_with_token { Ended } else { self.cause.on_key(*key) };
             self.add(DependentKind::Destination, Subject::Destination(id), effect);
             effects.extend((!progress.status.is_expired).then_some(effect));
         }

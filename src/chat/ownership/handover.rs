@@ -31,7 +31,11 @@ impl Transfer<'_> {
                 let sentence = match (kind, successor.filter(|(id, _)| can_read(*id))) {
                     (DependentKind::OnCall | DependentKind::Escalation, Some((id, name))) => {
                         self.alerts.replace_user(self.env, room, [account.id, *id]);
-                        let duty = if kind == DependentKind::OnCall { "on call" } else { "in the escalation" };
+                        let duty = match kind {
+                            DependentKind::OnCall if self.alerts.rotation(room).is_some() => "in the rotation",
+                            DependentKind::OnCall => "on call",
+                            _ => "in the escalation",
+                        };
                         Some(News::Successor(*id, format!("@{name} replaces them {duty}.")))
                     }
                     (DependentKind::OwnedRooms, successor) if passes_rooms => {
@@ -111,6 +115,8 @@ impl Transfer<'_> {
             (DependentKind::OnCall | DependentKind::Escalation, DependentEffect::Unreachable) => {
                 News::Plain("They have no destination left, so pages of this room reach them only in a client.".into())
             }
+            // The rotation has a notice of its own.
+            (DependentKind::OnCall, _) if self.alerts.rotation(room).is_some() => return None,
             (DependentKind::OnCall, _) if self.alerts.readers_among(access!(self), room, &[ON_CALL]).is_empty() => {
                 News::Everyone("No one is on call now; put a user on call with `/oncall NAME`.".into())
             }

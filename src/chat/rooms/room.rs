@@ -62,6 +62,10 @@ impl Room {
         self.group.as_deref().map_or(Privacy::Everybody, |group| group.privacy)
     }
 
+    pub(crate) fn is_archived(&self) -> bool {
+        self.group.as_deref().is_some_and(|group| group.is_archived)
+    }
+
     /// Returns whether the room can be renamed, archived or deleted. The lobby cannot. Neither can a direct message,
     /// because all of its participants are equal.
     pub(crate) fn is_changeable(&self) -> bool {

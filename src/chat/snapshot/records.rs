@@ -18,6 +18,7 @@ use crate::chat::alerts::group::GroupDetails;
 use crate::chat::alerts::health::HealthAlert;
 use crate::chat::alerts::monitors::{Monitor, MonitorDetails, MonitorId};
 use crate::chat::alerts::paging_state::{AlertPaging, PagingDetails};
+use crate::chat::alerts::rotations::Rotation;
 use crate::chat::alerts::table::{Alert, AlertId, Details, Displacements};
 use crate::chat::cluster::MemberAudit;
 use crate::chat::cluster::retention::RetentionState;
@@ -39,7 +40,7 @@ use crate::chat::unread::inbox::{Audience, Reference, Routing};
 use crate::chat::unread::own_messages::Run;
 use crate::chat::unread::thread_replies::ReplyKey;
 use crate::chat::unread::unread_replies::{Reader, Reply};
-use crate::model::{DestinationId, FileLimits, NotificationLevel, PagingPolicy, RoomOrdering, Slot};
+use crate::model::{DestinationId, FileLimits, NotificationLevel, PagingPolicy, RoomOrdering, Slot, TakeLinkKey};
 use crate::types::{AccountId, FileId, Lamport, LogIndex, MessageRef, Position, RoomId, Seq, ServerId, SessionId};
 
 /// A batch of table entries in a checkpoint. Its contents are not part of the library's API.
@@ -133,6 +134,7 @@ pub(in crate::chat) enum Record {
     /// An item that tells a user of the start of their shift.
     ShiftInboxItem(Audience, Lamport, Box<(Entry<Reference>, Routing)>),
     GroupArrivals(AlertId, Box<Arrivals>),
+    Rotation(RoomId, Box<Rotation>),
 }
 
 /// The part of the state that writes and validates a record.
@@ -228,6 +230,7 @@ impl Record {
             Record::Announcement(..) => (61, Part::Alerts),
             Record::FailedBackup(..) => (62, Part::Cluster),
             Record::FirstNewRoom(..) | Record::PagingPolicy(..) => (63, Part::Alerts),
+            Record::Rotation(..) => (64, Part::Alerts),
         }
     }
 }
@@ -245,6 +248,7 @@ pub(in crate::chat) enum PagingRecord {
     PageDetails(PageId, Box<PageDetails>, Vec<CallDetails>),
     DestinationDetails(DestinationId, Box<(DestinationDetails, StormLimit)>),
     RemovedDestination(DestinationId, Box<RemovedDestination>),
+    TakeLinkKey(TakeLinkKey),
 }
 
 impl From<PagingRecord> for Record {

@@ -101,6 +101,8 @@ pub(super) fn authorize_account_command(access: Access<'_>, command: &AccountCom
         | Change::ResetTime { .. }
         | Change::Configure(_) => admin_check,
         Change::Destination(_) => authorize(access.env.auth, principal, Permission::ManageOwnAccount),
+        // The link is the credential, and is checked when it is used.
+        Change::TakeAlert(_) => Ok(()),
         Change::Room(room, action) => authorize_room_action(access, command.by, *room, *action),
     }
 }

@@ -1,6 +1,7 @@
 //! Applies changes to accounts and keys, with what they mean for sessions, rooms and destinations.
 
 use super::State;
+use super::messages::take_by_link;
 use crate::chat::accounts::credentials::NewKey;
 use crate::chat::accounts::keys::is_login;
 use crate::chat::accounts::{Account, FormerKey, Invitation};
@@ -49,7 +50,7 @@ impl State {
         | Change::Ownership(_)
         | Change::Identity(_) = command.change
         {
-            self.alerts.review_assignees(access!(self), None);
+            self.alerts.review_readers(access!(self), None);
         }
         events.sort();
         let result = changed.map(|_| ());
@@ -160,6 +161,8 @@ impl State {
                 Actor::Key(key) => self.destinations.change(page_inputs!(self), key, change),
                 _ => Err(ErrorCode::LoginNeeded),
             },
+            // The room's event is its record.
+            Change::TakeAlert(take) => take_by_link(self, &command.author, take, events).map(|()| false),
             Change::Ownership(change) => self.change_ownership(command, change, events),
             Change::Identity(change) => self.change_identity(command, change, events),
             Change::Room(room, action) => self.apply_room_action(command.by, *room, *action),

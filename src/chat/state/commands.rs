@@ -189,6 +189,7 @@ impl State {
         }
         self.cluster.record_time_reset(&self.env, to_ms);
         self.alerts.cap_times(to_ms);
+        self.alerts.restart_rotations(&self.env, to_ms);
         self.accounts.clear_single_use_links();
         let times = self.accounts.times_mut().chain(self.messages.times_mut()).chain(self.destinations.times_mut());
         times
@@ -247,6 +248,7 @@ impl State {
         // A client's sequence numbers may be ahead of its restored session, which would then report a gap forever.
         self.close_sessions(|_| true, None);
         self.files.forget_holders();
+        self.alerts.restart_rotations(&self.env, self.env.clock.time_ms);
         self.accounts.clear_single_use_links();
         if revokes {
             for id in self.accounts.all().map(|account| account.id).collect::<Vec<AccountId>>() {

@@ -9,11 +9,12 @@ use crate::chat::alerts::tracking::{Responder, SourceFacts, Urgency};
 use crate::chat::applied::EventLocations;
 use crate::chat::authors::Authorship;
 use crate::chat::delivery::calls::Rating;
+use crate::chat::delivery::take_links::{LinkedAlert, LinkedTake};
 use crate::chat::env::{Owner, Stamp};
 use crate::chat::messages::dedup::PostedMessage;
 use crate::chat::messages::reminders::Reminder;
 use crate::chat::messages::thread_spans::AlertStep;
-use crate::chat::operation::{Author, OperationContext, Recall, Target, mentions_in};
+use crate::chat::operation::{Author, ON_CALL, OperationContext, Recall, Target, mentions_in};
 use crate::chat::rooms::own_rooms::HEALTH_ROOM;
 use crate::chat::unread::following::thread_of_taken;
 use crate::chat::unread::sender::Poster;
@@ -153,7 +154,7 @@ impl State {
         };
         let Some((id, owner)) = accepted else { return };
         let mentions = posted.mentions();
-        let poster = match posted.reports_missed_pages() || !mentions.accounts.is_empty() {
+        let poster = match posted.passes_mutes() {
             true => Poster::Urgent(owner),
             false => Poster::Cluster(monitor_owner.unwrap_or(owner)),
         };
@@ -237,7 +238,12 @@ impl State {
         let location = self.rooms.append_message(room, cx.events).ok_or(ErrorCode::NoSuchRoom)?;
         match change {
             AlertChange::OnCall(_) => {
-                self.unread.notify_on_call(access!(self), &self.alerts, cx.session, location, &former)
+                self.unread.notify_on_call(access!(self), &self.alerts, cx.session, location, vec![ON_CALL], &former)
+            }
+            AlertChange::Rotation(_) | AlertChange::Override(_) => {
+                let users = change.scheduled_users().iter().filter_map(|user| self.accounts.named(&user.folded));
+                let users = users.map(|account| account.id).collect();
+                self.unread.notify_on_call(access!(self), &self.alerts, cx.session, location, users, &former)
             }
             AlertChange::Escalation { steps, .. } if steps.is_empty() => {
                 self.destinations.dismiss_losses(&self.env, room)
@@ -312,6 +318,27 @@ impl State {
         }
         Ok(())
     }
+}
+
+/// Takes the alert of a link, unless a user has it. `user` is the name of the link's account.
+pub(super) fn take_by_link(
+    state: &mut State,
+    user: &str,
+    take: &LinkedTake,
+    events: &mut EventLocations,
+) -> Result<(), ErrorCode> {
+    let linked @ LinkedAlert { account, alert } = state.destinations.check_link(page_inputs!(state), take.link)?;
+    if !linked.accepts(take.snooze_ms) {
+        return Err(ErrorCode::AlreadyTaken);
+    }
+    // The alert may have a later message than the one that the event names.
+    let (room, account) = (take.message().room, Some(account.id));
+    let (latest, responder) = (room.at(alert.seq), Responder { name: user, account, snooze_ms: take.snooze_ms });
+    let versions = state.alerts.amend(&state.env, &state.messages, latest, responder, &Amendment::Taken);
+    versions.into_iter().chain([latest.seq]).for_each(|version| state.messages.cancel_reminder(room, version));
+    follow_amended(state, account, latest, &Amendment::Taken);
+    state.rooms.announce(room, events);
+    Ok(())
 }
 
 /// Makes the account that has taken a message follow its thread, and also those that an edit of a reply newly mentions.

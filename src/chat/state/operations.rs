@@ -70,7 +70,10 @@ impl State {
     /// facts from its admission are missing or outdated.
     fn apply_permitted(&mut self, cx: &mut OperationContext<'_>) -> Option<Result<Outcome, ErrorCode>> {
         let operation = cx.operation;
-        if self.readmission().needs_readmission(&operation) || self.alerts.lacks_next_run(operation.act) {
+        if self.readmission().needs_readmission(&operation)
+            || self.alerts.lacks_next_run(operation.act)
+            || self.alerts.lacks_zone(operation.act)
+        {
             return None;
         }
         let reply = self.messages.thread_reply(access!(self), &operation).ok()?;

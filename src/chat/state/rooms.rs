@@ -65,7 +65,7 @@ impl State {
             && let Some(existing) = self.rooms.reopen_direct(&self.env, &room_name, &group)
         {
             let (room, outcome) = (existing.id, room_outcome(existing, false));
-            self.alerts.review_assignees(access!(self), Some(room));
+            self.alerts.review_readers(access!(self), Some(room));
             return Ok(outcome);
         }
         let members: Vec<_> = group.roles().map(|(account, _)| account).collect();
@@ -116,7 +116,7 @@ impl State {
             self.destinations.lose_reader(&self.env, user, Some(room));
         }
         self.after_role_change(room, user);
-        self.alerts.review_assignees(access!(self), Some(room));
+        self.alerts.review_readers(access!(self), Some(room));
         // An integration cannot confirm an invitation, and has no inbox.
         let is_integration = self.accounts.is_integration(user);
         if is_integration {

@@ -66,7 +66,7 @@ impl Unread {
         for &account in &mentioned {
             self.markers.add_mention(account, room_id, seq);
             let sender = sender.for_duty(is_called(alerts, room_id, mentions, Audience::Account(account)));
-            // The cluster mentions a user by name when it passes a departed user's duties on to them.
+            // The cluster mentions a user by name when their shift starts, or when it passes a departed user's duties on.
             let is_successor = matches!(poster, Poster::Urgent(_)) && alerts.on_call(room_id).contains(&account);
             let sender = sender.starting_shift(access.env, is_successor);
             self.add_item(access.env, Audience::Account(account), location, sender, InboxReason::Mention);
@@ -282,18 +282,20 @@ impl Unread {
         sender.item(access.env, location, InboxReason::Escalation)
     }
 
-    /// Tells the users on call that a session has put them there. `former` were on call before.
+    /// Tells users that a session has put them on call, now or later. `former` were on call before.
     pub(in crate::chat) fn notify_on_call(
         &mut self,
         access: Access<'_>,
         alerts: &Alerts,
         id: SessionId,
         location @ (room, _, seq): EventLocation,
+        accounts: Vec<AccountId>,
         former: &[AccountId],
     ) {
         let Some(sender) = sender(access, id).map(Sender::passing_mute) else { return };
-        for account in reachable(access, alerts, room, &Mentions { accounts: vec![ON_CALL], everyone: false }, sender) {
-            let sender = sender.starting_shift(access.env, !former.contains(&account));
+        for account in reachable(access, alerts, room, &Mentions { accounts, everyone: false }, sender) {
+            let starts_shift = alerts.on_call(room).contains(&account) && !former.contains(&account);
+            let sender = sender.starting_shift(access.env, starts_shift);
             self.markers.add_mention(account, room, seq);
             self.add_item(access.env, Audience::Account(account), location, sender, InboxReason::Mention);
         }

@@ -3,8 +3,10 @@
 use super::ping::{self, Timing};
 use super::{Matches, Opt, TLS, Table, UsageError};
 use crate::model::{
-    AlertChange, Amendment, ErrorCode, MonitorChange, Name, duration_warning, is_take_duration, parse_duration,
+    AlertChange, Amendment, ErrorCode, MonitorChange, Name, OverridePlan, RotationPlan, duration_warning,
+    is_take_duration, parse_duration, split_names,
 };
+use crate::util::plain_text::AT_SIGNS;
 
 /// Unlike the other subcommands, these act as a user, so they take no cluster configuration.
 const CONNECTION: &[Opt] = &[
@@ -68,12 +70,22 @@ pub(super) static MONITOR: Table = Table {
 pub(super) static ON_CALL: Table = Table {
     name: "syncnetctl oncall",
     summary: "Show or change who is on call",
-    usage: &["list [OPTIONS] [ROOM]", "set [OPTIONS] ROOM NAME...", "clear [OPTIONS] ROOM"],
+    usage: &[
+        "list [OPTIONS] [ROOM]",
+        "set [OPTIONS] ROOM NAME...",
+        "clear [OPTIONS] ROOM",
+        "rotation [OPTIONS] ROOM [NAME... SCHEDULE | off]",
+        "override [OPTIONS] ROOM NAME... on DAY",
+        "override [OPTIONS] ROOM NAME... [from TIME] to TIME",
+        "override [OPTIONS] ROOM remove N",
+    ],
     options: &[CONNECTION],
     subcommands: &[
         ("list", "Show who is on call in one room, or in all that you can read"),
         ("set", "Replace the users on call"),
         ("clear", "Take everyone off call"),
+        ("rotation", "Show the shifts, or set them, as in: ann bob weekly mon 09:00 Europe/Berlin"),
+        ("override", "Put users on call for a while, as in: bob from fri 18:00 to mon 09:00"),
     ],
     ..ALERT
 };
@@ -100,6 +112,7 @@ pub(crate) enum AlertAction {
     /// Takes it for this many milliseconds.
     Snooze(String, u64),
     ShowPaging,
+    ShowRotation,
     SetMonitor(String, Timing),
     Configure(AlertChange),
 }
@@ -117,6 +130,44 @@ pub(crate) fn paging_change(text: &str) -> Option<AlertChange> {
         ("take", limit) => parse_duration(limit).map(|limit| AlertChange::TakeLimit(Some(limit.as_ms()))),
         _ => None,
     }
+}
+
+/// Parses `NAME... weekly|daily ...` or `off`, for `oncall rotation` and the chat's `/rotation`. The server parses the schedule.
+pub(crate) fn rotation_change(text: &str) -> Option<AlertChange> {
+    let words = split_names(text);
+    if matches!(&words[..], [word] if is_any(word, &["off"])) {
+        return Some(AlertChange::Rotation(None));
+    }
+    let (users, schedule) = words.split_at(words.iter().position(|word| is_any(word, &["weekly", "daily"]))?);
+    let plan = RotationPlan::new(users.iter().map(|word| user(word)).collect(), &schedule.join(" "), "");
+    (!users.is_empty()).then(|| AlertChange::Rotation(Some(plan.into())))
+}
+
+/// Parses `NAME... [from|on TIME] [to|until|for TIME]` or `remove N`, for `oncall override` and the chat's `/override`. The
+/// server parses the times.
+pub(crate) fn override_change(text: &str) -> Option<AlertChange> {
+    const ENDS: &[&str] = &["to", "until", "for"];
+    let words = split_names(text);
+    if let [verb, number] = &words[..]
+        && is_any(verb, &["remove"])
+    {
+        return number.parse().ok().map(AlertChange::RemoveOverride);
+    }
+    let (users, times) =
+        words.split_at(words.iter().position(|word| is_any(word, &["from", "on"]) || is_any(word, ENDS))?);
+    let (start, end) = times.split_at(times.iter().position(|word| is_any(word, ENDS)).unwrap_or(times.len()));
+    let [from, to] = [start, end].map(|words| words.get(1..).unwrap_or_default().join(" "));
+    let plan = OverridePlan::new(users.iter().map(|word| user(word)).collect(), &from, &to);
+    (!users.is_empty() && start.len() != 1 && end.len() != 1).then(|| AlertChange::Override(plan.into()))
+}
+
+fn is_any(word: &str, keywords: &[&str]) -> bool {
+    keywords.iter().any(|keyword| word.eq_ignore_ascii_case(keyword))
+}
+
+/// Returns the user that a word names, with or without an `@`.
+pub(crate) fn user(word: &str) -> Name {
+    word.strip_prefix(AT_SIGNS).unwrap_or(word).into()
 }
 
 fn paging(table: &Table, words: &[String], hints: &mut Vec<String>) -> Result<AlertAction, UsageError> {
@@ -158,6 +209,16 @@ pub(super) fn parse(table: &Table, matches: &mut Matches) -> Result<Option<Alert
             None => AlertAction::Amend(next("NUMBER or KEY")?, Amendment::Taken),
         },
         "paging" => paging(table, &Vec::from_iter(words.by_ref()), &mut hints)?,
+        "rotation" => match Vec::from_iter(words.by_ref()).join(" ") {
+            text if text.is_empty() => AlertAction::ShowRotation,
+            text => AlertAction::Configure(rotation_change(&text).ok_or_else(|| {
+                table.usage_error("expected users and a schedule, as in: ann bob weekly mon 09:00; or off")
+            })?),
+        },
+        "override" => AlertAction::Configure(
+            override_change(&Vec::from_iter(words.by_ref()).join(" "))
+                .ok_or_else(|| table.usage_error("expected users and times, as in: bob on sat; or remove N"))?,
+        ),
         "release" => AlertAction::Amend(next("NUMBER or KEY")?, Amendment::Released),
         "done" => AlertAction::Amend(next("NUMBER or KEY")?, Amendment::Settled),
         "senders" => {

@@ -52,8 +52,8 @@ impl PendingMessage {
 
     /// Returns the room if it needs no lookup.
     fn known_room(&self) -> Option<RoomId> {
-        match (&self.file, self.message.operation.as_deref()) {
-            (Some(FileStage::Posting(room, _)), _) | (_, Some(ProxyOperation::ConfigureAlerts(room, _))) => Some(*room),
+        match (&self.file, &self.message.operation.as_deref().and_then(ProxyOperation::room)) {
+            (Some(FileStage::Posting(room, _)), _) | (_, Some(room)) => Some(*room),
             _ => self.message.presumed_room.as_ref().map(|(_, room)| *room),
         }
     }

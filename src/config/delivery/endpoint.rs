@@ -74,6 +74,8 @@ pub(crate) struct Endpoint {
     /// The scheme, host and port of the URL, which have no placeholders.
     pub origin: String,
     pub request: RequestTemplate,
+    /// The request for a page with a take link, if that differs.
+    pub with_take_link: Option<RequestTemplate>,
     /// `None` unless the endpoint gets that event.
     pub on_taken: Option<RequestTemplate>,
     pub on_resolved: Option<RequestTemplate>,
@@ -123,13 +125,23 @@ impl Endpoint {
     }
 
     fn templates(&self) -> impl Iterator<Item = &Template> {
-        let requests =
-            [&self.request].into_iter().chain(&self.on_taken).chain(&self.on_resolved).chain(&self.on_withdrawn);
+        let requests = [&self.request]
+            .into_iter()
+            .chain(&self.with_take_link)
+            .chain(&self.on_taken)
+            .chain(&self.on_resolved)
+            .chain(&self.on_withdrawn);
         requests.flat_map(|it| it.body.iter().chain([&it.path])).chain(self.headers.iter().map(|(_, value)| value))
     }
 
     pub fn uses(&self, placeholder: Placeholder) -> bool {
         self.templates().any(|template| template.uses(placeholder))
+    }
+
+    /// Returns whether its requests have a place for a take link.
+    pub fn sends_take_links(&self) -> bool {
+        let has_default_body = self.kind == DestinationKind::Webhook && self.request.body.is_none();
+        has_default_body || self.uses(Placeholder::TakeUrl) || self.uses(Placeholder::Sms)
     }
 
     /// Removes the separators from a phone number, because the presets' services expect E.164.
@@ -153,7 +165,11 @@ impl Endpoint {
         if self.users.iter().any(|user| user.contains(|it: char| it == ',' || it.is_whitespace())) {
             Some("each name in users needs its own quotes, as in [\"ann\", \"bob\"]")
         } else if is_relay
-            && (self.request.body.is_some() || self.has_events() || self.secret_file.is_some() || has_text)
+            && (self.request.body.is_some()
+                || self.with_take_link.is_some()
+                || self.has_events()
+                || self.secret_file.is_some()
+                || has_text)
         {
             Some("a relay sends no text, so it takes no body, no secret_file, and no placeholder but {{credential}}")
         } else if !is_relay && !self.has_preset && self.secret_file.is_none() {

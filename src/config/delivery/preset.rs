@@ -39,6 +39,8 @@ impl RawEndpoint {
                 .map(|(name, value)| (name, located(value)))
                 .chain(own.headers)
                 .collect(),
+            // The preset's would replace the operator's own body.
+            take_body: own.take_body.or(preset.take_body.filter(|_| own.body.is_none()).map(located)),
             body: own.body.or(preset.body.map(located)),
             format: own.format.or(preset.format),
             summarize: own.summarize.or(preset.summarize),

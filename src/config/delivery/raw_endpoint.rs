@@ -36,6 +36,7 @@ pub(in crate::config) struct RawEndpoint {
     #[serde(default)]
     pub(super) headers: BTreeMap<String, Spanned<String>>,
     pub(super) body: Option<Spanned<String>>,
+    pub(super) take_body: Option<Spanned<String>>,
     pub(super) format: Option<BodyFormat>,
     pub(super) summarize: Option<bool>,
     pub(super) ordered: Option<bool>,
@@ -86,10 +87,16 @@ impl RawEndpoint {
                 .map_err(|why| invalid(value.span(), &format!("header {header:?} {why}")))
         });
         let format = self.format.unwrap_or(BodyFormat::Json);
-        let body = self.body.as_ref().map(|body| {
-            self.parse_body(body.get_ref(), format).map_err(|problem| invalid(body.span(), &format!("body {problem}")))
-        });
-        let request = RequestTemplate { path, body: body.transpose()? };
+        let body = |key: &str, text: &Option<Spanned<String>>| {
+            let parse = |text: &Spanned<String>| {
+                self.parse_body(text.get_ref(), format)
+                    .map_err(|problem| invalid(text.span(), &format!("{key} {problem}")))
+            };
+            text.as_ref().map(parse).transpose()
+        };
+        let request = RequestTemplate { path, body: body("body", &self.body)? };
+        let with_take_link =
+            body("take_body", &self.take_body)?.map(|it| RequestTemplate { body: Some(it), ..request.clone() });
         let event = |key: &str, raw: &Option<RawEvent>| {
             let parsed = raw.as_ref().map(|raw| self.parse_event(raw, (&origin, &request), format)).transpose();
             parsed.map_err(|problem| invalid(self.span(), &format!("{key}.{problem}")))
@@ -103,6 +110,7 @@ impl RawEndpoint {
             kind: if is_relay { DestinationKind::NtfyRelay } else { DestinationKind::Webhook },
             origin,
             request,
+            with_take_link,
             on_taken,
             on_resolved,
             on_withdrawn,
@@ -139,6 +147,8 @@ impl RawEndpoint {
             self.retry_min.as_ref().map(|_| "retry_min"),
             self.concurrency.map(|_| "concurrency"),
             self.on_withdrawn.as_ref().map(|_| "on_withdrawn"),
+            self.take_body.as_ref().map(|_| "take_body"),
+            uses(Placeholder::TakeUrl).then_some("{{take_url}}"),
             uses(Placeholder::Sms).then_some("{{sms}}"),
             uses(Placeholder::Destination).then_some("{{destination}}"),
         ];

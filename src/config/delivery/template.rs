@@ -31,9 +31,10 @@ pub(crate) enum Placeholder {
     // Release 0.4.0 has none of the following.
     Sms,
     Destination,
+    TakeUrl,
 }
 
-const NAMES: [(&str, Placeholder); 21] = [
+const NAMES: [(&str, Placeholder); 22] = [
     ("id", Placeholder::Id),
     ("type", Placeholder::Type),
     ("title", Placeholder::Title),
@@ -55,6 +56,7 @@ const NAMES: [(&str, Placeholder); 21] = [
     ("sender", Placeholder::Sender),
     ("sms", Placeholder::Sms),
     ("destination", Placeholder::Destination),
+    ("take_url", Placeholder::TakeUrl),
 ];
 
 impl Placeholder {
@@ -105,7 +107,7 @@ impl Template {
     ) -> String {
         let fill = |placeholder, limit: usize| match value(placeholder, limit) {
             // Part of a link leads nowhere.
-            url if placeholder == Placeholder::Url && url.len() > limit => String::new(),
+            url if matches!(placeholder, Placeholder::Url | Placeholder::TakeUrl) && url.len() > limit => String::new(),
             // Its limit counts characters, and `value` has applied it.
             sms if placeholder == Placeholder::Sms => escape(placeholder, &sms),
             text => escape(placeholder, &shorten(&text, limit)),

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::{
     DestinationList, DestinationRequest, IdentityRequest, IdentityResponse, OwnershipRequest, OwnershipResponse,
-    RoomHome, RoomRequest, SecretString, SettingInfo,
+    RoomHome, RoomRequest, SecretString, SettingInfo, TakeOutcome,
 };
 use crate::types::Network;
 
@@ -296,6 +296,7 @@ pub enum AccountResponse {
     Destinations(Box<DestinationList>),
     Ownership(Box<OwnershipResponse>),
     Identity(Box<IdentityResponse>),
+    Taken(Box<TakeOutcome>),
 }
 
 /// An account as shown to its owner and to administrators. For an operator, who has the cluster secret but no account,

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::{Notice, RoomEvent};
+use crate::model::{Amendment, Notice, RoomEvent};
 use crate::types::{Position, RoomId, Seq};
 
 /// The tags that set the state of an alert.
@@ -78,6 +78,51 @@ pub struct OpenAlert {
     /// The native protocol sends this after the list, where older clients ignore it.
     #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
     pub(crate) paging: Option<Paging>,
+}
+
+impl OpenAlert {
+    /// Returns whether `name` is its key, or the number of its first or latest message.
+    pub(crate) fn has_name(&self, name: &str) -> bool {
+        self.has_number(name) || (self.key == name && !name.is_empty())
+    }
+
+    fn has_number(&self, name: &str) -> bool {
+        name.trim_start_matches('#').parse().is_ok_and(|seq| [self.first_seq.0, self.seq.0].contains(&seq))
+    }
+
+    /// Returns the alert that `name` means among those of one room, or why there is none. A number comes before a key.
+    pub(crate) fn select<'a>(alerts: &'a [OpenAlert], name: &str) -> Result<&'a OpenAlert, String> {
+        let found = Vec::from_iter(alerts.iter().filter(|alert| alert.has_name(name)));
+        match found[..] {
+            [] => Err(format!("no open alert has the number or key {name:?}")),
+            [alert] => Ok(alert),
+            _ => {
+                let by_number = found.iter().copied().find(|alert| alert.has_number(name));
+                by_number.ok_or_else(|| format!("{} open alerts have the key {name:?}", found.len()))
+            }
+        }
+    }
+}
+
+/// What a script is told after it has taken, released or closed an alert. The field names are those of the JSON APIs.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct HandledAlert {
+    first_seq: Seq,
+    room: String,
+    state: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub take: Option<TakeStatus>,
+}
+
+impl HandledAlert {
+    pub fn new(alert: &OpenAlert, amendment: &Amendment<'_>) -> HandledAlert {
+        let state = match amendment {
+            Amendment::Taken => "taken",
+            Amendment::Released => "firing",
+            _ => "done",
+        };
+        HandledAlert { first_seq: alert.first_seq, room: alert.room.clone(), state, take: None }
+    }
 }
 
 /// Whom an alert has paged. The names are those of the JSON APIs, and their order is part of the native protocol.

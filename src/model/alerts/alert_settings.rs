@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::monitor::{MonitorChange, MonitorInfo};
+use super::rotation::{OverridePlan, RotationInfo, RotationPlan};
 use super::schedule::{CronSchedule, NextRun};
 use super::urgency::Threshold;
 use crate::limits;
@@ -30,7 +31,7 @@ pub enum AlertChange {
         steps: Vec<(u64, Vec<Name>)>,
         repeat_ms: Option<u64>,
     },
-    /// Sets whom `@oncall` means.
+    /// Sets whom `@oncall` means. With a rotation, that lasts until its next handover.
     OnCall(Vec<Name>),
     Monitor(Name, MonitorChange),
     /// Creates a monitor with a cron schedule, or gives one that schedule. Admission sets `next`. Requires feature level 9.
@@ -48,6 +49,11 @@ pub enum AlertChange {
     Threshold(u8),
     /// Sets for how many milliseconds a take keeps an alert quiet. `None` removes the limit. Requires feature level 10.
     TakeLimit(Option<u64>),
+    /// Sets or removes the room's rotation. Requires feature level 10, as do the rest.
+    Rotation(Option<Box<RotationPlan>>),
+    Override(Box<OverridePlan>),
+    /// Removes the override with this number.
+    RemoveOverride(u32),
 }
 
 /// Which alerts of a room ring, and for how long a take lasts. The field names are those of the JSON APIs, and their order is
@@ -96,12 +102,35 @@ impl AlertChange {
             AlertChange::MonitorCron { .. } | AlertChange::ResumeMonitor(..) => FeatureLevel::SCHEDULES,
             AlertChange::MonitorSenders(..) => FeatureLevel::OWNERSHIP,
             AlertChange::Threshold(_) | AlertChange::TakeLimit(_) => FeatureLevel::PAGING_POLICIES,
+            AlertChange::Rotation(_) | AlertChange::Override(_) | AlertChange::RemoveOverride(_) => {
+                FeatureLevel::ROTATIONS
+            }
         }
     }
 
     /// Returns whether it applies to every alert of the room, so that only a moderator may make it.
     pub(crate) fn is_policy(&self) -> bool {
-        matches!(self, AlertChange::Escalation { .. } | AlertChange::Threshold(_) | AlertChange::TakeLimit(_))
+        matches!(
+            self,
+            AlertChange::Escalation { .. }
+                | AlertChange::Threshold(_)
+                | AlertChange::TakeLimit(_)
+                | AlertChange::Rotation(_)
+        )
+    }
+
+    /// Returns the users whom it gives shifts.
+    pub(crate) fn scheduled_users(&self) -> &[Name] {
+        match self {
+            AlertChange::Rotation(Some(plan)) => &plan.users,
+            AlertChange::Override(plan) => &plan.users,
+            _ => &[],
+        }
+    }
+
+    /// Returns whether the rotation must be shown after it, because only the server knows the result.
+    pub(crate) fn changes_shifts(&self) -> bool {
+        matches!(self, AlertChange::Rotation(_) | AlertChange::Override(_) | AlertChange::RemoveOverride(_))
     }
 
     pub(crate) fn next_run(&self) -> Option<NextRun> {
@@ -111,7 +140,10 @@ impl AlertChange {
             | AlertChange::Monitor(..)
             | AlertChange::MonitorSenders(..)
             | AlertChange::Threshold(_)
-            | AlertChange::TakeLimit(_) => None,
+            | AlertChange::TakeLimit(_)
+            | AlertChange::Rotation(_)
+            | AlertChange::Override(_)
+            | AlertChange::RemoveOverride(_) => None,
             AlertChange::MonitorCron { next, .. } => *next,
             AlertChange::ResumeMonitor(_, next) => Some(*next),
         }
@@ -154,6 +186,10 @@ impl AlertChange {
             AlertChange::Threshold(priority) => format!("set alerts to ring from priority {priority}"),
             AlertChange::TakeLimit(Some(ms)) => format!("set takes to end after {}", format_period(*ms)),
             AlertChange::TakeLimit(None) => "removed the time limit of takes".into(),
+            AlertChange::Rotation(Some(plan)) => format!("set {} to rotate {}", list(&plan.users), plan.describe()),
+            AlertChange::Rotation(None) => "ended the rotation".into(),
+            AlertChange::Override(plan) => format!("put {} on call {}", list(&plan.users), plan.describe()),
+            AlertChange::RemoveOverride(number) => format!("removed override {number} from the rotation"),
         }
     }
 
@@ -166,7 +202,13 @@ impl AlertChange {
             AlertChange::Threshold(_) | AlertChange::TakeLimit(_) if code == ErrorCode::NotPermitted => {
                 return "permission denied; only a moderator of the room can change how it pages".into();
             }
-            AlertChange::Threshold(_) | AlertChange::TakeLimit(_) => BTreeSet::new(),
+            AlertChange::Rotation(_) if code == ErrorCode::NotPermitted => {
+                return "permission denied; only a moderator of the room can change its rotation".into();
+            }
+            AlertChange::Threshold(_) | AlertChange::TakeLimit(_) | AlertChange::RemoveOverride(_) => BTreeSet::new(),
+            AlertChange::Rotation(_) | AlertChange::Override(_) => {
+                self.scheduled_users().iter().map(|user| &*user.shown).collect()
+            }
             AlertChange::Escalation { steps, .. } => {
                 let users = steps.iter().flat_map(|(_, users)| users).map(|user| &*user.shown);
                 users.filter(|user| !user.eq_ignore_ascii_case(ON_CALL_NAME)).collect()
@@ -189,7 +231,12 @@ impl AlertChange {
             AlertChange::MonitorSenders(name, users) => name.shown.len() + bytes(users),
             AlertChange::Monitor(name, _) | AlertChange::ResumeMonitor(name, _) => name.shown.len(),
             AlertChange::MonitorCron { name, schedule, .. } => name.shown.len() + schedule.text_bytes(),
-            AlertChange::Threshold(_) | AlertChange::TakeLimit(_) => 0,
+            AlertChange::Rotation(Some(plan)) => bytes(&plan.users) + plan.schedule.len() + plan.zone.len(),
+            AlertChange::Override(plan) => bytes(&plan.users) + plan.from.len() + plan.to.len(),
+            AlertChange::Threshold(_)
+            | AlertChange::TakeLimit(_)
+            | AlertChange::Rotation(None)
+            | AlertChange::RemoveOverride(_) => 0,
         }
     }
 }
@@ -215,7 +262,7 @@ pub struct AlertSettings {
     pub steps: Vec<Escalation>,
     pub repeat_ms: Option<u64>,
     pub on_call: Vec<String>,
-    /// The users in `steps` and `on_call` who have no working destination.
+    /// The users in `steps`, `on_call` and the rotation who have no working destination.
     pub no_destination: Vec<String>,
     /// In order of room id and name.
     pub monitors: Vec<MonitorInfo>,
@@ -229,6 +276,9 @@ pub struct AlertSettings {
     /// `None` without a room, and below feature level 10. The native protocol sends this after the monitors' senders.
     #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
     pub(crate) paging: Option<PagingPolicy>,
+    /// The native protocol sends this after `paging`.
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    pub(crate) rotation: Option<RotationInfo>,
 }
 
 impl AlertSettings {

@@ -2,7 +2,9 @@
 
 pub(super) mod alert;
 pub(crate) mod alert_settings;
+pub(super) mod handovers;
 pub(crate) mod monitor;
 pub(super) mod report;
+pub(crate) mod rotation;
 pub(crate) mod schedule;
 pub(super) mod urgency;

@@ -12,6 +12,9 @@ use crate::types::FeatureLevel;
 /// Everything but informational alerts, which should wake no one.
 pub(crate) const DEFAULT_DESTINATION_PRIORITY: u8 = crate::limits::QUIET_PRIORITY_MAX + 1;
 
+/// Stands for [`Target::NtfyApp`] where an endpoint is named, unless the configuration has one with this name.
+pub(crate) const NTFY_APP: &str = "ntfy-app";
+
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct DestinationId(pub u64);
@@ -38,6 +41,12 @@ pub enum DestinationRequest {
     AddWithOptions(Target, DestinationOptions),
     /// Like `Test`, but at the service's emergency level. Requires feature level 10.
     TestEmergency(DestinationId),
+    /// Takes or snoozes an alert with the token of a take link, which needs no login. The response is `Taken`. Requires feature
+    /// level 10.
+    Take {
+        token: SecretString,
+        snooze_ms: Option<u64>,
+    },
 }
 
 /// What a destination is sent. Also part of the log format.
@@ -48,11 +57,13 @@ pub struct DestinationOptions {
     pub(crate) is_for_duty: bool,
     /// Whether it is told, quietly, when an alert that has paged it is closed.
     pub(crate) gets_resolutions: bool,
+    /// Whether its pages have take links.
+    pub(crate) can_take: bool,
 }
 
 impl DestinationOptions {
     pub(crate) fn new(priority: u8, is_for_duty: bool) -> DestinationOptions {
-        DestinationOptions { priority, is_for_duty, gets_resolutions: false }
+        DestinationOptions { priority, is_for_duty, gets_resolutions: false, can_take: false }
     }
 }
 
@@ -60,7 +71,9 @@ impl DestinationRequest {
     /// Returns the oldest kind of request that has these options, so that it works with as many servers as possible.
     pub(crate) fn add(target: Target, options: DestinationOptions) -> DestinationRequest {
         match options {
-            DestinationOptions { gets_resolutions: true, .. } => DestinationRequest::AddWithOptions(target, options),
+            DestinationOptions { gets_resolutions: true, .. } | DestinationOptions { can_take: true, .. } => {
+                DestinationRequest::AddWithOptions(target, options)
+            }
             DestinationOptions { is_for_duty: true, priority, .. } => DestinationRequest::AddForDuty(target, priority),
             DestinationOptions { priority, .. } => DestinationRequest::Add(target, priority),
         }
@@ -76,6 +89,7 @@ impl DestinationRequest {
             DestinationRequest::AddWithOptions(..) | DestinationRequest::TestEmergency(_) => {
                 FeatureLevel::PAGING_POLICIES
             }
+            DestinationRequest::Take { .. } => FeatureLevel::TAKE_LINKS,
             DestinationRequest::AddForDuty(..) => FeatureLevel::PAGING,
             _ => FeatureLevel::DELIVERY,
         }
@@ -87,7 +101,7 @@ impl DestinationRequest {
         | DestinationRequest::AddForDuty(target, _)
         | DestinationRequest::AddWithOptions(target, _)) = self
         else {
-            return 0;
+            return if let DestinationRequest::Take { token, .. } = self { token.0.len() } else { 0 };
         };
         match target {
             Target::Endpoint { name, recipient } => name.len().max(recipient.len()),
@@ -95,6 +109,7 @@ impl DestinationRequest {
                 let texts = [&push.endpoint.0, &push.p256dh, &push.auth.0, &push.base_url, &push.label];
                 texts.map(String::len).into_iter().max().unwrap_or(0)
             }
+            Target::NtfyApp(_) => 0,
         }
     }
 }
@@ -112,6 +127,8 @@ pub(crate) struct NewDestination {
     duty: bool,
     #[serde(default)]
     resolved: bool,
+    #[serde(default)]
+    take: bool,
 }
 
 impl NewDestination {
@@ -124,7 +141,12 @@ impl NewDestination {
         let priority = self.priority.unwrap_or(DEFAULT_DESTINATION_PRIORITY);
         Ok(DestinationRequest::add(
             target,
-            DestinationOptions { priority, is_for_duty: self.duty, gets_resolutions: self.resolved },
+            DestinationOptions {
+                priority,
+                is_for_duty: self.duty,
+                gets_resolutions: self.resolved,
+                can_take: self.take,
+            },
         ))
     }
 }
@@ -139,6 +161,8 @@ pub enum Target {
         recipient: String,
     },
     Push(Box<PushSubscription>),
+    /// The streams of the account's inbox topic that the token with this id has opened. Requires feature level 10.
+    NtfyApp([u8; 16]),
 }
 
 /// A browser's subscription. The keys are in base64url, as browsers give them.
@@ -177,7 +201,7 @@ pub struct DestinationInfo {
     pub id: DestinationId,
     /// The name of its endpoint, or `None` for Web Push.
     pub endpoint: Option<String>,
-    /// The recipient at the endpoint, or the browser's label.
+    /// The recipient at the endpoint, or the label of the browser or of the ntfy app's token.
     pub recipient: String,
     pub priority: u8,
     /// Whether it was added with the caller's key.
@@ -197,6 +221,9 @@ pub struct DestinationInfo {
     /// Whether it is told of resolutions. The native protocol sends this after `duty`.
     #[serde(skip_deserializing, skip_serializing_if = "std::ops::Not::not")]
     pub resolved: bool,
+    /// Whether it has asked for take links. The native protocol sends this after `resolved`.
+    #[serde(skip_deserializing, skip_serializing_if = "std::ops::Not::not")]
+    pub take: bool,
 }
 
 impl DestinationInfo {

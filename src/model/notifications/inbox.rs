@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::FileMessage;
 use crate::model::messages::presentation::Presentation;
+use crate::model::{FileMessage, SecretString};
 use crate::types::{Lamport, Position, RoomId, Seq};
 use crate::util::quantity::{HOUR_MS, format_duration_ms};
+use crate::util::text::percent::percent_encode;
 
 /// Why an item is in an inbox. The order of variants is part of the checkpoint format and the native protocol.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -76,9 +77,30 @@ pub struct InboxItem {
     /// For an item that is also paged, the first message of its alert.
     #[serde(skip)]
     pub(crate) alert: Option<Seq>,
+    /// The token of its take link. Only for the ntfy app as a destination.
+    #[serde(skip)]
+    pub(crate) take_token: Option<SecretString>,
+    /// Whether it is a page that the inbox lacks, so that other items may have the same id. Only for that app.
+    #[serde(skip)]
+    pub(crate) is_extra: bool,
 }
 
 impl InboxItem {
+    /// Returns the item that the ntfy app shows for the test of a destination.
+    pub(crate) fn test(id: Lamport, time: u64, is_emergency: bool) -> InboxItem {
+        let (user, room, text) = ("SyncNet".into(), "a test".into(), "Your notifications arrive here.".into());
+        InboxItem { id, user, room, text, time, priority: 4 + u8::from(is_emergency), ..InboxItem::default() }
+    }
+
+    /// Returns the link that opens its message in the web UI at `base_url`, or nothing if that is empty.
+    pub(crate) fn web_link(&self, base_url: &str) -> String {
+        if base_url.is_empty() {
+            String::new()
+        } else {
+            format!("{base_url}#{}/{}", percent_encode(&self.room), self.position)
+        }
+    }
+
     /// Returns a title that says who wrote the item and where, after the message's own title.
     pub(crate) fn full_title(&self) -> String {
         let InboxItem { reason, user, room, title, .. } = self;

@@ -4,4 +4,5 @@ pub(crate) mod delivery_error;
 pub(crate) mod destination;
 pub(super) mod inbox;
 pub(crate) mod notification;
+pub(crate) mod take_link;
 pub(crate) mod unread;

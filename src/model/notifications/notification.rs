@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use crate::limits;
-use crate::model::{DeliveryError, DestinationId, InboxItem, InboxReason, PushSubscription};
+use crate::model::{
+    DeliveryError, DestinationId, InboxItem, InboxReason, PushSubscription, SecretString, TAKE_PATH, TakeLinkKey,
+};
 use crate::types::{Lamport, RoomId, Seq, ServerId};
 use crate::util::text::job_report::{is_job_report, keep_first_and_last_lines, shorten_message};
-use crate::util::text::percent::percent_encode;
 use crate::util::text::sms;
 use crate::util::text::truncate::shorten;
 
@@ -130,6 +131,8 @@ pub struct Incident {
     pub renews: bool,
     /// 0 for the operator.
     pub destination: DestinationId,
+    /// The token of its take link, if it has one.
+    pub take_token: Option<SecretString>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -175,12 +178,13 @@ impl Notification {
     /// Returns the link that opens its message in the web UI.
     pub(crate) fn link(&self) -> String {
         let item = if let Subject::Resolution(it) = &self.subject { Some(&it.item) } else { self.item() };
-        match item {
-            Some(item) if !self.base_url.is_empty() => {
-                format!("{}#{}/{}", self.base_url, percent_encode(&item.room), item.position)
-            }
-            _ => self.base_url.clone(),
-        }
+        item.map_or_else(|| self.base_url.clone(), |item| item.web_link(&self.base_url))
+    }
+
+    /// Returns the link that takes its alert. The end of an earlier page that precedes it has none.
+    pub(crate) fn take_url(&self) -> Option<String> {
+        let token = self.incident.take_token.as_ref().filter(|_| self.item().is_some() && !self.base_url.is_empty())?;
+        Some(format!("{}{TAKE_PATH}{}", self.base_url, token.0))
     }
 
     /// Returns the number of inbox items that it stands for.
@@ -268,13 +272,14 @@ impl Notification {
         if self.is_job_report() { keep_first_and_last_lines(text, bytes_max) } else { shorten(text, bytes_max) }
     }
 
-    /// Returns the summary and the link as a text message of at most `length_max` characters.
+    /// Returns the summary and a link as a text message of at most `length_max` characters. A take link comes first.
     pub(crate) fn sms(&self, length_max: usize) -> String {
         let summary = self.summary();
         let link = self.link();
         // A brief text already ends with the link.
         let without_link = summary.strip_suffix(&link).filter(|_| self.is_brief);
         let summary = without_link.map_or(summary.as_str(), |rest| rest.trim_end_matches([':', ' ']));
+        let link = self.take_url().map_or(link, |url| format!("Take: {url}"));
         sms::compose(|bytes| self.shorten(summary, bytes), &link, length_max)
     }
 
@@ -342,6 +347,7 @@ pub enum DeliveryJob {
     /// Send one request, and report its result with this ticket.
     Send(u64, Box<(Address, Notification)>),
     GenerateKey,
+    GenerateTakeLinkKey,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -350,4 +356,5 @@ pub enum DeliveryReport {
     /// Like a success in `Sent`, but the service has yet to find out whether it can deliver.
     Queued(u64),
     Key(VapidKey),
+    TakeLinkKey(TakeLinkKey),
 }

@@ -155,6 +155,7 @@ impl Node {
             self.read_markers.discard(account, *room);
         }
         changed |= self.view.state.alerts().add_next_run(operation, self.view.now.wall_ms);
+        self.view.state.alerts().resolve_times(operation, self.view.now.wall_ms)?;
         changed |= name_target(&self.view, head.session, operation);
         if let Operation::Rename { .. } = operation {
             let rooms = self.view.state.session(head.session).map_or(0, |session| session.rooms().len());

@@ -5,8 +5,8 @@ use crate::chat::delivery::Destination;
 use crate::chat::delivery::pages::PageId;
 use crate::config::Endpoint;
 use crate::model::{
-    Address, DeliveryError, DestinationId, DestinationKind, Incident, Notification, PageCause, PageUrgency, Subject,
-    Target,
+    Address, DeliveryError, DestinationId, DestinationKind, Incident, NTFY_APP, Notification, PageCause, PageUrgency,
+    Subject, Target,
 };
 use crate::node::View;
 use crate::types::{AccountId, ClusterId, ServerId};
@@ -25,6 +25,7 @@ pub(super) fn service_of<'a>(view: &'a View, destination: &'a Destination) -> &'
             let url = &*push.endpoint.0;
             url.match_indices(['/', '?']).nth(2).map_or(url, |(end, _)| &url[..end])
         }
+        Target::NtfyApp(_) => NTFY_APP,
     }
 }
 
@@ -39,6 +40,7 @@ pub(super) fn address_of(view: &View, destination: &Destination) -> Result<Addre
             let key = key.ok_or_else(|| DeliveryError::Unreachable("the cluster has no Web Push key yet".into()))?;
             return Ok(Address::Push(push.clone(), key));
         }
+        Target::NtfyApp(_) => return Err(DeliveryError::Invalid("the ntfy app connects to the cluster itself".into())),
     };
     let missing = || DeliveryError::Unreachable(format!("the configuration of {} has no endpoint {name}", view.me));
     let endpoint = config.endpoint(&name).ok_or_else(missing)?;

@@ -1,4 +1,4 @@
-//! Answers requests for a room's escalation steps, its users on call, and the job monitors.
+//! Answers requests for a room's escalation steps, its users on call, its rotation, and the job monitors.
 
 use super::users_without_destination;
 use crate::chat::operation::GroupMention;
@@ -26,6 +26,10 @@ pub(in crate::node) fn send_alert_settings(
     let policy = room.and_then(|room| table.escalation(room));
     let on_call = room.map_or(Vec::new(), |room| table.readers_among(cx.state.access(), room, table.on_call(room)));
     let escalated = policy.iter().flat_map(|policy| &policy.steps).flat_map(|(_, accounts)| accounts);
+    let scheduled = room.and_then(|room| table.rotation(room)).into_iter().flat_map(|it| it.members());
+    let scheduled =
+        room.map_or(Vec::new(), |room| table.readers_among(cx.state.access(), room, &Vec::from_iter(scheduled)));
+    let now_ms = cx.now.wall_ms.max(cx.state.clock().time_ms);
     let settings = AlertSettings {
         steps: policy.iter().flat_map(|policy| &policy.steps).map(|step| describe_step(cx, step)).collect(),
         repeat_ms: policy.and_then(|policy| policy.repeat_ms),
@@ -34,11 +38,12 @@ pub(in crate::node) fn send_alert_settings(
             .filter_map(|id| cx.state.accounts().get(*id))
             .map(|it| it.name.shown.to_string())
             .collect(),
-        no_destination: users_without_destination(cx, escalated.chain(&on_call).copied()),
+        no_destination: users_without_destination(cx, escalated.chain(&on_call).chain(&scheduled).copied()),
         monitors,
         more,
         fresh,
         paging: room.filter(|_| cx.state.env().has_paging_policies()).map(|room| table.policy(room)),
+        rotation: room.and_then(|room| table.rotation_info(cx.state.access(), room, now_ms)),
         shadowed: room.is_some() && GroupMention::in_effect(cx.state.accounts(), ON_CALL_NAME).is_none(),
     };
     cx.reply(conn, Response::AlertSettings { id, settings: settings.into() });

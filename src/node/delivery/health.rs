@@ -7,7 +7,7 @@ use crate::chat::admission::fold_user;
 use crate::chat::alerts::health::{PAGE_MISSED, Recipients};
 use crate::limits;
 use crate::metrics::MetricsPage;
-use crate::model::{Attempt, DeliveryError, Privacy, Problem, Severity, Target};
+use crate::model::{Attempt, DeliveryError, NTFY_APP, Privacy, Problem, Severity, Target};
 use crate::node::View;
 use crate::types::AccountId;
 
@@ -28,7 +28,7 @@ impl Counters {
     }
 }
 
-/// The destinations of one endpoint, or those of Web Push.
+/// The destinations of one endpoint, of Web Push, or of the ntfy app.
 #[derive(Default)]
 struct Group<'a> {
     count: usize,
@@ -56,15 +56,24 @@ fn groups(view: &View) -> BTreeMap<&str, Group<'_>> {
     let mut groups: BTreeMap<_, _> =
         configured.map(|name| (name, Group { is_configured: true, ..Group::default() })).collect();
     for (_, destination) in view.state.destinations().all().filter(|(_, it)| !it.progress.status.is_expired) {
-        let name = if let Target::Endpoint { name, .. } = &destination.target { name } else { WEB_PUSH };
-        let has_expired_token = destination.key.is_some_and(|key| !view.is_valid_key(&key));
+        let name = match &destination.target {
+            Target::Endpoint { name, .. } => name,
+            Target::Push(_) => WEB_PUSH,
+            Target::NtfyApp(_) => NTFY_APP,
+        };
+        let has_expired_token = destination.keys().any(|key| !view.is_valid_key(&key));
         let is_failing = has_expired_token || destination.progress.error().is_some();
         if is_failing && config.endpoint(name).is_some_and(|it| !is_open_to(view, it, destination.account)) {
             continue;
         }
         let group = groups.entry(name).or_default();
         (group.count, group.failing) = (group.count + 1, group.failing + usize::from(is_failing));
-        group.attempts.extend(destination.progress.status.last.as_ref().map(|it| (it, destination.account)));
+        // The app needs no configuration, and has no service that could fail.
+        let is_app = destination.app_token().is_some();
+        group.is_configured |= is_app;
+        group
+            .attempts
+            .extend(destination.progress.status.last.as_ref().filter(|_| !is_app).map(|it| (it, destination.account)));
     }
     groups
 }

@@ -240,6 +240,26 @@ impl Lane {
         hands_over
     }
 
+    /// Records the result of writing to a stream of the ntfy app, which has no queues.
+    pub fn finish_stream(&mut self, now: Now, destination: &Destination, test: Option<Lamport>, error: Option<String>) {
+        self.progress.merge(&destination.progress);
+        self.progress.tested = self.progress.tested.max(test.unwrap_or_default());
+        let attempts = self.progress.status.attempts.saturating_add(1);
+        self.progress.status = Status { is_expired: false, attempts, last: Some(Attempt { time: now.wall_ms, error }) };
+    }
+
+    /// Fails a test that no stream has got in time, and returns whether it has.
+    pub fn expire_stream_test(&mut self, now: Now, destination: &Destination) -> bool {
+        let (test, requested_ms) = destination.test;
+        let is_over = test > self.progress.tested.max(destination.progress.tested)
+            && now.wall_ms.abs_diff(requested_ms) >= limits::APP_TEST_TIMEOUT.as_ms();
+        if is_over {
+            let error = "no ntfy app is subscribed to your inbox topic with this token";
+            self.finish_stream(now, destination, Some(test), Some(error.into()));
+        }
+        is_over
+    }
+
     /// Counts a failure toward the backoff and the next handover, and starts the pause that the service asks for.
     fn count_failure(&mut self, now: Now, rules: EndpointRules, error: &DeliveryError, hands_over: bool) {
         self.failures.fail(now.tick);

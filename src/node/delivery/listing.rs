@@ -5,15 +5,16 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
 use super::address::{address_of, is_open_to};
 use crate::chat::command::KeyId;
+use crate::chat::delivery::changes::can_read_inbox;
 use crate::chat::delivery::{Destination, DestinationChange};
 use crate::config::{Endpoint, Placeholder, PublicUrl};
 use crate::limits;
 use crate::model::{
-    DestinationInfo, DestinationKind, DestinationList, DestinationOptions, EndpointInfo, PushSubscription,
-    SecretString, Target,
+    DEFAULT_DESTINATION_PRIORITY, DestinationInfo, DestinationKind, DestinationList, DestinationOptions, EndpointInfo,
+    NTFY_APP, PushSubscription, SecretString, Target,
 };
 use crate::node::View;
-use crate::types::AccountId;
+use crate::types::{AccountId, FeatureLevel};
 use crate::util::plain_text::repair_line;
 use crate::util::text::truncate::shorten;
 
@@ -25,6 +26,10 @@ pub(in crate::node) fn list_destinations(view: &View, account: AccountId, key: O
         let (endpoint, recipient) = match &destination.target {
             Target::Endpoint { name, recipient } => (Some(name.clone()), recipient.clone()),
             Target::Push(push) => (None, push.label.clone()),
+            Target::NtfyApp(token) => {
+                let label = view.state.accounts().key(&KeyId(*token)).map(|key| key.label.to_string());
+                (Some(NTFY_APP.to_string()), label.unwrap_or_default())
+            }
         };
         let progress = &destination.progress;
         DestinationInfo {
@@ -40,6 +45,7 @@ pub(in crate::node) fn list_destinations(view: &View, account: AccountId, key: O
             missed: destination.missed(),
             duty: destination.paging.is_for_duty,
             resolved: destination.details.gets_resolutions,
+            take: destination.details.can_take,
         }
     });
     let open = config.endpoints.iter().filter(|endpoint| is_open_to(view, endpoint, account));
@@ -63,6 +69,11 @@ fn problem_of(view: &View, destination: &Destination) -> Option<String> {
         "the subscription has expired; open the web UI on that device to renew it"
     } else if destination.key.is_some_and(|key| !view.is_valid_key(&key)) {
         "the token that added it has expired; add it again"
+    } else if let Some(token) = destination.app_token() {
+        let is_expired = !view.is_valid_key(&token);
+        is_expired
+            .then_some("the app's token has expired; create another, and add that")
+            .or(destination.progress.error())?
     } else if view.state.env().is_delivery_paused() {
         PAUSED
     } else {
@@ -106,22 +117,68 @@ pub(in crate::node) fn check_change(
                     return Err("the lowest priority to send must be 1 to 5".to_string());
                 }
                 Target::Push(push) => check_subscription(view, push)?,
+                Target::Endpoint { name, recipient }
+                    if name.trim().eq_ignore_ascii_case(NTFY_APP)
+                        && view.config.delivery().endpoint(NTFY_APP).is_none() =>
+                {
+                    find_app_token(view, account, recipient)?
+                }
+                Target::NtfyApp(token) => find_app_token(view, account, &KeyId(*token).short())?,
                 Target::Endpoint { name, recipient } => check_endpoint(view, account, name, recipient)?,
             }
         }
         DestinationChange::Test(_) | DestinationChange::TestEmergency(_) | DestinationChange::Remove(_) => {}
     }
-    if let Some((Target::Endpoint { name, .. }, DestinationOptions { gets_resolutions: true, .. })) = change.addition()
-        && let Some(endpoint) = view.config.delivery().endpoint(name)
-    {
-        if endpoint.rules().opens_incidents() {
-            return Err(format!("{name} already resolves its incidents; leave out `resolved`"));
+    let problem = change.addition().and_then(|(target, options)| unsupported_option(view, target, options));
+    problem.map_or(Ok(change), Err)
+}
+
+/// Says why a destination cannot use one of its options.
+fn unsupported_option(view: &View, target: &Target, options: DestinationOptions) -> Option<String> {
+    let DestinationOptions { priority, is_for_duty, gets_resolutions, can_take } = options;
+    let endpoint =
+        if let Target::Endpoint { name, .. } = target { view.config.delivery().endpoint(name) } else { None };
+    let (is_app, is_relay) =
+        (matches!(target, Target::NtfyApp(_)), endpoint.is_some_and(|it| it.kind == DestinationKind::NtfyRelay));
+    Some(match endpoint {
+        _ if gets_resolutions && (is_app || is_relay) => "the ntfy app already shows resolutions; leave out `resolved`".into(),
+        _ if is_app && (is_for_duty || priority != DEFAULT_DESTINATION_PRIORITY) => {
+            "the ntfy app shows your whole inbox; leave out `duty` and `priority`, and /mute a room to get only your duty there".into()
         }
-        if endpoint.kind == DestinationKind::NtfyRelay {
-            return Err("the ntfy app already shows resolutions; leave out `resolved`".to_string());
+        _ if can_take && is_relay => {
+            format!("the relay sends no link; leave out `take`, and also add `{NTFY_APP} TOKEN_NAME take`")
         }
+        Some(it) if gets_resolutions && it.rules().opens_incidents() => {
+            format!("{} already resolves its incidents; leave out `resolved`", it.name)
+        }
+        Some(it) if can_take && !it.sends_take_links() => {
+            format!("{} has no place for a link; leave out `take`, or have an operator add {{{{take_url}}}} to it", it.name)
+        }
+        Some(_) if can_take && view.web_url().is_empty() => {
+            "no server has an HTTP address for a link; leave out `take`, or have an operator add one".into()
+        }
+        _ => return None,
+    })
+}
+
+/// Finds the token with which the ntfy app subscribes, by its name or its id.
+fn find_app_token(view: &View, account: AccountId, which: &str) -> Result<Target, String> {
+    if view.state.level() < FeatureLevel::TAKE_LINKS {
+        return Err(view.upgrade_needed_message(FeatureLevel::TAKE_LINKS));
     }
-    Ok(change)
+    let (accounts, which) = (view.state.accounts(), repair_line(which));
+    let tokens =
+        accounts.keys_of(account).filter(|(id, _)| can_read_inbox(accounts, account, **id) && view.is_valid_key(id));
+    let named = tokens.filter(|(id, key)| {
+        id.short().eq_ignore_ascii_case(&which) || key.label.to_lowercase() == which.to_lowercase()
+    });
+    let which = shorten(&which, limits::KEY_LABEL_BYTES_MAX);
+    match Vec::from_iter(named)[..] {
+        [(id, _)] => Ok(Target::NtfyApp(id.0)),
+        [] if which.is_empty() => Err(format!("name the token that the app uses, as in `{NTFY_APP} phone`")),
+        [] => Err(format!("you have no token {which:?} that can read; `syncnet token list` shows their names")),
+        _ => Err(format!("several tokens are named {which:?}; give the id that `syncnet token list` shows")),
+    }
 }
 
 fn check_endpoint(view: &View, account: AccountId, name: &str, recipient: &str) -> Result<Target, String> {
@@ -144,7 +201,7 @@ fn check_endpoint(view: &View, account: AccountId, name: &str, recipient: &str) 
     if endpoint.has_preset && recipient.contains([' ', '"', '\'']) {
         return Err(format!(
             "{name} takes one recipient without quotes, and a phone number starts with +; the options are `duty`, \
-             `resolved` and `priority N`"
+             `take`, `resolved` and `priority N`"
         ));
     }
     if endpoint.kind == DestinationKind::NtfyRelay {

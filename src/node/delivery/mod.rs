@@ -31,7 +31,7 @@ pub(crate) use operator::ReportedOutage;
 pub(super) use health::{has_unreported_misses, recipients_of};
 pub(super) use listing::{check_change, list_destinations, users_without_destination};
 
-use super::reads::{Inboxes, Presence};
+use super::reads::{Inboxes, Presence, StreamReceipt};
 use super::{Context, Effect, LogLevel, View};
 use crate::chat::delivery::DeliveryCommand;
 use crate::limits;
@@ -86,7 +86,8 @@ impl DeliveryService {
     /// Call it only after the log reader has been told about this iteration's events.
     pub fn advance(&mut self, cx: &mut Context<'_>, inboxes: &mut Inboxes, presence: &Presence) {
         self.operator.advance(cx, &mut self.workers);
-        self.request_key(cx);
+        self.request_keys(cx);
+        std::mem::take(&mut inboxes.apps.written).into_iter().for_each(|it| self.accept_stream(cx, it));
         self.recorder.advance(cx, &mut self.lanes);
         if cx.state.destinations().removed().next().is_some() && may_send(cx) {
             self.removals.advance(cx, &mut self.workers);
@@ -120,6 +121,12 @@ impl DeliveryService {
     fn visit(&mut self, cx: &mut Context<'_>, id: DestinationId, sources: &mut Sources<'_>) {
         let Some(destination) = cx.state.destinations().get(id).filter(|it| is_sender(cx, it)) else { return };
         let lane = self.lanes.entry(id).or_default();
+        if destination.app_token().is_some() {
+            if lane.expire_stream_test(cx.now, destination) {
+                self.recorder.note_result();
+            }
+            return;
+        }
         if !lane.has_work(cx, destination, sources.latest) {
             return;
         }
@@ -152,6 +159,15 @@ impl DeliveryService {
         }
     }
 
+    /// Records what this server has written to a stream of the ntfy app.
+    fn accept_stream(&mut self, view: &View, StreamReceipt { destination: id, calls, test }: StreamReceipt) {
+        let Some(destination) = view.state.destinations().get(id) else { return };
+        calls.into_iter().for_each(|call| self.recorder.receipts.add(call, destination.paging.slot, true));
+        self.lanes.entry(id).or_default().finish_stream(view.now, destination, test, None);
+        self.counters.count(&Ok(()));
+        self.recorder.note_result();
+    }
+
     pub fn test_endpoint(&mut self, cx: &mut Context<'_>, request: (ConnId, u64), to: (&str, &str)) {
         self.test.start(cx, &mut self.workers, request, to);
     }
@@ -159,6 +175,7 @@ impl DeliveryService {
     pub fn on_report(&mut self, cx: &mut Context<'_>, report: DeliveryReport) {
         match report {
             DeliveryReport::Key(key) => propose(cx, DeliveryCommand::Key(key.into())),
+            DeliveryReport::TakeLinkKey(key) => propose(cx, DeliveryCommand::TakeLinkKey(key)),
             DeliveryReport::Sent(ticket, result) => self.on_result(cx, ticket, result),
             DeliveryReport::Queued(ticket) => {
                 self.test.on_queued(cx, ticket);
@@ -246,13 +263,22 @@ impl DeliveryService {
         cx.output.log_event(LogLevel::Info, format!("cannot reach {service}; {next} sends to it instead"));
     }
 
-    /// Has a worker generate the VAPID key if the cluster needs one. The first one in the log counts.
-    fn request_key(&mut self, cx: &mut Context<'_>) {
-        let is_missing = cx.config.delivery().web_push.is_some() && cx.state.destinations().shared().key.is_none();
+    /// Has a worker generate the keys that the cluster needs. The first one of each kind in the log counts.
+    fn request_keys(&mut self, cx: &mut Context<'_>) {
+        let (config, table, level) = (cx.config.delivery(), cx.state.destinations(), cx.state.level());
+        let lacks_push_key =
+            config.web_push.is_some() && table.shared().key.is_none() && level >= FeatureLevel::DELIVERY;
+        // It must be there before the first page.
+        let may_page = config.web_push.is_some() || !config.endpoints.is_empty() || !table.is_empty();
+        let lacks_link_key = may_page && table.take_link_key().is_none() && level >= FeatureLevel::TAKE_LINKS;
         let is_due = self.key_requested.is_none_or(|at| cx.now.tick.since(at) >= limits::DELIVERY_RECORD_INTERVAL);
-        if is_missing && is_due && cx.state.level() >= FeatureLevel::DELIVERY && cx.is_serving() {
+        if (lacks_push_key || lacks_link_key) && is_due && cx.is_serving() {
             self.key_requested = Some(cx.now.tick);
-            cx.output.emit(Effect::Delivery(DeliveryJob::GenerateKey));
+            let jobs = [
+                lacks_push_key.then_some(DeliveryJob::GenerateKey),
+                lacks_link_key.then_some(DeliveryJob::GenerateTakeLinkKey),
+            ];
+            jobs.into_iter().flatten().for_each(|job| cx.output.emit(Effect::Delivery(job)));
         }
     }
 

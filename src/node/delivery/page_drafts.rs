@@ -6,8 +6,10 @@ use super::request::{Draft, Request};
 use crate::chat::alerts::paging_state::Closure;
 use crate::chat::delivery::Destination;
 use crate::chat::delivery::pages::CallCause;
+use crate::chat::delivery::take_links::TakeLink;
 use crate::model::{DestinationId, InboxItem, Incident, Resolution, Subject};
 use crate::node::View;
+use crate::node::reads::take_token;
 use crate::types::Lamport;
 
 /// Builds the requests to one destination.
@@ -25,11 +27,7 @@ impl PageDrafts<'_> {
         let (head, last, count) = (calls.first()?, calls.last()?.event.1, calls.len());
         let (page @ ((_, number), _), first) = head.event;
         item.priority = calls.iter().map(|it| it.item.priority).max()?;
-        if shown.cause == CallCause::SnoozeEnded {
-            // The message is old, and would not explain why it rings now.
-            item.title =
-                if item.title.is_empty() { "Snooze ended".into() } else { format!("Snooze ended: {}", item.title) };
-        }
+        item.title = shown.cause.title(item.title);
         let is_emergency = calls.iter().any(|it| it.item.urgency.is_emergency() && (it.is_new || count == 1));
         let key = match count {
             1 => page_key(self.view, page),
@@ -52,6 +50,9 @@ impl PageDrafts<'_> {
                 is_emergency,
                 replaces: is_emergency && count > 1 && self.summary.is_some(),
                 renews: is_emergency && count == 1 && head.cause == CallCause::MoreUrgent && has_reached(),
+                take_token: (count == 1)
+                    .then(|| take_token(self.view, TakeLink { destination: self.id, page }))
+                    .flatten(),
                 ..Incident::default()
             },
         })

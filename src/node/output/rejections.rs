@@ -13,7 +13,7 @@ use crate::types::{ConnId, Network, Origin, Span, Tick};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum CredentialKind {
     Password,
-    /// An invitation, a reset link or a pairing link.
+    /// An invitation, a reset link, a pairing link or a take link.
     Invitation,
     /// An account's token or login key, or an operator key.
     Token,
@@ -92,7 +92,9 @@ pub(super) fn rejected_credential(view: &View, conn: ConnId, response: &Response
     let (Response::Refused { code, .. } | Response::OpenRefused { code, .. }) = response else { return None };
     let kind = match code {
         ErrorCode::WrongPassword => CredentialKind::Password,
-        ErrorCode::BadInvitation | ErrorCode::BadResetLink | ErrorCode::BadPairing => CredentialKind::Invitation,
+        ErrorCode::BadInvitation | ErrorCode::BadResetLink | ErrorCode::BadPairing | ErrorCode::BadTakeLink => {
+            CredentialKind::Invitation
+        }
         ErrorCode::WrongSecret => CredentialKind::SessionSecret,
         ErrorCode::LoginNeeded if matches!(response, Response::OpenRefused { .. }) || has_bad_key(view, conn) => {
             CredentialKind::Token

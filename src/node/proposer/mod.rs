@@ -208,7 +208,7 @@ impl Proposer {
         }
         if includes_own && cluster.can_propose() && state.applied() >= stamper.proposed {
             stamper.advance_age(now.tick);
-            for command in due_commands(view, stamper.stamp.age_ms) {
+            for command in due_commands(view, stamper.stamp) {
                 stamper.propose(now, &mut view.cluster, &command);
                 proposed_any = true;
             }
@@ -298,12 +298,15 @@ impl Stamper {
     }
 }
 
-/// Returns the leader-only commands that are due at this log age.
-fn due_commands(view: &View, age_ms: u64) -> Vec<Command<'static>> {
+/// Returns the leader-only commands that are due after the latest stamp.
+fn due_commands(view: &View, Stamp { age_ms, time_ms, .. }: Stamp) -> Vec<Command<'static>> {
     let View { config, state, holdings, .. } = view;
     let (auth, unrecorded) = (view.auth_to_replicate(), view.unrecorded_settings());
     let settings = settings(config);
     let mut due = state.due(age_ms, DUE_MAX);
+    // Shifts need no deadline, because even an idle leader gets here every `STALL_CHECK_INTERVAL`.
+    let shifts = state.alerts().due_shifts(state.access(), time_ms.max(view.now.wall_ms)).take(DUE_MAX);
+    due.extend(shifts.map(|notice| Command::Leader(LeaderCommand::Notice(notice.into()))));
     if state.settings() != settings {
         due.push(Command::Leader(LeaderCommand::Settings(settings)));
     }

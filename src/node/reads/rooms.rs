@@ -87,7 +87,7 @@ pub(in crate::node) fn room_info(view: &View, conn: ConnId, room: &Room) -> Room
         position: room.position,
         seq: room.seq,
         privacy: room.privacy(),
-        is_archived: group.is_some_and(|group| group.is_archived),
+        is_archived: room.is_archived(),
         standing: account_id.zip(group).and_then(|(account_id, group)| group.role(account_id)),
         unread: reading.map_or((0, 0), |it| (it.counts().messages, it.mentioned().len() as u64)),
     }

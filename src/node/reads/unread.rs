@@ -95,7 +95,6 @@ fn select(
 }
 
 fn is_listed(view: &View, account: AccountId, room: &Room, summary: &UnreadRoom) -> bool {
-    let is_archived = room.group.as_deref().is_some_and(|group| group.is_archived);
     let is_left = || view.state.unread().levels().level(account, room.id) == Some(NotificationLevel::Left);
-    summary.listed() > 0 || (summary.unread > 0 && !is_archived && !is_left())
+    summary.listed() > 0 || (summary.unread > 0 && !room.is_archived() && !is_left())
 }

@@ -6,14 +6,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::unread::{UnreadChanges, list_unread};
-use crate::chat::command::{Command, LeaderCommand, ServerCommand, Stamp};
+use crate::chat::command::{Change, Command, LeaderCommand, ServerCommand, Stamp};
 use crate::chat::delivery::DeliveryCommand;
 use crate::chat::operation::OperationView;
 use crate::chat::unread::inbox::Audience;
 use crate::chat::{EventLocation, Room};
 use crate::model::{Amendment, Operation, PersonalChange, Privacy, Response, UnreadQuery, Watched};
 use crate::node::{Context, View};
-use crate::types::{AccountId, ConnId, LogIndex, RoomId};
+use crate::types::{AccountId, ConnId, Lamport, LogIndex, RoomId};
 
 /// The connections that watch one thing, and the changes that they have not been told about.
 #[derive(Clone, Debug, Default)]
@@ -71,6 +71,8 @@ pub(in crate::node) struct Watchers {
     unread_changes: UnreadChanges,
     /// The number of displaced alerts and the trim point. Both change alerts without an event in their rooms.
     removals: (u64, LogIndex),
+    /// The latest change of a page that the ntfy apps know of, or `None` if a destination has changed since.
+    paged: Option<Lamport>,
 }
 
 impl Watchers {
@@ -190,6 +192,7 @@ impl Watchers {
                 self.alerts.changed_rooms.extend(receipts.iter().map(|(receipt, _)| receipt.page.0.0))
             }
             Command::Leader(LeaderCommand::EndTake { room, .. }) => self.alerts.changed_rooms.extend([*room]),
+            Command::Account(it) if matches!(it.change, Change::Destination(_)) => self.paged = None,
             // Level 10 gives the existing takes an end.
             Command::Leader(LeaderCommand::Raise { .. }) => self.alerts.is_all_changed = true,
             _ => {}
@@ -199,6 +202,12 @@ impl Watchers {
     pub fn notify(&mut self, cx: &mut Context<'_>) {
         let removals = (cx.state.alerts().table().displaced.count, cx.state.trimmed());
         self.alerts.is_all_changed |= std::mem::replace(&mut self.removals, removals) != removals;
+        // The app also gets the calls and tests that add no inbox item.
+        let (destinations, paged) = (cx.state.destinations(), cx.state.destinations().pages().last_change());
+        if self.paged.replace(paged) != Some(paged) && !self.inbox.is_empty() {
+            let apps = destinations.all().filter(|(_, it)| it.app_token().is_some());
+            self.inbox.changed_accounts.extend(apps.map(|(_, it)| it.account));
+        }
         for watched in [Watched::Alerts, Watched::Inbox, Watched::Unread] {
             for conn in self.list(watched).take_affected(|room| cx.state.room(room)) {
                 cx.reply(conn, Response::Changed(watched));
@@ -241,11 +250,9 @@ fn may_change_alerts(command: &Command<'_>) -> bool {
         }
         Some(Operation::ConfigureAlerts { .. }) => true,
         Some(_) => false,
-        None => matches!(
-            command.bare(),
-            Command::Leader(
-                LeaderCommand::Escalate { .. } | LeaderCommand::Notice(_) | LeaderCommand::ReleaseAlert { .. }
-            )
-        ),
+        None => {
+            matches!(command.bare(), Command::Leader(LeaderCommand::Escalate { .. } | LeaderCommand::Notice(_)))
+                || command.amended_alert().is_some()
+        }
     }
 }

@@ -75,9 +75,8 @@ pub fn document() -> (&'static str, &'static str) {
 pub(super) fn document_for(access: &HttpAccess, is_nested: bool) -> (&'static str, String) {
     let (content_type, document) = document();
     // None of these values can contain a character that needs escaping.
-    let http_addresses: Vec<&str> = access.servers.iter().map(|(_, address)| address.as_str()).collect();
     let settings = [
-        ("http-addresses", Some(http_addresses.join(","))),
+        ("http-addresses", Some(http_addresses(access))),
         ("public-url", access.public_url.as_ref().map(ToString::to_string)),
         ("shared-name", access.names.shared.clone().filter(|name| is_host(name))),
         ("client-addresses", Some(access.client_addresses.join(","))),
@@ -87,6 +86,16 @@ pub(super) fn document_for(access: &HttpAccess, is_nested: bool) -> (&'static st
     let settings: String = settings.into_iter().filter_map(meta).collect();
     let document = document.replacen("<!-- settings -->\n", &settings, 1);
     (content_type, if is_nested { document.replace("=\"app/", "=\"../app/") } else { document })
+}
+
+/// Returns the service worker with the servers' addresses. A browser installs a changed worker, and thereby learns its policy.
+pub(super) fn worker_for(access: &HttpAccess) -> (&'static str, String) {
+    let (content_type, script) = WORKER;
+    (content_type, script.replacen("/* http-addresses */", &http_addresses(access), 1))
+}
+
+fn http_addresses(access: &HttpAccess) -> String {
+    Vec::from_iter(access.servers.iter().map(|(_, address)| address.as_str())).join(",")
 }
 
 /// Returns the content type and content of a file under `/app/`.

@@ -45,21 +45,31 @@ impl HttpError {
             | ErrorCode::TooManyUploads
             | ErrorCode::FileNotStored
             | ErrorCode::FileUnavailable
+            | ErrorCode::TooManyBadLinks
             | ErrorCode::NotYet => 503,
             ErrorCode::LoginNeeded => 401,
             ErrorCode::NotPermitted
             | ErrorCode::Suspended
             | ErrorCode::Muted
             | ErrorCode::Archived
+            | ErrorCode::BadTakeLink
+            | ErrorCode::TakeLinkRevoked
             | ErrorCode::NotSender => 403,
+            ErrorCode::TakeLinkExpired => 410,
             ErrorCode::TextTooLong | ErrorCode::FileTooLarge | ErrorCode::FileQuotaExceeded | ErrorCode::FilesFull => {
                 413
             }
             ErrorCode::FileDiskFull => 507,
-            ErrorCode::NoSuchRoom | ErrorCode::NoSuchFile | ErrorCode::NoSuchMonitor | ErrorCode::NoSuchDestination => {
-                404
+            ErrorCode::NoSuchRoom
+            | ErrorCode::NoSuchFile
+            | ErrorCode::NoSuchMonitor
+            | ErrorCode::NoSuchDestination
+            | ErrorCode::NoRotation
+            | ErrorCode::NoSuchOverride
+            | ErrorCode::NoOpenAlert => 404,
+            ErrorCode::RoomMoved | ErrorCode::AmbiguousRoom | ErrorCode::ConfusableName | ErrorCode::AlreadyTaken => {
+                409
             }
-            ErrorCode::RoomMoved | ErrorCode::AmbiguousRoom | ErrorCode::ConfusableName => 409,
             _ => 400,
         };
         HttpError::new(status, code.name(), text)
@@ -81,6 +91,12 @@ impl HttpError {
 pub(super) fn too_long(bytes_max: usize) -> HttpError {
     let text = format!("the body exceeds the limit of {} KiB", bytes_max / 1024);
     HttpError::new(413, "body_too_long", &text)
+}
+
+/// Parses a JSON body that holds settings. Returns the cause, for an error with the route's own code.
+pub(super) fn parse_settings<T: serde::de::DeserializeOwned>(body: &[u8]) -> Result<T, String> {
+    check_settings_size(body)?;
+    serde_json::from_slice(body.strip_prefix("\u{FEFF}".as_bytes()).unwrap_or(body)).map_err(|error| error.to_string())
 }
 
 /// Checks the size of a body that holds settings. Returns the cause, for an error with the route's own code.

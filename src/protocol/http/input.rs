@@ -5,7 +5,8 @@ use super::endpoints::serve;
 use super::parser::ParseResult;
 use super::routes::{allowed_methods, route};
 use super::{
-    Call, HttpError, HttpProtocol, HttpRequest, HttpStage, NO_ENDPOINT, Outgoing, Responder, Route, StreamFormat,
+    Call, HttpError, HttpProtocol, HttpRequest, HttpStage, NO_ENDPOINT, Outgoing, PendingResponse, Responder, Route,
+    StreamFormat,
 };
 use crate::limits;
 use crate::model::{KeySecret, Request};
@@ -49,6 +50,7 @@ impl HttpProtocol {
             | HttpStage::Waiting(..)
             | HttpStage::AlertSettings(_)
             | HttpStage::ListingAlerts(_)
+            | HttpStage::HandlingAlert(_)
             | HttpStage::ListingMessages(_)
             | HttpStage::SendingFile(_) => DecodeResult::Busy,
             HttpStage::Chatting(_) => self.read_frames(bytes, limits::CLIENT_FRAME_BYTES_MAX, out),
@@ -131,6 +133,7 @@ impl HttpProtocol {
         let route = admission::check_path(&request, route(&request), self.access.public_url.as_ref());
         (self.origin, self.endpoint) = (source.origin, route.as_ref().map_or(NO_ENDPOINT, Route::name));
         responder.linked_file.take_if(|_| !self.access.serves_web_ui(&source));
+        responder.is_take_link = matches!(route, Ok(Route::TakeLink(_)));
         let admitted = admission::admit(&request, route, &source, (&self.access, self.auth), gate)?;
         (self.origin, self.credential) = (admitted.origin, admitted.credential);
         let format = if let Route::Subscribe(format, _) = admitted.route { format } else { StreamFormat::LAST };
@@ -147,6 +150,7 @@ impl HttpProtocol {
         // Send a hello to reset the connection's identity on the node. A proxy can send requests from different users
         // over the same connection.
         if stage.is_read()
+            || matches!(stage, HttpStage::Waiting(_, PendingResponse::TakeLink))
             || (self.is_known_to_node
                 && matches!(stage, HttpStage::Waiting(..) | HttpStage::Uploading(_) | HttpStage::ReceivingFile(_)))
         {

@@ -9,7 +9,8 @@
 //! - `routes`: from the path to an endpoint.
 //! - `admission`: whether it is served, based on its source, host and token.
 //! - `endpoints`: what each endpoint does with a `call`. `publish`, `subscribe` and `files` have the largest ones.
-//! - `pending`: waiting for the node. `reply`: the response. `chat`: a connection that has become a WebSocket.
+//! - `pending`: waiting for the node. `reply`, `take_page`: the response. `chat`: a connection that has become a
+//!   WebSocket.
 //! - `rejected`: what is counted and logged about a rejection.
 
 mod admission;
@@ -31,6 +32,7 @@ mod reply;
 mod request;
 mod routes;
 mod subscribe;
+mod take_page;
 
 pub use admission::{AllowedHosts, Tokens};
 pub(crate) use admission::{Gate, RequestSource};
@@ -56,7 +58,7 @@ use admission::{Authenticating, Credential};
 use call::Call;
 use chat::ChatSocket;
 use chunked::BodyStream;
-use endpoints::{AlertList, Authorizing, MessageList, SettingsRequest, Upload};
+use endpoints::{AlertAction, AlertList, Authorizing, MessageList, SettingsRequest, Upload};
 use files::{FileDownload, FileUpload};
 use parser::HttpParser;
 use pending::PendingResponse;
@@ -158,6 +160,7 @@ enum HttpStage {
     /// Reading a large webhook body.
     Uploading(Box<Upload>),
     ListingAlerts(Box<AlertList>),
+    HandlingAlert(Box<AlertAction>),
     AlertSettings(Box<SettingsRequest>),
     ListingMessages(Box<MessageList>),
     ReceivingFile(Box<FileUpload>),
@@ -177,7 +180,7 @@ impl HttpStage {
         use HttpStage::*;
         match self {
             Authorizing(_) | Streaming(_) | SendingFile(_) => true,
-            AlertSettings(_) | ListingAlerts(_) | ListingMessages(_) => true,
+            AlertSettings(_) | HandlingAlert(_) | ListingAlerts(_) | ListingMessages(_) => true,
             Idle | Authenticating(_) | Waiting(..) | Uploading(_) | ReceivingFile(_) | Chatting(_) | Finished => false,
         }
     }
@@ -263,6 +266,7 @@ impl HttpProtocol {
             | HttpStage::Waiting(..)
             | HttpStage::AlertSettings(_)
             | HttpStage::ListingAlerts(_)
+            | HttpStage::HandlingAlert(_)
             | HttpStage::ListingMessages(_)
             | HttpStage::SendingFile(_) => true,
             HttpStage::ReceivingFile(upload) => !upload.awaits_body(),

@@ -54,6 +54,10 @@ impl HttpProtocol {
                 Ok(next) => next.unwrap_or(HttpStage::AlertSettings(request)),
                 Err(rejection) => self.abort(request.responder, rejection, out),
             },
+            (HttpStage::HandlingAlert(mut action), _) => match action.record(response, &mut self.outgoing, out) {
+                Ok(next) => next.unwrap_or(HttpStage::HandlingAlert(action)),
+                Err(rejection) => self.abort(action.responder, rejection, out),
+            },
             (HttpStage::ListingMessages(mut list), _) => match list.record(response, &mut self.outgoing, out) {
                 Ok(next) => next.unwrap_or(HttpStage::ListingMessages(list)),
                 Err(rejection) => self.abort(list.responder, rejection, out),

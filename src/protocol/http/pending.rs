@@ -1,10 +1,10 @@
 //! Builds the HTTP response to a pending request once the node has responded.
 
 use super::HttpError;
-use super::{OK, PLAIN, Responder, monitoring, subscribe};
+use super::{OK, PLAIN, Responder, monitoring, subscribe, take_page};
 use crate::model::{
-    AccountResponse, AlertChange, Attachment, EventKind, FileMessage, Notice, Outcome, Presentation, Response,
-    RoomEvent, StatusRow, Submission,
+    AccountResponse, AlertChange, Attachment, ErrorCode, EventKind, FileMessage, Notice, Outcome, Presentation,
+    Response, RoomEvent, StatusRow, Submission,
 };
 use crate::types::{ClientSeq, SessionId};
 use crate::util::text::json_line;
@@ -34,6 +34,7 @@ pub(super) enum PendingResponse {
     OwnFiles,
     Destinations,
     AlertChange(Box<AlertChange>),
+    TakeLink,
 }
 
 impl PendingResponse {
@@ -70,6 +71,17 @@ impl PendingResponse {
                 }
                 Ok(true)
             }
+            Response::Account { told: AccountResponse::Taken(outcome), .. } if *self == PendingResponse::TakeLink => {
+                match responder.wants_html {
+                    true => responder.take_page(200, &take_page::taken(outcome), out),
+                    false => responder.json(200, &json_line::to_string(outcome), out),
+                }
+                Ok(true)
+            }
+            Response::Refused { code: code @ ErrorCode::Busy, .. } if *self == PendingResponse::TakeLink => {
+                let text = "this server cannot reach enough other servers to store the take, or is overloaded; try again in a moment";
+                Err(HttpError::from_code(*code, text))
+            }
             Response::Refused { code, text, .. } => Err(HttpError::from_code(*code, text)),
             _ => Ok(false),
         }
@@ -92,6 +104,7 @@ impl PendingResponse {
             | PendingResponse::OwnFiles
             | PendingResponse::Destinations
             | PendingResponse::Ping(_)
+            | PendingResponse::TakeLink
             | PendingResponse::Webhook => return false,
         }
         true

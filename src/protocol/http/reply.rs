@@ -5,13 +5,14 @@ use jiff::fmt::rfc2822::DateTimePrinter;
 
 use super::assets::Generated;
 use super::subscribe::{POLL, StreamFormat};
-use super::{HttpError, HttpRequest, parameter};
+use super::{HttpError, HttpRequest, parameter, take_page};
 
 /// The methods that a page of another origin may use.
 const CROSS_ORIGIN_METHODS: &str = "GET, HEAD, POST, PUT, OPTIONS";
 /// All supported methods.
 pub(super) const METHODS: [&str; 6] = ["GET", "HEAD", "POST", "PUT", "DELETE", "OPTIONS"];
 
+const HTML: &str = "text/html; charset=utf-8";
 const NO_STORE: (&str, &str) = ("Cache-Control", "no-store");
 
 /// Writes a response in the format that the request's method, HTTP version and headers require.
@@ -24,7 +25,9 @@ pub struct Responder {
     /// Whether the client uses HTTP/1.0, where keep-alive must be explicit.
     is_http_10: bool,
     /// Whether the client is a browser that accepts HTML.
-    wants_html: bool,
+    pub(super) wants_html: bool,
+    /// Whether the URL is a credential. Any page may then read the response, but none may learn the URL from it.
+    pub(super) is_take_link: bool,
     is_options: bool,
     /// Which of [`METHODS`] the path has. Set only if the response lists them.
     pub(super) allowed: [bool; METHODS.len()],
@@ -57,6 +60,7 @@ impl Responder {
             keep_alive: request.stays,
             is_http_10: !request.is_modern,
             wants_html: accepts.contains("text/html"),
+            is_take_link: false,
             is_options: request.method == "OPTIONS",
             allowed: Default::default(),
             is_from_page: is_from_page(request),
@@ -85,9 +89,13 @@ impl Responder {
                 "<!doctype html><html lang=en><meta charset=utf-8><meta name=viewport content=\"width=device-width\">\
                  <title>SyncNet</title><style>body{{font:16px/1.5 monospace;margin:2em;white-space:pre-wrap}}</style>{text}\n"
             );
-            return self.write(status, "text/html; charset=utf-8", &page, out);
+            return self.write(status, HTML, &page, out);
         }
         self.write(status, super::PLAIN, &format!("{text}\n"), out);
+    }
+
+    pub(super) fn take_page(self, status: u16, page: &str, out: &mut Vec<u8>) {
+        self.write_with_policy(take_page::POLICY, (status, HTML), page, out);
     }
 
     pub fn json(self, status: u16, json: &str, out: &mut Vec<u8>) {
@@ -139,6 +147,9 @@ impl Responder {
                 out,
             );
         }
+        if self.wants_html && self.is_take_link {
+            return self.take_page(rejection.status, &take_page::rejected(rejection.status, &rejection.text), out);
+        }
         if self.wants_html {
             return self.text(rejection.status, &rejection.text, out);
         }
@@ -182,7 +193,10 @@ impl Responder {
         }
         headers.iter().for_each(|(name, value)| write_header(name, value.as_ref(), out));
         write_header("X-Content-Type-Options", "nosniff", out);
-        if self.is_cross_origin {
+        if self.is_take_link {
+            write_header("Referrer-Policy", "no-referrer", out);
+        }
+        if self.is_cross_origin || self.is_take_link {
             // Browsers do not apply these wildcards to requests with cached credentials.
             write_header("Access-Control-Allow-Origin", "*", out);
             if self.is_options {
@@ -268,6 +282,7 @@ fn reason(status: u16) -> &'static str {
         405 => "Method Not Allowed",
         408 => "Request Timeout",
         409 => "Conflict",
+        410 => "Gone",
         412 => "Precondition Failed",
         413 => "Content Too Large",
         415 => "Unsupported Media Type",

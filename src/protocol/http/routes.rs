@@ -4,7 +4,7 @@ use super::assets;
 use super::reply::METHODS;
 use super::subscribe::StreamFormat;
 use super::{HttpError, HttpRequest, OK, PendingResponse};
-use crate::model::{AuthMode, DestinationId, ErrorCode, MonitorChange};
+use crate::model::{Amendment, AuthMode, DestinationId, ErrorCode, MonitorChange};
 use crate::protocol::webhooks::WebhookSender;
 use crate::types::FileId;
 
@@ -21,6 +21,7 @@ curl -u :TOKEN HOST:PORT/api/v1/files         list your files
 curl HOST:PORT/ROOM/json                      subscribe to a room (also /sse, /raw and /ws)
 curl 'HOST:PORT/ROOM/json?poll=1&since=10m'   fetch the messages of the last ten minutes
 curl HOST:PORT/api/v1/alerts                  list the open alerts
+curl -X POST HOST:PORT/api/v1/alerts/ROOM/N/take take an alert (also release and done)
 curl 'HOST:PORT/api/v1/ping/ROOM/JOB?every=24h' report that a job has run
 curl -u :TOKEN HOST:PORT/INBOX_TOPIC/json     subscribe to your inbox: see docs/paging.md
 /hooks/alertmanager/ROOM                      webhooks (also grafana, github, gitlab, slack)
@@ -36,6 +37,8 @@ pub enum Route<'a> {
     WebUi,
     /// A web UI file: content type and content.
     File((&'static str, &'static str)),
+    /// The web UI's service worker.
+    Worker,
     Generated(&'static assets::Generated),
     /// The WebSocket chat protocol.
     Chat,
@@ -48,12 +51,20 @@ pub enum Route<'a> {
     /// Describes the caller in the format of ntfy's `/v1/account`.
     Account,
     Alerts,
+    /// Takes, releases or closes an alert: the room, and the alert's number or key.
+    HandleAlert(&'a str, &'a str, Amendment<'static>),
+    /// The token of a take link.
+    TakeLink(&'a str),
     /// A job's ping: the room, the monitor and the rest of the path.
     Ping(&'a str, &'a str, Option<&'a str>),
     Monitors,
     ChangeMonitor(&'a str, &'a str, MonitorChange),
     /// Reads the users on call in a room, or changes them if the flag is set.
     OnCall(&'a str, bool),
+    /// Sets or removes a room's rotation.
+    Rotation(&'a str),
+    /// Adds an override to a room's rotation, or removes the one with this number.
+    Override(&'a str, Option<u32>),
     /// The destinations of the caller's account, with the rest of the path.
     Destinations(&'a [String]),
     /// A thread, or the pinned messages of a room.
@@ -76,9 +87,16 @@ impl Route<'_> {
     pub fn name(&self) -> &'static str {
         match self {
             Route::Text(_) | Route::OpenApi | Route::Options | Route::Account => "info",
-            Route::WebUi | Route::File(_) | Route::Generated(_) => "web_ui",
+            Route::WebUi | Route::File(_) | Route::Worker | Route::Generated(_) => "web_ui",
             Route::Chat | Route::ChatCheck => "chat",
-            Route::Alerts | Route::Monitors | Route::ChangeMonitor(..) | Route::OnCall(..) => "alerts",
+            Route::Alerts
+            | Route::Monitors
+            | Route::ChangeMonitor(..)
+            | Route::OnCall(..)
+            | Route::Rotation(_)
+            | Route::Override(..) => "alerts",
+            Route::HandleAlert(..) => "alerts",
+            Route::TakeLink(_) => "take_link",
             Route::Destinations(_) => "destinations",
             Route::Ping(..) => "ping",
             Route::Messages => "messages",
@@ -91,7 +109,10 @@ impl Route<'_> {
     }
 
     pub fn is_web_ui(&self) -> bool {
-        matches!(self, Route::WebUi | Route::File(_) | Route::Generated(_) | Route::Chat | Route::ChatCheck)
+        matches!(
+            self,
+            Route::WebUi | Route::File(_) | Route::Worker | Route::Generated(_) | Route::Chat | Route::ChatCheck
+        )
     }
 
     /// Returns true if the route reads an inbox, which only a token of its account may do.
@@ -103,16 +124,23 @@ impl Route<'_> {
     /// Returns true if the result depends on who the caller is.
     pub fn depends_on_caller(&self) -> bool {
         match self {
-            Route::Text(_) | Route::WebUi | Route::File(_) | Route::Generated(_) | Route::Chat | Route::ChatCheck => {
-                false
-            }
-            Route::OpenApi | Route::Options | Route::Status(_) | Route::Metrics => false,
+            Route::Text(_)
+            | Route::WebUi
+            | Route::File(_)
+            | Route::Worker
+            | Route::Generated(_)
+            | Route::Chat
+            | Route::ChatCheck => false,
+            Route::OpenApi | Route::Options | Route::Status(_) | Route::Metrics | Route::TakeLink(_) => false,
             Route::Account
             | Route::Alerts
+            | Route::HandleAlert(..)
             | Route::Ping(..)
             | Route::Monitors
             | Route::ChangeMonitor(..)
             | Route::OnCall(..)
+            | Route::Rotation(_)
+            | Route::Override(..)
             | Route::Destinations(_)
             | Route::Messages
             | Route::OwnFiles
@@ -128,12 +156,14 @@ impl Route<'_> {
     /// Returns true if the route needs no credentials from this client.
     pub fn is_public(&self, is_local: bool, auth: AuthMode) -> bool {
         match self {
-            Route::Text(_) | Route::OpenApi | Route::Options => true,
+            Route::Text(_) | Route::OpenApi | Route::Options | Route::TakeLink(_) => true,
             Route::Status(
                 PendingResponse::Ready | PendingResponse::TextIfReady(_) | PendingResponse::MethodsIfReady,
             ) => true,
             // WebSocket clients authenticate inside the protocol, like native clients.
-            Route::WebUi | Route::File(_) | Route::Generated(_) | Route::Chat | Route::ChatCheck => true,
+            Route::WebUi | Route::File(_) | Route::Worker | Route::Generated(_) | Route::Chat | Route::ChatCheck => {
+                true
+            }
             // Monitoring needs no token, unless the cluster hides its state from unauthenticated clients.
             Route::Status(_) | Route::Metrics => is_local || auth == AuthMode::Open,
             Route::Subscribe(..)
@@ -171,7 +201,7 @@ pub fn route(request: &HttpRequest) -> Result<Route<'_>, HttpError> {
         "GET" | "HEAD" => Ok(match path[..] {
             [] | ["cluster"] if is_browser => Route::WebUi,
             [] => Route::Text(HOME),
-            ["worker.js"] => Route::File(assets::WORKER),
+            ["worker.js"] => Route::Worker,
             ["app", name] if let Some(file) = assets::generated(name) => Route::Generated(file),
             ["app", name] if let Some(file) = assets::file(name) => Route::File(file),
             ["api", "v1", "chat"] => Route::Chat,
@@ -267,20 +297,40 @@ impl DestinationAction {
     }
 }
 
-/// Routes the paths below `/api/v1` that belong to job monitors and to the users on call.
+/// Routes the paths below `/api/v1` that act on alerts, job monitors and the users on call.
 fn alert_route<'a>(method: &str, path: &[&'a str]) -> Option<Result<Route<'a>, HttpError>> {
     let usage = |text: &str| Some(Err(HttpError::new(404, "no_such_path", text)));
     Some(Ok(match (method, path) {
         ("GET" | "HEAD" | "POST" | "PUT", ["ping", room, name]) => Route::Ping(room, name, None),
         ("GET" | "HEAD" | "POST" | "PUT", ["ping", room, name, suffix]) => Route::Ping(room, name, Some(suffix)),
         (_, ["ping", ..]) => return usage("send GET or POST with a room and a monitor, as in /api/v1/ping/ops/backup"),
+        ("GET" | "HEAD" | "POST", ["take", token]) => Route::TakeLink(token),
+        (_, ["take", ..]) => return usage("open the whole link from the page, or send POST to it"),
+        ("POST" | "PUT", ["alerts", room, name, "take"]) => Route::HandleAlert(room, name, Amendment::Taken),
+        ("POST" | "PUT", ["alerts", room, name, "release"]) => Route::HandleAlert(room, name, Amendment::Released),
+        ("POST" | "PUT", ["alerts", room, name, "done"]) => Route::HandleAlert(room, name, Amendment::Settled),
+        (_, ["alerts", _, ..]) => {
+            return usage(
+                "send POST with a room, an alert, and take, release or done, as in /api/v1/alerts/ops/12/take",
+            );
+        }
         ("GET" | "HEAD", ["monitors"]) => Route::Monitors,
         ("POST" | "PUT", ["monitors", room, name, "pause"]) => Route::ChangeMonitor(room, name, MonitorChange::Pause),
         ("POST" | "PUT", ["monitors", room, name, "resume"]) => Route::ChangeMonitor(room, name, MonitorChange::Resume),
         ("DELETE", ["monitors", room, name]) => Route::ChangeMonitor(room, name, MonitorChange::Remove),
         ("GET" | "HEAD", ["oncall", room]) => Route::OnCall(room, false),
         ("POST" | "PUT" | "DELETE", ["oncall", room]) => Route::OnCall(room, true),
-        (_, ["oncall", ..]) => return usage("send GET, PUT or DELETE with a room, as in /api/v1/oncall/ops"),
+        ("POST" | "PUT" | "DELETE", ["oncall", room, "rotation"]) => Route::Rotation(room),
+        ("POST", ["oncall", room, "overrides"]) => Route::Override(room, None),
+        ("DELETE", ["oncall", room, "overrides", number]) if let Ok(number) = number.parse() => {
+            Route::Override(room, Some(number))
+        }
+        (_, ["oncall", ..]) => {
+            return usage(
+                "send GET, PUT or DELETE with a room, as in /api/v1/oncall/ops; PUT or DELETE to its /rotation; POST to its \
+                 /overrides; or DELETE to its /overrides/NUMBER",
+            );
+        }
         _ => return None,
     }))
 }

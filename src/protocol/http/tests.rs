@@ -282,12 +282,14 @@ fn the_openapi_document_matches_the_routes() {
                 Route::Ping(_, _, signal) => format!("ping {}", signal.is_some()),
                 Route::ChangeMonitor(_, _, change) => format!("{change:?}"),
                 Route::OnCall(_, is_change) => format!("on call {is_change}"),
+                Route::HandleAlert(_, _, amendment) => format!("{amendment:?}"),
+                Route::Override(_, number) => format!("override {number:?}"),
                 other => format!("{other:?}").chars().take(14).collect(),
             });
         }
     }
     // Expect one entry for each non-error match arm in `route`.
-    assert_eq!(found.len(), 32, "{found:?}");
+    assert_eq!(found.len(), 39, "{found:?}");
 }
 
 /// Returns each documented path with its operations.

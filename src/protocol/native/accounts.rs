@@ -145,9 +145,14 @@ pub(super) fn write_response(response: &AccountResponse, out: &mut FieldWriter<'
             let mut list = list.clone();
             let duty = Vec::from_iter(list.destinations.iter_mut().map(|it| std::mem::take(&mut it.duty)));
             let resolved = Vec::from_iter(list.destinations.iter_mut().map(|it| std::mem::take(&mut it.resolved)));
+            let take = Vec::from_iter(list.destinations.iter_mut().map(|it| std::mem::take(&mut it.take)));
             out.field((10u8, list));
-            if resolved.contains(&true) { out.field((duty, resolved)) } else { out.unless_default(&duty) }
+            match resolved.contains(&true) || take.contains(&true) {
+                true => out.field((duty, resolved)).unless_default(&take),
+                false => out.unless_default(&duty),
+            }
         }
+        AccountResponse::Taken(outcome) => out.field((13u8, outcome)),
         AccountResponse::KeyDetails(all) => {
             out.field(8u8).records(all, |(key, bot), out| write_key(key, out.field(bot)))
         }
@@ -175,10 +180,12 @@ pub(super) fn read_response(fields: &mut FieldReader<'_>) -> Result<AccountRespo
             let mut list: Box<DestinationList> = fields.field()?;
             list.destinations.iter_mut().zip(fields.field::<Vec<_>>()?).for_each(|(it, duty)| it.duty = duty);
             list.destinations.iter_mut().zip(fields.field::<Vec<_>>()?).for_each(|(it, is_on)| it.resolved = is_on);
+            list.destinations.iter_mut().zip(fields.field::<Vec<_>>()?).for_each(|(it, is_on)| it.take = is_on);
             AccountResponse::Destinations(list)
         }
         11 => AccountResponse::Ownership(fields.field()?),
         12 => AccountResponse::Identity(fields.field()?),
+        13 => AccountResponse::Taken(fields.field()?),
         other => return Err(unknown_tag("response", other)),
     })
 }

@@ -193,9 +193,10 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
                 let senders = Vec::from_iter(senders);
                 let has_tail = shadowed || senders.iter().any(|it| *it != Default::default());
                 let paging = settings.paging.take();
+                let rotation = settings.rotation.take();
                 out.field((ALERT_SETTINGS, id, settings));
-                if paging.is_some() {
-                    out.field((schedules, shadowed, senders, paging))
+                if paging.is_some() || rotation.is_some() {
+                    out.field((schedules, shadowed, senders, paging, rotation))
                 } else if has_tail {
                     out.field((schedules, shadowed)).unless_default(&senders)
                 } else {
@@ -409,6 +410,7 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
             let senders: Vec<_> = fields.field()?;
             settings.monitors.iter_mut().zip(senders).for_each(|(it, senders)| (it.last_sender, it.senders) = senders);
             settings.paging = fields.field()?;
+            settings.rotation = fields.field()?;
             Response::AlertSettings { id, settings }
         }
         USERS => {

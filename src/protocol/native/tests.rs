@@ -586,6 +586,7 @@ fn golden_bytes_of_destinations() {
         missed: 8,
         duty: false,
         resolved: false,
+        take: false,
     };
     let endpoints = vec![EndpointInfo { name: "n".into(), kind: DestinationKind::NtfyRelay, needs_recipient: true }];
     let mut list = DestinationList { destinations: vec![destination], endpoints, push_key: Some("k".into()) };

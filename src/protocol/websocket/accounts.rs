@@ -147,8 +147,9 @@ impl<'a> AccountResponseJson<'a> {
             AccountResponse::Destinations(list) => AccountResponseJson::Destinations { id, list },
             AccountResponse::Ownership(response) => AccountResponseJson::Ownership { id, response },
             AccountResponse::Identity(response) => AccountResponseJson::Identity { id, response },
-            // This protocol has no request that lists bans, settings or homes.
+            // This protocol has no request that lists bans, settings or homes, or uses a take link.
             AccountResponse::Done
+            | AccountResponse::Taken(_)
             | AccountResponse::Bans(_)
             | AccountResponse::Settings(_)
             | AccountResponse::Rooms(..) => AccountResponseJson::Account { id, name: None, administrator: false },

@@ -5,7 +5,7 @@ use serde::Deserialize;
 use super::files::AttachmentJson;
 use crate::model::{
     AlertChange, Amendment, CronSchedule, Escalation, MonitorChange, Name, Notice, NotificationLevel, Operation,
-    PersonalChange, RoomChange, RoomRole,
+    OverridePlan, PersonalChange, RoomChange, RoomRole, RotationPlan,
 };
 use crate::types::{FileId, RoomId, Seq};
 
@@ -126,6 +126,26 @@ pub(super) enum WebSocketOperation {
         /// Required, so that a misspelled field does not remove the limit.
         #[serde(deserialize_with = "Option::deserialize")]
         limit_ms: Option<u64>,
+    },
+    Rotation {
+        room: RoomId,
+        users: Vec<String>,
+        schedule: String,
+        tz: Option<String>,
+        default_tz: Option<String>,
+    },
+    EndRotation {
+        room: RoomId,
+    },
+    Override {
+        room: RoomId,
+        users: Vec<String>,
+        from: Option<String>,
+        to: Option<String>,
+    },
+    RemoveOverride {
+        room: RoomId,
+        number: u32,
     },
     Monitor {
         room: RoomId,
@@ -256,6 +276,17 @@ impl WebSocketOperation {
             WebSocketOperation::OnCall { room, users } => configure(room, AlertChange::OnCall(names(users))),
             WebSocketOperation::PagingThreshold { room, priority } => configure(room, AlertChange::Threshold(priority)),
             WebSocketOperation::TakeLimit { room, limit_ms } => configure(room, AlertChange::TakeLimit(limit_ms)),
+            WebSocketOperation::Rotation { room, users, schedule, tz, default_tz } => {
+                let plan = RotationPlan::new(names(users), &schedule, &default_tz.unwrap_or_default())
+                    .in_zone(&tz.unwrap_or_default());
+                configure(room, AlertChange::Rotation(Some(plan.into())))
+            }
+            WebSocketOperation::EndRotation { room } => configure(room, AlertChange::Rotation(None)),
+            WebSocketOperation::Override { room, users, from, to } => {
+                let plan = OverridePlan::new(names(users), &from.unwrap_or_default(), &to.unwrap_or_default());
+                configure(room, AlertChange::Override(plan.into()))
+            }
+            WebSocketOperation::RemoveOverride { room, number } => configure(room, AlertChange::RemoveOverride(number)),
             WebSocketOperation::Monitor { room, name: monitor, change } => {
                 configure(room, change.into_change(&monitor))
             }

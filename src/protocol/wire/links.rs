@@ -5,8 +5,8 @@ use std::ops::RangeInclusive;
 
 use super::entry::{command_at, parse_commands};
 pub(crate) use crate::chat::authors::Authorship;
+use crate::chat::command::Command;
 pub(crate) use crate::chat::command::KeyId;
-use crate::chat::command::{Command, LeaderCommand};
 pub(crate) use crate::chat::messages::thread_spans::ContinuedThread;
 pub(crate) use crate::chat::operation::recall::{Identity, Sought, ThreadSpan};
 pub(crate) use crate::model::messages::replacement::Slot;
@@ -169,8 +169,8 @@ pub(crate) fn links(payload: &[u8]) -> Vec<(Part, Link)> {
         {
             let (kind, detail) = describe(operation.user, amendment);
             add(*room, Reference::number(*seq), kind, detail);
-        } else if let Command::Leader(LeaderCommand::ReleaseAlert { room, seq, .. }) = command {
-            add(room, Reference::number(seq), LinkKind::Release, 0);
+        } else if let Some((MessageRef { room, seq }, amendment)) = command.amended_alert() {
+            add(room, Reference::number(seq), describe("", &amendment).0, 0);
         } else if let Some((room, user, notice)) = command.notice() {
             if !notice.key.is_empty() {
                 let mut to = Reference::key(user, &notice.key, stamp.lamport);

@@ -24,6 +24,7 @@ mod no_prealloc;
 pub mod operator;
 pub mod peer;
 pub mod search;
+pub(crate) mod take_link;
 pub(crate) mod varint;
 
 use serde::{Deserialize, Deserializer, Serialize};

@@ -44,7 +44,7 @@ const RELEASED = new Set(
 /** Those that need a server that supports feature level 8, and that are sent without asking first. */
 const LEVEL_8 = new Set(["profiles", "typing", "watch_typing", "follow", "mark_unread", "full_name"]);
 const LEVEL_9 = new Set("ownership identity members change_members unread earlier_inbox unread_replies".split(" "));
-const LEVEL_10 = new Set(["paging_threshold", "take_limit"]);
+const LEVEL_10 = new Set(["paging_threshold", "take_limit", "rotation", "end_rotation", "override", "remove_override"]);
 
 /** @typedef {import("./rooms/rooms.js").Item} Item */
 /** @typedef {import("./rooms/rooms.js").Room} Room */
@@ -221,8 +221,9 @@ export class Chat {
     const kind = request.type ?? Object.keys(request)[0];
     const { cron, senders } = request.monitor?.change ?? {};
     const has_substring = request.words?.some((/** @type {string} */ word) => CONTAINS.test(word));
+    const { resolved, take } = request.destination ?? {};
     // An older server would ignore these fields.
-    const has_new_field = request.take?.for_ms || request.emergency || request.destination?.resolved;
+    const has_new_field = request.take?.for_ms || request.emergency || resolved || take;
     if (has_new_field || LEVEL_10.has(kind)) return this.#server_level >= 10;
     if (cron || senders || has_substring || LEVEL_9.has(kind)) return this.#server_level >= 9;
     return LEVEL_8.has(kind) ? this.#server_level >= 8 : !this.continuity.is_server_outdated || RELEASED.has(kind);

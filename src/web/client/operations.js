@@ -3,6 +3,7 @@
 import { WARNINGS } from "../base/definitions.js";
 import { no_destination_warning } from "../commands/alert_settings.js";
 import { as_input } from "../commands/parse.js";
+import { describe_next_handover } from "../commands/rotation.js";
 import { excerpt } from "../files/attachment.js";
 import { detach_drafts } from "./drafts.js";
 import { message_of } from "./connection/session.js";
@@ -35,16 +36,18 @@ const NEWEST = ["reopen", "escalation_steps", "on_call", "monitor", "paging_thre
  * @returns {string}
  */
 export function describe_rejection(
-  { escalation, escalation_steps, on_call, paging_threshold, take_limit },
+  { escalation, escalation_steps, on_call, paging_threshold, take_limit, rotation, end_rotation, override },
   { code, text = "" },
 ) {
   if ((paging_threshold || take_limit) && code === "not_permitted")
     return "Only the room’s moderators can change how it pages.";
+  if ((rotation || end_rotation) && code === "not_permitted")
+    return "Only the room’s moderators can change its rotation.";
   /** @type {{users: string[]}[] | undefined} */
   const steps = escalation ? [escalation] : escalation_steps?.steps;
   if (steps && code === "not_permitted") return "Only the room’s moderators can change its escalation.";
   const named = steps?.flatMap(({ users }) => users).filter((user) => user.toLowerCase() !== "oncall");
-  const users = [...new Set(named ?? on_call?.users)];
+  const users = [...new Set(named ?? (on_call ?? rotation ?? override)?.users)];
   return users.length && (code === "no_such_account" || code === "not_reader")
     ? `${users.join(" or ")}: ${text}`
     : text;
@@ -97,7 +100,9 @@ export class Operations {
   async #check_destinations({ escalation, escalation_steps, on_call }) {
     if (on_call?.users.length === 0) return this.#chat.by.note(`Warning: ${WARNINGS.NO_ONE_ON_CALL}.`, true);
     const room = (escalation ?? escalation_steps ?? on_call)?.room;
-    const warning = room && no_destination_warning(await this.#chat.ask({ type: "alert_settings", room }));
+    const settings = room ? await this.#chat.ask({ type: "alert_settings", room }) : {};
+    if (on_call && describe_next_handover(settings)) this.#chat.by.note(describe_next_handover(settings));
+    const warning = no_destination_warning(settings);
     if (warning) this.#chat.by.note(warning, true);
   }
 

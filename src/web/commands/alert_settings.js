@@ -35,7 +35,7 @@ export const SCHEDULE_HELP =
  */
 
 /** @type {(text: string) => string[]} */
-const words_of = (text) => join_bot_names(text.split(/[\s,]+/).filter(Boolean));
+export const words_of = (text) => join_bot_names(text.split(/[\s,]+/).filter(Boolean));
 
 /** @type {(text: string) => string[]} */
 export const parse_users = (text) => words_of(text).map(user_name);
@@ -273,7 +273,9 @@ export function parse_destination(text) {
   const [, action, id] = /^(test|remove)\s+(\+?\d+)$/i.exec(text) ?? [];
   if (action) return { type: `${action.toLowerCase()}_destination`, destination: Number(id) };
   const words = text.split(/\s+/);
-  const flags = ["duty", "resolved"].filter((flag) => words.slice(2).some((word) => word.toLowerCase() === flag));
+  const flags = ["duty", "resolved", "take"].filter((flag) =>
+    words.slice(2).some((word) => word.toLowerCase() === flag),
+  );
   const others = words.filter((word, index) => index < 2 || !flags.includes(word.toLowerCase()));
   const [, endpoint, rest = "", given] =
     /^add\s+(\S+)(\s.*?)??(?:\s+priority\s+(\S+))?$/is.exec(others.join(" ")) ?? [];

@@ -47,6 +47,7 @@ export function unit_warning(name, rest) {
     take: words.slice(-1),
     ack: words.slice(-1),
     paging: words,
+    override: words,
     escalate: words,
     monitor: words.slice(1),
   };

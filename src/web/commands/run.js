@@ -13,7 +13,7 @@ import { parse_time } from "../base/parse_time.js";
 import { local_zone, span } from "../base/time.js";
 import { show_own_files } from "../files/own_files.js";
 import { invalid_time } from "../search/query.js";
-import { thread_of } from "../client/operations.js";
+import { describe_rejection, thread_of } from "../client/operations.js";
 import { is_message } from "../client/rooms/timeline.js";
 import {
   EMERGENCY_TEST_EFFECT,
@@ -35,6 +35,15 @@ import {
   parse_paging,
   parse_take,
 } from "./alert_settings.js";
+import {
+  OVERRIDE_HELP,
+  ROTATION_HELP,
+  describe_next_handover,
+  describe_rotation,
+  parse_override,
+  parse_rotation,
+  shift_operation,
+} from "./rotation.js";
 import {
   CommandError,
   command_named,
@@ -106,6 +115,17 @@ const reply = ({ chat, room }, parent, text) =>
 const report = async ({ chat, views }, query, format) => {
   const response = await chat.ask(query);
   views.print(response.code ? response.text : `${format(response)} ${no_destination_warning(response)}`.trimEnd());
+};
+
+/**
+ * Makes a change, if there is one, and prints the room's shifts.
+ * @type {(call: Call, change: import("./rotation.js").ShiftChange | "") => Promise<void>}
+ */
+const change_shifts = async (call, change) => {
+  const operation = change && shift_operation(call.room.id, change);
+  const outcome = operation ? await call.chat.operations.perform_if_supported(operation) : {};
+  if (outcome.code) call.views.print(describe_rejection(operation, outcome));
+  else await report(call, { type: "alert_settings", room: call.room.id }, describe_rotation);
 };
 
 /** The alerts as `/alerts` last numbered them. @type {import("../client/alerts.js").Alert[]} */
@@ -336,10 +356,19 @@ const ALERT_COMMANDS = {
   oncall: (call) => {
     const { chat, room, rest } = call;
     if (!rest)
-      return report(call, { type: "alert_settings", room: room.id }, ({ on_call }) => describe_on_call(on_call));
+      return report(call, { type: "alert_settings", room: room.id }, (settings) =>
+        `${describe_on_call(settings.on_call)} ${describe_next_handover(settings)}`.trimEnd(),
+      );
     const { users } = parse_on_call(rest) ?? fail(`Usage: ${usage("oncall")}. ${ON_CALL_HELP}`);
     return chat.operations.submit({ on_call: { room: room.id, users } });
   },
+  rotation: (call) =>
+    change_shifts(
+      call,
+      call.rest && (parse_rotation(call.rest) ?? fail(`Usage: ${usage("rotation")}. ${ROTATION_HELP}`)),
+    ),
+  override: (call) =>
+    change_shifts(call, parse_override(call.rest) ?? fail(`Usage: ${usage("override")}. ${OVERRIDE_HELP}`)),
   paging: ({ chat, views, room, rest }) => {
     if (rest) {
       const change =

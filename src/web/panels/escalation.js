@@ -1,4 +1,4 @@
-// The forms for a room's users on call, its escalation steps and its paging policy.
+// The forms for a room's users on call, its rotation, its escalation steps and its paging policy.
 
 import { LIMITS } from "../base/definitions.js";
 import { field, form, input, labeled, select } from "../base/dialog.js";
@@ -21,7 +21,9 @@ import {
   parse_paging,
   parse_users,
 } from "../commands/alert_settings.js";
+import { shift_operation } from "../commands/rotation.js";
 import { waiting_label } from "../messages/alert.js";
+import { rotation_settings } from "./rotation.js";
 
 /** A new step is proposed this long after the previous one. */
 const STEP_DISTANCE_MS = 5 * 60_000;
@@ -37,14 +39,28 @@ const STEP_DISTANCE_MS = 5 * 60_000;
 export function paging_settings(chat, room) {
   const summary = make("p", { id: "paging-summary", class: "small", role: "status" });
   const element = make("div", {}, make("h3", {}, "On call and escalation"), summary);
+  const shifts = make("div", { id: "rotation" });
+  let shown_rotation = "";
 
+  /** @type {(rotation: import("../commands/rotation.js").Rotation | undefined) => void} */
+  const draw_rotation = (rotation) => {
+    // A rejected change must stay in its form.
+    if (shown_rotation === (shown_rotation = JSON.stringify(rotation ?? null))) return;
+    const permissions = { may_override: room.may_write, may_change: chat.moderates(room) };
+    shifts.replaceChildren(...rotation_settings(rotation, permissions, (it) => save(shift_operation(room.id, it))));
+    const on_call = /** @type {HTMLInputElement | null} */ (element.querySelector("#on-call"));
+    if (on_call && rotation) on_call.value = rotation.shifts[0].users.join(" ");
+  };
   /** @type {(prefix?: string) => Promise<any>} */
   const load = async (prefix = "") => {
     const settings = await chat.ask({ type: "alert_settings", room: room.id });
-    const text = settings.code ? "" : `${describe_escalation(settings)} ${describe_on_call(settings.on_call)} `;
+    // The leader may have yet to start the shift that a change has made due.
+    const on_call = settings.rotation?.shifts[0].users ?? settings.on_call;
+    const text = settings.code ? "" : `${describe_escalation(settings)} ${describe_on_call(on_call)} `;
     const policy = settings.paging ? `${describe_policy(settings.paging)} ` : "";
     const warning = settings.code ? settings.text : no_destination_warning(settings);
     summary.replaceChildren(make("b", {}, prefix), text, policy, make("span", { class: "fault" }, warning));
+    if (settings.paging) draw_rotation(settings.rotation);
     return settings;
   };
   /** @type {(operation: object) => Promise<string>} */
@@ -64,6 +80,7 @@ export function paging_settings(chat, room) {
       return on_call ? save({ on_call: { room: room.id, ...on_call } }) : ON_CALL_HELP;
     });
     if (room.may_write) element.append(on_call_form);
+    element.append(shifts);
     if (chat.moderates(room)) element.append(steps_form(settings, (it) => save(escalation_operation(room.id, it))));
     if (chat.moderates(room) && settings.paging)
       element.append(...policy_forms(settings.paging, (it) => save(paging_operation(room.id, it))));

@@ -1,7 +1,7 @@
 // The dialog sections for a room's notification level, escalation and users on call, and for notifications on a phone.
 
 import { copyable, encode_token } from "../admin/parts.js";
-import { select } from "../base/dialog.js";
+import { form, select } from "../base/dialog.js";
 import { button, make } from "../base/dom.js";
 import { SHARED_BASE } from "../base/site.js";
 import { random } from "../base/store.js";
@@ -56,9 +56,10 @@ export function room_notifications(chat, room) {
 
 /**
  * @param {Chat} chat
+ * @param {() => Promise<void>} reload Shows the destinations again.
  * @returns {HTMLElement}
  */
-export function phone_notifications(chat) {
+export function phone_notifications(chat, reload) {
   return section(chat, "Notifications on your phone", undefined, ({ topic }) => {
     const token = make(
       "dd",
@@ -71,6 +72,7 @@ export function phone_notifications(chat) {
           if (error) return void (note.textContent = error);
           token.replaceChildren(...copyable(encode_token(key)));
           note.textContent = `The token is shown only once. It is listed as ${label} under “Integrations and tokens”.`;
+          note.after(app_destination(chat, label, reload));
         },
         { class: "plain" },
       ),
@@ -108,4 +110,24 @@ export function phone_notifications(chat) {
       ),
     ];
   });
+}
+
+/**
+ * Offers to make the app a destination. That must wait until it has subscribed, or its pages would count as missed.
+ * @param {Chat} chat
+ * @param {string} label That of the app's token.
+ * @param {() => Promise<void>} reload
+ * @returns {HTMLElement}
+ */
+function app_destination(chat, label, reload) {
+  const about =
+    "Once the app has subscribed, make it a destination. Its pages then count as delivered, and have a Take button.";
+  const element = form([make("p", { class: "small" }, about)], "Make the app a destination", async () => {
+    const destination = { endpoint: "ntfy-app", recipient: label, take: true };
+    const error = await chat.change({ type: "add_destination", destination });
+    if (error) return error;
+    element.replaceWith(make("p", { class: "small", role: "status" }, "The app is a destination. Send it a test."));
+    return reload();
+  });
+  return element;
 }

@@ -76,7 +76,11 @@ export class Notifier {
     const tag = BASE + (is_storm ? `storm:${this.burst.began}` : `${room.id}:${alert ? `alert:${alert}` : position}`);
     const data = { room: room.id, position, url: `${BASE}#${encodeURIComponent(room.name)}/${position}` };
     const how = { body: excerpt(notice, 200), tag, data, renotify: Boolean(alert) && !is_storm };
-    show_notification(title, how, () => this.chat.subscriptions.open_message(room.id, position));
+    const show = () => show_notification(title, how, () => this.chat.subscriptions.open_message(room.id, position));
+    if (!alert || !navigator.serviceWorker?.controller) return show();
+    // Web Push may have been faster, and only its notification can take the alert.
+    navigator.serviceWorker.ready.then((worker) => worker.getNotifications({ tag })).catch(() => [])
+      .then((shown) => shown.some((it) => it.data?.take_url && it.data.position === position) || show());
   }
 }
 

@@ -12,7 +12,7 @@ import { DEFAULT_DESTINATION_PRIORITY, EMERGENCY_TEST_EFFECT } from "../commands
 /**
  * @typedef {{id: number, endpoint: string | null, recipient: string, priority: number, current: boolean,
  *   expired: boolean, problem: string | null, last: {time: number} | null, testing: boolean, missed: number,
- *   duty?: boolean, resolved?: boolean}} Destination
+ *   duty?: boolean, resolved?: boolean, take?: boolean}} Destination
  */
 /** @typedef {{name: string, kind: "webhook" | "ntfy_relay", needs_recipient: boolean}} Endpoint */
 /** @typedef {{destinations: Destination[], endpoints: Endpoint[], push_key: string | null}} Listing */
@@ -67,7 +67,7 @@ function test_emergency(chat, { id, endpoint, recipient }, reload) {
 export function destination_table(chat, destinations, reload) {
   const fault = make("p", { class: "fault", role: "alert" });
   const rows = destinations.map((destination) => {
-    const { id, endpoint, recipient, priority, duty, resolved } = destination;
+    const { id, endpoint, recipient, priority, duty, resolved, take } = destination;
     /** @type {() => Promise<void>} */
     const remove = async () => {
       fault.textContent = (await chat.change({ type: "remove_destination", destination: id })) ?? "";
@@ -76,12 +76,11 @@ export function destination_table(chat, destinations, reload) {
     const name = endpoint ?? (is_this_browser(destination) ? "This browser" : recipient);
     const level =
       priority !== DEFAULT_DESTINATION_PRIORITY && (new Map(PRIORITIES).get(priority) ?? `Priority ${priority} and up`);
+    const options = [duty && "Only on duty", take && "With take links", resolved && "With resolutions"];
     const facts = make(
       "span",
       { class: "small" },
-      [` No. ${id}`, endpoint && recipient, duty && "Only on duty", resolved && "With resolutions", level]
-        .filter(Boolean)
-        .join(" · "),
+      [` No. ${id}`, endpoint && recipient, ...options, level].filter(Boolean).join(" · "),
     );
     const symbol = icon(endpoint ? "server" : /Android|iPhone|iPad/.test(recipient) ? "phone" : "computer");
     const cells = [make("div", {}, symbol, make("span", {}, make("bdi", {}, name), facts)), last_delivery(destination)];
@@ -124,6 +123,10 @@ export function add_form(chat, endpoints, reload) {
     ["", "Send nothing"],
     ["resolved", "Send a quiet notification"],
   ]);
+  const take = select([
+    ["", "Only after a login"],
+    ["take", "With a link, which anyone who sees it can use"],
+  ]);
   return form(
     [
       labeled("Endpoint", choice),
@@ -131,6 +134,7 @@ export function add_form(chat, endpoints, reload) {
       labeled("When", duty),
       labeled("Send", priority),
       labeled("Once its alert is closed", resolved),
+      labeled("Take its alerts", take),
     ],
     "Add destination",
     async () => {
@@ -140,6 +144,7 @@ export function add_form(chat, endpoints, reload) {
         priority: Number(priority.value),
         ...(duty.value && { duty: true }),
         ...(resolved.value && { resolved: true }),
+        ...(take.value && { take: true }),
       };
       return (await chat.change({ type: "add_destination", destination })) ?? reload();
     },

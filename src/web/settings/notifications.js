@@ -47,7 +47,7 @@ export class NotificationChecks {
       button("Send test", () => this.#test(), { class: "button" }),
     );
     this.#result.textContent = "";
-    const phone = this.#chat.account && phone_notifications(this.#chat);
+    const phone = this.#chat.account && phone_notifications(this.#chat, () => this.load());
     return [this.#verdict, this.#list, make("div", { class: "checks" }, test), this.#adding, phone];
   }
 

@@ -257,6 +257,10 @@ const SWARM: &[(&str, u64)] = &[
 /// Error codes, such as `muted` and `not_permitted`, count commands that the state machine rejected.
 const AUTHORIZATION: &[(&str, u64)] = &[
     ("paging policies set", 400),
+    ("rotations changed", 1_500),
+    ("overrides changed", 400),
+    ("changes of shift", 2_000),
+    ("alerts snoozed over HTTP", 1_200),
     ("denied reads checked", 20_000),
     ("denied account requests checked", 3_000),
     ("monitor lists read", 8_000),
@@ -606,6 +610,7 @@ const OWNERSHIP: &[(&str, u64)] = &[
     ("abandoned alerts released", 150),
     ("account changes announced", 4_000),
     ("alerts deleted by their pingers", 400),
+    ("alerts taken by link", 1_000),
     ("bots adopted", 1_500),
     ("bots adopted with private rooms", 450),
     ("denied account requests checked", 70_000),
@@ -661,6 +666,14 @@ const PAGING: &[(&str, u64)] = &[
     ("requests rejected", 400),
     ("shifts announced", 2_500),
     ("calls of @oncall", 400),
+    ("alerts taken by link", 1_500),
+    ("links reused", 700),
+    ("already_taken", 300),
+    ("take_link_expired", 200),
+    ("take_link_revoked", 1_000),
+    ("changes of shift", 400),
+    ("pages added to the app's stream", 300),
+    ("pages in the app's inbox", 2_000),
 ];
 
 const DELIVERY: &[(&str, u64)] = &[

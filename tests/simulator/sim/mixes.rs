@@ -34,6 +34,9 @@ pub const STANDARD_SPAN: Span = Span::from_ms(60_000);
 /// The time between faults in the standard mix, in microseconds.
 const STANDARD_FAULT_EVERY: u64 = 5_000_000;
 
+/// Take links need an address. Nothing is sent to it.
+const PUBLIC_URL: &str = "https://chat.test/";
+
 /// The minimum number of client operations per seed in the standard mix.
 pub const STANDARD_OPERATIONS_MIN: u64 = 500;
 
@@ -178,7 +181,9 @@ fn authorization(seed: u64) -> Plan {
 
 fn ownership(seed: u64) -> Plan {
     let mut plan = Plan { has_bots: true, has_ownership: true, ..authorization(seed) };
-    Arc::make_mut(&mut plan.config).local = super::authorization::destinations::settings("");
+    let config = Arc::make_mut(&mut plan.config);
+    (config.local, config.http.public_url) =
+        (super::authorization::destinations::settings(""), PUBLIC_URL.parse().ok());
     plan
 }
 
@@ -226,7 +231,8 @@ fn delivery(seed: u64) -> Plan {
 /// Generates a plan for the paging mix: that of the delivery mix, whose model covers the small tables.
 fn paging(seed: u64) -> Plan {
     let mut plan = delivery(seed);
-    Arc::make_mut(&mut plan.config).local = super::paging::settings();
+    let config = Arc::make_mut(&mut plan.config);
+    (config.local, config.http.public_url) = (super::paging::settings(), PUBLIC_URL.parse().ok());
     Plan { table_entries: None, ..plan }
 }
 

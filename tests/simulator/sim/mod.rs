@@ -13,6 +13,7 @@
 //! - Coverage: `coverage`, `coverage_minimums`, `totals` (rates over many seeds), `tolerances` (accepted limitations).
 //! - Tools: `sabotage` (bugs that the oracle must detect), `shrink` (minimizes a failure), `script` (text scenarios).
 //! - `authorization`, `alerts`, `aging`, `delivery`, `paging` and `health` are mixes with their own clients and reference models.
+//! - `rotations` is no mix, because each of its runs covers five years.
 //! - `membership` adds operators and joining servers to the usual workload, for the mix of that name.
 //! - `files` adds uploads, downloads and their faults to the usual workload, for the mix of that name.
 //! - `homes` checks the order that homes choose, and adds moves, deletions and switches for the mix of that name.
@@ -102,6 +103,7 @@ pub mod paging;
 pub mod plan;
 pub mod quorums;
 pub mod retention;
+pub mod rotations;
 pub mod routes;
 pub mod run;
 pub mod sabotage;

@@ -25,8 +25,8 @@ impl SequenceChecker {
     }
 
     /// Returns whether an operation about an earlier message had no effect, because its admission has not recalled the
-    /// current facts about that message. The same goes for an operation that relies on a monitor's current cron schedule. Its
-    /// client sends it again under the same number.
+    /// current facts about that message. The same goes for an operation that relies on a monitor's current cron schedule, or
+    /// on a rotation's current zone. Its client sends it again under the same number.
     pub fn needs_readmission(command: &Command, applied: &Applied, coverage: &mut Coverage) -> bool {
         let has_target = command.operation().is_some_and(|operation| match unextended(unnamed(&operation.act)) {
             Operation::Notify { notice, .. }
@@ -34,7 +34,12 @@ impl SequenceChecker {
             | Operation::PostFile { notice, .. } => !notice.key.is_empty(),
             Operation::Ping { ping, .. } => ping.every_ms.is_none() && ping.details.schedule.is_none(),
             Operation::ConfigureAlerts { change, .. } => {
-                matches!(**change, AlertChange::Monitor(_, MonitorChange::Resume) | AlertChange::ResumeMonitor(..))
+                matches!(
+                    **change,
+                    AlertChange::Monitor(_, MonitorChange::Resume)
+                        | AlertChange::ResumeMonitor(..)
+                        | AlertChange::Override(_)
+                )
             }
             Operation::Personal { change } => matches!(**change, syncnet::internals::PersonalChange::Follow { .. }),
             other => matches!(other, Operation::Amend { .. }),

@@ -25,11 +25,20 @@ pub struct TimestampChecker {
     /// The machines whose clocks have ever been wrong.
     wrong: BTreeSet<usize>,
     highest_skew_ms: u64,
+    /// The time that has passed without being simulated.
+    skipped_ms: u64,
 }
 
 impl World {
-    fn true_time_ms(&self) -> u64 {
-        Clock::new().now(self.now).wall_ms
+    pub fn true_time_ms(&self) -> u64 {
+        Clock::new().now(self.now).wall_ms + self.timestamps.skipped_ms
+    }
+
+    /// Moves the true time and every wall clock ahead to a Unix time, as if nothing had happened until then.
+    pub fn skip_to(&mut self, time_ms: u64) {
+        let ms = time_ms.saturating_sub(self.true_time_ms());
+        self.timestamps.skipped_ms += ms;
+        self.servers.iter_mut().for_each(|server| server.clock.wall_skew_ms += ms as i64);
     }
 
     pub fn set_wall_clock(&mut self, at: usize, skew_ms: i64) {
@@ -50,7 +59,7 @@ impl World {
     /// Checks that one wrong clock among three or more voters never moves the log's time ahead, and that nothing moves it
     /// beyond the fastest clock.
     pub fn check_timestamps(&self) -> Result<(), String> {
-        let TimestampChecker { wrong, highest_skew_ms } = &self.timestamps;
+        let TimestampChecker { wrong, highest_skew_ms, .. } = &self.timestamps;
         let is_outvoted = wrong.len() <= 1 && self.plan.servers() >= 3 && !self.plan.changes_members();
         // An old release does not compare clocks.
         let is_outvoted = is_outvoted && !self.has_old_server();

@@ -119,6 +119,35 @@ fn each_preset_pages_for_a_long_alert_and_ends_the_page_where_it_can() {
 
 #[test]
 #[ignore = "CI: needs other programs"]
+fn each_preset_carries_a_take_link_and_pushovers_callback_takes_the_alert() {
+    if !is_installed(PYTHON, &["--version"]) || !has_curl() {
+        return;
+    }
+    let (_mock, url) = start_mock();
+    let team = Team::new(start_server(&url));
+    for (name, _, recipient) in SERVICES {
+        team.attach("ann", &json!({"endpoint": name, "recipient": recipient, "duty": true, "take": true}));
+    }
+    team.ctl("ann", "oncall set ops ann");
+    team.alert(&format!("disk?priority=4&title={}", "D".repeat(250)), &"é=100% 😀\n".repeat(300));
+    let pages = await_pages(&url, ["ringing critical", "ringing 2", "sent", "sent"]);
+    let post = |url: &str, form: &str| {
+        let mut curl = isolated("curl");
+        curl.args(["-fsS", "-d", form, url]);
+        run(curl, "").code(0).json().remove(0)
+    };
+    let phone = pages.iter().find(|it| it["service"] == "pushover").unwrap();
+    let taken = post(phone["callback"].as_str().unwrap(), phone["acknowledgment"].as_str().unwrap());
+    assert_eq!([&taken["assignee"], &taken["changed"]], [&json!("ann"), &json!(true)]);
+    for page in await_pages(&url, ["acknowledged critical", "cancelled 2", "sent", "sent"]) {
+        let shown = format!("{} {}", page["text"].as_str().unwrap(), page["url"].as_str().unwrap());
+        let link = shown.split_whitespace().find(|word| word.contains("/take/")).unwrap_or_else(|| panic!("{page}"));
+        assert_eq!(post(link, "")["changed"], false);
+    }
+}
+
+#[test]
+#[ignore = "CI: needs other programs"]
 fn each_preset_shows_why_its_service_denies_delivery_and_pauses() {
     if !is_installed(PYTHON, &["--version"]) {
         return;

@@ -13,7 +13,7 @@ import sys
 import threading
 import uuid
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from urllib.parse import parse_qsl, unquote
+from urllib.parse import parse_qsl, unquote, urlencode
 
 PAGERDUTY_KEYS = ("0123456789abcdef0123456789abcdef", "fedcba9876543210fedcba9876543210")
 PUSHOVER_TOKEN = "aFakeToken01234567890123456789"
@@ -136,6 +136,8 @@ def pushover(headers, body):
     url = string(fields, "url", 512)
     require(not url or matches(r"[A-Za-z][A-Za-z0-9+.-]*:\S+", url), "url is invalid")
     string(fields, "url_title", 100)
+    callback = string(fields, "callback")
+    require(not callback or matches(WEB_URL, callback), "callback is invalid")
     priority = fields.get("priority") or "0"
     require(priority in ("-2", "-1", "0", "1", "2"), "priority is invalid")
     require(matches(r"([1-9]\d*)?", string(fields, "ttl")), "ttl is not a positive number")
@@ -148,7 +150,11 @@ def pushover(headers, body):
         answer["receipt"] = uuid.uuid4().hex[:30]
     text = f"{title}\n{message}" if title else message
     for user in users:
-        page("pushover", user, text, string(fields, "tags"), url, priority, "ringing" if priority == "2" else "sent")
+        sent = page("pushover", user, text, string(fields, "tags"), url, priority)
+        if priority == "2":
+            # What the service posts, and where, when the user acknowledges the emergency.
+            form = dict(receipt=answer["receipt"], acknowledged=1, acknowledged_at=1, acknowledged_by=user)
+            sent.update(state="ringing", callback=callback, acknowledgment=urlencode(form))
     return 200, answer
 
 

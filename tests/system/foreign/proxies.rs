@@ -307,7 +307,11 @@ fn the_example_serves_the_cluster(name: &str) -> Option<(Cluster, Example)> {
 #[test]
 #[ignore = "CI: needs other programs"]
 fn the_nginx_example_serves_the_cluster_at_the_root_and_below_a_path() {
-    if let Some((cluster, _nginx)) = the_example_serves_the_cluster("nginx") {
+    if let Some((cluster, nginx)) = the_example_serves_the_cluster("nginx") {
+        for base in ["https://chat.example.org", "https://www.example.org/chat"].repeat(3) {
+            let link = format!("{base}/api/v1/take/{TOKEN}");
+            assert_eq!(run(nginx.command(&["-d", "for=1h", &link]), "").texts("code"), ["bad_take_link"]);
+        }
         let log = || fs::read_to_string(cluster.path("access.log")).unwrap();
         // nginx logs a stream only once it has noticed that the client is gone.
         wait_until("the stream is logged", || log().contains("/root/1/raw"));

@@ -17,7 +17,7 @@ use crate::support::wait_until;
 /// The accounts ann and bob, and Ann's room `ops`.
 pub struct Team {
     pub cluster: Cluster,
-    accounts: BTreeMap<&'static str, Account>,
+    pub accounts: BTreeMap<&'static str, Account>,
 }
 
 impl Team {
@@ -39,6 +39,13 @@ impl Team {
 
     pub fn attach(&self, user: &str, destination: &Value) {
         self.call(user, "POST /api/v1/destinations", &destination.to_string());
+    }
+
+    /// Returns the only open alert.
+    pub fn open_alert(&self) -> Value {
+        let list: Value = serde_json::from_str(&self.call("ann", "GET /api/v1/alerts", "")).unwrap();
+        assert_eq!(list["alerts"].as_array().unwrap().len(), 1, "{list}");
+        list["alerts"][0].clone()
     }
 
     /// `key` may be followed by a query.
@@ -63,7 +70,7 @@ impl Team {
         terminal
     }
 
-    fn await_results(&self, expected: &Value) {
+    pub fn await_results(&self, expected: &Value) {
         let results = || self.ctl("ann", "alert list --json").json().pop().unwrap()["paging"]["users"].clone();
         wait_until(&format!("the alert shows {expected}"), || results() == *expected);
     }

@@ -54,10 +54,9 @@ fn cron(cluster: &Cluster, script: &str) -> RunOutput {
     command.current_dir(cluster.path(""));
     command.env("PATH", path).env("HOME", cluster.path("")).env("LOGNAME", "bob").env("SHELL", "/bin/sh");
     let output = run(command, "");
-    // Cron mails any output, so a recipe that works must not warn.
-    let is_expected = |line: &str| {
-        ["created the public room", "warning: ann has no", "no messages found"].iter().any(|it| line.contains(it))
-    };
+    // Cron mails any output, so a recipe that works must not warn. The two users whom it puts on call have no destination.
+    let expected = ["created the public room", "warning: ann has no", "warning: ann, bob have no", "no messages found"];
+    let is_expected = |line: &str| expected.iter().any(|it| line.contains(it));
     assert!(output.stderr.lines().all(is_expected), "{output:?}");
     output.code(if follows { 124 } else { 0 })
 }

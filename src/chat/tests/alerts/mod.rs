@@ -6,6 +6,7 @@ mod incidents;
 mod monitors;
 mod paging;
 mod policies;
+mod rotations;
 mod schedules;
 
 use super::rooms::{is_posted, three_users};

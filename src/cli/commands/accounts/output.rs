@@ -36,7 +36,10 @@ pub fn format_response(response: &AccountResponse, summary: &str, json: bool) ->
         AccountResponse::InvitationDetails(infos) => invitations(infos, json),
         AccountResponse::Bans(infos) => bans(infos, json),
         // The commands that request these format them.
-        AccountResponse::Destinations(_) | AccountResponse::Ownership(_) | AccountResponse::Identity(_) => Vec::new(),
+        AccountResponse::Destinations(_)
+        | AccountResponse::Ownership(_)
+        | AccountResponse::Identity(_)
+        | AccountResponse::Taken(_) => Vec::new(),
         AccountResponse::Rooms(all, _) => format_rooms(all, json),
         AccountResponse::Settings(infos) => format_settings(infos, json),
     }

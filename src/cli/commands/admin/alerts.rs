@@ -12,8 +12,8 @@ use crate::cli::commands::connection::{self, Failure, Requester};
 use crate::cli::commands::json::to_json;
 use crate::cli::commands::listing::{self, OUT_OF_DATE};
 use crate::cli::commands::render::{
-    MONITOR_HEADING, UPGRADE_NEEDED, alert_state_until, alert_subject, columns, monitor_row, policy_lines, sanitize,
-    sender_notes, take_end,
+    MONITOR_HEADING, UPGRADE_NEEDED, alert_state_until, alert_subject, columns, monitor_row, next_handover,
+    policy_lines, rotation_lines, sanitize, sender_notes, take_end,
 };
 use crate::cli::commands::time::{LocalClock, now_ms};
 use crate::cli::commands::{
@@ -23,8 +23,8 @@ use crate::cli::commands::{
 use crate::client::core::calls::{Event, Options, Query};
 use crate::client::core::notifications::{NotificationEvent, NotificationQuery};
 use crate::model::{
-    AlertChange, AlertSettings, Amendment, CronSchedule, ErrorCode, MonitorChange, OpenAlert, Operation, Outcome,
-    RoomInfo, format_period,
+    AlertChange, AlertSettings, Amendment, CronSchedule, ErrorCode, HandledAlert, MonitorChange, OpenAlert, Operation,
+    Outcome, RoomInfo, format_period,
 };
 use crate::tls::trust::TlsConnector;
 use crate::types::{FeatureLevel, RoomId};
@@ -104,6 +104,7 @@ impl AlertClient {
                 self.amend(&room, &name, Amendment::Taken, Some(ms))
             }
             (AlertAction::ShowPaging, Some(room)) => self.show_paging(&room),
+            (AlertAction::ShowRotation, Some(room)) => self.show_rotation(&room),
             (AlertAction::SetMonitor(name, timing), Some(room)) => {
                 let change = self.complete(&room, &name, timing)?;
                 self.configure(&room, change)
@@ -187,6 +188,15 @@ impl AlertClient {
         Ok(if self.json { vec![to_json(&json)] } else { policy_lines(&sanitize(&room.name), policy).into() })
     }
 
+    fn show_rotation(&mut self, room: &RoomInfo) -> Result<Vec<String>, Failure> {
+        let settings = self.settings(Some(room.room))?;
+        settings.warnings().for_each(|text| print_error(&format!("warning: {}", sanitize(&text))));
+        Ok(match self.json {
+            true => vec![to_json(&json!({"room": room.name, "rotation": settings.rotation}))],
+            false => rotation_lines(&sanitize(&room.name), &settings),
+        })
+    }
+
     /// `name` is the number of the alert's first or latest message, or else its key.
     fn amend(
         &mut self,
@@ -196,28 +206,21 @@ impl AlertClient {
         snooze_ms: Option<u64>,
     ) -> Result<Vec<String>, Failure> {
         let alerts = self.alerts()?;
-        let by_number = |alert: &&OpenAlert| {
-            name.trim_start_matches('#').parse().is_ok_and(|seq| [alert.first_seq.0, alert.seq.0].contains(&seq))
-        };
-        let found =
-            Vec::from_iter(alerts.iter().filter(|alert| by_number(alert) || (alert.key == name && !name.is_empty())));
-        let (name, advice) = (sanitize(name), "`syncnetctl alert list` shows their numbers");
-        let alert = match found[..] {
-            _ if !self.is_fresh => return Err(no_quorum()),
-            [] => return Err((EXIT_REJECTED, format!("no open alert has the number or key {name:?}; {advice}"))),
-            [alert] => alert,
-            _ => *found.iter().find(|alert| by_number(alert)).ok_or_else(|| {
-                (EXIT_REJECTED, format!("{} open alerts have the key {name:?}; {advice}", found.len()))
-            })?,
-        };
-        let (state, verb) = match amendment {
+        if !self.is_fresh {
+            return Err(no_quorum());
+        }
+        let alert = OpenAlert::select(&alerts, name).map_err(|cause| {
+            (EXIT_REJECTED, sanitize(&format!("{cause}; `syncnetctl alert list` shows their numbers")))
+        })?;
+        let verb = match amendment {
             Amendment::Taken => return self.take(room, alert, snooze_ms),
-            Amendment::Released => ("firing", "released"),
-            _ => ("done", "closed"),
+            Amendment::Released => "released",
+            _ => "closed",
         };
+        let handled = HandledAlert::new(alert, &amendment);
         self.submit(Operation::Amend { room: room.room, seq: alert.seq, amendment }, |code| code.to_string())?;
         Ok(vec![match self.json {
-            true => to_json(&json!({"room": room.name, "first_seq": alert.first_seq, "state": state})),
+            true => to_json(&handled),
             false => format!("{verb} \"{}\" in {}", alert_subject(alert), sanitize(&room.name)),
         }])
     }
@@ -228,11 +231,9 @@ impl AlertClient {
         // The take is stored, whatever that response was.
         self.is_fresh = true;
         if self.json {
-            let mut json = json!({"room": room.name, "first_seq": alert.first_seq, "state": "taken"});
-            if let Some(take) = taken.and_then(|it| it.paging?.take) {
-                json["take"] = json!(take);
-            }
-            return Ok(vec![to_json(&json)]);
+            let mut handled = HandledAlert::new(alert, &Amendment::Taken);
+            handled.take = taken.and_then(|it| it.paging?.take);
+            return Ok(vec![to_json(&handled)]);
         }
         let subject = format!("\"{}\" in {}", alert_subject(alert), sanitize(&room.name));
         let confirmation = match snooze_ms {
@@ -262,25 +263,34 @@ impl AlertClient {
         Ok(AlertChange::Monitor(name.into(), MonitorChange::Schedule { every_ms, grace_ms }))
     }
 
-    fn configure(&mut self, room: &RoomInfo, change: AlertChange) -> Result<Vec<String>, Failure> {
+    fn configure(&mut self, room: &RoomInfo, mut change: AlertChange) -> Result<Vec<String>, Failure> {
+        if let AlertChange::Rotation(Some(plan)) = &mut change {
+            plan.zone = LocalClock::local().schedule_zone().to_string();
+            plan.clone().resolve(None, now_ms()).map_err(|code| (EXIT_USAGE, code.to_string()))?;
+        }
         check_alert_change(&mut change.clone()).map_err(|code| (EXIT_USAGE, code.to_string()))?;
         let command = match change {
             AlertChange::MonitorCron { .. } => "--schedule",
             AlertChange::MonitorSenders(..) => "monitor senders",
             AlertChange::Threshold(_) | AlertChange::TakeLimit(_) => "alert paging",
+            AlertChange::Rotation(_) => "oncall rotation",
+            AlertChange::Override(_) | AlertChange::RemoveOverride(_) => "oncall override",
             _ => "syncnetctl",
         };
         self.requester.require_level(change.level(), command)?;
         let operation = Operation::ConfigureAlerts { room: room.room, change: change.clone().into() };
         self.submit(operation, |code| change.rejection(code))?;
         if matches!(change, AlertChange::OnCall(_)) {
-            self.settings(Some(room.room))
-                .unwrap_or_default()
-                .warnings()
-                .for_each(|text| print_error(&format!("warning: {}", sanitize(&text))));
+            let settings = self.settings(Some(room.room)).unwrap_or_default();
+            settings.warnings().for_each(|text| print_error(&format!("warning: {}", sanitize(&text))));
+            next_handover(&settings).inspect(|text| print_error(text));
         }
+        let shifts = change.changes_shifts().then(|| self.show_rotation(room).ok()).flatten();
         // The change is stored, whatever the other responses were.
         self.is_fresh = true;
+        if let Some(lines) = shifts {
+            return Ok(lines);
+        }
         Ok(vec![match self.json {
             true => to_json(&json!({"room": room.name, "change": change.text()})),
             false => sanitize(&format!("{} in {}", change.text(), room.name)),

@@ -1,22 +1,17 @@
-//! Parses the arguments of `/take`, `/escalate`, `/oncall`, `/paging`, `/monitor` and `/destination`. The web UI follows
-//! the same rules, and both pass the cases in `tests/cases/commands.json`.
+//! Parses the arguments of `/take`, `/escalate`, `/oncall`, `/rotation`, `/override`, `/paging`, `/monitor` and `/destination`.
+//! The web UI follows the same rules, and both pass the cases in `tests/cases/commands.json`.
 
 use crate::chat::admission::check_alert_change;
-use crate::cli::args::alerts::paging_change;
+use crate::cli::args::alerts::{override_change, paging_change, rotation_change, user};
 use crate::model::{
     AlertChange, CronSchedule, DEFAULT_DESTINATION_PRIORITY, DestinationId, DestinationOptions, DestinationRequest,
     MonitorChange, Name, Target, parse_duration, split_names,
 };
 use crate::types::Span;
-use crate::util::plain_text::AT_SIGNS;
 
 const ESCALATE_USAGE: &str = "usage: /escalate TIME NAME..., with up to five steps and a repeat, as in 5m ann, 15m bob, repeat 15m; or /escalate off";
 const MONITOR_USAGE: &str = "usage: /monitor NAME EVERY [GRACE], as in /monitor backup 24h 1h; or NAME CRON [ZONE] [GRACE], as in \
      /monitor backup 0 3 * * 1-5; or NAME pause|resume|remove; or NAME senders USER...|all";
-
-fn user(word: &str) -> Name {
-    word.strip_prefix(AT_SIGNS).unwrap_or(word).into()
-}
 
 fn duration_ms(word: &str) -> Option<u64> {
     parse_duration(word).map(|span| span.as_ms())
@@ -61,6 +56,18 @@ pub(super) fn on_call(arguments: &str) -> Result<AlertChange, String> {
     } else {
         checked(AlertChange::OnCall(users))
     }
+}
+
+pub(super) fn rotation(arguments: &str) -> Result<AlertChange, String> {
+    let usage = "usage: /rotation NAME... weekly DAY TIME [ZONE], as in /rotation ann bob weekly mon 09:00; or NAME... daily \
+                 TIME [ZONE]; or off";
+    checked(rotation_change(arguments).ok_or(usage)?)
+}
+
+pub(super) fn shift_override(arguments: &str) -> Result<AlertChange, String> {
+    let usage =
+        "usage: /override NAME... on DAY, as in /override bob on sat; or NAME... [from TIME] to TIME; or remove N";
+    checked(override_change(arguments).ok_or(usage)?)
 }
 
 pub(super) fn paging(arguments: &str) -> Result<AlertChange, String> {
@@ -137,7 +144,7 @@ pub(super) fn destination(arguments: &str) -> Option<DestinationRequest> {
         }
         ("remove", [id]) => DestinationRequest::Remove(DestinationId(id.parse().ok()?)),
         ("add", [name, rest @ ..]) => {
-            let is_flag = |word: &&str| ["duty", "resolved"].iter().any(|flag| word.eq_ignore_ascii_case(flag));
+            let is_flag = |word: &&str| ["duty", "resolved", "take"].iter().any(|flag| word.eq_ignore_ascii_case(flag));
             let (flags, rest): (Vec<&str>, Vec<&str>) = rest.iter().copied().partition(is_flag);
             let has = |flag| flags.iter().any(|word| word.eq_ignore_ascii_case(flag));
             let (recipient, priority) = match &rest[..] {
@@ -150,6 +157,7 @@ pub(super) fn destination(arguments: &str) -> Option<DestinationRequest> {
                 Target::Endpoint { name: name.to_string(), recipient: recipient.join(" ") },
                 DestinationOptions {
                     gets_resolutions: has("resolved"),
+                    can_take: has("take"),
                     ..DestinationOptions::new(priority, has("duty"))
                 },
             )
@@ -174,10 +182,12 @@ mod tests {
                 json!({"endpoint": name, "recipient": recipient, "priority": priority, "duty": true}),
             ),
             DestinationRequest::AddWithOptions(Target::Endpoint { name, recipient }, options) => {
-                let DestinationOptions { priority, is_for_duty, gets_resolutions } = options;
-                let mut destination = json!({"endpoint": name, "recipient": recipient, "priority": priority, "resolved": gets_resolutions});
-                if is_for_duty {
-                    destination["duty"] = json!(true);
+                let DestinationOptions { priority, is_for_duty, gets_resolutions, can_take } = options;
+                let mut destination = json!({"endpoint": name, "recipient": recipient, "priority": priority});
+                for (flag, _) in
+                    [("duty", is_for_duty), ("resolved", gets_resolutions), ("take", can_take)].iter().filter(|it| it.1)
+                {
+                    destination[flag] = json!(true);
                 }
                 ("add_destination", destination)
             }
@@ -205,6 +215,8 @@ mod tests {
                 "/escalate" => escalation,
                 "/oncall" => on_call,
                 "/paging" => paging,
+                "/rotation" => rotation,
+                "/override" => shift_override,
                 _ => monitor,
             };
             let parsed = match parse(arguments) {
@@ -225,6 +237,14 @@ mod tests {
                 }
                 Ok(AlertChange::Threshold(priority)) => json!({"priority": priority}),
                 Ok(AlertChange::TakeLimit(ms)) => json!({"limit_ms": ms}),
+                Ok(AlertChange::Rotation(Some(plan))) => {
+                    json!({"rotation": {"users": names(&plan.users), "schedule": plan.schedule}})
+                }
+                Ok(AlertChange::Rotation(None)) => json!({"end_rotation": {}}),
+                Ok(AlertChange::Override(plan)) => {
+                    json!({"override": {"users": names(&plan.users), "from": plan.from, "to": plan.to}})
+                }
+                Ok(AlertChange::RemoveOverride(number)) => json!({"remove_override": {"number": number}}),
                 Ok(_) | Err(_) => Value::Null,
             };
             assert_eq!(parsed, case[1], "{case}");

@@ -107,7 +107,8 @@ pub enum NotificationCommand {
     ShowEscalation,
     /// `/escalate DELAY USER...`, or `/escalate off` if there are no users.
     SetEscalation(Span, Vec<String>),
-    /// `/escalate` with several steps or a repeat, `/oncall NAME...`, `/paging` with a setting, or `/monitor`
+    /// `/escalate` with several steps or a repeat, `/oncall NAME...`, `/paging` or `/rotation` with a setting, `/override`, or
+    /// `/monitor`
     Configure(AlertChange),
     /// `/oncall`
     ShowOnCall,
@@ -125,6 +126,8 @@ pub enum NotificationCommand {
     Snooze(String, Span),
     /// `/paging`
     ShowPaging,
+    /// `/rotation`
+    ShowRotation,
 }
 
 /// A command about threads, pins or older messages. Words select the last displayed message that contains them.
@@ -339,11 +342,14 @@ pub fn parse(line: &str) -> ChatInput {
         "escalate" => configure(alert_input::escalation(rest)),
         "oncall" if rest.is_empty() => ChatInput::Notifications(NotificationCommand::ShowOnCall),
         "oncall" => configure(alert_input::on_call(rest)),
+        "rotation" if rest.is_empty() => ChatInput::Notifications(NotificationCommand::ShowRotation),
+        "rotation" => configure(alert_input::rotation(rest)),
+        "override" => configure(alert_input::shift_override(rest)),
         "paging" if rest.is_empty() => ChatInput::Notifications(NotificationCommand::ShowPaging),
         "paging" => configure(alert_input::paging(rest)),
         "destinations" => ChatInput::Notifications(NotificationCommand::Destinations(DestinationRequest::List)),
         "destination" => alert_input::destination(rest).map_or_else(
-            || usage("add ENDPOINT [RECIPIENT] [duty] [resolved] [priority N]; or test N [emergency]; or remove N"),
+            || usage("add ENDPOINT [RECIPIENT] [duty] [take] [resolved] [priority N]; or test N [emergency]; or remove N"),
             |request| ChatInput::Notifications(NotificationCommand::Destinations(request)),
         ),
         "monitors" => ChatInput::Notifications(NotificationCommand::Monitors),
@@ -428,7 +434,7 @@ pub(super) fn unit_warning(line: &str) -> Option<String> {
         "search" => search::query_warning(&search::split(rest)),
         "remind" => words.next().and_then(duration_warning),
         "take" | "ack" => words.next_back().and_then(duration_warning),
-        "escalate" | "paging" => words.find_map(duration_warning),
+        "escalate" | "paging" | "override" => words.find_map(duration_warning),
         "monitor" => words.skip(1).find_map(duration_warning),
         _ => None,
     }

@@ -96,13 +96,21 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
         .in_web_ui("[TIME NAME...|off]", "Show or set who is notified of untaken alerts: 5m ann, 15m bob, repeat 15m"),
     command("oncall", "[NAME...]", "Show or replace the users on call; /oncall off clears it")
         .in_web_ui("[NAME...|off]", "Show or set whom @oncall notifies in the room"),
+    command("rotation", "[NAME...]", "Show or set the shifts: ann bob weekly mon 09:00; off").in_web_ui(
+        "[NAME... weekly DAY TIME [ZONE]|NAME... daily TIME [ZONE]|off]",
+        "Show the shifts, or set who is on call in turn: ann bob weekly mon 09:00",
+    ),
+    command("override", "NAME TIMES", "Swap a shift: bob on sat; bob from 6pm to 9am; remove N").in_web_ui(
+        "NAME... on DAY|NAME... [from TIME] to TIME|remove N",
+        "Put users on call for a while in place of the rotation: bob on sat",
+    ),
     command("paging", "[ACTION]", "Show or set how alerts page: threshold N; take TIME|off").in_web_ui(
         "[threshold N|take TIME|take off]",
         "Show or set the priority from which alerts ring, and how long a take lasts",
     ),
     command("destinations", "", "List where your inbox is sent, with the last results"),
     command("destination", "ACTION", "Add, test or remove one; type it alone to see the options").in_web_ui(
-        "add ENDPOINT [RECIPIENT] [duty] [resolved] [priority N]|test N [emergency]|remove N",
+        "add ENDPOINT [RECIPIENT] [duty] [take] [resolved] [priority N]|test N [emergency]|remove N",
         "Change or test a destination",
     ),
     command("monitors", "", "List the job monitors of all rooms"),

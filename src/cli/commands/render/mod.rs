@@ -1,11 +1,13 @@
 //! Formats room events as text and sanitizes untrusted input for the terminal. Does no I/O.
 
 mod alert_rows;
+mod shifts;
 
 pub(super) use alert_rows::{
     MONITOR_HEADING, UPGRADE_NEEDED, alert_pages, alert_state, alert_state_until, alert_subject, has_lapsed,
     monitor_row, policy_lines, sender_notes, take_end,
 };
+pub(super) use shifts::{next_handover, rotation_lines};
 
 use std::borrow::Cow;
 use std::fmt::Write;

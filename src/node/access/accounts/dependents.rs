@@ -6,7 +6,9 @@ use crate::chat::accounts::Account;
 use crate::chat::accounts::identities::{IdentityLink, LinkTrust};
 use crate::chat::ownership::dependents::{Cause, Dependents, Entry, Subject};
 use crate::limits;
-use crate::model::{Dependent, DependentEffect, DependentKind, ErrorCode, OwnershipResponse, PlannedChange, Target};
+use crate::model::{
+    Dependent, DependentEffect, DependentKind, ErrorCode, NTFY_APP, OwnershipResponse, PlannedChange, Target,
+};
 use crate::node::View;
 use crate::types::ConnId;
 
@@ -84,12 +86,16 @@ fn describe(
                 }
                 Target::Endpoint { name, .. } => name.clone(),
                 Target::Push(push) => format!("Web Push: {}", push.label),
+                Target::NtfyApp(_) => NTFY_APP.to_string(),
             });
             (id.to_string(), label)
         }
     };
     let label = label.unwrap_or_default();
     let what = match kind {
+        DependentKind::OnCall if entry.rooms.iter().any(|room| view.state.alerts().rotation(*room).is_some()) => {
+            "on call or in the rotation".into()
+        }
         DependentKind::OnCall => "on call".into(),
         DependentKind::Escalation => "escalation steps".into(),
         DependentKind::TakenAlerts => count(entry.count, "taken alert"),

@@ -17,6 +17,9 @@ impl AccountService {
         request: DestinationRequest,
     ) -> Result<Option<AccountResponse>, ErrorCode> {
         let AccountCaller { conn, id, .. } = requester;
+        if let DestinationRequest::Take { token, snooze_ms } = &request {
+            return self.use_link(cx, requester, token, *snooze_ms).map(|()| None);
+        }
         cx.authorize(conn, Permission::ManageOwnAccount)?;
         // The caller's key may have become known after the feature level was checked.
         if cx.state.level() < request.level() {
@@ -33,6 +36,7 @@ impl AccountService {
             DestinationRequest::TestEmergency(id) => DestinationChange::TestEmergency(id),
             DestinationRequest::Remove(id) => DestinationChange::Remove(id),
             DestinationRequest::Test(id) => DestinationChange::Test(id),
+            DestinationRequest::Take { .. } => return Err(ErrorCode::Malformed),
         };
         match check_change(cx, account, change) {
             Ok(change) => {

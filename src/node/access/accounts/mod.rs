@@ -16,6 +16,7 @@ mod rejected_tokens;
 mod rooms;
 mod sso;
 mod sso_flow;
+mod take_links;
 mod tickets;
 mod validation;
 
@@ -91,6 +92,9 @@ impl PendingChange {
     pub fn respond(self, cx: &mut Context<'_>, result: Result<(), ErrorCode>) {
         let AccountCaller { conn, id, .. } = self.requester;
         match result {
+            _ if let Change::TakeAlert(take) = self.command.change => {
+                take_links::respond(cx, self.requester, take.link, result.is_ok())
+            }
             Ok(()) if matches!(&self.command.change, Change::Identity(change) if change.key().is_some()) => {
                 cx.reply(conn, Response::Account { id, told: identity::logged_in(&self.command.name) })
             }
@@ -235,6 +239,9 @@ impl AccountService {
         let validity = validation::validate_request(&request);
         let checked = match &request {
             AccountRequest::Login { .. } | AccountRequest::Register { .. } => validity,
+            AccountRequest::Destinations(DestinationRequest::Take { token, .. }) => {
+                self.admit_link(cx, requester.origin, token).and(validity.or(Err(ErrorCode::BadTakeLink)))
+            }
             AccountRequest::Administer(AdminRequest::Add { .. }) if !cx.has_unknown_key(conn) => {
                 cx.authorize(conn, Permission::Administer).and(validity)
             }
@@ -292,10 +299,13 @@ impl AccountService {
 
     fn handle(&mut self, cx: &mut Context<'_>, requester: AccountCaller, request: AccountRequest) {
         // The password is not part of the ticket, so a request that checks a password is never answered from a stored
-        // result. Neither is a login whose response names the account.
-        let checks_credential =
-            matches!(request, AccountRequest::Login { .. } | AccountRequest::Administer(AdminRequest::Add { .. }))
-                || matches!(&request, AccountRequest::Identity(request) if request.is_login());
+        // result. Neither is a login whose response names the account, nor a take link.
+        let checks_credential = matches!(
+            request,
+            AccountRequest::Login { .. }
+                | AccountRequest::Administer(AdminRequest::Add { .. })
+                | AccountRequest::Destinations(DestinationRequest::Take { .. })
+        ) || matches!(&request, AccountRequest::Identity(request) if request.is_login());
         let response = match cx.state.accounts().outcome_of(requester.ticket).filter(|_| !checks_credential) {
             Some(outcome) => outcome.map(|()| Some(AccountResponse::Done)),
             None => self.dispatch(cx, requester, request),
@@ -413,6 +423,7 @@ impl AccountService {
                 Actor::Key(key),
                 Change::Destination(DestinationChange::Test(_) | DestinationChange::TestEmergency(_)),
             ) => Some(Budget::Tests(accounts.key(&key).ok_or(ErrorCode::LoginNeeded)?.account)),
+            (_, Change::TakeAlert(take)) => Some(Budget::Takes(take.link.destination)),
             (Actor::Key(key), _) => {
                 let account = accounts.key(&key).ok_or(ErrorCode::LoginNeeded)?.account;
                 Some(if accounts.is_token(&key) { Budget::Tokens(account) } else { Budget::LoginKeys(account) })

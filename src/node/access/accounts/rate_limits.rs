@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::limits;
-use crate::model::{ErrorCode, Name};
+use crate::model::{DestinationId, ErrorCode, Name};
 use crate::node::RateLimiter;
 use crate::types::{AccountId, Origin, Span, Tick};
 
@@ -13,6 +13,7 @@ enum AttemptKey {
     Name(Arc<str>),
     From(Origin),
     RegistrationsFrom(Origin),
+    BadLinksFrom(Origin),
 }
 
 /// The rate limit budgets for account changes. They are kept separate so that, for example, the holder of a leaked
@@ -23,6 +24,7 @@ pub(super) enum Budget {
     LoginKeys(AccountId),
     Tokens(AccountId),
     Tests(AccountId),
+    Takes(DestinationId),
     Registrations { origin: Origin, is_invited: bool },
 }
 
@@ -64,6 +66,12 @@ impl RateLimits {
         self.spend(now, vec![(AttemptKey::NameFrom(name.folded.clone(), origin), cost)])
     }
 
+    /// Counts a take link that does not work.
+    pub fn bad_link(&mut self, now: Tick, origin: Origin) -> Result<(), ErrorCode> {
+        let costs = vec![(AttemptKey::BadLinksFrom(origin), limits::BAD_TAKE_LINK_COST)];
+        self.spend(now, costs).or(Err(ErrorCode::TooManyBadLinks))
+    }
+
     fn spend(&mut self, now: Tick, costs: Vec<(AttemptKey, Span)>) -> Result<(), ErrorCode> {
         if costs.iter().any(|(key, _)| self.attempts.wait(now, key).is_some()) {
             return Err(ErrorCode::TooManyTries);
@@ -83,7 +91,7 @@ impl RateLimits {
         }
         let cost = match budget {
             Budget::Tests(_) => limits::DESTINATION_TEST_COST,
-            Budget::LoginKeys(_) | Budget::Tokens(_) => limits::ACCOUNT_CHANGE_COST,
+            Budget::LoginKeys(_) | Budget::Tokens(_) | Budget::Takes(_) => limits::ACCOUNT_CHANGE_COST,
             Budget::Registrations { origin, is_invited: false } if origin != Origin(0) => {
                 limits::REGISTER_COST.times(servers as u64)
             }

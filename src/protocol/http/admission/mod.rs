@@ -58,6 +58,8 @@ pub(super) fn admit<'a>(
         return Err(HttpError::new(400, "bad_host", "an HTTP/1.1 request must have a Host header"));
     }
     let (route, guard) = match (route, access.names.check(request)) {
+        // The link is an explicit credential, and its form posts without an origin.
+        (Ok(route @ Route::TakeLink(_)), _) => (route, None),
         // A token in the handshake would not limit what a WebSocket of the web UI can do afterward.
         (Ok(route), Err(guard)) if !route.is_web_ui() => (route, Some(guard)),
         (_, Err(error)) | (Err(error), _) => return Err(error),
@@ -157,7 +159,11 @@ impl Authenticating {
     pub fn check_scope<'a>(&self, route: Route<'a>, account: &str) -> Result<Route<'a>, HttpError> {
         let is_excluded = match route {
             Route::Publish(..) | Route::PublishJson | Route::Webhook(..) | Route::Ping(..) => self.is_read_only,
-            Route::OnCall(_, true) | Route::Destinations(_) => self.is_read_only || is_bot(account),
+            Route::HandleAlert(..)
+            | Route::OnCall(_, true)
+            | Route::Rotation(_)
+            | Route::Override(..)
+            | Route::Destinations(_) => self.is_read_only || is_bot(account),
             _ => false,
         };
         let code = ErrorCode::NotPermitted;

@@ -1,14 +1,15 @@
 //! `/api/v1/oncall` and `/api/v1/monitors`: reads and changes a room's alert settings.
 
+use serde::Deserialize;
 use serde_json::json;
 
 use crate::limits;
 use crate::model::{
-    AlertChange, ErrorCode, MonitorChange, MonitorCursor, Name, Outcome, ProxyMessage, ProxyOperation, Request,
-    Response, Submission,
+    AlertChange, ErrorCode, MonitorChange, MonitorCursor, Name, Outcome, OverridePlan, ProxyMessage, ProxyOperation,
+    Request, Response, RotationPlan, Submission,
 };
 use crate::protocol::ClientMessage;
-use crate::protocol::http::error::check_settings_size;
+use crate::protocol::http::error::{check_settings_size, parse_settings};
 use crate::protocol::http::{
     Call, HttpError, HttpStage, OK, Outgoing, PLAIN, PendingResponse, Responder, parameter, stage_after,
 };
@@ -22,8 +23,8 @@ enum Action {
     ShowOnCall,
     ListMonitors(Option<MonitorCursor>),
     Change(Box<ProxyMessage>, AlertChange),
-    /// The users on call are being changed. The response warns of those without a destination.
-    ConfirmOnCall(RoomId, AlertChange),
+    /// The users on call or their shifts are being changed. The response needs the settings after that.
+    Confirm(RoomId, AlertChange),
 }
 
 /// A request that is waiting for its room, or for the settings.
@@ -40,6 +41,58 @@ pub(super) fn on_call(call: &Call<'_>, room: &str, outgoing: &mut Outgoing) -> R
         "DELETE" => change(call, room, AlertChange::OnCall(Vec::new()))?,
         _ => change(call, room, AlertChange::OnCall(read_users(&call.request.body)?))?,
     };
+    Ok(SettingsRequest::start(call, Some(room.to_string()), action, outgoing))
+}
+
+/// The body that sets a rotation.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct RotationBody {
+    users: Vec<String>,
+    schedule: String,
+    #[serde(default)]
+    tz: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct OverrideBody {
+    users: Vec<String>,
+    #[serde(default)]
+    from: String,
+    #[serde(default)]
+    to: String,
+}
+
+/// Handles `/api/v1/oncall/ROOM/rotation`.
+pub(super) fn rotation(call: &Call<'_>, room: &str, outgoing: &mut Outgoing) -> Result<HttpStage, HttpError> {
+    let read = || {
+        let RotationBody { users, schedule, tz } = parse_settings(&call.request.body).map_err(|cause| {
+            let example = r#"{"users":["ann","bob"],"schedule":"weekly mon 09:00","tz":"Europe/Berlin"}"#;
+            HttpError::from_code(ErrorCode::BadRotation, &format!("{cause}; send JSON such as {example}"))
+        })?;
+        Ok(RotationPlan::new(users.iter().map(|it| user(it)).collect(), &schedule, "").in_zone(&tz).into())
+    };
+    let plan = (call.request.method != "DELETE").then(read).transpose()?;
+    let action = change(call, room, AlertChange::Rotation(plan))?;
+    Ok(SettingsRequest::start(call, Some(room.to_string()), action, outgoing))
+}
+
+/// Handles `/api/v1/oncall/ROOM/overrides`, and with a number removes that override.
+pub(super) fn change_overrides(
+    call: &Call<'_>,
+    room: &str,
+    number: Option<u32>,
+    outgoing: &mut Outgoing,
+) -> Result<HttpStage, HttpError> {
+    let read = || {
+        let OverrideBody { users, from, to } = parse_settings(&call.request.body).map_err(|cause| {
+            let example = r#"{"users":["bob"],"from":"2027-01-08 18:00","to":"2027-01-11 09:00"}"#;
+            HttpError::from_code(ErrorCode::BadOverride, &format!("{cause}; send JSON such as {example}"))
+        })?;
+        Ok(AlertChange::Override(OverridePlan::new(users.iter().map(|it| user(it)).collect(), &from, &to).into()))
+    };
+    let action = change(call, room, number.map_or_else(read, |number| Ok(AlertChange::RemoveOverride(number)))?)?;
     Ok(SettingsRequest::start(call, Some(room.to_string()), action, outgoing))
 }
 
@@ -69,6 +122,10 @@ fn change(call: &Call<'_>, room: &str, change: AlertChange) -> Result<Action, Ht
     Ok(Action::Change(call.empty_message(room)?.into(), change))
 }
 
+fn user(name: &str) -> Name {
+    name.strip_prefix('@').unwrap_or(name).into()
+}
+
 /// Reads names that are separated by commas or white space, or a JSON object like that of the response.
 fn read_users(body: &[u8]) -> Result<Vec<Name>, HttpError> {
     let invalid = || {
@@ -78,7 +135,6 @@ fn read_users(body: &[u8]) -> Result<Vec<Name>, HttpError> {
     let too_many = |text: &str| HttpError::from_code(ErrorCode::TooManyOnCall, text);
     check_settings_size(body).map_err(|cause| too_many(&format!("{cause}: {}", ErrorCode::TooManyOnCall.message())))?;
     let text = repair_line(str::from_utf8(body).map_err(|_| invalid())?);
-    let user = |name: &str| Name::from(name.strip_prefix('@').unwrap_or(name));
     let enough = limits::ESCALATION_USERS_MAX + 1;
     let users: Option<Vec<Name>> = if text.starts_with('{') {
         let document = Document::parse(text.as_bytes(), limits::JSON_VALUES_MAX).map_err(|_| invalid())?;
@@ -127,8 +183,8 @@ impl SettingsRequest {
                 outgoing.push_back(ClientMessage::Submit(
                     Submission::of_operation(ProxyMessage::clone(message), operation).into(),
                 ));
-                if let AlertChange::OnCall(_) = change {
-                    let action = Action::ConfirmOnCall(info.room, change.clone());
+                if matches!(change, AlertChange::OnCall(_)) || change.changes_shifts() {
+                    let action = Action::Confirm(info.room, change.clone());
                     return Ok(Some(HttpStage::AlertSettings(SettingsRequest { action, ..*self }.into())));
                 }
                 let pending = PendingResponse::AlertChange(change.clone().into());
@@ -137,27 +193,33 @@ impl SettingsRequest {
             (Response::Room { room: Some(info), .. }, _) => {
                 outgoing.push_back(ClientMessage::Ask(self.query(Some(info.room))))
             }
-            (Response::Acks(acks), Action::ConfirmOnCall(room, change)) => match acks.first().map(|ack| &ack.outcome) {
+            (Response::Acks(acks), Action::Confirm(room, change)) => match acks.first().map(|ack| &ack.outcome) {
                 Some(Outcome::Refused(code)) => return Err(HttpError::from_code(*code, &change.rejection(*code))),
                 _ => outgoing.push_back(ClientMessage::Ask(self.query(Some(*room)))),
             },
-            (Response::AlertSettings { settings, .. }, Action::ConfirmOnCall(..)) => {
+            (Response::AlertSettings { settings, .. }, Action::Confirm(_, AlertChange::OnCall(_))) => {
                 let mut settings = settings.clone();
                 settings.no_destination.retain(|user| settings.on_call.contains(user));
                 let warnings: String = settings.warnings().map(|text| format!("\nwarning: {text}\n")).collect();
                 self.responder.bytes(PLAIN, &format!("{OK}{warnings}"), out);
                 return Ok(Some(stage_after(self.responder)));
             }
-            (Response::AlertSettings { settings, .. }, _) if !settings.fresh => {
+            // After a change, this server has at least that change.
+            (Response::AlertSettings { settings, .. }, Action::ShowOnCall | Action::ListMonitors(_))
+                if !settings.fresh =>
+            {
                 return Err(HttpError::unconfirmed("the settings are current"));
             }
             (Response::AlertSettings { settings, .. }, action) => {
-                let body = match action {
-                    Action::ShowOnCall => {
-                        json!({"on_call": settings.on_call, "no_destination": settings.no_destination})
-                    }
-                    _ => json!({"monitors": settings.monitors, "more": settings.more}),
+                let mut body = match action {
+                    Action::ListMonitors(_) => json!({"monitors": settings.monitors, "more": settings.more}),
+                    _ => json!({"on_call": settings.on_call, "no_destination": settings.no_destination}),
                 };
+                if let Some(rotation) =
+                    settings.rotation.as_ref().filter(|_| !matches!(action, Action::ListMonitors(_)))
+                {
+                    body["rotation"] = json!(rotation);
+                }
                 self.responder.json(200, &body.to_string(), out);
                 return Ok(Some(stage_after(self.responder)));
             }

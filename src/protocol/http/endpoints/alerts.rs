@@ -109,6 +109,6 @@ impl AlertList {
     }
 }
 
-fn page_after(after: (RoomId, Seq)) -> ClientMessage<'static> {
+pub(super) fn page_after(after: (RoomId, Seq)) -> ClientMessage<'static> {
     ClientMessage::Ask(Request::Alerts { id: 0, after, watch: false })
 }

@@ -2,7 +2,7 @@
 
 use crate::model::{AccountRequest, DestinationRequest, ErrorCode, NewDestination, Request};
 use crate::protocol::ClientMessage;
-use crate::protocol::http::error::check_settings_size;
+use crate::protocol::http::error::parse_settings;
 use crate::protocol::http::routes::DestinationAction;
 use crate::protocol::http::{Call, Credential, HttpError, HttpStage, Outgoing, PendingResponse, parameter};
 
@@ -39,8 +39,6 @@ fn read(body: &[u8]) -> Result<DestinationRequest, HttpError> {
         let text = format!(r#"{cause}; send JSON such as {{"endpoint":"pager","recipient":"+15550100"}}"#);
         HttpError::from_code(ErrorCode::BadDestination, &text)
     };
-    check_settings_size(body).map_err(invalid)?;
-    let body = body.strip_prefix("\u{FEFF}".as_bytes()).unwrap_or(body);
-    let new: NewDestination = serde_json::from_slice(body).map_err(|error| invalid(error.to_string()))?;
+    let new: NewDestination = parse_settings(body).map_err(invalid)?;
     new.into_request().map_err(invalid)
 }

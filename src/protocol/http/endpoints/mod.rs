@@ -1,5 +1,6 @@
 //! Serves an admitted request: writes the response at once, or queues what the node must do first.
 
+mod alert_actions;
 mod alert_settings;
 mod alerts;
 mod authorizing;
@@ -9,6 +10,7 @@ mod ping;
 mod upgrade;
 mod upload;
 
+pub(super) use alert_actions::AlertAction;
 pub(super) use alert_settings::SettingsRequest;
 pub(super) use alerts::AlertList;
 pub(super) use authorizing::Authorizing;
@@ -21,7 +23,7 @@ use super::files::{self, FileDownload, FileUpload};
 use super::routes::OPENAPI;
 use super::{
     Call, Credential, HttpError, HttpStage, Outgoing, PendingResponse, Route, admission, assets, publish, stage_after,
-    subscribe,
+    subscribe, take_page,
 };
 use crate::model::{ProxyOperation, Request, Submission, is_bot};
 use crate::protocol::{ClientMessage, Codec, webhooks};
@@ -47,6 +49,10 @@ pub(super) fn serve(
         // Files need the policy too, because browsers apply the policy that a service worker was served with, not
         // the page's policy.
         Route::File(file) => responder.file(file, &assets::policy(&access.servers), out),
+        Route::Worker => {
+            let (content_type, script) = assets::worker_for(access);
+            responder.file((content_type, &script), &assets::policy(&access.servers), out);
+        }
         Route::Generated(file) => responder.immutable_file(request, file, out),
         Route::Chat => {
             out.extend_from_slice(upgrade::accept(request)?.as_bytes());
@@ -73,6 +79,10 @@ pub(super) fn serve(
             return MessageList::start(request, responder, base_url, outgoing);
         }
         Route::Alerts => return Ok(AlertList::start(request, responder, outgoing)),
+        Route::HandleAlert(room, name, amendment) => return AlertAction::start(call, room, name, amendment, outgoing),
+        Route::TakeLink(token) if request.method == "POST" => return alert_actions::use_link(call, token, outgoing),
+        // Link previews fetch it, so the response does not depend on the token.
+        Route::TakeLink(_) => responder.take_page(200, &take_page::form(), out),
         Route::Ping(room, name, suffix) => {
             subscribe::check_not_inbox_topic(room)?;
             let (ping, body) = ping::read(request, name, suffix)?;
@@ -88,6 +98,8 @@ pub(super) fn serve(
             return alert_settings::change_monitor(call, (room, name), change, outgoing);
         }
         Route::OnCall(room, _) => return alert_settings::on_call(call, room, outgoing),
+        Route::Rotation(room) => return alert_settings::rotation(call, room, outgoing),
+        Route::Override(room, number) => return alert_settings::change_overrides(call, room, number, outgoing),
         Route::Publish(room, key) => {
             subscribe::check_not_inbox_topic(room)?;
             return Ok(match publish::read(request, room, key, access.message_bytes_max)? {

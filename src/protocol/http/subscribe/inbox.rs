@@ -8,10 +8,15 @@
 //!   page of items the rooms are subscribed to up to their current end, and then open-ended again.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use super::rewrite::StreamEncoding;
 use super::stream::{PollId, StreamFormat, TEST_ITEM};
-use crate::model::{INBOX_TOPIC_PREFIX, InboxItem, InboxPage, Request, Response, StartAt, StopAt, Watched};
+use crate::limits;
+use crate::model::{
+    Button, ButtonKind, INBOX_TOPIC_PREFIX, InboxItem, InboxPage, Request, Response, StartAt, StopAt, TAKE_PATH,
+    Watched,
+};
 use crate::protocol::http::HttpError;
 use crate::types::{Lamport, RoomId};
 
@@ -92,9 +97,7 @@ impl InboxStream {
         match only.map(|only| only.item) {
             None => self,
             Some(TEST_ITEM) => {
-                let (user, text) = ("SyncNet".into(), "Your notifications arrive here.".into());
-                let item =
-                    InboxItem { user, room: "a test".into(), text, time: now_ms, priority: 4, ..InboxItem::default() };
+                let item = InboxItem::test(TEST_ITEM, now_ms, false);
                 InboxStream { only, start: StartAt::Last(0), items: [item].into(), ..self }
             }
             Some(id) => InboxStream { only, start: StartAt::After(id.previous()), ..self },
@@ -211,11 +214,32 @@ impl InboxStream {
                 file.url = format!("{base_url}{}", file.attachment.path());
             }
             let format = self.encoding.format;
-            let clears = format.clear_events(&self.topic, &item).filter(|_| self.only.is_none());
             let more = self.only.map_or(0, |only| only.more);
+            // A summary gets no link.
+            if let (Some(token), Some(base_url), 0) = (item.take_token.take(), &self.base_url, more) {
+                add_take_buttons(&mut item, &format!("{base_url}/{TAKE_PATH}{}", token.0));
+            }
+            let clears = format.clear_events(&self.topic, &item).filter(|_| self.only.is_none());
             for event in clears.chain([format.inbox_item(&self.topic, &item, more)]) {
                 self.encoding.write(event.as_bytes(), out);
             }
         }
     }
+}
+
+/// Puts a button that takes the alert before the sender's own, and one that snoozes it after them, as far as they fit.
+fn add_take_buttons(item: &mut InboxItem, url: &str) {
+    let button = |label: &str, body: &str| Button {
+        kind: ButtonKind::Http,
+        label: label.into(),
+        clear: true,
+        url: url.into(),
+        method: "POST".into(),
+        body: body.into(),
+        ..Button::default()
+    };
+    let buttons = &mut Arc::make_mut(item.presentation.get_or_insert_default()).buttons;
+    buttons.insert(0, button("Take", ""));
+    buttons.push(button("Snooze 1 hour", "for=1h"));
+    buttons.truncate(limits::APP_BUTTONS_MAX);
 }

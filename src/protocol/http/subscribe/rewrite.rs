@@ -131,10 +131,11 @@ fn split_message(line: &[u8]) -> Option<Vec<String>> {
     Some((1..).zip(&texts).map(line).collect())
 }
 
-/// Returns the id of the message that a part belongs to, if `id` is that of a part other than the last.
+/// Returns the id of the message that a part belongs to, if `id` is that of a part other than the last, or of a page
+/// that the inbox lacks.
 pub(super) fn part_of(id: &str) -> Option<Lamport> {
     let (message, part) = id.split_once('-')?;
-    part.parse::<u16>().ok().and_then(|_| Lamport::from_message_id(message))
+    Lamport::from_message_id(message).filter(|_| part.parse::<u16>().is_ok() || part.starts_with('p'))
 }
 
 /// Splits a text into pieces of at most `capacity` bytes when escaped as JSON, after a line break where that is near.

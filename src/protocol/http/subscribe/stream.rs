@@ -178,13 +178,15 @@ impl StreamFormat {
 
     /// Returns an inbox item as a message, without its chunk or frame header. It also stands for `more` other items.
     pub(super) fn inbox_item(self, topic: &str, item: &InboxItem, more: usize) -> String {
-        let (id, title) = (item_id(item.id), item.summary_title(more));
+        // Like the part of a message, an extra item precedes the inbox's own with the same time.
+        let extra_id = || format!("{}-p{}-{}", item.id.message_id(), item.room_id, item.alert.unwrap_or_default());
+        let (id, title) = (if item.is_extra { extra_id() } else { item_id(item.id) }, item.summary_title(more));
         let message = if item.text.is_empty() { &item.title } else { &item.text };
         // The item's own text and link name the file, which is redundant beside `attachment`.
         let file = item.file.as_deref();
         let own_text = file.map(|file| file_text(&file.notice.text, &file.attachment));
         // The app does not ring for a notification that replaces another, so only a resolution shares its sequence id.
-        let can_resolve = !matches!(item.reason, InboxReason::Invitation | InboxReason::Message);
+        let can_resolve = !item.is_extra && !matches!(item.reason, InboxReason::Invitation | InboxReason::Message);
         let sequence = item.replaces.or(can_resolve.then_some(item.seq)).map(|seq| sequence_id(item, seq));
         let sent = NtfyEvent {
             sequence_id: sequence.as_deref().unwrap_or_default(),

@@ -538,8 +538,9 @@ fn golden_bytes_of_markers_that_skip_replies() {
 
 #[test]
 fn golden_bytes_of_delivery() {
+    use crate::chat::delivery::take_links::{LinkedTake, TakeLink};
     use crate::chat::delivery::{DeliveryCommand, DestinationChange, Progress, Status};
-    use crate::model::{Attempt, DestinationId, PushSubscription, SecretString, Target, VapidKey};
+    use crate::model::{Attempt, DestinationId, PushSubscription, SecretString, TakeLinkKey, Target, VapidKey};
     let (id, server) = (DestinationId(9), ServerId::new("s").unwrap());
     let delivery = |command| Command::Server(ServerCommand::Delivery(command));
     let change = |change| account_command(Change::Destination(change));
@@ -550,7 +551,10 @@ fn golden_bytes_of_delivery() {
     let push = PushSubscription { endpoint, p256dh: "p".into(), auth, base_url: "b".into(), label: "l".into() };
     let target = Target::Endpoint { name: "n".into(), recipient: "r".into() };
     let empty = Target::Endpoint { name: String::new(), recipient: String::new() };
-    let options = crate::model::DestinationOptions { priority: 3, is_for_duty: false, gets_resolutions: true };
+    let options =
+        crate::model::DestinationOptions { priority: 3, is_for_duty: false, gets_resolutions: true, can_take: true };
+    let link = TakeLink { destination: id, page: ((RoomId(1), Seq(2)), Lamport(3)) };
+    let take = LinkedTake { link, seq: Seq(4), snooze_ms: Some(5) };
     let key = VapidKey { public: vec![1], private: vec![2] };
     for (command, end) in [
         (
@@ -563,14 +567,44 @@ fn golden_bytes_of_delivery() {
         (change(DestinationChange::Add(Target::Push(push.into()), 3)), "12 00 01 0175 0170 0161 0162 016c 03"),
         (change(DestinationChange::Remove(id)), "12 01 09"),
         (change(DestinationChange::Test(id)), "12 02 09"),
-        (change(DestinationChange::AddWithOptions(empty, options)), "12 04 00 00 00 03 00 01"),
+        (change(DestinationChange::AddWithOptions(empty, options)), "12 04 00 00 00 03 00 01 01"),
         (change(DestinationChange::TestEmergency(id)), "12 05 09"),
         (delivery(DeliveryCommand::PagesWithdrawn(id)), "08 09"),
+        (delivery(DeliveryCommand::TakeLinkKey(TakeLinkKey([1; 32]))), &format!("09 {}", "01".repeat(32))),
+        (change(DestinationChange::Add(Target::NtfyApp([2; 16]), 3)), &format!("12 00 02 {} 03", "02".repeat(16))),
+        (account_command(Change::TakeAlert(take)), "16 09 010203 04 0105"),
         (account_command(Change::Configure(crate::config::Setting::DeliveryPaused(true))), "0d 14 01"),
     ] {
         let bytes = hex::encode(&*encode(&command));
         assert!(bytes.ends_with(&end.replace(' ', "")), "{bytes}");
         assert_eq!(decode(&encode(&command)), Ok(command));
+    }
+}
+
+#[test]
+fn golden_bytes_of_rotations() {
+    use crate::model::{AlertChange, OverridePlan, RotationPlan};
+    // Tuesday, 2027-01-05, 12:00 UTC
+    const NOW_MS: u64 = 1_799_150_400_000;
+    let mut rotation = RotationPlan::new(vec!["a".into()], "daily 9:00", "");
+    rotation.resolve(None, NOW_MS).unwrap();
+    let mut swap = OverridePlan::new(vec!["a".into()], "", "1s");
+    swap.resolve("UTC", NOW_MS);
+    (swap.from, swap.to) = ("f".into(), "t".into());
+    for (change, golden) in [
+        (
+            AlertChange::Rotation(Some(rotation.into())),
+            "08 01 01 01610161 0a6461696c7920393a3030 00 01 03555443 00 fb5751 fb1c02 00 00",
+        ),
+        (
+            AlertChange::Override(swap.into()),
+            "09 01 01610161 0166 0174 03555443 01 fd0072b8e5a2010000 fde875b8e5a2010000",
+        ),
+        (AlertChange::RemoveOverride(3), "0a 03"),
+    ] {
+        let mut bytes = Vec::new();
+        crate::protocol::wire::encode(&change, &mut bytes);
+        assert_eq!(hex::encode(bytes), golden.replace(' ', ""));
     }
 }
 

@@ -17,14 +17,14 @@ use ring::rand::SystemRandom;
 
 use crate::config::{DeliveryConfig, Endpoint};
 use crate::limits;
-use crate::model::{Address, DeliveryError, DeliveryJob, DeliveryReport, Notification, Subject};
+use crate::model::{Address, DeliveryError, DeliveryJob, DeliveryReport, Notification, Subject, TakeLinkKey};
 use client::{Client, Post};
 pub(in crate::server) use outage_file::OutageFile;
 use reply::Acceptance;
 #[cfg(feature = "internals")]
 pub(crate) use reply::Reply;
 
-/// Besides the jobs for destinations, the node has at most four for the operator, and one for the key.
+/// Besides the jobs for destinations, the node has at most four for the operator, and two for the keys.
 const JOBS_MAX: usize = limits::DELIVERY_WORKERS_MAX + 8;
 
 /// A job, with the configuration and the cluster's time in Unix milliseconds.
@@ -109,6 +109,10 @@ fn run(job: DeliveryJob, client: &Client, outage: &OutageFile, now_ms: u64) -> O
             .inspect_err(|_| log::error!("cannot generate the key for Web Push: no random numbers"))
             .ok()
             .map(DeliveryReport::Key),
+        DeliveryJob::GenerateTakeLinkKey => ring::rand::generate(&SystemRandom::new())
+            .inspect_err(|_| log::error!("cannot generate the key for take links: no random numbers"))
+            .ok()
+            .map(|key| DeliveryReport::TakeLinkKey(TakeLinkKey(key.expose()))),
         DeliveryJob::Send(ticket, send) => {
             let (address, notification) = &*send;
             Some(match outage.track(notification, || deliver(client, address, notification, now_ms)) {

@@ -76,6 +76,13 @@ fn payload(notification: &Notification) -> String {
             "requireInteraction": notification.priority() == 5,
             "data": data,
         });
+        if let Some(url) = notification.take_url() {
+            // A browser that shows the message by itself opens the link's form.
+            let actions = [("take", "Take"), ("snooze", "Snooze 1 hour")];
+            shown["actions"] =
+                actions.map(|(action, title)| json!({"action": action, "title": title, "navigate": url})).into();
+            shown["data"]["take_url"] = url.into();
+        }
         if let Subject::Resolution(_) = notification.subject {
             (shown["renotify"], shown["silent"]) = (false.into(), true.into());
         }

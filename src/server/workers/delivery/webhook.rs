@@ -37,6 +37,7 @@ fn value(
         Placeholder::Title => notification.title(),
         Placeholder::Text => keep_error(notification.text()),
         Placeholder::Url => notification.link(),
+        Placeholder::TakeUrl => notification.take_url().unwrap_or_default(),
         Placeholder::Priority => notification.priority().to_string(),
         Placeholder::Room => item.map_or(String::new(), |item| item.room.clone()),
         Placeholder::User => item.map_or(String::new(), |item| item.user.clone()),
@@ -90,7 +91,7 @@ fn default_body(recipient: &str, notification: &Notification) -> String {
         true => InboxItem { text: notification.text(), ..item },
         false => item,
     });
-    let body: Value = json!({
+    let mut body: Value = json!({
         "type": notification.type_name(),
         "timestamp": time.to_string(),
         "data": {
@@ -109,6 +110,9 @@ fn default_body(recipient: &str, notification: &Notification) -> String {
             "item": item,
         },
     });
+    if let Some(url) = notification.take_url() {
+        body["data"]["take_url"] = url.into();
+    }
     json_line::to_string(&body)
 }
 
@@ -124,7 +128,7 @@ pub(super) fn signed(endpoint: &Endpoint, recipient: &str, notification: &Notifi
         BodyFormat::Text => ("text/plain; charset=utf-8", str::to_string),
     };
     let of_event = match notification.event() {
-        IncidentEvent::Triggered => None,
+        IncidentEvent::Triggered => notification.take_url().and(endpoint.with_take_link.as_ref()),
         IncidentEvent::Taken => endpoint.on_taken.as_ref(),
         IncidentEvent::Resolved => endpoint.on_resolved.as_ref(),
         IncidentEvent::Withdrawn => endpoint.on_withdrawn.as_ref(),

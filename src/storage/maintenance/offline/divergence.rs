@@ -112,7 +112,7 @@ fn can_revoke(change: &Change) -> bool {
         Suspend { is_suspended, .. } => *is_suspended,
         Register { .. } | AddKey { .. } | AddBot { .. } | Invite { .. } | Unban { .. } => false,
         Configure(setting) => matches!(setting, crate::config::Setting::Auth(_)),
-        Room(..) | ResetTime { .. } | Destination(_) => false,
+        Room(..) | ResetTime { .. } | Destination(_) | Change::TakeAlert(_) => false,
         _ => true,
     }
 }

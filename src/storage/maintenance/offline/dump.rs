@@ -400,6 +400,7 @@ fn command(command: &Command) -> Fields {
             DeliveryCommand::WarningStorms(storms) => of("warning_storms").number("destinations", storms.len() as u64),
             DeliveryCommand::PagesWithdrawn(id) => of("pages_withdrawn").number("destination", id.0),
             DeliveryCommand::Key(_) => of("push_key"),
+            DeliveryCommand::TakeLinkKey(_) => of("take_link_key"),
             DeliveryCommand::Rewind(cursors) => of("delivery_rewind").number("destinations", cursors.len() as u64),
             DeliveryCommand::ProblemsReported(until) => of("problems_reported").number("until", until.0),
         },

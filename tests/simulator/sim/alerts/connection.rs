@@ -26,10 +26,14 @@ pub struct Connection {
 
 impl Connection {
     pub fn open(world: &mut World, server: usize, key: KeySecret) -> Connection {
+        Connection::open_as(Codec::Native(native::VERSIONS.1), world, server, key)
+    }
+
+    pub fn open_as(codec: Codec, world: &mut World, server: usize, key: KeySecret) -> Connection {
         world.conn_count += 1;
         let (id, incarnation) = (ConnId(world.conn_count), world.servers[server].incarnation);
         let connection = Connection { id, server, incarnation };
-        connection.input(world, Input::ClientCame(id, Codec::Native(native::VERSIONS.1), Origin(0)));
+        connection.input(world, Input::ClientCame(id, codec, Origin(0)));
         connection.send(world, Request::Identify { key });
         connection
     }

@@ -74,6 +74,11 @@ impl Backups {
     pub fn check_response(&self, response: &BackupResponse, read: &Read) -> Result<&'static str, String> {
         ensure!(read.credentials.contains(&Credential::SecretProof), "unauthorized backup");
         match response {
+            // Unlike a head, a list of files needs no quorum, so it may be that of an empty log.
+            BackupResponse::Files { head, total: 0, .. } if (head.index, head.chain) == (LogIndex(0), 0) => {
+                ensure!(read.applied.0 == LogIndex(0), "a server with entries has listed the files of an empty log");
+                Ok("backup heads read")
+            }
             BackupResponse::Head { head, .. } | BackupResponse::Files { head, .. } => {
                 let expected = self.log.get(&head.index);
                 ensure!(expected == Some(&(head.chain, head.digest)), "the committed log has {expected:?}");

@@ -2,7 +2,8 @@
 //! position.
 //!
 //! A replica of the real state machine is used only to get the result of each command. The checks never read the
-//! replica's state, except to see whether a cancellation has removed a file, and which rooms an adopted bot has joined.
+//! replica's state, except to see whether a cancellation has removed a file, which rooms an adopted bot has joined, and whom a
+//! rotation has put on call.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +11,7 @@ use syncnet::chat::command::{self, AccountCommand, Change, Command, KeyId, Leade
 use syncnet::chat::{OperationStatus, Reply, ServerFileCommand, State};
 use syncnet::config::Setting;
 use syncnet::consensus::message::{Entry, EntryKind};
-use syncnet::internals::{IdentityChange, OwnershipChange};
+use syncnet::internals::{IdentityChange, OwnershipChange, snooze_ms, users_on_call};
 use syncnet::model::{Amendment, AuthMode, Operation, Outcome, Report, RoomEvent, RoomRole, SequencedOperation};
 use syncnet::protocol::wire::entry;
 use syncnet::types::{AccountId, ClientSeq, FeatureLevel, Lamport, LogIndex, RoomId, SessionId};
@@ -21,8 +22,10 @@ use super::model::{Context, Credential, Model, Permission, Room, RoomKind};
 use super::operations::{self, Actor};
 use super::requests::{Requests, SentText, Target, key_number};
 use super::timeline::{Author, Message, Timeline};
-use super::{credentials, denials, identities, integrations, monitors, names};
+use super::{credentials, denials, destinations, identities, integrations, monitors, names};
 use crate::sim::coverage::Coverage;
+
+pub const ROTATION_USER: &str = "on-call rotation";
 
 pub struct Checker {
     pub requests: Requests,
@@ -156,6 +159,15 @@ impl Checker {
             {
                 self.operation(operation, outcome, item.as_ref(), stamp.time_ms)
             }
+            (Command::Account(command), ..) if let Change::TakeAlert(take) = &command.change => {
+                let Some(event) = &item else { return Ok("other commands") };
+                let context = Context { file_auth: AuthMode::Open, time_ms: stamp.time_ms };
+                let (model, actor) = destinations::link_actor(self, take, context)?;
+                ensure!(model.account_named(&event.user) == actor.account, "a link took an alert as {}", event.user);
+                self.model.thread_followers.extend(actor.account.map(|account| (account, event.room)));
+                let timeline = self.timelines.entry(event.room).or_default();
+                timeline.amend(&model, actor, (event, self.index), &Amendment::Taken).map(|_| "alerts taken by link")
+            }
             (Command::Account(change), Reply::Account { ticket, result: Ok(()) }, _)
                 if self.done_tickets.insert(*ticket) =>
             {
@@ -169,6 +181,9 @@ impl Checker {
                 let accounts =
                     Vec::from_iter(accounts.iter().chain(self.model.on_call.get(room).into_iter().flatten()).copied());
                 self.timelines.entry(*room).or_default().escalate(*seq, item, &accounts, self.index)
+            }
+            (Command::Leader(LeaderCommand::Notice(notice)), ..) if notice.user == ROTATION_USER => {
+                self.change_shift(notice.room, item.as_ref())
             }
             (Command::Leader(LeaderCommand::Notice(notice)), _, Some(item)) => {
                 if notice.user == "cluster health" {
@@ -215,6 +230,17 @@ impl Checker {
             (_, _, None) => Ok("other commands"),
             (_, result, Some(_)) => Err(format!("a retry or unknown command changed a timeline, with {result:?}")),
         }
+    }
+
+    /// Checks that a rotation puts only readers on call, and adds its notice if it has one.
+    fn change_shift(&mut self, room: RoomId, item: Option<&RoomEvent<'_>>) -> Result<&'static str, String> {
+        let on_call = users_on_call(&self.replica, room).to_vec();
+        self.model.on_call.insert(room, on_call.clone());
+        let Some(item) = item else { return Ok("other commands") };
+        ensure!(on_call.iter().all(|it| self.model.is_reader(*it, room)), "a rotation has put a non-reader on call");
+        ensure!(!self.model.rooms[&room].is_archived, "a rotation posted in an archived room");
+        let message = Message::new(item, Author::Other(Credential::Operator), "", self.index);
+        self.timelines.entry(room).or_default().post(message).map(|_| "changes of shift")
     }
 
     fn account_change(
@@ -306,6 +332,7 @@ impl Checker {
         time_ms: u64,
     ) -> Result<&'static str, String> {
         let credential = *self.sessions.get(&head.session).ok_or("the session was never opened")?;
+        let snooze = snooze_ms(operation).and_then(|ms| self.requests.snoozes.get(&ms));
         let operation = syncnet::internals::unextended(operation);
         let (name, operation) =
             if let Operation::Named { name, post } = operation { (Some(name), &**post) } else { (None, operation) };
@@ -315,6 +342,7 @@ impl Checker {
             .text()
             .filter(|_| !matches!(operation, Operation::SetEscalation { .. } | Operation::ConfigureAlerts { .. }));
         let sent = text.map(|text| self.requests.texts.get(text).ok_or("no client sent this text")).transpose()?;
+        let (sent, is_by_script) = (sent.or(snooze), snooze.is_some());
         let file_auth = sent.map_or(AuthMode::Open, |sent| sent.sender.file_auth);
         let actor = Actor::new(&self.model, credential, Context { file_auth, time_ms });
         let bot = self.model.key(credential, actor.context).and_then(|key| key.bot.clone());
@@ -385,7 +413,9 @@ impl Checker {
             (Operation::Amend { room, amendment, .. }, Some(item), _) => {
                 let taker = actor.account.filter(|_| *amendment == Amendment::Taken);
                 self.model.thread_followers.extend(taker.map(|account| (account, *room)));
-                self.timelines.entry(*room).or_default().amend(&self.model, actor, (item, self.index), amendment)
+                let timeline = self.timelines.entry(*room).or_default();
+                let kind = timeline.amend(&self.model, actor, (item, self.index), amendment)?;
+                Ok(if is_by_script { "alerts snoozed over HTTP" } else { kind })
             }
             (Operation::Amend { room, .. }, None, _) => {
                 actor.require(&self.model, Permission::Read(*room)).map(|()| "other commands")

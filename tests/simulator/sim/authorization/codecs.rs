@@ -2,10 +2,10 @@
 
 use serde::Deserialize;
 use serde_json::{Value, json};
-use syncnet::internals::PersonalChange;
+use syncnet::internals::{AlertChange, PersonalChange};
 use syncnet::model::{
     AccountRequest, AccountResponse, AccountRole, AdminRequest, Amendment, ErrorCode, EventKind, FileRequest,
-    FileResponse, HistoryCheck, Operation, Request, Response, RoomChange, RoomEvent, RoomRole,
+    FileResponse, HistoryCheck, Name, Operation, Request, Response, RoomChange, RoomEvent, RoomRole,
 };
 use syncnet::protocol::native::{VERSIONS, decode_response};
 use syncnet::protocol::wire::frame::{Split, split};
@@ -116,6 +116,8 @@ fn native_response(response: Response) -> Decoded {
             (id, vec![Disclosure::Ownership(response)])
         }
         Response::Account { id, told: AccountResponse::Identity(response) } => (id, vec![Disclosure::SignOn(response)]),
+        // The paging mix checks what this says.
+        Response::Account { id, told: AccountResponse::Taken(_) } => (id, Vec::new()),
         Response::Account { id, .. } => (id, vec![Disclosure::Directory]),
         Response::Backup { id, response } => (id, vec![Disclosure::Backup(*response)]),
         Response::File { id, response } => (
@@ -300,6 +302,20 @@ fn operation_json(operation: &Operation<'_>) -> Option<Value> {
         Operation::SetEscalation { room, after_ms, users } => {
             let users: Vec<_> = users.iter().map(|name| &name.shown).collect();
             json!({"escalation": {"room": room, "after_ms": after_ms, "users": users}})
+        }
+        Operation::ConfigureAlerts { room, change } => {
+            let names = |users: &[Name]| Vec::from_iter(users.iter().map(|name| name.shown.to_string()));
+            match &**change {
+                AlertChange::Rotation(Some(plan)) => {
+                    json!({"rotation": {"room": room, "users": names(&plan.users), "schedule": plan.schedule}})
+                }
+                AlertChange::Rotation(None) => json!({"end_rotation": {"room": room}}),
+                AlertChange::Override(plan) => {
+                    json!({"override": {"room": room, "users": names(&plan.users), "to": plan.to}})
+                }
+                AlertChange::RemoveOverride(number) => json!({"remove_override": {"room": room, "number": number}}),
+                _ => return None,
+            }
         }
         Operation::Amend { room, seq, amendment } => match amendment {
             Amendment::Text(text) => json!({"edit": {"room": room, "seq": seq, "text": text}}),

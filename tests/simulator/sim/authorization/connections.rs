@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use std::sync::{Arc, LazyLock};
 
 use syncnet::config::Secret;
-use syncnet::internals::submit_http_post;
+use syncnet::internals::{submit_http_operation, submit_http_post};
 use syncnet::model::Response;
 use syncnet::node::{Input, Node};
 use syncnet::protocol::{ClientMessage, ClientProtocol, DecodeResult, http, native};
@@ -99,6 +99,10 @@ impl World {
             Some(ClientMessage::Post(posting)) => {
                 let process = self.servers[at].process.as_mut()?;
                 submit_http_post(&mut process.proxy_sessions, now.tick, id, *posting, &process.node);
+            }
+            Some(ClientMessage::Submit(submission)) => {
+                let process = self.servers[at].process.as_mut()?;
+                submit_http_operation(&mut process.proxy_sessions, now.tick, id, *submission, &process.node);
             }
             Some(other) => panic!("the workload did not request {other:?}"),
             None => {}

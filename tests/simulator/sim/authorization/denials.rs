@@ -1,6 +1,6 @@
 //! Checks that no permitted request is denied. A request that fails for another reason, such as a quota, is not a denial.
 
-use syncnet::internals::{AlertChange, PersonalChange};
+use syncnet::internals::{AlertChange, DestinationRequest, PersonalChange};
 use syncnet::model::{
     AccountChange, AccountRequest, AdminRequest, Amendment, ErrorCode, Name, Operation, Request, RoomChange, RoomRole,
     Scope,
@@ -55,7 +55,10 @@ fn must_permit(checker: &Checker, actor: Actor, user: &str, operation: &Operatio
         Operation::ConfigureAlerts { room, ref change }
             if !matches!(
                 **change,
-                AlertChange::Escalation { .. } | AlertChange::Threshold(_) | AlertChange::TakeLimit(_)
+                AlertChange::Escalation { .. }
+                    | AlertChange::Rotation(_)
+                    | AlertChange::Threshold(_)
+                    | AlertChange::TakeLimit(_)
             ) =>
         {
             has(Permission::Write(room))
@@ -233,6 +236,8 @@ fn permits_account_request(model: &Model, actor: Actor, request: &AccountRequest
             let key = model.key(actor.credential, actor.context);
             is_unrestricted && key.is_some_and(|key| !key.is_token || !model.accounts[&key.account].password.is_empty())
         }
+        // The link is its credential.
+        AccountRequest::Destinations(DestinationRequest::Take { .. }) => true,
         AccountRequest::AddKey(_) | AccountRequest::AddBot(_) | AccountRequest::Destinations(_) => is_unrestricted,
         AccountRequest::Keys { name } | AccountRequest::RemoveKey { name, .. } => manages(name),
         // These use the same error for a value that the servers' files or clocks rule out.

@@ -8,9 +8,9 @@
 //! | `ownership`, `integrations`, `monitors`, `ownership_reads` | the same for offboarding, reset links, team integrations and monitors |
 //! | `identities` | the same for single sign-on, links and pairings |
 //! | `denials` | checks that no permitted request is denied |
-//! | `destinations` | checks the changes to destinations, and what is sent to them |
+//! | `destinations` | checks the changes to destinations, what is sent to them, and their take links |
 //! | `files` | checks the commands and responses about files, in the file access mix |
-//! | `workload`, `file_workload`, `ownership_workload`, `identity_workload`, `requests` | generate and record requests |
+//! | `workload`, `file_workload`, `ownership_workload`, `identity_workload`, `on_call_workload`, `requests` | generate and record requests |
 //! | `client`, `codecs`, `connections` | send the requests through the server's real codecs |
 //!
 //! Every request that succeeded must have been permitted, and none that was denied. `coverage_minimums` ensures that
@@ -34,6 +34,7 @@ mod model;
 mod monitors;
 mod names;
 mod notifications;
+mod on_call_workload;
 mod operations;
 mod ownership;
 mod ownership_reads;
@@ -332,7 +333,8 @@ impl World {
             self.coverage.increment(reads::check(checker, &read).map_err(|text| format!("{text}; {id:?}: {read:?}"))?);
         }
         for sent in self.receivers.iter_mut().flat_map(|it| it.sent.extract_if(.., |it| it.applied <= checker.index)) {
-            destinations::check_sent(checker, &sent).map_err(|text| format!("{text}; {sent:?}"))?;
+            let link = destinations::check_sent(checker, &sent).map_err(|text| format!("{text}; {sent:?}"))?;
+            checker.requests.links.extend(link);
             self.coverage.increment("requests to destinations");
         }
         Ok(())

@@ -95,6 +95,22 @@ pub struct Key {
     pub recipient: Option<AccountId>,
 }
 
+impl Key {
+    pub fn login(account: AccountId) -> Key {
+        let (parent, bot, recipient) = (None, None, None);
+        Key {
+            account,
+            scope: Scope::All,
+            rooms: [].into(),
+            expires_ms: u64::MAX,
+            is_token: false,
+            parent,
+            bot,
+            recipient,
+        }
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RoomKind {
     Public,

@@ -6,7 +6,7 @@ use syncnet::model::{
 };
 use syncnet::types::{AccountId, LogIndex, RoomId, Seq};
 
-use super::checker::Checker;
+use super::checker::{Checker, ROTATION_USER};
 use super::files::own_text;
 use super::model::{Credential, Model, Permission, RoomKind};
 use super::reads::{Disclosure, Read};
@@ -28,7 +28,7 @@ pub enum Notification {
     Unreached(RoomId),
     /// A mention reaches no one in the room.
     Unmatched(RoomId),
-    /// The escalation steps or the users on call of the requested room.
+    /// The escalation steps, the users on call or the rotation of the requested room.
     RoomSettings,
     Monitor(RoomId),
     /// The rooms of all listed monitors.
@@ -64,7 +64,9 @@ pub fn settings(settings: NotificationSettings) -> Vec<Disclosure> {
 }
 
 pub fn alert_settings(settings: &AlertSettings) -> Vec<Disclosure> {
-    let of_room = (!settings.steps.is_empty() || !settings.on_call.is_empty()).then_some(Notification::RoomSettings);
+    let has_rotation = serde_json::to_value(settings).is_ok_and(|it| !it["rotation"].is_null());
+    let of_room = (!settings.steps.is_empty() || !settings.on_call.is_empty() || has_rotation)
+        .then_some(Notification::RoomSettings);
     let monitors = settings.monitors.iter().map(|monitor| Notification::Monitor(monitor.room_id));
     let list = Notification::MonitorList(settings.monitors.iter().map(|monitor| monitor.room_id).collect());
     disclose(monitors.chain(of_room).chain([list, Notification::AlertList]))
@@ -158,6 +160,14 @@ impl Notification {
     }
 }
 
+/// Returns whether a message puts a user on call, now or later.
+fn gives_duty(text: &str, name: &str) -> bool {
+    let text = text.to_lowercase();
+    let users = text.strip_prefix("put ").and_then(|it| it.split_once(" on call"));
+    let users = users.or_else(|| text.strip_prefix("set ")?.split_once(" to rotate "));
+    users.is_some_and(|(users, _)| users.split(", ").any(|user| user == name))
+}
+
 /// Returns whether an item belongs in this account's inbox. `message` is `None` for an invitation.
 fn is_for(
     (checker, model): (&Checker, &Model),
@@ -173,8 +183,8 @@ fn is_for(
         || model.thread_followers.contains(&(account, item.room_id))
         || checker.timelines[&item.room_id].messages.range(..item.seq).flat_map(|(_, it)| it.texts.values()).any(
             |text| {
-                let (text, name) = (text.to_lowercase(), &model.accounts[&account].name);
-                text.contains(&format!("@{name}")) || text == format!("put {name} on call")
+                let name = &model.accounts[&account].name;
+                text.to_lowercase().contains(&format!("@{name}")) || gives_duty(text, name)
             },
         );
     // An account does not inherit the items of a deleted one with the same name. Its id is the index of its creation.
@@ -183,9 +193,8 @@ fn is_for(
             InboxReason::Mention => {
                 let name = &model.accounts[&account].name;
                 let is_fallback = message.repeats.is_some() && item.text.starts_with("@all ");
-                let is_on_call =
-                    message.texts.values().any(|it| it.eq_ignore_ascii_case(&format!("put {name} on call")));
-                let is_announced = message.item.user == "account changes"
+                let is_on_call = message.texts.values().any(|it| gives_duty(it, name));
+                let is_announced = ["account changes", ROTATION_USER].contains(&&*message.item.user)
                     && [name, "all"].iter().any(|it| item.text.to_lowercase().contains(&format!("@{it}")));
                 is_announced || mentions(name) || mentions("all") || is_fallback || is_on_call
             }

@@ -163,6 +163,8 @@ fn configure_alerts(
         AlertChange::Threshold(_) | AlertChange::TakeLimit(_) => {
             actor.require(model, Permission::Moderate(room)).map(|()| "paging policies set")
         }
+        AlertChange::Rotation(_) => actor.require(model, Permission::Moderate(room)).map(|()| "rotations changed"),
+        AlertChange::Override(_) | AlertChange::RemoveOverride(_) => Ok("overrides changed"),
         _ => monitors::change(model, room, change),
     }
 }

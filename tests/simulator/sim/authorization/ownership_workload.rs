@@ -1,7 +1,8 @@
 //! Generates the requests of the ownership mix.
 
 use syncnet::internals::{
-    AlertChange, DestinationId, DestinationRequest, OwnershipRequest, Ping, PingSignal, PlannedChange, Target,
+    AlertChange, DestinationId, DestinationRequest, OptionValues, OwnershipRequest, Ping, PingSignal, PlannedChange,
+    Target,
 };
 use syncnet::model::{
     AccountChange, AccountRequest, AccountRole, AdminRequest, Amendment, KeySecret, KeySpec, Operation, Request,
@@ -208,13 +209,20 @@ fn recent_destination(workload: &mut Workload<'_>) -> u64 {
 }
 
 fn destination_request(workload: &mut Workload<'_>) -> DestinationRequest {
-    let has_level_10 = workload.checker.replica.level() >= syncnet::types::FeatureLevel(10);
+    let has_level_10 = workload.checker.model.has_level_10;
     let id = DestinationId(recent_destination(workload));
     match workload.rng.below(8) {
         0 => DestinationRequest::Remove(id),
         1 if id.0.is_multiple_of(2) && has_level_10 => DestinationRequest::TestEmergency(id),
         1 => DestinationRequest::Test(id),
+        2 | 3 if let Some(token) = super::on_call_workload::link(workload) => {
+            DestinationRequest::Take { token, snooze_ms: Some(1_000) }
+        }
         2..5 => DestinationRequest::List,
+        roll if has_level_10 && roll > 5 => {
+            let options = OptionValues { priority: 1, is_for_duty: false, gets_resolutions: false, can_take: true };
+            options.add_request(Target::Endpoint { name: "pager".into(), recipient: (roll - 1).to_string() })
+        }
         roll => DestinationRequest::Add(Target::Endpoint { name: "pager".into(), recipient: roll.to_string() }, 1),
     }
 }

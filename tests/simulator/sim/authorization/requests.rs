@@ -8,6 +8,7 @@ use syncnet::model::{AccountChange, AccountRequest, AdminRequest, AuthMode};
 use syncnet::protocol::wire::auth::key_id;
 use syncnet::types::{LogIndex, RoomId};
 
+use super::destinations::Link;
 use super::identities::Flow;
 use super::model::{Credential, KeyNumber};
 
@@ -59,6 +60,9 @@ pub struct Requests {
     first_attempts: BTreeMap<u64, Vec<(Sender, AccountRequest)>>,
     /// The messages and edits that were sent, keyed by their text. Every text is unique.
     pub texts: BTreeMap<String, SentText>,
+    pub links: Vec<Link>,
+    /// The snoozes that scripts have sent, by their duration in milliseconds. Every duration is unique.
+    pub snoozes: BTreeMap<u64, SentText>,
     /// The room that a client has just requested to rename, archive or delete.
     pub changing_room: Option<RoomId>,
 }

@@ -363,7 +363,8 @@ impl Workload<'_> {
         let room = self.room(if roll < 3 { Permission::Moderate } else { Permission::Read });
         match roll {
             _ if self.rng.chance(25) => self.alert_settings_operation(room),
-            _ if self.checker.replica.level() >= syncnet::types::FeatureLevel(10) && self.rng.chance(10) => {
+            _ if self.checker.model.has_level_10 && self.rng.chance(20) => super::on_call_workload::rotation(self),
+            _ if self.checker.model.has_level_10 && self.rng.chance(10) => {
                 match self.message(room).map(|message| message.item.seq).filter(|_| self.rng.chance(50)) {
                     Some(seq) => syncnet::internals::snooze(room, seq, 3_600_000),
                     None => {
@@ -573,6 +574,9 @@ impl Workload<'_> {
     /// Sends an HTTP request with a randomly chosen credential. Returns true if the request starts a stream, in which
     /// case no further request may be sent on the connection.
     pub fn send_http_request(&mut self, is_local: bool) -> bool {
+        if self.rng.chance(12) && super::on_call_workload::send_http_request(self, is_local) {
+            return false;
+        }
         let (key, name) = (self.key(true), self.room_name(0));
         let mut bound: Vec<String> =
             self.checker.model.keys.get(&key).iter().flat_map(|key| key.rooms.keys().cloned()).collect();

@@ -1,7 +1,8 @@
 //! The services outside the cluster, and each server's uplink to them.
 
 use syncnet::internals::{
-    Address, DeliveryError, DeliveryJob, DeliveryReport, Notification, Subject, VapidKey, notification_text,
+    Address, DeliveryError, DeliveryJob, DeliveryReport, Notification, Subject, TakeLinkKey, VapidKey,
+    notification_text,
 };
 use syncnet::types::{LogIndex, Span, Tick};
 use syncnet::util::rng::Rng;
@@ -115,6 +116,9 @@ impl World {
             DeliveryJob::GenerateKey => {
                 let key = VapidKey { public: receivers.rng.draw().to_le_bytes().into(), private: Vec::new() };
                 (Span::from_ms(5), DeliveryReport::Key(key))
+            }
+            DeliveryJob::GenerateTakeLinkKey => {
+                (Span::from_ms(5), DeliveryReport::TakeLinkKey(TakeLinkKey([receivers.rng.draw() as u8; 32])))
             }
             DeliveryJob::Send(ticket, send) => {
                 let (address, notification) = *send;

@@ -12,12 +12,16 @@
 //! | `model` | follows the committed log |
 //! | `promise` | the calls that have yet to be accepted or reported |
 //! | `services` | what the services have received |
+//! | `app` | the ntfy app of one user, in every third seed |
+//! | `links` | uses the take links that have arrived, also long after their end |
 
+mod app;
+mod links;
 mod model;
 mod promise;
 mod services;
 mod situation;
-mod users;
+pub mod users;
 
 use std::path::Path;
 
@@ -29,12 +33,14 @@ use syncnet::util::rng::Rng;
 use super::delivery::receivers;
 use super::delivery::receivers::{Behavior, Receivers};
 use super::world::{SimEvent, World};
+use app::App;
+use links::Links;
 use model::Model;
 use services::Services;
 use users::Users;
 
 /// The first manages the rooms and sends the alerts.
-const USERS: [&str; 4] = ["ann", "bob", "cy", "dee"];
+pub const USERS: [&str; 4] = ["ann", "bob", "cy", "dee"];
 /// `incidents` and `rings` get the ends of pages, and `rings` and `sms` get summaries.
 const ENDPOINTS: [&str; 3] = ["incidents", "rings", "sms"];
 const PROMISE: Span = Span::from_ms(120_000);
@@ -71,6 +77,8 @@ struct Workload {
     users: Users,
     model: Model,
     services: Services,
+    links: Links,
+    app: Option<App>,
 }
 
 /// Runs one seed.
@@ -80,7 +88,9 @@ pub fn run(world: &mut World) {
     world.run_for(Span::from_ms(6_000));
     let mut rng = Rng::new(world.plan.seed ^ 0x9A6E);
     let result = Users::set_up(world, &mut rng).and_then(|users| {
-        Workload { rng, model: Model::new(users.rooms), users, services: Services::default() }.run(world)
+        let app = world.plan.seed.is_multiple_of(3).then(|| App::set_up(world)).transpose()?;
+        let (model, services, links) = (Model::new(users.rooms), Services::default(), Links::default());
+        Workload { rng, model, users, services, links, app }.run(world)
     });
     world.check(result);
 }
@@ -154,6 +164,12 @@ impl Workload {
             if self.rng.chance(25) {
                 self.users.act(world, &self.model.now, &mut self.rng);
             }
+            if self.rng.chance(6) {
+                self.links.use_one(world, &mut self.rng);
+            }
+            if let Some(app) = self.app.as_ref().filter(|_| self.rng.chance(3)) {
+                app.add_destination(world, &mut self.rng);
+            }
             if has_faults && self.rng.chance(faults) {
                 receivers(world).inject_fault();
             }
@@ -216,7 +232,15 @@ impl Workload {
                 self.model.promise.tell_endpoint(&mut world.coverage);
             }
         }
-        world.take_responses().iter().for_each(|received| self.users.receive(world, received));
+        for received in world.take_responses() {
+            self.users.receive(world, &received);
+            self.links.check(&received, &self.model, &mut world.coverage)?;
+            if let Some(app) = &mut self.app {
+                self.links.known.extend(app.receive(world, &received, &mut self.model)?);
+            }
+        }
+        self.links.known.append(&mut self.services.links);
+        self.app.iter_mut().for_each(|app| app.stay_connected(world, &mut self.rng));
         self.model.promise.check_deadlines()
     }
 }

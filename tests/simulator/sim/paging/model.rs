@@ -1,5 +1,5 @@
 //! Follows the committed log, and keeps the situation at each position. A replica of the real state machine supplies only the
-//! result of each command, the account of a key, and which alerts a notice marks.
+//! result of each command, the account of a key, which alerts a notice marks, and whom a rotation puts on call.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,7 +8,7 @@ use syncnet::chat::{OperationStatus, Reply, State};
 use syncnet::consensus::message::{Entry, EntryKind};
 use syncnet::internals::{
     AlertChange, DeliveryCommand, DestinationChange, OwnershipChange, added_destination, bare, is_unrated,
-    missed_alerts, snooze_ms, unextended,
+    missed_alerts, snooze_ms, unextended, users_on_call,
 };
 use syncnet::model::{Amendment, Notice, Operation, Outcome};
 use syncnet::protocol::wire::entry;
@@ -64,6 +64,12 @@ impl Model {
         &self.history[self.history.partition_point(|(other, _)| *other <= index) - 1].1
     }
 
+    /// Returns every situation between two positions, newest first.
+    pub fn between(&self, (from, to): (LogIndex, LogIndex)) -> impl Iterator<Item = &Situation> + Clone {
+        let end = |index| self.history.partition_point(|(other, _)| *other <= index);
+        self.history[end(from).saturating_sub(1)..end(to)].iter().rev().map(|(_, situation)| situation)
+    }
+
     pub fn apply(&mut self, entry: &Entry, counts: &mut Coverage) -> Result<(), String> {
         self.index = entry.index;
         if entry.kind != EntryKind::Command {
@@ -99,6 +105,16 @@ impl Model {
             (&Command::Leader(LeaderCommand::EndTake { room, alert, end_ms }), _) => {
                 self.end_snooze((room, alert), end_ms, counts)
             }
+            (Command::Account(command), _)
+                if let (Change::TakeAlert(take), false) = (&command.change, applied.items.is_empty()) =>
+            {
+                let user = self
+                    .now
+                    .taker(take.link, take.snooze_ms.is_some())
+                    .ok_or(format!("a link has worked after its end: {take:?}"))?;
+                counts.increment("alerts taken by link");
+                self.take(take.link.page.0, user, take.snooze_ms);
+            }
             (Command::Account(command), Reply::Account { ticket, result: Ok(()) })
                 if self.applied.insert((ticket, 0)) =>
             {
@@ -118,6 +134,12 @@ impl Model {
             (&Command::Leader(LeaderCommand::Escalate { room, alert, ref text, .. }), _) => {
                 self.alert_of.insert((room, applied.items[0].2), (room, alert));
                 self.escalate((room, alert), text, missed.contains(&(room, alert)), counts)?
+            }
+            (Command::Leader(LeaderCommand::Notice(notice)), _) if notice.user == "on-call rotation" => {
+                let users = users_on_call(&self.replica, notice.room).iter().map(|id| self.user_of(*id)).collect();
+                counts.increment("changes of shift");
+                self.set_on_call(notice.room, users, counts);
+                self.handovers.insert(stamp.lamport);
             }
             (Command::Leader(LeaderCommand::Notice(notice)), _) if notice.text.contains("/paging threshold 4") => {
                 let is_due = self.now.thresholds.get(&notice.room) == Some(&3) && self.hinted.insert(notice.room);
@@ -206,29 +228,26 @@ impl Model {
                 self.lose(|now| drop(now.destinations.remove(&id.0)))
             }
             (Change::Destination(change), Actor::Key(key))
-                if let Some((target, priority, is_for_duty, gets_resolutions)) = added_destination(change) =>
+                if let Some((target, options)) = added_destination(change) =>
             {
                 let user = self.user_of(self.replica.accounts().key(&key).expect("a login").account);
                 self.orphaned.clear();
                 if let Some(same) =
                     self.now.destinations.values_mut().find(|it| it.user == user && it.target == *target)
                 {
-                    return (same.priority, same.is_for_duty, same.gets_resolutions) =
-                        (priority, is_for_duty, gets_resolutions);
+                    return same.options = options;
                 }
                 let (target, since) = (target.clone(), self.replica.clock().lamport);
                 self.last_destination += 1;
-                self.now.destinations.insert(
-                    self.last_destination,
-                    Destination { user, target, priority, is_for_duty, gets_resolutions, since, is_expired: false },
-                );
+                self.now
+                    .destinations
+                    .insert(self.last_destination, Destination { user, target, options, since, is_expired: false });
             }
             _ => {}
         }
     }
 
     fn operation(&mut self, user: usize, operation: &Operation<'_>, seq: Seq, counts: &mut Coverage) {
-        let age_ms = self.replica.clock().age_ms;
         match *unextended(operation) {
             Operation::Notify { room, ref notice, .. } => {
                 counts.increment(self.notify(room, notice, seq, is_unrated(operation)))
@@ -236,11 +255,9 @@ impl Model {
             Operation::Amend { room, seq, ref amendment } => {
                 // Admission may have named a later message of the alert.
                 let id = self.alert_of[&(room, seq)];
-                let Some(alert) = self.now.alerts.get_mut(&id) else { return };
+                let Some(alert) = self.now.alerts.get(&id) else { return };
                 if *amendment == Amendment::Taken {
-                    (alert.assignee, alert.is_answered) = (Some(user), true);
-                    let term = snooze_ms(operation).map_or(Term::Since(age_ms), |ms| Term::SnoozedUntil(age_ms + ms));
-                    alert.term = Some(term).filter(|_| self.now.has_level_10);
+                    self.take(id, user, snooze_ms(operation));
                 } else if alert.assignee.is_some() {
                     counts.increment("alerts released");
                     self.release(id);
@@ -278,6 +295,13 @@ impl Model {
             },
             _ => {}
         }
+    }
+
+    fn take(&mut self, id: AlertId, user: usize, snooze_ms: Option<u64>) {
+        let (alert, age_ms) = (self.now.alerts.get_mut(&id).expect("an open alert"), self.replica.clock().age_ms);
+        let term = snooze_ms.map_or(Term::Since(age_ms), |ms| Term::SnoozedUntil(age_ms + ms));
+        (alert.assignee, alert.is_answered) = (Some(user), true);
+        alert.term = Some(term).filter(|_| self.now.has_level_10);
     }
 
     fn set_on_call(&mut self, room: RoomId, users: Vec<usize>, counts: &mut Coverage) {
@@ -429,7 +453,7 @@ impl Model {
     fn call_again(&mut self, id: AlertId, is_release: bool) {
         let (responsible, personal) = (self.now.responsible(id), self.now.readers_on_call(id.0));
         let former = UserSet::from_iter(self.now.calls(id).iter().flat_map(|call| &call.personal - &responsible));
-        let pagers = self.now.destinations.iter().filter(|(_, it)| it.is_for_duty && former.contains(&it.user));
+        let pagers = self.now.destinations.iter().filter(|(_, it)| it.options.is_for_duty && former.contains(&it.user));
         let withdrawn = Vec::from_iter(pagers.map(|(id, _)| *id).filter(|_| self.now.has_level_10));
         let alert = self.now.alerts.get_mut(&id).expect("an open alert");
         alert.calls.iter_mut().for_each(|call| call.personal.retain(|user| responsible.contains(user)));

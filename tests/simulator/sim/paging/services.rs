@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use syncnet::internals::{DeliveryError, Subject};
 use syncnet::types::{Lamport, Span, Tick};
 
+use super::links::Link;
 use super::model::Model;
 use super::situation::{AlertId, Call, Situation, Urgency};
 use super::{Stage, USERS};
@@ -26,6 +27,8 @@ type Round = (AlertId, Lamport);
 #[derive(Default)]
 pub struct Services {
     keys: BTreeMap<Round, String>,
+    /// Those that the users have yet to see.
+    pub links: Vec<Link>,
     /// The end of the last request that hangs, or of its `Retry-After`.
     pub busy_until: Tick,
     /// By destination and key.
@@ -107,7 +110,10 @@ impl Services {
         let (gets_ends, key) =
             (matches!(destination.endpoint(), Some("incidents" | "rings")), (id, incident.key.clone()));
         if is_resolution {
-            ensure!(destination.gets_resolutions && !incident.is_emergency, "the resolution is unwanted, or rings");
+            ensure!(
+                destination.options.gets_resolutions && !incident.is_emergency,
+                "the resolution is unwanted, or rings"
+            );
             ensure!(
                 incident.alerts.iter().all(|id| !seen.alerts.contains_key(id)),
                 "an open alert is shown as resolved"
@@ -125,10 +131,13 @@ impl Services {
             let is_call = model.on_call_mentions.contains(&item.id);
             let is_successor = model.successions.get(&item.id).is_some_and(|users| users.contains(&destination.user));
             let is_shift = seen.has_level_10 && (model.handovers.contains(&item.id) || is_successor);
-            ensure!(!destination.is_for_duty || is_call || is_shift, "someone was paged who is not responsible");
+            ensure!(
+                !destination.options.is_for_duty || is_call || is_shift,
+                "someone was paged who is not responsible"
+            );
             ensure!(incident.is_emergency == is_call, "among messages, only @oncall must ring");
             counts.add("calls of @oncall", is_call.into());
-            counts.add("shifts announced", (destination.is_for_duty && is_shift).into());
+            counts.add("shifts announced", (destination.options.is_for_duty && is_shift).into());
         } else {
             check_urgency(sent, &calls)?;
             counts.add("warnings sent", lane.1.into());
@@ -156,7 +165,12 @@ impl Services {
             );
         }
         let round = if let [alert] = incident.alerts[..] { Some((alert, seen.calls(alert)[0].id)) } else { None };
+        let is_link_due = round.is_some() && count == 1 && destination.gets_links() && seen.has_level_10;
+        // The key for links is created a moment after an upgrade.
+        let is_right = incident.take_token.is_some() == is_link_due || (is_link_due && are_servers_failing);
+        ensure!(is_right, "a take link is missing, or was not asked for");
         if let Some(round) = round {
+            self.links.extend(incident.take_token.clone().map(|token| Link::new(token, id, round)));
             ensure!(
                 *self.keys.entry(round).or_insert_with(|| key.1.clone()) == key.1,
                 "the key of {round:?} has changed"
@@ -232,7 +246,7 @@ impl Services {
                 }),
                 Some(round @ (alert, first)) => now.alerts.get(&alert).is_some_and(|it| {
                     let is_everyones =
-                        it.calls.iter().any(|call| call.is_fallback) || !now.destinations[id].is_for_duty;
+                        it.calls.iter().any(|call| call.is_fallback) || !now.destinations[id].options.is_for_duty;
                     let is_withdrawn = is_ringing(now, round) && it.withdrawn.contains(id) && !is_everyones;
                     it.calls[0].id == first && is_ringing(now, round) != *is_acknowledged && !is_withdrawn
                 }),

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use syncnet::internals::Target;
+use syncnet::internals::{OptionValues, TakeLink, Target};
 use syncnet::types::{Lamport, RoomId, Seq};
 
 pub type AlertId = (RoomId, Seq);
@@ -12,9 +12,7 @@ pub type UserSet = BTreeSet<usize>;
 pub struct Destination {
     pub user: usize,
     pub target: Target,
-    pub priority: u8,
-    pub is_for_duty: bool,
-    pub gets_resolutions: bool,
+    pub options: OptionValues,
     pub since: Lamport,
     pub is_expired: bool,
 }
@@ -22,6 +20,14 @@ pub struct Destination {
 impl Destination {
     pub fn endpoint(&self) -> Option<&str> {
         if let Target::Endpoint { name, .. } = &self.target { Some(name) } else { None }
+    }
+
+    fn is_push(&self) -> bool {
+        matches!(self.target, Target::Push(_))
+    }
+
+    pub fn gets_links(&self) -> bool {
+        self.options.can_take || self.is_push()
     }
 }
 
@@ -169,10 +175,10 @@ impl Situation {
 
     pub fn addresses(&self, room: RoomId, call: &Call, destination: u64) -> bool {
         self.destinations.get(&destination).is_some_and(|it| {
-            let is_reader = call.has_readers && !it.is_for_duty && !self.muted.contains(&(it.user, room));
+            let is_reader = call.has_readers && !it.options.is_for_duty && !self.muted.contains(&(it.user, room));
             (is_reader || call.is_fallback || call.personal.contains(&it.user))
-                && !(it.is_for_duty && call.urgency == Urgency::Warning)
-                && (it.since < call.id && call.priority >= it.priority && !it.is_expired)
+                && !(it.options.is_for_duty && call.urgency == Urgency::Warning)
+                && (it.since < call.id && call.priority >= it.options.priority && !it.is_expired)
                 && self.can_read(it.user, room)
         })
     }
@@ -191,8 +197,17 @@ impl Situation {
         let responsible = self.readers(alert.0, calls.iter().flat_map(|call| call.personal.clone()));
         let is_for_anyone = responsible.is_empty() || calls.last().is_some_and(|call| call.is_fallback);
         let mut own = self.destinations.iter().filter(|(_, it)| it.user == destination.user);
-        let has_pager = own.any(|(id, it)| it.endpoint().is_some() && self.is_paged(alert, *id));
-        (is_for_anyone || responsible.contains(&destination.user)) && (destination.endpoint().is_some() || !has_pager)
+        let has_pager = own.any(|(id, it)| !it.is_push() && self.is_paged(alert, *id));
+        (is_for_anyone || responsible.contains(&destination.user)) && (!destination.is_push() || !has_pager)
+    }
+
+    /// Returns the user as whom a link would take or snooze its alert now.
+    pub fn taker(&self, TakeLink { destination, page: (id, round) }: TakeLink, is_snooze: bool) -> Option<usize> {
+        let user = self.destinations.get(&destination.0).filter(|it| it.gets_links())?.user;
+        let alert = self.alerts.get(&id).filter(|it| it.calls.first().is_some_and(|call| call.id == round))?;
+        let snoozes_own_take =
+            is_snooze && alert.assignee == Some(user) && !matches!(alert.term, Some(Term::SnoozedUntil(_)));
+        (self.can_read(user, id.0) && (!alert.is_answered || snoozes_own_take)).then_some(user)
     }
 
     /// Returns whether a new alert with priority 4 would page any reader of a room.

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use syncnet::internals::{
-    AlertChange, DestinationId, DestinationRequest, OwnershipRequest, Target, snooze, unrated, with_resolutions,
+    AlertChange, DestinationId, DestinationRequest, OptionValues, OverridePlan, OwnershipRequest, RotationPlan, Target,
+    snooze, unrated,
 };
 use syncnet::model::{
     AccountChange, AccountRequest, AdminRequest, Amendment, KeySecret, Notice, NotificationLevel, Operation,
@@ -26,18 +27,19 @@ pub struct Users {
     /// The operations to send once a session is open, with their user.
     waiting: BTreeMap<ConnId, (Connection, usize, Vec<Operation<'static>>)>,
     alerts: u64,
+    has_rotations: bool,
 }
 
-fn key(user: usize) -> KeySecret {
+pub fn key(user: usize) -> KeySecret {
     KeySecret([1 + user as u8; 32])
 }
 
-fn open_session(connection: Connection, user: usize) -> Request {
+pub fn open_session(connection: Connection, user: usize) -> Request {
     let (name, secret) = (USERS[user].to_string(), u128::from(connection.id.0).to_le_bytes());
     Request::Open { name, key: key(user).0, secret, lamport: Lamport(0), is_guess: false }
 }
 
-fn act(user: usize, session: SessionId, seq: u64, act: Operation<'static>) -> Request {
+pub fn act(user: usize, session: SessionId, seq: u64, act: Operation<'static>) -> Request {
     let head = OperationHeader { session, seq: ClientSeq(seq), unacknowledged: ClientSeq(1), lamport: Lamport(0) };
     Request::Act(SequencedOperation { head, user: USERS[user].into(), act })
 }
@@ -47,15 +49,26 @@ fn new_destination(user: usize, has_level_10: bool, rng: &mut Rng) -> AccountReq
         Some(name) => Target::Endpoint { name: name.to_string(), recipient: user.to_string() },
         None => push_target("https://push.test", user as u64),
     };
-    let (priority, is_for_duty) = (*rng.pick(&[1, 3, 3, 3, 5]).expect("a priority"), rng.chance(50));
     let opens_incidents = matches!(&target, Target::Endpoint { name, .. } if name == ENDPOINTS[0]);
-    AccountRequest::Destinations(match is_for_duty {
-        _ if has_level_10 && !opens_incidents && rng.chance(30) => {
-            DestinationRequest::AddWithOptions(target, with_resolutions(priority, is_for_duty))
-        }
-        true => DestinationRequest::AddForDuty(target, priority),
-        false => DestinationRequest::Add(target, priority),
-    })
+    let options = OptionValues {
+        priority: *rng.pick(&[1, 3, 3, 3, 5]).expect("a priority"),
+        is_for_duty: rng.chance(50),
+        gets_resolutions: has_level_10 && !opens_incidents && rng.chance(30),
+        can_take: has_level_10 && rng.chance(50),
+    };
+    AccountRequest::Destinations(options.add_request(target))
+}
+
+/// Sets or ends a rotation, or overrides it for some seconds.
+fn change_rotation(rng: &mut Rng) -> AlertChange {
+    let mut users = Vec::from_iter(USERS[1..].iter().map(|name| (*name).into()));
+    rng.shuffle(&mut users);
+    users.truncate(rng.between(1, 3) as usize);
+    match rng.below(8) {
+        0 => AlertChange::Rotation(None),
+        1..5 => AlertChange::Rotation(Some(RotationPlan::new(users, "daily 09:00", "").into())),
+        _ => AlertChange::Override(OverridePlan::new(users, "", &format!("{}s", rng.between(3, 30))).into()),
+    }
 }
 
 /// Suspends, offboards or restores a user. Those on call are offboarded more often.
@@ -118,7 +131,7 @@ impl Users {
             let seq = 3 + u64::from(step_user.is_some());
             connection.call(world, act(0, session, seq, Operation::ConfigureAlerts { room: public, change }))?;
         }
-        Ok(Users { rooms: [public, private], waiting: BTreeMap::new(), alerts: 0 })
+        Ok(Users { rooms: [public, private], waiting: BTreeMap::new(), alerts: 0, has_rotations: rng.chance(50) })
     }
 
     /// Does something at a random server.
@@ -176,6 +189,9 @@ impl Users {
             }
             (26..56, Some((&(room, _), it))) => {
                 (0, notify(room, &it.key, ("up", rng.draw().to_string()), "resolved", 3))
+            }
+            (56..63, _) if now.has_level_10 && self.has_rotations => {
+                (0, Operation::ConfigureAlerts { room, change: change_rotation(rng).into() })
             }
             (56..65, _) => {
                 let users = USERS[1..].iter().filter(|_| rng.chance(35)).map(|name| (*name).into()).collect();

@@ -1,10 +1,12 @@
-//! The chat's commands for escalation steps, the users on call, the paging policy, job monitors, and reopening an alert.
+//! The chat's commands for escalation steps, the users on call, the rotation, the paging policy, job monitors, and reopening
+//! an alert.
 
 use super::super::input::NotificationCommand;
 use super::requests::GatedCommand;
 use super::{ChatModel, PendingRequest};
 use crate::cli::commands::render::{
-    self, MONITOR_HEADING, UPGRADE_NEEDED, columns, monitor_row, policy_lines, sanitize, sender_notes,
+    self, MONITOR_HEADING, UPGRADE_NEEDED, columns, monitor_row, next_handover, policy_lines, rotation_lines, sanitize,
+    sender_notes,
 };
 use crate::client::core::calls::{Query, Ticket};
 use crate::client::core::notifications::NotificationQuery;
@@ -68,10 +70,12 @@ impl ChatModel {
         }
         match command {
             GatedCommand::Configure(room, mut change) => {
-                if let AlertChange::MonitorCron { schedule, .. } = &mut change
-                    && schedule.zone.is_empty()
-                {
-                    schedule.zone = self.clock.schedule_zone().to_string();
+                match &mut change {
+                    AlertChange::MonitorCron { schedule, .. } if schedule.zone.is_empty() => {
+                        schedule.zone = self.clock.schedule_zone().to_string()
+                    }
+                    AlertChange::Rotation(Some(plan)) => plan.zone = self.clock.schedule_zone().to_string(),
+                    _ => {}
                 }
                 self.query_alert_settings(Some(room), NotificationCommand::Configure(change));
             }
@@ -87,12 +91,20 @@ impl ChatModel {
         }
         if matches!(change, AlertChange::Escalation { .. } | AlertChange::OnCall(_)) {
             self.query_alert_settings(Some(room), NotificationCommand::CheckDestinations);
+        } else if change.changes_shifts() {
+            self.query_alert_settings(Some(room), NotificationCommand::ShowRotation);
         }
     }
 
     fn show_alert_settings(&mut self, room: &str, command: &NotificationCommand, settings: &AlertSettings) {
         match command {
             NotificationCommand::CheckDestinations => {}
+            NotificationCommand::ShowRotation => {
+                rotation_lines(room, settings).iter().for_each(|line| self.note(line));
+                if !settings.fresh {
+                    self.note("no quorum; the rotation may be out of date");
+                }
+            }
             NotificationCommand::ShowPaging => {
                 return match settings.paging {
                     Some(policy) => policy_lines(room, policy).iter().for_each(|line| self.note(line)),
@@ -104,6 +116,9 @@ impl ChatModel {
             }
             _ if settings.on_call.is_empty() => self.note(&format!("no one is on call in {room}")),
             _ => self.note(&format!("on call in {room}: {}", sanitize(&settings.on_call.join(", ")))),
+        }
+        if matches!(command, NotificationCommand::ShowOnCall | NotificationCommand::CheckDestinations) {
+            next_handover(settings).iter().for_each(|line| self.note(line));
         }
         for warning in settings.warnings() {
             self.note(&format!("warning: {}", sanitize(&warning)));

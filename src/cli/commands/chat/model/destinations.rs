@@ -30,9 +30,10 @@ impl ChatModel {
         }
         for info in &list.destinations {
             let duty = if info.duty { "duty only, " } else { "" };
+            let take = if info.take { "with take links, " } else { "" };
             let resolved = if info.resolved { "with resolutions, " } else { "" };
             let line = format!(
-                "  {}  {}, {duty}{resolved}priority {} and up: {}",
+                "  {}  {}, {duty}{take}{resolved}priority {} and up: {}",
                 info.id,
                 info.name(),
                 info.priority,

@@ -1,7 +1,5 @@
 //! Formats and parses wall-clock times: UTC for scripts, the local time zone for users.
 
-mod period;
-
 use std::ops::Range;
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -9,7 +7,7 @@ use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
-use crate::model::CronSchedule;
+use crate::model::{CronSchedule, period};
 
 /// Formats a series of timestamps in one time zone, adding a date line whenever the day changes. The initial day is
 /// today, so timestamps from today need no date line.

@@ -1,22 +1,25 @@
 //! Parses times as people type them, and as SyncNet prints them.
 //!
-//! A time names a period as long as its precision, such as a day or a minute. The web UI follows the same rules, and
-//! both pass the cases in `tests/cases/times.json`.
+//! A time names a period as long as its precision, such as a day or a minute. The web UI follows the same rules for times
+//! in the past, and both pass the cases in `tests/cases/times.json`.
 
 use std::ops::Range;
 
-use jiff::civil::{Date, DateTime, Time};
+use jiff::civil::{Date, DateTime, Time, Weekday};
 use jiff::tz::{Offset, TimeZone};
 use jiff::{SignedDuration, Timestamp};
 
-use crate::model::{duration_warning, parse_duration};
+use super::duration::{duration_warning, parse_duration};
 use crate::types::Span;
+use crate::util::zone;
 
 const MONTHS: &str = "january february march april may june july august september october november december";
 const WEEKDAYS: &str = "monday tuesday wednesday thursday friday saturday sunday";
 const UTC_NAMES: [&str; 3] = ["utc", "gmt", "z"];
 /// How far ahead a bare Unix time can be. A later one is more likely a date with an hour, such as `2026120108`.
 const UNIX_TIME_AHEAD_MAX: SignedDuration = SignedDuration::from_hours(366 * 24);
+/// How far ahead a planned date without a year can be. One of the last weeks is not taken for next year's.
+const PLANNING_HORIZON: SignedDuration = SignedDuration::from_hours(330 * 24);
 
 /// Parses a time into a period in Unix milliseconds. A time of day refers to its first occurrence that ends after
 /// `after` if that is given, and otherwise to its most recent occurrence.
@@ -35,14 +38,44 @@ pub(crate) fn parse(text: &str, zone: &TimeZone, now: Timestamp, after: Option<u
     if let Some(at) = bare_unix_time(&text, now) {
         return period(at, SignedDuration::from_secs(1));
     }
-    let (words, offset) = split_offset(&text);
-    let local = Calendar { zone: zone.clone(), now, after };
-    let calendar = Calendar { zone: offset.map_or_else(|| zone.clone(), TimeZone::fixed), now, after };
-    calendar.parse_words(words).or_else(|| local.parse_iso(typed)).or_else(|| local.parse_date_output(&text))
+    Calendar { zone: zone.clone(), now, after, is_planning: false }.parse(typed)
+}
+
+/// Like [`parse`], for a plan: a weekday or a time of day refers to its first occurrence that ends after `after`, and a
+/// duration counts from then.
+pub(crate) fn parse_planned(text: &str, zone: &TimeZone, now: Timestamp, after: u64) -> Option<Range<u64>> {
+    let typed = trim(text);
+    let text = typed.to_lowercase();
+    if let Some(wait) = if text == "now" { Some(Span(0)) } else { parse_duration(&text) } {
+        return after.checked_add(wait.as_ms()).map(|at| at..at + 1);
+    }
+    let calendar = Calendar { zone: zone.clone(), now, after: Some(after), is_planning: true };
+    if lacks_unit(&text) { None } else { calendar.parse(typed) }
+}
+
+/// The day that precedes a time of day.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Day {
+    Any,
+    Weekday(Weekday),
+    Date(Date),
+}
+
+/// Parses a time of day that may follow a weekday or a date, without placing it in time.
+pub(crate) fn parse_local(text: &str, zone: &TimeZone, now: Timestamp) -> Option<(Day, Time)> {
+    let words = split_words(&text.to_lowercase());
+    let words = Vec::from_iter(words.iter().map(String::as_str));
+    let (clock, date) = words.split_last()?;
+    let day = match date {
+        [] => Day::Any,
+        [name] if let Some(weekday) = parse_weekday(name) => Day::Weekday(weekday),
+        _ => Day::Date(Calendar { zone: zone.clone(), now, after: None, is_planning: true }.parse_date(date)?),
+    };
+    Some((day, parse_clock(clock)?.0))
 }
 
 /// Returns a warning if a time is a duration that may not mean what the user expects.
-pub(in crate::cli::commands) fn warning(text: &str) -> Option<String> {
+pub(crate) fn warning(text: &str) -> Option<String> {
     let text = trim(text);
     let ago = text.len().checked_sub("ago".len()).and_then(|at| text.split_at_checked(at));
     duration_warning(ago.filter(|(_, end)| end.eq_ignore_ascii_case("ago")).map_or(text, |(start, _)| start.trim_end()))
@@ -60,7 +93,7 @@ fn bare_unix_time(text: &str, now: Timestamp) -> Option<Timestamp> {
 }
 
 /// Returns whether a text is a number that could be a count, a duration or an hour.
-pub(super) fn lacks_unit(text: &str) -> bool {
+pub(crate) fn lacks_unit(text: &str) -> bool {
     (1..=3).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
@@ -70,6 +103,11 @@ fn unix_ms(at: Timestamp) -> Option<u64> {
 
 fn period(start: Timestamp, length: SignedDuration) -> Option<Range<u64>> {
     Some(unix_ms(start)?..unix_ms(start.checked_add(length).ok()?)?)
+}
+
+/// Returns whether a time names its offset from UTC.
+pub(crate) fn has_offset(text: &str) -> bool {
+    split_offset(&trim(text).to_lowercase()).1.is_some()
 }
 
 /// Splits off a trailing `utc`, `z`, `+01:00` or `-0500`.
@@ -98,17 +136,29 @@ struct Calendar {
     zone: TimeZone,
     now: Timestamp,
     after: Option<u64>,
+    /// Whether an incomplete date lies ahead, and not in the past.
+    is_planning: bool,
 }
 
 impl Calendar {
+    fn parse(&self, typed: &str) -> Option<Range<u64>> {
+        let text = typed.to_lowercase();
+        let (words, offset) = split_offset(&text);
+        let calendar = Calendar { zone: offset.map_or_else(|| self.zone.clone(), TimeZone::fixed), ..*self };
+        calendar.parse_words(words).or_else(|| self.parse_iso(typed)).or_else(|| self.parse_date_output(&text))
+    }
+
     /// Parses a date, a time of day, or both.
     fn parse_words(&self, text: &str) -> Option<Range<u64>> {
-        let is_iso = text.starts_with(|c: char| c.is_ascii_digit()) && text.contains('-');
-        let text = text.replace(" at ", " ").replace(" am", "am").replace(" pm", "pm");
-        let text = text.replace(|c| c == ',' || (is_iso && c == 't'), " ");
-        let words: Vec<&str> = text.split_whitespace().filter(|word| *word != "at").collect();
+        let words = split_words(text);
+        let words = Vec::from_iter(words.iter().map(String::as_str));
         match words.split_last().and_then(|(last, date)| Some((parse_clock(last)?, date))) {
             Some(((time, length), [])) => self.occurrence(time, length),
+            Some(((time, length), [name])) if self.is_planning && parse_weekday(name).is_some() => {
+                let day = self.parse_date(&[name])?;
+                let days = [day, day.nth_weekday(1, day.weekday()).ok()?].into_iter();
+                days.filter_map(|day| self.at(day.to_datetime(time), length)).find(|it| Some(it.end) > self.after)
+            }
             Some(((time, length), date)) => self.at(self.parse_date(date)?.to_datetime(time), length),
             None => self.day(self.parse_date(&words)?),
         }
@@ -152,11 +202,16 @@ impl Calendar {
         let (one, other, year) = match *words {
             ["today"] => return Some(today),
             ["yesterday"] => return today.yesterday().ok(),
-            [name] if let Some(weekday) = position_of(name, WEEKDAYS) => {
-                let mut days = std::iter::successors(Some(today), |day| day.yesterday().ok());
-                return days.find(|day| usize::try_from(day.weekday().to_monday_zero_offset()) == Ok(weekday));
+            ["tomorrow"] if self.is_planning => return today.tomorrow().ok(),
+            [name] if let Some(weekday) = parse_weekday(name) => {
+                return match self.is_planning {
+                    true => self.first_day().yesterday().ok()?.nth_weekday(1, weekday).ok(),
+                    false => today.tomorrow().ok()?.nth_weekday(-1, weekday).ok(),
+                };
             }
-            [name, ref date @ ..] if position_of(name, WEEKDAYS).is_some() => return self.parse_date(date),
+            [name, ref date @ ..] if let Some(weekday) = parse_weekday(name) => {
+                return self.parse_date(date).filter(|it| !self.is_planning || it.weekday() == weekday);
+            }
             // Only this order of numbers is unambiguous.
             [date] => {
                 let [year, month, day] = *Vec::from_iter(date.split(['-', '/'])) else { return None };
@@ -170,12 +225,16 @@ impl Calendar {
         let (month, day) = [(one, other), (other, one)]
             .into_iter()
             .find_map(|(month, day)| Some((i8::try_from(position_of(month, MONTHS)? + 1).ok()?, day.parse().ok()?)))?;
-        let latest_year = today.year() - i16::from((month, day) > (today.month(), today.day()));
+        let latest = if self.is_planning { today.checked_add(PLANNING_HORIZON).ok()? } else { today };
+        let latest_year = latest.year() - i16::from((month, day) > (latest.month(), latest.day()));
         Date::new(year.unwrap_or(latest_year), month, day).ok()
     }
 
     fn at(&self, at: DateTime, length: SignedDuration) -> Option<Range<u64>> {
-        period(self.zone.to_timestamp(at).ok()?, length)
+        // A plan reads a skipped time as a rotation does.
+        let start =
+            if self.is_planning { zone::first_reached(&self.zone, at) } else { self.zone.to_timestamp(at).ok() };
+        period(start?, length)
     }
 
     fn day(&self, day: Date) -> Option<Range<u64>> {
@@ -183,9 +242,14 @@ impl Calendar {
         Some(start(day)?..start(day.tomorrow().ok()?)?)
     }
 
-    fn occurrence(&self, time: Time, length: SignedDuration) -> Option<Range<u64>> {
+    /// Returns the day of `after`, or else today.
+    fn first_day(&self) -> Date {
         let from = self.after.and_then(|after| Timestamp::from_millisecond(after.cast_signed()).ok());
-        let day = self.zone.to_datetime(from.unwrap_or(self.now)).date();
+        self.zone.to_datetime(from.unwrap_or(self.now)).date()
+    }
+
+    fn occurrence(&self, time: Time, length: SignedDuration) -> Option<Range<u64>> {
+        let day = self.first_day();
         let days = [day.yesterday().ok(), Some(day), day.tomorrow().ok()].into_iter().flatten();
         let mut all = days.filter_map(|day| self.at(day.to_datetime(time), length));
         match self.after {
@@ -193,6 +257,17 @@ impl Calendar {
             None => all.rfind(|period| Some(period.start) <= unix_ms(self.now)),
         }
     }
+}
+
+fn split_words(text: &str) -> Vec<String> {
+    let is_iso = text.starts_with(|c: char| c.is_ascii_digit()) && text.contains('-');
+    let text = text.replace(" at ", " ").replace(" am", "am").replace(" pm", "pm");
+    let text = text.replace(|c| c == ',' || (is_iso && c == 't'), " ");
+    text.split_whitespace().filter(|word| *word != "at").map(str::to_string).collect()
+}
+
+fn parse_weekday(word: &str) -> Option<Weekday> {
+    Weekday::from_monday_zero_offset(position_of(word, WEEKDAYS)?.try_into().ok()?).ok()
 }
 
 /// Finds a name, or an abbreviation of at least three letters, in a list.
@@ -244,7 +319,7 @@ mod tests {
 
     #[test]
     fn passes_the_shared_cases() {
-        let cases: Cases = serde_json::from_str(include_str!("../../../../tests/cases/times.json")).unwrap();
+        let cases: Cases = serde_json::from_str(include_str!("../../tests/cases/times.json")).unwrap();
         let parse = |text| parse(text, &berlin(), cases.now.parse().unwrap(), None);
         for (text, start, length) in &cases.valid {
             assert_eq!(parse(text), Some(ms(start)..ms(start) + length), "{text}");
