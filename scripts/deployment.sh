@@ -47,6 +47,8 @@ source "$parts/night_drill.sh"
 source "$parts/offboarding_drill.sh"
 # shellcheck source=tests/deployment/sso_drill.sh
 source "$parts/sso_drill.sh"
+# shellcheck source=tests/deployment/tap_drill.sh
+source "$parts/tap_drill.sh"
 # shellcheck source=tests/deployment/pause_drill.sh
 source "$parts/pause_drill.sh"
 # shellcheck source=tests/deployment/runner.sh

@@ -53,13 +53,27 @@ take() {
     on "$1" syncnetctl alert take "${@:3}" alerts "$number"
 }
 
-prepare_night() {
+add_pushover() {
     local host
     for host in "${servers[@]}"; do
         on "$host" 'sudo install -o syncnet -m 600 /dev/stdin /etc/syncnet/pushover.key' <<<aFakeToken01234567890123456789
+        add_endpoint "$host" pushover 'credential_file = "pushover.key"'
+    done
+}
+
+# escalate 'TIME NAME': has Ann type that step in the room `alerts`.
+escalate() {
+    { sleep 3 && echo "/escalate $1" && sleep 3 && echo /quit; } |
+        on chat1 "TERM=xterm script --quiet --command 'syncnet alerts' /dev/null"
+    terminal_shows "${1%% *}"
+}
+
+prepare_night() {
+    local host
+    add_pushover
+    for host in "${servers[@]}"; do
         on "$host" 'sudo install -o syncnet -m 600 /dev/stdin /etc/syncnet/twilio.key' \
             <<<AC00000000000000000000000000000001:00112233445566778899aabbccddeeff
-        add_endpoint "$host" pushover 'credential_file = "pushover.key"'
         add_endpoint "$host" twilio 'credential_file = "twilio.key"' 'sender = "+12025550100"'
     done
     # An hour of Alertmanager's repeats takes ten seconds.
@@ -73,9 +87,7 @@ prepare_night() {
     add_phone laptop pushover bob '"duty": true'
     add_phone laptop twilio sms '"priority": 3'
     add_phone chat2 pushover cy '"duty": true'
-    { sleep 3 && echo '/escalate 15m bob' && sleep 3 && echo /quit; } |
-        on chat1 "TERM=xterm script --quiet --command 'syncnet alerts' /dev/null"
-    terminal_shows 15m
+    escalate '15m bob'
 }
 
 # fire_warnings FIRST LAST: waits for each, so that their order is known.

@@ -18,6 +18,7 @@ lanes=(
     'dns-silent dns-nxdomain dns-half-dead pauses'
     'two-sites-lost two-sites-split sso-outage'
     'one-night'
+    'one-tap'
 )
 
 is_up() {

@@ -26,7 +26,7 @@ shown() {
     verify_within "$alert_limit" "$(now)" "$1" browser_shows "$2" "$3"
 }
 
-sign_on() {
+link_bob() {
     open_settings 'Password and logins'
     browser fill 'Password of bob' "$password"
     browser click 'text="Link this account"'
@@ -36,7 +36,10 @@ sign_on() {
     browser click '#settings-close' "#room-list >> text='alerts'"
     verify 'his password has ended' prints db1 \
         "SYNCNET_PASSWORD='$password' HOME=\$(mktemp -d) syncnet login bob -s chat.example.org --tls system" 'wrong|incorrect'
+}
 
+sign_on() {
+    link_bob
     verify 'chat3 leads' on chat1 sudo syncnetctl lead server3
     browser device kim
     browser open 'https://chat3.example.org/#alerts'
