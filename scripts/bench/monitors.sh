@@ -22,10 +22,8 @@ url() { echo "http://127.0.0.1:$((base + 10 + $1))"; }
 # Prints the time in microseconds, the bytes of records in the first server's log, and each server's processor time in
 # nanoseconds.
 sample() {
-    local id
     printf '%s %s' "$(now)" "$(cat "$work"/server1/log/*.seg | perl -0777 -ne 's/\0+\z//; print length')"
-    for id in "${ids[@]}"; do printf ' %s' "$(cat "/proc/${pid_of[$id]}"/task/*/schedstat | awk '{ sum += $1 } END { printf "%.0f", sum }')"; done
-    echo
+    processor_times
 }
 
 # measure NAME COMMAND…: appends the log's growth in bytes per minute, and each server's percentage of a core, to NAME.

@@ -253,6 +253,13 @@ await_all_copies() {
 # Prints the Unix time in microseconds.
 now() { echo "${EPOCHREALTIME/[.,]/}"; }
 
+# Prints each server's processor time in nanoseconds, on one line.
+processor_times() {
+    local id
+    for id in "${ids[@]}"; do cat "/proc/${pid_of[$id]}"/task/*/schedstat | awk '{ sum += $1 } END { printf " %.0f", sum }'; done
+    echo
+}
+
 # median NAME [COLUMN]: prints the median of a column (default: the first) of the file NAME.
 median() {
     cut -d ' ' -f "${2:-1}" "$work/$1" | sort -g | awk '{ v[NR] = $1 } END { print (v[int((NR + 1) / 2)] + v[int(NR / 2) + 1]) / 2 }'
