@@ -5,7 +5,7 @@
 # Runs ESLint and Prettier on every .js and .mjs file in the repository, except those in scripts/test/lint_js/exempt.txt.
 # With --fix, reformats the files and applies ESLint's automatic fixes.
 #
-# Requires Node.js 20 and npm. The tools are installed in target/lint-js. If they are unavailable, exits with 77
+# Requires Node.js 26 and npm. The tools are installed in target/lint-js. If they are unavailable, exits with 77
 # (skipped), or with 1 if CI=true.
 
 set -euo pipefail
