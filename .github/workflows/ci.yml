@@ -18,7 +18,7 @@ jobs:
     timeout-minutes: 90
     # The tests create namespaces and mount file systems, and scripts/check installs Debian's packages.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --privileged --init
     env:
       SYNCNET_CACHE: /var/cache/syncnet
@@ -30,7 +30,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 26
       - uses: actions/cache@v4
         with:
           path: /var/cache/syncnet

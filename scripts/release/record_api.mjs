@@ -4,15 +4,15 @@
 
 import { readFileSync, writeFileSync } from "node:fs";
 
-/** The version of rustdoc's JSON format that Rust 1.95 writes. */
-const FORMAT = 57;
+/** The version of rustdoc's JSON format that Rust 1.100 writes. */
+const FORMAT = 61;
 /** Traits that stable Rust cannot name, or that are not part of the compatibility promise. */
 const IGNORED_TRAITS = /^(Drop|Freeze|(Ref)?UnwindSafe|StructuralPartialEq|TrivialClone|(Unsafe)?Unpin)$/;
 const PRELUDE = /^(Box|Clone|Copy|Default|Fn|FnMut|FnOnce|From|Into|Option|(Partial)?(Eq|Ord)|Send|String|Sync|Vec)$/;
 
 const [file, release, directory] = process.argv.slice(2);
 const { index, paths: definitions, root, format_version: format } = JSON.parse(readFileSync(file, "utf8"));
-if (format !== FORMAT) throw new Error(`${file} has format ${format} instead of ${FORMAT}: use Rust 1.95`);
+if (format !== FORMAT) throw new Error(`${file} has format ${format} instead of ${FORMAT}: use Rust 1.100`);
 
 const paths = new Set();
 /** The preferred public path of each item, by id. */

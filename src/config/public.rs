@@ -183,7 +183,7 @@ fn host_name(text: &str) -> Result<String, &'static str> {
     if !text.is_ascii() {
         return Err("has non-ASCII characters (write an international name in its xn-- form)");
     }
-    let name = text.strip_suffix('.').unwrap_or(text);
+    let name = text.trim_suffix('.');
     // A name that ends in a number is a mistyped IPv4 address, or a port without a host.
     let is_numeric = name.rsplit('.').next().is_some_and(|label| label.bytes().all(|b| b.is_ascii_digit()));
     if !is_host(name) || name.contains(':') || is_numeric || name.split('.').any(str::is_empty) {

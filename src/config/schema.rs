@@ -51,7 +51,7 @@ impl Config {
     pub fn parse_setting(&self, key: &str, value: &str) -> Result<Setting, String> {
         let current = self.find_setting(key)?;
         let (key, value) = (current.key(), value.trim());
-        let unquote = |quote| value.strip_prefix(quote)?.strip_suffix(quote);
+        let unquote = |quote| value.strip_circumfix(quote, quote);
         let value = unquote('"').or_else(|| unquote('\'')).unwrap_or(value);
         if value.len() > limits::SETTING_TEXT_BYTES_MAX || value.contains(|c: char| c == '\'' || c.is_control()) {
             return Err(format!("invalid value for {key}: it is too long, or has a quote or a control character"));

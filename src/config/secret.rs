@@ -100,7 +100,7 @@ pub fn tokens(text: &str) -> Result<Vec<Secret>, String> {
     let min = limits::TOKEN_BYTES_MIN;
     let mut tokens = Vec::new();
     // A line may also end with only a carriage return, which must end its comment too.
-    let lines = text.strip_prefix('\u{FEFF}').unwrap_or(text).lines().flat_map(|line| line.split('\r'));
+    let lines = text.trim_prefix('\u{FEFF}').lines().flat_map(|line| line.split('\r'));
     for (n, line) in lines.enumerate() {
         let words: Vec<&str> = line.split_whitespace().take_while(|word| !word.starts_with('#')).collect();
         let typed = match words[..] {
@@ -110,7 +110,7 @@ pub fn tokens(text: &str) -> Result<Vec<Secret>, String> {
                 return Err(format!("the token on line {} contains a space; start a comment with #", n + 1));
             }
         };
-        let unquoted = ['"', '\''].into_iter().find_map(|quote| typed.strip_prefix(quote)?.strip_suffix(quote));
+        let unquoted = ['"', '\''].into_iter().find_map(|quote| typed.strip_circumfix(quote, quote));
         let token = unquoted.filter(|token| token.len() >= min).unwrap_or(typed);
         if token.len() < min || !token.bytes().all(|b| b.is_ascii_graphic()) {
             let (line, bytes) = (n + 1, token.len());

@@ -12,7 +12,7 @@ pub(crate) fn split_port(text: &str) -> (&str, Option<&str>) {
 
 /// Returns the inside of a host in brackets.
 pub(crate) fn strip_brackets(host: &str) -> Option<&str> {
-    host.strip_prefix('[')?.strip_suffix(']')
+    host.strip_circumfix('[', ']')
 }
 
 /// Parses an IP address. An IPv6 address may be in brackets.

@@ -666,7 +666,7 @@ pub fn fix_checksums(name: &str, bytes: &mut [u8]) {
             bytes[listed..].copy_from_slice(trailer.as_bytes());
         }
         "index_file" => {
-            for (number, block) in bytes.chunks_exact_mut(4096).enumerate() {
+            for (number, block) in bytes.as_chunks_mut::<4096>().0.iter_mut().enumerate() {
                 let at = if number == 0 { 12 } else { 0 };
                 let seed = seed(&[DIRECTORY.0, SEGMENT.base.0, number as u64]);
                 let check = if number == 0 {

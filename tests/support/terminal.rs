@@ -176,7 +176,7 @@ impl Terminal {
 
     /// Returns what follows the chat's prompt in the cursor's row.
     fn input(&self) -> Option<String> {
-        self.cursor_row().split_once('>').map(|(_, input)| input.strip_prefix(' ').unwrap_or(input).to_string())
+        self.cursor_row().split_once('>').map(|(_, input)| input.trim_prefix(' ').to_string())
     }
 
     /// Waits until a condition holds.

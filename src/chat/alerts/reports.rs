@@ -252,7 +252,7 @@ impl Alerts {
     pub(super) fn superseded_notices(&self) -> impl Iterator<Item = ClusterNotice> {
         self.table.superseded().filter_map(|id @ (room, first)| {
             let alert = self.table.get(id)?;
-            let subject = alert.title.strip_prefix("FIRING: ").unwrap_or(&alert.title);
+            let subject = alert.title.trim_prefix("FIRING: ");
             let (status, text) =
                 if alert.details.is_merged { ("MERGED", MERGED) } else { ("NO LONGER REPORTED", SUPERSEDED) };
             Some(ClusterNotice {

@@ -137,7 +137,7 @@ impl Alerts {
                 self.restore_record(access, is_valid.then_some(Record::DetailedMonitor(id, parts))?)
             }
             Record::DetailedMonitor(id, parts) => {
-                let (mut monitor, details) = Some(*parts).filter(|_| access.env.level >= FeatureLevel::SCHEDULES)?;
+                let (mut monitor, details) = (access.env.level >= FeatureLevel::SCHEDULES).then_some(*parts)?;
                 monitor.details = details;
                 self.restore_record(access, Record::Monitor(id, monitor.into()))
             }

@@ -172,7 +172,7 @@ impl Messages {
         for &seq in target.related.iter().chain([&target.latest.0, &target.seq]).filter(|seq| **seq <= last) {
             let known = self.versions.get(room.at(seq)).map(|version| version.id);
             // The ids of the other versions were not recalled.
-            let id = Some(target.id).filter(|_| seq == target.seq).or(known).unwrap_or_else(|| unnamed_slot(seq));
+            let id = (seq == target.seq).then_some(target.id).or(known).unwrap_or_else(|| unnamed_slot(seq));
             let version = Version { author: target.author.id, key: target.family, id, is_quoted: true };
             self.versions.insert(room.at(seq), access.env.entry(owner, version));
         }

@@ -61,7 +61,7 @@ impl Unread {
                 (id <= access.env.clock.lamport).then(|| _ = self.inbox.add(audience, id, entry))
             }
             Record::RoutedInboxItem(audience, id, parts) => {
-                let (mut entry, routing) = Some(*parts).filter(|_| access.env.has_paging())?;
+                let (mut entry, routing) = access.env.has_paging().then_some(*parts)?;
                 entry.value.routing = routing;
                 self.restore_record(access, Record::InboxItem(audience, id, entry))
             }

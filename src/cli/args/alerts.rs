@@ -167,7 +167,7 @@ fn is_any(word: &str, keywords: &[&str]) -> bool {
 
 /// Returns the user that a word names, with or without an `@`.
 pub(crate) fn user(word: &str) -> Name {
-    word.strip_prefix(AT_SIGNS).unwrap_or(word).into()
+    word.trim_prefix(AT_SIGNS).into()
 }
 
 fn paging(table: &Table, words: &[String], hints: &mut Vec<String>) -> Result<AlertAction, UsageError> {
@@ -232,7 +232,7 @@ pub(super) fn parse(table: &Table, matches: &mut Matches) -> Result<Option<Alert
         "set" => {
             let list = Vec::from_iter(words.by_ref()).join(",");
             let names = list.split(|c: char| c == ',' || c.is_whitespace()).filter(|name| !name.is_empty());
-            let users: Vec<Name> = names.map(|name| name.strip_prefix('@').unwrap_or(name).into()).collect();
+            let users: Vec<Name> = names.map(|name| name.trim_prefix('@').into()).collect();
             // An empty variable in a rotation script must not take everyone off call.
             if users.is_empty() {
                 return Err(table.usage_error("NAME is missing; clear takes everyone off call"));

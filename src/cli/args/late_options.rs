@@ -29,7 +29,7 @@ impl LateOption<'_> {
             name == format!("--{}", option.long) || option.short.is_some_and(|short| name == format!("-{short}"))
         };
         let option = table.all_options().filter(|option| LEADING_OPTIONS.contains(&option.long)).find(is_named)?;
-        Some(LateOption { option, name, rest: rest.strip_prefix('=').unwrap_or(rest) })
+        Some(LateOption { option, name, rest: rest.trim_prefix('=') })
     }
 }
 

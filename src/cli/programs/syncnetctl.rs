@@ -103,12 +103,12 @@ pub fn main(commit: Option<&str>) -> ExitCode {
     warnings.extend_from_slice(&operator.target.warnings);
     // Some clusters report their status to guests, so only an administration command fails without a key.
     let key = operator.key().unwrap_or_else(|error| {
-        warnings.extend(Some(error.0).filter(|_| {
-            !matches!(
-                args.command,
-                Command::Admin { .. } | Command::Config(_) | Command::Room(_) | Command::ResetTime { .. }
-            )
-        }));
+        if !matches!(
+            args.command,
+            Command::Admin { .. } | Command::Config(_) | Command::Room(_) | Command::ResetTime { .. }
+        ) {
+            warnings.push(error.0);
+        }
         None
     });
     if !is_check {

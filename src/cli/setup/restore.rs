@@ -119,7 +119,7 @@ fn next_steps(plan: &Plan<'_>, path: &Path, config: &Config) -> Vec<Step> {
     let (id, file) = (plan.server.id, quote(path));
     let system = Path::new(SYSTEM_CONFIG);
     let is_service = is_service(plan);
-    let directory = quote(path.parent().filter(|parent| *parent != "").unwrap_or(Path::new(".")));
+    let directory = quote(path.parent().filter(|parent| !parent.is_empty()).unwrap_or(Path::new(".")));
     let run = |id: &str| match is_service && path != system && path.ends_with(CONFIG_FILE) {
         true => format!("sudo syncnetctl install {directory} --server-id {id}"),
         false => format!("syncnetd --config {file} --server-id {id}"),

@@ -500,7 +500,7 @@ impl ProxySession {
 
     fn post_to_room(&mut self, now: Tick, ticket: Ticket, room: RoomId, is_plain: bool) {
         if let Some(mut waiting) = self.take_waiting(ticket) {
-            waiting.sent = Some(room).filter(|_| !is_plain);
+            waiting.sent = (!is_plain).then_some(room);
             let operation = waiting.to_operation(room, is_plain);
             self.submit(now, waiting, operation);
         }

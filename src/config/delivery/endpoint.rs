@@ -227,7 +227,7 @@ impl Endpoint {
 fn signing_secrets(text: &str) -> Result<Vec<Secret>, String> {
     let min = limits::SIGNING_SECRET_BYTES_MIN;
     let decode = |word: &str| {
-        let bytes = STANDARD_NO_PAD.decode(word.strip_prefix("whsec_").unwrap_or(word).trim_end_matches('='));
+        let bytes = STANDARD_NO_PAD.decode(word.trim_prefix("whsec_").trim_end_matches('='));
         bytes.ok().filter(|bytes| bytes.len() >= min).map(Secret)
     };
     let secrets: Option<Vec<_>> = text.trim_start_matches('\u{FEFF}').split_whitespace().map(decode).collect();

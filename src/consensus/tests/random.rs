@@ -71,7 +71,7 @@ fn simulate(servers: usize, election: Election, faults: Faults, seed: u64) {
     };
     let mut proposals = 0;
     let victim = id(1 + world.rng.below(servers as u64) as usize);
-    world.victim = Some(victim).filter(|_| faults == Faults::Losses);
+    world.victim = (faults == Faults::Losses).then_some(victim);
     for _ in 0..150 {
         if faults == Faults::Losses {
             inject_disk_fault(&mut world, victim);

@@ -88,7 +88,7 @@ impl AlertChange {
         let senders = match &split_names(list)[..] {
             [] => return None,
             [all] if all.eq_ignore_ascii_case("all") => Vec::new(),
-            names => names.iter().map(|name| name.strip_prefix('@').unwrap_or(name).into()).collect(),
+            names => names.iter().map(|name| name.trim_prefix('@').into()).collect(),
         };
         Some(AlertChange::MonitorSenders(monitor.into(), senders))
     }

@@ -51,7 +51,7 @@ pub struct Resolution {
 impl Resolution {
     fn title(&self) -> String {
         let InboxItem { title, text, .. } = &self.item;
-        let name = match title.strip_prefix("FIRING: ").unwrap_or(title) {
+        let name = match title.trim_prefix("FIRING: ") {
             "" => shorten(text.lines().next().unwrap_or_default(), limits::BRIEF_TEXT_BYTES),
             name => name.to_string(),
         };

@@ -52,7 +52,7 @@ impl QuorumMonitor {
         if storage != Condition::Working {
             status.members.iter_mut().filter(|it| it.id == cx.me).for_each(|own| own.condition = storage);
         }
-        self.announce_changes(cx, storage, Some(&status).filter(|_| is_leader));
+        self.announce_changes(cx, storage, is_leader.then_some(&status));
         if status != cx.quorum {
             log_changes(cx, &status);
         }

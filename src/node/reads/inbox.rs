@@ -206,7 +206,7 @@ impl Inboxes {
             Some((at, _)) if at > 0 && request.reads >= limits::INBOX_ITEMS_PER_PAGE => {
                 (at, Some(selection.items[at - 1].0))
             }
-            Some((_, key)) => return self.wait_for_event(cx, conn, request, Some(key).filter(|_| may_read)),
+            Some((_, key)) => return self.wait_for_event(cx, conn, request, may_read.then_some(key)),
         };
         let items = selection.items[..count].iter().filter_map(|(id, item)| {
             inbox_item(cx, (account, has_resolutions), (*id, item), cached.get(&text_key(item))?.as_ref()?)

@@ -299,7 +299,7 @@ fn documented_paths() -> serde_json::Map<String, serde_json::Value> {
 
 /// Fills in the parameters of a documented path: `value` for the one called `name`, and valid values for the others.
 fn example_path(path: &str, (name, value): (&str, &str)) -> String {
-    let segment = |part: &str| match part.strip_prefix('{').and_then(|it| it.strip_suffix('}')) {
+    let segment = |part: &str| match part.strip_circumfix('{', '}') {
         Some(parameter) if parameter == name => value.to_string(),
         Some("sender") => "slack".to_string(),
         Some(_) => "7".to_string(),
@@ -491,7 +491,7 @@ fn the_chat_protocol_runs_over_one_websocket() {
     let answered = |page: &mut HttpProtocol, response: &Response| {
         let mut out = Vec::new();
         page.write_response(response, &mut out);
-        String::from_utf8_lossy(&out).into_owned()
+        String::from_utf8_lossy_owned(out)
     };
     let opened = Response::Opened { session: SessionId(17), last: ClientSeq(0), name: "mara".into() };
     assert!(answered(&mut page, &opened).ends_with(r#"{"type":"opened","session":17,"last":0,"name":"mara"}"#));
@@ -521,7 +521,7 @@ fn browsers_get_the_web_ui_and_other_clients_the_endpoint_list() {
         let mut out = Vec::new();
         let request = format!("GET {path} HTTP/1.1\r\nHost: localhost\r\nAccept: {accept}\r\n\r\n");
         page.next(request.as_bytes(), 0, &mut out);
-        String::from_utf8_lossy(&out).into_owned()
+        String::from_utf8_lossy_owned(out)
     };
     let fetch = |accept: &str, path: &str| fetch_from("127.0.0.1", accept, path);
     for path in ["/", "/api/v1/chat"] {

@@ -100,7 +100,7 @@ impl Push<'_> {
         if is_deleted || commits == 0 && !has_moved {
             return None;
         }
-        let branch = reference.strip_prefix("refs/heads/").unwrap_or(reference);
+        let branch = reference.trim_prefix("refs/heads/");
         let verb = if self.is_forced { "force-pushed" } else { "pushed" };
         if commits == 0 {
             let [before, after] = [before, after].map(|hash| hash.get(..8).unwrap_or(hash));

@@ -96,9 +96,9 @@ fn split_fences(text: &str) -> Vec<(&str, Option<&str>)> {
         let code = text[open..at].trim_matches('`');
         if text[open..].starts_with("```") && !code.trim().is_empty() {
             let prose = &text[start..open];
-            parts.push((prose.strip_suffix('\n').unwrap_or(prose), Some(code_of(code))));
+            parts.push((prose.trim_suffix('\n'), Some(code_of(code))));
             let rest = text[at..].trim_start_matches('`');
-            at = text.len() - rest.strip_prefix('\n').unwrap_or(rest).len();
+            at = text.len() - rest.trim_prefix('\n').len();
             start = at;
         }
     }
@@ -111,7 +111,7 @@ fn code_of(block: &str) -> &str {
     let is_tag = |line: &str| line.is_empty() || LANGUAGES.split(' ').any(|name| name.eq_ignore_ascii_case(line));
     let code = block.split_once('\n').filter(|(first, rest)| is_tag(first.trim()) && !rest.trim().is_empty());
     let code = code.map_or(block, |(_, code)| code);
-    code.strip_suffix('\n').unwrap_or(code)
+    code.trim_suffix('\n')
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -161,7 +161,7 @@ fn add_blocks<'a>(prose: &'a str, nodes: &mut Vec<Node<'a>>) {
         };
         if let Some(block) = block {
             let before = &prose[start..from];
-            add_inline(before.strip_suffix('\n').unwrap_or(before), nodes);
+            add_inline(before.trim_suffix('\n'), nodes);
             nodes.push(block);
             start = end;
         }
@@ -243,7 +243,7 @@ fn span<'a>(text: &'a str, event: &Event<'_>, range: &Range<usize>) -> Option<No
             (is_padded && !text.trim().is_empty()).then_some(Node::Code { text })
         }
         Event::Start(Tag::Strong) => {
-            let inner = source.strip_prefix("**")?.strip_suffix("**")?;
+            let inner = source.strip_circumfix("**", "**")?;
             // Asterisks within a word or a path are operators or wildcards.
             let joins = |c: char| c.is_ascii_alphanumeric() || matches!(c, '/' | '*');
             let is_separate = !text[..range.start].ends_with(joins) && !text[range.end..].starts_with(joins);

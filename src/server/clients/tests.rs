@@ -295,7 +295,7 @@ fn read_until_closed(server: &mut TestServer, mut client: TestClient) -> String 
     }
     let mut received = Vec::new();
     client.stream.read_to_end(&mut received).unwrap();
-    String::from_utf8_lossy(&received).into_owned()
+    String::from_utf8_lossy_owned(received)
 }
 
 #[test]

@@ -77,7 +77,7 @@ fn encoded_word(text: &str) -> Option<(String, &str)> {
     if is_latin1(charset) {
         return Some((latin1(&bytes), after));
     }
-    is_utf8(charset).then(|| (String::from_utf8_lossy(&bytes).into_owned(), after))
+    is_utf8(charset).then(|| (String::from_utf8_lossy_owned(bytes), after))
 }
 
 fn is_utf8(charset: &str) -> bool {

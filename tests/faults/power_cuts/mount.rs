@@ -1,19 +1,18 @@
 //! Exposes the disks through FUSE. Every file operation reaches the [`Machine`] without kernel caching.
 
 use std::ffi::OsStr;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, UNIX_EPOCH};
 
 use fuser::{
-    BackgroundSession, BsdFileFlags, Config, Errno, FileAttr, FileHandle, FileType, Filesystem, FopenFlags, Generation,
-    INodeNo, LockOwner, MountOption, OpenFlags, RenameFlags, ReplyAttr, ReplyCreate, ReplyData, ReplyDirectory,
-    ReplyEmpty, ReplyEntry, ReplyOpen, ReplyStatfs, ReplyWrite, Request, Session, TimeOrNow, WriteFlags,
+    BackgroundSession, Config, Errno, FileAttr, FileHandle, FileType, Filesystem, FopenFlags, Generation, INodeNo,
+    LockOwner, Mode, MountOption, OpenFlags, Owner, RenameFlags, ReplyAttr, ReplyCreate, ReplyData, ReplyDirectory,
+    ReplyEmpty, ReplyEntry, ReplyOpen, ReplyStatfs, ReplyWrite, Request, SecurityContext, Session, SetAttr, WriteFlags,
 };
 
 use super::disk::{Directory, Disk, File, Node, PAGE};
 use super::machine::{DiskOperation, Machine};
-use crate::support::environment::isolated;
 use crate::support::skip::{Skip, skip};
 
 /// Disables kernel caching, which would return stale data after a power cut.
@@ -26,16 +25,17 @@ struct FuseDisk {
     drive: usize,
 }
 
-/// Mounts a disk. Prints a message and returns `None` if this machine cannot mount FUSE file systems.
+/// Mounts a disk until the result is dropped. Prints a message and returns `None` if this machine cannot mount FUSE file
+/// systems.
 ///
 /// # Panics
 /// If mounting fails although it should be possible.
-pub fn mount(machine: &Arc<Machine>, drive: usize, path: &Path) -> Option<Mount> {
+pub fn mount(machine: &Arc<Machine>, drive: usize, path: &Path) -> Option<BackgroundSession> {
     let mounted = FuseDisk { machine: Arc::clone(machine), drive };
     let mut config = Config::default();
     config.mount_options = vec![MountOption::FSName("syncnet-test".to_owned()), MountOption::NoAtime];
     match Session::new(mounted, path, &config).and_then(Session::spawn) {
-        Ok(session) => Some(Mount { path: path.to_owned(), _session: session }),
+        Ok(session) => Some(session),
         Err(error) => {
             let reason = skip_reason();
             assert!(reason.is_some(), "mount failed although FUSE is available: {error}");
@@ -43,20 +43,6 @@ pub fn mount(machine: &Arc<Machine>, drive: usize, path: &Path) -> Option<Mount>
             skip(Skip::NoFuse);
             None
         }
-    }
-}
-
-/// Unmounts its file system when dropped.
-pub struct Mount {
-    path: PathBuf,
-    _session: BackgroundSession,
-}
-
-impl Drop for Mount {
-    fn drop(&mut self) {
-        // The mount can be busy, because a process that another test is spawning holds copies of all descriptors. Without
-        // root this fails, and the session detaches the mount through `fusermount3`.
-        let _ = isolated("umount").args(["--lazy", "--no-canonicalize"]).arg(&self.path).output();
     }
 }
 
@@ -91,7 +77,7 @@ fn name_of(name: &OsStr) -> Result<&str, Errno> {
     name.to_str().ok_or(Errno::EINVAL)
 }
 
-fn attributes(disk: &Disk, ino: u64, request: &Request) -> Result<FileAttr, Errno> {
+fn attributes(disk: &Disk, ino: u64) -> Result<FileAttr, Errno> {
     let (kind, size, perm) = match disk.node(ino)? {
         Node::File(file) => (FileType::RegularFile, file.bytes.len() as u64, 0o600),
         Node::Directory(_) => (FileType::Directory, 0, 0o700),
@@ -107,8 +93,8 @@ fn attributes(disk: &Disk, ino: u64, request: &Request) -> Result<FileAttr, Errn
         kind,
         perm,
         nlink: 1,
-        uid: request.uid(),
-        gid: request.gid(),
+        uid: rustix::process::geteuid().as_raw(),
+        gid: rustix::process::getegid().as_raw(),
         rdev: 0,
         blksize: PAGE as u32,
         flags: 0,
@@ -128,12 +114,12 @@ impl FuseDisk {
         self.machine.change(self.drive, change, operation)
     }
 
-    fn add(&self, request: &Request, directory: INodeNo, name: &OsStr, file: bool) -> Result<FileAttr, Errno> {
+    fn add(&self, directory: INodeNo, name: &OsStr, file: bool) -> Result<FileAttr, Errno> {
         let name = name_of(name)?;
         let node = if file { Node::File(File::named(name)) } else { Node::Directory(Directory::default()) };
         self.change(&DiskOperation::DirEntry, |disk| {
             let ino = disk.add(directory.0, name, node)?;
-            attributes(disk, ino, request)
+            attributes(disk, ino)
         })
     }
 
@@ -167,50 +153,43 @@ fn attr(reply: ReplyAttr, outcome: Result<FileAttr, Errno>) {
 }
 
 impl Filesystem for FuseDisk {
-    fn lookup(&self, request: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEntry) {
+    fn lookup(&self, _: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEntry) {
         let found = name_of(name).and_then(|name| {
             self.inspect(|disk| {
                 let ino = disk.find(parent.0, name)?;
-                attributes(disk, ino, request)
+                attributes(disk, ino)
             })
         });
         entry(reply, found);
     }
 
-    fn getattr(&self, request: &Request, ino: INodeNo, _: Option<FileHandle>, reply: ReplyAttr) {
-        attr(reply, self.inspect(|disk| attributes(disk, ino.0, request)));
+    fn getattr(&self, _: &Request, ino: INodeNo, _: Option<FileHandle>, reply: ReplyAttr) {
+        attr(reply, self.inspect(|disk| attributes(disk, ino.0)));
     }
 
-    fn setattr(
-        &self,
-        request: &Request,
-        ino: INodeNo,
-        _mode: Option<u32>,
-        _uid: Option<u32>,
-        _gid: Option<u32>,
-        size: Option<u64>,
-        _atime: Option<TimeOrNow>,
-        _mtime: Option<TimeOrNow>,
-        _ctime: Option<SystemTime>,
-        _handle: Option<FileHandle>,
-        _crtime: Option<SystemTime>,
-        _chgtime: Option<SystemTime>,
-        _bkuptime: Option<SystemTime>,
-        _flags: Option<BsdFileFlags>,
-        reply: ReplyAttr,
-    ) {
-        let sized = match size {
+    fn setattr(&self, _: &Request, ino: INodeNo, changes: SetAttr, _: Option<FileHandle>, _: bool, reply: ReplyAttr) {
+        let sized = match changes.size {
             Some(size) => self.change(&DiskOperation::Size(ino.0), |disk| {
                 disk.file(ino.0)?.set_size(size as usize);
                 Ok(())
             }),
             None => Ok(()),
         };
-        attr(reply, sized.and_then(|()| self.inspect(|disk| attributes(disk, ino.0, request))));
+        attr(reply, sized.and_then(|()| self.inspect(|disk| attributes(disk, ino.0))));
     }
 
-    fn mkdir(&self, request: &Request, parent: INodeNo, name: &OsStr, _: u32, _: u32, reply: ReplyEntry) {
-        entry(reply, self.add(request, parent, name, false));
+    fn mkdir(
+        &self,
+        _: &Request,
+        parent: INodeNo,
+        name: &OsStr,
+        _mode: Mode,
+        _umask: Mode,
+        _: Owner,
+        _: &[SecurityContext<'_>],
+        reply: ReplyEntry,
+    ) {
+        entry(reply, self.add(parent, name, false));
     }
 
     fn unlink(&self, _: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEmpty) {
@@ -229,6 +208,7 @@ impl Filesystem for FuseDisk {
         new_parent: INodeNo,
         new_name: &OsStr,
         flags: RenameFlags,
+        _: Option<Owner>,
         reply: ReplyEmpty,
     ) {
         let renamed = match (name_of(name), name_of(new_name)) {
@@ -243,15 +223,18 @@ impl Filesystem for FuseDisk {
 
     fn create(
         &self,
-        request: &Request,
+        _: &Request,
         parent: INodeNo,
         name: &OsStr,
-        _mode: u32,
-        _umask: u32,
-        _flags: i32,
+        _mode: Mode,
+        _umask: Mode,
+        _: OpenFlags,
+        _kill_suid_gid: bool,
+        _: Owner,
+        _: &[SecurityContext<'_>],
         reply: ReplyCreate,
     ) {
-        match self.add(request, parent, name, true) {
+        match self.add(parent, name, true) {
             Ok(attributes) => {
                 reply.created(&TTL, &attributes, GENERATION, FileHandle(0), FopenFlags::FOPEN_DIRECT_IO);
             }
@@ -259,7 +242,7 @@ impl Filesystem for FuseDisk {
         }
     }
 
-    fn open(&self, _: &Request, ino: INodeNo, _: OpenFlags, reply: ReplyOpen) {
+    fn open(&self, _: &Request, ino: INodeNo, _: OpenFlags, _kill_suid_gid: bool, reply: ReplyOpen) {
         match self.inspect(|disk| disk.file(ino.0).map(|_| ())) {
             Ok(()) => reply.opened(FileHandle(0), FopenFlags::FOPEN_DIRECT_IO),
             Err(error) => reply.error(error),

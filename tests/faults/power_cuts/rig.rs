@@ -12,7 +12,7 @@ use tempfile::TempDir;
 
 use super::disk::LossStats;
 use super::machine::{CutOutcome, Fault, Machine, OperationKind, ScheduledCut};
-use super::mount::{Mount, mount};
+use super::mount::mount;
 use super::writers::{Writer, text};
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::{clone_command, run};
@@ -41,7 +41,7 @@ const UPLOAD_CUT_AFTER: Duration = Duration::from_secs(3);
 pub struct Rig {
     pub cluster: Cluster,
     pub machine: Arc<Machine>,
-    mounts: Vec<Mount>,
+    mounts: Vec<fuser::BackgroundSession>,
     /// Number of bytes of each server's log that were already scanned.
     log_offsets: [usize; 3],
     /// For each room, the last line that was verified on every server.

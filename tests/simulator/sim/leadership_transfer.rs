@@ -54,8 +54,8 @@ impl World {
 
     /// Checks after convergence that every server's cluster history shows the current leader and no unreachable server.
     pub fn check_cluster_history(&self) -> Result<(), String> {
-        for at in 0..self.servers.len() {
-            let Some(node) = self.servers[at].node() else { continue };
+        for (at, server) in self.servers.iter().enumerate() {
+            let Some(node) = server.node() else { continue };
             let history = node.cluster_history(u64::MAX);
             let leaders = history
                 .changes
@@ -81,8 +81,8 @@ impl World {
             let Some(node) = self.servers[at].node().filter(|node| node.state().level() >= PRESENCE_LEVEL) else {
                 continue;
             };
-            for other in 0..self.servers.len() {
-                let actual = self.servers[other].node().map(|node| node.present(server_id(other)));
+            for (other, server) in self.servers.iter().enumerate() {
+                let actual = server.node().map(|node| node.present(server_id(other)));
                 let reported = node.present(server_id(other));
                 if actual.as_ref().is_some_and(|actual| *actual != reported) {
                     let (at, other) = (server_id(at), server_id(other));

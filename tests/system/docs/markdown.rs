@@ -215,7 +215,7 @@ fn every_configuration_example_is_valid() {
 
 /// Returns the rows of all tables, split into cells.
 fn rows(text: &str) -> Vec<Vec<&str>> {
-    let rows = text.lines().filter_map(|line| line.strip_prefix("| ")?.strip_suffix(" |"));
+    let rows = text.lines().filter_map(|line| line.strip_circumfix("| ", " |"));
     rows.map(|row| row.split(" | ").collect()).collect()
 }
 

@@ -99,13 +99,13 @@ impl User<'_> {
             0..2 => {
                 let file = *self.rng.pick(&KEY_FILES).unwrap();
                 credential = fs::read(self.laptop.0.path().join(file)).ok().and_then(|key| Key::try_from(key).ok());
-                settings.key_file = Some(file).filter(|_| credential.is_some() || is_login || is_link);
+                settings.key_file = (credential.is_some() || is_login || is_link).then_some(file);
                 settings.environment.extend(settings.key_file.map(|file| ("SYNCNET_KEY_FILE", file.to_string())));
             }
             roll @ 2..5 if !is_login && action != "logout" => {
                 let own = self.rng.pick(&self.tokens).filter(|_| roll < 4);
                 // Nothing but the user can know where a token from another machine belongs.
-                settings.named = Some(at).filter(|_| own.is_none());
+                settings.named = own.is_none().then_some(at);
                 let token = own.unwrap_or(&self.sites[at].token).clone();
                 (credential, settings.has_token) = (KeySecret::from_token(&token).map(|key| key.0), true);
                 settings.environment.push(("SYNCNET_TOKEN", token));

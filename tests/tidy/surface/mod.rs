@@ -24,7 +24,7 @@ fn recordings(prefix: &str) -> String {
 /// Returns the recorded paths and members of all releases.
 fn released() -> BTreeSet<String> {
     let (imports, members) = (recordings("paths_"), recordings("members-"));
-    let paths = imports.lines().filter_map(|line| line.strip_prefix("use ")?.strip_suffix(" as _;"));
+    let paths = imports.lines().filter_map(|line| line.strip_circumfix("use ", " as _;"));
     paths.chain(members.lines()).map(str::to_string).collect()
 }
 

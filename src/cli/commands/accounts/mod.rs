@@ -323,7 +323,7 @@ fn read_password_file(file: &Path) -> Result<String, Failure> {
     }
     let text = crate::config::decode_utf8(bytes, file).map_err(|error| (super::EXIT_USAGE, error.to_string()))?;
     // Some editors start every file with a byte-order mark.
-    Ok(text.strip_prefix('\u{FEFF}').unwrap_or(&text).to_string())
+    Ok(text.trim_prefix('\u{FEFF}').to_string())
 }
 
 /// Generates an invitation code of 16 letters and digits (80 bits), avoiding easily confused characters.

@@ -27,7 +27,7 @@ pub(super) fn offboard(
     let end = if deletes { PlannedChange::Delete } else { PlannedChange::Suspend };
     let mut report =
         cluster.dependents(name, if handover.revokes_keys { PlannedChange::SuspendAndRevoke } else { end.clone() })?;
-    if let Some(successor) = handover.successor.as_deref().map(|it| it.strip_prefix('@').unwrap_or(it))
+    if let Some(successor) = handover.successor.as_deref().map(|it| it.trim_prefix('@'))
         && report.entries.iter().any(|it| matches!(it.kind, DependentKind::OnCall | DependentKind::Escalation))
         && cluster
             .dependents(successor, PlannedChange::None)?
@@ -70,7 +70,7 @@ pub(super) fn offboard(
 
 /// Rejects what would fail after the first change.
 fn check(cluster: &mut AdminConnection, name: &str, deletes: bool, handover: &Handover) -> Result<(), Failure> {
-    let problem = match handover.successor.as_deref().map(|it| it.strip_prefix('@').unwrap_or(it)) {
+    let problem = match handover.successor.as_deref().map(|it| it.trim_prefix('@')) {
         Some(it) if is_same_user(it, name) || !cluster.is_active_user(it)? => {
             format!("the successor {} must be another user who has an account and is not suspended", sanitize(it))
         }

@@ -448,7 +448,7 @@ pub(super) fn canonical(word: &str) -> String {
 
 /// Removes one `@` or `#` before a name. Returns `None` if there is no name.
 fn without_sign(name: &str, signs: &[char]) -> Option<String> {
-    Some(name.strip_prefix(signs).unwrap_or(name).to_string()).filter(|name| !name.is_empty())
+    Some(name.trim_prefix(signs).to_string()).filter(|name| !name.is_empty())
 }
 
 /// Parses the first word of a `/msg`. Fails if a space next to a comma, or between two mentions, makes it unclear where

@@ -123,7 +123,7 @@ fn change(call: &Call<'_>, room: &str, change: AlertChange) -> Result<Action, Ht
 }
 
 fn user(name: &str) -> Name {
-    name.strip_prefix('@').unwrap_or(name).into()
+    name.trim_prefix('@').into()
 }
 
 /// Reads names that are separated by commas or white space, or a JSON object like that of the response.

@@ -361,7 +361,7 @@ mod tests {
         };
         let mut out = Vec::new();
         form.encode_presented("ops", &item, None, &mut out);
-        String::from_utf8_lossy(&out).into_owned()
+        String::from_utf8_lossy_owned(out)
     }
 
     #[test]

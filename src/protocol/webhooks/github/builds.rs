@@ -121,7 +121,7 @@ pub fn deployment(json: Json<'_>) -> Option<Post> {
         // The run fails too, so both share one alert. Only the run can resolve it, because it may have further jobs.
         Some(series) => {
             let attempt = at(json, "workflow_run.run_attempt").as_u64();
-            (Some(series).filter(|_| state != "success"), attempt.unwrap_or(1))
+            ((state != "success").then_some(series), attempt.unwrap_or(1))
         }
         None => {
             // Several workflows can deploy different things to one environment.

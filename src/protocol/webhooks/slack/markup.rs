@@ -45,7 +45,7 @@ fn append_mention(mention: &str, plain: &mut String, following: &str) {
         plain.push(' ');
     }
     plain.push_str(mention);
-    if following.strip_prefix(['-', '_', '.']).unwrap_or(following).starts_with(char::is_alphanumeric) {
+    if following.trim_prefix(['-', '_', '.']).starts_with(char::is_alphanumeric) {
         plain.push(' ');
     }
 }

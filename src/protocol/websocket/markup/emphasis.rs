@@ -9,7 +9,7 @@ const COMMANDS: &str = "chmod chown cp du git glob grep kubectl ls mv pkill rg r
 pub(super) fn inner<'a>(text: &'a str, range: &Range<usize>) -> Option<&'a str> {
     let source = &text[range.clone()];
     let marker = ["~~", "*", "_"].into_iter().find(|marker| source.starts_with(marker))?;
-    let inner = source.strip_prefix(marker)?.strip_suffix(marker)?;
+    let inner = source.strip_circumfix(marker, marker)?;
     let before = text[..range.start].rsplit('\n').next()?;
     let after = text[range.end..].split('\n').next()?;
     let is_wide = |c: char| !c.is_ascii();

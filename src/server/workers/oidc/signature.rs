@@ -67,7 +67,7 @@ fn has_signed(key: &DecodingKey, algorithm: Algorithm, message: &[u8], signed: &
                 _ => return false,
             };
             // Some providers encode the modulus with a sign byte.
-            let key = RsaPublicKeyComponents { n: n.strip_prefix(&[0]).unwrap_or(n), e: e.as_slice() };
+            let key = RsaPublicKeyComponents { n: n.trim_prefix(&[0]), e: e.as_slice() };
             key.verify(parameters, message, signed).is_ok()
         }
         DecodingKeyKind::SecretOrDer(point) => {

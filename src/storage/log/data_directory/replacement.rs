@@ -72,7 +72,7 @@ fn swap<D: Disk>(disk: &D) -> io::Result<String> {
             replace_file(disk, JOURNAL, number.to_string().as_bytes())?;
             number.to_string()
         }
-        bytes => String::from_utf8_lossy(&bytes?).into_owned(),
+        bytes => String::from_utf8_lossy_owned(bytes?),
     };
     let invalid = |_| io::Error::new(ErrorKind::InvalidData, format!("the file {JOURNAL} is corrupt"));
     let number: u64 = journal.trim_end_matches(MOVED).parse().map_err(invalid)?;

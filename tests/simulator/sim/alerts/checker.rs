@@ -122,7 +122,7 @@ impl Checker {
         let is_returned = matches!(applied.result, Reply::Act { seq, fate: OperationStatus::Gap { expected }, .. } if seq == expected);
         let outcome = match &applied.result {
             Reply::Act { session, seq, fate: OperationStatus::Outcome(outcome) } => {
-                Some(outcome).filter(|_| self.operations.insert((*session, *seq)))
+                self.operations.insert((*session, *seq)).then_some(outcome)
             }
             _ => None,
         };

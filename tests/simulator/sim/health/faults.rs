@@ -131,7 +131,7 @@ impl LastingFaults {
                 _ => continue,
             };
             // Two voters cannot tell whose clock is wrong.
-            let named = Some(at).filter(|_| kind != Kind::WrongClock || world.tolerates_loss_of(at));
+            let named = (kind != Kind::WrongClock || world.tolerates_loss_of(at)).then_some(at);
             ensure!(report.has_problem(code, named), "{code} of {} is not reported: {report}", server_id(at));
         }
         for at in report.counting().into_iter().filter(|_| !report.has_no_quorum()) {

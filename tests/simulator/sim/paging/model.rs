@@ -301,7 +301,7 @@ impl Model {
         let (alert, age_ms) = (self.now.alerts.get_mut(&id).expect("an open alert"), self.replica.clock().age_ms);
         let term = snooze_ms.map_or(Term::Since(age_ms), |ms| Term::SnoozedUntil(age_ms + ms));
         (alert.assignee, alert.is_answered) = (Some(user), true);
-        alert.term = Some(term).filter(|_| self.now.has_level_10);
+        alert.term = self.now.has_level_10.then_some(term);
     }
 
     fn set_on_call(&mut self, room: RoomId, users: Vec<usize>, counts: &mut Coverage) {

@@ -240,8 +240,7 @@ impl ChatModel {
                 self.submit(PendingRequest::SetLevel(describe(level)), Operation::SetNotificationLevel { room, level });
             }
             (NotificationCommand::SetEscalation(after, users), _) => {
-                let step =
-                    Some(Escalation { after_ms: after.as_ms(), users: users.clone() }).filter(|_| !users.is_empty());
+                let step = (!users.is_empty()).then(|| Escalation { after_ms: after.as_ms(), users: users.clone() });
                 let confirmation = describe_escalation(&name, step.as_slice(), None);
                 let users: Vec<_> = users.iter().map(|user| user_name(user)).collect();
                 let change = AlertChange::Escalation { steps: vec![(after.as_ms(), users.clone())], repeat_ms: None };

@@ -132,7 +132,7 @@ impl<D: Disk> LogReader<D> {
         match &links {
             Err(error) if error.is_missing() && self.scans.contains_key(&indexed.first) => {}
             Err(error) => {
-                self.request_rebuild(Some(amendments::file_name(indexed.segment.base)).filter(|_| !error.is_missing()))
+                self.request_rebuild((!error.is_missing()).then(|| amendments::file_name(indexed.segment.base)))
             }
             Ok(_) => {}
         }
