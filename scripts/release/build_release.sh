@@ -42,8 +42,8 @@ if [[ ! -e $work/$commit.complete ]] && ! cache_restore release "$key"; then
     # Releases share their compiled dependencies. Reset the modification times, or Cargo could mistake another commit's
     # build output for up to date.
     git archive "$commit" | tar -x --touch -C "$work/source"
-    # With the profile of the tests, the latest release can reuse most of their dependencies. Unoptimized password hashing
-    # would make a login take about ten times as long.
+    # With the profile of the tests, a release can reuse the dependencies that it shares with them. Unoptimized password
+    # hashing would make a login take about ten times as long.
     copy_dependencies "$work/build"
     settings=(--profile test)
     for setting in debug=false debug-assertions=false package.argon2.opt-level=3 package.syncnet.{opt-level=0,strip=true}; do

@@ -122,7 +122,7 @@ test_git() {
 
 # Reuses only the compiled dependencies. Cargo would take the build of an earlier commit from a git URL for current.
 cargo_install() {
-    rm -rf "$work"/target/demo/.fingerprint/syncnet-*
+    rm -rf "$work"/target/demo/build/syncnet
     cargo install --quiet --locked --profile demo --target-dir "$work/target" "$@"
 }
 

@@ -41,14 +41,12 @@ cache_save() {
     fi
 }
 
-# Prints the patterns of SyncNet's own build output in target/debug, for tar's --exclude-from.
-own_build_output() {
-    find target/debug/.fingerprint -maxdepth 1 -name 'syncnet-*' | sed 's/.*-\(.*\)/*-\1*/'
-}
+# The arguments with which tar, in target/, selects the tests' build without SyncNet's own output.
+compiled_dependencies=(--exclude=debug/build/syncnet debug/build)
 
 # copy_dependencies DIRECTORY: starts a new build directory with the dependencies that the tests have compiled.
 copy_dependencies() {
-    [[ ! -d $1/debug && -d target/debug/deps ]] || return 0
+    [[ ! -d $1/debug && -d target/debug/build ]] || return 0
     mkdir -p "$1"
-    tar -c --format=posix -C target --exclude-from=<(own_build_output) debug/{build,deps,.fingerprint} | tar -x -C "$1"
+    tar -c --format=posix -C target "${compiled_dependencies[@]}" | tar -x -C "$1"
 }

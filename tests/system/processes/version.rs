@@ -79,7 +79,7 @@ fn the_commit_follows_the_source_without_recompiling_the_library() {
     let version = r#""$CARGO" run --quiet --offline"#;
     let commit = "git -c user.name=Ann -c user.email=ann@example.org commit -q --allow-empty -m 'a secret subject'; \
                   git status >/dev/null; git rev-parse --short=7 HEAD";
-    let library_time = "stat -c %y target/debug/deps/libsyncnet-*.rlib";
+    let library_time = "stat -c %y target/debug/build/syncnet/*/out/libsyncnet-*.rlib";
 
     let first = shell(&format!("git init -q; git add .; {commit}"));
     assert_eq!(shell(version), format!("1.2.3 ({first}, unoptimized)"));
