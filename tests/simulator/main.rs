@@ -88,7 +88,7 @@ fn first_commit_seed() -> u64 {
 /// Runs seeds of a mix and prints their coverage. Fails if a seed does, or if a rate is outside its limits.
 fn check_seeds(mix: Mix, seeds: Range<u64>, threads: usize) -> Result<Totals, String> {
     const FAILURES_MAX: usize = 10;
-    let cases = Vec::from_iter(seeds.map(|seed| Case::new(mix, seed)));
+    let cases = Vec::from_iter(seeds.clone().map(|seed| Case::new(mix, seed)));
     let count = cases.len();
     let started = Instant::now();
     let Summary { totals, failures, cpu_seconds } = run_many(&cases, threads, FAILURES_MAX);
@@ -109,6 +109,10 @@ fn check_seeds(mix: Mix, seeds: Range<u64>, threads: usize) -> Result<Totals, St
         return Err(describe(&failures));
     }
     let violations = totals.violations(mix);
+    if let Some(needed) = totals.seeds_needed(mix) {
+        println!("extending the run to {needed} seeds, because these counters are low: {violations:#?}");
+        return check_seeds(mix, seeds.start..seeds.start + needed, threads);
+    }
     if violations.is_empty() {
         Ok(totals)
     } else {

@@ -10,6 +10,8 @@ use super::tolerances::{Limit, Tolerance};
 
 /// The rates of a run with fewer seeds vary too much to be checked.
 pub const LONG_RUN_SEEDS: u64 = 100;
+/// A run with fewer seeds can miss the few seeds in which most events of a kind occur, and then underestimates the margin.
+const BURST_SEEDS: u64 = 500;
 /// A rate may be off by this many standard deviations.
 const DEVIATIONS: f64 = 4.0;
 
@@ -63,12 +65,25 @@ impl Totals {
         if self.get("worlds") < self.seeds {
             violations.push(format!("only {} of {} seeds ran to their end", self.get("worlds"), self.seeds));
         }
+        violations.extend(self.shortfalls(mix));
         if self.seeds >= LONG_RUN_SEEDS {
-            violations
-                .extend(minimums(mix, self.seeds).into_iter().filter_map(|(name, least)| self.shortfall(name, least)));
             violations.extend(Tolerance::ALL.iter().filter_map(|tolerance| self.excess(*tolerance)));
         }
         violations
+    }
+
+    /// Returns a larger number of seeds, if the run's only violations are counters that may be too low by chance.
+    pub fn seeds_needed(&self, mix: Mix) -> Option<u64> {
+        let shortfalls = self.shortfalls(mix);
+        let is_undecided = self.seeds < BURST_SEEDS && !shortfalls.is_empty() && shortfalls == self.violations(mix);
+        is_undecided.then_some(BURST_SEEDS)
+    }
+
+    fn shortfalls(&self, mix: Mix) -> Vec<String> {
+        if self.seeds < LONG_RUN_SEEDS {
+            return Vec::new();
+        }
+        minimums(mix, self.seeds).into_iter().filter_map(|(name, least)| self.shortfall(name, least)).collect()
     }
 
     /// Returns how far chance can move a counter's sum from the expected one.
@@ -131,6 +146,23 @@ mod tests {
                 Limit::UsesPerSeed(uses) => [0, 1].map(|extra| is_reported(1_000, uses + extra)),
             };
             assert_eq!(reported, [false, true], "{tolerance:?}");
+        }
+    }
+
+    #[test]
+    fn only_a_small_run_with_nothing_but_low_counters_needs_more_seeds() {
+        let run = |seeds, counters: &[&'static str]| {
+            let (mut totals, mut coverage) = (Totals::default(), Coverage::default());
+            counters.iter().for_each(|name| coverage.add(name, 1_000_000));
+            (0..seeds).for_each(|_| totals.add(&coverage));
+            totals
+        };
+        assert_eq!(run(100, &["worlds"]).seeds_needed(Mix::Swarm), Some(500));
+        let all = Vec::from_iter(minimums(Mix::Swarm, 100).into_iter().map(|(name, _)| name).chain(["worlds"]));
+        assert_eq!(run(100, &all).seeds_needed(Mix::Swarm), None);
+        for failed in [run(500, &["worlds"]), run(100, &[]), run(100, &["worlds", Tolerance::ALL[0].counter()])] {
+            assert_eq!(failed.seeds_needed(Mix::Swarm), None);
+            assert!(!failed.violations(Mix::Swarm).is_empty());
         }
     }
 
