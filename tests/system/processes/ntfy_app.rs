@@ -25,7 +25,7 @@ fn subscribe(team: &Team, label: &str) -> impl FnMut(&str) -> Value + use<> {
 fn the_app_accepts_pages_and_only_its_token_gets_their_buttons() {
     let team = Team::new(single_server(""));
     let (mut app, mut wallboard) = (subscribe(&team, "android"), subscribe(&team, "wallboard"));
-    team.chat("bob", "/destination add ntfy-app Android take", "ntfy-app");
+    team.chat("bob", "/destination add ntfy-app Android take", "ntfy-app (android)");
     team.call("bob", "POST /api/v1/destinations/1/test", "");
     app("arrive here");
     team.ctl("ann", "oncall set ops bob");

@@ -61,6 +61,7 @@ impl Team {
 
     /// Types a line in `ops`, and waits for its response.
     pub fn chat(&self, user: &str, line: &str, response: &str) -> Terminal {
+        assert!(!line.contains(response), "the echo of {line:?} would pass for its response");
         let mut command = self.cluster.command("syncnet", &["ops"]);
         command.env("SYNCNET_KEY_FILE", self.cluster.path(user)).env("SYNCNET_USER", user);
         let mut terminal = Terminal::start(&command);
