@@ -11,11 +11,14 @@ import * as settings from "../../src/web/commands/alert_settings.js";
 import { parse_direct_message, parse_input, unit_warning } from "../../src/web/commands/parse.js";
 import { parse_override, parse_rotation } from "../../src/web/commands/rotation.js";
 import { EmojiNames } from "../../src/web/messages/emoji_names.js";
+import { is_long, looks_like_code } from "../../src/web/messages/paste.js";
+import { CELLS_MAX, with_tables } from "../../src/web/messages/tables.js";
 import { find_terms } from "../../src/web/search/highlight.js";
 import { inside_words, parse_query } from "../../src/web/search/query.js";
 import { matching_names } from "../../src/web/client/directory.js";
 import { find_mentions, unfinished_mention } from "../../src/web/client/mentions.js";
 import { Timeline } from "../../src/web/client/rooms/timeline.js";
+import { Random } from "./walk/random.mjs";
 
 /** @type {(name: string) => any} */
 const load = (name) => JSON.parse(readFileSync(new URL(`../cases/${name}.json`, import.meta.url), "utf8"));
@@ -70,6 +73,119 @@ continued.continue_thread(1, 5);
 assert.equal(continued.get(1)?.replies?.length, 3);
 continued.prepend([]);
 assert.equal(continued.get(1)?.replies?.length, 3);
+
+/** @type {(...events: object[]) => Timeline} */
+const timeline_of = (...events) => {
+  const timeline = new Timeline();
+  const base = { room: 1, time: 0, seq: 0, session: 1, user: "ann", event: "message" };
+  timeline.replay(events.map((event, index) => ({ ...base, position: index + 1, ...event })));
+  return timeline;
+};
+const alert = { event: "notice", key: "disk", priority: 5 };
+const archiving = [true, false].map((on) => ({ event: "archived", on }));
+for (const [later, states] of [
+  [[], ["archived"]],
+  [[{ event: "taken", of: 1 }], ["archived"]],
+  [[{ ...alert, seq: 2 }], ["archived", "firing"]],
+  [[{ ...alert, seq: 2, priority: 3 }], ["resolved"]],
+]) {
+  const shown = messages(timeline_of({ ...alert, seq: 1 }, ...archiving, ...later));
+  assert.deepEqual(
+    shown.map(({ state }) => state),
+    states,
+  );
+}
+
+const reminded = ["disk", "disk full"].flatMap((text, index) => [
+  { seq: index + 1, text },
+  { event: "reminder", of: index + 1, text },
+]);
+/** @type {(text: string, session?: number) => object} */
+const repeat = (text, session = 0) => ({ seq: 3, session, text: `nobody sees to this yet: ${text}` });
+const taken = { event: "taken", of: 3 };
+for (const [name, later, remaining] of [
+  ["a repeat is not answered", [repeat("disk")], [1, 2]],
+  ["a repeat is taken", [repeat("disk"), taken], [2]],
+  ["a repeat is done", [repeat("disk full"), { event: "settled", of: 3 }], [1]],
+  ["a user imitates a repeat", [repeat("disk", 7), taken], [1, 2]],
+  ["the original is edited", [{ event: "edited", of: 2, user: "bob", text: "cpu" }, repeat("bob: cpu"), taken], [1]],
+  ["two have the same text", [{ event: "reminder", of: 2, text: "disk" }, repeat("disk"), taken], [1, 2]],
+  ["the repeat is of an earlier reminder", [repeat("disk"), taken, reminded[1], taken], [1, 2]],
+  ["the room is archived", archiving, []],
+]) {
+  const { items } = timeline_of(...reminded, ...later);
+  assert.deepEqual(
+    items.filter(({ reminder }) => reminder).map(({ seq }) => seq),
+    remaining,
+    name,
+  );
+}
+
+/** @type {(node: any) => string} */
+const text_in = (node) =>
+  typeof node === "string" ? node : (node.table?.rows.flat(2).map(text_in).join("") ?? node.text);
+/** @type {(nodes: any[]) => any[]} */
+const tables_in = (nodes) => with_tables(nodes).flatMap(({ table }) => table ?? []);
+const random = new Random("tables");
+for (let run = 0; run < 500; run += 1) {
+  // A table that is written from its cells is read back.
+  const alignments = Array.from({ length: random.between(2, 5) }, () => random.pick(["start", "center", "end"]));
+  const rows = Array.from({ length: random.between(1, 4) }, () =>
+    alignments.map(() => random.pick(["a", "b|c", "|", "é 1", "@ann", "C:\\x"])),
+  );
+  const [edge, gap] = [random.pick(["", "|"]), random.pick(["", " ", "  "])];
+  const rules = alignments.map((it) => ({ start: random.pick(["-", ":--"]), center: ":-:", end: "---:" })[it]);
+  const lines = rows
+    .toSpliced(1, 0, rules)
+    .map((row) => edge + row.map((it) => gap + it.replaceAll("|", "\\|") + gap).join("|") + edge);
+  const text = `before\n${lines.join("\n")}\nafter`;
+  const table = { alignments, rows: rows.map((row) => row.map((cell) => [cell])) };
+  assert.deepEqual(with_tables([text]), ["before", { type: "table", table }, "after"], text);
+}
+let with_table = 0;
+for (let run = 0; run < 3000; run += 1) {
+  // Whatever the input, only the syntax of tables is removed.
+  const pieces = [
+    "|",
+    "|",
+    "a",
+    "b|c",
+    " ",
+    "\\",
+    "\n",
+    "\n-|-\n",
+    "\n|:-|\n",
+    { type: "code", text: "d|e" },
+    { type: "code_block", text: "f" },
+  ];
+  const nodes = Array.from({ length: random.between(1, 14) }, () => random.pick(pieces));
+  /** @type {(all: any[]) => string} */
+  const content = (all) =>
+    all
+      .map(text_in)
+      .join("")
+      .replace(/[\s|:\\-]/g, "");
+  assert.equal(content(with_tables(nodes)), content(nodes), JSON.stringify(nodes));
+  with_table += tables_in(nodes).length;
+}
+assert.ok(with_table > 100, `${with_table} tables`);
+for (const text of ["ps | wc\nls | wc", "a | b\n---", "a|b\n-|-|-", " id | n\n----+---\n  1 | 2", "a \\| b\n-|-"]) {
+  assert.deepEqual(with_tables([text]), [text]);
+}
+assert.equal(tables_in([`a|b\n-|-${"\n1|2".repeat(CELLS_MAX / 2)}`]).length, 0);
+assert.equal(tables_in(["a|b\n-|-\n\n".repeat(CELLS_MAX)]).length, CELLS_MAX / 2);
+
+for (const [text, is_code, is_file] of [
+  ["one line", false, false],
+  ["Dear all,\nthe deploy is at 10:00.", false, false],
+  ["10:00:01 up\n10:00:02 down\n10:00:03 up", true, false],
+  ["NAME   READY\napi-1  1/1", true, false],
+  ["| a   | b   |\n|-----|-----|\n| 1   | 2   |", false, false],
+  ["retrying\n".repeat(200), true, true],
+  ["word ".repeat(2000), false, true],
+]) {
+  assert.deepEqual([looks_like_code(text), is_long(text)], [is_code, is_file], text.slice(0, 40));
+}
 
 const emoji = new EmojiNames([
   ["🎉", "party popper", "tada"],

@@ -62,12 +62,15 @@ export default async function cleanup() {
     await press("Close a room’s alerts");
     await mara.pictured("close-alerts");
     await press("Mark all done");
+    await mara.shows(".question", /^Close the alerts of jobs\?.*and 3063 more/);
+    await press("Close alerts");
     await until("the alerts are closed", () => page.isVisible("text=Marked 3071 of 3071 alerts as done."), 120_000);
     assert.equal(await page.textContent("dialog[open] option:checked"), "jobs (0)");
     await mara.shows("title", /\[1 firing\]/);
     await page.keyboard.press("Escape");
     await page.click("#overview-list .room-name");
     await mara.says("/done-all ops");
+    await press("Close alerts");
     await mara.shows("#log .card", /Marked done by mara/);
   } finally {
     await end();

@@ -36,6 +36,7 @@ async function bots_and_scripts({ post }, ann) {
   await ann.shows("#log .heading:has(.badge)", /^deploy-post Bot /);
   await ann.pictured("bot");
   await ann.says("/undo");
+  await ann.presses("Delete");
   await ann.shows("#log", /Message deleted.*by the bot.*by the script/s);
   await ann.goes("lobby");
   await post("ops", "deploy failed", bot);

@@ -84,6 +84,7 @@ export default async function destinations() {
 
     await page.keyboard.press("Escape");
     await mara.says("/destination remove 9");
+    await mara.presses("Remove");
     await shows("#log", /no destination with that number/);
     await mara.says("/destination add pager 555 priority 5");
     await shows("#destinations", /555 · Critical alerts and escalations/);
@@ -124,6 +125,7 @@ export default async function destinations() {
     const [, number] = (await page.textContent("#destinations")).match(/This browser No\. (\d+)/);
     await page.keyboard.press("Escape");
     await mara.says(`/destination remove ${number}`);
+    await mara.presses("Remove");
     // The command opens the settings when it is done, which would cover the button that opens them.
     await page.waitForSelector("#destinations");
     await settings_show(/^(?!.*This browser No\.)/s);

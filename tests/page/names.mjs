@@ -114,5 +114,6 @@ async function check_bots(bob, eve, http, post) {
   assert.ok(await posts("plans", team));
   await bob.sees("built");
   await bob.says("/remove ci [bot]");
+  await bob.presses("Remove");
   await bob.shows("#log > li:last-child", /ci \[bot\] is no longer/);
 }

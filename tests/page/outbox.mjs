@@ -84,7 +84,8 @@ export default async function outbox() {
     for (const text of ["queued 1", "/msg jonas queued in private", "queued 2"]) await say(first, text);
     await shows(first, "#pending", /queued 1.*queued in private \(to @jonas\).*queued 2/);
     await first.press("#text", "ArrowUp");
-    await shows(first, "#advice", /last message is still being sent/);
+    assert.equal(await first.inputValue("#text"), "queued 2");
+    await first.press("#text", "Enter");
     await say(first, "/private canceled");
     await shows(first, "#context", /^Opening canceled/);
     await first.click("#cancel");

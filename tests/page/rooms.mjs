@@ -96,10 +96,10 @@ export default async function rooms() {
 
     // What is too long stays with its author, and holds up nothing.
     await mara.says("x".repeat(300_000));
+    await mara.shows("#advice", /^Not sent. Message exceeds the 64 KiB limit./);
+    assert.equal((await mara.page.inputValue("#text")).length, 300_000);
     await mara.says("and this is short");
     await jonas.sees("and this is short");
-    await until("it says why", async () => (await mara.page.textContent("#pending")).includes("Message exceeds the 64 KiB limit."));
-    await mara.page.click("#pending >> text=Discard");
 
     // Whoever leaves a private room is out of it.
     await jonas.page.click("#title");

@@ -39,6 +39,7 @@ export default function rotation() {
     await bob.says("/rotation");
     await bob.shows("#log", /bob.*override/s);
     await bob.says("/rotation off");
+    await bob.presses("End the rotation");
     await bob.shows("#log", /moderators can change its rotation/);
     await bob.page.click("#title");
     await bob.shows("#rotation .shifts li", /^Nowbob \(override\)/);

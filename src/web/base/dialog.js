@@ -1,6 +1,6 @@
 // What lies over the page: one dialog at a time, which is gone when it is closed.
 
-import { make } from "./dom.js";
+import { button, make } from "./dom.js";
 import { icon } from "./icons.js";
 
 /** @param {string} title @param {...import("./dom.js").Part} inside */
@@ -32,6 +32,50 @@ new MutationObserver(() => {
 // Beside it is out of it.
 box.addEventListener("click", (event) => event.target === box && box.className !== "welcome" && box.close());
 box.addEventListener("cancel", (event) => box.className === "welcome" && event.preventDefault());
+
+/** A question lists this many names. */
+const NAMED_MAX = 8;
+
+/**
+ * Asks before a destructive action. Within a dialog, the question replaces its content until it is answered.
+ * @param {string} title Names the action and its target.
+ * @param {(string | HTMLElement)[]} effects What the action ends.
+ * @param {string} label
+ * @param {() => unknown} run
+ */
+export function confirm_action(title, effects, label, run) {
+  if (box.querySelector(".question")) box.close();
+  const covered = box.open ? [...box.querySelectorAll(":scope > :not([hidden])")] : [];
+  const opener = document.activeElement;
+  /** @type {(is_confirmed: boolean) => void} */
+  const answer = (is_confirmed) => {
+    question.remove();
+    covered.forEach((part) => part.removeAttribute("hidden"));
+    if (!covered.length) box.close();
+    else if (opener instanceof HTMLElement) opener.focus();
+    if (is_confirmed) run();
+  };
+  const text = make("div", { id: "question-effects" }, ...effects.map((it) => (typeof it === "string" ? make("p", {}, it) : it)));
+  const buttons = [button("Cancel", () => answer(false)), button(label, () => answer(true), { class: "destructive" })];
+  // The focus is on no button, so that a second Enter confirms nothing.
+  const attributes = { class: "question", role: "group", "aria-label": title, "aria-describedby": text.id, tabindex: -1 };
+  const question = make("div", attributes, make("h2", {}, title), text, make("p", { class: "buttons" }, ...buttons));
+  covered.forEach((part) => part.setAttribute("hidden", ""));
+  if (covered.length) box.append(question);
+  else open(title, "box forms", question);
+  question.focus();
+}
+
+/**
+ * @param {string} label
+ * @param {string[]} names
+ * @returns {HTMLElement[]} A list for a question, or nothing if there are no names.
+ */
+export function named_list(label, names) {
+  const shown = names.length > NAMED_MAX ? [...names.slice(0, NAMED_MAX), `and ${names.length - NAMED_MAX} more`] : names;
+  const items = shown.map((name) => make("li", {}, make("bdi", {}, name)));
+  return names.length ? [make("h3", {}, label), make("ul", {}, ...items)] : [];
+}
 
 /** Closes what is open, if it is of that kind. @param {string} kind */
 export const close = (kind) => box.className === kind && box.close();

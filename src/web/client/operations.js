@@ -8,6 +8,7 @@ import { excerpt } from "../files/attachment.js";
 import { detach_drafts } from "./drafts.js";
 import { message_of } from "./connection/session.js";
 import { full_text } from "./rooms/timeline.js";
+import { undo_withdrawn } from "./withdrawal.js";
 
 /** At four bytes each, this many characters fit into a reminder. */
 const REMINDER_LENGTH_MAX = 120;
@@ -36,11 +37,25 @@ const NEWEST = ["reopen", "escalation_steps", "on_call", "monitor", "paging_thre
  * @returns {string}
  */
 export function describe_rejection(
-  { escalation, escalation_steps, on_call, paging_threshold, take_limit, rotation, end_rotation, override },
+  {
+    escalation,
+    escalation_steps,
+    on_call,
+    paging_threshold,
+    take_limit,
+    rotation,
+    end_rotation,
+    override,
+    archive,
+    remove,
+    title,
+  },
   { code, text = "" },
 ) {
   if ((paging_threshold || take_limit) && code === "not_permitted")
     return "Only the room’s moderators can change how it pages.";
+  if ((archive || remove || title) && code === "not_permitted")
+    return "Only the room’s owner can do this, or an administrator if the room is public. The lobby and direct messages can’t be changed.";
   if ((rotation || end_rotation) && code === "not_permitted")
     return "Only the room’s moderators can change its rotation.";
   /** @type {{users: string[]}[] | undefined} */
@@ -86,7 +101,8 @@ export class Operations {
     const why = this.check_length(message?.text ?? "");
     const room = rooms.get(message?.room);
     const room_name = room && (room.privacy === "direct" ? room.title(me) : room.name);
-    const extra = { ...details, room_name, draft_name: room?.name };
+    const former_text = act.edit && room?.timeline.get(act.edit.seq)?.text;
+    const extra = { ...details, room_name, draft_name: room?.name, former_text };
     if (why) session.keep([{ ...extra, n: 0, act, at: Date.now(), state: "failed", why, is_long: true }]);
     else session.do(act, extra);
     by.sent();
@@ -281,7 +297,8 @@ export class Operations {
   on_outcome(sent, outcome) {
     const { uploads, rooms, inbox, outbox, by } = this.#chat;
     const { post, create, join, gather, remove, rename, place, notification_level } = sent.act;
-    if (uploads.on_outcome(sent, outcome)) return;
+    if (sent.withdrawn && !outcome.code) undo_withdrawn(this.#chat, sent, outcome);
+    if (sent.withdrawn || uploads.on_outcome(sent, outcome)) return;
     const awaited = this.#awaited.get(sent);
     awaited?.(outcome);
     if (awaited) return;

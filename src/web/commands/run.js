@@ -1,20 +1,24 @@
 // Runs the slash commands. A command that is used wrongly throws a `CommandError` before it has any effect.
 
 import { COMMANDS, ESCAPE_HELP, GROUPS, HISTORY_DEFAULT, LIMITS } from "../base/definitions.js";
-import { ARCHIVE_EFFECT, DELETE_EFFECT, confirm_leave } from "../panels/about.js";
 import { describe_alert_state, describe_pages, describe_take } from "../client/alerts.js";
-import { close_alerts } from "../panels/close_alerts.js";
+import { confirm_closing } from "../panels/close_alerts.js";
 import { show_users } from "../panels/directory.js";
-import { show_monitors } from "../panels/monitors.js";
+import { confirm_monitor_removal, show_monitors } from "../panels/monitors.js";
 import { browse_rooms } from "../panels/room_dialogs.js";
-import { dialog } from "../base/dialog.js";
+import { DELETE_EFFECT, archive_room, delete_room, leave_room, unarchive_room } from "../panels/room_endings.js";
+import { confirm_action, dialog } from "../base/dialog.js";
 import { at, make } from "../base/dom.js";
 import { parse_time } from "../base/parse_time.js";
 import { local_zone, span } from "../base/time.js";
 import { show_own_files } from "../files/own_files.js";
 import { invalid_time } from "../search/query.js";
 import { describe_rejection, thread_of } from "../client/operations.js";
+import { message_of } from "../client/connection/session.js";
 import { is_message } from "../client/rooms/timeline.js";
+import { discard } from "../client/withdrawal.js";
+import { excerpt } from "../files/attachment.js";
+import { one_line } from "../messages/rows.js";
 import {
   EMERGENCY_TEST_EFFECT,
   ESCALATION_HELP,
@@ -56,10 +60,20 @@ import {
   usage,
   user_name,
 } from "./parse.js";
-import { describe_alert, find_alert, find_message, find_messages, find_others, last_own_message } from "./targets.js";
+import {
+  describe_alert,
+  find_alert,
+  find_message,
+  find_messages,
+  find_others,
+  find_queued,
+  last_own_message,
+  last_queued,
+} from "./targets.js";
 
 const ROLES = ["owner", "moderator", "member", "muted", "banned"];
 const UNAVAILABLE = "This is unavailable until all servers are upgraded.";
+const EXCERPT_LENGTH_MAX = 80;
 const LEVELS = ["all", "mentions", "muted", "left", "default"];
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
@@ -98,9 +112,64 @@ const named_room = ({ chat, room, rest }) =>
 /** @type {(call: Call) => void} */
 const require_account = ({ chat, name }) => void (chat.account || fail(`/${name} needs an account. See Settings.`));
 
-/** @type {(call: Call, person: string, standing: string | null) => void} */
-const place = ({ chat, room }, person, standing) =>
-  chat.operations.submit({ place: { room: room.id, person: user_name(person), standing } });
+/**
+ * Sets a user's role. Asks first if that removes or bans the user.
+ * @param {Call} call
+ * @param {string} typed
+ * @param {string | null} standing
+ */
+function place({ chat, room }, typed, standing) {
+  const person = user_name(typed);
+  const target = `${person} from ${room.title(chat.me)}`;
+  /** @type {() => void} */
+  const run = () => chat.operations.submit({ place: { room: room.id, person, standing } });
+  const loss =
+    room.privacy === "everybody" ? "their role in the room" : "access to the room, its history and its alerts";
+  if (standing === "banned")
+    confirm_action(`Ban ${target}?`, [`They lose ${loss}, and can no longer post in it.`], "Ban", run);
+  else if (standing) run();
+  else if (room.privacy !== "everybody" && person.toLowerCase() === chat.me.toLowerCase()) leave_room(chat, room);
+  else confirm_action(`Remove ${target}?`, [`They lose ${loss}.`], "Remove", run);
+}
+
+/**
+ * Discards a queued message, or deletes a stored one after a question.
+ * @type {Handler}
+ */
+const undo = ({ chat, views, room, rest }) => {
+  const queued = rest ? find_queued(chat, room, rest) : [last_queued(chat, room) ?? []].flat();
+  if (queued.length > 1) fail(`${queued.length} queued messages match. Add words to select the one to discard.`);
+  if (queued.length) {
+    const text = excerpt({ text: message_of(queued[0])?.text }, EXCERPT_LENGTH_MAX);
+    views.print(`Discarded the queued ${queued[0].act.edit ? "edit" : "message"} “${text}”.`);
+    return discard(chat, queued[0]);
+  }
+  const found = rest
+    ? find_messages(room, rest, (item) => chat.may_delete(item, room))
+    : [last_own_message(chat, room)];
+  if (found.length > 1) fail(`${found.length} messages match. Add words to select the one to delete.`);
+  const [item] = found;
+  const quote = make("p", { dir: "auto" }, `“${one_line(item)}”`);
+  const title = item.user === chat.me ? "Delete your message?" : `Delete the message from ${item.user}?`;
+  return confirm_action(title, [quote, "It is deleted for everyone. This can’t be undone."], "Delete", () =>
+    chat.operations.submit({ delete: { room: room.id, seq: item.seq } }),
+  );
+};
+
+/**
+ * Replaces the text of the user's last message, stored or queued.
+ * @type {Handler}
+ */
+const edit = ({ chat, room, rest: text }) => {
+  const queued = last_queued(chat, room);
+  if (!queued) return chat.operations.submit({ edit: { room: room.id, seq: last_own_message(chat, room).seq, text } });
+  const { act, to, thread } = queued;
+  discard(chat, queued);
+  if (to) return chat.operations.post_direct(to, text);
+  return chat.operations.submit(act.edit ? { edit: { ...act.edit, text } } : { post: { ...act.post, text } }, {
+    thread,
+  });
+};
 
 /** @type {(call: Call, parent: import("../client/rooms/rooms.js").Item, text: string) => void} */
 const reply = ({ chat, room }, parent, text) =>
@@ -126,6 +195,21 @@ const change_shifts = async (call, change) => {
   const outcome = operation ? await call.chat.operations.perform_if_supported(operation) : {};
   if (outcome.code) call.views.print(describe_rejection(operation, outcome));
   else await report(call, { type: "alert_settings", room: call.room.id }, describe_rotation);
+};
+
+/**
+ * Like `change_shifts`, but asks first if the change ends the rotation or an override.
+ * @type {(call: Call, change: import("./rotation.js").ShiftChange | "") => void}
+ */
+const confirm_shifts = (call, change) => {
+  const [run, room] = [() => change_shifts(call, change), call.room.name];
+  if (change && "end_rotation" in change) {
+    const effect = "Its schedule and its overrides are deleted, and its current user stays on call.";
+    confirm_action(`End the rotation of ${room}?`, [effect], "End the rotation", run);
+  } else if (change && "remove_override" in change) {
+    const title = `Remove override ${change.remove_override.number} from ${room}?`;
+    confirm_action(title, ["The rotation decides again who is on call at that time."], "Remove", run);
+  } else run();
 };
 
 /** The alerts as `/alerts` last numbered them. @type {import("../client/alerts.js").Alert[]} */
@@ -199,7 +283,7 @@ const ROOM_COMMANDS = {
     call.chat.membership.join(room);
     call.chat.subscriptions.open(room);
   },
-  leave: (call) => confirm_leave(call.chat, named_room(call)),
+  leave: (call) => leave_room(call.chat, named_room(call)),
   rooms: ({ chat }) => browse_rooms(chat),
   who: (call) =>
     report(call, { type: "who", room: named_room(call).id }, ({ here, away }) =>
@@ -216,19 +300,16 @@ const ROOM_COMMANDS = {
     place(call, person, ROLES.includes(role.toLowerCase()) ? role.toLowerCase() : misused(call));
   },
   rename: (call) => call.chat.operations.submit({ title: { room: call.room.id, name: new_room_name(call) } }),
-  archive: async ({ chat, views, room }) => {
-    const { code, text = "" } = await chat.operations.perform({ archive: { room: room.id, on: true } });
-    views.print(code ? text : `${room.name} is archived. ${ARCHIVE_EFFECT}`);
-  },
+  archive: ({ chat, room }) => archive_room(chat, room),
   reopen: ({ chat, room, rest }) => {
     const is_room = !rest || chat.rooms.typed(rest) === room;
-    if (is_room) return chat.operations.submit({ archive: { room: room.id, on: false } });
+    if (is_room) return unarchive_room(chat, room);
     const { seq } = find_message(room, rest, (item) => item.is_alert === true && item.state === "done");
     return chat.operations.submit({ reopen: { room: room.id, seq } });
   },
   delete: ({ chat, room, rest }) =>
     chat.rooms.typed(rest) === room
-      ? chat.operations.submit({ remove: { room: room.id } })
+      ? delete_room(chat, room)
       : fail(`You are in ${room.name}. Type /delete ${room.name} to delete it and all its messages. ${DELETE_EFFECT}`),
   history: (call) => {
     const { chat, room, rest } = call;
@@ -265,15 +346,8 @@ const MESSAGE_COMMANDS = {
     else call.chat.operations.open_direct(recipients);
   },
   me: ({ chat, room, rest }) => chat.operations.post(room, `* ${chat.me} ${rest}`),
-  edit: ({ chat, room, rest }) =>
-    chat.operations.submit({ edit: { room: room.id, seq: last_own_message(chat, room).seq, text: rest } }),
-  undo: ({ chat, room, rest }) => {
-    const found = rest
-      ? find_messages(room, rest, (item) => chat.may_delete(item, room))
-      : [last_own_message(chat, room)];
-    if (found.length > 1) fail(`${found.length} messages match. Add words to select the one to delete.`);
-    chat.operations.submit({ delete: { room: room.id, seq: found[0].seq } });
-  },
+  edit,
+  undo,
   reply: (call) => reply(call, find_others(call.chat, call.room, ""), call.rest),
   "reply-to": (call) => {
     const { words, text } = parse_reply_to(call.rest) ?? misused(call);
@@ -318,7 +392,7 @@ const notify = (call) => {
   const { chat, room } = call;
   const level = call.rest.toLowerCase();
   if (level && !LEVELS.includes(level)) misused(call);
-  if (level === "left") return confirm_leave(chat, room);
+  if (level === "left") return leave_room(chat, room);
   require_account(call);
   if (level) return chat.membership.set_level(room, level === "default" ? null : level);
   return report(call, { type: "notification_settings" }, ({ levels, topic }) => {
@@ -342,7 +416,7 @@ const ALERT_COMMANDS = {
   release: handle("release"),
   done: handle("settle"),
   settle: handle("settle"),
-  "done-all": (call) => close_alerts(call.chat, call.chat.alerts.in_room(named_room(call).id), call.views.print),
+  "done-all": (call) => confirm_closing(call.chat, call.chat.alerts.in_room(named_room(call).id), call.views.print),
   inbox: ({ views }) => views.show_inbox(),
   notify,
   mute: (call) => notify({ ...call, rest: "muted" }),
@@ -363,12 +437,12 @@ const ALERT_COMMANDS = {
     return chat.operations.submit({ on_call: { room: room.id, users } });
   },
   rotation: (call) =>
-    change_shifts(
+    confirm_shifts(
       call,
       call.rest && (parse_rotation(call.rest) ?? fail(`Usage: ${usage("rotation")}. ${ROTATION_HELP}`)),
     ),
   override: (call) =>
-    change_shifts(call, parse_override(call.rest) ?? fail(`Usage: ${usage("override")}. ${OVERRIDE_HELP}`)),
+    confirm_shifts(call, parse_override(call.rest) ?? fail(`Usage: ${usage("override")}. ${OVERRIDE_HELP}`)),
   paging: ({ chat, views, room, rest }) => {
     if (rest) {
       const change =
@@ -386,16 +460,25 @@ const ALERT_COMMANDS = {
   destination: (call) => {
     const request = parse_destination(call.rest) ?? misused(call);
     require_account(call);
-    call.chat.change(request).then((error) => {
+    /** @type {() => Promise<void>} */
+    const run = async () => {
+      const error = await call.chat.change(request);
       if (error) call.views.print(error);
       else if (request.emergency) call.views.print(`${EMERGENCY_TEST_EFFECT} /destinations shows its result.`);
       else call.views.show_notifications();
-    });
+    };
+    const effect = "Your alerts and mentions are no longer sent there. /destinations lists the numbers.";
+    if (request.type === "remove_destination")
+      confirm_action(`Remove destination ${request.destination}?`, [effect], "Remove", run);
+    else run();
   },
   monitors: ({ chat }) => show_monitors(chat),
   monitor: ({ chat, room, rest }) => {
     const monitor = parse_monitor(rest, local_zone()) ?? fail(`Usage: ${usage("monitor")}. ${SCHEDULE_HELP}`);
-    chat.operations.submit({ monitor: { room: room.id, ...monitor } });
+    /** @type {() => void} */
+    const run = () => chat.operations.submit({ monitor: { room: room.id, ...monitor } });
+    if (monitor.change === "remove") confirm_monitor_removal(monitor.name, room.name, run);
+    else run();
   },
 };
 

@@ -1,14 +1,17 @@
 // Finds the message or the alert that a command means.
 
 import { subject } from "../client/alerts.js";
+import { message_of } from "../client/connection/session.js";
 import { thread_of } from "../client/operations.js";
 import { full_text, is_message } from "../client/rooms/timeline.js";
+import { is_delayed, unsent_in } from "../client/withdrawal.js";
 import { CommandError } from "./parse.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
 /** @typedef {import("../client/rooms/rooms.js").Item} Item */
 /** @typedef {import("../client/rooms/rooms.js").Room} Room */
 /** @typedef {import("../client/alerts.js").Alert} Alert */
+/** @typedef {import("../client/connection/session.js").Sent} Sent */
 
 /** @type {(text: string, words: string) => boolean} */
 const contains = (text, words) =>
@@ -43,6 +46,26 @@ export const find_others = (chat, room, words) =>
   find_message(room, words, (item) => words !== "" || item.user !== chat.me);
 
 /**
+ * Returns the queued messages that contain all the words.
+ * @type {(chat: Chat, room: Room, words: string) => Sent[]}
+ */
+export const find_queued = (chat, room, words) =>
+  unsent_in(chat, room.id).filter((sent) => is_delayed(chat, sent) && contains(message_of(sent)?.text ?? "", words));
+
+/**
+ * Returns the user's last message in a room, if it is queued and has no file.
+ * @param {Chat} chat
+ * @param {Room} room
+ * @param {number | null} [thread] Only its messages count, or with `null` those of the room's own message box.
+ * @returns {Sent | undefined}
+ */
+export function last_queued(chat, room, thread) {
+  if (chat.uploads.all.some((upload) => upload.room === room.id)) return undefined;
+  const last = unsent_in(chat, room.id).findLast((sent) => thread === undefined || (sent.thread ?? null) === thread);
+  return last && is_delayed(chat, last) && !last.act.post_file ? last : undefined;
+}
+
+/**
  * Returns the user's last message from this browser in a room. Throws while a later one is on its way or has failed,
  * because the user means that one.
  * @param {Chat} chat
@@ -73,8 +96,10 @@ export function last_own_message(chat, room, thread) {
 }
 
 /** @type {(alert: Alert) => string} */
-export const describe_alert = (alert) =>
-  `[${alert.room}] ${full_text({ title: subject(alert), text: alert.text.split("\n", 1)[0] })}`;
+export const alert_name = (alert) => full_text({ title: subject(alert), text: alert.text.split("\n", 1)[0] });
+
+/** @type {(alert: Alert) => string} */
+export const describe_alert = (alert) => `[${alert.room}] ${alert_name(alert)}`;
 
 /**
  * Returns the open alert that the words select, preferably in the given room. Throws if they select several.

@@ -8,6 +8,7 @@ import { span } from "../base/time.js";
 import { describe_pages, describe_take, subject } from "../client/alerts.js";
 import { expanded, render } from "./markup.js";
 import { pick_snooze } from "./pickers.js";
+import { with_tables } from "./tables.js";
 
 /** A longer first line is cut until the user expands the alert. Beside the state, there is space for less. */
 const SUMMARY_LENGTH_MAX = { alone: 240, beside_state: 36 };
@@ -15,7 +16,13 @@ const CRITICAL_PRIORITY = 5;
 /** A button that replaces another ignores clicks for this long, because they were meant for the other one. */
 const GUARD_MS = 1000;
 const GUARDS_MAX = 1000;
-const ICONS = /** @type {const} */ ({ firing: "warning", taken: "taken", done: "check", resolved: "resolved" });
+const ICONS = /** @type {const} */ ({
+  firing: "warning",
+  taken: "taken",
+  done: "check",
+  resolved: "resolved",
+  ended: "close",
+});
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
 /** @typedef {import("../client/handling.js").Handling} Handling */
@@ -28,8 +35,11 @@ const buttons = new Map();
 export const duration_since = (since) => span(Math.max(1000, Date.now() - since));
 
 /** @type {(handling: Handling) => keyof typeof ICONS} */
-const state_of = ({ state, assignee, paging }) =>
-  state === "firing" ? (assignee && !paging?.worsened ? "taken" : "firing") : state === "done" ? "done" : "resolved";
+const state_of = ({ state, assignee, paging }) => {
+  if (state === "firing") return assignee && !paging?.worsened ? "taken" : "firing";
+  if (state === "archived" || state === "unlisted") return "ended";
+  return state === "done" ? "done" : "resolved";
+};
 
 /**
  * @param {Chat} chat
@@ -56,7 +66,13 @@ export const waiting_label = (chat) => (chat.is_live ? "Saving…" : "Queued");
  */
 export function handling_actions(chat, handling) {
   const { room, seq, state, assignee, is_alert } = handling;
-  if (!handling.may_handle || handling.is_waiting || (is_alert && state_of(handling) === "resolved")) return [];
+  if (
+    !handling.may_handle ||
+    handling.is_waiting ||
+    state === "archived" ||
+    (is_alert && state_of(handling) === "resolved")
+  )
+    return [];
   const is_taken = assignee && state !== "done" && !handling.paging?.worsened;
   const [take, release, settle, reopen] = [
     ["take", !is_taken ? "Take" : assignee === chat.me ? "Take again" : "Take over"],
@@ -64,6 +80,8 @@ export function handling_actions(chat, handling) {
     ["settle", "Mark done"],
     ["reopen", "Reopen"],
   ].map(([id, label]) => ({ id, label, run: () => chat.operations.submit({ [id]: { room, seq } }) }));
+  // If a full list has displaced the alert, it can still have a page, which this ends.
+  if (state === "unlisted") return [settle];
   if (state === "done") return !is_alert ? [take] : handling.is_disputed ? [reopen, take] : [reopen];
   /** @type {() => void} */
   const run = () => pick_snooze((for_ms) => chat.operations.submit({ take: { room, seq, for_ms } }));
@@ -120,6 +138,10 @@ function describe_state(chat, handling) {
         strong(assignment(chat, handling)),
         is_disputed ? make("b", { class: "fault" }, "Still firing at its source") : "Not yet resolved by its source",
       ];
+    case "ended":
+      return handling.state === "archived"
+        ? [strong("Ended by archiving"), "Not resolved by its source"]
+        : [strong("No longer open"), "The room was archived, or other alerts replaced it"];
     default:
       return [strong(`Resolved after ${span(until - since)}`)];
   }
@@ -156,7 +178,11 @@ export function alert_card(chat, alert, handling) {
   const show = (is_open) => {
     if (is_open) expanded.add(id);
     else expanded.delete(id);
-    const content = is_open ? render(alert.markup ?? [full], { me, id, blocks: 0 }) : is_long ? rich(summary, me) : [];
+    const content = is_open
+      ? render(with_tables(alert.markup ?? [full]), { me, id, blocks: 0 })
+      : is_long
+        ? rich(summary, me)
+        : [];
     // The line of facts may be cut off.
     details.replaceChildren(...content, ...(is_open && pages ? [make("div", { class: "small" }, pages)] : []));
     more.textContent = is_open ? "Less" : "Details";
@@ -171,7 +197,7 @@ export function alert_card(chat, alert, handling) {
     " ",
     make("div", { class: "facts" }, lasts, make("span", { class: "others" }, ...facts.slice(1))),
   );
-  const [action, ...other_actions] = handling_actions(chat, handling);
+  const [action, ...other_actions] = state === "ended" ? [] : handling_actions(chat, handling);
   const snooze = other_actions.find((it) => it.id === "snooze");
   if (!action && buttons.has(id)) buttons.set(id, { label: "", since: 0 });
   const side = make(

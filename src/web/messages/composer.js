@@ -4,8 +4,8 @@
 import { at, button, is_composing, is_touch, make } from "../base/dom.js";
 import { phrase } from "../base/names.js";
 import { direction } from "../base/rich.js";
-import { CommandError, parse_input } from "../commands/parse.js";
-import { last_own_message } from "../commands/targets.js";
+import { CommandError, as_input, parse_input } from "../commands/parse.js";
+import { last_own_message, last_queued } from "../commands/targets.js";
 import { Staging } from "../files/staging.js";
 import { plain_text } from "../files/text.js";
 import {
@@ -17,9 +17,11 @@ import {
   save_draft,
   watch_drafts,
 } from "../client/drafts.js";
+import { message_of } from "../client/connection/session.js";
+import { discard } from "../client/withdrawal.js";
 import { create_box } from "./box.js";
 import { emoji_names } from "./emoji.js";
-import { has_columns } from "./markup.js";
+import { is_long, looks_like_code } from "./paste.js";
 import { pick_emoji } from "./pickers.js";
 import { one_line } from "./rows.js";
 import { Suggestions } from "./suggestions.js";
@@ -128,8 +130,8 @@ export class Composer {
     this.#missed = has_arrived ? "" : awaited || (this.#context.missed ?? "");
     if (early) save_context(place, Object.assign(this.#context, { missed: this.#missed }));
     this.#version = draft_version(place);
-    this.#advise("");
     this.draw();
+    this.#advise(...this.#length_advice());
   }
 
   /**
@@ -186,6 +188,26 @@ export class Composer {
   edit({ seq, text = "" }) {
     this.#context.edit = { seq, text };
     this.fill(text);
+  }
+
+  /**
+   * Moves a message that waits or has failed from the outbox into the box, if the box can take it.
+   * @param {import("../client/connection/session.js").Sent} sent
+   */
+  take_back(sent) {
+    const { room, place } = this;
+    const { text = "", reply_to = 0 } = message_of(sent) ?? {};
+    if (!room || !place) return;
+    const input = sent.to ? `/msg ${sent.to.join(",")} ${text}` : as_input(text);
+    if (this.#context.edit || (!sent.act.edit && !this.restore(place, input))) {
+      this.#chat.by.note("Send or clear the text in the message box first.");
+      return;
+    }
+    if (sent.act.edit) this.edit(sent.act.edit);
+    const parent = reply_to && reply_to !== sent.thread && this.#chat.lookup.parent(room.id, reply_to);
+    if (typeof parent === "object") this.answer(parent);
+    if (sent.state === "new") this.#advise("This message is no longer queued. Send it again when it is ready.");
+    discard(this.#chat, sent);
   }
 
   /**
@@ -247,8 +269,10 @@ export class Composer {
   /** Stores what is typed. */
   #on_input() {
     const [{ place }, { edit }] = [this, this.#context];
-    this.#advise(is_in_code_block(this.text.value) ? "End the code with ```, or send it with Ctrl+Enter." : "");
     this.draw();
+    const too_long = this.#length_advice();
+    if (too_long.length) this.#advise(...too_long);
+    else this.#advise(is_in_code_block(this.text.value) ? "End the code with ```, or send it with Ctrl+Enter." : "");
     if (!place) return;
     if (edit) edit.text = this.text.value;
     else save_draft(place, this.text.value);
@@ -316,6 +340,11 @@ export class Composer {
   #send() {
     const typed = this.text.value;
     this.#suggestions.close();
+    const too_long = this.#length_advice();
+    if (too_long.length) {
+      this.#advise("Not sent. ", ...too_long);
+      return;
+    }
     try {
       this.#submit(typed);
     } catch (error) {
@@ -411,7 +440,7 @@ export class Composer {
       throw new CommandError("You are editing a message. Select Cancel to run a command.");
     }
     if (!text) return;
-    this.#chat.operations.submit({ edit: { room: room.id, seq, text } });
+    this.#chat.operations.submit({ edit: { room: room.id, seq, text } }, { thread: this.#thread });
     this.#cancel();
   }
 
@@ -426,7 +455,7 @@ export class Composer {
     if (!this.#suggestions.on_key(event)) {
       const is_line_break = shiftKey || is_touch() || is_in_code_block(this.text.value);
       if (key === "Enter" && (ctrlKey || metaKey || !is_line_break)) this.#send();
-      else if (key === "ArrowUp" && !this.text.value && this.room && this.#chat.account) this.#edit_last(this.room);
+      else if (key === "ArrowUp" && !this.text.value && this.room) this.#edit_last(this.room);
       else if (key === "Escape" && !this.#parts.cancel.hidden) this.#cancel();
       else return;
     }
@@ -436,8 +465,10 @@ export class Composer {
 
   /** @param {Room} room */
   #edit_last(room) {
+    const queued = last_queued(this.#chat, room, this.#thread ?? null);
     try {
-      this.edit(last_own_message(this.#chat, room, this.#thread ?? null));
+      if (queued) this.take_back(queued);
+      else if (this.#chat.account) this.edit(last_own_message(this.#chat, room, this.#thread ?? null));
     } catch (error) {
       if (!(error instanceof CommandError)) throw error;
       this.#advise(error.message);
@@ -445,24 +476,65 @@ export class Composer {
   }
 
   /**
-   * Offers a code block for pasted text whose layout matters.
+   * @param {number} [start] With `end`, the part of the text that is offered as a file.
+   * @param {number} [end]
+   * @returns {(string | HTMLElement)[]} What to say if the text is too long to send, or else nothing.
+   */
+  #length_advice(start = 0, end = this.text.value.length) {
+    const problem = this.#chat.operations.check_length(as_message(this.text.value));
+    return problem ? [make("span", { class: "fault" }, problem), " ", this.#file_offer(start, end)] : [];
+  }
+
+  /**
+   * @param {number} start
+   * @param {number} end
+   * @returns {HTMLElement | string} The button that turns a part of the text into an attachment, if there can be one.
+   */
+  #file_offer(start, end) {
+    const { value } = this.text;
+    const rest = value.slice(0, start) + value.slice(end);
+    // The file of a `/msg` would go to the open room.
+    if (!this.room || this.#parts.attach.hidden || "command" in parse_input(value)) return "";
+    /** @type {() => void} */
+    const attach = () => {
+      const file = new Blob([value.slice(start, end)]);
+      this.staging.put_back({ name: "pasted.txt", size: file.size, content: Promise.resolve(file) });
+      this.fill(rest);
+    };
+    return button("Attach as a file", attach, { class: "plain" });
+  }
+
+  /**
+   * Offers a code block for pasted text whose layout matters, and a file for long text.
    * @param {ClipboardEvent} event
    */
   #on_paste({ clipboardData }) {
     const raw = clipboardData?.getData("text/plain").replace(/\r\n?/g, "\n") ?? "";
-    const pasted = as_message(raw);
-    const has_layout =
-      has_columns(pasted) || (pasted.includes("\n") && (/^[ \t]+\S/m.test(pasted) || raw.includes("\x1b")));
-    if (!has_layout || `${this.text.value}${pasted}`.includes("```")) return;
     const start = this.text.selectionStart;
+    if (raw) this.text.addEventListener("input", () => this.#advise_on_paste(raw, start), { once: true });
+  }
+
+  /**
+   * @param {string} raw
+   * @param {number} start Where it was inserted.
+   */
+  #advise_on_paste(raw, start) {
+    const { value } = this.text;
+    const end = start + raw.length;
     /** @type {() => void} */
     const format = () => {
-      const [before, after] = [this.text.value.slice(0, start), this.text.value.slice(start + raw.length)];
-      this.fill([before.trimEnd(), "```", pasted, "```", after.trimStart()].filter(Boolean).join("\n"));
+      const parts = [value.slice(0, start).trimEnd(), "```", as_message(raw), "```", value.slice(end).trimStart()];
+      this.fill(parts.filter(Boolean).join("\n"));
     };
-    const offer = button("Format as code", format, { class: "plain" });
-    this.text.addEventListener("input", () => this.#advise("This looks like a log, a table or code. ", offer), {
-      once: true,
-    });
+    const too_long = this.#length_advice(start, end);
+    const file = is_long(raw) ? this.#file_offer(start, end) : "";
+    if (too_long.length) {
+      this.#advise(...too_long);
+    } else if (looks_like_code(raw.trimEnd()) && !value.includes("```")) {
+      const code = button("Format as code", format, { class: "plain" });
+      this.#advise("This looks like a log, a table or code. ", code, file);
+    } else if (file) {
+      this.#advise("This is a long text. ", file);
+    }
   }
 }

@@ -2,14 +2,18 @@
 
 import { button, copier, make } from "../base/dom.js";
 import { link, rich } from "../base/rich.js";
+import { has_columns } from "./paste.js";
+import { with_tables } from "./tables.js";
 
 /** Longer code and text is folded. The style sheet has the same numbers. */
 const CODE_LINES = 12;
 const TEXT_LINES = 30;
+/** A longer text wraps into more lines than that. */
+const TEXT_LENGTH = 4000;
 
 /**
  * @typedef {string | {type: string, text?: string, url?: string, ordered?: boolean, number?: number,
- *   children?: MarkupNode[], content?: MarkupNode[]}} MarkupNode
+ *   children?: MarkupNode[], content?: MarkupNode[], table?: import("./tables.js").Table}} MarkupNode
  */
 /**
  * `id` identifies the message, and `blocks` counts its foldable parts.
@@ -18,12 +22,6 @@ const TEXT_LINES = 30;
 
 /** The parts that the user has expanded. They stay so when their row is drawn again. @type {Set<string>} */
 export const expanded = new Set();
-
-/**
- * Returns whether several lines of a text have columns that are aligned with spaces or tabs.
- * @type {(text: string) => boolean}
- */
-export const has_columns = (text) => text.split("\n").filter((line) => /[^\s.!?]( {2,}|\t)\S/.test(line)).length > 1;
 
 /**
  * Returns a message's text without its markers, except those that reverse its meaning.
@@ -47,7 +45,7 @@ export function plain_text_of({ text = "", markup }) {
  */
 export function message_blocks({ room, position, title, text = "", markup }, me) {
   const context = { me, id: `${room}:${position}`, blocks: 0 };
-  const nodes = [...(title ? [text ? `${title}: ` : title] : []), ...(markup ?? (text ? [text] : []))];
+  const nodes = [...(title ? [text ? `${title}: ` : title] : []), ...with_tables(markup ?? (text ? [text] : []))];
   /** @type {MarkupNode[][]} */
   const runs = [];
   /** @type {(node: MarkupNode | undefined) => boolean} */
@@ -59,7 +57,7 @@ export function message_blocks({ room, position, title, text = "", markup }, me)
     if (is_code(run[0])) return /** @type {HTMLElement[]} */ (render(run, context));
     const block = make("div", { class: "text", dir: "auto" }, ...render(run, context));
     block.classList.toggle("columns", has_columns(block.textContent));
-    const more = fold(block, TEXT_LINES, context);
+    const more = fold(block, TEXT_LINES, context, block.textContent.length > TEXT_LENGTH);
     return more ? [block, make("div", { class: "below" }, more)] : [block];
   });
 }
@@ -75,6 +73,7 @@ export function render(nodes, context) {
     const { type, text = "", url = "", children } = node;
     if (type === "code") return [make("code", { dir: "auto" }, text)];
     if (type === "code_block") return [code_block(text, context)];
+    if (node.table) return [table(node.table, context)];
     if (type === "link") return named_link(url, render(children ?? [], { ...context, is_in_link: true }));
     const inside = render(children ?? node.content ?? [text], context);
     if (type === "bold") return [make("strong", {}, ...inside)];
@@ -84,6 +83,24 @@ export function render(nodes, context) {
     if (type === "list") return [make(node.ordered ? "ol" : "ul", {}, ...inside)];
     return type === "item" ? [make("li", { value: node.number }, ...inside)] : inside;
   });
+}
+
+/**
+ * @param {import("./tables.js").Table} table
+ * @param {Context} context
+ * @returns {HTMLElement} A table that scrolls sideways, also by keyboard.
+ */
+function table({ alignments, rows }, context) {
+  const [head, ...body] = rows.map((cells, row) => {
+    const elements = cells.map((cell, column) => {
+      const is_header = row === 0 && cell.length > 0;
+      const attributes = { scope: is_header && "col", "data-align": alignments[column] };
+      return make(is_header ? "th" : "td", attributes, ...render(cell, context));
+    });
+    return make("tr", {}, ...elements);
+  });
+  const content = make("table", {}, make("thead", {}, head), make("tbody", {}, ...body));
+  return make("div", { class: "text-table", role: "group", "aria-label": "Table", tabindex: 0 }, content);
 }
 
 /**
@@ -116,16 +133,18 @@ function code_block(text, context) {
  * @param {HTMLElement} block
  * @param {number} lines_max
  * @param {Context} context
+ * @param {boolean} [is_long] Folds it even if it has few lines.
  * @returns {HTMLElement | null}
  */
-function fold(block, lines_max, context) {
-  const count = block.textContent.split("\n").length;
-  if (count <= lines_max) return null;
+function fold(block, lines_max, context, is_long = false) {
+  const rows = block.querySelectorAll("tr").length;
+  const count = block.textContent.split("\n").length + Math.max(0, rows - 1);
+  if (count <= lines_max && !is_long) return null;
   const key = `${context.id}:${(context.blocks += 1)}`;
   /** @type {() => void} */
   const show = () => {
     block.classList.toggle("folded", !expanded.has(key));
-    toggle.textContent = expanded.has(key) ? "Show less" : `Show all ${count} lines`;
+    toggle.textContent = expanded.has(key) ? "Show less" : count > lines_max ? `Show all ${count} lines` : "Show all";
   };
   const toggle = button(
     "",

@@ -1,8 +1,8 @@
 // Lists the job monitors of all rooms, and creates, pauses and removes them.
 
 import { entry } from "../admin/parts.js";
-import { dialog, form, input, labeled, select } from "../base/dialog.js";
-import { button, confirming, make } from "../base/dom.js";
+import { confirm_action, dialog, form, input, labeled, select } from "../base/dialog.js";
+import { button, make } from "../base/dom.js";
 import { duration_warning } from "../base/parse_time.js";
 import { local_zone, moment } from "../base/time.js";
 import { SCHEDULE_HELP, format_period, parse_schedule } from "../commands/alert_settings.js";
@@ -18,6 +18,16 @@ import { monitor_setup } from "./monitor_setup.js";
 /** @typedef {import("./ping_commands.js").Target} Target */
 
 const REFRESH_MS = 5000;
+
+/**
+ * @param {string} name
+ * @param {string} room
+ * @param {() => unknown} remove
+ */
+export function confirm_monitor_removal(name, room, remove) {
+  const effect = "Its schedule is deleted, and no alert opens when the job stops sending pings.";
+  confirm_action(`Remove the monitor ${name} from ${room}?`, [effect], "Remove monitor", remove);
+}
 
 /** @param {Chat} chat */
 export function show_monitors(chat) {
@@ -58,7 +68,9 @@ export function show_monitors(chat) {
     const actions = [
       button("Set up", () => set_up(monitor), { class: "plain", "aria-label": `Set up ${monitor.name}` }),
       button(is_paused ? "Resume" : "Pause", () => act(is_paused ? "resume" : "pause"), { class: "plain" }),
-      confirming("Remove", () => act("remove"), { class: "plain" }),
+      button("Remove", () => confirm_monitor_removal(monitor.name, monitor.room, () => act("remove")), {
+        class: "plain",
+      }),
     ];
     const may_write = chat.rooms.get(monitor.room_id)?.may_write ?? true;
     const row = entry(`${monitor.name} is ${monitor.state}`, facts_of(monitor), ...(may_write ? actions : []));
@@ -90,7 +102,7 @@ export function show_monitors(chat) {
   const refresh = async () => {
     if (!list.isConnected) return;
     // Replacing the rows would take the focus from a button.
-    if (!list.querySelector(":focus")) await load();
+    if (!list.querySelector(":focus") && !list.hidden) await load();
     setTimeout(refresh, REFRESH_MS);
   };
   refresh();

@@ -1,11 +1,11 @@
 // Shows the messages and uploads that are not stored yet, and returns them to the box in which they were written.
 
-import { at } from "../base/dom.js";
+import { at, is_touch } from "../base/dom.js";
 import { as_input } from "../commands/parse.js";
 import { UploadRows } from "../files/upload_rows.js";
 import { PendingRows } from "../messages/pending.js";
 import { place_of } from "../client/drafts.js";
-import { message_of } from "../client/connection/session.js";
+import { unsent_in } from "../client/withdrawal.js";
 
 /** @typedef {import("../files/uploads.js").Upload} Upload */
 /** @typedef {import("../messages/composer.js").Composer} Composer */
@@ -38,7 +38,10 @@ export class Unsent {
       discard: (upload) => chat.uploads.remove((other) => other === upload),
     };
     this.#lists = ["", "thread-"].map((prefix) => ({
-      messages: new PendingRows(chat, at(`${prefix}pending`), (sent) => this.#edit(sent)),
+      messages: new PendingRows(chat, at(`${prefix}pending`), {
+        edit: (sent) => this.#open_box(sent.thread).take_back(sent),
+        focus: () => is_touch() || (prefix ? panel.composer : composer).focus(),
+      }),
       uploads: new UploadRows(chat, at(`${prefix}uploads`), actions),
     }));
   }
@@ -48,11 +51,8 @@ export class Unsent {
    * @returns {boolean} Whether the rows below the room have changed.
    */
   draw(room) {
-    const { outbox, uploads } = this.#chat;
-    const messages = outbox.all.filter(
-      (sent) => message_of(sent) && (sent.to || message_of(sent)?.room === room) && !uploads.owns(sent),
-    );
-    const files = uploads.all.filter((upload) => upload.room === room);
+    const messages = unsent_in(this.#chat, room);
+    const files = this.#chat.uploads.all.filter((upload) => upload.room === room);
     const [in_room, in_thread] = this.#lists.map((list, index) => {
       /** @type {(thread: number | undefined) => boolean} */
       const belongs = (thread) => (thread === this.#panel.thread) === (index === 1);
@@ -96,24 +96,5 @@ export class Unsent {
     if (!thread || !this.#composer.room) return this.#composer;
     this.#panel.show(this.#composer.room, thread);
     return this.#panel.composer;
-  }
-
-  /**
-   * @param {import("../client/connection/session.js").Sent} sent A failed message that returns to its message box.
-   * @returns {boolean} Whether the box has taken it.
-   */
-  #edit(sent) {
-    const { text = "", reply_to = 0 } = message_of(sent) ?? {};
-    const box = this.#open_box(sent.thread);
-    if (!box.room || !box.place) return false;
-    if (sent.act.edit) {
-      box.edit(sent.act.edit);
-    } else if (!box.restore(box.place, sent.to ? `/msg ${sent.to.join(",")} ${text}` : as_input(text))) {
-      this.#chat.by.note("Send or clear the text in the message box first.");
-      return false;
-    }
-    const parent = reply_to && reply_to !== sent.thread && this.#chat.lookup.parent(box.room.id, reply_to);
-    if (typeof parent === "object") box.answer(parent);
-    return true;
   }
 }

@@ -71,8 +71,7 @@ export class Outbox {
 
   /** @returns {Sent[]} Everything that is waiting or has failed, oldest first. */
   get all() {
-    const adopted = [...this.#adopted.values()].flatMap(({ session }) => session.sent);
-    return [...adopted, ...this.session.sent].sort((a, b) => a.at - b.at);
+    return this.#sessions.flatMap(({ sent }) => sent).sort((a, b) => a.at - b.at);
   }
 
   /** @returns {Sent[]} */
@@ -99,6 +98,30 @@ export class Outbox {
     this.#save();
   }
 
+  /**
+   * @param {Sent} sent A message in any of the sessions.
+   * @returns {boolean} Whether it was still waiting.
+   */
+  withdraw_message(sent) {
+    const session = this.#sessions.find(({ waiting }) => waiting.includes(sent));
+    session?.withdraw_message(sent);
+    return session !== undefined;
+  }
+
+  /** @returns {Session[]} */
+  get #sessions() {
+    return [...Array.from(this.#adopted.values(), ({ session }) => session), this.session];
+  }
+
+  /**
+   * Without a quorum, a server could only keep an operation for later, and the user could no longer withdraw it.
+   * @param {Sent} sent
+   * @returns {boolean}
+   */
+  #awaits_quorum(sent) {
+    return !this.#chat.has_quorum && !sent.is_put;
+  }
+
   /** Opens the page's session on a new connection. */
   begin() {
     const { session } = this;
@@ -121,7 +144,10 @@ export class Outbox {
       send: (message) => chat.link.send(message),
       changed: () => this.#save(),
       may_resume: () => this.#scanned.then(() => chat.continuity.verified),
-      is_held: (sent) => [...this.#adopted.values()].some(({ session }) => has_older(session, sent)),
+      is_held: (sent) =>
+        this.#awaits_quorum(sent) || [...this.#adopted.values()].some(({ session }) => has_older(session, sent)),
+      // The client handles the same message after the session.
+      quorum_changed: () => queueMicrotask(() => this.#sessions.forEach((session) => session.flush())),
       supports: (act) => chat.supports(act),
       opened: () => {
         this.rename(this.session.name);
@@ -208,7 +234,8 @@ export class Outbox {
       changed: () => this.#on_adopted_change(name, adopted),
       may_resume: async () => true,
       // With several adopted sessions, the page's own operations may be waiting for one that is not being sent.
-      is_held: (sent) => this.#adopted.size === 1 && has_older(this.session, sent),
+      is_held: (sent) => this.#awaits_quorum(sent) || (this.#adopted.size === 1 && has_older(this.session, sent)),
+      quorum_changed: () => {},
       supports: (act) => chat.supports(act),
       opened: () => {},
       told: (sent, outcome) => chat.operations.on_outcome(sent, outcome),

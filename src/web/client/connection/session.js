@@ -10,16 +10,18 @@ const PLACEHOLDER = { leave: { room: 0 } };
 /**
  * An operation in the outbox. `why` explains a failure. A message with `to` is for those users: its room is `null`
  * until the preceding operation has opened the conversation. Such an operation `is_quiet`. `thread` is the thread in
- * whose box it was written, and `is_put` says that a server may have received it.
+ * whose box it was written, and `is_put` says that a server may have received it. `former_text` is what an edit
+ * replaces. `withdrawn` is the message that the user has taken back, and whose number `act` now uses up.
  * @typedef {{n: number, act: any, at: number, state: "new" | "failed" | "unsure", why?: string, is_long?: boolean,
  *   room_name?: string, draft_name?: string, to?: string[], is_quiet?: boolean, is_unsupported?: boolean,
- *   thread?: number, is_put?: boolean}} Sent
+ *   thread?: number, is_put?: boolean, former_text?: string, withdrawn?: any}} Sent
  */
 /** @typedef {{id: number, secret: string, next: number}} SessionState */
 /**
  * `may_resume` is awaited before anything is sent in an open session. `is_held` delays an operation further.
  * @typedef {{send: (message: object) => void, changed: () => void, may_resume: () => Promise<boolean>,
  *   is_held: (sent: Sent) => boolean, supports: (act: any) => boolean, opened: () => void,
+ *   quorum_changed: () => void,
  *   told: (sent: Sent, outcome: any) => void, expired: () => void, refused: (code: string, text: string) => void}} Host
  */
 
@@ -33,7 +35,8 @@ export const message_of = ({ act }) => act.post ?? act.edit ?? act.post_file;
  * Returns whether the user would miss an operation.
  * @type {(sent: Sent) => boolean}
  */
-export const matters = ({ act }) => !(act.join || act.leave || act.reserve_file || act.cancel_file);
+export const matters = ({ act, withdrawn }) =>
+  Boolean(withdrawn) || !(act.join || act.leave || act.reserve_file || act.cancel_file);
 
 /** @returns {SessionState} */
 const new_state = () => ({ id: 0, secret: random(16), next: 1 });
@@ -86,22 +89,32 @@ export class Session {
     const sent = { ...details, n: this.state.next, act, at: Date.now(), state: "new" };
     this.state.next += 1;
     this.sent.push(sent);
-    this.#host.changed();
-    this.flush();
+    if (!this.flush()) this.#host.changed();
     return sent;
   }
 
-  /** Sends the operations that this connection has not seen. */
+  /**
+   * Sends the operations that this connection has not seen.
+   * @returns {boolean} Whether it has reported a change to the host.
+   */
   flush() {
-    if (!this.is_open) return;
+    if (!this.is_open) return false;
     const { waiting } = this;
-    for (const sent of waiting.filter(({ n }) => n > this.#last_put)) {
-      if (sent.act.post?.room === null || this.#host.is_held(sent)) return;
+    const unseen = waiting.filter(({ n }) => n > this.#last_put);
+    const held = unseen.findIndex((sent) => sent.act.post?.room === null || this.#host.is_held(sent));
+    const due = held < 0 ? unseen : unseen.slice(0, held);
+    const has_changed = due.some(({ is_put }) => !is_put);
+    for (const sent of due) {
       [this.#last_put, sent.is_put] = [sent.n, true];
       sent.is_unsupported = !this.#host.supports(sent.act);
-      const act = sent.is_unsupported ? PLACEHOLDER : sent.act;
-      this.#host.send({ type: "act", n: sent.n, oldest: Math.min(waiting[0].n, this.#keep_from), act });
     }
+    // Stored before anything is sent, so that a page that adopts the session knows what a server may have.
+    if (has_changed) this.#host.changed();
+    for (const { n, act, is_unsupported } of due) {
+      const oldest = Math.min(waiting[0].n, this.#keep_from);
+      this.#host.send({ type: "act", n, oldest, act: is_unsupported ? PLACEHOLDER : act });
+    }
+    return has_changed;
   }
 
   /**
@@ -117,6 +130,18 @@ export class Session {
   withdraw(sent) {
     if (!sent.is_put) Object.assign(sent, { act: PLACEHOLDER, is_quiet: true });
     this.#host.changed();
+  }
+
+  /**
+   * Replaces a waiting message with the placeholder, even if a server may have it. The servers apply whichever of the
+   * two they order first and acknowledge that one, so an acknowledgment without an error means that it is stored.
+   * @param {Sent} sent
+   */
+  withdraw_message(sent) {
+    Object.assign(sent, { withdrawn: sent.act, act: PLACEHOLDER, is_quiet: !sent.is_put });
+    const opening = sent.to && this.waiting.find(({ n, act }) => n === sent.n - 1 && act.gather);
+    if (opening) this.withdraw(opening);
+    else this.#host.changed();
   }
 
   /** @param {Sent} sent An operation that is no longer waiting. */
@@ -154,6 +179,7 @@ export class Session {
    * @returns {boolean}
    */
   hear(message) {
+    if (message.type === "quorum") this.#host.quorum_changed();
     if (message.type === "opened") this.#on_opened(message);
     else if (message.type === "open_refused") this.#on_refused(message);
     else if (message.type === "acks") for (const ack of message.acks) this.#on_ack(ack);

@@ -16,16 +16,26 @@
  * What later events add to a message. `position` and `time` stay those of its first version, and `seq` is that of its
  * latest. `changed` is when it was last replaced or marked as done, and `times` how often the alert fired that day.
  * `is_disputed` means that the source has repeated an alert that is marked as done. `pin` and `reminder` name the
- * version that they were set on, and `listed_versions` those whose replies the server has listed.
- * @typedef {{first_seq?: number, state?: "none" | "firing" | "done" | "resolved", is_alert?: boolean,
+ * version that they were set on, and `listed_versions` those whose replies the server has listed. The state
+ * `archived` is that of an alert that archiving has ended. `last_position` is that of its latest version or amendment.
+ * @typedef {{first_seq?: number, state?: "none" | "firing" | "done" | "resolved" | "archived", last_position?: number,
+ *   is_alert?: boolean,
  *   assignee?: string, edited?: number, editor?: string, reactions?: Map<string, Set<string>>, changed?: number,
  *   times?: number, is_disputed?: boolean, pin?: {user: string, seq: number},
- *   reminder?: {user: string, seq: number}, replies?: Item[], listed_versions?: number[]}} Amended
+ *   reminder?: Reminder, replies?: Item[], listed_versions?: number[]}} Amended
  */
 
+/**
+ * `repeats` are the numbers of the latest messages that it has posted.
+ * @typedef {{user: string, seq: number, text: string, repeats: number[]}} Reminder
+ */
 /** @typedef {RoomEvent & Amended} Item */
 
 const DEFAULT_PRIORITY = 3;
+/** The servers put this before a reminder's text. A repeat has no field that names its original. */
+const REPEAT_PREFIX = "nobody sees to this yet: ";
+/** The servers remember this many repeats of a reminder. */
+const REPEATS_MAX = 64;
 
 /** @type {(event: RoomEvent) => boolean} */
 export const is_message = (event) => event.event === "message" || event.event === "notice";
@@ -42,6 +52,13 @@ const has_tag = (event, tag) => (event.tags ?? "").split(",").some((one) => one.
 /** @type {(event: RoomEvent) => boolean} */
 export const is_firing = (event) =>
   ((event.priority ?? DEFAULT_PRIORITY) > DEFAULT_PRIORITY || has_tag(event, "firing")) && !has_tag(event, "resolved");
+
+/**
+ * Returns whether the events so far leave an alert in the list of open alerts.
+ * @type {(item: Item) => boolean}
+ */
+export const is_open_alert = ({ state, is_alert, is_disputed }) =>
+  Boolean(is_alert && (state === "firing" || (state === "done" && is_disputed)));
 
 /**
  * Removes the amendments of messages that are not among the events. What has undone them may be missing. Nothing
@@ -69,6 +86,8 @@ export class Timeline {
   #by_identity = new Map();
   /** The messages, by their author and a key or id that replaces them. @type {Map<string, Item>} */
   #by_key = new Map();
+  /** The messages on which a reminder has been set. It may have ended since. @type {Set<Item>} */
+  #reminded = new Set();
   /** The number of the last loaded message. */
   last_seq = 0;
   /** Events from this position on are not shown. They only change the messages before it. */
@@ -98,9 +117,11 @@ export class Timeline {
       this.#by_position.set(event.position, item);
       const others = covered.filter((other) => other !== item);
       for (const changed of [item, ...others]) amend(changed, event);
+      this.#follow_reminder(item, event);
       return { what: "changed", item, ...(others.length ? { others } : {}) };
     }
     if (is_message(event)) return this.#post(event);
+    if (event.event === "archived" && event.on) this.#archive(event);
     // A deleted message keeps its number.
     this.last_seq = event.seq || this.last_seq;
     this.items.push(event);
@@ -192,6 +213,7 @@ export class Timeline {
     [this.events, this.items, this.all, this.last_seq] = [[], [], [], 0];
     for (const index of [this.#by_seq, this.#by_position, this.#by_identity, this.#by_key]) index.clear();
     this.strays.clear();
+    this.#reminded.clear();
     for (const event of events) this.append(event);
     for (const [root, later] of this.later_versions) {
       if (this.#by_seq.has(later)) this.continue_thread(root, later);
@@ -225,6 +247,44 @@ export class Timeline {
     return -1;
   }
 
+  /** @param {RoomEvent} event Ends the room's alerts and reminders. */
+  #archive({ time }) {
+    for (const item of this.all) {
+      if (is_open_alert(item)) Object.assign(item, { state: "archived", changed: time });
+    }
+    for (const item of this.#reminded) item.reminder = undefined;
+    this.#reminded.clear();
+  }
+
+  /**
+   * Records a new reminder, or ends the one whose repeat is answered or deleted.
+   * @param {Item} item
+   * @param {RoomEvent} amendment
+   */
+  #follow_reminder(item, { event }) {
+    if (event === "reminder") this.#reminded.add(item);
+    if (!["taken", "settled", "deleted"].includes(event)) return;
+    for (const original of this.#reminded) {
+      if (original.reminder?.repeats.includes(item.seq)) original.reminder = undefined;
+      if (!original.reminder) this.#reminded.delete(original);
+    }
+  }
+
+  /** @param {RoomEvent} event A message without a session. It counts as a repeat if exactly one reminder has its text. */
+  #link_repeat({ user, seq, text = "" }) {
+    if (!text.startsWith(REPEAT_PREFIX)) return;
+    const quote = text.slice(REPEAT_PREFIX.length);
+    const own = [...this.#reminded].filter(({ reminder }) => reminder?.user === user);
+    const exact = own.filter(({ reminder }) => reminder?.text === quote);
+    // After a change, a reminder quotes the start of the new text, with its author if that is another user.
+    /** @type {(item: Item) => boolean} */
+    const has_new_text = (item) =>
+      ["", `${item.editor ?? item.user}: `].some((author) => (author + full_text(item)).startsWith(quote));
+    const found = exact.length ? exact : own.filter(has_new_text);
+    const reminder = found.length === 1 && found[0].reminder;
+    if (reminder) reminder.repeats = [...reminder.repeats, seq].slice(-REPEATS_MAX);
+  }
+
   /**
    * @param {RoomEvent} event
    * @returns {boolean} Whether it amends, replaces or replies to a loaded message.
@@ -247,7 +307,8 @@ export class Timeline {
     const [fires, stays_done] = [is_firing(event), has_tag(event, "marked-done")];
     // The state is not enough, because the versions that fired may have expired, or not be loaded.
     const is_resolved = earlier && (earlier.state === "resolved" || earlier.resolves || has_tag(earlier, "resolved"));
-    const fires_again = fires && (is_resolved || (earlier?.state === "done" && !stays_done));
+    const fires_again =
+      fires && (is_resolved || earlier?.state === "archived" || (earlier?.state === "done" && !stays_done));
     /** @type {Item} */
     const item = earlier && !fires_again ? earlier : { ...event, first_seq: event.seq, state: "none" };
     if (item === earlier) {
@@ -271,6 +332,8 @@ export class Timeline {
     if (fires) Object.assign(item, { is_alert: true, is_disputed: stays_done, state: stays_done ? "done" : "firing" });
     else if (item.is_alert) item.state = "resolved";
 
+    item.last_position = event.position;
+    if (!event.session) this.#link_repeat(event);
     if (is_shown) this.last_seq = event.seq;
     if (this.listed_replies.has(event.seq)) (item.listed_versions ??= []).push(event.seq);
     if (event.message && occurrences.at(-1) !== item) this.#by_identity.set(event.message, [...occurrences, item]);
@@ -289,16 +352,17 @@ export class Timeline {
  */
 function amend(item, event) {
   // An alert that is done stays closed unless its source has repeated it since.
-  const is_closed = item.is_alert && (item.state === "resolved" || (item.state === "done" && !item.is_disputed));
+  const is_closed = item.is_alert && !is_open_alert(item);
   const open_state = item.is_alert ? "firing" : "none";
   const setting = { user: event.user, seq: event.of ?? 0 };
+  item.last_position = event.position;
   if (event.event === "taken" || event.event === "settled") item.reminder = undefined;
   switch (event.event) {
     case "pinned":
       item.pin = event.on ? setting : undefined;
       break;
     case "reminder":
-      item.reminder = setting;
+      item.reminder = { ...setting, text: event.text ?? "", repeats: item.reminder?.repeats ?? [] };
       break;
     case "edited":
       Object.assign(item, { text: event.text, markup: event.markup, edited: event.time, editor: event.user });
@@ -315,7 +379,7 @@ function amend(item, event) {
       if (!is_closed) Object.assign(item, { state: open_state, assignee: undefined });
       break;
     case "reopened":
-      if (item.state === "resolved") break;
+      if (item.state === "resolved" || item.state === "archived") break;
       Object.assign(item, { state: "firing", is_disputed: false, assignee: undefined });
       break;
     case "settled":
