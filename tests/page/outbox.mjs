@@ -120,7 +120,7 @@ export default async function outbox() {
     await second.reload();
     await shows(second, "#pending", /half a secret \(to @jonas\)Not sent, because the page was closed/);
     assert.equal(await second.inputValue("#text"), "");
-    await second.click("#pending >> text=Discard");
+    await second.click("#pending .failed >> text=Discard");
     await say(second, "queued 3");
     await second.fill("#text", "still typing");
 
@@ -151,6 +151,11 @@ export default async function outbox() {
     });
     await shows(last, "#pending", /long agoNot sent, because it was queued for too long.*written as eve/);
     await until("only this tab has a record", async () => (await records(last)).length === 1);
+    // A failed message that is adopted twice is shown once.
+    const repeated = forged("queued long ago", "c", {}, 1);
+    await last.evaluate((value) => localStorage.setItem("syncnet.outbox.d", value), repeated);
+    await until("it is adopted again", async () => (await records(last)).length === 1);
+    assert.equal((await text_of(last, "#pending")).match(/long ago/g).length, 1);
     await say(last, "queued last");
     await jonas.sees("queued last");
     assert.doesNotMatch(await text_of(last, "#pending"), /another key/);

@@ -134,7 +134,7 @@ export default async function withdrawal() {
     }
     await remedy(guest, "by touch", "Discard").tap();
     await page.reload();
-    await remedy(mara, "after a reload", "Discard").click();
+    await remedy(mara, "after a reload", "Discard").dblclick();
     await page.reload();
     await mara.shows("#pending", /third/);
 

@@ -80,7 +80,7 @@ export function last_own_message(chat, room, thread) {
     .filter((item) => !thread || thread_of(item) === thread)
     .findLast((item) => item.event === "message" && item.user === chat.me && sessions.includes(item.session));
   const later = chat.outbox.all.filter(({ act, to, state, n, at }) => {
-    if (!to && act.post?.room !== room.id) return false;
+    if (!act.post || (!to && act.post.room !== room.id)) return false;
     return state === "new" ? !(last?.session === chat.session.state.id && last.n >= n) : at > (last?.time ?? 0);
   });
   const is_uploading = chat.uploads.all.some((upload) => upload.room === room.id);

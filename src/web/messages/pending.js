@@ -1,6 +1,6 @@
 // Shows the user's messages that are not stored yet, below those of a room or a thread.
 
-import { announce, button, copy_text, make, set_children } from "../base/dom.js";
+import { announce, copy_text, make, set_children } from "../base/dom.js";
 import { excerpt } from "../files/attachment.js";
 import { at_names } from "../client/operations.js";
 import { message_of } from "../client/connection/session.js";
@@ -103,9 +103,12 @@ export class PendingRows {
       announced.add(sent);
     }
     const actions = this.#actions(sent, text);
-    const buttons = actions.map(({ id, label, run }) =>
-      button(label, run, { class: id === "reply" ? "button" : null }),
-    );
+    const buttons = actions.map(({ id, label, run }) => {
+      // The second click of a double click would hit the row that has moved under the pointer.
+      /** @type {(event: MouseEvent) => unknown} */
+      const onclick = ({ detail }) => detail > 1 || run();
+      return make("button", { type: "button", class: id === "reply" ? "button" : null, onclick }, label);
+    });
     const row = pending_row(this.#chat, state, body, make("div", { class: "below" }, ...buttons));
     set_actions(row, () => actions);
     return row;

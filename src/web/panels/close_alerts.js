@@ -49,7 +49,7 @@ export function confirm_closing(chat, alerts, report, on_closed) {
     const closed = await close_alerts(chat, open, report);
     on_closed?.(alerts.length - open.length + (closed ?? 0));
   };
-  const effects = [EFFECT, ...named_list("Open alerts that end", alerts.map(alert_name))];
+  const effects = [EFFECT, ...named_list("Open alerts that will end", alerts.map(alert_name))];
   if (alerts.length) confirm_action(`Close the alerts of ${alerts[0].room}?`, effects, "Close alerts", run);
   else run();
 }

@@ -45,8 +45,8 @@ async function describe_losses(chat, room, fate) {
   const is_known = is_fresh && chat.alerts.watcher.status === "fresh";
   const doubt = "The room’s alerts and monitors could not be confirmed with a quorum, so there may be others.";
   return [
-    ...named_list("Open alerts that end", chat.alerts.in_room(room.id).map(alert_name)),
-    ...named_list(`Monitors that are ${fate}`, affected),
+    ...named_list("Open alerts that will end", chat.alerts.in_room(room.id).map(alert_name)),
+    ...named_list(`Monitors that will be ${fate}`, affected),
     ...(is_known ? [] : [make("p", { class: "warn" }, doubt)]),
   ];
 }
@@ -118,7 +118,7 @@ export function leave_room(chat, room) {
         ? "You get no further messages from it until it is started again."
         : "You need an invitation to return.";
     const effect = `${way_back} When the last member leaves, it is deleted with all its messages.`;
-    const alerts = named_list("Open alerts that you no longer see", chat.alerts.in_room(room.id).map(alert_name));
+    const alerts = named_list("Open alerts that you will no longer see", chat.alerts.in_room(room.id).map(alert_name));
     confirm_action(`Leave ${room.title(chat.me)}?`, [effect, ...alerts], "Leave", () => chat.membership.leave(room));
   }
 }

@@ -38,6 +38,10 @@ export const message_of = ({ act }) => act.post ?? act.edit ?? act.post_file;
 export const matters = ({ act, withdrawn }) =>
   Boolean(withdrawn) || !(act.join || act.leave || act.reserve_file || act.cancel_file);
 
+/** @type {(failed: Sent, other: Sent) => boolean} */
+const is_same_failure = (failed, other) =>
+  other.state !== "new" && failed.at === other.at && JSON.stringify(failed.act) === JSON.stringify(other.act);
+
 /** @returns {SessionState} */
 const new_state = () => ({ id: 0, secret: random(16), next: 1 });
 
@@ -122,7 +126,9 @@ export class Session {
    * @param {Sent[]} failed
    */
   keep(failed) {
-    this.sent = [...this.sent, ...failed.map((sent) => ({ ...sent, n: 0 }))];
+    // Two tabs that take each other for closed would otherwise multiply them.
+    const added = failed.filter((sent) => !this.sent.some((other) => is_same_failure(sent, other)));
+    this.sent = [...this.sent, ...added.map((sent) => ({ ...sent, n: 0 }))];
     this.#host.changed();
   }
 
