@@ -53,6 +53,7 @@ pub use crate::model::notifications::delivery_error::DeliveryError;
 pub use crate::model::notifications::destination::{
     DestinationId, DestinationList, DestinationOptions, DestinationRequest, PushSubscription, Target,
 };
+pub use crate::model::notifications::followed_threads::ThreadPage;
 pub use crate::model::notifications::notification::{
     Address, DeliveryJob, DeliveryReport, Notification, Subject, VapidKey,
 };

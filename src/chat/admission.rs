@@ -114,7 +114,8 @@ pub(crate) fn check_act(operation: &mut Operation<'_>, text_bytes_max: usize) ->
             PersonalChange::Follow { .. }
             | PersonalChange::MarkUnread { .. }
             | PersonalChange::ReadReplies { .. }
-            | PersonalChange::UnreadReplies { .. } => Ok(false),
+            | PersonalChange::UnreadReplies { .. }
+            | PersonalChange::Star { .. } => Ok(false),
         },
         Operation::Topic { text, .. } => check_topic(text).map(|()| false),
         Operation::Create { room, .. } | Operation::Join { room } => {

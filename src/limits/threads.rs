@@ -25,6 +25,17 @@ pub(crate) const READ_REPLIES_MAX: usize = 100;
 /// name it themselves.
 pub(crate) const REPLY_DEPTH_MAX: usize = 32;
 
+/// Maximum threads in one account's list of followed threads. It bounds the work of a page. The longest idle is dropped.
+pub(crate) const LISTED_THREADS_PER_ACCOUNT_MAX: usize = 1000;
+/// Maximum entries in all those lists, at about 200 bytes each. The account with the most loses its longest idle thread.
+pub(crate) const LISTED_THREADS_MAX: usize = 262_144;
+/// Maximum threads whose latest replies are stored for those lists, at about 200 bytes each and 32 per reply.
+pub(crate) const ACTIVE_THREADS_MAX: usize = 65_536;
+/// Maximum replies that are stored per thread, so that an earlier one takes the place of a deleted one.
+pub(crate) const LATEST_REPLIES_MAX: usize = 8;
+/// Maximum followed threads in one response.
+pub(crate) const THREADS_PER_PAGE: usize = 40;
+
 /// Maximum size of a full name.
 pub(crate) const FULL_NAME_BYTES_MAX: usize = 96;
 /// Maximum accounts in one request for profiles.

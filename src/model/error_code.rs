@@ -353,6 +353,7 @@ error_codes! {
     /// The caller's network has sent too many take links that do not work.
     TooManyBadLinks = 106, "too_many_bad_links",
         "your network has sent too many links that do not work; try again in a minute, or log in to take the alert";
+    TooManyStars = 107, "too_many_stars", "you have starred the maximum number of rooms; remove a star first";
 }
 
 impl From<ErrorCode> for u32 {

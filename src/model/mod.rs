@@ -100,6 +100,7 @@ pub(crate) use notifications::destination::{
     Attempt, DEFAULT_DESTINATION_PRIORITY, DestinationId, DestinationInfo, DestinationKind, DestinationList,
     DestinationOptions, DestinationRequest, EndpointInfo, NTFY_APP, NewDestination, PushSubscription, Target,
 };
+pub(crate) use notifications::followed_threads::{FollowedThread, ThreadPage};
 pub use notifications::inbox::{
     Escalation, InboxItem, InboxPage, InboxReason, NotificationLevel, NotificationSettings,
 };

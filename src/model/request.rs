@@ -117,6 +117,9 @@ pub enum Request {
     /// Tells the server of a scheduled backup's result, or of a server of another cluster. The connection must have proved
     /// the cluster secret. The response is `Done`.
     Report { id: u64, report: Box<super::OperatorReport> },
+    /// Lists the threads that the caller's account follows. `before` is the `more` of the previous page. The response is
+    /// `Threads`. Requires feature level 10.
+    Threads { id: u64, before: Option<Lamport> },
 }
 
 /// Where a subscription starts.

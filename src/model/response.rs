@@ -9,7 +9,7 @@ use super::{
     AccountResponse, AlertChunks, AlertSettings, AuthMode, BackupResponse, ChangeError, ClusterHistory, ClusterInfo,
     ErrorCode, FileResponse, HistoryCheck, Hits, InboxPage, MemberHealth, MemberList, MemberRole, MessagePage,
     NotificationSettings, OpenAlert, OwnFiles, Privacy, Problem, QuorumJson, QuorumStatus, RoomEvent, RoomRole,
-    ServerHealth, Severity, UnreadPage, UserInfo,
+    ServerHealth, Severity, ThreadPage, UnreadPage, UserInfo,
 };
 use crate::types::{ClientSeq, FeatureLevel, FileId, Lamport, Position, RoomId, Seq, ServerId, SessionId, Usage};
 
@@ -246,6 +246,11 @@ pub enum Response {
     /// Precedes the `Done` of a `TestEndpoint` if the service has only queued the test.
     TestQueued {
         id: u64,
+    },
+    /// The response to `Threads`.
+    Threads {
+        id: u64,
+        page: ThreadPage,
     },
 }
 

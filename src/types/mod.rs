@@ -242,6 +242,12 @@ impl FeatureLevel {
     pub(crate) const TAKE_LINKS: FeatureLevel = FeatureLevel(10);
     /// Starting at this level, a reply stays in an ended thread whose last version follows the start of the next thread.
     pub(crate) const OVERLAPPING_THREADS: FeatureLevel = FeatureLevel(10);
+    /// Accounts can star rooms.
+    pub(crate) const STARS: FeatureLevel = FeatureLevel(10);
+    /// The state lists the threads that each account follows.
+    pub(crate) const THREAD_LISTS: FeatureLevel = FeatureLevel(10);
+    /// A message after the read marker counts as read once the account has seen it in a thread.
+    pub(crate) const SEEN_MESSAGES: FeatureLevel = FeatureLevel(10);
     /// The highest level that this program supports.
     pub(crate) const SUPPORTED: FeatureLevel = FeatureLevel(10);
 

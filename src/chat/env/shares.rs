@@ -243,7 +243,7 @@ impl<K: Ord + Clone + Default, V: Clone> SharedTable<K, V> {
         self.lowest_ranked(largest.filter(|_| self.count(Owner::Unknown) <= kept).unwrap_or(Owner::Unknown))
     }
 
-    fn lowest_ranked(&self, owner: Owner) -> Option<K> {
+    pub fn lowest_ranked(&self, owner: Owner) -> Option<K> {
         self.by_owner.range((owner, 0, K::default())..).next().map(|(.., key)| key.clone())
     }
 

@@ -13,6 +13,7 @@ pub(crate) mod reminders;
 mod reminding;
 pub(crate) mod replies;
 mod snapshot;
+pub(super) mod thread_lists;
 pub(crate) mod thread_spans;
 pub(super) mod threads;
 pub(crate) mod versions;
@@ -102,12 +103,14 @@ impl Messages {
     }
 
     /// Returns the name, size and capacity of the tables that evict old entries.
-    pub(super) fn cache_usage(&self) -> [(&'static str, usize, usize); 5] {
+    pub(super) fn cache_usage(&self) -> [(&'static str, usize, usize); 7] {
         [
             ("editable_messages", self.editable.len(), limits::EDITABLE_MAX),
             ("edits", self.edited.len(), limits::EDITED_MAX),
             ("message_versions", self.versions.table().len(), limits::VERSIONS_MAX),
             ("thread_spans", self.threads.spans.table().len(), limits::THREAD_SPANS_MAX),
+            ("active_threads", self.threads.lists.replies.len(), limits::ACTIVE_THREADS_MAX),
+            ("listed_threads", self.threads.lists.listed.len(), limits::LISTED_THREADS_MAX),
             ("author_names", self.versions.tenures.len(), limits::AUTHOR_NAMES_MAX),
         ]
     }
@@ -129,6 +132,7 @@ impl Messages {
             }
         }
         self.threads.spans.table().expired(rank).into_iter().for_each(|root| self.threads.spans.remove(root));
+        self.threads.lists.prune(env.trimmed);
         for message in self.edited.expired(rank) {
             self.edited.remove(&message);
         }
@@ -142,6 +146,7 @@ impl Messages {
         self.deleted.numbers.forget_room(room);
         self.versions.forget_room(room);
         self.threads.thread_only.forget_room(room);
+        self.threads.lists.forget_room(room);
         self.reminders.cancel_all(room);
         let all = || messages_of(room);
         Vec::from_iter(self.threads.spans.table().keys(all()))
@@ -154,6 +159,10 @@ impl Messages {
             self.pins.remove(&message);
             self.edited.remove(&message);
         }
+    }
+
+    pub(super) fn forget_account(&mut self, account: AccountId) {
+        self.threads.lists.forget_account(account);
     }
 
     /// Migrates the tables to feature level 6.

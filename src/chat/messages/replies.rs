@@ -49,6 +49,7 @@ impl Messages {
             limits::THREAD_FOLLOWERS_BY_MENTION_MAX.saturating_sub(self.threads.subscribers(room, root).count());
         for account in accounts.into_iter().take(space) {
             self.threads.choose((room, root, true, account), env.applied.0);
+            self.threads.lists.follow(env, account, room.at(root), true);
         }
     }
 
@@ -94,6 +95,7 @@ impl Messages {
             self.threads.choices.remove(&(room, root, false, writer));
         }
         let mut followers = self.threads.followers(room, root, &participants);
+        self.list_reply(access, cx.author.owner, room.at(root), seq, &followers);
         followers.retain(|account| Some(*account) != writer);
         for member in [parent, seq].into_iter().filter(|member| *member != root) {
             if self.threads.participants(room, member).is_none() {
@@ -119,6 +121,7 @@ impl Messages {
             return Err(ErrorCode::TooManyPeople);
         }
         self.threads.choose((room, root, is_on, account), env.applied.0);
+        self.threads.lists.follow(env, account, room.at(root), is_on);
         Ok(())
     }
 }

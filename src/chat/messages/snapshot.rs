@@ -132,6 +132,8 @@ impl Messages {
         out.pairs(threads.spans.table().iter(), |root, it| {
             Record::Thread(ThreadRecord::Span(root, it.owner, it.value))
         });
+        out.pairs(threads.lists.replies.iter(), |root, it| Record::Thread(ThreadRecord::LatestReplies(root, it)));
+        out.pairs(threads.lists.listed.iter(), |thread, it| Record::Thread(ThreadRecord::Listed(thread, it.rank)));
         out.large(messages(true).map(|record| vec![record]));
     }
 
@@ -148,6 +150,8 @@ impl Messages {
             ThreadRecord::Span(root, owner, span) => (access.env.records_identities()
                 && access.rooms.has_reached(root))
             .then(|| threads.spans.insert(root, owner, span)),
+            ThreadRecord::LatestReplies(root, entry) => threads.lists.restore_replies(access, root, entry),
+            ThreadRecord::Listed(thread, rank) => threads.lists.restore_listed(access, thread, rank),
             ThreadRecord::ThreadOnly(room, numbers) => {
                 let last = access.rooms.get(room)?.seq;
                 let is_valid = numbers.iter().all(|seq| *seq <= last && !self.deleted.numbers.contains(room, *seq));

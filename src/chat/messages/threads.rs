@@ -6,6 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::message_set::MessageSet;
+use super::thread_lists::ThreadLists;
 use super::thread_spans::ThreadSpans;
 use crate::chat::env::{Entry, Owner, SharedTable};
 use crate::limits;
@@ -30,6 +31,7 @@ pub(super) struct Threads {
     pub evicted: LogIndex,
     pub choices: SharedTable<Choice, ()>,
     pub spans: ThreadSpans,
+    pub lists: ThreadLists,
     /// The replies that stay out of their room's timeline, except those that were deleted.
     pub thread_only: MessageSet,
 }

@@ -33,6 +33,7 @@ use crate::chat::files::{FileRecord, Receiver};
 use crate::chat::homes::{Lease, Outcomes, Transaction};
 use crate::chat::messages::recent::RecentMessage;
 use crate::chat::messages::reminders::Creator;
+use crate::chat::messages::thread_lists::{LatestReply, ListedThread};
 use crate::chat::messages::threads::{Choice, ThreadRole};
 use crate::chat::messages::versions::{Forgotten, Tenure, Version};
 use crate::chat::operation::ThreadSpan;
@@ -266,6 +267,10 @@ pub(in crate::chat) enum ThreadRecord {
     ThreadOnly(RoomId, Vec<Seq>),
     /// Requires feature level 9.
     Span(MessageRef, Owner, ThreadSpan),
+    /// Requires feature level 10, like the next.
+    LatestReplies(MessageRef, Entry<Vec<LatestReply>>),
+    /// With its rank.
+    Listed(ListedThread, u64),
 }
 
 /// The order of variants and fields is part of the checkpoint format.
@@ -280,4 +285,7 @@ pub(in crate::chat) enum UnreadRecord {
     /// Requires feature level 9, like the next.
     Baselines(RoomId, Vec<(AccountId, Seq)>),
     Replies(Reader, Vec<Reply>),
+    /// Requires feature level 10, like the next.
+    Seen(Reader, Vec<Seq>),
+    Stars(AccountId, Vec<RoomId>),
 }

@@ -211,6 +211,7 @@ impl State {
         let keys: Vec<KeyId> = self.accounts.keys_of(id).map(|(key, _)| *key).collect();
         self.retire_keys(id, &keys, FormerKey::RevokedLogin);
         self.unread.forget_account(id);
+        self.messages.forget_account(id);
         self.leave_private_rooms(id, events);
         self.accounts.remove(id);
         self.destinations.retain(page_inputs!(self), id, |_| false);

@@ -161,7 +161,12 @@ impl State {
                 self.rooms.check_message(room, seq)?;
                 self.unread.mark_unread(access!(self), account, room, seq);
             }
-            PersonalChange::ReadReplies { room, ref replies } => self.unread.mark_replies_read(account, room, replies),
+            PersonalChange::ReadReplies { room, ref replies } => {
+                self.unread.mark_replies_read(account, room, replies);
+                for &seq in replies {
+                    self.unread.mark_seen(access!(self), &self.messages, account, room.at(seq));
+                }
+            }
             PersonalChange::UnreadReplies { room, thread, ref replies } => {
                 self.rooms.check_message(room, thread)?;
                 for &reply in replies {
@@ -169,6 +174,7 @@ impl State {
                     self.unread.mark_reply_unread(&self.messages, (room, account), (reply, root));
                 }
             }
+            PersonalChange::Star { room, is_on } => self.unread.set_star(access!(self), account, room, is_on)?,
             PersonalChange::FullName(ref name) => self.accounts.set_full_name(account, name)?,
         }
         Ok(Outcome::Done)

@@ -125,14 +125,16 @@ fn random_operation(
             Operation::Notify { room, notice, dedup: None }
         }
         56 if state.level() >= crate::types::FeatureLevel::THREADS && rng.chance(50) => {
-            use crate::model::PersonalChange::{Follow, FullName, MarkUnread, ReadReplies};
+            use crate::model::PersonalChange::{Follow, FullName, MarkUnread, ReadReplies, Star};
             let (seq, is_on) = (Seq(rng.below(3)), rng.chance(50));
             let changes = [
                 Follow { room, thread: seq, is_on },
                 MarkUnread { room, seq },
                 FullName("A B".into()),
                 ReadReplies { room, replies: vec![seq] },
+                Star { room, is_on },
             ];
+            let changes = Vec::from_iter(changes.into_iter().filter(|change| change.level() <= state.level()));
             Operation::Personal { change: rng.pick(&changes).cloned().expect("list is not empty").into() }
         }
         56 if state.env().has_notifications() => {

@@ -227,3 +227,38 @@ fn the_upgrade_makes_no_earlier_message_unread() {
     assert_eq!([unread(&log, "bob", room), unread(&log, "ann", room)], [(1, 0), (0, 0)]);
     assert_eq!(snapshot::build(log.state.rows()).as_ref(), Ok(&log.state));
 }
+
+fn personal(log: &mut TestLog, session: SessionId, change: PersonalChange) -> Result<(), ErrorCode> {
+    let result = log.attempt(session, Operation::Personal { change: change.into() }).map(drop);
+    assert_eq!(snapshot::build(log.state.rows()).as_ref(), Ok(&log.state));
+    result
+}
+
+#[test]
+fn a_message_seen_in_a_thread_is_read_only_from_level_10() {
+    let (mut log, [ann, bob, _]) = aging();
+    ["one", "two"].into_iter().for_each(|text| _ = log.post_text(ann, LOBBY, text));
+    read(&mut log, "bob", LOBBY, 0);
+    for (level, expected) in [(FeatureLevel::UNREAD, 2), (FeatureLevel::SEEN_MESSAGES, 1)] {
+        log.apply(&Command::Leader(LeaderCommand::Raise { level }));
+        let replies = vec![Seq(0), Seq(2), Seq(99)];
+        personal(&mut log, bob, PersonalChange::ReadReplies { room: LOBBY, replies }).unwrap();
+        assert_eq!(unread(&log, "bob", LOBBY).0, expected);
+    }
+    assert_eq!(summary(&log, "bob", LOBBY).seen, [Seq(2)]);
+}
+
+#[test]
+fn stars_are_limited_and_those_of_lost_rooms_free_their_space() {
+    let (mut log, [ann, bob, _]) = aging();
+    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::STARS }));
+    let [deleted, banned, spare, rooms @ ..] = public_rooms::<{ limits::STARS_PER_ACCOUNT_MAX + 1 }>(&mut log, ann);
+    let star = |log: &mut TestLog, room| personal(log, bob, PersonalChange::Star { room, is_on: true });
+    [deleted, banned].into_iter().chain(rooms).for_each(|room| star(&mut log, room).unwrap());
+    assert_eq!([spare, deleted].map(|room| star(&mut log, room)), [Err(ErrorCode::TooManyStars), Ok(())]);
+
+    log.attempt(ann, Operation::Change { room: deleted, change: RoomChange::Deleted }).unwrap();
+    assert_eq!([spare, LOBBY].map(|room| star(&mut log, room)), [Ok(()), Err(ErrorCode::TooManyStars)]);
+    log.attempt(ann, Operation::Place { room: banned, person: name("bob"), standing: Some(RoomRole::Banned) }).unwrap();
+    assert_eq!(star(&mut log, LOBBY), Ok(()));
+}

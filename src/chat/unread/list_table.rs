@@ -39,6 +39,16 @@ impl<K: Ord + Copy, T: Ord + Copy> ListTable<K, T> {
         }
     }
 
+    pub fn contains(&self, key: K, entry: T) -> bool {
+        self.get(key).binary_search(&entry).is_ok()
+    }
+
+    pub fn insert(&mut self, key: K, entry: T) {
+        if let Err(at) = self.get(key).binary_search(&entry) {
+            self.change(key, |list| list.insert(at, entry));
+        }
+    }
+
     /// Shortens the longest list if the table exceeds `capacity`. A tie goes to the highest key.
     pub fn evict(&mut self, capacity: usize, shorten: impl FnOnce(&mut Vec<T>)) {
         if let Some(&(_, key)) = self.by_len.last().filter(|_| self.len > limits::evicting(capacity)) {
@@ -50,6 +60,14 @@ impl<K: Ord + Copy, T: Ord + Copy> ListTable<K, T> {
         for (key, list) in self.lists.extract_if(keys, |key, _| is_removed(key)) {
             self.by_len.remove(&(list.len(), key));
             self.len -= list.len();
+        }
+    }
+
+    /// Removes an entry from the lists with a key in the range.
+    pub fn remove_entry(&mut self, keys: impl RangeBounds<K>, entry: T) {
+        let holders = self.lists.range(keys).filter(|(_, list)| list.binary_search(&entry).is_ok());
+        for key in Vec::from_iter(holders.map(|(key, _)| *key)) {
+            self.change(key, |list| list.retain(|other| *other != entry));
         }
     }
 

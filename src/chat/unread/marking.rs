@@ -101,6 +101,7 @@ impl Unread {
             }
             self.markers.own.set_marker(account, (room, seq), access.env.applied.0);
             self.inbox.mark_read(account, room, seq);
+            self.markers.seen.advance((room, account), seq);
         }
         self.markers.table.insert(account, Marker { room, seq, is_evictable });
     }
@@ -109,6 +110,7 @@ impl Unread {
     pub(in crate::chat) fn mark_unread(&mut self, access: Access<'_>, account: AccountId, room: RoomId, seq: Seq) {
         self.set_marker(access, account, room, seq.previous());
         self.markers.forget_late_mentions_after(account, room, seq.previous());
+        self.markers.seen.table.change((room, account), Vec::clear);
     }
 
     pub(in crate::chat) fn mark_replies_read(&mut self, account: AccountId, room: RoomId, replies: &[Seq]) {
@@ -118,12 +120,32 @@ impl Unread {
         self.markers.unread_replies.mark_read((room, account), |(reply, _)| replies.contains(reply));
     }
 
+    /// Marks a message that an account has seen in a thread as read, if its read marker would leave it unread.
+    pub(in crate::chat) fn mark_seen(
+        &mut self,
+        access: Access<'_>,
+        messages: &Messages,
+        account: AccountId,
+        message: MessageRef,
+    ) {
+        let MessageRef { room, seq } = message;
+        if access.env.level < FeatureLevel::SEEN_MESSAGES || access.rooms.check_message(room, seq).is_err() {
+            return;
+        }
+        self.markers.late_mentions.by_name.remove(&(account, room, seq));
+        if self.markers.of(account, room) < Some(seq) && !self.is_read_in_thread(access.env, messages, account, message)
+        {
+            self.markers.seen.add((room, account), seq);
+        }
+    }
+
     pub(in crate::chat) fn mark_thread_read(&mut self, reader: Reader, root: Seq) {
         self.markers.unread_replies.mark_read(reader, |(_, thread)| *thread == root);
     }
 
-    /// Makes a message unread for an account, if it is a reply that stays in its thread.
+    /// Makes a message unread for an account, if it is a reply that stays in its thread, or was seen only in a thread.
     pub(in crate::chat) fn mark_reply_unread(&mut self, messages: &Messages, reader: Reader, reply: Reply) {
+        self.markers.seen.remove(Some(reader.1), reader.0, reply.0);
         if messages.is_thread_only(reader.0, reply.0) {
             self.markers.unread_replies.add(reader, reply);
         }

@@ -1,4 +1,4 @@
-//! What each account has read and is notified of: read markers, mentions, inboxes and notification levels.
+//! What each account has read and is notified of: read markers, mentions, inboxes, notification levels and stars.
 
 mod baselines;
 pub(crate) mod following;
@@ -11,9 +11,11 @@ mod marking;
 pub(super) mod notifications;
 pub(super) mod own_messages;
 pub(crate) mod read_markers;
+mod seen_messages;
 pub(crate) mod selection;
 pub(super) mod sender;
 mod snapshot;
+mod stars;
 pub(crate) mod summary;
 pub(super) mod thread_replies;
 pub(super) mod unread_replies;
@@ -22,6 +24,7 @@ use self::baselines::Baselines;
 use self::inbox::Inbox;
 use self::levels::NotificationTable;
 use self::read_markers::ReadMarkers;
+use self::stars::Stars;
 use crate::chat::access::Access;
 use crate::chat::applied::EventLocation;
 use crate::chat::env::Env;
@@ -37,6 +40,7 @@ pub(crate) struct Unread {
     baselines: Baselines,
     inbox: Inbox,
     levels: NotificationTable,
+    stars: Stars,
     /// What the current command has evicted from the inbox. Empty between commands.
     evicted_items: Vec<(usize, Lamport)>,
 }
@@ -52,6 +56,24 @@ impl Unread {
 
     pub fn levels(&self) -> &NotificationTable {
         &self.levels
+    }
+
+    pub fn stars(&self) -> &Stars {
+        &self.stars
+    }
+
+    pub(super) fn set_star(
+        &mut self,
+        access: Access<'_>,
+        account: AccountId,
+        room: RoomId,
+        is_on: bool,
+    ) -> Result<(), ErrorCode> {
+        if is_on {
+            return self.stars.add(access, account, room);
+        }
+        self.stars.remove(account, room);
+        Ok(())
     }
 
     pub(super) fn set_notification_level(
@@ -105,12 +127,14 @@ impl Unread {
     pub(super) fn forget_account(&mut self, account: AccountId) {
         self.markers.forget_account(account);
         self.levels.forget_account(account);
+        self.stars.forget_account(account);
     }
 
     pub(super) fn forget_room(&mut self, room: RoomId) {
         self.markers.forget_room(room);
         self.baselines.table.change(room, Vec::clear);
         self.levels.forget_room(room);
+        self.stars.forget_room(room);
     }
 
     /// Returns the number of read markers that count against a limit at which new ones are rejected.
@@ -125,12 +149,13 @@ impl Unread {
     }
 
     /// Returns the name, size and capacity of the tables that evict old entries.
-    pub(super) fn cache_usage(&self) -> [(&'static str, usize, usize); 7] {
+    pub(super) fn cache_usage(&self) -> [(&'static str, usize, usize); 8] {
         let [personal, urgent, ordinary] = self.inbox.sizes();
         [
             ("read_markers", self.markers.table.evictable(), limits::EVICTABLE_MARKERS_MAX),
             ("unread_baselines", self.baselines.table.len(), limits::UNREAD_BASELINES_MAX),
             ("unread_replies", self.markers.unread_replies.table.len(), limits::UNREAD_REPLIES_MAX),
+            ("seen_messages", self.markers.seen.table.len(), limits::SEEN_MESSAGES_MAX),
             ("own_messages", self.markers.own.table.len(), limits::OWN_MESSAGE_ROOMS_MAX),
             ("inbox_personal", personal, limits::INBOX_PERSONAL_MAX),
             ("inbox_urgent", urgent, limits::INBOX_SHARED_MAX),

@@ -194,6 +194,7 @@ impl Unread {
             }
         }
         for audience in wanted.into_iter().filter(|audience| existing.iter().all(|(other, _)| other != audience)) {
+            self.markers.seen.remove(audience.account(), room, seq);
             if let Audience::Account(account) = audience {
                 self.markers.add_mention(account, room, seq);
                 if access.env.has_alerting() && self.markers.of(account, room) >= Some(seq) {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use super::late_mentions::LateMentions;
 use super::marker_table::MarkerTable;
 use super::own_messages::OwnMessages;
+use super::seen_messages::SeenMessages;
 use super::thread_replies::{ThreadReplies, before_shown};
 use super::unread_replies::UnreadReplies;
 use crate::chat::env::{Counts, has_share};
@@ -28,6 +29,7 @@ pub struct ReadMarkers {
     pub(super) late_mentions: LateMentions,
     pub(super) replies: ThreadReplies,
     pub(super) unread_replies: UnreadReplies,
+    pub(super) seen: SeenMessages,
 }
 
 impl ReadMarkers {
@@ -47,7 +49,7 @@ impl ReadMarkers {
     pub fn mentions(&self, account_id: AccountId, room: RoomId) -> usize {
         let after = self.of(account_id, room).unwrap_or_default();
         self.mentions_in(account_id, room)
-            .filter(|seq| *seq > after)
+            .filter(|seq| *seq > after && !self.seen.table.contains((room, account_id), *seq))
             .chain(self.late_mentions_in(account_id, room))
             .count()
     }
@@ -65,6 +67,9 @@ impl ReadMarkers {
 
     /// Returns whether an inbox item is unread, unless `unread_replies` decides.
     pub(in crate::chat) fn is_unread(&self, account: AccountId, room: RoomId, seq: Seq) -> bool {
+        if self.seen.table.contains((room, account), seq) {
+            return false;
+        }
         let follows_marker = || self.last_read(account, room).is_none_or(|read| read < seq);
         self.replies.is_unread((room, account, seq)).unwrap_or_else(follows_marker)
             || self.late_mentions_in(account, room).any(|other| other == seq)
@@ -163,6 +168,7 @@ impl ReadMarkers {
         }
         self.own.forget_room(room);
         self.unread_replies.table.remove((room, AccountId(0))..=(room, AccountId(u64::MAX)), |_| true);
+        self.seen.forget_room(room);
         self.evicted.remove(&room);
     }
 
@@ -175,6 +181,7 @@ impl ReadMarkers {
         }
         self.own.forget_account(account);
         self.unread_replies.table.remove(.., |(_, other)| *other == account);
+        self.seen.forget_account(account);
         self.evicted_accounts.remove(&account);
     }
 

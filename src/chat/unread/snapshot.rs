@@ -44,6 +44,8 @@ impl Unread {
         });
         out.pairs(self.baselines.table.parts(), |room, rows| Record::Unread(UnreadRecord::Baselines(room, rows)));
         out.pairs(markers.unread_replies.table.parts(), |key, it| Record::Unread(UnreadRecord::Replies(key, it)));
+        out.pairs(markers.seen.table.parts(), |key, it| Record::Unread(UnreadRecord::Seen(key, it)));
+        out.pairs(self.stars.table.parts(), |account, rooms| Record::Unread(UnreadRecord::Stars(account, rooms)));
     }
 
     pub(in crate::chat) fn restore_row(&mut self, access: Access<'_>, row: SnapshotRow) -> Result<(), SnapshotError> {
@@ -126,6 +128,14 @@ impl Unread {
                 table.restore(reader, &replies, limits::UNREAD_REPLIES_MAX)?;
                 (table.get(reader).len() <= limits::UNREAD_REPLIES_PER_ROOM_MAX).then_some(())
             }
+            UnreadRecord::Seen(reader @ (room, account), seen) if access.env.level >= FeatureLevel::SEEN_MESSAGES => {
+                check_marked_message(access, account, room, *seen.last()?).ok()?;
+                markers.seen.restore(reader, &seen)
+            }
+            UnreadRecord::Stars(account, rooms) if access.env.level >= FeatureLevel::STARS => {
+                self.stars.restore(access, account, &rooms)
+            }
+            UnreadRecord::Seen(..) | UnreadRecord::Stars(..) => None,
         }
     }
 

@@ -1,6 +1,7 @@
 //! Derives what an account has not read in a room.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use super::Unread;
 use super::inbox::{Audience, Item};
@@ -16,7 +17,7 @@ use crate::types::{AccountId, Seq};
 pub(crate) struct UnreadCounts {
     /// The messages of other users.
     pub messages: u64,
-    /// The account's own messages, the deleted and expired ones, and the replies that stay in their threads.
+    /// The account's own messages, the deleted and expired ones, and those that stay or were seen in their threads.
     pub uncounted: u64,
 }
 
@@ -46,12 +47,17 @@ impl RoomReading<'_> {
             mentioned: self.mentioned().into_iter().collect(),
             notified: self.notified().into_iter().collect(),
             threads: threads.into_iter().map(|(thread, replies)| UnreadThread { thread, replies }).collect(),
+            seen: self.seen(),
         }
     }
 
     pub fn counts(self) -> UnreadCounts {
         let (room, read) = (self.room, self.read());
-        let skipped = |range| self.messages.count_hidden(room.id, range);
+        let seen = self.seen();
+        let seen_before = |end| seen.partition_point(|seq| seq.0 < end) as u64;
+        let skipped = |range: Range<u64>| {
+            seen_before(range.end).saturating_sub(seen_before(range.start)) + self.messages.count_hidden(room.id, range)
+        };
         let start = read.max(self.expired.min(room.seq));
         let uncounted = (start.0 - read.0)
             + self.unread.markers.own.after(self.account, (room.id, start), skipped)
@@ -112,6 +118,13 @@ impl RoomReading<'_> {
     fn latest_unread(self, audience: Audience, from: Seq, mentions: bool) -> impl Iterator<Item = Item> {
         let items = self.unread.inbox.latest_in_room(audience, self.room.id.at(from), mentions);
         items.take(limits::INBOX_SCANNED_MAX).filter(move |(.., item)| self.is_unread(item.seq))
+    }
+
+    /// Returns the messages of the timeline that the account has seen only in a thread, in ascending order.
+    fn seen(self) -> Vec<Seq> {
+        let (room, all) = (self.room.id, self.unread.markers.seen.table.get((self.room.id, self.account)));
+        let is_shown = |seq| !self.messages.is_deleted(room, seq) && !self.messages.is_thread_only(room, seq);
+        all.iter().copied().filter(|seq| *seq > self.read().max(self.expired) && is_shown(*seq)).collect()
     }
 
     /// Returns the unread replies that stay in their threads, each with its thread.

@@ -445,6 +445,7 @@ impl ClientCore {
             }
             // The core never sends the requests that produce these responses.
             Response::Usage { .. }
+            | Response::Threads { .. }
             | Response::Backup { .. }
             | Response::Past { .. }
             | Response::Done { .. }

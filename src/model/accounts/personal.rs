@@ -14,10 +14,13 @@ pub enum PersonalChange {
     MarkUnread { room: RoomId, seq: Seq },
     /// Sets the name that is shown beside the user name. An empty one removes it.
     FullName(String),
-    /// Marks replies that stay in their threads as read. Other numbers are ignored.
+    /// Marks replies that stay in their threads as read and, from feature level 10 on, any message after the read marker.
+    /// Other numbers are ignored.
     ReadReplies { room: RoomId, replies: Vec<Seq> },
     /// Makes such replies unread, and lists them under `thread`. Requires feature level 9.
     UnreadReplies { room: RoomId, thread: Seq, replies: Vec<Seq> },
+    /// Adds a room to the account's starred rooms, or removes it. Requires feature level 10.
+    Star { room: RoomId, is_on: bool },
 }
 
 impl PersonalChange {
@@ -26,6 +29,7 @@ impl PersonalChange {
             PersonalChange::Follow { .. } | PersonalChange::MarkUnread { .. } => FeatureLevel::THREADS,
             PersonalChange::FullName(_) | PersonalChange::ReadReplies { .. } => FeatureLevel::THREADS,
             PersonalChange::UnreadReplies { .. } => FeatureLevel::UNREAD,
+            PersonalChange::Star { .. } => FeatureLevel::STARS,
         }
     }
 
@@ -34,7 +38,8 @@ impl PersonalChange {
             PersonalChange::Follow { room, .. }
             | PersonalChange::MarkUnread { room, .. }
             | PersonalChange::ReadReplies { room, .. }
-            | PersonalChange::UnreadReplies { room, .. } => Some(room),
+            | PersonalChange::UnreadReplies { room, .. }
+            | PersonalChange::Star { room, .. } => Some(room),
             PersonalChange::FullName(_) => None,
         }
     }
@@ -46,7 +51,7 @@ impl PersonalChange {
             PersonalChange::ReadReplies { replies, .. } | PersonalChange::UnreadReplies { replies, .. } => {
                 size_of_val(&replies[..])
             }
-            PersonalChange::Follow { .. } | PersonalChange::MarkUnread { .. } => 0,
+            PersonalChange::Follow { .. } | PersonalChange::MarkUnread { .. } | PersonalChange::Star { .. } => 0,
         }
     }
 }

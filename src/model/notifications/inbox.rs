@@ -176,6 +176,9 @@ pub struct NotificationSettings {
     /// The rooms whose level the caller has set.
     pub levels: Vec<(RoomId, NotificationLevel)>,
     pub escalation: Option<Escalation>,
+    /// The rooms that the caller has starred, in order of id. The native protocol omits them.
+    #[serde(skip)]
+    pub(crate) stars: Vec<RoomId>,
 }
 
 /// Every inbox topic starts with this. No room name does, because a room name cannot start with a dash.

@@ -2,6 +2,7 @@
 
 pub(crate) mod delivery_error;
 pub(crate) mod destination;
+pub(crate) mod followed_threads;
 pub(super) mod inbox;
 pub(crate) mod notification;
 pub(crate) mod take_link;

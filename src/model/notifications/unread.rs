@@ -51,6 +51,9 @@ pub struct UnreadRoom {
     /// The latest unread messages in the account's inbox. An invitation has the number 0.
     pub notified: Vec<Seq>,
     pub threads: Vec<UnreadThread>,
+    /// The messages after `read` that the account has seen in a thread. The native protocol omits them.
+    #[serde(skip)]
+    pub(crate) seen: Vec<Seq>,
 }
 
 /// The unread replies that stay in one thread.
@@ -67,7 +70,7 @@ impl UnreadRoom {
         self.threads.iter().flat_map(|thread| thread.replies.iter().copied())
     }
 
-    /// Returns how many message numbers the lists have.
+    /// Returns how many message numbers the lists of what is unread have.
     pub(crate) fn listed(&self) -> usize {
         self.mentioned.len() + self.notified.len() + self.threads.len() + self.replies().count()
     }

@@ -12,7 +12,8 @@ use crate::model::{ErrorCode, Name, Response, StartAt, StopAt, is_direct_name};
 use crate::node::delivery::send_alert_settings;
 use crate::node::files::list_own_files;
 use crate::node::reads::{
-    FreshQuery, QUERY_RETRY_INTERVAL, ReadSlots, list_alerts, look_up_room, send_notification_settings, user_of,
+    FreshQuery, QUERY_RETRY_INTERVAL, ReadSlots, list_alerts, list_threads, look_up_room, send_notification_settings,
+    user_of,
 };
 use crate::node::replication::send_backup_head;
 use crate::node::{Caller, Node, context};
@@ -245,6 +246,7 @@ impl Node {
                 self.inboxes.start(context!(self), &mut self.watchers, conn, id, from, (watch, fresh))
             }
             FreshQuery::Unread { id, query } => self.watchers.list_unread(context!(self), (conn, id), query, fresh),
+            FreshQuery::Threads { id, before } => list_threads(context!(self), conn, id, before, fresh),
             FreshQuery::NotificationSettings { id, room } => send_notification_settings(context!(self), conn, id, room),
             FreshQuery::Search { id, search, needs_file, before } => {
                 self.searches.start(context!(self), conn, id, (&search, needs_file), before)

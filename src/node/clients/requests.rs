@@ -226,6 +226,7 @@ impl Node {
                 return Some(FreshQuery::Inbox { id, from: InboxStart::Before(filter), watch: false });
             }
             Request::Unread { id, query } => return Some(FreshQuery::Unread { id, query }),
+            Request::Threads { id, before } => return Some(FreshQuery::Threads { id, before }),
             Request::NotificationSettings { id, room } => return Some(FreshQuery::NotificationSettings { id, room }),
         }
         None

@@ -92,11 +92,13 @@ pub(in crate::node) fn send_notification_settings(cx: &mut Context<'_>, conn: Co
         let is_readable = cx.read_filter(conn);
         let is_readable = |room: RoomId| cx.state.room(room).is_some_and(&is_readable);
         let levels = account.into_iter().flat_map(|account| table.levels_of(account));
+        let stars = account.into_iter().flat_map(|account| cx.state.unread().stars().of(account)).copied();
         let escalation = room.filter(|room| is_readable(*room)).and_then(|room| cx.state.alerts().escalation(room));
         NotificationSettings {
             topic: account.map(|account| cx.state.unread().inbox_topic(account)),
             levels: levels.filter(|(room, _)| is_readable(*room)).collect(),
             escalation: escalation.and_then(|policy| policy.steps.first()).map(|step| describe_step(cx, step)),
+            stars: stars.filter(|room| is_readable(*room)).collect(),
         }
     };
     cx.reply(conn, Response::NotificationSettings { id, settings });

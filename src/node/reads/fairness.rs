@@ -93,7 +93,10 @@ fn extra_cost(view: &View, operation: &Operation<'_>) -> usize {
         Operation::Report { report, .. } => {
             return if let Report::Alerts(group) = &**report { group.members.len() } else { 0 };
         }
-        Operation::Personal { change } if let PersonalChange::UnreadReplies { replies, .. } = &**change => {
+        Operation::Personal { change }
+            if let PersonalChange::ReadReplies { replies, .. } | PersonalChange::UnreadReplies { replies, .. } =
+                &**change =>
+        {
             return replies.len();
         }
         Operation::Notify { room, .. } | Operation::PostFile { room, .. } if operation.reply_to().is_some() => {
@@ -150,7 +153,7 @@ pub(in crate::node) fn query_cost(view: &View, request: &Request) -> usize {
         Request::Lookup { name, .. } if is_direct_name(name) => limits::WHO_QUERY_COST,
         // In the worst case, these requests scan every room to fill one page.
         Request::OwnRooms { .. } => 1 + view.state.rooms().len() / limits::ROOMS_PER_QUERY,
-        Request::Unread { .. } => limits::UNREAD_QUERY_COST,
+        Request::Unread { .. } | Request::Threads { .. } => limits::UNREAD_QUERY_COST,
         // The first page scans them once more, for changes.
         Request::Rooms { .. } | Request::ChangedRooms { .. } => {
             1 + 2 * view.state.rooms().len() / limits::ROOMS_PER_QUERY

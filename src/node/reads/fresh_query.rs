@@ -105,6 +105,10 @@ pub(in crate::node) enum FreshQuery {
         id: u64,
         query: UnreadQuery,
     },
+    Threads {
+        id: u64,
+        before: Option<Lamport>,
+    },
     NotificationSettings {
         id: u64,
         room: Option<RoomId>,
@@ -138,6 +142,7 @@ impl FreshQuery {
             | FreshQuery::AlertSettings { id, .. }
             | FreshQuery::Inbox { id, .. }
             | FreshQuery::Unread { id, .. }
+            | FreshQuery::Threads { id, .. }
             | FreshQuery::NotificationSettings { id, .. }
             | FreshQuery::Search { id, .. }
             | FreshQuery::Messages { id, .. }

@@ -84,8 +84,13 @@ fn select(
             break;
         }
         let summary = view.reading(account, room).summary();
-        (work, last) = (work + 1 + summary.listed(), room.id);
-        if !page.complete || is_listed(view, account, room, &summary) {
+        (work, last) = (work + 1 + summary.listed() + summary.seen.len(), room.id);
+        // A client that counts messages itself needs `seen`, even if nothing else follows the marker.
+        let has_seen = !summary.seen.is_empty() && !view.is_native(conn);
+        if !page.complete
+            || summary.listed() > 0
+            || ((summary.unread > 0 || has_seen) && is_active(view, account, room))
+        {
             let name = view.state.room_name(Some(account), room).to_string();
             work += limits::UNREAD_ROOM_WORK + name.len() / limits::UNREAD_BYTES_PER_WORK;
             page.rooms.push(UnreadRoom { name, ..summary });
@@ -94,7 +99,6 @@ fn select(
     page
 }
 
-fn is_listed(view: &View, account: AccountId, room: &Room, summary: &UnreadRoom) -> bool {
-    let is_left = || view.state.unread().levels().level(account, room.id) == Some(NotificationLevel::Left);
-    summary.listed() > 0 || (summary.unread > 0 && !room.is_archived() && !is_left())
+fn is_active(view: &View, account: AccountId, room: &Room) -> bool {
+    !room.is_archived() && view.state.unread().levels().level(account, room.id) != Some(NotificationLevel::Left)
 }

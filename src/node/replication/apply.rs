@@ -213,10 +213,14 @@ impl Node {
                 self.view.connections.presence_changes.insert(operation.head.session);
             }
             if let Operation::Personal { change } = operation.act
-                && let PersonalChange::MarkUnread { room, .. } = **change
+                && let PersonalChange::MarkUnread { room, .. }
+                | PersonalChange::ReadReplies { room, .. }
+                | PersonalChange::UnreadReplies { room, .. } = **change
                 && let Some(account) = self.view.state.access().authorship(operation.head.session).account
             {
-                self.read_markers.discard(account, room);
+                if let PersonalChange::MarkUnread { .. } = **change {
+                    self.read_markers.discard(account, room);
+                }
                 self.room_changes.record_marker(account, room, self.view.now.tick);
             }
             // Opening a direct conversation adds back the users who have left it.

@@ -58,6 +58,7 @@ frame_types! {
     UNREAD = 45 since 2 => Unread { id, query };
     EARLIER_INBOX = 46 since 2 => EarlierInbox { id, filter };
     REPORT = 47 since 2 => Report { id, report };
+    THREADS = 48 since 2 => Threads { id, before };
 }
 
 /// A decoded client frame.

@@ -64,6 +64,7 @@ frame_types! {
     IDENTITY = 42 since 2 => Identity { room, event, message };
     UNREAD = 43 since 2 => Unread { id, page };
     TEST_QUEUED = 44 since 2 => TestQueued { id };
+    THREADS = 45 since 2 => Threads { id, page };
 }
 
 /// A decoded server frame.

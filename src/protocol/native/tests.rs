@@ -500,7 +500,8 @@ fn golden_bytes_of_membership_requests() {
 #[test]
 fn golden_bytes_of_alert_chunks_own_files_and_typing() {
     use crate::model::{
-        AlertChunks, InboxFilter, OwnFile, OwnFiles, UnreadPage, UnreadQuery, UnreadRoom, UnreadThread,
+        AlertChunks, FollowedThread, InboxFilter, OwnFile, OwnFiles, ThreadPage, UnreadPage, UnreadQuery, UnreadRoom,
+        UnreadThread,
     };
     let (file, room_id, seq) = (crate::types::FileId(7), RoomId(1), Seq(2));
     for (request, golden) in [
@@ -522,6 +523,7 @@ fn golden_bytes_of_alert_chunks_own_files_and_typing() {
             "2e05 09 00 01",
         ),
         (Request::Report { id: 5, report: crate::internals::backup_report("h", None).into() }, "2f05 01 00 0168 00"),
+        (Request::Threads { id: 5, before: Some(Lamport(9)) }, "3005 0109"),
     ] {
         let mut out = Vec::new();
         encode_request(&request, &mut out);
@@ -535,9 +537,12 @@ fn golden_bytes_of_alert_chunks_own_files_and_typing() {
     let rooms =
         vec![UnreadRoom { room: room_id, seq, unread: 3, mentioned: vec![seq], threads, ..UnreadRoom::default() }];
     let unread = UnreadPage { rooms, more: Some(room_id), fresh: true, ..UnreadPage::default() };
+    let threads = vec![FollowedThread { room: room_id, thread: seq, latest: Seq(3), time_ms: 4 }];
+    let threads = ThreadPage { threads, more: Some(Lamport(9)), fresh: true };
     for (response, golden) in [
         (Response::AlertChunks { id: 5, page: chunks }, "2505 010900 010102 01"),
         (Response::Unread { id: 5, page: unread }, "2b05 01 01 00 020003 0102 00 01010102 0101 00 00 01"),
+        (Response::Threads { id: 5, page: threads }, "2d05 01 01020304 0109 01"),
         (Response::OwnFiles { id: 5, page: files }, "2605 01 07 0161 03 0162 0102 04 00 050608 01"),
         (Response::Typing { room: room_id, thread: None, user: "a".into() }, "29 01 00 0161"),
         (

@@ -184,6 +184,10 @@ pub(super) enum WebSocketOperation {
         room: RoomId,
         replies: Vec<Seq>,
     },
+    Star {
+        room: RoomId,
+        on: bool,
+    },
     FullName {
         name: String,
     },
@@ -307,6 +311,7 @@ impl WebSocketOperation {
             WebSocketOperation::UnreadReplies { room, thread, replies } => {
                 personal(PersonalChange::UnreadReplies { room, thread, replies })
             }
+            WebSocketOperation::Star { room, on } => personal(PersonalChange::Star { room, is_on: on }),
             WebSocketOperation::FullName { name } => personal(PersonalChange::FullName(name)),
             WebSocketOperation::CancelFile { file } => Operation::CancelFile { file },
             WebSocketOperation::Close => Operation::Close,

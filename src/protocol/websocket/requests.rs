@@ -272,6 +272,10 @@ enum WebSocketRequest {
         #[serde(default)]
         watch: bool,
     },
+    Threads {
+        id: u64,
+        before: Option<Lamport>,
+    },
     NotificationSettings {
         id: u64,
         room: Option<RoomId>,
@@ -498,6 +502,7 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
         WebSocketRequest::Unread { id, after, room, since, watch } => {
             Request::Unread { id, query: UnreadQuery { after, room, since, watch } }
         }
+        WebSocketRequest::Threads { id, before } => Request::Threads { id, before },
         WebSocketRequest::NotificationSettings { id, room } => Request::NotificationSettings { id, room },
         WebSocketRequest::FinishFile { id, file, size } => {
             Request::File { id, request: FileRequest::Finish { file, size } }

@@ -12,7 +12,7 @@ use crate::model::{
     Ack, AlertChunks, AlertSettings, Amendment, ClusterHistory, ClusterInfo, EventDetails, EventKind, FileResponse,
     HistoryCheck, HistoryInfo, Hit, HomesJson, InboxItem, InboxPage, LinkStatus, MemberRole, Notice,
     NotificationSettings, OpenAlert, Outcome, OwnFiles, OwnMessages, Privacy, Problem, QuorumJson, Response, RoomEvent,
-    RoomInfo, RoomRole, ThreadPlace, UnreadPage, UserInfo, Watched, is_bot, participants_of,
+    RoomInfo, RoomRole, ThreadPage, ThreadPlace, UnreadPage, UnreadRoom, UserInfo, Watched, is_bot, participants_of,
 };
 use crate::protocol::websocket::frame;
 use crate::protocol::wire::peer;
@@ -198,13 +198,22 @@ enum WebSocketResponse<'a> {
     },
     Unread {
         id: u64,
+        rooms: Vec<UnreadRoomJson<'a>>,
+        more: Option<RoomId>,
+        cursor: LogIndex,
+        complete: bool,
+        fresh: bool,
+    },
+    Threads {
+        id: u64,
         #[serde(flatten)]
-        page: &'a UnreadPage,
+        page: &'a ThreadPage,
     },
     NotificationSettings {
         id: u64,
         #[serde(flatten)]
         settings: &'a NotificationSettings,
+        stars: &'a [RoomId],
     },
     MessageLimit {
         text_bytes_max: u32,
@@ -257,6 +266,14 @@ struct UserJson<'a> {
     owner: Option<&'a str>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     team: bool,
+}
+
+#[derive(Serialize)]
+struct UnreadRoomJson<'a> {
+    #[serde(flatten)]
+    room: &'a UnreadRoom,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    seen: &'a [Seq],
 }
 
 #[derive(Serialize)]
@@ -499,7 +516,11 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         Response::Pong { id } => WebSocketResponse::Pong { id: *id },
         Response::Account { id, told } => return frame(&AccountResponseJson::new(*id, told), out),
         Response::AlertChunks { id, page } => WebSocketResponse::AlertChunks { id: *id, page },
-        Response::Unread { id, page } => WebSocketResponse::Unread { id: *id, page },
+        &Response::Unread { id, page: UnreadPage { ref rooms, more, cursor, complete, fresh } } => {
+            let rooms = rooms.iter().map(|room| UnreadRoomJson { room, seen: &room.seen }).collect();
+            WebSocketResponse::Unread { id, rooms, more, cursor, complete, fresh }
+        }
+        Response::Threads { id, page } => WebSocketResponse::Threads { id: *id, page },
         Response::OwnFiles { id, page } => WebSocketResponse::OwnFiles { id: *id, page },
         Response::Users { id, users, more } => {
             let users = users
@@ -542,7 +563,7 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
             WebSocketResponse::Inbox { id, items: items.collect(), cursor, more, fresh }
         }
         Response::NotificationSettings { id, settings } => {
-            WebSocketResponse::NotificationSettings { id: *id, settings }
+            WebSocketResponse::NotificationSettings { id: *id, settings, stars: &settings.stars }
         }
         Response::MessageLimit { bytes } => WebSocketResponse::MessageLimit { text_bytes_max: *bytes },
         Response::Changed(watched) => WebSocketResponse::Changed { watched: *watched },

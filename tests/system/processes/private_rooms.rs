@@ -4,6 +4,7 @@
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 
+use syncnet::internals::PersonalChange;
 use syncnet::limits;
 use syncnet::model::{
     Amendment, EventMark, KeySecret, Operation, OperationHeader, Outcome, Request, Response, RoomChange, RoomRole,
@@ -95,6 +96,7 @@ impl RawClient {
             Operation::Change { room, change: RoomChange::Deleted },
             Operation::Amend { room, seq: Seq(1), amendment: Amendment::Taken },
             Operation::SetNotificationLevel { room, level: None },
+            Operation::Personal { change: PersonalChange::Star { room, is_on: true }.into() },
             Operation::SetEscalation { room, after_ms: 60_000, users: vec![self.name.into()] },
         ];
         let search = Search { room: Some(name.to_string()), ..Search::default() };

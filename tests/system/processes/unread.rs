@@ -113,3 +113,82 @@ fn a_deleted_reply_stays_out_of_the_timeline() {
         assert_eq!([&item["text"], &item["thread_only"]], [&json!("(deleted)"), &json!(true)]);
     }
 }
+
+#[test]
+fn room_messages_seen_in_a_thread_count_as_read_until_marked_as_unread() {
+    let cluster = single_server();
+    let (mut ann, mut bob) = (log_in(&cluster, "ann", "1"), log_in(&cluster, "bob", "2"));
+    ["@ann first", "other"].into_iter().for_each(|text| post(&mut bob, &json!(1), text));
+    bob.submit(&json!({"post": {"room": 1, "text": "also in the room", "reply_to": 1}}));
+    let state = |ann: &mut Client| {
+        let room = lobby(ann);
+        json!([room["unread"], room["mentioned"], room["notified"], room["seen"]])
+    };
+    let see = |ann: &mut Client, seen| ann.submit(&json!({"read_replies": {"room": 1, "replies": seen}}));
+    see(&mut ann, json!([1, 3]));
+    assert_eq!(state(&mut ann), json!([1, [], [], [1, 3]]));
+    let page = ann.request(&json!({"type": "inbox", "id": 5, "from": {"last": 9}}), "inbox");
+    assert_eq!(field(&page["items"], "unread"), json!([false, false]));
+
+    bob.submit(&json!({"edit": {"room": 1, "seq": 3, "text": "now for @ann"}}));
+    assert_eq!(state(&mut ann), json!([2, [3], [3], [1]]));
+    ann.submit(&json!({"mark_unread": {"room": 1, "seq": 1}}));
+    assert_eq!(state(&mut ann), json!([3, [1, 3], [1, 3], null]));
+
+    see(&mut ann, json!([1, 2, 3]));
+    let all = ann.request(&json!({"type": "unread", "id": 8}), "unread");
+    assert_eq!([field(&all["rooms"], "unread"), field(&all["rooms"], "seen")], [json!([0]), json!([[1, 2, 3]])]);
+    ann.submit(&json!({"mark_unread": {"room": 1, "seq": 3}}));
+    assert_eq!(state(&mut ann), json!([1, [3], [3], null]));
+}
+
+#[test]
+fn followed_threads_are_listed_by_their_latest_reply_whether_read_or_not() {
+    let cluster = single_server();
+    let [mut ann, mut bob, mut cy] = [("ann", "1"), ("bob", "2"), ("cy", "3")].map(|it| log_in(&cluster, it.0, it.1));
+    let page = |client: &mut Client, before: &Value| {
+        client.request(&json!({"type": "threads", "id": 9, "before": before}), "threads")
+    };
+    let listed = |client: &mut Client| {
+        let threads = &page(client, &Value::Null)["threads"];
+        json!([field(threads, "thread"), field(threads, "latest")])
+    };
+    ["one", "two", "unanswered"].into_iter().for_each(|text| post(&mut bob, &json!(1), text));
+    [1, 2, 1].into_iter().for_each(|root| reply(&mut ann, root, "reply"));
+    bob.submit(&json!({"read_replies": {"room": 1, "replies": [4, 5, 6]}}));
+    assert_eq!([listed(&mut ann), listed(&mut bob)], [json!([[1, 2], [6, 5]]), json!([[1, 2], [6, 5]])]);
+
+    ann.submit(&json!({"delete": {"room": 1, "seq": 6}}));
+    assert_eq!([listed(&mut bob), listed(&mut cy)], [json!([[2, 1], [5, 4]]), json!([[], []])]);
+    bob.submit(&json!({"follow": {"room": 1, "thread": 2, "on": false}}));
+    [2, 3].into_iter().for_each(|it| _ = cy.submit(&json!({"follow": {"room": 1, "thread": it, "on": true}})));
+    assert_eq!([listed(&mut bob), listed(&mut cy)], [json!([[1], [4]]), json!([[2], [5]])]);
+
+    for root in (7..87).step_by(2) {
+        post(&mut cy, &json!(1), "question");
+        reply(&mut cy, root, "answer");
+    }
+    let first = page(&mut cy, &Value::Null);
+    assert_eq!(field(&first["threads"], "thread"), json!(Vec::from_iter((7..87).step_by(2).rev())));
+    let second = page(&mut cy, &first["more"]);
+    assert_eq!([&field(&second["threads"], "thread"), &second["more"]], [&json!([2]), &Value::Null]);
+}
+
+#[test]
+fn stars_follow_the_account_and_omit_rooms_that_it_cannot_read() {
+    let cluster = single_server();
+    let (mut ann, mut bob) = (log_in(&cluster, "ann", "1"), log_in(&cluster, "bob", "2"));
+    let plans = ann.submit(&json!({"gather": {"name": "plans", "people": ["bob"]}}))["room"].clone();
+    let star = |client: &mut Client, room: &Value, on| client.submit(&json!({"star": {"room": room, "on": on}}));
+    let stars = |client: &mut Client| {
+        client.request(&json!({"type": "notification_settings", "id": 4}), "notification_settings")["stars"].clone()
+    };
+    [&plans, &json!(1)].into_iter().for_each(|room| _ = star(&mut bob, room, true));
+    assert_eq!([stars(&mut bob), stars(&mut ann)], [json!([1, plans]), json!([])]);
+
+    ann.submit(&json!({"place": {"room": plans, "person": "bob"}}));
+    assert_eq!(star(&mut bob, &plans, true)["code"], "no_such_room");
+    assert_eq!(stars(&mut bob), json!([1]));
+    star(&mut bob, &json!(1), false);
+    assert_eq!(stars(&mut bob), json!([]));
+}

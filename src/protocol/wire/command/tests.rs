@@ -521,6 +521,7 @@ fn golden_bytes_of_personal_changes() {
         (PersonalChange::FullName("A".into()), "02 0141"),
         (PersonalChange::ReadReplies { room: RoomId(1), replies: vec![Seq(7), Seq(9)] }, "03 01 02 07 09"),
         (PersonalChange::UnreadReplies { room: RoomId(1), thread: Seq(5), replies: vec![Seq(7)] }, "04 01 05 01 07"),
+        (PersonalChange::Star { room: RoomId(1), is_on: true }, "05 01 01"),
     ] {
         let command = operation_command(Operation::Personal { change: change.into() });
         let body = format!("fb2c010705fc70110100 03416e6e {body}").replace(' ', "");

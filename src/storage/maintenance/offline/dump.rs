@@ -309,6 +309,7 @@ fn act(view: OperationView<'_>) -> Fields {
                     .number("room", room.0)
                     .with("replies", FieldValue::Rows(replies.collect()))
             }
+            PersonalChange::Star { room, is_on } => by(if *is_on { "star" } else { "unstar" }).number("room", room.0),
             PersonalChange::FullName(name) => by("full-name").text("text", &**name),
         },
         Operation::Ping { room, ping } => {

@@ -31,7 +31,7 @@ pub fn apply(
     counts: &mut Coverage,
 ) -> Result<(), String> {
     let Step { room, event, sender, now, capacity, .. } = *step;
-    let (seq, Tables { inboxes, threads, unread, takers, .. }) = (event.subject(), tables);
+    let (seq, Tables { inboxes, threads, thread_lists, unread, takers, .. }) = (event.subject(), tables);
     let Some(message) = room.messages.get(&seq) else { return Ok(()) };
     let mentions = |seq| {
         inboxes.items.iter().filter(move |it| (it.room, it.seq, it.reason) == (room.id, seq, InboxReason::Mention))
@@ -69,6 +69,7 @@ pub fn apply(
     };
     for account in added.into_iter().filter(|_| unread.is_active) {
         threads.choose((room.id, root, true, account), now.index, capacity);
+        thread_lists.follow(account, (room, root), now);
         counts.increment(if event.what.text().is_some() {
             "threads followed by mention"
         } else {

@@ -100,6 +100,7 @@ impl Model {
         if entry.kind == EntryKind::Command {
             self.replica.begin(entry.index);
             self.tables.inboxes.items.retain(|item| item.index > self.tables.trimmed);
+            self.tables.thread_lists.trim(self.tables.trimmed);
             for parsed in entry::parse_commands(&entry.payload).map_err(|error| error.to_string())? {
                 let (stamp, command) = parsed.map_err(|error| error.to_string())?;
                 let result = self.command(&stamp, &command, counts, trace);
@@ -195,9 +196,12 @@ impl Model {
         Ok(())
     }
 
-    /// Applies the upgrade to feature level 9, new accounts, and the messages of all public rooms.
+    /// Applies the upgrades to feature levels 9 and 10, new accounts, and the messages of all public rooms.
     fn track_unread(&mut self, events: &[(RoomId, Position, Seq)], counts: &mut Coverage) {
         self.tables.unread.accounts = self.replica.accounts().count();
+        if self.replica.level() >= FeatureLevel(10) {
+            self.tables.thread_lists.since.get_or_insert(self.index);
+        }
         if !self.tables.unread.is_active && self.replica.level() >= FeatureLevel(9) {
             self.tables.unread.is_active = true;
             let old = std::mem::take(&mut self.tables.replies);
@@ -220,6 +224,7 @@ impl Model {
         self.tables.markers.set(key, marker, self.index);
         self.tables.markers.evict(key, &self.rooms, self.capacity, counts);
         self.tables.inboxes.mark_read(key.0, key.1, marker);
+        self.tables.seen.remove((key.1, key.0), |seq| seq <= marker);
     }
 
     fn change_personal(
@@ -238,10 +243,16 @@ impl Model {
                 self.start_thread(command, (room, root), counts)?;
                 self.tables.threads.choose((room, root, is_on, account), self.index, self.capacity);
                 self.tables.unread.read((room, account), |_, thread| !is_on && thread == root);
+                let (now, followed) = (self.now(), self.rooms.iter().find(|it| it.id == room).expect("a room"));
+                match is_on {
+                    true => self.tables.thread_lists.follow(account, (followed, root), now),
+                    false => self.tables.thread_lists.unfollow(account, (room, root)),
+                }
                 counts.increment("threads followed or unfollowed");
             }
             PersonalChange::MarkUnread { room, seq } => {
                 self.set_marker((account, room), Seq(seq.0 - 1), counts);
+                self.tables.seen.remove((room, account), |_| true);
                 counts.increment("messages marked as unread");
             }
             PersonalChange::ReadReplies { room, ref replies } => {
@@ -250,13 +261,23 @@ impl Model {
                 let read =
                     read.count() as u64 + self.tables.unread.read((room, account), |seq, _| replies.contains(&seq));
                 counts.add("replies read in their threads", read);
+                for &seq in replies.iter().filter(|seq| **seq > marker && self.replica.level() >= FeatureLevel(10)) {
+                    // A reply that stays in its thread depends on the marker only if it has notified all readers.
+                    let items = &self.tables.inboxes.items;
+                    let is_shared = items.iter().any(|it| (it.room, it.seq, it.account) == (room, seq, None));
+                    let is_thread_only = matches!(self.room(room).messages[&seq].thread, Some((_, true)));
+                    if is_shared || !is_thread_only || self.replica.is_deleted(room, seq) {
+                        self.tables.seen.add((room, account), seq, self.capacity, counts);
+                    }
+                }
             }
             // The workload's second message is not a reply.
-            PersonalChange::UnreadReplies { room, thread, ref replies }
-                if !self.replica.is_deleted(room, replies[0]) =>
-            {
-                self.tables.unread.add_reply((room, account), (replies[0], thread), self.capacity, counts);
-                counts.increment("replies marked as unread");
+            PersonalChange::UnreadReplies { room, thread, ref replies } => {
+                self.tables.seen.remove((room, account), |seq| replies.contains(&seq));
+                if !self.replica.is_deleted(room, replies[0]) {
+                    self.tables.unread.add_reply((room, account), (replies[0], thread), self.capacity, counts);
+                    counts.increment("replies marked as unread");
+                }
             }
             _ => {}
         }

@@ -54,6 +54,9 @@ fn compare(
         (Request::Unread { query: asked, .. }, Response::Unread { page, .. }) => {
             unread::compare(model, query, asked, page)
         }
+        (Request::Threads { before, .. }, Response::Threads { page, .. }) => {
+            model.tables(at).thread_lists.compare(model, (query.account, *before), page, at)
+        }
         (_, Response::Alerts { alerts, .. }) => model.tables(at).alerts.compare(model, query.account, alerts),
         (_, Response::WithOwnMessages(response, _)) => compare(model, query, response, (at, last)),
         (_, Response::Rooms { rooms, .. }) => model.tables(at).markers.compare(model, query, rooms, at),

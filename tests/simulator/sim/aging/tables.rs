@@ -12,11 +12,13 @@ use super::following;
 use super::inboxes::Inboxes;
 use super::keys::Keys;
 use super::markers::Markers;
-use super::principals::Principal;
+use super::principals::{ACCOUNTS, Principal};
 use super::replies::Replies;
 use super::room::{Message, Moment, Room};
+use super::seen::Seen;
 use super::spans::Spans;
-use super::threads::Threads;
+use super::thread_lists::ThreadLists;
+use super::threads::{Threads, writer};
 use super::unread::Unread;
 use crate::sim::coverage::Coverage;
 
@@ -28,7 +30,9 @@ pub struct Tables {
     pub keys: Keys,
     pub markers: Markers,
     pub replies: Replies,
+    pub seen: Seen,
     pub spans: Spans,
+    pub thread_lists: ThreadLists,
     pub threads: Threads,
     pub unread: Unread,
     /// The accounts that have taken each message.
@@ -66,9 +70,20 @@ impl Tables {
         if !self.inboxes.apply(step, is_alert, counts) && message.is_some_and(Message::is_post) {
             self.markers.post(step, self.unread.is_active);
         }
+        // An edit makes its message unread again for those whom it newly mentions.
+        for item in self.inboxes.items.iter().filter(|it| it.id == event.lamport && !event.what.is_message()) {
+            for account in (0..ACCOUNTS.len()).filter(|it| item.account.is_none_or(|other| other == *it)) {
+                self.seen.remove((room.id, account), |seq| seq == item.seq);
+            }
+        }
         following::apply(self, step, replica, |id| accounts[&id], counts)?;
         let notified = Vec::from_iter(notified_accounts(replica, event).iter().map(|id| accounts[id]));
         let followers = self.threads.apply(step, &notified, counts);
+        if let Some((root, _)) = message.and_then(|it| it.thread) {
+            for account in followers.iter().copied().chain(writer(step.sender)) {
+                self.thread_lists.follow(account, (room, root), now);
+            }
+        }
         let readers = self.inboxes.notify_followers(step, &followers, counts);
         let Some((root, true)) = message.and_then(|it| it.thread) else { return Ok(()) };
         for account in readers {

@@ -16,7 +16,7 @@ pub struct Threads {
     choices: BTreeMap<(RoomId, Seq, bool, usize), LogIndex>,
 }
 
-fn writer(principal: &Principal) -> Option<usize> {
+pub fn writer(principal: &Principal) -> Option<usize> {
     principal.account.filter(|_| principal.kind != Kind::Bot)
 }
 

@@ -78,6 +78,9 @@ fn is_unread(model: &Model, account: usize, (room, seq): (&Room, Seq), at: Momen
         return (tables.unread.is_active && !is_shared)
             .then(|| tables.unread.replies_of((room.id, account)).contains_key(&seq));
     }
+    if tables.seen.contains((room.id, account), seq) {
+        return Some(false);
+    }
     let is_certain = *room.current(seq, at) == message.event && tables.markers.stored((account, room.id)) >= seq;
     Some(tables.markers.last_read(account, room) < Some(seq)).filter(|is_unread| *is_unread || is_certain)
 }

@@ -59,7 +59,7 @@ pub fn operation(model: &mut Model, principal: &Principal, rng: &mut Rng) -> Ope
         };
     }
     if principal.kind == Kind::Login
-        && rng.chance(8)
+        && rng.chance(11)
         && let Some(change) = personal_change(model, principal, rng)
     {
         return Operation::Personal { change: change.into() };
@@ -85,6 +85,10 @@ fn personal_change(model: &Model, principal: &Principal, rng: &mut Rng) -> Optio
         return Some(PersonalChange::ReadReplies { room, replies: vec![seq] });
     }
     let room = room(model, principal.account, rng);
+    if rng.chance(30) {
+        let mut seen = || message(model, room, rng, |_| true).map(|it| it.event.seq);
+        return Some(PersonalChange::ReadReplies { room: room.id, replies: vec![seen()?, seen()?] });
+    }
     let reply = message(model, room, rng, |it| it.thread.is_some())?;
     // From feature level 9 on, any message names its thread, even if that has no replies yet.
     let is_any = !reply.is_legacy && model.now().trimmed.0 > 0 && rng.chance(50);
@@ -145,7 +149,7 @@ pub fn query(model: &Model, account: usize, rng: &mut Rng) -> Request {
     let (id, room) = (1, room(model, Some(account), rng));
     let seq = |rng: &mut Rng| Seq(1 + rng.below(room.messages.len().max(1) as u64));
     let position = Position(1 + rng.below(room.events.len() as u64));
-    let selection = match rng.below(26) {
+    let selection = match rng.below(28) {
         ..6 => {
             let time = HistoryAnchor::Time(room.event(position).map_or(0, |event| event.time_ms));
             let all = [HistoryAnchor::End, HistoryAnchor::Message(seq(rng)), HistoryAnchor::Position(position), time];
@@ -172,6 +176,10 @@ pub fn query(model: &Model, account: usize, rng: &mut Rng) -> Request {
             return Request::EarlierInbox { id, filter };
         }
         16 | 17 => return Request::Inbox { id, from: StartAt::After(Lamport(0)), watch: false },
+        26 | 27 if model.tables(model.now()).thread_lists.since.is_some() => {
+            let before = room.event(position).filter(|_| rng.chance(30)).map(|event| event.lamport);
+            return Request::Threads { id, before };
+        }
         18 | 19 => return Request::Alerts { id, after: (RoomId(0), Seq(0)), watch: false },
         20 | 21 if !position.0.is_multiple_of(3) => {
             let mut query = UnreadQuery::default();

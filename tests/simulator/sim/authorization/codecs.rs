@@ -146,6 +146,7 @@ fn native_response(response: Response) -> Decoded {
             (id, vec![Disclosure::OwnFiles(page.files.iter().map(|file| (file.room_id, file.seq)).collect())])
         }
         Response::Unread { id, page } => (id, notifications::unread(page)),
+        Response::Threads { id, page } => (id, notifications::threads(page)),
         Response::Inbox { id, page } => (id, notifications::inbox(page)),
         Response::NotificationSettings { id, settings } => (id, notifications::settings(settings)),
         Response::AlertSettings { id, settings } => (id, notifications::alert_settings(&settings)),
@@ -218,6 +219,7 @@ fn request_json(request: &Request) -> Option<Value> {
         Request::Unread { id, query } => {
             json!({"type": "unread", "id": id, "room": query.room, "since": query.since, "watch": query.watch})
         }
+        Request::Threads { id, before } => json!({"type": "threads", "id": id, "before": before}),
         Request::EarlierInbox { id, filter } => json!({"type": "earlier_inbox", "id": id, "before": filter.before}),
         Request::Inbox { id, watch, .. } => json!({"type": "inbox", "id": id, "from": {"last": 10}, "watch": watch}),
         Request::NotificationSettings { id, room } => json!({"type": "notification_settings", "id": id, "room": room}),
@@ -296,6 +298,7 @@ fn operation_json(operation: &Operation<'_>) -> Option<Value> {
             PersonalChange::UnreadReplies { room, thread, replies } => {
                 json!({"unread_replies": {"room": room, "thread": thread, "replies": replies}})
             }
+            PersonalChange::Star { room, is_on } => json!({"star": {"room": room, "on": is_on}}),
             PersonalChange::FullName(name) => json!({"full_name": {"name": name}}),
             _ => return None,
         },
@@ -408,7 +411,12 @@ fn json_response(object: &Value) -> Decoded {
         }
         "unread" => notifications::unread(Deserialize::deserialize(object).expect("an unread page")),
         "inbox" => notifications::inbox(Deserialize::deserialize(object).expect("an inbox page")),
-        "notification_settings" => notifications::settings(Deserialize::deserialize(object).expect("settings")),
+        "threads" => notifications::threads(Deserialize::deserialize(object).expect("a page of threads")),
+        "notification_settings" => {
+            let mut disclosures = notifications::settings(Deserialize::deserialize(object).expect("settings"));
+            disclosures.extend(notifications::stars(Deserialize::deserialize(&object["stars"]).expect("stars")));
+            disclosures
+        }
         "alert_settings" => notifications::alert_settings(&Deserialize::deserialize(object).expect("settings")),
         "unmatched" => notifications::unmatched(room(object)),
         "unreached" => notifications::unreached(room(object)),

@@ -71,6 +71,7 @@ fn must_permit(checker: &Checker, actor: Actor, user: &str, operation: &Operatio
             PersonalChange::Follow { room, .. }
             | PersonalChange::MarkUnread { room, .. }
             | PersonalChange::ReadReplies { room, .. }
+            | PersonalChange::Star { room, .. }
             | PersonalChange::UnreadReplies { room, .. } => is_unrestricted && has(Permission::Read(room)),
             _ => is_unrestricted,
         },
@@ -209,9 +210,11 @@ fn permits_request(model: &Model, actor: Actor, request: &Request) -> Option<boo
         | Request::Alerts { .. }
         | Request::AlertChunks { .. }
         | Request::AlertSettings { .. } => has(Permission::ListAlerts),
-        Request::Inbox { .. } | Request::EarlierInbox { .. } | Request::Unread { .. } | Request::OwnRooms { .. } => {
-            has_inbox
-        }
+        Request::Inbox { .. }
+        | Request::EarlierInbox { .. }
+        | Request::Unread { .. }
+        | Request::Threads { .. }
+        | Request::OwnRooms { .. } => has_inbox,
         Request::NotificationSettings { room, .. } => has_inbox && room.is_none_or(|room| has(Permission::Read(room))),
         Request::Users { .. } | Request::Profiles { .. } | Request::OwnFiles { .. } => actor.is_unrestricted(model),
         Request::Account { ask, .. } => permits_account_request(model, actor, ask)?,

@@ -216,6 +216,7 @@ pub struct Model {
     /// The names that an adopted bot has inherited from an owner for whom they may have been ambiguous.
     pub doubtful_names: BTreeSet<(AccountId, String)>,
     pub levels: BTreeMap<(AccountId, RoomId), NotificationLevel>,
+    pub stars: BTreeSet<(AccountId, RoomId)>,
     /// The accounts that have chosen to follow a thread of the room, or have posted a message by changing its settings.
     pub thread_followers: BTreeSet<(AccountId, RoomId)>,
     /// The rooms in which each key has posted as a guest. If it logs in, its account follows those threads.

@@ -1,6 +1,6 @@
 //! Checks what the open alerts, an inbox and the notification settings disclose.
 
-use syncnet::internals::{AlertSettings, UnreadPage};
+use syncnet::internals::{AlertSettings, ThreadPage, UnreadPage};
 use syncnet::model::{
     Escalation, InboxItem, InboxPage, InboxReason, NotificationLevel, NotificationSettings, OpenAlert, Request,
 };
@@ -22,6 +22,10 @@ pub enum Notification {
     Item(Box<InboxItem>),
     /// A room in the unread state, or the last one that a page covers.
     Unread(RoomId),
+    /// The room of a followed thread.
+    Thread(RoomId),
+    /// All listed stars.
+    Stars(Vec<RoomId>),
     Level(RoomId, NotificationLevel),
     Escalation(Escalation),
     /// Some users cannot read the room.
@@ -55,6 +59,14 @@ pub fn unread(page: UnreadPage) -> Vec<Disclosure> {
     disclose(
         page.rooms.iter().map(|it| it.room).chain(page.more).map(Notification::Unread).chain([Notification::Inbox]),
     )
+}
+
+pub fn threads(page: ThreadPage) -> Vec<Disclosure> {
+    disclose(page.threads.iter().map(|it| Notification::Thread(it.room)).chain([Notification::Inbox]))
+}
+
+pub fn stars(rooms: Vec<RoomId>) -> Vec<Disclosure> {
+    disclose([Notification::Stars(rooms)])
 }
 
 pub fn settings(settings: NotificationSettings) -> Vec<Disclosure> {
@@ -93,6 +105,9 @@ impl Notification {
                 _ => "other inbox items read",
             },
             Notification::Unread(_) => "unread rooms read",
+            Notification::Thread(_) => "followed threads read",
+            Notification::Stars(rooms) if rooms.is_empty() => "empty lists of stars read",
+            Notification::Stars(_) => "stars read",
             Notification::Level(..) => "notification levels read",
             Notification::Escalation(_) => "escalation settings read",
             Notification::Unreached(_) => "unreached users reported",
@@ -136,6 +151,11 @@ impl Notification {
             Notification::Item(item) => {
                 let message = checker.timelines.get(&item.room_id).and_then(|it| it.messages.get(&item.seq));
                 permits(Permission::Read(item.room_id)) && account.is_some_and(|it| is_for((checker, model), it, item, message))
+            }
+            Notification::Thread(room) => account.is_some() && permits(Permission::Read(*room)),
+            Notification::Stars(listed) => {
+                let own = model.stars.iter().filter(|(other, _)| Some(*other) == account).map(|(_, room)| room);
+                own.filter(|room| permits(Permission::Read(**room))).eq(listed)
             }
             Notification::Level(room, level) => {
                 permits(Permission::Read(*room)) && account.and_then(|it| model.levels.get(&(it, *room))) == Some(level)

@@ -103,12 +103,20 @@ pub fn apply(
             if let PersonalChange::Follow { room, .. }
             | PersonalChange::MarkUnread { room, .. }
             | PersonalChange::ReadReplies { room, .. }
+            | PersonalChange::Star { room, .. }
             | PersonalChange::UnreadReplies { room, .. } = **change
             {
                 actor.require(model, Permission::Read(room))?;
             }
             if let PersonalChange::Follow { room, is_on: true, .. } = **change {
                 model.thread_followers.insert((account, room));
+            }
+            if let PersonalChange::Star { room, is_on } = **change {
+                match is_on {
+                    true => model.stars.insert((account, room)),
+                    false => model.stars.remove(&(account, room)),
+                };
+                return Ok("stars changed");
             }
             Ok("personal settings changed")
         }

@@ -380,8 +380,15 @@ impl Workload<'_> {
                     true => PersonalChange::UnreadReplies { room, thread: seq, replies: vec![seq] },
                     false => PersonalChange::ReadReplies { room, replies: vec![seq] },
                 };
-                let all =
-                    [follow, read, PersonalChange::MarkUnread { room, seq }, PersonalChange::FullName("A B".into())];
+                let star = PersonalChange::Star { room, is_on };
+                let all = [
+                    follow,
+                    read,
+                    star.clone(),
+                    star,
+                    PersonalChange::MarkUnread { room, seq },
+                    PersonalChange::FullName("A B".into()),
+                ];
                 Operation::Personal { change: self.pick(&all).into() }
             }
             ..3 => {
@@ -460,6 +467,7 @@ impl Workload<'_> {
                 Request::AlertChunks { id, after: (RoomId(0), Seq(0)), known: Vec::new(), watch }
             }
             0 => Request::Alerts { id, after: (RoomId(0), Seq(0)), watch },
+            1 if id.is_multiple_of(3) => Request::Threads { id, before: watch.then_some(Lamport(1_000)) },
             2 if id.is_multiple_of(2) => {
                 let (mut query, rooms) = (UnreadQuery::default(), &self.checker.model.rooms);
                 query.room = rooms.keys().copied().nth(id as usize % (2 * rooms.len()));
