@@ -156,3 +156,5 @@ pub(crate) const SNAPSHOT_RECORDS_MAX: usize = 48;
 const _: () = assert!(
     SNAPSHOT_RECORDS_MAX * (ROOMS_PER_KEY_MAX * (super::ROOM_NAME_BYTES_MAX + 2) + 64) < super::SNAPSHOT_ROW_BYTES_MAX
 );
+/// Maximum owners of a room that the explanation of a denied change names.
+pub(crate) const OWNERS_NAMED_MAX: usize = 3;

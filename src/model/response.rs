@@ -252,6 +252,12 @@ pub enum Response {
         id: u64,
         page: ThreadPage,
     },
+    /// Precedes the acknowledgment of a rejected operation. `text` replaces the message of `code`.
+    Explanation {
+        seq: ClientSeq,
+        code: ErrorCode,
+        text: String,
+    },
 }
 
 /// What a client can watch. The order of variants is part of the native protocol.

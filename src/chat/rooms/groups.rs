@@ -74,7 +74,7 @@ pub(in crate::chat) fn is_private(group: Option<&Group>) -> bool {
 
 /// Returns a principal's role in a room. Administrators count as owners of every public room, regardless of their
 /// assigned role.
-pub(in crate::chat) fn effective_role(principal: Principal<'_>, group: Option<&Group>) -> Option<RoomRole> {
+pub(crate) fn effective_role(principal: Principal<'_>, group: Option<&Group>) -> Option<RoomRole> {
     match principal {
         Principal::Account(account, _) | Principal::Bot(account, _)
             if account.rank == AccountRole::Administrator && !is_private(group) =>

@@ -110,7 +110,7 @@ pub static DEMO: Table = Table {
     name: "syncnetctl demo",
     summary: "Run a temporary three-server cluster on this machine until Ctrl-C",
     usage: &["[OPTIONS]"],
-    options: &[],
+    options: &[&[Opt::flag("samples", "Post a sample thread and a sample alert to the lobby")]],
     subcommands: &[],
     notes: "The clients find these servers without configuration. All data is deleted on exit.",
     misuse: 2,
@@ -269,6 +269,8 @@ pub enum Command {
     Member(MemberCommand),
     /// Run a temporary local cluster.
     Demo,
+    /// Like `Demo`, with a sample thread and a sample alert in the lobby.
+    DemoWithSamples,
     /// Check a data directory for corruption.
     Verify {
         /// The data directory.
@@ -451,7 +453,7 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
     } else if table == &RESET_TIME {
         Command::ResetTime { force: matches.flag("force") }
     } else if table == &DEMO {
-        Command::Demo
+        if matches.flag("samples") { Command::DemoWithSamples } else { Command::Demo }
     } else if table == &CERT {
         let path = |long| matches.last(long).map(PathBuf::from);
         let (config, out, json) = (path("config"), path("out"), matches.flag("json"));

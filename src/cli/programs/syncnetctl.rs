@@ -66,7 +66,8 @@ pub fn main(commit: Option<&str>) -> ExitCode {
         Command::Setup(command) => return finish_setup(setup::run(command)),
         Command::Backup(command) => return ExitCode::from(backup::run(command, &args, config.as_deref())),
         Command::Alerts(command) => return run_as_user(&given, command.clone(), args.timeout, has_default_timeout),
-        Command::Demo => return run_demo(),
+        Command::Demo => return run_demo(demo::Lobby::Empty),
+        Command::DemoWithSamples => return run_demo(demo::Lobby::WithSamples),
         Command::Ready { server_id } => {
             return match ready::check(config.as_deref(), server_id.as_deref(), args.timeout) {
                 Ok(line) => exit_code(print(&(line + "\n")), 0),
@@ -174,6 +175,7 @@ fn run_remote(
         | Command::Backup(_)
         | Command::Alerts(_)
         | Command::Demo
+        | Command::DemoWithSamples
         | Command::Ready { .. } => ExitCode::SUCCESS,
     }
 }
@@ -210,7 +212,7 @@ fn run_benchmark(bench: &Bench, given: ExplicitSettings, config: Option<&Path>, 
     ExitCode::from(benchmark::run_on(bench, timeout, is_chosen, find))
 }
 
-fn run_demo() -> ExitCode {
+fn run_demo(lobby: demo::Lobby) -> ExitCode {
     let report = |text: &str| {
         // Keep the cluster running until a signal arrives, even if stdout is closed.
         let _ = print(text);
@@ -218,7 +220,7 @@ fn run_demo() -> ExitCode {
     let target = Target::resolve(&ExplicitSettings::default(), &Environment::from_process());
     let mut default_servers = target.map(|target| target.settings.servers).unwrap_or_default();
     default_servers.sort();
-    match demo::run(&default_servers, report) {
+    match demo::run_with(&default_servers, lobby, report) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => fail(&format!("syncnetctl: {error}"), 1),
     }

@@ -440,6 +440,11 @@ impl ClientCore {
             Response::Unmatched { room, mentions } => {
                 self.emit(Event::Notifications(NotificationEvent::Unmatched { room, mentions }));
             }
+            Response::Explanation { seq, code, text } => {
+                if let Some(ticket) = self.outbox.ticket_of(seq) {
+                    self.emit(Event::Notifications(NotificationEvent::Explanation { ticket, code, text }));
+                }
+            }
             Response::Unreached { room, users } => {
                 self.emit(Event::Notifications(NotificationEvent::Unreached { room, users }));
             }

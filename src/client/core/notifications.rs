@@ -3,8 +3,8 @@
 use super::ticket::Ticket;
 use crate::limits;
 use crate::model::{
-    AlertSettings, EventTime, InboxPage, MonitorInfo, NotificationSettings, OpenAlert, Request, Response, StartAt,
-    UnreadQuery, UnreadRoom, Watched,
+    AlertSettings, ErrorCode, EventTime, InboxPage, MonitorInfo, NotificationSettings, OpenAlert, Request, Response,
+    StartAt, UnreadQuery, UnreadRoom, Watched,
 };
 use crate::types::RoomId;
 
@@ -42,6 +42,8 @@ pub enum NotificationEvent {
     AlertSettings { ticket: Ticket, settings: Box<AlertSettings> },
     /// The unread rooms of all pages. `fresh` is false if they may be out of date.
     Unread { ticket: Ticket, rooms: Vec<UnreadRoom>, fresh: bool },
+    /// Precedes the rejection of an operation. `text` replaces the message of `code`.
+    Explanation { ticket: Ticket, code: ErrorCode, text: String },
 }
 
 impl NotificationQuery {

@@ -2,6 +2,7 @@
 
 use super::mentions::resolve_mentions;
 use super::recalls::{NotAdmitted, TargetRead};
+use super::room_changes::explain_room_change;
 use crate::chat::admission;
 use crate::chat::command::{Change, Command, ServerCommand};
 use crate::chat::operation::OperationDraft;
@@ -31,6 +32,7 @@ impl Node {
         let head @ OperationHeader { session, seq, .. } = operation.head;
         if let Some(outcome) = self.known_outcome(conn, session, seq) {
             explain_file_limit(context!(self), conn, &operation.view(), &outcome);
+            explain_room_change(context!(self), conn, &operation.view(), &outcome);
             explain_abort(context!(self), conn, session, seq);
             self.view.connections.applied(self.view.now.tick, conn, seq);
             return self.acks.entry(conn).or_default().push(Ack { seq, outcome });

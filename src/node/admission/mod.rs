@@ -5,6 +5,8 @@ mod commands;
 mod mentions;
 mod read_markers;
 mod recalls;
+mod room_changes;
 
 pub(super) use read_markers::PendingMarkers;
 pub(super) use recalls::Recalls;
+pub(super) use room_changes::explain_room_change;

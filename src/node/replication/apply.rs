@@ -13,6 +13,7 @@ use crate::model::{
     Ack, Amendment, EventDetails, Name, Operation, Outcome, PersonalChange, Response, RoomEvent, RoomRole,
     UNDECODABLE_ENTRY,
 };
+use crate::node::admission::explain_room_change;
 use crate::node::fanout::Channel;
 use crate::node::files::explain_file_limit;
 use crate::node::homes::explain_abort;
@@ -294,6 +295,7 @@ impl Node {
                     OperationStatus::Outcome(outcome) => {
                         if let Some(operation) = command.view() {
                             explain_file_limit(context!(self), conn, &operation, &outcome);
+                            explain_room_change(context!(self), conn, &operation, &outcome);
                         }
                         explain_abort(context!(self), conn, session, seq);
                         if let Outcome::Refused(code) = outcome {

@@ -28,8 +28,7 @@ impl ChatSocket {
 
     /// Appends a response, and returns the rejections in it.
     pub fn write(&mut self, response: &Response, servers: &[(ServerId, String)], out: &mut Vec<u8>) -> Vec<HttpError> {
-        self.0.on_response(response);
-        responses::encode_response(response, servers, out);
+        self.0.write_response(response, servers, out);
         let mut rejections = Vec::new();
         match response {
             Response::Fatal { .. } => out.extend_from_slice(&frame::close_frame(frame::NORMAL)),

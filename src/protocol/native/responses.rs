@@ -65,6 +65,7 @@ frame_types! {
     UNREAD = 43 since 2 => Unread { id, page };
     TEST_QUEUED = 44 since 2 => TestQueued { id };
     THREADS = 45 since 2 => Threads { id, page };
+    EXPLANATION = 46 since 2 => Explanation { seq, code, text };
 }
 
 /// A decoded server frame.

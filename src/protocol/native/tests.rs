@@ -420,6 +420,7 @@ fn cluster_history_and_leadership_transfer_need_version_2() {
     for (response, golden) in [
         (Response::Past { id: 5, past }, "1505fb2c01020103027331030104050601070273310178 08090a0102733101"),
         (Response::Done { id: 5 }, "1605"),
+        (Response::Explanation { seq: ClientSeq(5), code: ErrorCode::NotPermitted, text: "a".into() }, "2e05 15 0161"),
         (Response::TestQueued { id: 5 }, "2c05"),
     ] {
         let body = body(2, &response);

@@ -11,9 +11,9 @@ mod operations;
 pub mod requests;
 pub mod responses;
 
-use crate::model::{Operation, Outcome, Response};
+use crate::model::{ErrorCode, Operation, Outcome, Response};
 use crate::protocol::ClientMessage;
-use crate::types::{ClientSeq, SessionId};
+use crate::types::{ClientSeq, ServerId, SessionId};
 
 /// Timer ticks between keepalives. Proxies drop connections that are idle for a minute.
 const KEEPALIVE_TICKS: u8 = 9;
@@ -27,10 +27,33 @@ pub struct WebSocketState {
     /// A rename that has not been acknowledged yet: its sequence number, and the new username to use for later
     /// operations.
     pending_rename: Option<(ClientSeq, Box<str>)>,
+    /// The explanations whose acknowledgments have yet to be written. Those follow in the same iteration.
+    explanations: Vec<Explanation>,
     ticks: u8,
 }
 
+/// Why an operation was rejected, in more detail than its error code has.
+#[derive(Clone, Debug)]
+struct Explanation {
+    seq: ClientSeq,
+    code: ErrorCode,
+    text: String,
+}
+
 impl WebSocketState {
+    /// Updates the state from a response, and appends its frame. An explanation becomes the text of its acknowledgment.
+    pub(crate) fn write_response(&mut self, response: &Response, servers: &[(ServerId, String)], out: &mut Vec<u8>) {
+        self.on_response(response);
+        responses::encode_explained(response, servers, &self.explanations, out);
+        match *response {
+            Response::Explanation { seq, code, ref text } => {
+                self.explanations.push(Explanation { seq, code, text: text.clone() })
+            }
+            Response::Acks(ref acks) => self.explanations.retain(|it| acks.iter().all(|ack| ack.seq != it.seq)),
+            _ => {}
+        }
+    }
+
     /// Updates the session and name from a response.
     pub fn on_response(&mut self, response: &Response) {
         match response {

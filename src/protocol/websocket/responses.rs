@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use serde::Serialize;
 
+use super::Explanation;
 use super::accounts::AccountResponseJson;
 use super::files::{self, AttachmentJson, PostedFileJson};
 use super::markup;
@@ -429,6 +430,16 @@ struct NoticeJson<'a> {
 /// Appends a response frame. `servers` lists the HTTP address of each server. Response types that this protocol does
 /// not use are dropped.
 pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out: &mut Vec<u8>) {
+    encode_explained(response, servers, &[], out);
+}
+
+/// Like [`encode_response`], but the rejections in acknowledgments have the texts of `explanations`.
+pub(super) fn encode_explained(
+    response: &Response,
+    servers: &[(ServerId, String)],
+    explanations: &[Explanation],
+    out: &mut Vec<u8>,
+) {
     let (response, own) = response.split_own_messages();
     let message = match response {
         Response::WithOwnMessages(..) => return,
@@ -453,7 +464,9 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         }
         Response::Opened { session, last, name } => WebSocketResponse::Opened { session: *session, last: *last, name },
         Response::OpenRefused { code, text } => WebSocketResponse::OpenRefused { code: code.name(), text },
-        Response::Acks(acks) => WebSocketResponse::Acks { acks: acks.iter().map(ack_json).collect() },
+        Response::Acks(acks) => {
+            WebSocketResponse::Acks { acks: acks.iter().map(|ack| ack_json(ack, explanations)).collect() }
+        }
         Response::Resend { from } => WebSocketResponse::Resend { from: *from },
         Response::Quorum { available, leader } => WebSocketResponse::Quorum { available: *available, leader: *leader },
         Response::Room { id, room: info, fresh } => {
@@ -582,6 +595,7 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         | Response::End { .. }
         | Response::Usage { .. }
         | Response::Backup { .. }
+        | Response::Explanation { .. }
         | Response::TestQueued { .. }
         | Response::Redirect { .. } => return,
     };
@@ -614,7 +628,7 @@ fn cluster_json(info: &ClusterInfo) -> WebSocketResponse<'_> {
     WebSocketResponse::Cluster { cluster_id, version: info.version, servers: servers.collect(), mark }
 }
 
-fn ack_json(ack: &Ack) -> AckJson<'_> {
+fn ack_json<'a>(ack: &'a Ack, explanations: &[Explanation]) -> AckJson<'a> {
     let outcome = match &ack.outcome {
         &Outcome::Posted { room, seq, position, lamport, time_ms } => {
             OutcomeJson::Posted { room, seq, position, lamport, time: time_ms }
@@ -624,7 +638,11 @@ fn ack_json(ack: &Ack) -> AckJson<'_> {
         }
         &Outcome::Reserved { file, size_max } => OutcomeJson::Reserved { file, size_max },
         Outcome::Done => OutcomeJson::Done {},
-        Outcome::Refused(code) => OutcomeJson::Refused { code: code.name(), text: code.to_string() },
+        Outcome::Refused(code) => {
+            let explanation = explanations.iter().find(|it| it.seq == ack.seq && it.code == *code);
+            let text = explanation.map_or_else(|| code.to_string(), |it| it.text.clone());
+            OutcomeJson::Refused { code: code.name(), text }
+        }
     };
     AckJson { n: ack.seq, outcome }
 }

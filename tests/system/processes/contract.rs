@@ -433,6 +433,27 @@ fn the_demo_runs_a_cluster_until_it_is_stopped() {
 }
 
 #[test]
+fn the_demo_posts_a_thread_and_an_alert_only_on_request() {
+    for (option, replies, alerts) in [("", 0, 0), ("--samples", 2, 1)] {
+        let dir = tempfile::tempdir().expect("a directory");
+        let script = format!(
+            "{{ \"$0\" demo {option} & read -r _; \"${{0%ctl}}\" tail -s 127.0.0.1:8000 --no-follow --json lobby; \
+             \"$0\" alert list -s 127.0.0.1:8000; kill $!; wait $!; }}"
+        );
+        let Some(mut command) = in_namespaces(Path::new("/etc/hosts"), &script, env!("CARGO_BIN_EXE_syncnetctl"))
+        else {
+            return;
+        };
+        command.env("TMPDIR", dir.path()).env("HOME", dir.path());
+        let demo = spawn(command);
+        wait_until("the demo prints how to stop it", || demo.output().contains("Ctrl-C stops the servers"));
+        let ran = demo.wait().code(0);
+        let counts = ["\"reply_to\":1", "firing"].map(|text| ran.stdout.matches(text).count());
+        assert_eq!((counts, ran.stdout.contains("sample")), ([replies, alerts], alerts > 0), "{ran:?}");
+    }
+}
+
+#[test]
 fn a_server_without_a_configuration_suggests_the_demo() {
     let dir = tempfile::tempdir().expect("a directory");
     if Path::new(syncnet::config::SYSTEM_CONFIG).exists() {

@@ -131,3 +131,24 @@ fn every_rejection_is_counted_once_and_logged_without_tokens() {
     assert!(log.contains("reason=no_token source=192.0.2.7 suppressed=0 endpoint=github status=401 "), "{log}");
     assert!([&token, read_only.trim(), CLUSTER_TOKEN, "hunter2", "\u{1b}"].iter().all(|it| !log.contains(it)), "{log}");
 }
+
+#[test]
+fn a_denied_change_of_a_room_names_its_owner() {
+    use super::threads::{log_in, single_server};
+    use serde_json::json;
+    let cluster = single_server();
+    let [_, mut ann, mut bob] = [("root", "1"), ("ann", "2"), ("bob", "3")].map(|it| log_in(&cluster, it.0, it.1));
+    let ops = ann.submit(&json!({"create": {"room": "ops"}}))["room"].clone();
+    let plans = ann.submit(&json!({"gather": {"name": "plans", "people": []}}))["room"].clone();
+    for (operation, text) in [
+        (json!({"archive": {"room": ops, "on": true}}), "only the room's owner can archive it; ask ann"),
+        (json!({"title": {"room": ops, "name": "dev"}}), "only the room's owner can rename it; ask ann"),
+        (json!({"remove": {"room": ops}}), "only the room's owner can delete it; ask ann"),
+        (json!({"remove": {"room": 1}}), "no one can delete the lobby"),
+    ] {
+        let ack = bob.submit(&operation);
+        assert_eq!([&ack["code"], &ack["text"]], ["not_permitted", text]);
+    }
+    let [hidden, missing] = [plans, json!(999)].map(|room| bob.submit(&json!({"remove": {"room": room}})));
+    assert_eq!([&hidden["code"], &hidden["text"]], [&json!("no_such_room"), &missing["text"]]);
+}

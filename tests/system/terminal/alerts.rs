@@ -188,3 +188,26 @@ fn the_chat_sets_steps_users_on_call_and_monitors_and_reopens_an_alert() {
     bob.enter("/alerts");
     bob.expect_text("[ops] (firing");
 }
+
+#[test]
+fn archiving_ends_alerts_and_reopening_names_the_paused_monitors() {
+    let cluster = Cluster::start(Options::default());
+    let (mut ann, mut bob) = (member(&cluster, "ann", "server1"), member(&cluster, "bob", "server2"));
+    ann.enter("/create prod");
+    ann.enter("/monitor backup 24h");
+    ann.expect_text("backup");
+    publish(&cluster, "prod", "DiskFull", "priority=4&message=db1");
+    ann.expect_text("DiskFull");
+    bob.enter("/join prod");
+    for (line, action) in [("/archive", "archive"), ("/rename dev", "rename"), ("/delete prod", "delete")] {
+        bob.enter(line);
+        bob.expect_text(&format!("only the room's owner can {action} it; ask ann"));
+    }
+    ann.enter("/archive");
+    ann.expect_text("archiving prod has ended its alerts above");
+    bob.expect_text("archiving prod has ended its alerts above");
+    ann.enter("/reopen");
+    ann.expect_text("these monitors of prod remain paused: backup;");
+    let later = start_chat(&cluster, "ann", &["prod"]);
+    later.expect_text("[ended by archiving]");
+}

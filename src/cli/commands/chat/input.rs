@@ -128,6 +128,8 @@ pub enum NotificationCommand {
     ShowPaging,
     /// `/rotation`
     ShowRotation,
+    /// Names the monitors that remain paused, after a room was reopened.
+    CheckMonitors,
 }
 
 /// A command about threads, pins or older messages. Words select the last displayed message that contains them.

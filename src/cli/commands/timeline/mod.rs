@@ -9,7 +9,7 @@ use crate::limits;
 use crate::model::messages::replacement::names;
 pub use crate::model::messages::replacement::replaces;
 use crate::model::{Amendment, EventKind, Identities, MARKED_DONE_TAG, MessagePage, RoomEvent, Slot};
-use crate::types::{Lamport, Seq};
+use crate::types::{Lamport, Position, Seq};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
@@ -42,6 +42,8 @@ pub struct Message {
     is_alert: bool,
     /// Whether the server has said that the latest version resolves an alert.
     resolves: bool,
+    /// The event that has ended the alert by archiving its room.
+    ended_at: Option<Position>,
     /// The user who has taken the message or marked it as done.
     assignee: Option<String>,
     /// The last user to edit the latest version.
@@ -68,6 +70,7 @@ impl Message {
             state: State::Ordinary,
             is_alert: false,
             resolves: false,
+            ended_at: None,
             assignee: None,
             editor: None,
             reminded_by: None,
@@ -105,6 +108,7 @@ impl Message {
             State::Ordinary | State::Firing | State::Resolved => format!("taken by {user}"),
         }));
         notes.extend((self.state == State::Resolved).then(|| "resolved".to_string()));
+        notes.extend(self.ended_at.map(|_| "ended by archiving".to_string()));
         notes.extend(self.is_pinned.then(|| "pinned".to_string()));
         notes.extend(self.reminded_by.as_ref().map(|user| format!("{user} set a reminder")));
         notes.extend(self.reactions.iter().map(|(emoji, user)| format!("{emoji} {user}")));
@@ -154,7 +158,7 @@ impl Message {
             None => self.state,
         };
         self.is_alert |= matches!(self.state, State::Firing | State::Disputed);
-        (self.item, self.editor) = (event.clone(), None);
+        (self.item, self.editor, self.ended_at) = (event.clone(), None, None);
         if self.versions.len() == limits::CLIENT_TIMELINE_VERSIONS_MAX {
             // Keep the first version, which identifies the message.
             self.versions.remove(1);
@@ -172,6 +176,7 @@ impl Message {
             Amendment::Deleted => {
                 (self.item, self.is_deleted, self.state) = (self.item.clone().redacted(), true, State::Ordinary);
                 (self.assignee, self.editor, self.reminded_by, self.reactions, self.is_pinned) = Default::default();
+                self.ended_at = None;
             }
             Amendment::Reaction(emoji, is_on) => {
                 self.reactions.retain(|(other, by)| other != emoji || by != user);
@@ -188,7 +193,7 @@ impl Message {
                 self.state = if self.is_alert { State::Firing } else { State::Ordinary };
             }
             Amendment::Reopened if self.state == State::Resolved => {}
-            Amendment::Reopened => (self.state, self.assignee) = (State::Firing, None),
+            Amendment::Reopened => (self.state, self.assignee, self.ended_at) = (State::Firing, None, None),
             Amendment::Pinned(is_on) => self.is_pinned = *is_on,
             Amendment::Settled => (self.state, self.assignee) = (State::Done, Some(user.to_string())),
             Amendment::Reminder { .. } => (self.reminded, self.reminded_by) = (Some(seq), Some(user.to_string())),
@@ -249,6 +254,12 @@ impl Timeline {
         self.messages.iter().filter(move |it| identity.is_some() && it.identity == identity && it.is_deleted)
     }
 
+    /// Returns the alerts that an event has ended by archiving their room.
+    pub(crate) fn ended_by(&self, event: &RoomEvent<'_>) -> impl Iterator<Item = &Message> {
+        let position = event.position;
+        self.messages.iter().filter(move |message| message.ended_at == Some(position))
+    }
+
     fn record_within(&mut self, event: &RoomEvent<'static>, capacity: usize) -> Option<&Message> {
         let identity = self.identities.of(event);
         if let EventKind::Amended(seq, amendment) = &event.what {
@@ -264,6 +275,13 @@ impl Timeline {
             let message = self.messages.get_mut(at)?;
             message.amend(*seq, &event.user, amendment);
             return Some(message);
+        }
+        if let EventKind::Archived(true) = event.what {
+            // If history is being replayed, later alerts are tracked already.
+            let earlier = self.messages.iter_mut().filter(|message| message.item.position < event.position);
+            for alert in earlier.filter(|message| matches!(message.state, State::Firing | State::Disputed)) {
+                alert.ended_at.get_or_insert(event.position);
+            }
         }
         if !event.what.is_message() {
             return None;

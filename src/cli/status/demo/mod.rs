@@ -50,7 +50,18 @@ struct Demo {
 ///
 /// # Errors
 /// Returns a message if the servers fail to start.
-pub fn run(default_servers: &[String], mut print: impl FnMut(&str)) -> Result<(), String> {
+pub fn run(default_servers: &[String], print: impl FnMut(&str)) -> Result<(), String> {
+    run_with(default_servers, Lobby::Empty, print)
+}
+
+/// What the demo's lobby has at the start.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Lobby {
+    Empty,
+    WithSamples,
+}
+
+pub(crate) fn run_with(default_servers: &[String], lobby: Lobby, mut print: impl FnMut(&str)) -> Result<(), String> {
     // Handle SIGHUP too, or closing the terminal would leave the servers running.
     let mut signals =
         Signals::new([SIGINT, SIGTERM, SIGHUP]).map_err(|error| format!("cannot install signal handler: {error}"))?;
@@ -81,9 +92,13 @@ pub fn run(default_servers: &[String], mut print: impl FnMut(&str)) -> Result<()
     let http = config.servers.iter().find_map(|server| Some(server.address(server.http_port?))).unwrap_or_default();
     let is_default = addresses == default_servers && !Path::new(config::SYSTEM_CONFIG).exists();
     let options = client_options(addresses.first().filter(|_| !is_default));
+    let program = daemon_path()?.with_file_name("syncnet");
+    let sender = tour::Sender { program: &program, directory: &demo.directory, server: &addresses[0] };
+    if lobby == Lobby::WithSamples {
+        sender.post_samples()?;
+    }
     if std::io::stdout().is_terminal() {
-        let posted = tour::post(&daemon_path()?.with_file_name("syncnet"), &demo.directory, &addresses[0]);
-        print(&posted.err().map(|error| error + "\n").unwrap_or_default());
+        print(&sender.post_tour().err().map(|error| error + "\n").unwrap_or_default());
         print(&demo.guide(&report, &options, &http));
         return demo.restart_killed_servers(&mut signals, print);
     }

@@ -1,4 +1,4 @@
-//! What the demo posts and suggests on a terminal.
+//! What the demo posts: a tour on a terminal, and samples on request.
 
 use std::io::Write;
 use std::path::Path;
@@ -16,19 +16,44 @@ Direct messages need an account: run `syncnet login --new NAME` in another termi
 /help lists the commands, and /quit exits.
 ";
 
-/// Posts the tour and the sample alert with the client `program`, whose files go to `directory`.
-pub(super) fn post(program: &Path, directory: &Path, server: &str) -> Result<(), String> {
-    let send = |arguments: &[&str], input: &str| {
-        let mut command = Command::new(program);
+/// Posts to `server` with the client `program`, whose files go to `directory`.
+pub(super) struct Sender<'a> {
+    pub program: &'a Path,
+    pub directory: &'a Path,
+    pub server: &'a str,
+}
+
+impl Sender<'_> {
+    /// Posts the tour, and the alert that it refers to.
+    pub fn post_tour(&self) -> Result<(), String> {
+        let alert = ["-u", "disk-check", "--replace", "db1", "-p", "5", "-t", "db1", "demo-alerts"];
+        let sent = self.send(&["-u", "guide", ROOM], TOUR);
+        let sent = sent.and_then(|()| self.send(&alert, "the disk is 97% full (a sample)"));
+        sent.map_err(|error| format!("cannot post the tour with {}: {error}", self.program.display()))
+    }
+
+    /// Posts a thread and an alert to the lobby, which must be empty.
+    pub fn post_samples(&self) -> Result<(), String> {
+        let alert = ["-u", "uptime-check", "--replace", "checkout", "-p", "5", "-t", "Checkout is down", "lobby"];
+        let messages: [(&[&str], &str); 4] = [
+            (&["-u", "sample-ann", "lobby"], "Can we deploy the new checkout today?"),
+            (&["-u", "sample-bob", "--reply-to", "1", "lobby"], "Yes, the tests have passed."),
+            (&["-u", "sample-ann", "--reply-to", "1", "lobby"], "Thanks, I am deploying it now."),
+            (&alert, "every request fails with status 502 (a sample)"),
+        ];
+        let sent = messages.into_iter().try_for_each(|(arguments, text)| self.send(arguments, text));
+        sent.map_err(|error| format!("cannot post the samples with {}: {error}", self.program.display()))
+    }
+
+    fn send(&self, arguments: &[&str], input: &str) -> std::io::Result<()> {
+        let mut command = Command::new(self.program);
         // The user's own login and settings are for another cluster.
-        command.env_clear().env("HOME", directory).args(["send", "-s", server, "--timeout", "10"]).args(arguments);
+        command.env_clear().env("HOME", self.directory);
+        command.args(["send", "-s", self.server, "--timeout", "10"]).args(arguments);
         let mut child = command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn()?;
         child.stdin.take().map(|mut stdin| stdin.write_all(input.as_bytes())).transpose()?;
         let output = child.wait_with_output()?;
         let error = || std::io::Error::other(String::from_utf8_lossy(&output.stderr).trim().to_string());
         if output.status.success() { Ok(()) } else { Err(error()) }
-    };
-    let alert = ["-u", "disk-check", "--replace", "db1", "-p", "5", "-t", "db1", "demo-alerts"];
-    let sent = send(&["-u", "guide", ROOM], TOUR).and_then(|()| send(&alert, "the disk is 97% full (a sample)"));
-    sent.map_err(|error| format!("cannot post the tour with {}: {error}", program.display()))
+    }
 }

@@ -11,7 +11,8 @@ use crate::cli::commands::render::{
 use crate::client::core::calls::{Query, Ticket};
 use crate::client::core::notifications::NotificationQuery;
 use crate::model::{
-    AlertChange, AlertSettings, Amendment, Escalation, Operation, RoomChange, describe_steps, format_delay,
+    AlertChange, AlertSettings, Amendment, Escalation, MonitorState, Operation, RoomChange, describe_steps,
+    format_delay,
 };
 use crate::types::{FeatureLevel, RoomId, ServerId};
 
@@ -99,6 +100,16 @@ impl ChatModel {
     fn show_alert_settings(&mut self, room: &str, command: &NotificationCommand, settings: &AlertSettings) {
         match command {
             NotificationCommand::CheckDestinations => {}
+            NotificationCommand::CheckMonitors => {
+                let paused = settings.monitors.iter().filter(|monitor| monitor.state == MonitorState::Paused);
+                let names = sanitize(&Vec::from_iter(paused.map(|monitor| monitor.name.as_str())).join(", "));
+                if !names.is_empty() {
+                    self.note(&format!(
+                        "these monitors of {room} remain paused: {names}; /monitor NAME resume resumes one"
+                    ));
+                }
+                return;
+            }
             NotificationCommand::ShowRotation => {
                 rotation_lines(room, settings).iter().for_each(|line| self.note(line));
                 if !settings.fresh {

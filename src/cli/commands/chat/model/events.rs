@@ -2,7 +2,7 @@
 
 use std::collections::btree_map::Entry;
 
-use super::super::input::LOG_IN;
+use super::super::input::{LOG_IN, NotificationCommand};
 use super::attention::marked;
 use super::connection::ConnectedServer;
 use super::joined::SHOWN_AT_JOIN;
@@ -366,12 +366,18 @@ impl ChatModel {
             }
             // This is how an aborted deletion ends. The server sends the cause separately.
             (
-                PendingRequest::Change | PendingRequest::Role(_) | PendingRequest::Delete(..),
+                PendingRequest::Change
+                | PendingRequest::Unarchive(_)
+                | PendingRequest::Role(_)
+                | PendingRequest::Delete(..),
                 Outcome::Refused(ErrorCode::Busy),
             ) => self.note("nothing was changed; try again"),
             (PendingRequest::Delete(room, name), Outcome::Done) => {
                 self.rooms.remove(room);
                 self.note(&format!("✓ deleted {}; /rooms lists the other rooms", render::sanitize(&name)));
+            }
+            (PendingRequest::Unarchive(room), Outcome::Done) => {
+                self.query_alert_settings(Some(room), NotificationCommand::CheckMonitors)
             }
             (PendingRequest::Confirm(text), Outcome::Done) => self.note(&text),
             (PendingRequest::Take(text, alert), Outcome::Done) => {
@@ -389,6 +395,7 @@ impl ChatModel {
             }
             (pending_request, Outcome::Refused(code)) => {
                 self.note(&match &pending_request {
+                    PendingRequest::Explained(explained, text) if *explained == code => render::sanitize(text),
                     PendingRequest::OpenDirect(users) => direct_message_rejection(code, users),
                     PendingRequest::Role(user) => commands::account_rejection(code, std::slice::from_ref(user)),
                     PendingRequest::Configure(_, _, change) => render::sanitize(&change.rejection(code)),
@@ -478,7 +485,10 @@ impl ChatModel {
         // display still shows who took an earlier version of an alert.
         room.backlog.keeps_replaced = !self.is_recorded;
         let (shown, history) = (room.backlog.push(event), room.history);
-        shown.iter().for_each(|event| self.show(event));
+        for event in &shown {
+            self.show(event);
+            self.note_ended_alerts(event);
+        }
         if shown.iter().rfind(|event| event.what.is_message()).is_some_and(|last| last.user != self.name) {
             self.explain_answer(id);
         }
@@ -515,7 +525,7 @@ impl ChatModel {
             paged.record(event);
         }
         let changed = room.timeline.record(event).cloned();
-        let deleted = Vec::from_iter(room.timeline.deleted_by(event).cloned());
+        let affected = Vec::from_iter(room.timeline.deleted_by(event).chain(room.timeline.ended_by(event)).cloned());
         let mut new_line = |changed: &Message| {
             let (first, line) = ((event.room, changed.first), self.message_line(changed));
             // A hint at the next step is shown only until the message changes.
@@ -527,7 +537,7 @@ impl ChatModel {
             (first, line)
         };
         let changed = changed.as_ref().map(&mut new_line);
-        let redrawn = Vec::from_iter(deleted.iter().map(new_line).filter(|it| Some(it) != changed.as_ref()));
+        let redrawn = Vec::from_iter(affected.iter().map(new_line).filter(|it| Some(it) != changed.as_ref()));
         self.redrawn.extend(redrawn);
         // Do not echo events caused by this session if the user's typed input already shows them.
         let is_typed = !matches!(
@@ -551,6 +561,14 @@ impl ChatModel {
             Some((message_id, line)) => Effect::Rewrite { of: message_id, line, or: fallback.into() },
             None => fallback,
         });
+    }
+
+    /// Says so if an event has ended alerts by archiving their room, because their lines cannot always be redrawn.
+    fn note_ended_alerts(&mut self, event: &RoomEvent<'_>) {
+        let Some(room) = self.rooms.joined.get(&event.room).filter(|_| self.has_prompt) else { return };
+        if room.timeline.ended_by(event).next().is_some() {
+            self.note(&format!("archiving {} has ended its alerts above", render::sanitize(&room.name)));
+        }
     }
 
     /// Formats a message in its current state.

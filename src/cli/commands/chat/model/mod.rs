@@ -496,7 +496,9 @@ impl ChatModel {
 
     fn change_room(&mut self, change: RoomChange) {
         let Some(room) = self.rooms.current else { return self.report_no_room(None) };
-        self.submit(PendingRequest::Change, Operation::Change { room, change });
+        let is_unarchive = change == RoomChange::Archived(false);
+        let request = if is_unarchive { PendingRequest::Unarchive(room) } else { PendingRequest::Change };
+        self.submit(request, Operation::Change { room, change });
     }
 
     fn archive(&mut self) {

@@ -121,6 +121,11 @@ impl ChatModel {
             },
             NotificationEvent::AlertSettings { ticket, settings } => self.on_alert_settings(ticket, &settings),
             NotificationEvent::Unread { ticket, rooms, fresh } => self.on_unread(ticket, &rooms, fresh),
+            NotificationEvent::Explanation { ticket, code, text } => {
+                if let Some(request) = self.requests.get_mut(ticket) {
+                    *request = PendingRequest::Explained(code, text);
+                }
+            }
             NotificationEvent::Unmatched { room, mentions } => {
                 self.note(&format!("{}{}", self.rooms.prefix(room), commands::unmatched_warning(&mentions)));
             }
@@ -135,7 +140,11 @@ impl ChatModel {
             // The user has not asked for these, so their failure is not shown.
             (
                 Some(
-                    PendingRequest::Since(_) | PendingRequest::AlertSettings(_, NotificationCommand::CheckDestinations),
+                    PendingRequest::Since(_)
+                    | PendingRequest::AlertSettings(
+                        _,
+                        NotificationCommand::CheckDestinations | NotificationCommand::CheckMonitors,
+                    ),
                 ),
                 _,
             ) => {}

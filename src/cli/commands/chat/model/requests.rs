@@ -8,7 +8,7 @@ use crate::cli::commands::chat::input::NotificationCommand;
 use crate::cli::commands::timeline::Message;
 use crate::client::core::calls::Ticket;
 use crate::client::core::subscriptions::ResumePoint;
-use crate::model::{AlertChange, DestinationRequest, HistoryRange, Hit, InboxItem, MessagePage, Search};
+use crate::model::{AlertChange, DestinationRequest, ErrorCode, HistoryRange, Hit, InboxItem, MessagePage, Search};
 use crate::types::{FeatureLevel, RoomId, Seq};
 
 /// What a pending request is for, which determines how its result is handled.
@@ -31,6 +31,10 @@ pub(super) enum PendingRequest {
     Topic,
     /// Changes a room or a message. The result appears as a room event.
     Change,
+    /// Makes an archived room writable again.
+    Unarchive(RoomId),
+    /// A change that the server will reject with this code, and its explanation.
+    Explained(ErrorCode, String),
     /// Changes the role of this user.
     Role(String),
     /// Deletes the room with this id and name.
@@ -146,6 +150,8 @@ impl PendingRequest {
         matches!(
             self,
             Self::Change
+                | Self::Unarchive(_)
+                | Self::Explained(..)
                 | Self::Role(_)
                 | Self::Delete(..)
                 | Self::Topic
