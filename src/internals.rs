@@ -259,6 +259,11 @@ pub fn notified_accounts(state: &State, event: &RoomEvent<'_>) -> Vec<AccountId>
     all.filter(|account| addressed.contains(account) || has_reply(account)).collect()
 }
 
+/// Returns whether the current entry has put a thread into an account's list, or has moved it to the top.
+pub fn has_listed_thread(state: &State, account: AccountId, (room, root): (RoomId, Seq)) -> bool {
+    state.message_tables().listed_at(account, room.at(root)) == Some(state.applied())
+}
+
 /// Returns the thread of a message, if the state still knows it.
 pub fn known_thread(state: &State, room: RoomId, seq: Seq) -> Option<Seq> {
     state.message_tables().thread_root(room, seq)

@@ -133,6 +133,12 @@ impl Messages {
         }
     }
 
+    /// Returns the entry that has last put a thread at the top of an account's list.
+    #[cfg(feature = "internals")]
+    pub(crate) fn listed_at(&self, account: AccountId, root: MessageRef) -> Option<LogIndex> {
+        self.threads.lists.listed.entry(&ListedThread { root, account }).map(|entry| LogIndex(entry.rank))
+    }
+
     /// Returns a page of the threads that an account follows, whose latest reply has an id below `before`.
     pub(crate) fn followed_threads(
         &self,

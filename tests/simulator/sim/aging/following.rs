@@ -69,7 +69,10 @@ pub fn apply(
     };
     for account in added.into_iter().filter(|_| unread.is_active) {
         threads.choose((room.id, root, true, account), now.index, capacity);
-        thread_lists.follow(account, (room, root), now);
+        // A thread's first reply lists it only for those whose choice survives until that reply notifies the followers.
+        if thread_lists.replies(room, root, now).any(|it| it.event.seq != event.seq && now.has(it.index)) {
+            thread_lists.follow(account, (room, root), now);
+        }
         counts.increment(if event.what.text().is_some() {
             "threads followed by mention"
         } else {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use syncnet::chat::State;
-use syncnet::internals::notified_accounts;
+use syncnet::internals::{has_listed_thread, notified_accounts};
 use syncnet::model::RoomEvent;
 use syncnet::types::{AccountId, LogIndex, RoomId, Seq};
 
@@ -18,7 +18,7 @@ use super::room::{Message, Moment, Room};
 use super::seen::Seen;
 use super::spans::Spans;
 use super::thread_lists::ThreadLists;
-use super::threads::{Threads, writer};
+use super::threads::Threads;
 use super::unread::Unread;
 use crate::sim::coverage::Coverage;
 
@@ -80,8 +80,10 @@ impl Tables {
         let notified = Vec::from_iter(notified_accounts(replica, event).iter().map(|id| accounts[id]));
         let followers = self.threads.apply(step, &notified, counts);
         if let Some((root, _)) = message.and_then(|it| it.thread) {
-            for account in followers.iter().copied().chain(writer(step.sender)) {
-                self.thread_lists.follow(account, (room, root), now);
+            for (&id, &account) in accounts {
+                if self.threads.follows(account, (room, root), now, has_listed_thread(replica, id, (room.id, root))) {
+                    self.thread_lists.follow(account, (room, root), now);
+                }
             }
         }
         let readers = self.inboxes.notify_followers(step, &followers, counts);

@@ -37,7 +37,7 @@ impl ThreadLists {
     }
 
     /// Returns the replies of a thread, newest first.
-    fn replies<'a>(&self, room: &'a Room, root: Seq, at: Moment) -> impl Iterator<Item = &'a Message> {
+    pub fn replies<'a>(&self, room: &'a Room, root: Seq, at: Moment) -> impl Iterator<Item = &'a Message> {
         let is_counted = move |index| self.since.is_some_and(|since| (since..=at.index).contains(&index));
         room.messages
             .values()

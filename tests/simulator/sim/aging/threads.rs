@@ -16,7 +16,7 @@ pub struct Threads {
     choices: BTreeMap<(RoomId, Seq, bool, usize), LogIndex>,
 }
 
-pub fn writer(principal: &Principal) -> Option<usize> {
+fn writer(principal: &Principal) -> Option<usize> {
     principal.account.filter(|_| principal.kind != Kind::Bot)
 }
 
@@ -51,7 +51,47 @@ pub fn check_root(room: &Room, parent: Seq, root: Seq, at: Moment) -> Result<&'s
     Ok(if room.messages[&parent].thread.is_some() { "replies to replies" } else { "replies to first messages" })
 }
 
+/// The account behind a message that is in a thread, or is related to it.
+struct Writer {
+    account: usize,
+    is_member: bool,
+    /// Whether the servers must know that it has written in the thread.
+    is_certain: bool,
+}
+
+fn writers(room: &Room, root: Seq, now: Moment) -> impl Iterator<Item = Writer> {
+    let versions = room.all_versions(root, now);
+    let is_related = move |it: &&Message| {
+        let named = [Some(it.event.seq), it.event.reply_to(), it.thread.map(|(root, _)| root)];
+        named.into_iter().flatten().any(|seq| versions.contains(&seq))
+    };
+    room.messages.values().filter(is_related).filter_map(move |it| {
+        let account = it.author.and_then(writer)?;
+        let is_member = it.event.seq == root || it.thread.is_some_and(|(other, _)| other == root);
+        Some(Writer {
+            account,
+            is_member,
+            is_certain: is_member && now.has(it.index) && it.event.user == ACCOUNTS[account],
+        })
+    })
+}
+
 impl Threads {
+    /// Returns whether an account follows a thread. `is_known` decides about a writer whom the servers may have forgotten.
+    pub fn follows(&self, account: usize, (room, root): (&Room, Seq), now: Moment, is_known: bool) -> bool {
+        let has_written = || {
+            let is_latest = |it: &&Message| it.index == now.index && it.thread.is_some_and(|(other, _)| other == root);
+            room.messages
+                .values()
+                .next_back()
+                .filter(is_latest)
+                .is_some_and(|it| it.author.and_then(writer) == Some(account))
+                || writers(room, root, now).any(|it| it.account == account && (it.is_certain || is_known))
+        };
+        self.choices.contains_key(&(room.id, root, true, account))
+            || (!self.has_chosen((room.id, root), account) && has_written())
+    }
+
     pub fn has_chosen(&self, (room, root): (RoomId, Seq), account: usize) -> bool {
         [false, true].iter().any(|is_on| self.choices.contains_key(&(room, root, *is_on, account)))
     }
@@ -80,24 +120,12 @@ impl Threads {
         if let Some(account) = writer(sender) {
             self.choices.remove(&(room.id, root, false, account));
         }
-        let versions = room.all_versions(root, now);
-        let is_member = |it: &Message| it.event.seq == root || it.thread.is_some_and(|(other, _)| other == root);
-        let is_related = |it: &&Message| {
-            let named = [Some(it.event.seq), it.event.reply_to(), it.thread.map(|(root, _)| root)];
-
-            named.into_iter().flatten().any(|seq| versions.contains(&seq))
-        };
         let mut followers = Vec::new();
-        for message in room.messages.values().filter(is_related) {
-            let Some(account) = message.author.and_then(writer) else { continue };
-            let is_certain = is_member(message) && now.has(message.index) && message.event.user == ACCOUNTS[account];
+        for Writer { account, is_member, is_certain } in writers(room, root, now) {
             if is_certain || notified.contains(&account) {
                 followers.retain(|other| *other != account);
                 followers.push(account);
-            } else if is_member(message)
-                && Some(account) != writer(sender)
-                && !self.has_chosen((room.id, root), account)
-            {
+            } else if is_member && Some(account) != writer(sender) && !self.has_chosen((room.id, root), account) {
                 tolerate(Tolerance::LostFollower);
             }
         }
