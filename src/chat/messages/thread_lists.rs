@@ -11,7 +11,7 @@ use super::{Messages, messages_of};
 use crate::chat::access::Access;
 use crate::chat::env::{Entry, Env, Owner, SharedTable};
 use crate::limits;
-use crate::model::{FollowedThread, ThreadPage};
+use crate::model::{FollowedThread, Privacy, ThreadPage};
 use crate::types::{AccountId, FeatureLevel, Lamport, LogIndex, MessageRef, RoomId, Seq};
 
 /// The order of the fields is part of the checkpoint format.
@@ -106,7 +106,8 @@ impl ThreadLists {
 }
 
 impl Messages {
-    /// Records the reply that is being applied, and moves its thread to the top of its followers' lists.
+    /// Records the reply that is being applied, and moves its thread to the top of its followers' lists. In a direct
+    /// conversation, all participants count as followers, because a reply notifies even those who have unfollowed.
     pub(super) fn list_reply(
         &mut self,
         access: Access<'_>,
@@ -127,8 +128,9 @@ impl Messages {
         replies.push(LatestReply { seq, id: env.clock.lamport, index: env.applied, time_ms: env.clock.time_ms });
         let lists = &mut self.threads.lists;
         lists.replies.insert_evicting(root, env.entry(owner, replies), limits::ACTIVE_THREADS_MAX);
+        let participants = (room.privacy() == Privacy::Direct).then(|| room.private_members()).into_iter().flatten();
         // A hidden thread could otherwise evict a visible one, which would reveal activity in its room.
-        for &account in followers.iter().filter(|account| access.can_read(**account, room)) {
+        for account in followers.iter().copied().chain(participants).filter(|account| access.can_read(*account, room)) {
             lists.list(ListedThread { root, account }, env.applied.0);
         }
     }

@@ -175,6 +175,35 @@ fn followed_threads_are_listed_by_their_latest_reply_whether_read_or_not() {
 }
 
 #[test]
+fn a_reply_lists_its_thread_for_all_participants_of_a_direct_conversation_but_not_of_a_private_room() {
+    let cluster = single_server();
+    let [mut ann, mut bob, mut cy] = [("ann", "1"), ("bob", "2"), ("cy", "3")].map(|it| log_in(&cluster, it.0, it.1));
+    let direct = ann.submit(&json!({"gather": {"people": ["bob"]}}))["room"].clone();
+    let plans = ann.submit(&json!({"gather": {"name": "plans", "people": ["bob"]}}))["room"].clone();
+    let answer = |client: &mut Client, room: &Value| {
+        client.submit(&json!({"post": {"room": room, "text": "reply", "reply_to": 1, "thread_only": true}}));
+    };
+    let listed = |client: &mut Client| {
+        let threads = &client.request(&json!({"type": "threads", "id": 9}), "threads")["threads"];
+        json!([field(threads, "room"), field(threads, "latest")])
+    };
+    for room in [&direct, &plans] {
+        post(&mut ann, room, "question");
+        answer(&mut ann, room);
+    }
+    bob.submit(&json!({"read_replies": {"room": direct, "replies": [2]}}));
+    assert_eq!([listed(&mut bob), listed(&mut cy)], [json!([[direct], [2]]), json!([[], []])]);
+
+    // Unfollowing does not keep the next reply from being unread, so that reply lists the thread again.
+    bob.submit(&json!({"follow": {"room": direct, "thread": 1, "on": false}}));
+    assert_eq!(listed(&mut bob), json!([[], []]));
+    answer(&mut ann, &direct);
+    let unread = bob.request(&json!({"type": "unread", "id": 8, "room": direct}), "unread");
+    assert_eq!(unread["rooms"][0]["threads"], json!([{"thread": 1, "replies": [3]}]));
+    assert_eq!(listed(&mut bob), json!([[direct], [3]]));
+}
+
+#[test]
 fn stars_follow_the_account_and_omit_rooms_that_it_cannot_read() {
     let cluster = single_server();
     let (mut ann, mut bob) = (log_in(&cluster, "ann", "1"), log_in(&cluster, "bob", "2"));

@@ -81,7 +81,9 @@ impl Tables {
         let followers = self.threads.apply(step, &notified, counts);
         if let Some((root, _)) = message.and_then(|it| it.thread) {
             for (&id, &account) in accounts {
-                if self.threads.follows(account, (room, root), now, has_listed_thread(replica, id, (room.id, root))) {
+                let is_participant = room.is_direct && room.is_readable(Some(account));
+                let is_known = has_listed_thread(replica, id, (room.id, root));
+                if is_participant || self.threads.follows(account, (room, root), now, is_known) {
                     self.thread_lists.follow(account, (room, root), now);
                 }
             }
