@@ -35,6 +35,7 @@ if [[ -z $chromium ]]; then
     echo "cannot run the browser tests: Chromium is not installed" >&2
     exit 77
 fi
+# Checks that the types that tsc has used are current.
 # Building a test also builds the programs, with the settings and features of `cargo test`, so nothing is compiled twice.
-cargo test --locked --quiet --no-run --test tidy
+cargo test --locked --quiet --test web_types
 node tests/page/run.mjs "$PWD/target/page/node_modules" "$PWD/target/debug/syncnetd" "$chromium" "$firefox" "${PICTURES:-}"
