@@ -28,6 +28,17 @@ export default async function closed() {
     await bob.says("thank you");
     await ann.sees("thank you");
 
+    // Only an administrator is offered a transfer of leadership.
+    for (const [user, offers] of [
+      [ann, 1],
+      [bob, 0],
+    ]) {
+      await user.page.click("#to-cluster");
+      await user.shows("#cluster h1", /Healthy/);
+      await until("the offer is drawn", async () => (await user.page.locator("#heir").count()) === offers);
+      await user.goes("ops");
+    }
+
     // Nobody is asked again when a server dies, or the page is opened anew.
     running[1].kill("SIGKILL");
     await bob.says("still here");

@@ -53,7 +53,7 @@ async function key_rows(chat, list, name) {
   const { keys, text } = await chat.ask({ type: "keys", name });
   if (!keys) return text;
   if (!name) chat.set_keys(keys);
-  return keys.map((/** @type {any} */ { id, label, scope, rooms, since, used, until, current }) => {
+  return keys.map(({ id, label, scope, rooms, since, used, until, current }) => {
     const facts = [
       current && "This browser",
       SCOPES.find(([value]) => value === scope)?.[1].replace(" that you can do", "") ?? scope,
@@ -96,7 +96,6 @@ function revocation(chat, list, name, key) {
  * @returns {Promise<HTMLElement[]>}
  */
 async function own_destination_rows(chat, list) {
-  /** @type {{destinations?: import("../settings/destinations.js").Destination[], text?: string}} */
   const { destinations, text } = await chat.ask({ type: "destinations" });
   if (!destinations) return [entry("Destinations are not listed", [text])];
   return destinations.map(({ id, endpoint, recipient, current }) =>

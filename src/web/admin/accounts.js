@@ -8,10 +8,13 @@ import { offboard } from "./offboarding.js";
 import { PASSWORD_FIELD, ServerList, date, entry, identity } from "./parts.js";
 import { reset_password } from "./password_reset.js";
 
+/** @import { ChangeJson } from "../client/protocol/requests.js" */
+/** @import { AccountJson } from "../client/protocol/responses.js" */
+
 const ROWS_MAX = 100;
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
-/** @typedef {{name: string, administrator: boolean, suspended: boolean, has_password: boolean, linked?: boolean, since: number}} Account */
+/** @typedef {AccountJson & {linked?: boolean}} Account */
 
 /**
  * @param {Chat} chat
@@ -31,7 +34,7 @@ export async function load_accounts(chat) {
   for (let more = chat.has_quorum && accounts.some((account) => !account.has_password); more;) {
     const { links } = await chat.ask(identity({ links: { after: linked.at(-1) ?? "" } }));
     for (const { name } of links?.accounts ?? []) linked.push(name);
-    more = links?.more;
+    more = links?.more ?? false;
   }
   const names = new Set(linked);
   return accounts.map((account) => ({ ...account, linked: names.has(account.name) }));
@@ -105,7 +108,7 @@ export function users_section(chat) {
 function manage_account(chat, account, accounts, on_change) {
   const { name, administrator, suspended } = account;
   const status = make("p", { class: "fault", role: "alert" });
-  /** @type {(label: string, change: object) => HTMLElement} */
+  /** @type {(label: string, change: ChangeJson) => HTMLElement} */
   const action = (label, change) =>
     confirming(label, async () => {
       const error = await chat.change({ type: "change_account", name, change });

@@ -41,8 +41,8 @@ export async function create_named_bot_token(chat, label, room_name) {
   const key = random(32);
   const [token, rooms] = [encode_token(key), [room_name]];
   const request = { add_integration: { bot: label, token, rooms } };
-  const team = is_for_team(chat, room_name) && (await chat.request_change({ type: "ownership", request }));
-  const is_team = Boolean(team) && team.code !== "not_yet";
+  const team = is_for_team(chat, room_name) ? await chat.request_change({ type: "ownership", request }) : null;
+  const is_team = team !== null && team.code !== "not_yet";
   const { code, text } = is_team
     ? team
     : await chat.request_change({ type: "add_token", key, label, scope: "post", rooms });

@@ -159,7 +159,7 @@ async function load_progress(chat) {
     users: typeof active === "string" ? active : active.length > 1,
     administrators: typeof active === "string" ? active : active.filter((it) => it.administrator).length > 1,
     tool: typeof tokens === "string" ? tokens : tokens.some(is_working),
-    paging: paging.code ? paging.text : paging.destinations.some((/** @type {any} */ it) => it.last && !it.problem),
+    paging: paging.code ? paging.text : paging.destinations.some((it) => it.last && !it.problem),
     duty: await has_duty(chat, rooms.slice(0, ROOMS_MAX)),
     monitor: jobs.code ? jobs.text : jobs.monitors.length > 0,
     room: rooms.find((room) => chat.moderates(room)),

@@ -5,11 +5,8 @@ import { icon } from "../base/icons.js";
 import { ownership } from "./parts.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
-/** @typedef {{kind: string, effect: string, id: string, private_rooms: number, subject: string, consequence: string}} Dependent */
-/**
- * @typedef {"none" | "suspend" | "suspend_and_revoke" | "delete" | "revoke_all" | "end_other_access"
- *   | {revoke_key: string}} PlannedChange
- */
+/** @typedef {import("../client/protocol/responses.js").Dependent} Dependent */
+/** @typedef {import("../client/protocol/requests.js").PlannedChange} PlannedChange */
 
 /** @type {(text: string) => string} */
 export const capitalized = (text) => text.charAt(0).toUpperCase() + text.slice(1);
@@ -21,7 +18,7 @@ export const capitalized = (text) => text.charAt(0).toUpperCase() + text.slice(1
  * @returns {Promise<{entries: Dependent[], omitted: number} | string>} The list, or an error message.
  */
 export async function load_dependents(chat, name, change) {
-  const { dependents, text } = await chat.ask(ownership({ dependents: { name, change } }));
+  const { dependents, text = "" } = await chat.ask(ownership({ dependents: { name, change } }));
   return dependents ?? text;
 }
 

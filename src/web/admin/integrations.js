@@ -7,12 +7,13 @@ import { random } from "../base/store.js";
 import { moment } from "../base/time.js";
 import { DAY_MS, ServerList, copyable, counted, date, encode_token, entry, ownership, settings_link } from "./parts.js";
 
+/** @import { Change, ResponseTo } from "../client/protocol.js" */
+/** @import { ChangeJson } from "../client/protocol/requests.js" */
+
 /** @typedef {import("../client/chat.js").Chat} Chat */
 /**
  * `owner` is null for a team integration, and `key` is empty if that has no token.
- * @typedef {{key: string, name: string, owner: string | null, state: keyof typeof STATES, rooms: string[],
- *   private_rooms: number, lost_rooms: number, used: number | null, expires: number | null, recipient: string | null,
- *   rejected: number | null}} IntegrationToken
+ * @typedef {import("../client/protocol/responses.js").IntegrationToken} IntegrationToken
  */
 
 const REFRESH_MS = 5000;
@@ -48,9 +49,11 @@ export const is_adoptable = (token) => Boolean(token.owner) && is_bot(token.name
 export async function load_integrations(chat) {
   /** @type {IntegrationToken[]} */
   const tokens = [];
+  /** @type {string | null} */
   let after = null;
   do {
-    const { integrations, text } = await chat.ask(ownership({ integrations: { after } }));
+    /** @type {ResponseTo<"ownership">} */
+    const { integrations, text = "" } = await chat.ask(ownership({ integrations: { after } }));
     if (!integrations) return text;
     tokens.push(...integrations.tokens);
     after = integrations.more;
@@ -139,19 +142,19 @@ function manage_integration(chat, token, all, on_change) {
   const { name, key, owner, rejected } = token;
   const is_suspended = all.some((other) => other.name === name && other.state === "suspended");
   const status = make("p", { class: "fault", role: "alert" });
-  /** @type {(request: object) => Promise<string | undefined>} */
+  /** @type {(request: Change) => Promise<string | undefined>} */
   const apply = async (request) => {
     const error = await chat.change(request);
     if (!error && status.isConnected) box.close();
     if (!error) on_change();
     return error;
   };
-  /** @type {(label: string, request: object, ...effects: string[]) => HTMLElement} */
+  /** @type {(label: string, request: Change, ...effects: string[]) => HTMLElement} */
   const action = (label, request, ...effects) => {
     const press = confirming(label, async () => void (status.textContent = (await apply(request)) ?? ""));
     return make("p", { class: "action" }, make("span", {}, effects.join(" ")), press);
   };
-  /** @type {(change: object | string) => object} */
+  /** @type {(change: ChangeJson) => Change} */
   const account_change = (change) => ({ type: "change_account", name, change });
   const adoption = "Make it a team integration, with the same URL and open alerts.";
   const renewal = `For a new token, connect the tool again with the bot name ${bot_label(name)}.`;

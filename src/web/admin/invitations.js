@@ -15,7 +15,7 @@ export function invitations_section(chat) {
   const list = new ServerList(chat, async () => {
     const { invitations, text } = await chat.ask({ type: "invitations" });
     if (!invitations?.length) return text ?? "No open invitations.";
-    return invitations.map((/** @type {any} */ { id, uses, until, issuer }) => {
+    return invitations.map(({ id, uses, until, issuer }) => {
       const facts = [
         `${uses} ${uses === 1 ? "use" : "uses"} left`,
         `expires ${date(until)}`,

@@ -6,6 +6,8 @@ import { DependentsPreview, load_dependents } from "./dependents.js";
 import { adoption_warning, is_adoptable, is_working, load_integrations } from "./integrations.js";
 import { checkbox, lacks_ownership, ownership, settings_link } from "./parts.js";
 
+/** @import { ChangeJson } from "../client/protocol/requests.js" */
+
 /** @typedef {import("../client/chat.js").Chat} Chat */
 /** @typedef {import("./accounts.js").Account} Account */
 /** @typedef {import("./dependents.js").Dependent} Dependent */
@@ -114,7 +116,7 @@ async function carry_out(chat, { name, deletes, bots, ...handover }) {
     const error = await chat.change(ownership({ adopt: { bot } }));
     if (error) failures.push(`${bot} was not adopted: ${error}`);
   }
-  /** @type {(change: object | string) => Promise<string | undefined>} */
+  /** @type {(change: ChangeJson) => Promise<string | undefined>} */
   const change_account = (change) => chat.change({ type: "change_account", name, change });
   const hands_over = Object.values(handover).some(Boolean);
   // A deletion would end the bots that were to be kept.

@@ -5,6 +5,9 @@ import { input } from "../base/dialog.js";
 import { confirming, copier, make } from "../base/dom.js";
 import { BASE } from "../base/site.js";
 
+/** @import { Change } from "../client/protocol.js" */
+/** @import { IdentityRequest, OwnershipRequest } from "../client/protocol/requests.js" */
+
 export const DAY_MS = 86_400_000;
 export const PASSWORD_FIELD = {
   type: "password",
@@ -14,10 +17,10 @@ export const PASSWORD_FIELD = {
   autocomplete: "new-password",
 };
 
-/** @type {(request: object | string) => object} */
+/** @type {(request: OwnershipRequest) => Change<"ownership">} */
 export const ownership = (request) => ({ type: "ownership", request });
 
-/** @type {(request: object | string) => object} */
+/** @type {(request: IdentityRequest) => Change<"identity">} */
 export const identity = (request) => ({ type: "identity", request });
 
 /**
@@ -93,7 +96,7 @@ export class ServerList {
   /**
    * Returns a button that requests a change after a second press.
    * @param {string} label
-   * @param {object} request
+   * @param {Change} request
    * @returns {HTMLElement}
    */
   action(label, request) {

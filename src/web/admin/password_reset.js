@@ -8,6 +8,8 @@ import { reset_link } from "../client/reset_link.js";
 import { DependentsPreview } from "./dependents.js";
 import { PASSWORD_FIELD, checkbox, copyable, lacks_ownership, ownership } from "./parts.js";
 
+/** @import { ChangeJson } from "../client/protocol/requests.js" */
+
 /**
  * @param {import("../client/chat.js").Chat} chat
  * @param {import("./accounts.js").Account} account
@@ -22,7 +24,7 @@ export function reset_password(chat, { name, suspended, linked }, on_change) {
   /** @type {() => Promise<void>} */
   const update = () => preview.show(revoke.box.checked ? "revoke_all" : "none");
   revoke.box.addEventListener("change", update);
-  /** @type {(change: object) => Promise<string | undefined>} */
+  /** @type {(change: ChangeJson) => Promise<string | undefined>} */
   const change_account = (change) => chat.change({ type: "change_account", name, change });
 
   if (linked) {

@@ -3,20 +3,17 @@
 import { short_moment } from "../base/time.js";
 import { Watcher } from "./watcher.js";
 
+/** @import { Ask } from "./protocol.js" */
+
 /** The pause between two requests for the list, for each of its pages. */
 const PAUSE_MS = 200;
 const PAUSE_MAX_MS = 3000;
 /** A timer cannot wait for as long as a take can last. */
 const TIMER_MAX_MS = 86_400_000;
 
-/**
- * @typedef {{room: string, room_id: number, first_seq: number, seq: number, position: number, user: string,
- *   title: string, text: string, link: string, priority: number, state: "firing" | "taken" | "done",
- *   assignee: string | null, first_time: number, count: number, escalated: boolean, paging?: Paging}} Alert
- * @typedef {{worsened: boolean, missed: boolean, users: {user: string, result: keyof typeof RESULTS}[], more: boolean,
- *   take?: Take}} Paging
- * @typedef {{until: number | null, snoozed: boolean, lapsed: boolean}} Take
- */
+/** @typedef {import("./protocol/responses.js").OpenAlert} Alert */
+/** @typedef {import("./protocol/responses.js").Paging} Paging */
+/** @typedef {import("./protocol/responses.js").TakeStatus} Take */
 
 /**
  * Returns an alert's title without its state.
@@ -93,7 +90,7 @@ export class OpenAlerts {
   #on_lapsed;
 
   /**
-   * @param {(request: object) => Promise<any>} ask
+   * @param {Ask} ask
    * @param {() => void} on_change
    * @param {(alert: Alert) => void} on_raised Called when an alert opens or its priority rises, after the first load.
    * @param {(alert: Alert, has_new_message: boolean) => void} on_lapsed Called when an alert pages again because its
@@ -131,7 +128,7 @@ export class OpenAlerts {
     const alerts = [];
     let [fresh, pages] = [true, 0];
     const [known, chunks] = [[...this.#chunks.keys()], new Map()];
-    for (let after = [0, 0]; after; pages += 1) {
+    for (let after = /** @type {[number, number] | null} */ ([0, 0]); after; pages += 1) {
       const page = await this.#ask({ type: "alerts", after, known, watch: true });
       if (page.code) return { code: page.code };
       for (const [digest, sent] of page.chunks ?? []) {
@@ -140,9 +137,9 @@ export class OpenAlerts {
       }
       // A server of an earlier release ignores `known`, and sends plain pages.
       alerts.push(...(page.alerts ?? []));
-      const last = page.alerts?.at(-1);
+      const last = page.more && page.alerts?.at(-1);
       fresh &&= page.fresh;
-      after = last && page.more ? [last.room_id, last.first_seq] : page.more;
+      after = page.chunks ? page.more : last ? [last.room_id, last.first_seq] : null;
     }
     this.#chunks = chunks;
     this.#replace(alerts);

@@ -26,6 +26,8 @@ import { Subscriptions } from "./rooms/subscriptions.js";
 import { Typing } from "./typing.js";
 import { Unread } from "./unread/unread.js";
 
+/** @import { Change, Exclusive, Message, Probe, Query, Refusal, ResponseTo, ServerMessage } from "./protocol.js" */
+
 const WHOAMI_RETRY_MS = 1000;
 const WATCHED = ["alerts", "inbox", "unread"];
 /** The number of this browser's sessions whose messages count as the user's last one. Each page load opens a session. */
@@ -114,7 +116,7 @@ export class Chat {
   #moving_session = 0;
   /** The id of the last request of a kind that earlier releases reject without its id. */
   #unsupported_id = 0;
-  /** The unanswered queries, by id. @type {Map<number, (response: any) => void>} */
+  /** The unanswered queries, by id. @type {Map<number, (response: ServerMessage | Refusal) => void>} */
   #unanswered = new Map();
 
   /** @param {Listener} by */
@@ -181,7 +183,7 @@ export class Chat {
   /**
    * Continues on another connection, without an interruption. The current one must be idle.
    * @param {WebSocket} socket Its server has accepted the user's key, has a quorum, and has the known history.
-   * @param {any} welcome
+   * @param {Message<"welcome">} welcome
    */
   move(socket, welcome) {
     this.link.move(socket);
@@ -214,42 +216,62 @@ export class Chat {
   }
 
   /**
-   * @param {any} request A query or an operation.
+   * @param {Probe} request
    * @returns {boolean} Whether the connected server can parse it.
    */
   supports(request) {
     const kind = request.type ?? Object.keys(request)[0];
-    const { cron, senders } = request.monitor?.change ?? {};
-    const has_substring = request.words?.some((/** @type {string} */ word) => CONTAINS.test(word));
-    const { resolved, take } = request.destination ?? {};
+    const change = request.monitor?.change;
+    const has_new_change = typeof change === "object" && ("cron" in change || "senders" in change);
+    const has_substring = request.words?.some((word) => CONTAINS.test(word));
+    const { resolved, take } = (request.type === "add_destination" && request.destination) || {};
     // An older server would ignore these fields.
     const has_new_field = request.take?.for_ms || request.emergency || resolved || take;
     if (has_new_field || LEVEL_10.has(kind)) return this.#server_level >= 10;
-    if (cron || senders || has_substring || LEVEL_9.has(kind)) return this.#server_level >= 9;
+    if (has_new_change || has_substring || LEVEL_9.has(kind)) return this.#server_level >= 9;
     return LEVEL_8.has(kind) ? this.#server_level >= 8 : !this.continuity.is_server_outdated || RELEASED.has(kind);
   }
 
   /**
    * Sends a query. Every failure is a response of the type `refused`.
-   * @param {any} query
-   * @returns {Promise<any>}
+   * @template {Query["type"]} T
+   * @param {{type: T} & Query<T>} query
+   * @returns {Promise<ResponseTo<T>>}
    */
-  async ask(query) {
+  ask(query) {
+    // The server sends a request's id only with a response of the matching type.
+    return /** @type {Promise<ResponseTo<T>>} */ (this.#ask(/** @type {Query} */ (query)));
+  }
+
+  /**
+   * @param {Query} query
+   * @returns {Promise<ServerMessage | Refusal>}
+   */
+  async #ask(query) {
     if (!this.link.is_up) return refusal("no_server", "Can’t reach any server. Try again in a moment.");
     if (!this.supports(query)) return refusal("not_yet", "This is unavailable until all servers are upgraded.");
     const id = (this.#last_id += 1);
-    if (query.select?.history || ["own_files", "alert_settings", "destinations"].includes(query.type))
-      this.#unsupported_id = id;
+    const is_history = query.type === "messages" && typeof query.select === "object" && "history" in query.select;
+    if (is_history || ["own_files", "alert_settings", "destinations"].includes(query.type)) this.#unsupported_id = id;
     this.link.send({ ...query, id });
     return new Promise((done) => this.#unanswered.set(id, done));
   }
 
   /**
    * Requests a change of an account.
-   * @param {any} request
-   * @returns {Promise<any>}
+   * @template {Change["type"]} T
+   * @param {{type: T} & Change<T>} request
+   * @returns {Promise<ResponseTo<T>>}
    */
-  async request_change(request) {
+  request_change(request) {
+    return /** @type {Promise<ResponseTo<T>>} */ (this.#request_change(/** @type {Change} */ (request)));
+  }
+
+  /**
+   * @param {Change} request
+   * @returns {Promise<ResponseTo<Change["type"]>>}
+   */
+  async #request_change(request) {
     const no_quorum = refusal("busy", "No quorum: this needs a majority of the servers. Try again when they are back.");
     if (!this.has_quorum && (this.link.is_up || this.link.is_searching)) return no_quorum;
     const response = await this.ask({ once: parseInt(random(6), 16), ...request });
@@ -258,11 +280,11 @@ export class Chat {
 
   /**
    * Like `request_change`, but returns only the error message, if there is one.
-   * @param {any} request
+   * @param {Change} request
    * @returns {Promise<string | undefined>}
    */
   async change(request) {
-    const response = await this.request_change(request);
+    const response = await this.#request_change(request);
     return response.type === "refused" ? response.text : undefined;
   }
 
@@ -372,16 +394,16 @@ export class Chat {
     else this.by.login_needed(`${this.me} is taken. Choose another name, or log in if this is your account.`);
   }
 
-  /** @param {{code: string, text: string}} refusal A refusal that no part handles by itself. */
+  /** @param {Refusal} refusal A refusal that no part handles by itself. */
   on_refused({ code, text }) {
     if (code === "history_changed") this.start_over();
     // The room has just been deleted, or an acknowledgment with the same code follows.
     else if (code !== "no_such_room" && code !== "not_yet") this.by.note(text);
   }
 
-  /** @param {any} message */
+  /** @param {Exclusive<ServerMessage>} message */
   #hear(message) {
-    const id = message.id === 0 && message.code === "malformed" ? this.#unsupported_id : message.id;
+    const id = message.id === 0 && message.code === "malformed" ? this.#unsupported_id : (message.id ?? 0);
     const respond = this.#unanswered.get(id);
     if (this.session.hear(message)) this.by.sent();
     else if (this.continuity.hear(message) || this.uploads.hear(message)) return;
@@ -391,7 +413,7 @@ export class Chat {
     else this.#on_message(message);
   }
 
-  /** @param {any} message A message that no part has asked for. */
+  /** @param {ServerMessage} message A message that no part has asked for. */
   #on_message(message) {
     const { type } = message;
     if (type === "welcome") this.#on_welcome(message);
@@ -417,12 +439,15 @@ export class Chat {
    * @param {string} name A name that the warning is about.
    */
   #warn(text, room, name) {
-    const waiting = this.outbox.waiting
-      .map(({ act }) => act.post ?? act.post_file ?? act.edit)
-      .filter((it) => it?.room === room);
+    /** @type {{room: number | null, text?: string | null, seq?: number, reply_to?: number | null}[]} */
+    const messages = this.outbox.waiting.flatMap(({ act }) => act.post ?? act.post_file ?? act.edit ?? []);
+    const waiting = messages.filter((it) => it.room === room);
     const message = waiting.find((it) => it.text?.toLowerCase().includes(name.toLowerCase())) ?? waiting[0];
-    const edited = this.rooms.get(room)?.timeline.get(message?.seq);
-    this.#warnings.push([text, { room, reply_to: edited?.thread_only ? edited.reply_to : message?.reply_to }]);
+    const edited = this.rooms.get(room)?.timeline.get(message?.seq ?? 0);
+    this.#warnings.push([
+      text,
+      { room, reply_to: edited?.thread_only ? edited.reply_to : (message?.reply_to ?? undefined) },
+    ]);
     setTimeout(() => this.#show_warnings(), WARNING_DELAY_MS_MAX);
   }
 
@@ -431,7 +456,7 @@ export class Chat {
     for (const warning of this.#warnings.splice(0)) this.by.warn(...warning);
   }
 
-  /** @param {any} welcome */
+  /** @param {Message<"welcome">} welcome */
   #set_server(welcome) {
     Object.assign(this, { auth: welcome.auth, last_words: "", has_connected: true });
     // Until then, the welcome has a placeholder.
@@ -439,7 +464,7 @@ export class Chat {
     this.#server_level = welcome.supports ?? 0;
   }
 
-  /** @param {any} welcome */
+  /** @param {Message<"welcome">} welcome */
   #on_welcome(welcome) {
     this.#set_server(welcome);
     this.text_bytes_max = welcome.text_bytes_max;
@@ -561,5 +586,5 @@ export class Chat {
   }
 }
 
-/** @type {(code: string, text: string) => {type: string, code: string, text: string}} */
+/** @type {(code: Refusal["code"], text: string) => Refusal} */
 const refusal = (code, text) => ({ type: "refused", code, text });

@@ -7,7 +7,7 @@ import { fold_name } from "./mentions.js";
 const FRESH_MS = 2000;
 const USERS_MAX = 10_000;
 
-/** @typedef {{name: string, online: boolean, full_name?: string}} User */
+/** @typedef {import("./protocol/responses.js").UserJson} User */
 
 /**
  * Returns the names that contain a text, ignoring accents: the exact name first, then those that start with it.

@@ -3,6 +3,8 @@
 import { always, random } from "../base/store.js";
 import { forget_destination } from "./push.js";
 
+/** @import { Refusal, ResponseTo } from "./protocol.js" */
+
 /** @typedef {import("./chat.js").Chat} Chat */
 
 const LOGOUT_TIMEOUT_MS = 3000;
@@ -21,18 +23,18 @@ export function enter_as(chat, name) {
  * Logs a new key in to an account, and enters as that account. A copy of the previous key gains nothing.
  * @param {Chat} chat
  * @param {{type: "login" | "register", name: string, password: string, invitation?: string}} request
- * @returns {Promise<{code: string, text: string} | undefined>} The rejection, if there is one.
+ * @returns {Promise<Refusal | undefined>} The rejection, if there is one.
  */
 export async function authenticate(chat, request) {
   let key = random(32);
-  /** @type {(type: string) => Promise<any>} */
+  /** @type {(type: typeof request.type) => Promise<ResponseTo<"login">>} */
   const send = (type) => chat.request_change({ ...request, type, key, label: "browser" });
   let response = await send(request.type);
   if (response.code === "name_taken") {
     // A guest's name can be registered only with the key that holds it.
     key = chat.session.key;
     response = await send(request.type);
-  } else if (request.invitation && ["name_owned", "bad_invitation"].includes(response.code)) {
+  } else if (request.invitation && ["name_owned", "bad_invitation"].includes(response.code ?? "")) {
     // The user may have registered with this invitation on another device.
     const login = await send("login");
     if (login.code !== "wrong_password") response = login;
@@ -66,6 +68,7 @@ export function adopt_login(chat, key, name) {
  * @returns {Promise<void>}
  */
 export async function log_out(chat) {
+  /** @type {Promise<Partial<Refusal>>} */
   const timeout = new Promise((done) => setTimeout(() => done({ type: "refused" }), LOGOUT_TIMEOUT_MS));
   const { type, code } = await Promise.race([chat.request_change({ type: "logout" }), timeout]);
   always.set("is_logout_incomplete", type === "refused" && code !== "login_needed");

@@ -64,7 +64,7 @@ async function reconcile(chat, is_wanted) {
   if (!is_wanted && !always.get("push", null)) return;
   if (!is_wanted) await unsubscribe();
   const { destinations = [], push_key } = await chat.ask({ type: "destinations" });
-  const own = destinations.find((/** @type {any} */ it) => it.current && it.endpoint === null);
+  const own = destinations.find((it) => it.current && it.endpoint === null);
   if (!is_wanted) return own && chat.change({ type: "remove_destination", destination: own.id });
   if (!push_key) return;
   const known = always.get("push", null);

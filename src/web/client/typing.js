@@ -1,5 +1,7 @@
 // Tells the open room that the user is typing, and tracks who else is.
 
+/** @import { Message, Request } from "./protocol.js" */
+
 const SIGNAL_EVERY_MS = 3000;
 /** A user who has sent no signal for this long has stopped. */
 const EXPIRY_MS = 5000;
@@ -42,7 +44,7 @@ export class Typing {
     this.#send({ type: "typing", room, thread });
   }
 
-  /** @param {{room: number, thread: number | null, user: string}} signal */
+  /** @param {Message<"typing">} signal */
   on_signal({ room, thread, user }) {
     if (room !== this.#room || user === this.#chat.me) return;
     clearTimeout(this.#users.get(user)?.timer);
@@ -56,7 +58,7 @@ export class Typing {
     if (this.#users.delete(user)) this.#chat.by.typing();
   }
 
-  /** @param {object} request */
+  /** @param {Request} request */
   #send(request) {
     if (this.#chat.is_ready && this.#chat.supports(request)) this.#chat.link.send(request);
   }

@@ -2,11 +2,7 @@
 
 import { make } from "../base/dom.js";
 
-/**
- * @typedef {{server: string, home_rooms: number, ordered_rooms: number, is_active: boolean}} ServerRooms
- * @typedef {{committed: number, aborted: number, open: number}} Transactions
- * @typedef {{servers: ServerRooms[], transactions: Transactions, last_abort: string | null, last_abort_ms?: number}} Homes
- */
+/** @typedef {import("../client/protocol/responses.js").HomesJson} Homes */
 
 const COLUMNS = ["Home of", "Orders now", "State"];
 
@@ -38,7 +34,7 @@ export function homes_section(statuses) {
 
 /**
  * Builds the row of one server.
- * @param {ServerRooms} rooms
+ * @param {Homes["servers"][number]} rooms
  * @returns {HTMLElement}
  */
 function row({ server, home_rooms, ordered_rooms, is_active }) {

@@ -2,11 +2,15 @@
 
 import { LIMITS } from "../base/definitions.js";
 
+/** @import { Message, ResponseTo } from "../client/protocol.js" */
+
 const RETRY_MS = 300;
 /** The errors that an election, a failover or another change causes. */
 const TRANSIENT = ["no_server", "busy", "not_leader", "outdated", "catching_up"];
+/** @type {ResponseTo<"members">} */
+const NOT_CONNECTED = { type: "refused", code: "no_server", text: "not connected" };
 
-/** `lag` is `null` while the member is unreachable. @typedef {{id: string, role: string, address: string, lag: number | null}} Member */
+/** `lag` is `null` while the member is unreachable. @typedef {Message<"members">["members"][number]} Member */
 /** @typedef {"promote" | "remove"} Action */
 
 /**
@@ -17,13 +21,13 @@ const TRANSIENT = ["no_server", "busy", "not_leader", "outdated", "catching_up"]
  * @returns {Promise<string>} The error, or an empty string.
  */
 export async function change_member(chat, action, id, on_progress) {
-  /** @type {(list: {members: Member[]}) => Member | undefined} */
-  const member_in = ({ members }) => members.find((it) => it.id === id);
+  /** @type {(list: {members?: Member[]}) => Member | undefined} */
+  const member_in = ({ members }) => members?.find((it) => it.id === id);
+  const change = action === "promote" ? { promote: [id] } : { remove: [id] };
   let progressed_at = Date.now();
   for (;;) {
-    const list = chat.is_ready ? await chat.ask({ type: "members" }) : { code: "no_server", text: "not connected" };
-    const request = { type: "change_members", base: list.index, change: { [action]: [id] } };
-    const result = list.code ? list : await chat.ask(request);
+    const list = chat.is_ready ? await chat.ask({ type: "members" }) : NOT_CONNECTED;
+    const result = list.members ? await chat.ask({ type: "change_members", base: list.index, change }) : list;
     const { code, text = `${id} is being removed` } = result;
     if (!code && member_in(result)?.role === (action === "promote" ? "voter" : undefined)) return "";
     const is_catching_up = code === "catching_up" && member_in(list)?.lag !== null;

@@ -42,7 +42,6 @@ export class Members {
     if (!chat.is_administrator) this.element.hidden = true;
     if (!chat.is_administrator || !chat.is_ready || Date.now() - this.#requested_at < REFRESH_MS) return;
     this.#requested_at = Date.now();
-    /** @type {{members?: Member[]}} */
     const { members } = await chat.ask({ type: "members" });
     if (!members || is_busy()) return;
     [this.#members, this.element.hidden] = [members, false];

@@ -11,6 +11,8 @@ import { TIME, tracks } from "./tracks.js";
 import { Watch } from "./watch.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
+/** @typedef {import("./watch.js").Said} Said */
+/** @typedef {"messages_a_minute" | "write_us"} Metric */
 
 const number = new Intl.NumberFormat("en-GB", { maximumFractionDigits: 0 });
 const failures = (/** @type {number} */ count) => `${count} server ${count === 1 ? "failure" : "failures"}`;
@@ -68,11 +70,11 @@ export class Cluster {
     const watch = /** @type {Watch} */ (this.watch);
     const servers = watch.servers.map(({ id }) => id);
     const here = servers.filter((id) => watch.now(id));
-    const said = here.map((id) => /** @type {any} */ (watch.now(id)));
+    const said = here.flatMap((id) => watch.now(id) ?? []);
     // Whoever serves its clients belongs to the majority. Of these, the one that has lived longest remembers most.
     said.sort((one, other) => Number(other.status.serves) - Number(one.status.serves) || one.past.since_ms - other.past.since_ms);
     const past = said[0]?.past;
-    const doing = new Map((past?.changes ?? []).map((/** @type {any} */ change) => [change.server, change.does]));
+    const doing = new Map((past?.changes ?? []).map((change) => [change.server, change.does]));
     const leader = said.find((one) => one.status.role === "leader" && one.status.serves)?.status.server ?? null;
     const away = servers.filter((id) => !here.includes(id) && doing.get(id) !== "leads" && doing.get(id) !== "follows");
     const behind = servers.filter((id) => doing.get(id) === "catches_up");
@@ -90,9 +92,9 @@ export class Cluster {
     }
     const warnings = [...new Set(said.flatMap((one) => one.status.warnings ?? []))];
     const problems = merge_problems(said.map((one) => one.status));
-    const [title, why] = verdict(servers, this.chat.link.voters, leader ?? (past.changes.findLast((/** @type {any} */ one) => one.does === "leads")?.server ?? ""), away, warnings.length ? [] : behind, said.some((one) => one.status.serves), warnings.length > 0 || problems.some(is_fault), said[0].status.quorum);
+    const [title, why] = verdict(servers, this.chat.link.voters, leader ?? (past.changes.findLast((one) => one.does === "leads")?.server ?? ""), away, warnings.length ? [] : behind, said.some((one) => one.status.serves), warnings.length > 0 || problems.some(is_fault), said[0].status.quorum);
     const commit = Math.max(...said.map((one) => one.status.commit));
-    const sum = (/** @type {(one: any) => number} */ of) => said.reduce((all, one) => all + of(one), 0);
+    const sum = (/** @type {(one: Said) => number} */ of) => said.reduce((all, one) => all + of(one), 0);
     const figures = [
       ["Term", number.format(Math.max(...said.map((one) => one.status.term)))], ["Committed entries", number.format(commit)],
       ["Users", number.format(sum((one) => one.past.people))], ["Messages per second", rate(sum((one) => last(one).messages_a_minute))],
@@ -108,21 +110,22 @@ export class Cluster {
       ...round_trips_section(servers, said.map((one) => one.status)),
       ...homes_section(said.map((one) => one.status)),
       make("h2", {}, "Events"),
-      make("ol", { class: "events" }, ...past.events.toReversed().map((/** @type {any} */ event) =>
+      make("ol", { class: "events" }, ...past.events.toReversed().map((event) =>
         make("li", {}, make("time", {}, exactly(event.at_ms)), make("b", {}, event.server), make("span", {}, event.text)))),
     );
   }
 
   /** The choice of those that could take over. Nothing is asked back, as nobody notices. @param {Watch} watch @param {string | null} leader */
   offer(watch, leader) {
-    const past = (this.chat.auth === "open" || this.chat.is_administrator) && leader && watch.now(leader)?.past;
+    const may_transfer = this.chat.auth === "open" || this.chat.is_administrator;
+    const past = may_transfer && leader ? watch.now(leader)?.past : undefined;
     const offered = JSON.stringify([leader, past?.heirs, this.fault]);
     if (offered === this.offered) return;
     this.offered = offered;
     if (!past?.heirs.length) return this.hands.replaceChildren();
-    if (!past.heirs.includes(this.wanted)) this.wanted = past.heirs.at(-1);
-    const select = make("select", { id: "heir", onchange: (/** @type {any} */ event) => (this.wanted = event.target.value) },
-      ...past.heirs.map((/** @type {string} */ id) => make("option", { selected: id === this.wanted }, id)));
+    if (!past.heirs.includes(this.wanted)) this.wanted = past.heirs.at(-1) ?? "";
+    const select = make("select", { id: "heir", onchange: (/** @type {{target: HTMLSelectElement}} */ event) => (this.wanted = event.target.value) },
+      ...past.heirs.map((id) => make("option", { selected: id === this.wanted }, id)));
     const hand = async () => {
       this.fault = await watch.hand_over(/** @type {string} */ (leader), this.wanted);
       setTimeout(() => (this.fault = ""), FAULT_SHOWN_MS);
@@ -149,7 +152,7 @@ function verdict(servers, voters, leader, away, behind, serves, has_warnings, qu
   return [`Healthy. ${leader} is the leader`, `All ${all} servers are online. The cluster can tolerate ${failures(left)}.`];
 }
 
-/** @param {any} said */
+/** @param {Said} said */
 const last = (said) => said.past.samples.at(-1) ?? { messages_a_minute: 0, write_us: 0 };
 
 /** @param {number} a_minute */
@@ -157,8 +160,8 @@ const rate = (a_minute) => (a_minute > 0 && a_minute < 60 ? "less than 1" : numb
 
 /** @param {Watch} watch @param {string[]} servers @param {number} commit @param {Map<string, string>} roles */
 function table(watch, servers, commit, roles) {
-  const known = servers.map((id) => watch.said.get(id)?.past).filter(Boolean);
-  const most = (/** @type {string} */ what) => Math.max(1, ...known.flatMap((past) => past.samples.map((/** @type {any} */ sample) => sample[what])));
+  const known = servers.flatMap((id) => watch.said.get(id)?.past ?? []);
+  const most = (/** @type {Metric} */ what) => Math.max(1, ...known.flatMap((past) => past.samples.map((sample) => sample[what])));
   const [most_messages, most_write] = [most("messages_a_minute"), most("write_us")];
   const rows = servers.map((id) => {
     const [now, before] = [watch.now(id), watch.said.get(id)];
@@ -166,14 +169,14 @@ function table(watch, servers, commit, roles) {
     const behind = status ? Math.max(0, commit - status.last) : 0;
     const { messages_a_minute, write_us } = now ? last(now) : { messages_a_minute: 0, write_us: 0 };
     const [free, all] = now?.past.disk ?? [0, 0];
-    const is_full = status?.problems?.some((/** @type {import("./servers.js").Problem} */ { code, servers }) => code === "disk_full" && servers.includes(id));
+    const is_full = status?.problems?.some(({ code, servers }) => code === "disk_full" && servers.includes(id));
     const is_known = all > 0 && all < Number.MAX_SAFE_INTEGER;
     const cells = /** @type {[string, (import("../base/dom.js").Part)[]][]} */ ([
       ["Last log index", status ? [number.format(status.last), behind > 0 && make("span", { class: "small" }, ` ${number.format(behind)} behind`)] : ["–"]],
       ["Users", [now ? number.format(now.past.people) : "–"]],
-      ["Messages per second", [make("span", { class: "figure" }, now ? rate(messages_a_minute) : "–"), before?.past && spark(before, "messages_a_minute", most_messages)]],
+      ["Messages per second", [make("span", { class: "figure" }, now ? rate(messages_a_minute) : "–"), before?.past && spark(before.at, before.past, "messages_a_minute", most_messages)]],
       ["Disk latency", [make("span", { class: write_us > SLOW_US ? "figure burns" : "figure" }, now && write_us ? `${(write_us / 1000).toFixed(1)} ms${write_us > SLOW_US ? ", slow" : ""}` : "–"),
-        before?.past && spark(before, "write_us", most_write)]],
+        before?.past && spark(before.at, before.past, "write_us", most_write)]],
       ["Free disk space", is_known ? [make("span", { class: free < FULL * all ? "figure burns" : "figure" }, `${bytes(free)}${is_full ? ", full" : free < FULL * all ? ", nearly full" : ""}`), bar(1 - free / all)] : ["–"]],
     ]);
     const role = roles.get(id) ?? "voter";
@@ -184,10 +187,10 @@ function table(watch, servers, commit, roles) {
   return make("table", {}, make("thead", {}, make("tr", {}, ...heads.map((name) => make("th", { scope: "col" }, name)))), make("tbody", {}, ...rows));
 }
 
-/** A small picture of the last minutes, with a dot where it ends. @param {import("./watch.js").Said} said @param {string} what @param {number} most */
-function spark({ at, past }, what, most) {
+/** A small picture of the last minutes, with a dot where it ends. @param {number} at @param {Said["past"]} past @param {Metric} what @param {number} most */
+function spark(at, past, what, most) {
   const end = past.now_ms + Date.now() - at;
-  const points = past.samples.map((/** @type {any} */ sample) => [
+  const points = past.samples.map((sample) => [
     Math.max(0, 94 - ((end - sample.at_ms) / TIME) * 94), 22 - (sample[what] / most) * 19,
   ]);
   const path = points.map((/** @type {number[]} */ [x, y]) => `${x.toFixed(1)},${y.toFixed(1)}`).join(" ");

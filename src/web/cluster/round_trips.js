@@ -2,7 +2,7 @@
 
 import { make } from "../base/dom.js";
 
-/** @typedef {{server: string, round_trip_us: number, small_packets: boolean}} LinkStatus */
+/** @typedef {import("../client/protocol/responses.js").LinkStatus} LinkStatus */
 
 /**
  * Builds a table with a row for each server that has measured a link. It is empty if none has.

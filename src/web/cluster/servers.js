@@ -12,10 +12,10 @@ const EVERY = 3000;
 /** After this many timeouts, an attempt to connect has all the time that it can get. */
 const SLOW_ATTEMPTS = 3;
 
-/** @typedef {import("../client/chat.js").Chat} Chat @typedef {"leads" | "follows" | "catches_up" | "silent"} Doing */
+/** @typedef {import("../client/chat.js").Chat} Chat @typedef {import("../client/protocol/responses.js").ServerActivity} Doing */
 
-/** @typedef {{voters: number, needed: number, counting: string[], tolerated_failures: number}} Quorum */
-/** @typedef {{code: string, severity: "note" | "warning" | "critical", servers: string[], cause: string, remedy: string}} Problem */
+/** @typedef {import("../client/protocol/responses.js").QuorumJson} Quorum */
+/** @typedef {import("../client/protocol/responses.js").Problem} Problem */
 
 /** @typedef {{level: "urgent" | "attention", title: string, text: string}} Band */
 
@@ -43,15 +43,14 @@ export class Servers {
     if (!this.chat.link.is_up) return;
     // Only what they do now: of what was before, nothing.
     const [past, status] = await Promise.all([this.chat.ask({ type: "past", since: Number.MAX_SAFE_INTEGER }), this.chat.ask({ type: "status" })]);
-    /** @type {Problem[]} */
     const problems = status.problems ?? [];
     // Only an operator can raise a limit, and the warning can last for months.
     const hidden = problems.filter(({ code }) => code === "limit_near" && !this.chat.is_administrator);
-    this.warnings = (status.warnings ?? []).filter((/** @type {string} */ text) => !hidden.some(({ cause }) => cause === text));
+    this.warnings = (status.warnings ?? []).filter((text) => !hidden.some(({ cause }) => cause === text));
     this.quorum = status.quorum;
     if (status.certificate_expires && status.certificate_expires !== always.get("certificate", 0)) always.set("certificate", status.certificate_expires);
     this.problems = problems.filter((problem) => !hidden.includes(problem));
-    if (past.changes) this.doing = new Map(past.changes.map((/** @type {any} */ change) => [change.server, change.does]));
+    if (past.changes) this.doing = new Map(past.changes.map((change) => [change.server, change.does]));
     if (past.changes && this.chat.is_ready) this.failover.check(this.chat.link, this.chat.server, (id) => ["leads", "follows"].includes(this.doing.get(id) ?? ""));
     this.draw();
   }

@@ -4,22 +4,24 @@ import { LIMITS } from "../base/definitions.js";
 import { make, shape } from "../base/dom.js";
 import { clock, span } from "../base/time.js";
 
+/** @import { ClusterHistory } from "../client/protocol/responses.js" */
+
 export const TIME = LIMITS.CLUSTER_HISTORY_SPAN;
 const ROW = 40;
 const WORDS = /** @type {Record<string, string>} */ ({ leads: "leader", follows: "follower", catches_up: "catching up", silent: "offline" });
 
 /** @typedef {{server: string, does: string, from: number, to: number}} Stretch */
 
-/** What each server did, from when to when. @param {any} past @returns {Stretch[]} */
+/** What each server did, from when to when. @param {ClusterHistory} past @returns {Stretch[]} */
 function stretches(past) {
   const begin = Math.max(past.since_ms, past.now_ms - TIME);
-  return past.changes.map((/** @type {any} */ change, /** @type {number} */ n) => {
-    const next = past.changes.slice(n + 1).find((/** @type {any} */ later) => later.server === change.server);
+  return past.changes.map((change, n) => {
+    const next = past.changes.slice(n + 1).find((later) => later.server === change.server);
     return { server: change.server, does: change.does, from: Math.max(begin, change.at_ms), to: next?.at_ms ?? past.now_ms };
-  }).filter((/** @type {Stretch} */ one) => one.to > begin);
+  }).filter((one) => one.to > begin);
 }
 
-/** @param {any} past @param {string[]} servers @param {string} own the server that the user is on @param {Map<string, string>} roles */
+/** @param {ClusterHistory} past @param {string[]} servers @param {string} own the server that the user is on @param {Map<string, string>} roles */
 export function tracks(past, servers, own, roles) {
   const all = stretches(past).filter((one) => servers.includes(one.server));
   const begin = past.now_ms - TIME;

@@ -2,14 +2,19 @@
 
 import { socket_urls } from "../base/site.js";
 
+/** @import { Exclusive, Message, Request, ServerMessage } from "../client/protocol.js" */
+
 const EVERY = 1000;
 /** A server that says nothing for so long is away. */
 const SILENCE = 2500;
 
 /**
  * What a server has said of itself, and what it remembers.
- * @typedef {{at: number, status?: any, past?: any}} Said
+ * @typedef {{at: number, status: Message<"status">, past: Message<"past">}} Said
  */
+
+/** @type {(socket: WebSocket, request: Request) => void} */
+const send = (socket, request) => socket.send(JSON.stringify(request));
 
 export class Watch {
   /** @param {{id: string, address: string}[]} servers @param {string} key @param {() => void} told */
@@ -21,7 +26,7 @@ export class Watch {
     this.sockets = new Map();
     /** By the server that is wanted. A proxy may connect to another one. @type {Map<string, WebSocket>} */
     this.attempts = new Map();
-    /** @type {Map<string, Said>} */
+    /** @type {Map<string, Partial<Said> & {at: number}>} */
     this.said = new Map();
     this.timer = setInterval(() => this.ask(), EVERY);
   }
@@ -44,7 +49,8 @@ export class Watch {
 
   /** @param {WebSocket} socket */
   question(socket) {
-    for (const type of ["status", "past"]) socket.send(JSON.stringify({ type, id: 1 }));
+    send(socket, { type: "status", id: 1 });
+    send(socket, { type: "past", id: 1 });
   }
 
   /** @param {string} wanted @param {string} url */
@@ -55,11 +61,12 @@ export class Watch {
     const end_attempt = () => this.attempts.get(wanted) === socket && this.attempts.delete(wanted);
     socket.onclose = end_attempt;
     socket.onmessage = (event) => {
+      /** @type {Exclusive<ServerMessage>} */
       const message = JSON.parse(event.data);
       if (message.type === "welcome") {
         // Strangers may be told nothing, and stay what they are after one try.
         if (message.auth !== "open" && !message.servers.length) {
-          if (!is_known) socket.send(JSON.stringify({ type: "identify", key: this.key }));
+          if (!is_known) send(socket, { type: "identify", key: this.key });
           is_known = true;
           return;
         }
@@ -78,7 +85,7 @@ export class Watch {
   /** What a server says now; nothing if it is away. @param {string} id */
   now(id) {
     const said = this.said.get(id);
-    return said && Date.now() - said.at < SILENCE && said.status && said.past ? said : undefined;
+    return said && Date.now() - said.at < SILENCE && said.status && said.past ? /** @type {Said} */ (said) : undefined;
   }
 
   /** Has the leader let another lead. @param {string} leader @param {string} to @returns {Promise<string>} what is wrong */
@@ -87,13 +94,14 @@ export class Watch {
     return new Promise((done) => {
       if (socket?.readyState !== WebSocket.OPEN) return done(`Can’t reach ${leader} from this browser.`);
       const hear = (/** @type {MessageEvent} */ event) => {
+        /** @type {Exclusive<ServerMessage>} */
         const message = JSON.parse(event.data);
         if (message.id !== 2) return;
         socket.removeEventListener("message", hear);
         done(message.type === "refused" ? message.text : "");
       };
       socket.addEventListener("message", hear);
-      socket.send(JSON.stringify({ type: "hand_over", id: 2, to }));
+      send(socket, { type: "hand_over", id: 2, to });
     });
   }
 }

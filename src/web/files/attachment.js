@@ -1,9 +1,10 @@
 // Describes the file of a message. This module has no DOM dependencies.
 
+/** @import { AttachmentJson, PostedFileJson } from "../client/protocol/responses.js" */
+
 /**
  * `text` and `link` are the author's own. Only a posted file has them.
- * @typedef {{id: number, name: string, size: number, type: string, width?: number, height?: number, text?: string,
- *   link?: string}} Attachment
+ * @typedef {AttachmentJson & Partial<Pick<PostedFileJson, "text" | "link">>} Attachment
  */
 
 /** @typedef {import("../client/rooms/timeline.js").RoomEvent} RoomEvent */
@@ -14,8 +15,9 @@ const UNITS = ["B", "KiB", "MiB", "GiB", "TiB"];
 /**
  * Returns an event as its author wrote it. The server sends a file message as a notice that describes the file in its
  * text and link.
- * @param {RoomEvent} event
- * @returns {RoomEvent}
+ * @template {RoomEvent} E
+ * @param {E} event
+ * @returns {E}
  */
 export function as_written(event) {
   if (!event.attachment) return event;
@@ -33,7 +35,7 @@ export const printable = (name) => name.replace(/[\p{Cc}\p{Bidi_Control}]/gu, "\
 
 /**
  * Returns the start of a message's text, and the name of its file, for places that show only text.
- * @param {{text?: string, attachment?: Attachment}} message
+ * @param {{text?: string, attachment?: Pick<Attachment, "name" | "size" | "text">}} message
  * @param {number} length_max
  * @returns {string}
  */

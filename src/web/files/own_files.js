@@ -5,8 +5,10 @@ import { dialog } from "../base/dialog.js";
 import { button, confirming, make } from "../base/dom.js";
 import { format_bytes, printable } from "./attachment.js";
 
+/** @import { ResponseTo } from "../client/protocol.js" */
+
 /** @typedef {import("../client/chat.js").Chat} Chat */
-/** @typedef {{id: number, name: string, size: number, room: string, room_id: number, seq: number}} OwnFile */
+/** @typedef {import("../client/protocol/responses.js").OwnFile} OwnFile */
 
 /** @type {(count: number) => string} */
 const count_files = (count) => `${count} ${count === 1 ? "file" : "files"}`;
@@ -17,19 +19,20 @@ export function show_own_files(chat) {
   const fault = make("p", { class: "fault", role: "alert" });
   const list = make("ul", { class: "listing", tabindex: -1 });
   const more = button("Show more", () => load(), { class: "plain" });
-  /** @type {number[] | null} */
+  /** @type {[number, number] | null} */
   let after = null;
   let hidden = 0;
 
-  /** @type {(page: any) => void} */
+  /** @type {(page: ResponseTo<"own_files">) => void} */
   const show_usage = ({ code, text, bytes, quota_bytes, count, fresh }) => {
+    fault.textContent = text ?? "";
+    if (code) return void (usage.textContent = "");
     const sentences = [
       `You use ${format_bytes(bytes)} of ${format_bytes(quota_bytes)} for ${count_files(count)}.`,
       hidden && `Not shown: ${count_files(hidden)} in rooms that you can no longer read.`,
       !fresh && "Without a quorum, this list may be out of date.",
     ];
-    usage.textContent = code ? "" : sentences.filter(Boolean).join(" ");
-    fault.textContent = code ? text : "";
+    usage.textContent = sentences.filter(Boolean).join(" ");
   };
 
   /** @type {(file: OwnFile) => HTMLElement} */

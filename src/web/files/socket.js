@@ -2,6 +2,8 @@
 
 import { LIMITS } from "../base/definitions.js";
 
+/** @import { Exclusive, Message, Query, Refusal, ServerMessage } from "../client/protocol.js" */
+
 const CONNECT_TIMEOUT_MS = 3000;
 /** A piece of 256 KiB takes this long at 140 kbit/s. */
 const STALL_TIMEOUT_MS = 15_000;
@@ -11,13 +13,12 @@ export const READS_MAX = LIMITS.FILE_READS_PER_CLIENT_MAX;
 const WRITE = 1;
 const DATA = 2;
 
-/**
- * @typedef {{type: string, code?: string, text?: string, offset?: number, bytes?: Uint8Array<ArrayBuffer>,
- *   attachment?: import("./attachment.js").Attachment}} Response
- */
+/** @typedef {Query<"finish_file" | "file_info" | "read_file">} FileQuery */
+/** A binary message. @typedef {{type: "file_data", id: number, bytes: Uint8Array<ArrayBuffer>}} FileData */
+/** @typedef {Exclusive<Extract<ServerMessage, {type: `file_${string}`}> | FileData | (Refusal & {id?: number})>} Response */
 
 /** @type {Response} */
-const LOST = { type: "refused", code: "no_server" };
+const LOST = { type: "refused", code: "no_server", text: "Connection lost." };
 
 export class FileSocket {
   /** @type {"connecting" | "identifying" | "open" | "closed"} */
@@ -57,7 +58,7 @@ export class FileSocket {
   }
 
   /**
-   * @param {object} request
+   * @param {FileQuery} request
    * @returns {Promise<Response>}
    */
   request(request) {
@@ -66,7 +67,7 @@ export class FileSocket {
 
   /**
    * Sends a request once fewer than `READS_MAX` of this kind are unanswered.
-   * @param {object} request
+   * @param {FileQuery} request
    * @param {AbortSignal} signal
    * @returns {Promise<Response>}
    */
@@ -124,7 +125,9 @@ export class FileSocket {
 
   /** @param {string | ArrayBuffer} data */
   #receive(data) {
+    /** @type {Message<"welcome"> | (Response & {id: number}) | undefined} */
     const message = typeof data === "string" ? JSON.parse(data) : decode_binary(data);
+    if (!message) return;
     if (message.type === "welcome" && this.state === "connecting") {
       this.state = "identifying";
       this.#socket.send(JSON.stringify({ type: "identify", key: this.#key }));
@@ -155,10 +158,10 @@ export class FileSocket {
 
 /**
  * @param {ArrayBuffer} message
- * @returns {Response & {id?: number}}
+ * @returns {FileData | undefined}
  */
 function decode_binary(message) {
   const header = new DataView(message);
-  if (header.getUint8(0) !== DATA) return { type: "unknown" };
+  if (header.getUint8(0) !== DATA) return;
   return { type: "file_data", id: Number(header.getBigUint64(1)), bytes: new Uint8Array(message, 1 + 2 * 8) };
 }

@@ -2,6 +2,8 @@
 
 import { Rejection, send_file } from "./transfer.js";
 
+/** @import { Exclusive, ServerMessage } from "../client/protocol.js" */
+
 /** A reservation expires during a long outage. The upload then starts over, up to this many times in all. */
 const RESERVATIONS_MAX = 3;
 /** The server explains these rejections of a reservation in a message that precedes the acknowledgment. */
@@ -9,7 +11,7 @@ const LIMIT_CODES = ["file_too_large", "file_quota_exceeded", "files_full", "too
 const UNCONFIRMED = { code: "unconfirmed", text: "This message may already have been delivered." };
 
 /** @typedef {import("../client/connection/session.js").Sent} Sent */
-/** @typedef {{code?: string, text?: string, file?: number}} Outcome */
+/** @typedef {Partial<Pick<import("../client/protocol.js").Outcome, "text" | "file">> & {code?: string}} Outcome */
 /** @typedef {{name: string, size: number, content: Promise<Blob>}} LocalFile */
 /**
  * `sent` counts the bytes that the server has.
@@ -102,7 +104,7 @@ export class Uploads {
 
   /**
    * Handles the explanation of a rejected reservation. Returns whether the message was one.
-   * @param {any} message
+   * @param {Exclusive<ServerMessage>} message
    * @returns {boolean}
    */
   hear({ type, id, code, text }) {

@@ -77,7 +77,7 @@ function pairing_form(chat, link) {
     const response = await chat.request_change(
       identity({ use_pairing: { ...link, key: encode_token(key), label: "browser" } }),
     );
-    if (response.code) return capitalized(response.text);
+    if (!response.logged_in) return capitalized(response.text ?? "");
     finish_login_page();
     return adopt_login(chat, key, response.logged_in.name);
   });

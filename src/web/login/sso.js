@@ -10,6 +10,9 @@ import { sleep } from "../base/time.js";
 import { adopt_login } from "../client/login.js";
 import { finish_login_page, leave_login_page, show_login_page } from "./page.js";
 
+/** @import { Change, ResponseTo } from "../client/protocol.js" */
+/** @import { SsoCallback } from "../client/protocol/requests.js" */
+
 /** @typedef {import("../client/chat.js").Chat} Chat */
 /**
  * `link` is the account to link, `name` that of a new account, and `back` the address at which to continue.
@@ -21,8 +24,12 @@ const RETRY_MS = 250;
 const RETRIES_MAX = 240;
 const PAIRING_HINT = "You can also log in with a link from a device that is logged in, or from an operator.";
 
-/** @type {(refusal: {code: string, text: string}) => string} */
-const explain = ({ code, text }) => capitalized(text) + (code === "provider_unavailable" ? `. ${PAIRING_HINT}` : "");
+/** @type {(response: ResponseTo<"identity">) => string} */
+const explain = ({ code, text = "" }) =>
+  capitalized(text) + (code === "provider_unavailable" ? `. ${PAIRING_HINT}` : "");
+
+/** @type {(response: {code?: string}) => boolean} */
+const is_transient = ({ code }) => code === "no_server" || code === "busy" || code === "too_many_tries";
 
 /**
  * Returns a form that sends the browser to the provider.
@@ -54,11 +61,14 @@ export function sso_form(chat, label, purpose = {}) {
  * @param {string} [password]
  * @returns {Promise<string | undefined>} The error, unless the browser is leaving.
  */
-async function start(chat, purpose, password) {
+async function start(chat, purpose, password = "") {
   const key = random(32);
-  const sso_start = { key: encode_token(key), base: BASE.href, link: purpose.link && [purpose.link, password] };
-  const response = await chat.request_change(identity({ sso_start }));
-  if (response.code) return explain(response);
+  /** @type {[string, string] | undefined} */
+  const link = purpose.link ? [purpose.link, password] : undefined;
+  const response = await chat.request_change(
+    identity({ sso_start: { key: encode_token(key), base: BASE.href, link } }),
+  );
+  if (!response.redirect) return explain(response);
   const { url, state } = response.redirect;
   if (!here.set("sso", { back: location.href, ...purpose, key, state })) return "Allow this site to store data first.";
   // Only the service worker can open the web UI if this server fails in the meantime.
@@ -96,13 +106,14 @@ export function follow_redirect(chat) {
 /**
  * Requests a change, and waits for a server, a quorum or the rate limit.
  * @param {Chat} chat
- * @param {object} request
+ * @template {Change["type"]} T
+ * @param {{type: T} & Change<T>} request
  * @param {HTMLElement} status
- * @returns {Promise<any>}
+ * @returns {Promise<ResponseTo<T>>}
  */
 async function persist(chat, request, status) {
   let response = await chat.request_change(request);
-  for (let count = 0; count < RETRIES_MAX && ["no_server", "busy", "too_many_tries"].includes(response.code); count++) {
+  for (let count = 0; count < RETRIES_MAX && is_transient(response); count++) {
     status.textContent = chat.has_quorum ? "Waiting for a server." : "Waiting for a majority of the servers.";
     await sleep(RETRY_MS);
     response = await chat.request_change(request);
@@ -113,7 +124,7 @@ async function persist(chat, request, status) {
 /**
  * @param {Chat} chat
  * @param {Purpose & {key: string}} pending
- * @param {object} callback
+ * @param {Pick<SsoCallback, "code" | "state" | "iss">} callback
  * @returns {Promise<void>}
  */
 async function finish(chat, pending, callback) {
@@ -127,10 +138,10 @@ async function finish(chat, pending, callback) {
     // A server may have failed after it used the code, so get another.
     const error = await start(chat, { name, back, is_retry: true });
     if (error) fail(chat, pending, error);
-  } else if (response.code) {
-    fail(chat, pending, explain(response));
   } else if (response.name_needed) {
     ask_for_name(chat, response.name_needed, pending);
+  } else if (!response.logged_in) {
+    fail(chat, pending, explain(response));
   } else if (keeps_login && chat.account) {
     // The browser's notifications belong to its current login.
     await persist(chat, { type: "revoke_key", name: "", key: label }, status);

@@ -25,6 +25,8 @@ import { shift_operation } from "../commands/rotation.js";
 import { waiting_label } from "../messages/alert.js";
 import { rotation_settings } from "./rotation.js";
 
+/** @import { Operation, ResponseTo } from "../client/protocol.js" */
+
 /** A new step is proposed this long after the previous one. */
 const STEP_DISTANCE_MS = 5 * 60_000;
 
@@ -51,11 +53,11 @@ export function paging_settings(chat, room) {
     const on_call = /** @type {HTMLInputElement | null} */ (element.querySelector("#on-call"));
     if (on_call && rotation) on_call.value = rotation.shifts[0].users.join(" ");
   };
-  /** @type {(prefix?: string) => Promise<any>} */
+  /** @type {(prefix?: string) => Promise<ResponseTo<"alert_settings">>} */
   const load = async (prefix = "") => {
     const settings = await chat.ask({ type: "alert_settings", room: room.id });
     // The leader may have yet to start the shift that a change has made due.
-    const on_call = settings.rotation?.shifts[0].users ?? settings.on_call;
+    const on_call = settings.rotation?.shifts[0].users ?? settings.on_call ?? [];
     const text = settings.code ? "" : `${describe_escalation(settings)} ${describe_on_call(on_call)} `;
     const policy = settings.paging ? `${describe_policy(settings.paging)} ` : "";
     const warning = settings.code ? settings.text : no_destination_warning(settings);
@@ -63,7 +65,7 @@ export function paging_settings(chat, room) {
     if (settings.paging) draw_rotation(settings.rotation);
     return settings;
   };
-  /** @type {(operation: object) => Promise<string>} */
+  /** @type {(operation: Operation) => Promise<string>} */
   const save = async (operation) => {
     summary.firstElementChild?.replaceChildren(`${waiting_label(chat)} `);
     const outcome = await chat.operations.perform_if_supported(operation);

@@ -7,6 +7,9 @@ import { SHARED_BASE } from "../base/site.js";
 import { random } from "../base/store.js";
 import { paging_settings } from "./escalation.js";
 
+/** @import { Message } from "../client/protocol.js" */
+/** @import { NotificationLevel } from "../client/protocol/requests.js" */
+
 /** @typedef {import("../client/chat.js").Chat} Chat */
 /** @typedef {import("../client/rooms/rooms.js").Room} Room */
 
@@ -21,7 +24,7 @@ const LEVELS = [
  * @param {Chat} chat
  * @param {string} title
  * @param {number | undefined} room
- * @param {(settings: any) => (HTMLElement | false)[]} content
+ * @param {(settings: Message<"notification_settings">) => (HTMLElement | false)[]} content
  * @returns {HTMLElement}
  */
 function section(chat, title, room, content) {
@@ -45,7 +48,8 @@ export function room_notifications(chat, room) {
     const options = current === "left" ? [...LEVELS, ["left", "Only mentions of my name (left)"]] : LEVELS;
     const choice = select(options, current, { id: "level" });
     choice.addEventListener("change", () => {
-      chat.membership.set_level(room, choice.value === default_level ? null : choice.value);
+      const level = /** @type {NotificationLevel} */ (choice.value);
+      chat.membership.set_level(room, level === default_level ? null : level);
     });
     return [
       make("p", { class: "line" }, make("label", { for: "level" }, "Notify me about"), choice),
@@ -84,7 +88,7 @@ export function phone_notifications(chat, reload) {
         "dl",
         { class: "subscription" },
         make("dt", {}, "Topic"),
-        make("dd", {}, ...copyable(topic)),
+        make("dd", {}, ...copyable(topic ?? "")),
         make("dt", {}, "Server"),
         make("dd", {}, ...copyable(SHARED_BASE.slice(0, -1))),
         make("dt", {}, "Username"),

@@ -9,13 +9,9 @@ import { moment } from "../base/time.js";
 import { DEFAULT_DESTINATION_PRIORITY, EMERGENCY_TEST_EFFECT } from "../commands/alert_settings.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
-/**
- * @typedef {{id: number, endpoint: string | null, recipient: string, priority: number, current: boolean,
- *   expired: boolean, problem: string | null, last: {time: number} | null, testing: boolean, missed: number,
- *   duty?: boolean, resolved?: boolean, take?: boolean}} Destination
- */
-/** @typedef {{name: string, kind: "webhook" | "ntfy_relay", needs_recipient: boolean}} Endpoint */
-/** @typedef {{destinations: Destination[], endpoints: Endpoint[], push_key: string | null}} Listing */
+/** @typedef {import("../client/protocol/responses.js").DestinationInfo} Destination */
+/** @typedef {import("../client/protocol/responses.js").EndpointInfo} Endpoint */
+/** @typedef {import("../client/protocol/responses.js").DestinationList} Listing */
 
 /** @type {[number, string][]} */
 const PRIORITIES = [

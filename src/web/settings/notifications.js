@@ -57,15 +57,15 @@ export class NotificationChecks {
    */
   async load() {
     const chat = this.#chat;
-    const response = chat.account ? await chat.ask({ type: "destinations" }) : { code: true, text: "" };
-    this.#listing = response.code ? response.text : response;
-    if (response.endpoints?.length && !this.#adding.firstChild) {
+    const response = chat.account ? await chat.ask({ type: "destinations" }) : null;
+    this.#listing = !response ? "" : response.code ? response.text : response;
+    if (response?.endpoints?.length && !this.#adding.firstChild) {
       this.#adding.append(
         make("h3", {}, "Add a destination"),
         add_form(chat, response.endpoints, () => this.load()),
       );
     }
-    const is_testing = response.destinations?.some((/** @type {any} */ it) => it.testing);
+    const is_testing = response?.destinations?.some((it) => it.testing);
     clearTimeout(this.#timer);
     this.#timer = setTimeout(
       () => this.badge.offsetParent && this.load(),

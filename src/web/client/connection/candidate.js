@@ -1,12 +1,14 @@
 // A second connection, on which a server is tested before the tab moves there.
 
+/** @import { Exclusive, Message, Request, ServerMessage } from "../protocol.js" */
+
 /** Time enough to connect on a slow network. */
 const TIMEOUT_MS = 16_000;
 
 export class Candidate {
   /** Whether the server has disconnected, timed out, rejected a request or lost its quorum. */
   has_failed = false;
-  /** @type {(message: any) => void} */
+  /** @type {(message?: ServerMessage) => void} */
   #on_message = () => {};
 
   /** @param {string} url */
@@ -14,6 +16,7 @@ export class Candidate {
     this.socket = new WebSocket(url);
     this.socket.onclose = () => this.close();
     this.socket.onmessage = ({ data }) => {
+      /** @type {Exclusive<ServerMessage>} */
       const message = JSON.parse(data);
       if (message.type === "refused" || message.type === "fatal" || message.available === false) this.close();
       else this.#on_message(message);
@@ -22,15 +25,16 @@ export class Candidate {
 
   /**
    * Waits for a message. Only one call may be pending.
-   * @param {string} type
-   * @param {object} [request] Is sent first.
-   * @returns {Promise<any>} An empty object after a failure.
+   * @template {ServerMessage["type"]} T
+   * @param {T} type
+   * @param {Request} [request] Is sent first.
+   * @returns {Promise<Message<T> | undefined>} `undefined` after a failure.
    */
   async receive(type, request) {
-    if (this.has_failed) return {};
+    if (this.has_failed) return;
     const timer = setTimeout(() => this.close(), TIMEOUT_MS);
     const response = new Promise((done) => {
-      this.#on_message = (message) => (this.has_failed || message.type === type) && done(message);
+      this.#on_message = (message) => (this.has_failed || message?.type === type) && done(message);
     });
     if (request) this.socket.send(JSON.stringify(request));
     return response.finally(() => clearTimeout(timer));
@@ -41,6 +45,6 @@ export class Candidate {
     this.has_failed = true;
     this.socket.onclose = this.socket.onmessage = null;
     this.socket.close();
-    this.#on_message({});
+    this.#on_message();
   }
 }

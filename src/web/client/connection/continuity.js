@@ -3,12 +3,14 @@
 import { LIMITS } from "../../base/definitions.js";
 import { always, here } from "../../base/store.js";
 
+/** @import { Exclusive, ServerMessage } from "../protocol.js" */
+
 /** The number of rooms whose last event is remembered. The next one is checked only if the previous room is gone. */
 const MARKS_MAX = LIMITS.CLIENT_HISTORY_MARKS_MAX;
 const RETRY_MS = 250;
 
-/** @typedef {{room: number, position: number, lamport: number, time: number}} Mark */
-/** @typedef {{id: string, address: string | null, role: string}} Member */
+/** @typedef {import("../protocol/responses.js").MarkJson} Mark */
+/** @typedef {import("../protocol/responses.js").MemberServerJson} Member */
 /** @typedef {{id: string, marks: Mark[]}} History */
 
 export class Continuity {
@@ -78,7 +80,7 @@ export class Continuity {
 
   /**
    * Handles the response to `watch`. Returns whether the message was one.
-   * @param {any} message
+   * @param {Exclusive<ServerMessage>} message
    * @returns {boolean}
    */
   hear({ type, id, code, cluster_id, version, servers, mark }) {

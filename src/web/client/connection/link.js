@@ -4,6 +4,8 @@ import { OWN_SOCKET, setting, socket_urls } from "../../base/site.js";
 import { always, here } from "../../base/store.js";
 import { Diagnosis } from "./diagnosis.js";
 
+/** @import { Message, Request, ServerMessage } from "../protocol.js" */
+
 /** A server that sends nothing for this long is considered failed. A slow network extends this. */
 const SILENCE = 2500;
 const PING = 1000;
@@ -26,7 +28,7 @@ const without = (servers, others) => servers.filter(({ address }) => !others.som
 const clock = () => Math.floor(performance.now());
 
 export class Link {
-  /** @param {{heard: (message: any) => void, lost: (since: number) => void, failed: () => void}} told `since` is when the
+  /** @param {{heard: (message: ServerMessage) => void, lost: (since: number) => void, failed: () => void}} told `since` is when the
    *   server was last known to respond. `failed` follows a failed attempt to connect. */
   constructor(told) {
     this.told = told;
@@ -101,6 +103,7 @@ export class Link {
     socket.onmessage = (event) => {
       if (this.socket !== socket) return;
       this.answered_at = this.heard_at = Date.now();
+      /** @type {ServerMessage} */
       const message = JSON.parse(event.data);
       if (message.type === "pong") return void (this.round_trip = clock() - message.id);
       if (!this.is_up) this.round_trip = clock() - began;
@@ -117,7 +120,7 @@ export class Link {
     };
   }
 
-  /** @param {any} welcome */
+  /** @param {Message<"welcome">} welcome */
   welcomed(welcome) {
     clearTimeout(this.timer);
     this.diagnosis.reset();
@@ -202,7 +205,7 @@ export class Link {
     this.told.lost(this.answered_at);
   }
 
-  /** @param {any} message */
+  /** @param {Request} message */
   send(message) {
     if (this.socket?.readyState === WebSocket.OPEN) this.socket.send(JSON.stringify(message));
   }

@@ -50,7 +50,7 @@ async function test_and_move(chat, candidate) {
   await candidate.receive("welcome");
   const welcome = await candidate.receive("welcome", { type: "identify", key });
   // A shared name can lead to the current server.
-  if (!welcome.quorum || welcome.server === chat.server) return false;
+  if (!welcome?.quorum || welcome.server === chat.server) return false;
   if (!(await has_history(candidate, chat.continuity.known))) return false;
   const [theirs, ours] = /** @type {number[][]} */ ([[], []]);
   for (let checks = 1; checks <= CHECKS_MAX; checks += 1) {
@@ -58,12 +58,12 @@ async function test_and_move(chat, candidate) {
     link.ping();
     await sleep(CHECK_PAUSE_MS * (0.5 + Math.random()));
     // The response is fresh only if the server has a quorum and has caught up.
-    const { fresh } = await candidate.receive("room", { type: "lookup", id: checks, name: "lobby" });
+    const lookup = await candidate.receive("room", { type: "lookup", id: checks, name: "lobby" });
     const sent = performance.now();
     await candidate.receive("pong", { type: "ping", id: checks });
     theirs.push(performance.now() - sent);
     ours.push(link.round_trip);
-    if (!fresh || candidate.has_failed || link.socket !== socket || session.key !== key) return false;
+    if (!lookup?.fresh || candidate.has_failed || link.socket !== socket || session.key !== key) return false;
     if (checks < CHECKS_MIN) continue;
     if (median(theirs) > SLOWER_FACTOR * median(ours) + SLOWER_MARGIN_MS) return false;
     if (!chat.is_idle) continue;
@@ -79,10 +79,10 @@ async function test_and_move(chat, candidate) {
  * @returns {Promise<boolean>} Whether the server continues the history that the tab knows.
  */
 async function has_history(candidate, { id, marks }) {
-  if ((await candidate.receive("cluster", { type: "watch_cluster" })).cluster_id !== id) return false;
+  if ((await candidate.receive("cluster", { type: "watch_cluster" }))?.cluster_id !== id) return false;
   for (const mark of marks) {
-    const { result } = await candidate.receive("history_checked", { type: "check_history", id: 1, ...mark });
-    if (result !== "unknown") return result === "intact";
+    const check = await candidate.receive("history_checked", { type: "check_history", id: 1, ...mark });
+    if (check?.result !== "unknown") return check?.result === "intact";
   }
   return true;
 }

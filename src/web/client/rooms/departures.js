@@ -1,10 +1,12 @@
 // The direct conversations with users who can no longer read them. A suspension has no event in the room, so the list is
 // requested when the user opens or writes in a conversation, and otherwise rarely.
 
+/** @import { Message } from "../protocol.js" */
+
 const REFRESH_MS = 60_000;
 
 /** @typedef {import("./rooms.js").Room} Room */
-/** `alone` means that the user is the only reader. @typedef {{room: number, users: string[], alone: boolean}} Departure */
+/** `alone` means that the user is the only reader. @typedef {import("../protocol/responses.js").Departure} Departure */
 
 /** @type {(users: string[]) => string} */
 export const describe_departed = (users) =>
@@ -43,7 +45,6 @@ export class Departures {
   async refresh() {
     const chat = this.#chat;
     if (!chat.account || !chat.is_ready || !chat.is_live) return;
-    /** @type {{departures?: Departure[]}} */
     const { departures } = await chat.ask({ type: "ownership", request: "departures" });
     if (!departures) return;
     this.#by_room = new Map(departures.map((it) => [it.room, it]));
@@ -52,7 +53,7 @@ export class Departures {
 
   /**
    * Handles the server's warning that a message has not reached some users.
-   * @param {{room: number, users: string[]}} warning
+   * @param {Message<"unreached">} warning
    * @returns {string} Its text.
    */
   on_unreached({ room: id, users }) {

@@ -4,6 +4,10 @@
 import { sleep } from "../../base/time.js";
 import { KEPT } from "./rooms.js";
 
+/** @import { Exclusive } from "../protocol.js" */
+/** @import { HistoryAnchor, HistoryRange } from "../protocol/requests.js" */
+/** @import { HistoryInfo } from "../protocol/responses.js" */
+
 /** The number of messages before and after the place that the user jumps to. */
 const AROUND = { before: 50, after: 100 };
 /** The number of messages that scrolling loads. */
@@ -13,11 +17,10 @@ const CATCH_UP_POLL_MS = 20;
 const TRANSIENT_ERRORS = ["no_server", "busy", "too_fast"];
 
 /** @typedef {import("./rooms.js").Room} Room */
-/** @typedef {{message?: number, position?: number, time?: number}} Anchor One of the fields is set. */
+/** @typedef {Exclusive<Exclude<HistoryAnchor, "end">>} Anchor */
 /**
  * `items` has the events from `first` up to `next`, and the others up to `latest` that have changed their messages.
- * @typedef {{items: import("./timeline.js").RoomEvent[], first: number, next: number, anchor: number, oldest: number,
- *   latest: number, replies: [number, number[]][]}} Page
+ * @typedef {HistoryInfo & {items: import("./timeline.js").RoomEvent[]}} Page
  */
 
 export class History {
@@ -45,7 +48,7 @@ export class History {
     if (page === "unavailable") {
       const { message = 1, position } = at;
       const from = position ? { position: Math.min(position, room.position || position) } : { after: message - 1 };
-      return subscriptions.replay(room, "time" in at ? at : from, highlights);
+      return subscriptions.replay(room, at.time === undefined ? from : { time: at.time }, highlights);
     }
     // A search hit or a mention can be an edit, far from its message.
     const message = page.items.find(({ position }) => position === at.position)?.of;
@@ -91,7 +94,7 @@ export class History {
   /**
    * Requests a page until a server answers.
    * @param {Room} room
-   * @param {{at: Anchor, before?: number, after?: number}} range
+   * @param {HistoryRange} range
    * @param {boolean} [is_added] Whether the page must fit to the loaded history.
    * @returns {Promise<Page | "unavailable" | null>} `null` if the room no longer needs it.
    */
@@ -104,11 +107,11 @@ export class History {
       if (!chat.is_ready) continue;
       const { code, items, history } = await chat.lookup.request({ room: room.id, select: { history: range } });
       // After a failover, the server can be behind what is loaded.
-      if (code ? TRANSIENT_ERRORS.includes(code) : is_added && history.latest < room.reflected) continue;
-      while (!code && is_added && room.next <= history.latest && is_needed()) await sleep(CATCH_UP_POLL_MS);
+      if (history ? is_added && history.latest < room.reflected : TRANSIENT_ERRORS.includes(code ?? "")) continue;
+      while (history && is_added && room.next <= history.latest && is_needed()) await sleep(CATCH_UP_POLL_MS);
       if (!is_needed()) break;
       room.request = null;
-      return code ? "unavailable" : { ...history, items };
+      return history ? { ...history, items } : "unavailable";
     }
     return null;
   }

@@ -5,6 +5,10 @@ import { LIMITS } from "../../base/definitions.js";
 import { as_written } from "../../files/attachment.js";
 import { is_message, Timeline } from "./timeline.js";
 
+/** @import { Query, ResponseTo } from "../protocol.js" */
+/** @import { Selection } from "../protocol/requests.js" */
+/** @import { ThreadJson } from "../protocol/responses.js" */
+
 /** Messages that are this close to each other are completed with one page of history. */
 const PAGE_SPAN_MAX = 50;
 const PARENTS_MAX = 2000;
@@ -12,11 +16,11 @@ const DELETIONS_BATCH_MS = 200;
 const RETRY_MS = 5000;
 const BUSY_RETRY_MS = 250;
 const BUSY_ATTEMPTS = 4;
-/** The smallest page that says where the history starts. */
+/** The smallest page that says where the history starts. @type {Selection} */
 const EXTENT = { history: { at: "end" } };
 
 /** @typedef {import("./timeline.js").Item} Item */
-/** @typedef {{items: Item[], fresh: boolean, error: string, thread?: {root: number, following: boolean}}} Result */
+/** @typedef {{items: Item[], fresh: boolean, error: string, thread?: ThreadJson}} Result */
 
 export class MessageLookup {
   /** The messages that replies refer to, by room and number. @type {Map<string, Item | "loading" | "gone">} */
@@ -42,18 +46,20 @@ export class MessageLookup {
 
   /**
    * Sends a `messages` request once the earlier ones are answered.
-   * @param {{room: number, select: unknown, after?: number}} query
-   * @returns {Promise<any>}
+   * @param {Omit<Query<"messages">, "type">} query
+   * @returns {Promise<ResponseTo<"messages">>}
    */
   request(query) {
-    return (this.#last = this.#last.then(async () => {
+    const result = this.#last.then(async () => {
       for (let attempt = 1; ; attempt += 1) {
         const response = await this.#chat.ask({ type: "messages", ...query });
-        const items = response.items?.map(as_written);
-        if (response.code !== "busy" || attempt === BUSY_ATTEMPTS) return { ...response, items };
+        if (!response.code) return { ...response, items: response.items.map(as_written) };
+        if (response.code !== "busy" || attempt === BUSY_ATTEMPTS) return response;
         await new Promise((done) => setTimeout(done, BUSY_RETRY_MS));
       }
-    }));
+    });
+    this.#last = result;
+    return result;
   }
 
   /**
@@ -120,7 +126,7 @@ export class MessageLookup {
       const { code, history } = missing.length ? await this.request({ room: id, select: EXTENT }) : {};
       if (error || code) return void setTimeout(() => this.#hide_deleted_quotes(id), RETRY_MS);
       for (const quote of missing) {
-        const item = room.timeline.hide(quote, quote.position < history.oldest);
+        const item = room.timeline.hide(quote, quote.position < (history?.oldest ?? 0));
         this.#chat.by.item(room, { what: "changed", item }, quote);
       }
     }
@@ -148,13 +154,15 @@ export class MessageLookup {
 
   /**
    * @param {number} room
-   * @param {"pinned" | {thread: number} | {numbers: number[]}} select
-   * @param {number} [after] Messages up to this number are left out.
+   * @param {Selection} select
+   * @param {number | null} [after] Messages up to this number are left out.
    * @returns {Promise<Result>}
    */
   async select(room, select, after) {
     const timeline = new Timeline();
-    let [fresh, thread] = [true, undefined];
+    let fresh = true;
+    /** @type {ThreadJson | undefined} */
+    let thread;
     do {
       const page = await this.request({ room, select, after });
       if (page.code) return { items: [], fresh: false, error: page.text };

@@ -4,6 +4,8 @@ import { fold_name } from "../mentions.js";
 import { Room } from "./rooms.js";
 import { message_of } from "../connection/session.js";
 
+/** @import { RoomJson } from "../protocol/responses.js" */
+
 const REFRESH_MS = 10_000;
 /** A request for changes reaches back this much further, to cover its own way to the server. */
 const TRANSIT_MS = 2000;
@@ -11,6 +13,8 @@ const TRANSIT_MS = 2000;
 const CHECKED = { unread: 5, others: 10 };
 /** How long the first list waits for the first room, whose messages it would delay on a slow network. */
 const FIRST_ROOM_WAIT_MS = 1000;
+
+/** What is known of a room. Only the server's list has all fields. @typedef {Pick<RoomJson, "room" | "name"> & Partial<RoomJson>} RoomInfo */
 
 /** @extends {Map<number, Room>} */
 export class RoomList extends Map {
@@ -117,7 +121,7 @@ export class RoomList extends Map {
     return this.update(info);
   }
 
-  /** @param {any} info A room to which the user was added. */
+  /** @param {RoomJson} info A room to which the user was added. */
   on_invited(info) {
     this.leaving.delete(info.room);
     this.update(info);
@@ -126,7 +130,7 @@ export class RoomList extends Map {
 
   /**
    * Applies a room object, and follows the room if it is new.
-   * @param {any} info
+   * @param {RoomInfo} info
    * @returns {Room}
    */
   update(info) {
@@ -135,13 +139,13 @@ export class RoomList extends Map {
     room.update(info);
     // A discovered room has no position until it is listed.
     room.told ||= room.position;
-    if (info.unread !== undefined) this.#chat.unread.on_counts(room, info);
+    if (info.unread !== undefined) this.#chat.unread.on_counts(room, /** @type {RoomJson} */ (info));
     if (!known) this.#chat.subscriptions.follow(room);
     return room;
   }
 
   /**
-   * @param {any} info
+   * @param {RoomInfo} info
    * @returns {Room}
    */
   add(info) {
@@ -182,13 +186,13 @@ export class RoomList extends Map {
     const since = synced.at;
     const expected = since === null ? [...this.values()] : this.#rooms_to_check();
     // The user's own rooms come first, so that they are the ones that are followed.
-    const own = since === null ? await chat.ask({ type: "own_rooms" }) : { rooms: [] };
-    if (own.code) return;
+    const own = since === null ? await chat.ask({ type: "own_rooms" }) : null;
+    if (own?.code) return;
     /** @type {Set<Room>} */
     const listed = new Set();
-    /** @type {(infos: any[]) => void} */
+    /** @type {(infos: RoomJson[]) => void} */
     const apply = (infos) => infos.forEach((info) => this.leaving.has(info.room) || listed.add(this.update(info)));
-    apply(own.rooms);
+    apply(own?.rooms ?? []);
     let is_complete = true;
     for (let [more, after] = [true, 0]; more;) {
       const sent = performance.now();
@@ -200,7 +204,7 @@ export class RoomList extends Map {
       if (page.code) return;
       if (filter && performance.now() - sent > TRANSIT_MS) is_complete = false;
       apply(page.rooms);
-      [more, after] = [page.more, page.rooms.at(-1)?.room];
+      [more, after] = [page.more, page.rooms.at(-1)?.room ?? after];
     }
     if (is_complete) synced.at = started;
     if (!this.is_loaded) {

@@ -2,14 +2,11 @@
 
 import { Watcher } from "../watcher.js";
 
+/** @import { Ask, Query, ResponseTo } from "../protocol.js" */
+
 const ITEMS_MAX = 100;
 
-/**
- * @typedef {{id: number, reason: "message" | "mention" | "direct" | "invitation" | "alert" | "escalation",
- *   room: string, room_id: number, seq: number, position: number, time: number, user: string, title: string,
- *   text: string, unread: boolean, thread?: number, in_thread?: boolean, alert?: number,
- *   attachment?: import("../../files/attachment.js").Attachment}} InboxItem
- */
+/** @typedef {import("../protocol/responses.js").InboxItemJson} InboxItem */
 
 export class Inbox {
   /** Oldest first. @type {InboxItem[]} */
@@ -25,7 +22,7 @@ export class Inbox {
   #on_item;
 
   /**
-   * @param {(request: object) => Promise<any>} ask
+   * @param {Ask} ask
    * @param {() => void} on_change
    * @param {(item: InboxItem, is_new: boolean) => void} on_item `is_new` is true once for each item that was added
    *   after the first load and that the user has not read on another device meanwhile.
@@ -43,11 +40,13 @@ export class Inbox {
 
   /**
    * Sends a request for inbox items once the earlier ones are answered.
-   * @param {object} query
-   * @returns {Promise<any>}
+   * @param {Query<"inbox" | "earlier_inbox">} query
+   * @returns {Promise<ResponseTo<"inbox">>}
    */
   request(query) {
-    return (this.#last = this.#last.then(() => this.#ask(query)));
+    const response = this.#last.then(() => this.#ask(query));
+    this.#last = response;
+    return response;
   }
 
   /** Requests the loaded items again. The server does not announce that an item was edited, withdrawn or read. */
@@ -63,8 +62,8 @@ export class Inbox {
     // While the list is fresh, an item that is already read comes from an edit that added a mention.
     const is_live = this.watcher.status === "fresh";
     this.#needs_reload = false;
-    /** @type {object} */
-    let from = is_first ? { last: ITEMS_MAX } : { after: is_reload ? this.items[0].id - 1 : this.#cursor };
+    /** @type {Query<"inbox">["from"]} */
+    let from = is_first ? { last: ITEMS_MAX } : { after: is_reload ? this.items[0].id - 1 : (this.#cursor ?? 0) };
     /** @type {InboxItem[]} */
     let items = is_first || is_reload ? [] : this.items;
     for (;;) {

@@ -5,7 +5,7 @@
 /** Loading goes on until it has added this many items. A page can be empty although there are more. */
 const STEP = 40;
 
-/** @type {Record<string, {reason?: string, unread?: boolean}>} */
+/** @type {Record<string, Pick<import("../protocol.js").Query<"earlier_inbox">, "reason" | "unread">>} */
 export const FILTERS = {
   All: {},
   Unread: { unread: true },
