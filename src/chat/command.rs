@@ -462,13 +462,18 @@ impl<'a> Command<'a> {
 
     /// Returns what clients receive with the command's event.
     pub(crate) fn event_details(&self) -> EventDetails<'_> {
-        let Some(OperationView { act, presentation, recall, .. }) = self.view() else { return EventDetails::default() };
+        let Some(OperationView { act, presentation, recall, .. }) = self.view() else {
+            let is_repeat = matches!(self.bare(), Command::Leader(LeaderCommand::Remind { .. }));
+            let repeats = self.quoted().filter(|_| is_repeat).map(|original| original.seq);
+            return EventDetails { repeats, ..EventDetails::default() };
+        };
         let is_folded = !matches!(act, Operation::Amend { amendment, .. } if *amendment != Amendment::Deleted);
         EventDetails {
             presentation: presentation.map(|it| &**it),
             identity: recall.and_then(Recall::identity).filter(|_| is_folded).map(|it| it.slot),
             resolves: recall.is_some_and(Recall::resolves),
             is_setting: matches!(act, Operation::SetEscalation { .. } | Operation::ConfigureAlerts { .. }),
+            repeats: None,
         }
     }
 

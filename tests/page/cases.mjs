@@ -96,21 +96,20 @@ for (const [later, states] of [
   );
 }
 
-const reminded = ["disk", "disk full"].flatMap((text, index) => [
-  { seq: index + 1, text },
-  { event: "reminder", of: index + 1, text },
+const reminded = [1, 2].flatMap((seq) => [
+  { seq, text: "disk" },
+  { event: "reminder", of: seq, text: "disk" },
 ]);
-/** @type {(text: string, session?: number) => object} */
-const repeat = (text, session = 0) => ({ seq: 3, session, text: `nobody sees to this yet: ${text}` });
+/** @type {(repeats?: number) => object} */
+const repeat = (repeats) => ({ seq: 3, session: 0, text: "nobody sees to this yet: disk", repeats });
 const taken = { event: "taken", of: 3 };
 for (const [name, later, remaining] of [
-  ["a repeat is not answered", [repeat("disk")], [1, 2]],
-  ["a repeat is taken", [repeat("disk"), taken], [2]],
-  ["a repeat is done", [repeat("disk full"), { event: "settled", of: 3 }], [1]],
-  ["a user imitates a repeat", [repeat("disk", 7), taken], [1, 2]],
-  ["the original is edited", [{ event: "edited", of: 2, user: "bob", text: "cpu" }, repeat("bob: cpu"), taken], [1]],
-  ["two have the same text", [{ event: "reminder", of: 2, text: "disk" }, repeat("disk"), taken], [1, 2]],
-  ["the repeat is of an earlier reminder", [repeat("disk"), taken, reminded[1], taken], [1, 2]],
+  ["a repeat is not answered", [repeat(1)], [1, 2]],
+  ["a repeat is taken", [repeat(1), taken], [2]],
+  ["a repeat is done", [repeat(2), { event: "settled", of: 3 }], [1]],
+  ["a repeat is deleted", [repeat(2), { event: "deleted", of: 3 }], [1]],
+  ["the server does not name the original", [repeat(), taken], [1, 2]],
+  ["the repeat is of an earlier reminder", [repeat(1), taken, reminded[1], taken], [1, 2]],
   ["the room is archived", archiving, []],
 ]) {
   const { items } = timeline_of(...reminded, ...later);
@@ -120,6 +119,15 @@ for (const [name, later, remaining] of [
     name,
   );
 }
+
+// A repeat after the shown range still ends the reminder.
+const cut = Object.assign(timeline_of(...reminded), { end: 5 });
+cut.append({ ...repeat(2), event: "message", position: 5 });
+assert.deepEqual(cut.append({ ...taken, position: 6 }).others, [cut.get(2)]);
+assert.deepEqual(
+  cut.items.map(({ reminder }) => Boolean(reminder)),
+  [true, false],
+);
 
 /** @type {(node: any) => string} */
 const text_in = (node) =>

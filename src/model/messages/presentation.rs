@@ -37,6 +37,8 @@ pub(crate) struct EventDetails<'a> {
     pub resolves: bool,
     /// Whether the message describes a change of the room's alert settings, and was not typed by its author.
     pub is_setting: bool,
+    /// If a reminder has posted the message, the message on which it is set.
+    pub repeats: Option<Seq>,
 }
 
 impl EventDetails<'_> {

@@ -1,5 +1,6 @@
 //! Queries for particular messages, wherever they are in a room's history, and for the user directory.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -117,6 +118,8 @@ pub struct MessagePage {
     pub(crate) presentations: Vec<(Position, Arc<Presentation>)>,
     /// The positions of the messages that describe a change of settings, in a page of history that is not for a native client.
     pub(crate) settings: Vec<Position>,
+    /// In such a page, the positions of the messages that reminders have posted, each with the number of its original.
+    pub(crate) repeats: BTreeMap<Position, Seq>,
     /// For a page of history, the identities that `events` do not imply.
     pub(crate) identities: Identities,
     /// On the first page of a thread for a WebSocket client, from feature level 8 on: its
@@ -135,6 +138,7 @@ impl MessagePage {
             identity: self.identities.of(event),
             resolves: self.identities.resolves(event),
             is_setting: self.settings.contains(&event.position),
+            repeats: self.repeats.get(&event.position).copied(),
         }
     }
 

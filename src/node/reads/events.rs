@@ -52,11 +52,6 @@ pub(super) fn visible_presentation(
         .then(|| (found.position, Arc::clone(presentation)))
 }
 
-/// Returns whether a message describes a change of settings.
-pub(super) fn is_setting(found: &FoundEvent) -> bool {
-    command_of(found).is_some_and(|(_, command)| command.event_details().is_setting)
-}
-
 /// Returns the size of an event's texts in a response.
 pub(super) fn encoded_len(kind: &EventKind<'_>) -> usize {
     match kind {

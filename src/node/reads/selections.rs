@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use super::events::{command_of, encoded_len, event_of, is_setting, visible_event, visible_presentation};
+use super::events::{command_of, encoded_len, event_of, visible_event, visible_presentation};
 use super::fairness::{User, has_share, user_of};
 use crate::chat::messages::replies::participants_named;
 use crate::chat::unread::following::implied_followers;
@@ -131,8 +131,13 @@ impl Selections {
             }
             LinkResult::Page { events, mut info } => {
                 let presentations = events.iter().filter_map(|event| presentation(&event.found)).collect();
-                let found = events.iter().map(|event| &event.found);
-                let settings = found.filter(|found| !is_native && is_setting(found)).map(|it| it.position).collect();
+                let (mut settings, mut repeats) = (Vec::new(), BTreeMap::new());
+                for PageEvent { found, .. } in events.iter().filter(|_| !is_native) {
+                    let Some((_, command)) = command_of(found) else { continue };
+                    let details = command.event_details();
+                    settings.extend(details.is_setting.then_some(found.position));
+                    repeats.extend(details.repeats.map(|original| (found.position, original)));
+                }
                 let mut identities = Identities::default();
                 let mut events =
                     events.iter().filter_map(|event| page_event(cx, room, event, &mut identities)).collect();
@@ -148,6 +153,7 @@ impl Selections {
                     history: Some(info.into()),
                     presentations,
                     settings,
+                    repeats,
                     identities,
                     thread,
                 }

@@ -400,6 +400,9 @@ struct EventJson<'a> {
     resolves: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     setting: bool,
+    /// If a reminder has posted the message, the message on which it is set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    repeats: Option<Seq>,
     /// The identity of the message that the event posts or deletes.
     #[serde(skip_serializing_if = "Option::is_none")]
     message: Option<String>,
@@ -690,6 +693,7 @@ fn event_json<'a>(event: &'a RoomEvent<'_>, details: EventDetails<'_>) -> EventJ
         thread_only: details.presentation.and_then(|it| it.thread).is_some_and(|place| place.is_thread_only),
         resolves: details.resolves,
         setting: details.is_setting && what.is_message(),
+        repeats: details.repeats,
         message: event.identity(details.identity).map(|slot| format!("{:032x}", slot.bits())),
         of: None,
         person: None,

@@ -182,6 +182,7 @@
  *   | { mark_unread: { room: number, seq: number } }
  *   | { unread_replies: { room: number, thread: number, replies: number[] } }
  *   | { read_replies: { room: number, replies: number[] } }
+ *   | { star: { room: number, on: boolean } }
  *   | { full_name: { name: string } }
  *   | "close"} WebSocketOperation
  */
@@ -238,6 +239,7 @@
  *   | { type: "earlier_inbox", id: number, before: number, reason?: InboxReason | null, unread?: boolean }
  *   | { type: "unread", id: number, after?: number, room?: number | null, since?: number | null,
  *       watch?: boolean }
+ *   | { type: "threads", id: number, before?: number | null }
  *   | { type: "notification_settings", id: number, room?: number | null }
  *   | { type: "alert_settings", id: number, room?: number | null, after?: [number, string] | null }
  *   | { type: "destinations", id: number }

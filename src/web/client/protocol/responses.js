@@ -232,7 +232,8 @@
  *   | "take_link_expired"
  *   | "take_link_revoked"
  *   | "already_taken"
- *   | "too_many_bad_links"} ErrorName
+ *   | "too_many_bad_links"
+ *   | "too_many_stars"} ErrorName
  */
 
 /**
@@ -243,8 +244,12 @@
  * @typedef {{ room: number, position: number, seq: number, lamport: number, time: number, session: number,
  *       n: number, user: string, bot?: boolean, event: string, text?: string, markup?: Node[],
  *       reply_to?: number, thread?: number, thread_only?: boolean, resolves?: boolean, setting?: boolean,
- *       message?: string, of?: number, person?: string, standing?: string, on?: boolean,
+ *       repeats?: number, message?: string, of?: number, person?: string, standing?: string, on?: boolean,
  *       attachment?: PostedFileJson } & Partial<NoticeJson>} EventJson
+ */
+
+/**
+ * @typedef {{ room: number, thread: number, latest: number, time: number }} FollowedThread
  */
 
 /**
@@ -492,6 +497,10 @@
  */
 
 /**
+ * @typedef {{ threads: FollowedThread[], more: number | null, fresh: boolean }} ThreadPage
+ */
+
+/**
  * @typedef {"active"
  *   | "exposed"
  *   | "rotated"
@@ -505,12 +514,12 @@
  */
 
 /**
- * @typedef {{ rooms: UnreadRoom[], more: number | null, cursor: number, complete: boolean, fresh: boolean }} UnreadPage
+ * @typedef {{ room: number, name: string, seq: number, read: number, unread: number, mentioned: number[],
+ *       notified: number[], threads: UnreadThread[] }} UnreadRoom
  */
 
 /**
- * @typedef {{ room: number, name: string, seq: number, read: number, unread: number, mentioned: number[],
- *       notified: number[], threads: UnreadThread[] }} UnreadRoom
+ * @typedef {{ seen?: number[] } & UnreadRoom} UnreadRoomJson
  */
 
 /**
@@ -566,8 +575,10 @@
  *   | { type: "fatal", text: string }
  *   | { type: "alerts", id: number, alerts: OpenAlert[], more: boolean, fresh: boolean }
  *   | { type: "inbox", id: number, items: InboxItemJson[], cursor: number, more: boolean, fresh: boolean }
- *   | { type: "unread", id: number } & UnreadPage
- *   | { type: "notification_settings", id: number } & NotificationSettings
+ *   | { type: "unread", id: number, rooms: UnreadRoomJson[], more: number | null, cursor: number,
+ *       complete: boolean, fresh: boolean }
+ *   | { type: "threads", id: number } & ThreadPage
+ *   | { type: "notification_settings", id: number, stars: number[] } & NotificationSettings
  *   | { type: "message_limit", text_bytes_max: number }
  *   | { type: "changed", watched: Watched }
  *   | { type: "unreached", room: number, users: string[] }

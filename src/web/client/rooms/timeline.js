@@ -1,15 +1,11 @@
 // Applies a room's events to its loaded history. This module has no DOM dependencies. It follows the same rules as the
 // terminal client, and both pass the cases in tests/cases/timeline.json.
 
+/** @import { EventJson } from "../protocol/responses.js" */
+
 /**
  * A room event, as the server sends it.
- * @typedef {{room: number, position: number, seq: number, lamport?: number, time: number, session: number, n: number,
- *   setting?: boolean,
- *   bot?: boolean, thread?: number, thread_only?: boolean, message?: string, resolves?: boolean, is_expired?: boolean,
- *   user: string, event: string, text?: string, title?: string, link?: string, tags?: string, key?: string,
- *   priority?: number, person?: string, standing?: string, on?: boolean, of?: number, reply_to?: number,
- *   markup?: import("../../messages/markup.js").MarkupNode[], is_output?: boolean,
- *   attachment?: import("../../files/attachment.js").Attachment}} RoomEvent
+ * @typedef {Omit<EventJson, "lamport"> & {lamport?: number, is_expired?: boolean, is_output?: boolean}} RoomEvent
  */
 
 /**
@@ -27,13 +23,11 @@
 
 /**
  * `repeats` are the numbers of the latest messages that it has posted.
- * @typedef {{user: string, seq: number, text: string, repeats: number[]}} Reminder
+ * @typedef {{user: string, seq: number, repeats: number[]}} Reminder
  */
 /** @typedef {RoomEvent & Amended} Item */
 
 const DEFAULT_PRIORITY = 3;
-/** The servers put this before a reminder's text. A repeat has no field that names its original. */
-const REPEAT_PREFIX = "nobody sees to this yet: ";
 /** The servers remember this many repeats of a reminder. */
 const REPEATS_MAX = 64;
 
@@ -117,7 +111,7 @@ export class Timeline {
       this.#by_position.set(event.position, item);
       const others = covered.filter((other) => other !== item);
       for (const changed of [item, ...others]) amend(changed, event);
-      this.#follow_reminder(item, event);
+      others.push(...this.#follow_reminder(item, event));
       return { what: "changed", item, ...(others.length ? { others } : {}) };
     }
     if (is_message(event)) return this.#post(event);
@@ -260,38 +254,24 @@ export class Timeline {
    * Records a new reminder, or ends the one whose repeat is answered or deleted.
    * @param {Item} item
    * @param {RoomEvent} amendment
+   * @returns {Item[]} The other messages whose reminder has ended.
    */
   #follow_reminder(item, { event }) {
     if (event === "reminder") this.#reminded.add(item);
-    if (!["taken", "settled", "deleted"].includes(event)) return;
-    for (const original of this.#reminded) {
-      if (original.reminder?.repeats.includes(item.seq)) original.reminder = undefined;
-      if (!original.reminder) this.#reminded.delete(original);
-    }
-  }
-
-  /** @param {RoomEvent} event A message without a session. It counts as a repeat if exactly one reminder has its text. */
-  #link_repeat({ user, seq, text = "" }) {
-    if (!text.startsWith(REPEAT_PREFIX)) return;
-    const quote = text.slice(REPEAT_PREFIX.length);
-    const own = [...this.#reminded].filter(({ reminder }) => reminder?.user === user);
-    const exact = own.filter(({ reminder }) => reminder?.text === quote);
-    // After a change, a reminder quotes the start of the new text, with its author if that is another user.
-    /** @type {(item: Item) => boolean} */
-    const has_new_text = (item) =>
-      ["", `${item.editor ?? item.user}: `].some((author) => (author + full_text(item)).startsWith(quote));
-    const found = exact.length ? exact : own.filter(has_new_text);
-    const reminder = found.length === 1 && found[0].reminder;
-    if (reminder) reminder.repeats = [...reminder.repeats, seq].slice(-REPEATS_MAX);
+    if (!["taken", "settled", "deleted"].includes(event)) return [];
+    const ended = [...this.#reminded].filter(({ reminder }) => reminder?.repeats.includes(item.seq));
+    for (const original of ended) original.reminder = undefined;
+    for (const original of this.#reminded) if (!original.reminder) this.#reminded.delete(original);
+    return ended;
   }
 
   /**
    * @param {RoomEvent} event
-   * @returns {boolean} Whether it amends, replaces or replies to a loaded message.
+   * @returns {boolean} Whether it amends, replaces, repeats or replies to a loaded message.
    */
-  #is_affected_by({ of, reply_to, thread, user, key, message }) {
+  #is_affected_by({ of, reply_to, thread, user, key, message, repeats }) {
     if (this.#by_identity.has(message) || this.#by_seq.has(reply_to ?? 0)) return true;
-    return this.#by_seq.has(of ?? thread ?? 0) || (Boolean(key) && this.#by_key.has(`${user} ${key}`));
+    return this.#by_seq.has(of ?? thread ?? repeats ?? 0) || (Boolean(key) && this.#by_key.has(`${user} ${key}`));
   }
 
   /**
@@ -333,7 +313,8 @@ export class Timeline {
     else if (item.is_alert) item.state = "resolved";
 
     item.last_position = event.position;
-    if (!event.session) this.#link_repeat(event);
+    const reminder = this.#by_seq.get(event.repeats ?? 0)?.reminder;
+    if (reminder) reminder.repeats = [...reminder.repeats, event.seq].slice(-REPEATS_MAX);
     if (is_shown) this.last_seq = event.seq;
     if (this.listed_replies.has(event.seq)) (item.listed_versions ??= []).push(event.seq);
     if (event.message && occurrences.at(-1) !== item) this.#by_identity.set(event.message, [...occurrences, item]);
@@ -362,7 +343,7 @@ function amend(item, event) {
       item.pin = event.on ? setting : undefined;
       break;
     case "reminder":
-      item.reminder = { ...setting, text: event.text ?? "", repeats: item.reminder?.repeats ?? [] };
+      item.reminder = { ...setting, repeats: item.reminder?.repeats ?? [] };
       break;
     case "edited":
       Object.assign(item, { text: event.text, markup: event.markup, edited: event.time, editor: event.user });
