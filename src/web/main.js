@@ -4,10 +4,10 @@ import { draw_checklist_links } from "./admin/checklist.js";
 import { Notifier, follow_choice, offer } from "./panels/notify.js";
 import { Overview } from "./panels/overview.js";
 import { Search } from "./panels/search.js";
-import { draw_rooms } from "./panels/sidebar.js";
+import { Sidebar } from "./panels/sidebar.js";
 import { greet, greeted } from "./panels/welcome.js";
 import { dialog } from "./base/dialog.js";
-import { at, is_busy, make } from "./base/dom.js";
+import { is_busy, make } from "./base/dom.js";
 import { add_icons } from "./base/icons.js";
 import { is_reloading, reload_for_new_servers } from "./base/policy.js";
 import { link_rooms } from "./base/rich.js";
@@ -20,8 +20,9 @@ import { load_emoji } from "./messages/emoji.js";
 import { apply_theme } from "./settings/account.js";
 import { SettingsPage } from "./settings/page.js";
 import { connect_controls } from "./shell/controls.js";
+import { draw_urgent, show_view } from "./shell/frame.js";
 import { RoomView } from "./shell/room_view.js";
-import { Router, link_to } from "./shell/router.js";
+import { Router } from "./shell/router.js";
 import { Status } from "./shell/status.js";
 import { Chat } from "./client/chat.js";
 import { logout_notice } from "./client/login.js";
@@ -47,6 +48,8 @@ const chat = new Chat({
     servers.look();
     offer(chat);
     view.panel.reload();
+    search.draw(null);
+    overview.reload();
     return router.resume();
   },
   opened: () => {
@@ -55,19 +58,13 @@ const chat = new Chat({
     router.resume();
     draw_soon();
   },
-  entered: (room, position) => {
-    router.room = room;
-    router.show("messages");
-    view.open(room, position);
-  },
+  open_room: () => router.route.room,
+  open: (room, target) => router.open(room, target),
   sought: (room, position) => view.on_sought(room, position),
   paged: (room) => view.on_paged(room),
   change_refused: (sent, reason) => view.active_box.on_change_refused(sent, reason),
   opening_failed: (reason) => view.composer.keep_direct_text(reason),
-  opening: () => {
-    if (view.room && chat.operations.opening) router.show("messages");
-    view.on_opening();
-  },
+  opening: () => view.on_opening(),
   item: (room, news, event) => {
     const is_new = event.position > room.told;
     if (is_new && event.event === "placed" && event.person === chat.me && !event.standing)
@@ -75,6 +72,7 @@ const chat = new Chat({
     if (is_new && event.event === "titled") on_renamed(room);
     if (is_new) room.told = event.position;
     view.on_item(room, news, event, is_new);
+    if (is_new && event.reply_to) overview.reload();
     return draw_soon();
   },
   rooms: () => {
@@ -84,7 +82,7 @@ const chat = new Chat({
     draw_soon();
   },
   counts: () => {
-    router.update_title();
+    draw_urgent(chat, router.route);
     draw_soon();
   },
   account: () => follow_choice(chat),
@@ -119,7 +117,7 @@ const chat = new Chat({
     servers.draw();
   },
   history_changed: () => {
-    view.close();
+    router.reset();
     view.note(
       "The cluster’s history has changed, probably because of a restore or a takeover. Earlier messages may be gone.",
       true,
@@ -128,16 +126,19 @@ const chat = new Chat({
       composer.staging.reset();
       cards.reset();
     }
-    router.room = null;
-    history.replaceState({}, "");
     draw_soon();
   },
   drafts: () => view.composer.room && view.composer.open(view.composer.room),
 });
+/** @type {Router} */
+const router = new Router(chat, {
+  draw: (previous, move) => on_route(previous, move),
+  scroll: () => ({ messages: view.messages.anchor, panel: view.panel.reader.anchor, list: overview.scroll }),
+});
 /** @type {Servers} */
 const servers = new Servers(chat, () => {
   status.draw();
-  if (router.view === "settings") settings.draw(router.section);
+  draw_settings();
 });
 const settings = new SettingsPage(chat, servers);
 /** @type {Status} */
@@ -147,35 +148,14 @@ const status = new Status(chat, servers, {
   open_thread: () => view.panel.thread,
 });
 const cluster = new Cluster(chat);
-const overview = new Overview(chat, link_to, (room, thread) => view.open_thread(room, thread));
-const search = new Search(chat, () => {
-  view.panel.close();
-  view.people.toggle(false);
-});
+const sidebar = new Sidebar(chat, router);
+const overview = new Overview(chat, router);
+const search = new Search(chat, router);
 /** @type {RoomView} */
-const view = new RoomView(
-  chat,
-  (room, name, rest) => run_command({ chat, views: command_views, room, name, rest }),
-  () => {
-    if (view.panel.is_open) view.people.toggle(false);
-    status.draw_typing();
-  },
+const view = new RoomView(chat, router, (room, name, rest) =>
+  run_command({ chat, views: command_views, room, name, rest }),
 );
 const notifier = new Notifier(chat, () => view.watched_room);
-/** @type {Router} */
-const router = new Router(chat, (shown) => {
-  overview.handled = null;
-  if (shown !== "messages") view.panel.close();
-  if (shown !== "messages") view.people.toggle(false);
-  if (shown === "settings") settings.draw(router.section);
-  else settings.close();
-  overview.open(shown === "alerts" || shown === "inbox" || shown === "threads" ? shown : "");
-  if (shown === "inbox" && chat.account && chat.is_ready) chat.inbox.reload();
-  if (shown === "cluster") cluster.open();
-  else cluster.close();
-  overview.draw();
-  draw_soon();
-});
 
 /** @type {import("./commands/run.js").Views} */
 const command_views = {
@@ -186,8 +166,8 @@ const command_views = {
   search: (text) => search.show(text),
   show_inbox: () => router.show("inbox"),
   show_cluster: () => router.show("cluster"),
-  show_thread: (seq) => view.room && view.panel.show(view.room, seq),
-  show_pins: () => view.room && view.panel.show(view.room, null),
+  show_thread: (seq) => view.panel.open_thread(seq),
+  show_pins: () => router.show_room({ panel: "pins" }),
   show_notifications: () => router.show("settings", "notifications"),
   cards: view.cards,
   cancel_uploads: () => {
@@ -196,6 +176,31 @@ const command_views = {
     view.panel.cards.cancel_downloads();
   },
 };
+
+/**
+ * Shows what the route names.
+ * @param {import("./shell/address.js").Route} previous
+ * @param {import("./shell/router.js").Move} [move]
+ */
+function on_route(previous, move) {
+  const { route } = router;
+  show_view(route);
+  if (route.view === "settings") draw_settings();
+  else settings.close();
+  if (route.view !== "cluster") cluster.close();
+  else if (move) cluster.open();
+  if (move) overview.open(move.scroll?.list);
+  search.draw(previous.search);
+  draw_urgent(chat, route);
+  draw_soon();
+  view.show(previous.room, move);
+  status.draw_typing();
+}
+
+/** Updates the settings if they are shown. */
+function draw_settings() {
+  if (router.route.view === "settings") settings.draw(router.route.section);
+}
 
 let is_due = false;
 /** Draws all that depends on the client's state, soon. */
@@ -206,11 +211,11 @@ function draw_soon() {
     is_due = false;
     // What is being pressed must stay.
     if (is_busy()) return draw_soon();
-    if (router.view === "settings") settings.draw(router.section);
-    draw_rooms(chat, at("chat").hidden ? null : view.room);
+    draw_settings();
+    sidebar.draw();
     draw_checklist_links(chat);
     overview.draw();
-    router.update_title();
+    draw_urgent(chat, router.route);
     notifier.share_watching();
     return view.draw();
   }, DRAW_DELAY_MS);
@@ -231,7 +236,7 @@ async function on_renamed(room) {
   await chat.rooms.refresh();
   if (room !== view.room) return;
   view.composer.draw();
-  router.rename();
+  router.amend();
 }
 
 /**
@@ -245,10 +250,9 @@ function on_gone(room, unsent) {
   const name = room.title(chat.me);
   [view, view.panel].forEach(({ composer }) => composer.staging.forget(room.id));
   if (is_open) {
-    view.close();
     always.set("shown", null);
-    router.room = null;
-    router.go_home();
+    view.composer.close();
+    router.leave_room();
     // What the user goes on typing must not land in another room.
     keys.stop_typing();
   }
@@ -259,11 +263,11 @@ function on_gone(room, unsent) {
   draw_soon();
 }
 
-const keys = connect_controls(chat, { router, view, search, overview, show_pins: command_views.show_pins });
+const keys = connect_controls(chat, { router, view, search, overview, sidebar });
 link_rooms((name) => chat.rooms.typed(name)?.name);
 add_icons();
 apply_theme();
-draw_rooms(chat, null);
+sidebar.draw();
 // The login form repeats this, but needs a server.
 if (logout_notice()) dialog("Logged out", make("p", {}, logout_notice()));
 router.start();
@@ -274,7 +278,7 @@ addEventListener("beforeunload", (event) => {
   if (!chat.is_left && !is_reloading() && is_sending) event.preventDefault();
 });
 addEventListener("pagehide", () => {
-  if (view.room) chat.subscriptions.remember(view.room);
+  if (view.room) chat.subscriptions.remember(view.room, view.messages.anchor?.position);
   if (chat.is_left) return;
   view.composer.keep_direct_text("Not sent, because the page was closed while you were typing.");
   // Other text becomes a draft of the open room, which asks before posting it.

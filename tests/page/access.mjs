@@ -17,6 +17,14 @@ export async function audit(page, screen) {
   assert.deepEqual(told, [], `${screen}: ${told.join("\n")}`);
 }
 
+/** Checks it in the light and the dark theme, by default at its current width. */
+export async function audit_themes(page, screen, check = audit) {
+  for (const colorScheme of ["dark", "light"]) {
+    await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
+    await check(page, `${screen}-${colorScheme}`);
+  }
+}
+
 /** Checks it at the width of a desktop and of a phone. */
 export async function audit_widths(page, screen) {
   const size = page.viewportSize();
@@ -46,12 +54,7 @@ export default async function access() {
     await mara.says("/msg nobody not sent");
     await mara.shows("#pending", /Not sent/);
 
-    const check = async (screen) => {
-      for (const colorScheme of ["light", "dark"]) {
-        await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
-        await audit(page, `${screen}-${colorScheme}`);
-      }
-    };
+    const check = (screen) => audit_themes(page, screen);
     await check("chat");
     const row = page.locator("#log > li", { hasText: "three" });
     const click = (selector) => () => page.click(selector);

@@ -1,6 +1,6 @@
 // axe-core finds nothing in the views of unread threads and of the Inbox, in either theme, on a desktop and on a phone.
 
-import { audit_widths } from "./access.mjs";
+import { audit_themes, audit_widths } from "./access.mjs";
 import { PASSWORD } from "./attention.mjs";
 import { cluster, person } from "./stage.mjs";
 import { Model, USER } from "./walk/model.mjs";
@@ -16,12 +16,7 @@ export default async function access_unread() {
     const ops = await team.create("ops");
     const { page, shows, presses } = await person(USER, http[0], { password: PASSWORD });
     /** @type {(screen: string) => Promise<void>} */
-    const check = async (screen) => {
-      for (const colorScheme of ["light", "dark"]) {
-        await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
-        await audit_widths(page, `${screen}-${colorScheme}`);
-      }
-    };
+    const check = (screen) => audit_themes(page, screen, audit_widths);
     await page.click("#to-threads");
     await shows("#overview-title", /^Threads$/);
     await check("threads-empty");
@@ -31,7 +26,7 @@ export default async function access_unread() {
     await check("threads");
 
     await page.click("#to-inbox");
-    await page.locator("#inbox-filters").getByRole("button", { name: "Mentions" }).click();
+    await page.locator("#overview-filters").getByRole("button", { name: "Mentions" }).click();
     await shows("#overview-list > li .text", /^m\d+ @\w+ look$/);
     await check("inbox-filtered");
 

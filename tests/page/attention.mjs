@@ -1,4 +1,4 @@
-// Emulates a hidden tab and an unfocused window, which a headless browser does not have, and records notifications.
+// Emulates idle time, a hidden tab and an unfocused window, which a headless browser does not have, and records notifications.
 
 import { person, text_of, until } from "./stage.mjs";
 
@@ -30,6 +30,10 @@ export function emulate() {
       window.notifications.push(`${title}: ${body}`);
     }
   };
+  const { now } = Date;
+  let skipped = 0;
+  Date.now = () => now() + skipped;
+  window.skip_time = (ms) => void (skipped += ms);
   document.hasFocus = () => attention === "focused";
   window.set_attention = (next) => {
     const was_hidden = attention === "hidden";

@@ -1,9 +1,9 @@
 // A destructive action names what it ends and asks first, and an alert's card agrees with the list of alerts.
 
 import assert from "node:assert/strict";
+import { audit_themes, audit_widths } from "./access.mjs";
 import { PASSWORD } from "./attention.mjs";
 import { act, cluster, person, text_of, until } from "./stage.mjs";
-import { audit_themes } from "./themes.mjs";
 
 /** @typedef {Awaited<ReturnType<typeof person>>} User */
 /** @typedef {Awaited<ReturnType<typeof cluster>>} Cluster */
@@ -38,7 +38,7 @@ async function archiving(mara, { post, program }) {
   await mara.says("/archive");
   await mara.shows(".question", /^Archive ops\?.*Checkout is down: 502 everywhere.*paused.*backup/);
   await page.keyboard.press("Enter");
-  await audit_themes(page, "archive");
+  await audit_themes(page, "archive", audit_widths);
   await page.keyboard.press("Escape");
   await page.click("#title");
   await mara.presses("Archive room");
@@ -51,7 +51,8 @@ async function archiving(mara, { post, program }) {
   await mara.says("/reopen");
   await mara.sees("remain paused until they are pinged or resumed in /monitors: backup.");
 
-  // Only the start of the history is loaded.
+  // Only the start of the history is loaded. The copy that the page saves for a reload would include the archiving.
+  await page.addInitScript(() => location.hash === "#ops/3" && localStorage.removeItem("syncnet.shown"));
   await page.goto(`${page.url().split("#")[0]}#ops/3`);
   await page.reload();
   await mara.shows("#log .card", /No longer open/);
@@ -73,7 +74,7 @@ async function archiving(mara, { post, program }) {
   await page.goto(`${page.url().split("#")[0]}#ops`);
   await page.reload();
   await mara.shows("#log .card", /Ended by archiving[^\n]*\n[^\n]*Firing[^\n]*Take$/);
-  await audit_themes(page, "ended");
+  await audit_themes(page, "ended", audit_widths);
 }
 
 /** @param {User} mara The owner of a room with a firing alert and a monitor. */
@@ -96,7 +97,7 @@ async function questions(mara) {
   }
   await mara.says("/monitors");
   await mara.presses("Remove");
-  await audit_themes(page, "remove-monitor");
+  await audit_themes(page, "remove-monitor", audit_widths);
   await mara.presses("Cancel");
   assert.equal(await page.evaluate(() => document.activeElement.textContent), "Remove");
   await mara.shows("title", /1 firing/);
@@ -117,18 +118,30 @@ export default async function endings() {
   try {
     // The first repeat takes a minute, so the rest runs meanwhile.
     const jonas = await person("jonas", servers.http[0], { password: PASSWORD, room: "chores" });
-    await jonas.says("renew the certificate");
-    await jonas.sees("renew the certificate");
-    await jonas.says("/remind 1m");
-    await jonas.shows("#log", /set a reminder/);
+    const originals = jonas.page.locator("#log > li", { hasText: "renew the certificate" });
+    /** @type {(index: number) => Promise<boolean>} */
+    const has_reminder = async (index) => (await originals.nth(index).innerText()).includes("set a reminder");
+    // Both reminders have the same text. The first is due first.
+    for (const index of [0, 1]) {
+      await jonas.says("renew the certificate");
+      await until("the message is posted", async () => (await originals.count()) === index + 1);
+      await jonas.says("/remind 1m");
+      await until("the reminder is set", () => has_reminder(index));
+    }
 
     const mara = await person("mara", servers.http[0], { password: PASSWORD, init: watch_cards });
     await archiving(mara, servers);
     await questions(mara);
 
-    const repeat = jonas.page.locator("#log > li", { hasText: "nobody sees to this yet" }).first();
-    await until("the reminder has repeated", () => repeat.isVisible(), 80_000);
-    await act(repeat, "Take");
+    const repeats = jonas.page.locator("#log > li", { hasText: "nobody sees to this yet" });
+    await until("both reminders have repeated", () => repeats.nth(1).isVisible(), 80_000);
+    await act(repeats.nth(1), "Take");
+    await jonas.shows("#log .remarks", /^jonas set a reminder\nTaken by jonas$/);
+    assert.deepEqual([await has_reminder(0), await has_reminder(1)], [true, false]);
+    await jonas.page.reload();
+    await jonas.shows("#log .remarks", /^jonas set a reminder\nTaken by jonas$/);
+    assert.deepEqual([await has_reminder(0), await has_reminder(1)], [true, false]);
+    await act(repeats.first(), "Delete");
     await jonas.shows("#log .remarks", /^Taken by jonas$/);
     await jonas.page.reload();
     await jonas.shows("#log .remarks", /^Taken by jonas$/);

@@ -108,6 +108,7 @@ async function check_bots(bob, eve, http, post) {
   await bob.says("ci", "dialog input");
   await page.click('[data-user="ci [bot]"]');
   await bob.presses("Remove from room");
+  await bob.presses("Remove");
   await bob.sees("ci [bot] is no longer in the room");
   await bob.says("/invite ci [bot]");
   await bob.shows("#log > li:last-child", /ci \[bot\] to member/);

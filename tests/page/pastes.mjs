@@ -1,9 +1,9 @@
 // Long pastes are offered as code or as a file, long messages are folded, and Markdown tables are rendered.
 
 import assert from "node:assert/strict";
+import { audit_themes, audit_widths } from "./access.mjs";
 import { PASSWORD } from "./attention.mjs";
 import { cluster, person, text_of } from "./stage.mjs";
-import { audit_themes } from "./themes.mjs";
 
 /** @type {(lines: number) => string} */
 const log = (lines) => Array.from({ length: lines }, (_, n) => `worker ${n} lost its connection to db1`).join("\n");
@@ -30,7 +30,7 @@ export default async function pastes() {
 
     await paste("", log(200));
     await mara.shows("#advice", /Format as codeAttach as a file$/);
-    await audit_themes(page, "paste");
+    await audit_themes(page, "paste", audit_widths);
     await mara.presses("Format as code");
     assert.equal(await page.inputValue("#text"), `\`\`\`\n${log(200)}\n\`\`\``);
 
@@ -63,7 +63,7 @@ export default async function pastes() {
     await mara.shows("#log tr:last-child td", /^db2\n<b>up<\/b>\n3\n.*\na \| b$/);
     const alignments = await page.$$eval("#log th", (cells) => cells.map((it) => getComputedStyle(it).textAlign));
     assert.deepEqual(alignments, ["start", "center", "end", "start", "start"]);
-    await audit_themes(page, "table");
+    await audit_themes(page, "table", audit_widths);
     await page.setViewportSize({ width: 390, height: 844 });
     /** @type {(selector: string) => Promise<boolean>} */
     const scrolls = (selector) => page.$eval(selector, (it) => it.scrollWidth > it.clientWidth);

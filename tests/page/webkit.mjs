@@ -117,7 +117,7 @@ const take_alert = async (page, team, room) => {
   const { label, thread } = await team.alert(room);
   await shows(page, "#inbox-count", /^1 unread$/);
   await page.click("#to-inbox");
-  await page.click("#inbox-filters button", "Alerts");
+  await page.click("#overview-filters button", "Alerts");
   await shows(page, "#overview-list > li .text", new RegExp(`^${label}.*$`));
   await page.click("#overview-list button", "Open");
   await page.click("#log [data-action=take]");

@@ -1,7 +1,7 @@
 // A queued message can be edited or discarded. One that a server has stored meanwhile is undone.
 
 import assert from "node:assert/strict";
-import { audit_themes } from "./themes.mjs";
+import { audit_themes, audit_widths } from "./access.mjs";
 import { PASSWORD } from "./attention.mjs";
 import { act, cluster, person, text_of, until } from "./stage.mjs";
 
@@ -73,7 +73,7 @@ async function queued(mara) {
   const { page } = mara;
   for (const text of ["first", "by pointer", "by keyboard", "by words", "/msg jonas in private"]) await mara.says(text);
   await mara.shows("#pending", /first.*in private/);
-  await audit_themes(page, "queued");
+  await audit_themes(page, "queued", audit_widths);
 
   await page.press("#text", "ArrowUp");
   assert.equal(await page.inputValue("#text"), "/msg jonas in private");

@@ -32,7 +32,7 @@ export function draw_checklist_links(chat) {
   const is_offered = chat.is_administrator && !always.get(DISMISSED, false);
   if (!is_offered) sidebar_link.remove();
   else if (!sidebar_link.isConnected) at("to-cluster").before(sidebar_link);
-  if (!is_offered || !chat.rooms.named("lobby")?.is_open) lobby_link.remove();
+  if (!is_offered || chat.rooms.named("lobby") !== chat.room) lobby_link.remove();
   else if (!lobby_link.isConnected) at("scroll").before(lobby_link);
 }
 

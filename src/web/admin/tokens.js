@@ -89,7 +89,7 @@ export function integrations_section(chat) {
   const rooms = writable.map(({ name }) => [name, name]).sort(([a], [b]) => a.localeCompare(b));
 
   const tool = select(Object.entries(INTEGRATIONS).map(([value, { title }]) => [value, title]));
-  const target = select(rooms, writable.find((room) => room.is_open)?.name, { required: true });
+  const target = select(rooms, writable.find((room) => room === chat.room)?.name, { required: true });
   const bot = input({ maxlength: BOT_LABEL_BYTES_MAX, placeholder: "The tool’s name" });
   const webhook = make("div", { id: "webhook", role: "status" });
   const connect = form(

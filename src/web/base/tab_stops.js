@@ -10,11 +10,19 @@ const STEPS = { vertical: ["ArrowUp", "ArrowDown"], horizontal: ["ArrowLeft", "A
 const KINDS = [
   { group: ".acts", item: "button", direction: "horizontal" },
   { group: ".messages", item: ".rows > li[tabindex]", direction: "vertical", starts_at_end: true },
-  { group: "#rooms ul, #people ul, #settings-nav", item: "a, button:enabled", direction: "vertical" },
+  { group: "#rooms ul", item: "[data-room]", direction: "vertical" },
+  { group: "#people ul, #settings-nav", item: "a, button:enabled", direction: "vertical" },
 ];
 
 /** @type {(parent: ParentNode, selector: string) => HTMLElement[]} */
 const all = (parent, selector) => /** @type {HTMLElement[]} */ ([...parent.querySelectorAll(selector)]);
+
+/**
+ * Returns whether an element is an item, or a control in its row.
+ * @type {(item: Element, element: Element | null) => boolean}
+ */
+const belongs_to = (item, element) =>
+  (item.matches("[data-room]") ? (item.parentElement ?? item) : item).contains(element);
 
 /**
  * @param {Element} group
@@ -39,12 +47,12 @@ export function restrict_tab_order() {
   };
   for (const kind of KINDS) {
     for (const group of all(document, kind.group).filter((it) => it.offsetParent)) {
-      const focused = all(group, kind.item).find((item) => item.contains(document.activeElement));
+      const focused = all(group, kind.item).find((item) => belongs_to(item, document.activeElement));
       const stop = focused ?? entry_of(group);
       if (!stop) continue;
       for (const element of [group, ...all(group, FOCUSABLE)]) {
         if (element === stop) set(element, 0);
-        else if (element.tabIndex >= 0 && !focused?.contains(element)) set(element, -1);
+        else if (element.tabIndex >= 0 && !(focused && belongs_to(focused, element))) set(element, -1);
       }
     }
   }
@@ -66,7 +74,7 @@ export function move_in_group(target, key) {
   const group = kind && target.closest(kind.group);
   if (!group) return false;
   const items = all(group, kind.item);
-  const index = items.findIndex((item) => item.contains(target));
+  const index = items.findIndex((item) => belongs_to(item, target));
   (index < 0 ? entry_of(group) : items[index + (key === STEPS[kind.direction][0] ? -1 : 1)])?.focus();
   return true;
 }

@@ -1,5 +1,7 @@
 // Tells whether the user can see a list of messages, and which of its rows.
 
+import { is_attended, on_return } from "./attention.js";
+
 /** A message counts as seen once this much of it is on screen, in pixels. */
 const LINE_HEIGHT = 16;
 
@@ -11,7 +13,8 @@ const is_covered = (list) =>
   !list.clientHeight || getComputedStyle(list).visibility !== "visible" || !!document.querySelector("dialog[open]");
 
 /** @type {(list: Element) => boolean} */
-export const is_watched = (list) => document.visibilityState === "visible" && document.hasFocus() && !is_covered(list);
+export const is_watched = (list) =>
+  is_attended() && document.visibilityState === "visible" && document.hasFocus() && !is_covered(list);
 
 /**
  * @param {Element} row Its last child is the message, after any dividers.
@@ -23,8 +26,9 @@ export function place_of_row(row, list) {
   return top + LINE_HEIGHT >= list.bottom ? "below" : top < list.top - 1 ? "above" : "visible";
 }
 
-/** @param {() => void} listener Runs when a panel or a dialog has opened or closed. */
-export function on_cover_change(listener) {
+/** @param {() => void} listener Runs when a panel or a dialog has opened or closed, or the user has returned. */
+export function on_watch_change(listener) {
+  on_return(listener);
   const observer = new MutationObserver(listener);
   observer.observe(document.body, { childList: true });
   for (const panel of document.querySelectorAll("aside")) observer.observe(panel, { attributeFilter: ["hidden"] });

@@ -36,7 +36,7 @@ const OWN_SESSIONS_MAX = 64;
 const WARNING_DELAY_MS_MAX = 1000;
 /** What the browser stores about its user. */
 const USER_DATA = `key name account drafts draft_rooms draft_contexts read history left recent_rooms shown sessions
-  marked_unread baselines last_room`.split(/\s+/);
+  marked_unread baselines last_room stars`.split(/\s+/);
 /** The queries and operations that the previous release knows. It rejects others without saying which one it means. */
 const RELEASED = new Set(
   `login register whoami logout password invite lookup rooms own_rooms who search status past hand_over subscribe
@@ -46,19 +46,22 @@ const RELEASED = new Set(
 /** Those that need a server that supports feature level 8, and that are sent without asking first. */
 const LEVEL_8 = new Set(["profiles", "typing", "watch_typing", "follow", "mark_unread", "full_name"]);
 const LEVEL_9 = new Set("ownership identity members change_members unread earlier_inbox unread_replies".split(" "));
-const LEVEL_10 = new Set(["paging_threshold", "take_limit", "rotation", "end_rotation", "override", "remove_override"]);
+const LEVEL_10 = new Set(
+  "paging_threshold take_limit rotation end_rotation override remove_override star threads".split(" "),
+);
 
 /** @typedef {import("./rooms/rooms.js").Item} Item */
 /** @typedef {import("./rooms/rooms.js").Room} Room */
 /** @typedef {Pick<import("./unread/inbox.js").InboxItem, "reason" | "position" | "user" | "alert" | "thread"> & Pick<Item, "title" | "text" | "attachment">} Notice */
 /** @typedef {{server: string, since: number, was_offline: boolean}} Interruption */
 /**
- * What the client reports to the views.
+ * What the client reports to the views. The router answers `open_room`, and `open` asks it to go to a room.
  * @typedef {{
  *   login_needed: (error: string) => void,
  *   ready: (interruption: Interruption | null) => Promise<void>,
  *   opened: () => void,
- *   entered: (room: Room, position?: number) => void,
+ *   open_room: () => Room | null,
+ *   open: (room: Room, target?: import("./rooms/subscriptions.js").Target) => void,
  *   sought: (room: Room, position?: number) => void,
  *   paged: (room: Room) => void,
  *   change_refused: (sent: import("./connection/session.js").Sent, reason: string) => void,
@@ -167,6 +170,11 @@ export class Chat {
   /** @returns {string} */
   get me() {
     return this.session.name;
+  }
+
+  /** @returns {Room | null} The open room. Another view may be shown in its place. */
+  get room() {
+    return this.by.open_room();
   }
 
   /** @returns {boolean} Whether the connected server has a quorum. */
@@ -336,6 +344,15 @@ export class Chat {
    */
   moderates(room) {
     return room.standing === "moderator" || this.owns(room);
+  }
+
+  /**
+   * @param {number} id
+   * @param {number} position
+   */
+  open_message(id, position) {
+    const room = this.rooms.get(id);
+    if (room) this.by.open(room, position);
   }
 
   /** Presents the user's key. The server responds with another welcome. */

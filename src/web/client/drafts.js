@@ -11,6 +11,14 @@ export const place_of = ({ id, name }, thread) => ({ key: thread ? `${id}:${thre
 /** @type {(name: string) => string} */
 const name_key = (name) => `#${name.toLowerCase()}`;
 
+/** The keys of the stored drafts. Each row of messages asks for them. @type {Set<string> | null} */
+let keys = null;
+
+/** @type {(place: Place) => boolean} */
+export const has_draft = ({ key }) => (keys ??= new Set(Object.keys(always.get("drafts", {})))).has(key);
+
+watch_drafts(() => (keys = null));
+
 /**
  * @param {Place} place
  * @returns {string}
@@ -25,6 +33,7 @@ export function load_draft({ key, name, thread }) {
  * @param {string} text
  */
 export function save_draft({ key, name, thread }, text) {
+  keys = null;
   const detached = thread ? {} : { [name_key(name)]: undefined };
   always.set("drafts", { ...always.get("drafts", {}), [key]: text || undefined, ...detached });
   always.set("draft_rooms", { ...always.get("draft_rooms", {}), [key]: text ? name : undefined });
@@ -80,6 +89,7 @@ export function detach_drafts(unsent) {
   for (const { name, text } of [...unsent, ...drafts].filter((draft) => draft.name)) {
     by_name[name_key(name)] = [by_name[name_key(name)], text].filter(Boolean).join("\n");
   }
+  keys = null;
   always.set("drafts", by_name);
   always.set("draft_rooms", null);
   always.set("draft_contexts", null);

@@ -69,7 +69,9 @@ function unlisted_state(chat, item) {
  */
 export function handling_of_message(chat, item) {
   const alert = chat.alerts.find(item.room, item);
-  const has_reminder = Boolean(item.reminder);
+  // A reminder also ends with an answer to one of its repeats, so only a history without gaps shows that it is running.
+  const loaded = chat.rooms.get(item.room);
+  const has_reminder = Boolean(item.reminder && !loaded?.is_cut && loaded?.timeline.get(item.seq) === item);
   if (alert) return { ...handling_of_alert(chat, alert), has_reminder };
   const { room, seq, assignee, is_alert = false, time: since, changed: until } = item;
   const state = unlisted_state(chat, item);

@@ -10,6 +10,8 @@ import { message_of } from "./connection/session.js";
 import { full_text } from "./rooms/timeline.js";
 import { undo_withdrawn } from "./withdrawal.js";
 
+/** @import { Operation, Outcome } from "./protocol.js" */
+
 /** At four bytes each, this many characters fit into a reminder. */
 const REMINDER_LENGTH_MAX = 120;
 
@@ -32,30 +34,16 @@ const NEWEST = ["reopen", "escalation_steps", "on_call", "monitor", "paging_thre
 
 /**
  * Adds to the server's text what only the operation says.
- * @param {any} act
+ * @param {Operation} act
  * @param {{code?: string, text?: string}} outcome
  * @returns {string}
  */
 export function describe_rejection(
-  {
-    escalation,
-    escalation_steps,
-    on_call,
-    paging_threshold,
-    take_limit,
-    rotation,
-    end_rotation,
-    override,
-    archive,
-    remove,
-    title,
-  },
+  { escalation, escalation_steps, on_call, paging_threshold, take_limit, rotation, end_rotation, override },
   { code, text = "" },
 ) {
   if ((paging_threshold || take_limit) && code === "not_permitted")
     return "Only the room’s moderators can change how it pages.";
-  if ((archive || remove || title) && code === "not_permitted")
-    return "Only the room’s owner can do this, or an administrator if the room is public. The lobby and direct messages can’t be changed.";
   if ((rotation || end_rotation) && code === "not_permitted")
     return "Only the room’s moderators can change its rotation.";
   /** @type {{users: string[]}[] | undefined} */
@@ -74,7 +62,7 @@ export class Operations {
    * @type {{sent: Sent, title: string, people?: string[], room?: Room} | null}
    */
   opening = null;
-  /** @type {WeakMap<Sent, (outcome: any) => void>} */
+  /** @type {WeakMap<Sent, (outcome: Outcome) => void>} */
   #awaited = new WeakMap();
   #chat;
 
@@ -85,7 +73,7 @@ export class Operations {
 
   /**
    * Submits an operation. A text that no server would accept stays in the outbox as failed.
-   * @param {any} act
+   * @param {Operation} act
    * @param {Partial<Sent>} [details]
    */
   submit(act, details = {}) {
@@ -99,7 +87,7 @@ export class Operations {
     }
     const message = act.post ?? act.edit;
     const why = this.check_length(message?.text ?? "");
-    const room = rooms.get(message?.room);
+    const room = rooms.get(message?.room ?? 0);
     const room_name = room && (room.privacy === "direct" ? room.title(me) : room.name);
     const former_text = act.edit && room?.timeline.get(act.edit.seq)?.text;
     const extra = { ...details, room_name, draft_name: room?.name, former_text };
@@ -110,7 +98,7 @@ export class Operations {
 
   /**
    * Warns if an operation has taken everyone off call, or has named users whom the cluster cannot notify by itself.
-   * @param {any} act
+   * @param {Operation} act
    * @returns {Promise<void>}
    */
   async #check_destinations({ escalation, escalation_steps, on_call }) {
@@ -124,7 +112,7 @@ export class Operations {
 
   /**
    * Submits an operation whose outcome the caller reports.
-   * @param {object} act
+   * @param {Operation} act
    * @returns {Promise<{code?: string, text?: string}>}
    */
   perform(act) {
@@ -133,7 +121,7 @@ export class Operations {
 
   /**
    * Like `perform`, for one of the newest operations.
-   * @param {object} act
+   * @param {Operation} act
    * @returns {Promise<{code?: string, text?: string}>}
    */
   async perform_if_supported(act) {
@@ -202,8 +190,17 @@ export class Operations {
   /** @param {Sent} sent A message that has failed. */
   retry(sent) {
     this.#chat.session.drop(sent);
-    if (sent.to) this.post_direct(sent.to, sent.act.post.text);
+    if (sent.to && sent.act.post) this.post_direct(sent.to, sent.act.post.text);
     else this.submit(sent.act, { thread: sent.thread });
+  }
+
+  /**
+   * @param {"take" | "release" | "settle" | "reopen"} action
+   * @param {{room: number, seq: number}} message
+   */
+  handle(action, message) {
+    // A computed key has no literal type.
+    this.submit(/** @type {Operation} */ (/** @type {unknown} */ ({ [action]: message })));
   }
 
   /**
@@ -245,14 +242,14 @@ export class Operations {
 
   /** @param {string[]} people The other participants of the conversation to open. */
   open_direct(people) {
-    const { rooms, subscriptions, account } = this.#chat;
+    const { rooms, by, account } = this.#chat;
     /** @type {(names: string[]) => string} */
     const key = (names) => [...new Set(names.map((name) => name.toLowerCase()))].sort().join(" ");
     const wanted = key([...people, account ?? ""]);
     const room = [...rooms.values()].find(
       ({ privacy, participants }) => privacy === "direct" && key(participants) === wanted,
     );
-    if (room) subscriptions.open(room);
+    if (room) by.open(room);
     else this.#open({ gather: { name: null, people } }, { title: at_names(people), people });
   }
 
@@ -292,30 +289,30 @@ export class Operations {
 
   /**
    * @param {Sent} sent
-   * @param {any} outcome
+   * @param {Outcome} outcome
    */
   on_outcome(sent, outcome) {
     const { uploads, rooms, inbox, outbox, by } = this.#chat;
     const { post, create, join, gather, remove, rename, place, notification_level } = sent.act;
-    if (sent.withdrawn && !outcome.code) undo_withdrawn(this.#chat, sent, outcome);
+    if (sent.withdrawn && !outcome.code) undo_withdrawn(this.#chat, sent.withdrawn, sent.former_text, outcome);
     if (sent.withdrawn || uploads.on_outcome(sent, outcome)) return;
     const awaited = this.#awaited.get(sent);
     awaited?.(outcome);
     if (awaited) return;
     if (place) rooms.leaving.delete(place.room);
-    const room = rooms.get(outcome.room ?? remove?.room);
+    const room = rooms.get(outcome.room ?? remove?.room ?? 0);
     // The cluster creates rooms only on an explicit request, and the name is not that of a former private room.
     if (create?.reuse_name === false && outcome.code === "no_such_room") this.create(create.room);
     else if (outcome.code) this.#on_rejected(sent, outcome);
-    else if (create || gather) this.#on_created(sent, outcome);
+    else if ((create || gather) && outcome.name !== undefined) this.#on_created(sent, outcome);
     else if (join && !room) rooms.refresh();
     else if (remove && room) rooms.forget(room);
     else if (notification_level || sent.act.mark_unread) inbox.reload();
     else if (sent.act.escalation) this.#check_destinations(sent.act);
     else if (rename) outbox.rename(rename.name);
-    else if (post && room) room.last_own_position = outcome.position;
+    else if (post && room) room.last_own_position = outcome.position ?? 0;
     // Merged with other notes, this could be taken for the confirmation of another message.
-    if (sent.to && !outcome.code && !room?.is_open) by.note(`Sent to ${at_names(sent.to)}.`, true);
+    if (sent.to && !outcome.code && room !== this.#chat.room) by.note(`Sent to ${at_names(sent.to)}.`, true);
     by.counts();
   }
 
@@ -332,10 +329,10 @@ export class Operations {
       delete sent.act.post.reply_to;
       delete sent.thread;
       this.retry(sent);
-    } else if (rooms.get((sent.act.edit ?? sent.act.delete)?.room)?.is_open) {
+    } else if (rooms.get((sent.act.edit ?? sent.act.delete)?.room ?? 0) === this.#chat.room) {
       by.change_refused(sent, text);
     } else if (message) {
-      if (room && !room.is_open) by.note(`A message to ${room.title(me)} was not sent: ${text}`);
+      if (room && room !== this.#chat.room) by.note(`A message to ${room.title(me)} was not sent: ${text}`);
       rooms.report_stranded();
     } else if (!sent.is_quiet) {
       // An aborted deletion ends with this code. The server sends the cause separately.
@@ -349,7 +346,7 @@ export class Operations {
   }
 
   /**
-   * @param {any} act
+   * @param {Operation} act
    * @param {{title: string, people?: string[]}} destination
    */
   #open(act, destination) {
@@ -359,11 +356,11 @@ export class Operations {
 
   /**
    * @param {Sent} sent
-   * @param {any} outcome
+   * @param {Extract<Outcome, {name: string}>} outcome
    * @returns {Promise<void>}
    */
   async #on_created(sent, outcome) {
-    const { rooms, subscriptions, membership, by, me } = this.#chat;
+    const { rooms, membership, by, me } = this.#chat;
     const { gather } = sent.act;
     const privacy = gather ? (gather.name ? "members" : "direct") : "everybody";
     const room = rooms.get(outcome.room) ?? rooms.update({ ...outcome, privacy, seq: 0 });
@@ -371,7 +368,7 @@ export class Operations {
     await rooms.refresh();
     if (sent.is_quiet) return;
     membership.join(room);
-    if (this.opening?.sent === sent) subscriptions.open((this.opening.room = room));
-    else if (!room.is_open) by.note(`${room.title(me)} is ready.`);
+    if (this.opening?.sent === sent) by.open((this.opening.room = room));
+    else if (room !== this.#chat.room) by.note(`${room.title(me)} is ready.`);
   }
 }

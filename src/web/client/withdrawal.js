@@ -39,19 +39,19 @@ export function discard(chat, sent) {
 /**
  * Deletes a message that was stored although the user has withdrawn it. For an edit, restores the former text.
  * @param {Chat} chat
- * @param {Sent} sent
- * @param {{room: number, seq: number}} posted Its acknowledgment.
+ * @param {Sent["act"]} withdrawn
+ * @param {string | undefined} former_text
+ * @param {{room?: number, seq?: number}} posted Its acknowledgment.
  * @returns {Promise<void>}
  */
-export async function undo_withdrawn(chat, { withdrawn, former_text }, { room, seq }) {
-  const { edit } = withdrawn;
+export async function undo_withdrawn(chat, { edit }, former_text = "", { room = 0, seq = 0 }) {
   const title = chat.rooms.get(edit?.room ?? room)?.title(chat.me) ?? "another room";
   const kind = edit ? "edit" : "message";
   /** @type {(result: string) => void} */
   const report = (result) =>
     chat.by.note(`The ${kind} that you withdrew had already reached ${title}, and may have been seen. ${result}`, true);
   // The former text would be stored after the user's next edit, and replace it.
-  if (edit && chat.outbox.waiting.some(({ act }) => act.edit?.room === edit.room && act.edit.seq === edit.seq)) {
+  if (edit && chat.outbox.waiting.some(({ act }) => act.edit?.room === edit.room && act.edit?.seq === edit.seq)) {
     return report("Your later edit replaces it.");
   }
   if (edit && !former_text) return report("Edit the message again to change it back.");

@@ -6,6 +6,8 @@ import { DURATION_UNITS, LIMITS, WARNINGS } from "../base/definitions.js";
 import { parse_duration } from "../base/parse_time.js";
 import { join_bot_names, split_word, user_name } from "./parse.js";
 
+/** @import { Change, Operation } from "../client/protocol.js" */
+
 const [HOUR, DAY] = [3_600_000, 86_400_000];
 const STEPS_MAX = LIMITS.ESCALATION_STEPS_MAX;
 const DELAY = LIMITS.ESCALATION_DELAY_RANGE;
@@ -121,7 +123,7 @@ export function parse_take(text, is_take) {
 }
 
 /** @typedef {{priority: number} | {limit_ms: number | null}} PagingChange */
-/** @typedef {{threshold: number, take_limit_ms: number | null}} PagingPolicy */
+/** @typedef {import("../client/protocol/responses.js").PagingPolicy} PagingPolicy */
 
 /**
  * Parses the arguments of `/paging`.
@@ -137,10 +139,9 @@ export function parse_paging(text) {
   return limit_ms === null || is_take_duration(limit_ms) ? { limit_ms } : null;
 }
 
-/** @type {(room: number, change: PagingChange) => object} */
-export const paging_operation = (room, change) => ({
-  ["priority" in change ? "paging_threshold" : "take_limit"]: { room, ...change },
-});
+/** @type {(room: number, change: PagingChange) => Operation} */
+export const paging_operation = (room, change) =>
+  "priority" in change ? { paging_threshold: { room, ...change } } : { take_limit: { room, ...change } };
 
 /**
  * @param {PagingPolicy} policy
@@ -252,7 +253,7 @@ export function no_destination_warning({ no_destination: users = [], shadowed })
  * Returns the operation that sets an escalation. At most one step has an operation that earlier releases know.
  * @param {number} room
  * @param {Escalation} escalation
- * @returns {object}
+ * @returns {Operation}
  */
 export function escalation_operation(room, { steps, repeat_ms }) {
   if (steps.length > 1 || repeat_ms) return { escalation_steps: { room, steps, repeat_ms } };
@@ -265,13 +266,17 @@ export const DEFAULT_DESTINATION_PRIORITY = LIMITS.QUIET_PRIORITY_MAX + 1;
 /**
  * Parses the arguments of `/destination`.
  * @param {string} text
- * @returns {{type: string, destination: number | object, emergency?: boolean} | null} The request.
+ * @returns {Change<`${"add" | "remove" | "test"}_destination`> | null} The request.
  */
 export function parse_destination(text) {
   const [, tested] = /^test\s+(\+?\d+)\s+emergency$/i.exec(text) ?? [];
   if (tested) return { type: "test_destination", destination: Number(tested), emergency: true };
   const [, action, id] = /^(test|remove)\s+(\+?\d+)$/i.exec(text) ?? [];
-  if (action) return { type: `${action.toLowerCase()}_destination`, destination: Number(id) };
+  if (action)
+    return {
+      type: action.toLowerCase() === "test" ? "test_destination" : "remove_destination",
+      destination: Number(id),
+    };
   const words = text.split(/\s+/);
   const flags = ["duty", "resolved", "take"].filter((flag) =>
     words.slice(2).some((word) => word.toLowerCase() === flag),

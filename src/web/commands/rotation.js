@@ -6,11 +6,10 @@ import { local_zone } from "../base/time.js";
 import { words_of } from "./alert_settings.js";
 import { user_name } from "./parse.js";
 
-/** @typedef {{start: number, end: number, users: string[], override: number | null}} Shift */
-/**
- * @typedef {{users: string[], schedule: string, tz: string, skipped: string[], shifts: Shift[], overrides: Shift[]}}
- *   Rotation
- */
+/** @import { Operation } from "../client/protocol.js" */
+
+/** @typedef {import("../client/protocol/responses.js").ShiftInfo} Shift */
+/** @typedef {import("../client/protocol/responses.js").RotationInfo} Rotation */
 /**
  * An operation without its room.
  * @typedef {{rotation: {users: string[], schedule: string, tz?: string}} | {end_rotation: {}}
@@ -58,11 +57,13 @@ export function parse_override(text) {
 /**
  * @param {number} room
  * @param {ShiftChange} change A room's first rotation gets the user's zone, unless it names one.
- * @returns {object}
+ * @returns {Operation}
  */
 export function shift_operation(room, change) {
-  const [[kind, fields]] = Object.entries(change);
-  return { [kind]: { room, ...(kind === "rotation" && { default_tz: local_zone() }), ...fields } };
+  if ("rotation" in change) return { rotation: { room, default_tz: local_zone(), ...change.rotation } };
+  if ("override" in change) return { override: { room, ...change.override } };
+  if ("remove_override" in change) return { remove_override: { room, ...change.remove_override } };
+  return { end_rotation: { room } };
 }
 
 /**

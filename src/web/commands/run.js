@@ -6,7 +6,14 @@ import { confirm_closing } from "../panels/close_alerts.js";
 import { show_users } from "../panels/directory.js";
 import { confirm_monitor_removal, show_monitors } from "../panels/monitors.js";
 import { browse_rooms } from "../panels/room_dialogs.js";
-import { DELETE_EFFECT, archive_room, delete_room, leave_room, unarchive_room } from "../panels/room_endings.js";
+import {
+  DELETE_EFFECT,
+  archive_room,
+  delete_room,
+  leave_room,
+  set_role,
+  unarchive_room,
+} from "../panels/room_endings.js";
 import { confirm_action, dialog } from "../base/dialog.js";
 import { at, make } from "../base/dom.js";
 import { parse_time } from "../base/parse_time.js";
@@ -71,6 +78,9 @@ import {
   last_queued,
 } from "./targets.js";
 
+/** @import { Query, ResponseTo } from "../client/protocol.js" */
+/** @import { NotificationLevel } from "../client/protocol/requests.js" */
+
 const ROLES = ["owner", "moderator", "member", "muted", "banned"];
 const UNAVAILABLE = "This is unavailable until all servers are upgraded.";
 const EXCERPT_LENGTH_MAX = 80;
@@ -112,25 +122,8 @@ const named_room = ({ chat, room, rest }) =>
 /** @type {(call: Call) => void} */
 const require_account = ({ chat, name }) => void (chat.account || fail(`/${name} needs an account. See Settings.`));
 
-/**
- * Sets a user's role. Asks first if that removes or bans the user.
- * @param {Call} call
- * @param {string} typed
- * @param {string | null} standing
- */
-function place({ chat, room }, typed, standing) {
-  const person = user_name(typed);
-  const target = `${person} from ${room.title(chat.me)}`;
-  /** @type {() => void} */
-  const run = () => chat.operations.submit({ place: { room: room.id, person, standing } });
-  const loss =
-    room.privacy === "everybody" ? "their role in the room" : "access to the room, its history and its alerts";
-  if (standing === "banned")
-    confirm_action(`Ban ${target}?`, [`They lose ${loss}, and can no longer post in it.`], "Ban", run);
-  else if (standing) run();
-  else if (room.privacy !== "everybody" && person.toLowerCase() === chat.me.toLowerCase()) leave_room(chat, room);
-  else confirm_action(`Remove ${target}?`, [`They lose ${loss}.`], "Remove", run);
-}
+/** @type {(call: Call, person: string, standing: string | null) => void} */
+const place = ({ chat, room }, person, standing) => set_role(chat, room, user_name(person), standing);
 
 /**
  * Discards a queued message, or deletes a stored one after a question.
@@ -166,9 +159,8 @@ const edit = ({ chat, room, rest: text }) => {
   const { act, to, thread } = queued;
   discard(chat, queued);
   if (to) return chat.operations.post_direct(to, text);
-  return chat.operations.submit(act.edit ? { edit: { ...act.edit, text } } : { post: { ...act.post, text } }, {
-    thread,
-  });
+  const post = { ...act.post, room: room.id, text };
+  return chat.operations.submit(act.edit ? { edit: { ...act.edit, text } } : { post }, { thread });
 };
 
 /** @type {(call: Call, parent: import("../client/rooms/rooms.js").Item, text: string) => void} */
@@ -179,11 +171,15 @@ const reply = ({ chat, room }, parent, text) =>
 
 /**
  * Prints the response to a query.
- * @type {(call: Call, query: object, format: (response: any) => string) => Promise<void>}
+ * @type {<T extends Query["type"]>(call: Call, query: {type: T} & Query<T>,
+ *   format: (response: Exclude<ResponseTo<T>, {type: "refused"}>) => string) => Promise<void>}
  */
 const report = async ({ chat, views }, query, format) => {
   const response = await chat.ask(query);
-  views.print(response.code ? response.text : `${format(response)} ${no_destination_warning(response)}`.trimEnd());
+  const settings = /** @type {ResponseTo<"alert_settings">} */ (response);
+  if (settings.code) return views.print(settings.text);
+  const text = format(/** @type {Parameters<typeof format>[0]} */ (response));
+  views.print(`${text} ${no_destination_warning(settings)}`.trimEnd());
 };
 
 /**
@@ -193,7 +189,7 @@ const report = async ({ chat, views }, query, format) => {
 const change_shifts = async (call, change) => {
   const operation = change && shift_operation(call.room.id, change);
   const outcome = operation ? await call.chat.operations.perform_if_supported(operation) : {};
-  if (outcome.code) call.views.print(describe_rejection(operation, outcome));
+  if (operation && outcome.code) call.views.print(describe_rejection(operation, outcome));
   else await report(call, { type: "alert_settings", room: call.room.id }, describe_rotation);
 };
 
@@ -266,7 +262,7 @@ function handle(action) {
     if (for_ms)
       alert ??= chat.alerts.find(room.id, target) ?? fail("Nothing was done. Only an open alert can be snoozed.");
     if (alert && action === "take") take_alert(call, alert, for_ms);
-    else chat.operations.submit({ [action]: { room: alert?.room_id ?? room.id, seq: target.seq } });
+    else chat.operations.handle(action, { room: alert?.room_id ?? room.id, seq: target.seq });
     if (alert && alert.room_id !== room.id && !for_ms) views.print(`/${action}: ${describe_alert(alert)}`);
   };
 }
@@ -281,7 +277,7 @@ const ROOM_COMMANDS = {
   join: (call) => {
     const room = named_room(call);
     call.chat.membership.join(room);
-    call.chat.subscriptions.open(room);
+    call.chat.by.open(room);
   },
   leave: (call) => leave_room(call.chat, named_room(call)),
   rooms: ({ chat }) => browse_rooms(chat),
@@ -315,24 +311,22 @@ const ROOM_COMMANDS = {
     const { chat, room, rest } = call;
     if (/^#[1-9]\d{0,14}$/.test(rest)) {
       const seq = Number(rest.slice(1));
-      return seq > room.seq
-        ? fail(`This room has no message ${seq}.`)
-        : chat.subscriptions.seek(room, { message: seq });
+      return seq > room.seq ? fail(`This room has no message ${seq}.`) : chat.by.open(room, { message: seq });
     }
     const count = /^[1-9]\d{0,8}$/.test(rest) ? Number(rest) : rest ? misused(call) : HISTORY_DEFAULT;
     const messages = room.items.filter(is_message);
     const message = Math.max(1, room.seq - count + 1);
-    if (room.is_cut || (count > messages.length && !room.is_whole)) chat.subscriptions.seek(room, { message });
-    else chat.subscriptions.open(room, messages.slice(-count)[0]?.position);
+    if (room.is_cut || (count > messages.length && !room.is_whole)) chat.by.open(room, { message });
+    else chat.by.open(room, messages.slice(-count)[0]?.position);
   },
   since: ({ chat, views, room, rest }) => {
-    if (!rest) return room.fresh ? chat.subscriptions.open(room, room.fresh) : views.print("No unread messages.");
+    if (!rest) return room.fresh ? chat.by.open(room, room.fresh) : views.print("No unread messages.");
     const { start } = parse_time(rest) ?? fail(invalid_time(rest));
     const first = room.items.find((item) => item.event !== "note" && item.time >= start);
     const is_covered =
       room.is_whole || room.timeline.events.some(({ position, time }) => position >= room.first && time < start);
-    if (first ? !is_covered : room.is_cut) chat.subscriptions.seek(room, { time: start });
-    else if (first) chat.subscriptions.open(room, first.position);
+    if (first ? !is_covered : room.is_cut) chat.by.open(room, { time: start });
+    else if (first) chat.by.open(room, first.position);
     else views.print(`No messages since ${rest}.`);
   },
 };
@@ -394,7 +388,8 @@ const notify = (call) => {
   if (level && !LEVELS.includes(level)) misused(call);
   if (level === "left") return leave_room(chat, room);
   require_account(call);
-  if (level) return chat.membership.set_level(room, level === "default" ? null : level);
+  if (level)
+    return chat.membership.set_level(room, level === "default" ? null : /** @type {NotificationLevel} */ (level));
   return report(call, { type: "notification_settings" }, ({ levels, topic }) => {
     return `Notification level: ${new Map(levels).get(room.id) ?? "default"}. Inbox topic: ${topic}`;
   });
@@ -464,7 +459,7 @@ const ALERT_COMMANDS = {
     const run = async () => {
       const error = await call.chat.change(request);
       if (error) call.views.print(error);
-      else if (request.emergency) call.views.print(`${EMERGENCY_TEST_EFFECT} /destinations shows its result.`);
+      else if ("emergency" in request) call.views.print(`${EMERGENCY_TEST_EFFECT} /destinations shows its result.`);
       else call.views.show_notifications();
     };
     const effect = "Your alerts and mentions are no longer sent there. /destinations lists the numbers.";

@@ -74,12 +74,12 @@ export function handling_actions(chat, handling) {
   )
     return [];
   const is_taken = assignee && state !== "done" && !handling.paging?.worsened;
-  const [take, release, settle, reopen] = [
+  const [take, release, settle, reopen] = /** @type {const} */ ([
     ["take", !is_taken ? "Take" : assignee === chat.me ? "Take again" : "Take over"],
     ["release", "Release"],
     ["settle", "Mark done"],
     ["reopen", "Reopen"],
-  ].map(([id, label]) => ({ id, label, run: () => chat.operations.submit({ [id]: { room, seq } }) }));
+  ]).map(([id, label]) => ({ id, label, run: () => chat.operations.handle(id, { room, seq }) }));
   // If a full list has displaced the alert, it can still have a page, which this ends.
   if (state === "unlisted") return [settle];
   if (state === "done") return !is_alert ? [take] : handling.is_disputed ? [reopen, take] : [reopen];

@@ -1,7 +1,9 @@
 // The messages of the room that is open. Some hundred of them have rows; which ones follows where the reader scrolls.
 
+import { anchor_of, first_visible_row, position_of, scroll_to_anchor } from "../base/anchors.js";
 import { at, make } from "../base/dom.js";
-import { is_watched, on_cover_change, place_of_row } from "../base/visibility.js";
+import { is_today } from "../base/time.js";
+import { is_watched, on_watch_change, place_of_row } from "../base/visibility.js";
 import { is_mentioned } from "../client/mentions.js";
 import { duration_since } from "./alert.js";
 import { day_label } from "./rows.js";
@@ -23,11 +25,12 @@ const CONTEXT = 48;
 const FILL_EVENTS_MAX = 2000;
 
 /** @typedef {import("../client/rooms/rooms.js").Item} Item @typedef {import("../client/rooms/rooms.js").Room} Room */
+/** @typedef {import("../base/anchors.js").Anchor} Anchor */
 
 export class Messages {
   /**
    * @param {import("./rows.js").Rows} factory
-   * @param {{extend: (room: Room, side: "before" | "after") => void, newest: (room: Room) => void, seen: (room: Room, seq: number) => void,
+   * @param {{room: () => Room | null, extend: (room: Room, side: "before" | "after") => void, newest: (room: Room) => void, seen: (room: Room, seq: number) => void,
    *   are_mentions_known: () => boolean}} by
    */
   constructor(factory, by) {
@@ -36,8 +39,6 @@ export class Messages {
     this.log = at("log");
     this.scroll = at("scroll");
     this.news = at("news");
-    /** @type {Room | null} */
-    this.room = null;
     this.me = "";
     this.rights = "";
     /** The items of the room that have rows: from the first up to the second, which has none. */
@@ -55,6 +56,8 @@ export class Messages {
     this.is_following = true;
     /** The position that is to be shown. */
     this.wanted = 0;
+    /** Where that position was on screen before, if the view returns to it. @type {Anchor | undefined} */
+    this.restored = undefined;
     this.is_due = false;
     this.is_read_due = false;
     this.scroll.addEventListener("scroll", () => this.scrolled(), { passive: true });
@@ -67,8 +70,17 @@ export class Messages {
     addEventListener("focus", () => this.pause(FOCUS_PAUSE));
     for (const type of ["visibilitychange", "resume"]) document.addEventListener(type, () => this.pause(FOCUS_PAUSE));
     new ResizeObserver(() => (this.is_following ? this.follow() : this.read())).observe(this.scroll);
-    on_cover_change(() => this.read());
+    on_watch_change(() => this.read());
     setInterval(() => this.tick(), TICK);
+  }
+
+  get room() {
+    return this.by.room();
+  }
+
+  /** Where the view is, or is about to be. */
+  get anchor() {
+    return this.wanted ? this.restored : anchor_of(this.scroll, this.is_following);
   }
 
   get items() {
@@ -128,13 +140,15 @@ export class Messages {
       if (!room.unread) this.is_skipping = false;
     }
     this.bar();
+    this.date();
   }
 
-  /** Shows a room at a position, at its end (0), or else at its first unread message. @param {Room} room @param {string} me @param {number} [position] */
-  open(room, me, position) {
-    this.room = room;
+  /** Shows the room at an anchor, a position, its end (0), or else its first unread message. @param {string} me @param {Anchor | number} [place] */
+  open(me, place) {
+    const position = typeof place === "object" ? place.position : place;
     this.me = me;
     this.wanted = position ?? 0;
+    this.restored = typeof place === "object" ? place : undefined;
     this.is_skipping = position === 0;
     this.has_jumped = Boolean(position);
     this.is_following = true;
@@ -245,13 +259,21 @@ export class Messages {
     if (index < 0) return this.skip();
     this.wanted = 0;
     this.draw(index - ROWS / 4, index + ROWS / 4);
-    const found = this.log.children[index - this.from];
-    this.is_following = false;
-    found.scrollIntoView({ block: "center" });
-    found.classList.add("found");
+    const [found, anchor] = [this.log.children[index - this.from], this.restored];
+    const is_last = this.to === this.items.length && !room.is_cut;
+    const place = () => {
+      if (!anchor) found.scrollIntoView({ block: "center" });
+      this.is_following = anchor !== undefined && scroll_to_anchor(this.scroll, found, anchor) && is_last;
+    };
+    // If a reply's thread starts before the loaded history, the row is merely the next one.
+    const is_unrelated = room.timeline.at(wanted)?.thread_only && position_of(found) > wanted;
+    found.classList.toggle("found", !anchor && !is_unrelated);
     // The bars take space from the list.
+    this.news.hidden = true;
+    place();
     this.bar();
-    found.scrollIntoView({ block: "center" });
+    place();
+    if (anchor) this.stopped_at = this.scroll.scrollTop;
     this.read();
   }
 
@@ -260,14 +282,16 @@ export class Messages {
     const top = this.scroll.getBoundingClientRect().top;
     const first = [...this.log.children].find((one) => one.getBoundingClientRect().bottom > top);
     const position = first?.getAttribute("data-position");
-    const before = first?.getBoundingClientRect().top ?? 0;
+    const before = first?.getBoundingClientRect().bottom ?? 0;
     const focused = document.activeElement?.closest("[data-position]")?.getAttribute("data-position");
     this.log.parentElement?.setAttribute("aria-busy", "true");
     const found = this.log.querySelector(".found")?.getAttribute("data-position");
     change();
     this.at(found)?.classList.add("found");
-    const after = this.at(position)?.getBoundingClientRect().top;
+    const after = this.at(position)?.getBoundingClientRect().bottom;
+    const is_stopped = this.scroll.scrollTop === this.stopped_at;
     if (after !== undefined) this.scroll.scrollTop += after - before;
+    if (is_stopped) this.stopped_at = this.scroll.scrollTop;
     if (focused && !this.log.contains(document.activeElement)) this.at(focused)?.focus({ preventScroll: true });
     this.log.parentElement?.removeAttribute("aria-busy");
   }
@@ -346,13 +370,22 @@ export class Messages {
 
   /** The way to the end, for whoever is elsewhere. */
   bar() {
-    const is_far = this.room?.is_cut || this.room?.is_anchored;
     const missed = this.room?.unread ?? 0;
     const { scrollTop, scrollHeight, clientHeight } = this.scroll;
     const is_at_end = this.to === this.items.length && scrollHeight - scrollTop - clientHeight < 1 && !this.room?.is_cut;
     this.news.textContent = missed ? `${missed} new ${missed === 1 ? "message" : "messages"} ↓` : "Jump to latest ↓";
     at("missed").hidden = !this.passed_mention;
-    this.news.hidden = at("missed").hidden && (this.is_following || is_at_end || (!missed && !is_far));
+    this.news.hidden = at("missed").hidden && (this.is_following || is_at_end);
+  }
+
+  /** Shows the day of the first message on screen, unless its divider is there, or the view follows today's messages. */
+  date() {
+    const row = this.scroll.scrollTop > 0 ? first_visible_row(this.scroll) : undefined;
+    const position = position_of(row);
+    const time = position && this.items.slice(this.from, this.to).find((item) => item.position === position)?.time;
+    const has_divider = (row?.querySelector(".day")?.getBoundingClientRect().top ?? -Infinity) >= this.scroll.getBoundingClientRect().top;
+    const label = !time || has_divider || (this.is_following && is_today(time)) ? "" : day_label(time);
+    if (at("date").textContent !== label) at("date").textContent = label;
   }
 
   /** The item at a position looks otherwise now. @param {number} position */
@@ -369,7 +402,9 @@ export class Messages {
     const has_focus = old.contains(document.activeElement);
     const [now] = this.rows(index, index + 1);
     now.className = old.className;
-    old.replaceWith(now);
+    const is_above = !this.is_following && old.getBoundingClientRect().bottom <= this.scroll.getBoundingClientRect().top;
+    if (is_above) this.hold(() => old.replaceWith(now));
+    else old.replaceWith(now);
     if (has_focus) now.focus({ preventScroll: true });
     if (this.is_following) this.follow();
   }

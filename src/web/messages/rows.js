@@ -4,8 +4,9 @@ import { avatar } from "../base/avatar.js";
 import { button, make } from "../base/dom.js";
 import { icon } from "../base/icons.js";
 import { link, rich } from "../base/rich.js";
-import { clock, day_of, is_today, short_moment } from "../base/time.js";
+import { clock, day_of, is_today, moment, short_moment } from "../base/time.js";
 import { excerpt } from "../files/attachment.js";
+import { has_draft, place_of } from "../client/drafts.js";
 import { handling_of_message } from "../client/handling.js";
 import { is_mentioned } from "../client/mentions.js";
 import { thread_of } from "../client/operations.js";
@@ -26,7 +27,7 @@ const THREAD_AVATARS_MAX = 3;
 /**
  * What a row needs from the other views.
  * @typedef {import("./actions.js").Views &
- *   {file: (attachment: import("../files/attachment.js").Attachment) => HTMLElement}} Views
+ *   {file: (attachment: import("../files/attachment.js").Attachment) => HTMLElement, thread: () => number}} Views
  */
 
 /**
@@ -40,11 +41,7 @@ export const one_line = (item) =>
 const edited_remark = ({ edited, editor, user }) =>
   edited === undefined
     ? ""
-    : make(
-        "span",
-        { class: "small", title: `at ${clock(edited)}` },
-        editor === user ? " (edited)" : ` (edited by ${editor})`,
-      );
+    : make("span", { class: "small", title: moment(edited) }, editor === user ? " (edited)" : ` (edited by ${editor})`);
 
 /**
  * Returns whether the server has worded a message, to describe a change of settings.
@@ -103,7 +100,7 @@ export class Rows {
       item.time - before.time <= GROUP_MS;
     const is_first = !continues || above.length > 0 || Boolean(item.reply_to) || handling.is_alert || before.is_alert;
     const shown_time = this.#is_panel ? short_moment(item.time) : clock(item.time);
-    const time = make("time", { datetime: new Date(item.time).toISOString(), title: stored(item) }, shown_time);
+    const time = make("time", { datetime: new Date(item.time).toISOString(), title: describe_time(item) }, shown_time);
     const element = make("li", { "data-position": item.position, tabindex: -1 }, ...above);
     if (!is_message(item) && item.event !== "removed") {
       const text = make("div", { class: "text", dir: "auto" }, ...rich(happened(item), ""));
@@ -188,21 +185,24 @@ export class Rows {
 
   /**
    * @param {Item} item
-   * @returns {{count: number, unread: number, users: {user: string, full_name?: string}[], last?: number} | undefined}
-   *   The summary of the item's thread. The details cover only the loaded replies.
+   * @returns {{count: number, unread: number, users: {user: string, full_name?: string}[], last?: number,
+   *   is_drafted: boolean} | undefined} The summary of the item's thread. The details cover only the loaded replies.
    */
   #thread(item) {
     const { rooms, profiles, lookup } = this.#chat;
     if (item.key) lookup.place_strays(item.room);
-    const count = this.#is_panel || item.reply_to ? 0 : (rooms.get(item.room)?.timeline.count_replies(item) ?? 0);
-    if (!count) return undefined;
+    if (!item.seq) return undefined;
+    const room = rooms.get(item.room);
+    if (!room || this.#is_panel || item.reply_to) return undefined;
+    const count = room.timeline.count_replies(item);
+    const is_drafted = thread_of(item) !== this.#views.thread() && has_draft(place_of(room, thread_of(item)));
+    if (!count && !is_drafted) return undefined;
     const replies = replies_to(item);
     const writers = [...new Set(replies.map((reply) => reply.user))].slice(0, THREAD_AVATARS_MAX);
     const users = writers.map((user) => ({ user, ...profiles.get(user) }));
-    const room = rooms.get(item.room);
-    const threads = room?.replies ? [...room.reading.replies.values()] : [];
-    const unread = threads.filter((root) => room?.timeline.get(root) === item).length;
-    return { count, unread, users, last: replies.length === count ? replies.at(-1)?.time : undefined };
+    const threads = room.replies ? [...room.reading.replies.values()] : [];
+    const unread = threads.filter((root) => room.timeline.get(root) === item).length;
+    return { count, unread, users, is_drafted, last: replies.length === count ? replies.at(-1)?.time : undefined };
   }
 
   /**
@@ -228,8 +228,9 @@ export class Rows {
         "button",
         { ...attributes, onclick: () => this.#views.show_thread(thread_of(item)) },
         ...thread.users.map((it) => avatar(it.user, { ...it, is_small: true })),
-        make("b", {}, `${thread.count} ${thread.count === 1 ? "reply" : "replies"}`),
+        thread.count > 0 && make("b", {}, `${thread.count} ${thread.count === 1 ? "reply" : "replies"}`),
         thread.unread > 0 && make("span", { class: "counter you" }, ` ${thread.unread} new`),
+        thread.is_drafted && make("span", { class: "badge" }, " Draft reply"),
         thread.last !== undefined && make("span", {}, ` Last reply ${short_moment(thread.last)}`),
       );
       parts.push(summary);
@@ -239,7 +240,7 @@ export class Rows {
       !handling.is_alert && handling.is_waiting && waiting_label(chat),
       this.#is_panel && item.reply_to && !item.thread_only && "Also in the room",
       item.pin && `Pinned by ${item.pin.user}`,
-      item.reminder && `${item.reminder.user} set a reminder`,
+      handling.has_reminder && `${item.reminder?.user} set a reminder`,
     ].flatMap((fact) => (fact ? [" · ", fact] : []));
     return facts.length ? [...parts, make("span", { class: "small", dir: "auto" }, ...facts.slice(1))] : parts;
   }
@@ -265,10 +266,11 @@ function dividers(item, before, room) {
 
 /**
  * @param {Item} item
- * @returns {string | null}
+ * @returns {string}
  */
-function stored({ seq, changed }) {
-  return seq ? `Saved on a majority of servers${changed ? `. Updated at ${clock(changed)}` : ""}` : null;
+function describe_time({ seq, time, changed }) {
+  const facts = [seq && "Saved on a majority of servers", changed && `Updated ${moment(changed)}`];
+  return [`${day_of(time)} at ${clock(time)}`, ...facts].filter(Boolean).join(". ");
 }
 
 /**

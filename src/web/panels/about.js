@@ -7,6 +7,8 @@ import { rich } from "../base/rich.js";
 import { room_notifications } from "./notification_settings.js";
 import { ARCHIVE_EFFECT, DELETE_EFFECT, archive_room, delete_room, leave_room, unarchive_room } from "./room_endings.js";
 
+/** @import { Operation } from "../client/protocol.js" */
+
 /** @typedef {import("../client/chat.js").Chat} Chat @typedef {import("../client/rooms/rooms.js").Room} Room */
 
 /** @param {Chat} chat @param {Room} room @param {() => void} show_pins @param {() => void} show_people */
@@ -15,7 +17,7 @@ export function about(chat, room, show_pins, show_people) {
     box.close();
     does();
   };
-  const act = (/** @type {any} */ what) => {
+  const act = (/** @type {Operation} */ what) => {
     box.close();
     chat.operations.submit(what);
   };

@@ -9,11 +9,7 @@ import { SCHEDULE_HELP, format_period, parse_schedule } from "../commands/alert_
 import { monitor_setup } from "./monitor_setup.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
-/**
- * @typedef {{room: string, room_id: number, name: string, state: "new" | "up" | "started" | "down" | "paused",
- *   every_ms: number, grace_ms: number, last_ping: number | null, deadline: number | null,
- *   last_sender?: string, senders?: string[], cron?: {schedule: string, tz: string, next_run: number | null}}} Monitor
- */
+/** @typedef {import("../client/protocol/responses.js").MonitorInfo} Monitor */
 /** @typedef {(room: number, name: string, change: import("../commands/alert_settings.js").MonitorChange) => Promise<string>} Change */
 /** @typedef {import("./ping_commands.js").Target} Target */
 
@@ -82,7 +78,7 @@ export function show_monitors(chat) {
   const load = async () => {
     /** @type {Monitor[]} */
     const monitors = [];
-    let [after, is_fresh] = [null, true];
+    let [after, is_fresh] = [/** @type {[number, string] | null} */ (null), true];
     do {
       const page = await chat.ask({ type: "alert_settings", after });
       if (page.code) return void (status.textContent = page.text);
@@ -136,7 +132,7 @@ function creation_form(chat, change, find, set_up) {
   if (!rooms.length) return [];
   const choice = select(
     rooms.map((room, index) => [index, room.name]),
-    rooms.findIndex((room) => room.name === chat.subscriptions.last_opened),
+    rooms.findIndex((room) => room === chat.room),
   );
   const name = input({ id: "monitor-name", required: true, placeholder: "backup" });
   const every = input({ id: "monitor-every", required: true, placeholder: "24h, or 0 3 * * 1-5" });

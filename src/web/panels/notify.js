@@ -1,5 +1,6 @@
 // Tells of what is for the user while the page isn't looked at, where the browser allows it.
 
+import { record_input } from "../base/attention.js";
 import { at, button, make } from "../base/dom.js";
 import { BASE } from "../base/site.js";
 import { always } from "../base/store.js";
@@ -51,7 +52,13 @@ export class Notifier {
     setInterval(() => this.share_watching(), WATCHING_EVERY);
     // The service worker reports the end of the push subscription, and a click on one of its notifications.
     navigator.serviceWorker?.addEventListener("message", ({ data }) =>
-      data.is_push_ended ? follow_choice(chat) : chat.subscriptions.open_message(data.room, data.position));
+      data.is_push_ended ? follow_choice(chat) : this.open(data.room, data.position));
+  }
+
+  /** Shows the message of a notification that the user has clicked. @param {number} room @param {number} position */
+  open(room, position) {
+    record_input();
+    this.chat.open_message(room, position);
   }
 
   /** Tells the other tabs not to notify about the room that is watched here. */
@@ -76,7 +83,7 @@ export class Notifier {
     const tag = BASE + (is_storm ? `storm:${this.burst.began}` : `${room.id}:${alert ? `alert:${alert}` : position}`);
     const data = { room: room.id, position, url: `${BASE}#${encodeURIComponent(room.name)}/${position}` };
     const how = { body: excerpt(notice, 200), tag, data, renotify: Boolean(alert) && !is_storm };
-    const show = () => show_notification(title, how, () => this.chat.subscriptions.open_message(room.id, position));
+    const show = () => show_notification(title, how, () => this.open(room.id, position));
     if (!alert || !navigator.serviceWorker?.controller) return show();
     // Web Push may have been faster, and only its notification can take the alert.
     navigator.serviceWorker.ready.then((worker) => worker.getNotifications({ tag })).catch(() => [])

@@ -11,10 +11,12 @@ import { heading } from "../messages/heading.js";
 import { subject } from "../client/alerts.js";
 import { handling_of_alert } from "../client/handling.js";
 import { FILTERS, InboxPages } from "../client/unread/inbox_pages.js";
-import { thread_row, unread_threads } from "../threads/list.js";
+import { link_to } from "../shell/address.js";
+import { ThreadList, unread_threads } from "../threads/list.js";
+import { alert_badge } from "./badges.js";
 import { choose_alerts_to_close } from "./close_alerts.js";
 import { show_monitors } from "./monitors.js";
-import { alert_badge } from "./sidebar.js";
+import { confirm_read } from "./mark_read.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
 /** @typedef {import("../client/alerts.js").Alert} Alert */
@@ -23,8 +25,6 @@ import { alert_badge } from "./sidebar.js";
 
 /** The number of alerts that get a row at first, and that "Show more" adds. */
 const ROWS_STEP = 200;
-/** Threads get fewer rows, because the texts of each room take a request. */
-const THREAD_ROWS_DIVISOR = 5;
 const EXCERPT_LENGTH_MAX = 400;
 
 const WARNINGS = {
@@ -33,6 +33,12 @@ const WARNINGS = {
   stale: "This list may be out of date, because it could not be confirmed with a quorum of servers.",
   unsupported: "This list is unavailable until all servers are upgraded. Check the rooms instead.",
 };
+
+/** The labels of each view's filters. The first is the default. @type {Partial<Record<string, string[]>>} */
+const FILTER_LABELS = { inbox: Object.keys(FILTERS), threads: ["All", "Unread"] };
+
+/** @type {(label: string) => string} */
+const section_of = (label) => (label === "All" ? "" : label.toLowerCase().replace(" ", "-"));
 
 const REASONS = {
   message: "Message",
@@ -44,50 +50,87 @@ const REASONS = {
 };
 
 export class Overview {
-  /** The view that is open. @type {"" | "alerts" | "inbox" | "threads"} */
-  view = "";
   /** The alert whose button the user has pressed last. What the user types next is for its room. @type {Alert | null} */
   handled = null;
   #rows_max = ROWS_STEP;
   /** The rows by their content. An unchanged row stays, so it keeps the focus and stays expanded. @type {Map<string, HTMLElement>} */
   #rows = new Map();
+  /** The scroll offset to return to, once the list is long enough. */
+  #wanted = 0;
+  /** The view and the filter that were opened last. */
+  #opened = "";
+  #router;
 
   /**
    * @param {Chat} chat
-   * @param {(room: string, position: number) => string} link_to Returns the URL of a message.
-   * @param {(room: import("../client/rooms/rooms.js").Room, thread: number) => void} open_thread
+   * @param {import("../shell/router.js").Router} router
    */
-  constructor(chat, link_to, open_thread) {
-    this.open_thread = open_thread;
-    this.pages = new InboxPages(chat);
-    for (const filter of Object.keys(FILTERS)) {
-      /** @type {() => void} */
-      const select = () => {
-        this.pages.reset(filter);
-        this.draw();
-      };
-      at("inbox-filters").append(button(filter, select, { class: "button" }));
-    }
+  constructor(chat, router) {
     this.chat = chat;
-    this.link_to = link_to;
+    this.#router = router;
+    this.pages = new InboxPages(chat);
+    this.threads = new ThreadList(chat, (room, thread) => router.open(room, undefined, thread));
     at("overview-close").addEventListener("click", () => choose_alerts_to_close(chat));
     at("overview-monitors").addEventListener("click", () => show_monitors(chat));
+    at("overview-read").addEventListener("click", () => confirm_read(chat, this.#rooms_in_inbox));
     at("overview-more").addEventListener("click", () => {
-      if (this.view === "inbox") this.pages.load_more();
+      if (this.#view === "inbox") this.pages.load_more();
+      else if (this.#view === "threads") this.threads.show_more();
       else this.#rows_max += ROWS_STEP;
       this.draw();
     });
   }
 
-  /** @param {Overview["view"]} view */
-  open(view) {
-    this.view = view;
-    this.pages.reset();
+  /** @returns {number} */
+  get scroll() {
+    return this.#wanted || at("overview-scroll").scrollTop;
+  }
+
+  /** @returns {"" | "alerts" | "inbox" | "threads"} */
+  get #view() {
+    const { view } = this.#router.route;
+    return view === "alerts" || view === "inbox" || view === "threads" ? view : "";
+  }
+
+  /** @returns {string} */
+  get #filter() {
+    return FILTER_LABELS[this.#view]?.find((label) => section_of(label) === this.#router.route.section) ?? "All";
+  }
+
+  /** @returns {import("../client/rooms/rooms.js").Room[]} Those with unread items. */
+  get #rooms_in_inbox() {
+    return [...this.chat.rooms.values()].filter(({ reading }) => reading.notified.size > 0);
+  }
+
+  /**
+   * Shows the view that the route names, if it is one of these.
+   * @param {number} [scroll] Where it was scrolled to. It then also keeps its earlier pages.
+   */
+  open(scroll = 0) {
+    const [view, filter] = [this.#view, this.#filter];
+    this.handled = null;
+    this.#wanted = view ? scroll : 0;
+    if (view && !(scroll && this.#opened === view + filter)) this.pages.reset(view === "inbox" ? filter : "All");
+    if (view && !this.#opened.startsWith(view)) {
+      /** @type {(label: string) => HTMLElement} */
+      const choice = (label) => button(label, () => this.#router.show(view, section_of(label)), { class: "button" });
+      at("overview-filters").replaceChildren(...(FILTER_LABELS[view] ?? []).map(choice));
+    }
+    if (view) this.#opened = view + filter;
+    if (view === "inbox" && this.chat.account && this.chat.is_ready) this.chat.inbox.reload();
+    this.reload();
+    this.draw();
+    if (view) at("overview-scroll").scrollTop = scroll;
+  }
+
+  /** Requests the followed threads if they are shown. The server does not announce their changes. */
+  reload() {
+    if (this.#view === "threads" && this.chat.account) this.threads.watcher.refresh();
   }
 
   /** Updates the sidebar links and the open view. */
   draw() {
-    const [{ view }, { alerts, inbox, account, unread }] = [this, this.chat];
+    const [view, { alerts, inbox, account, unread }] = [this.#view, this.chat];
     const watchers = { alerts: alerts.watcher, inbox: inbox.watcher, threads: unread.list.watcher };
     draw_link("alerts", watchers.alerts.status, view, alert_badge(alerts.all));
     const is_cut = [...this.chat.rooms.values()].some(({ reading }) => reading.notified.size >= LIMITS.NOTIFIED_MAX);
@@ -101,7 +144,7 @@ export class Overview {
       ? this.#alerts()
       : view === "inbox"
         ? this.#inbox()
-        : this.#threads();
+        : this.threads.content(this.#filter === "Unread");
     const warning =
       is_alerts || account
         ? WARNINGS[watchers[view].status] || error
@@ -112,10 +155,13 @@ export class Overview {
     at("overview-close").hidden = !is_alerts || rows.length < 2;
     at("overview-monitors").hidden = !is_alerts;
     at("overview-more").hidden = !has_more;
-    at("inbox-filters").hidden = view !== "inbox" || !account;
-    for (const filter of at("inbox-filters").children)
-      filter.ariaPressed = String(filter.textContent === this.pages.filter);
+    at("overview-read").hidden = view !== "inbox" || !this.#rooms_in_inbox.length;
+    at("overview-filters").hidden = is_alerts || !account;
+    for (const filter of at("overview-filters").children)
+      filter.ariaPressed = String(filter.textContent === this.#filter);
     this.#draw_rows(rows);
+    if (this.#wanted) at("overview-scroll").scrollTop = this.#wanted;
+    if (rows.length) this.#wanted = 0;
   }
 
   /** @returns {Content} */
@@ -152,17 +198,6 @@ export class Overview {
     };
   }
 
-  /** @returns {Content} */
-  #threads() {
-    const [threads, count] = [unread_threads(this.chat), this.#rows_max / THREAD_ROWS_DIVISOR];
-    return {
-      title: "Threads",
-      empty: "No unread replies. The threads that you follow appear here when they have some.",
-      has_more: threads.length > count,
-      rows: threads.slice(0, count).map((it) => thread_row(this.chat, it, () => this.open_thread(it.room, it.thread))),
-    };
-  }
-
   /** @param {[object, () => HTMLElement][]} wanted The content of each row, and a function that creates it. */
   #draw_rows(wanted) {
     const list = at("overview-list");
@@ -185,7 +220,7 @@ export class Overview {
    */
   #room_button({ room_id, room: name, position }) {
     const title = this.chat.rooms.get(room_id)?.label(this.chat.me) ?? name;
-    return button(title, () => this.chat.subscriptions.open_message(room_id, position), {
+    return button(title, () => this.chat.open_message(room_id, position), {
       class: "room-name",
       dir: "auto",
       title,
@@ -200,7 +235,7 @@ export class Overview {
     const { chat } = this;
     const handling = handling_of_alert(chat, alert);
     const facts = [`since ${moment(alert.first_time)}`, `priority ${alert.priority}`, alert.escalated && "escalated"];
-    const copy = { label: "Copy link", run: () => copy_text(this.link_to(alert.room, alert.position)) };
+    const copy = { label: "Copy link", run: () => copy_text(link_to(alert.room, alert.position)) };
     const more = more_button(() => [...handling_actions(chat, handling), copy]);
     return make(
       "li",
@@ -230,7 +265,7 @@ export class Overview {
     const title = item.reason === "alert" ? subject(item) : item.title;
     const text = excerpt(item, EXCERPT_LENGTH_MAX);
     /** @type {() => void} */
-    const open = () => this.chat.subscriptions.open_message(item.room_id, item.position);
+    const open = () => this.chat.open_message(item.room_id, item.position);
     /** @type {(event: {target: Element}) => unknown} */
     const onclick = ({ target }) => target.closest("a, button") || String(getSelection()) || open();
     return make(

@@ -6,6 +6,7 @@ import { at, button, is_busy, make } from "../base/dom.js";
 import { bot_name, is_bot, is_system } from "../base/names.js";
 import { short_moment } from "../base/time.js";
 import { user_name } from "../commands/parse.js";
+import { set_role } from "./room_endings.js";
 
 /** @typedef {import("../client/rooms/rooms.js").Room} Room @typedef {import("../client/chat.js").Chat} Chat */
 
@@ -25,13 +26,13 @@ export class People {
     this.is_due = false;
     /** The profile with which each listed user is shown, as JSON. @type {Map<string, string>} */
     this.shown = new Map();
-    at("people-close").addEventListener("click", () => this.toggle(false));
     // A lost connection has no event in the room.
     setInterval(() => !at("people").hidden && this.room && this.change(this.room), REFRESH_MS);
   }
 
-  /** Shows or hides the list. @param {boolean} [is_shown] */
-  toggle(is_shown = at("people").hidden !== false) {
+  /** Shows or hides the list. @param {boolean} is_shown */
+  show(is_shown) {
+    if (at("people").hidden !== is_shown) return;
     at("people").hidden = !is_shown;
     at("who").ariaExpanded = String(is_shown);
     if (is_shown && this.room) this.draw(this.room);
@@ -111,7 +112,7 @@ export class People {
       box.close();
       does();
     };
-    const place = (/** @type {string | null} */ standing) => then(() => this.chat.session.do({ place: { room: room.id, person: name, standing } }));
+    const place = (/** @type {string | null} */ standing) => then(() => set_role(this.chat, room, name, standing));
     const [is_person, { owner, team }] = [!is_bot(name), this.chat.profiles.get(name)];
     const ownership = team ? "This integration belongs to the team. It can post, but not read."
       : owner ? `This bot belongs to @${owner}, and posts with that user’s permissions. Muting or removing @${owner} also stops it.` : "The owner of this bot is unknown.";

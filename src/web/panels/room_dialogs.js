@@ -29,7 +29,7 @@ export function new_room(chat) {
  * @param {Chat} chat
  */
 export function browse_rooms(chat) {
-  const { rooms, membership, subscriptions, me } = chat;
+  const { rooms, membership, by, me } = chat;
   const filter = input({ type: "search", "data-focus": true, oninput: () => draw() });
   const [list, status] = [make("ul", { class: "listing" }), make("p", { class: "small", role: "status" })];
   /** @type {(room: import("../client/rooms/rooms.js").Room) => HTMLElement} */
@@ -44,7 +44,7 @@ export function browse_rooms(chat) {
     /** @type {() => void} */
     const open = () => {
       box.close();
-      subscriptions.open(room);
+      by.open(room);
     };
     const action = has_left ? "Join" : "Leave";
     const toggle = button(

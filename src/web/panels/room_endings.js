@@ -1,9 +1,9 @@
-// Archives, unarchives, deletes and leaves rooms. Each action names what it ends and asks first.
+// Archives, deletes and leaves rooms, and removes their members. Each action names what it ends and asks first.
 
+import { capitalized } from "../admin/dependents.js";
 import { confirm_action, dialog, named_list } from "../base/dialog.js";
 import { make } from "../base/dom.js";
 import { alert_name } from "../commands/targets.js";
-import { describe_rejection } from "../client/operations.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
 /** @typedef {import("../client/rooms/rooms.js").Room} Room */
@@ -22,9 +22,11 @@ export const DELETE_EFFECT = "Deleting a room also ends its on-call list, escala
 async function load_monitors(chat, room) {
   /** @type {Monitor[]} */
   const monitors = [];
+  /** @type {[number, string] | null | undefined} */
   let after = null;
   let is_fresh = true;
   do {
+    /** @type {import("../client/protocol.js").ResponseTo<"alert_settings">} */
     const page = await chat.ask({ type: "alert_settings", room: room.id, after });
     monitors.push(...(page.monitors ?? []));
     is_fresh &&= Boolean(page.fresh);
@@ -60,9 +62,8 @@ async function describe_losses(chat, room, fate) {
 export async function archive_room(chat, room) {
   /** @type {() => Promise<void>} */
   const run = async () => {
-    const act = { archive: { room: room.id, on: true } };
-    const outcome = await chat.operations.perform(act);
-    chat.by.note(outcome.code ? describe_rejection(act, outcome) : `${room.name} is archived. ${ARCHIVE_EFFECT}`, true);
+    const { code, text = "" } = await chat.operations.perform({ archive: { room: room.id, on: true } });
+    chat.by.note(code ? capitalized(text) : `${room.name} is archived. ${ARCHIVE_EFFECT}`, true);
   };
   const losses = await describe_losses(chat, room, "paused");
   const effect = "The room becomes read-only. Unarchiving it does not reopen its alerts or resume its monitors.";
@@ -77,9 +78,8 @@ export async function archive_room(chat, room) {
  * @returns {Promise<void>}
  */
 export async function unarchive_room(chat, room) {
-  const act = { archive: { room: room.id, on: false } };
-  const outcome = await chat.operations.perform(act);
-  if (outcome.code) return chat.by.note(describe_rejection(act, outcome), true);
+  const { code, text: reason = "" } = await chat.operations.perform({ archive: { room: room.id, on: false } });
+  if (code) return chat.by.note(capitalized(reason), true);
   const { monitors, is_fresh } = await load_monitors(chat, room);
   const paused = monitors.filter(({ state }) => state === "paused").map(({ name }) => name);
   if (!paused.length && is_fresh) return undefined;
@@ -99,6 +99,25 @@ export async function delete_room(chat, room) {
   confirm_action(`Delete ${room.title(chat.me)}?`, [effect, ...losses], "Delete room", () =>
     chat.operations.submit({ remove: { room: room.id } }),
   );
+}
+
+/**
+ * Sets a user's role. Asks first if that removes or bans the user.
+ * @param {Chat} chat
+ * @param {Room} room
+ * @param {string} person
+ * @param {string | null} standing
+ */
+export function set_role(chat, room, person, standing) {
+  const [target, is_public] = [`${person} from ${room.title(chat.me)}`, room.privacy === "everybody"];
+  /** @type {() => void} */
+  const run = () => chat.operations.submit({ place: { room: room.id, person, standing } });
+  const loss = is_public ? "their role in the room" : "access to the room, its history and its alerts";
+  if (standing === "banned") {
+    confirm_action(`Ban ${target}?`, [`They lose ${loss}, and can no longer post in it.`], "Ban", run);
+  } else if (standing) run();
+  else if (!is_public && person.toLowerCase() === chat.me.toLowerCase()) leave_room(chat, room);
+  else confirm_action(`Remove ${target}?`, [`They lose ${loss}.`], "Remove", run);
 }
 
 /**

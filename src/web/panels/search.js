@@ -1,12 +1,14 @@
 // Looks for messages in all rooms that the user may read. A result opens its room, and the search stays.
 
-import { at, button, is_composing, is_narrow, make, marked } from "../base/dom.js";
+import { at, button, is_composing, make, marked } from "../base/dom.js";
 import { moment } from "../base/time.js";
 import { unit_warning } from "../commands/parse.js";
 import { excerpt } from "../files/attachment.js";
 import { plain_text_of } from "../messages/markup.js";
 import { find_terms } from "../search/highlight.js";
 import { CONTAINS, inside_words, parse_query } from "../search/query.js";
+
+/** @import { HitJson } from "../client/protocol/responses.js" */
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
 
@@ -20,10 +22,10 @@ const SCAN_HITS = 20;
 const HINT = 'Enter words, a "phrase", a prefix* or contains:part. Optional filters: from:ann from:me in:ops has:file after:2h before:yesterday';
 
 export class Search {
-  /** @param {Chat} chat @param {() => void} on_show */
-  constructor(chat, on_show) {
+  /** @param {Chat} chat @param {import("../shell/router.js").Router} router */
+  constructor(chat, router) {
     this.chat = chat;
-    this.on_show = on_show;
+    this.router = router;
     this.panel = at("search");
     this.input = /** @type {HTMLInputElement} */ (at("sought"));
     this.count = at("count");
@@ -33,28 +35,31 @@ export class Search {
     this.input.addEventListener("input", () => {
       this.choose(-1);
       clearTimeout(this.timer);
-      this.timer = setTimeout(() => this.ask(), REST);
+      this.timer = setTimeout(() => this.submit(), REST);
     });
     this.input.addEventListener("keydown", (event) => this.key(event));
-    at("unsought").addEventListener("click", () => this.close());
   }
 
-  /** @param {string} [text] */
-  show(text) {
-    this.on_show();
-    document.body.classList.add("searches");
-    this.panel.hidden = false;
-    if (text !== undefined) this.input.value = text;
+  /** Opens the search, by default with its last text. @param {string} text */
+  show(text = this.input.value) {
+    this.router.show_room({ search: text });
     this.input.focus();
+  }
+
+  /** Shows the search that the route names. @param {string | null} previous What it named before. */
+  draw(previous) {
+    const { search } = this.router.route;
+    this.panel.hidden = search === null;
+    if (search === null || search === previous) return;
+    if (this.input.value !== search) this.input.value = search;
     this.ask();
   }
 
-  /** Whether it was open. */
-  close() {
-    const was_open = !this.panel.hidden;
-    this.panel.hidden = true;
-    document.body.classList.remove("searches");
-    return was_open;
+  /** Searches for what is typed, unless the search has been closed meanwhile. */
+  submit() {
+    const { search } = this.router.route;
+    if (search === this.input.value) this.ask();
+    else if (search !== null) this.router.amend({ search: this.input.value });
   }
 
   /** @param {number} [before] where an earlier answer ended @param {number} [wanted] The hits that a scan still looks for. @returns {Promise<void>} */
@@ -78,13 +83,13 @@ export class Search {
     this.is_asking = false;
     if (this.input.value !== typed) return this.ask();
     // A server of an earlier release ignores `has_file`.
-    const hits = (answer.hits ?? []).filter((/** @type {any} */ hit) => hit.attachment || !question.has_file).map((/** @type {any} */ hit) => this.hit(hit, question.words));
+    const hits = (answer.hits ?? []).filter((hit) => hit.attachment || !question.has_file).map((hit) => this.hit(hit, question.words));
     if (before) this.list.querySelector(".more")?.parentElement?.remove();
     else this.list.replaceChildren();
     this.list.append(...hits);
     if (!before) this.choose(-1);
     if (is_scan && answer.more && hits.length < wanted && !this.panel.hidden) return this.ask(answer.more, wanted - hits.length);
-    if (answer.more) this.list.append(make("li", {}, button("Show older results", () => this.ask(answer.more), { class: "more" })));
+    if (answer.more) this.list.append(make("li", {}, button("Show older results", () => this.ask(answer.more ?? undefined), { class: "more" })));
     const count = this.list.querySelectorAll(".hit").length;
     const some = `${count}${answer.more ? "+" : ""} ${count === 1 ? "message" : "messages"}`;
     this.count.textContent = answer.text ?? (count ? `${some}${question.room ? "" : " in all rooms"}, newest first` : "No results.");
@@ -101,7 +106,7 @@ export class Search {
     }
   }
 
-  /** @param {any} hit @param {string[]} words */
+  /** @param {HitJson} hit @param {string[]} words */
   hit(hit, words) {
     const own = plain_text_of({ ...hit, text: hit.attachment?.text ?? hit.text });
     const [first = 0] = find_terms(own, words)[0] ?? [];
@@ -109,9 +114,7 @@ export class Search {
     const text = [hit.title, excerpt({ text: shown, attachment: hit.attachment && { ...hit.attachment, text: shown } }, EXCERPT_LENGTH)].filter(Boolean).join(": ");
     const go = () => {
       const room = this.chat.rooms.discover({ room: hit.name, room_id: hit.room });
-      // On a phone it lies over the messages.
-      if (is_narrow()) this.close();
-      this.chat.subscriptions.open(room, hit.position);
+      this.router.open(room, hit.position);
     };
     return make("li", {}, make("button", { type: "button", class: "hit", tabindex: -1, onclick: go },
       make("span", { class: "small" }, make("span", { dir: "auto" }, this.chat.rooms.get(hit.room)?.title(this.chat.me) ?? hit.name), make("time", {}, moment(hit.time))),
@@ -132,7 +135,7 @@ export class Search {
     if (event.key === "ArrowDown") this.choose(this.chosen + 1);
     else if (event.key === "ArrowUp") this.choose(this.chosen - 1);
     // Opening a result moves the focus to a message box, which would post the next query.
-    else if (event.key === "Enter" && this.chosen < 0) this.ask();
+    else if (event.key === "Enter" && this.chosen < 0) this.submit();
     else if (event.key === "Enter") this.list.querySelectorAll("button")[this.chosen]?.click();
     else return;
     event.preventDefault();

@@ -1,183 +1,165 @@
-// Lists the rooms and conversations, with what is new for the user.
+// Lists the starred rooms, the other rooms and the conversations. A room that needs the user is never out of sight: a
+// collapsed section still lists it, and the edge of the list points to it.
 
 import { avatar } from "../base/avatar.js";
 import { at, make, set_children } from "../base/dom.js";
-import { icon } from "../base/icons.js";
+import { always } from "../base/store.js";
 import { count_untaken } from "../client/alerts.js";
+import { alert_badge, is_listed, urgency } from "./badges.js";
+import { confirm_read, has_unread } from "./mark_read.js";
+import { room_row, sort_key } from "./room_row.js";
 
 /** @typedef {import("../client/rooms/rooms.js").Room} Room */
 /** @typedef {import("../client/chat.js").Chat} Chat */
 
-/**
- * Ranks news for the user first, then other news, then the rest.
- * @type {(room: Room) => number}
- */
-export const urgency = (room) => (room.news_for_you ? 2 : room.unread ? 1 : 0);
+const collator = new Intl.Collator(undefined, { numeric: true });
 
-/**
- * @param {Chat} chat
- * @returns {number} How many unread messages are for the user.
- */
-export const count_for_you = ({ rooms, membership }) =>
-  [...rooms.values()].reduce((sum, room) => sum + (membership.is_muted(room) ? 0 : room.news_for_you), 0);
+/** @type {(room: {id: number}) => HTMLElement | null} */
+const button_of = ({ id }) => at("rooms").querySelector(`[data-room="${id}"]`);
 
-/**
- * Returns whether the sidebar lists a room. One that the user has left appears only for a mention.
- * @type {(chat: Chat, room: Room) => boolean}
- */
-export const is_listed = (chat, room) => !room.archived && (!chat.membership.has_left(room.id) || room.mentions > 0);
+export class Sidebar {
+  /** The listed rooms in their order, including those in collapsed sections. @type {Room[]} */
+  #rooms = [];
+  /** The ids of the collapsed lists. @type {Set<string>} */
+  #collapsed = new Set(always.get("collapsed", []));
+  /** The room that was last scrolled into view. @type {Room | null} */
+  #revealed = null;
+  /** The room that each edge points to, and what it shows. @type {Record<string, {room?: Room, state: string}>} */
+  #edges = { above: { state: "" }, below: { state: "" } };
+  #toggles = /** @type {HTMLElement[]} */ ([...document.querySelectorAll("[data-list]")]);
+  #chat;
+  #router;
 
-/**
- * Returns the number of firing alerts or, if there are none, of those that are taken.
- * @param {import("../client/alerts.js").Alert[]} alerts
- * @returns {HTMLElement | false}
- */
-export function alert_badge(alerts) {
-  const untaken = count_untaken(alerts);
-  const [kind, count] = untaken ? ["firing", untaken] : ["taken", alerts.length];
-  const parts = [icon(untaken ? "warning" : "taken"), String(count), make("span", { class: "unseen" }, ` ${kind}`)];
-  return count > 0 && make("span", { class: `pill ${kind}` }, ...parts);
-}
+  /**
+   * @param {Chat} chat
+   * @param {import("../shell/router.js").Router} router
+   */
+  constructor(chat, router) {
+    this.#chat = chat;
+    this.#router = router;
+    for (const toggle of this.#toggles) toggle.addEventListener("click", () => this.#toggle(toggle.dataset.list ?? ""));
+    for (const [id, edge] of Object.entries(this.#edges)) {
+      at(id).addEventListener("click", () => edge.room && router.open(edge.room));
+    }
+    at("read-all").addEventListener("click", () => confirm_read(chat, this.#rooms.filter(has_unread)));
+    at("rooms").addEventListener("scroll", () => this.#draw_edges(), { passive: true });
+    new ResizeObserver(() => this.#draw_edges()).observe(at("rooms"));
+  }
 
-/**
- * Each room's row, and what it shows. There can be thousands, so only those that change are drawn again.
- * @type {WeakMap<Room, {element: HTMLElement, state: string}>}
- */
-const rows = new WeakMap();
-const collator = new Intl.Collator();
+  /** Updates the lists, and the user at their foot. */
+  draw() {
+    const [chat, { view, room }] = [this.#chat, this.#router.route];
+    const current = view === "messages" || view === "rooms" ? room : null;
+    const focused = document.activeElement?.closest("#rooms li")?.firstElementChild?.getAttribute("data-room");
+    const sorted = [...chat.rooms.values()]
+      .filter((it) => is_listed(chat, it))
+      .map((it) => ({ it, key: sort_key(chat, it) }))
+      .sort((a, b) => Number(a.it.is_cluster_room) - Number(b.it.is_cluster_room) || collator.compare(a.key, b.key))
+      .map(({ it }) => it);
+    this.#rooms = this.#toggles.flatMap((toggle) => {
+      const rooms = sorted.filter((it) => this.#list_of(it) === toggle.dataset.list);
+      this.#draw_section(toggle, rooms, current);
+      return rooms;
+    });
+    at("starred-section").hidden = !sorted.some((it) => chat.membership.is_starred(it));
+    at("read-all").hidden = !sorted.some(has_unread);
+    if (focused && document.activeElement === document.body) button_of({ id: Number(focused) })?.focus();
+    this.#draw_edges();
+    const row = current && current !== this.#revealed && chat.rooms.is_loaded && button_of(current);
+    if (row) {
+      this.#revealed = current;
+      row.scrollIntoView({ block: "nearest" });
+    }
+    at("me").replaceChildren(chat.profiles.label(chat.me));
+    const { full_name } = chat.profiles.get(chat.me);
+    at("my-avatar").replaceChildren(avatar(chat.me, { full_name, online: chat.is_live || undefined }));
+  }
 
-/**
- * Returns whether a room is shown with another user's profile. The name of one who is gone may be another user's by now.
- * @type {(chat: Chat, room: Room) => boolean}
- */
-const is_with_one_user = (chat, room) =>
-  room.has_partners && room.participants.length === 2 && !chat.departures.of(room);
+  /** @param {1 | -1} step Opens the next unread room, or the previous one, in the displayed order. */
+  open_next(step) {
+    const { room: current } = this.#router.route;
+    /** @type {(room: Room) => unknown} */
+    const is_next = (room) => (step < 0 ? button_of(room) : this.#is_unread(room));
+    const all = this.#rooms.filter((room) => room === current || is_next(room));
+    const index = all.findIndex((room) => room === current);
+    const next = all.at(step < 0 ? Math.max(index, 0) - 1 : (index + 1) % all.length);
+    if (next && next !== current) this.#router.open(next);
+  }
 
-/** @type {(chat: Chat, room: Room) => string} */
-const label_of = ({ me }, room) =>
-  room.privacy !== "direct"
-    ? room.title(me)
-    : room.partners(me)[0] === me
-      ? "Notes to self"
-      : room.partners(me).join(", ");
+  /** @type {(room: Room) => string} */
+  #list_of = (room) =>
+    this.#chat.membership.is_starred(room) ? "starred-list" : room.privacy === "direct" ? "direct-list" : "room-list";
 
-/**
- * @param {Chat} chat
- * @param {Room | null} current
- */
-export function draw_rooms(chat, current) {
-  const focused = document.activeElement?.getAttribute("data-room");
-  const listed = [...chat.rooms.values()].filter((room) => is_listed(chat, room));
-  const entries = listed.map((room) => {
-    const label = label_of(chat, room);
-    return { room, label, order: (is_with_one_user(chat, room) && chat.profiles.get(label).full_name) || label };
-  });
-  entries.sort(
-    (a, b) => Number(a.room.is_cluster_room) - Number(b.room.is_cluster_room) || collator.compare(a.order, b.order),
-  );
-  for (const [id, is_direct] of Object.entries({ "room-list": false, "direct-list": true })) {
-    const own = entries.filter(({ room }) => (room.privacy === "direct") === is_direct);
+  /** @type {(room: Room) => boolean} */
+  #is_unread = (room) => urgency(room) > 0 && !this.#chat.membership.is_muted(room);
+
+  /** @type {(room: Room) => number} */
+  #count_for_you = (room) => (this.#chat.membership.is_muted(room) ? 0 : room.news_for_you);
+
+  /** @type {(room: Room) => boolean} */
+  #is_urgent = (room) => this.#count_for_you(room) > 0 || count_untaken(this.#chat.alerts.in_room(room.id)) > 0;
+
+  /** @param {string} list */
+  #toggle(list) {
+    if (!this.#collapsed.delete(list)) this.#collapsed.add(list);
+    always.set("collapsed", [...this.#collapsed]);
+    this.draw();
+  }
+
+  /**
+   * @param {HTMLElement} toggle
+   * @param {Room[]} rooms
+   * @param {Room | null} current
+   */
+  #draw_section(toggle, rooms, current) {
+    const { list = "" } = toggle.dataset;
+    /** @type {(room: Room) => boolean} */
+    const is_shown = (room) => !this.#collapsed.has(list) || room === current || this.#is_urgent(room);
+    const unread = rooms.filter((room) => !is_shown(room) && this.#is_unread(room)).length;
+    toggle.ariaExpanded = String(!this.#collapsed.has(list));
+    toggle.lastElementChild?.replaceChildren(unread ? ` ${unread} unread` : "");
     set_children(
-      at(id),
-      own.map(({ room, label }) => row(chat, room, label, room === current)),
+      at(list),
+      rooms.filter(is_shown).map((room) => room_row(this.#chat, room, room === current)),
     );
   }
-  if (focused) /** @type {HTMLElement | null} */ (at("rooms").querySelector(`[data-room="${focused}"]`))?.focus();
-  draw_behind(chat);
-  draw_user(chat);
-}
 
-/**
- * Shows the alerts and mentions in the headers of the room and the panels, which can hide the sidebar.
- * @param {Chat} chat
- */
-function draw_behind(chat) {
-  const [mine, firing] = [count_for_you(chat), count_untaken(chat.alerts.all)];
-  at("waiting").textContent = String(mine || "");
-  for (const button of document.querySelectorAll(".behind")) {
-    button.toggleAttribute("hidden", !mine && !firing);
-    button.replaceChildren(
-      (firing && alert_badge(chat.alerts.all)) || "",
+  /** Points to the rooms that need the user, and that are scrolled out of view. */
+  #draw_edges() {
+    const urgent = this.#rooms.filter(this.#is_urgent);
+    const frame = urgent.length ? at("rooms").getBoundingClientRect() : new DOMRect();
+    const rows = (frame.height ? urgent : []).map((room) => {
+      const { top = frame.top, height = 0 } = button_of(room)?.getBoundingClientRect() ?? {};
+      return { room, middle: top + height / 2 };
+    });
+    /** @type {(is_hidden: (middle: number) => boolean) => Room[]} */
+    const rooms_where = (is_hidden) => rows.filter(({ middle }) => is_hidden(middle)).map(({ room }) => room);
+    this.#draw_edge("above", rooms_where((middle) => middle < frame.top).reverse());
+    this.#draw_edge(
+      "below",
+      rooms_where((middle) => middle > frame.bottom),
+    );
+  }
+
+  /**
+   * @param {string} id
+   * @param {Room[]} rooms The nearest first.
+   */
+  #draw_edge(id, rooms) {
+    const [chat, edge] = [this.#chat, this.#edges[id]];
+    const alerts = rooms.flatMap((room) => chat.alerts.in_room(room.id)).filter(({ state }) => state === "firing");
+    const mine = rooms.reduce((sum, room) => sum + this.#count_for_you(room), 0);
+    edge.room = rooms.find((room) => room.id === alerts[0]?.room_id) ?? rooms[0];
+    const state = [edge.room?.title(chat.me), rooms.length, alerts.length, mine].join();
+    if (state === edge.state) return;
+    edge.state = state;
+    at(id).hidden = !edge.room;
+    at(id).replaceChildren(
+      id === "above" ? "↑" : "↓",
+      make("bdi", { class: "label" }, edge.room?.title(chat.me)),
+      rooms.length > 1 ? make("span", { class: "small" }, ` +${rooms.length - 1} `) : "",
+      alert_badge(alerts) || "",
       mine ? make("span", { class: "counter you" }, String(mine), make("span", { class: "unseen" }, " for you")) : "",
     );
   }
-}
-
-/** @param {Chat} chat */
-function draw_user({ me, profiles, is_live }) {
-  const { full_name } = profiles.get(me);
-  at("me").replaceChildren(profiles.label(me));
-  at("my-avatar").replaceChildren(avatar(me, { full_name, online: is_live || undefined }));
-}
-
-/**
- * @param {Chat} chat
- * @param {Room} room
- * @param {string} label
- * @param {boolean} is_current
- * @returns {HTMLElement}
- */
-function row(chat, room, label, is_current) {
-  const [alerts, partners] = [chat.alerts.in_room(room.id), room.partners(chat.me)];
-  const is_abandoned = chat.departures.of(room)?.alone;
-  const profile = partners.length === 1 && !is_abandoned ? chat.profiles.with_presence(partners[0]) : {};
-  const is_muted = chat.membership.is_muted(room);
-  const [unread, mine] = is_muted ? [0, 0] : [room.unread, room.news_for_you];
-  const state = [
-    label,
-    room.privacy,
-    is_current,
-    is_muted,
-    unread,
-    mine,
-    room.mentions,
-    room.replies,
-    profile.online,
-    profile.full_name,
-    is_abandoned,
-    alerts.length,
-    count_untaken(alerts),
-  ];
-  const { element, state: shown } = rows.get(room) ?? { element: make("li", {}), state: "" };
-  if (state.join() === shown) return element;
-  rows.set(room, { element, state: state.join() });
-
-  const is_direct = room.privacy === "direct";
-  const is_mentioned = !is_direct && mine > 0 && room.mentions > 0;
-  const facts = [
-    is_direct && room.title(chat.me),
-    room.privacy === "members" && "private",
-    is_muted && "muted",
-    is_abandoned && "no one else reads this",
-    unread && `${unread} unread`,
-    is_mentioned && `${room.mentions} ${room.mentions === 1 ? "mention" : "mentions"}`,
-    !is_muted && room.replies && `${room.replies} in threads`,
-    profile.online && "online",
-  ];
-  const counter = mine ? `${is_mentioned ? "@" : ""}${mine}` : unread;
-  const attributes = {
-    type: "button",
-    class: is_muted ? "muted" : unread || mine ? "new" : null,
-    "aria-current": is_current ? "page" : null,
-    "data-room": room.id,
-    title: is_direct ? room.title(chat.me) : null,
-    onclick: () => chat.subscriptions.open(room),
-  };
-  const symbol = !is_direct
-    ? room.privacy === "members"
-      ? "lock"
-      : "room"
-    : room.is_account_notices
-      ? "bell"
-      : partners.length > 1 && "people";
-  const content = [
-    symbol ? icon(symbol) : avatar(partners[0], { ...profile, is_small: true }),
-    make("span", { class: "label", dir: "auto" }, is_with_one_user(chat, room) ? chat.profiles.label(label) : label),
-    is_abandoned && make("span", { class: "badge" }, "Gone"),
-    make("span", { class: "unseen" }, ...facts.map((fact) => (fact ? `, ${fact}` : ""))),
-    alert_badge(alerts),
-    counter !== 0 && make("span", { class: mine ? "counter you" : "counter", "aria-hidden": "true" }, String(counter)),
-  ];
-  element.replaceChildren(make("button", attributes, ...content));
-  return element;
 }

@@ -4,7 +4,7 @@ import { close, input, is_open, open } from "../base/dialog.js";
 import { is_composing, make, marked } from "../base/dom.js";
 import { fold_text } from "../base/folding.js";
 import { icon } from "../base/icons.js";
-import { urgency } from "./sidebar.js";
+import { urgency } from "./badges.js";
 
 const SHOWN_MAX = 8;
 
@@ -177,7 +177,7 @@ function find(chat, search, typed) {
  * @param {boolean} shows_audience
  * @returns {Choice}
  */
-function room_choice({ me, membership, subscriptions }, room, shows_audience) {
+function room_choice({ me, membership, by }, room, shows_audience) {
   const state = membership.has_left(room.id)
     ? "left"
     : room.archived
@@ -187,6 +187,6 @@ function room_choice({ me, membership, subscriptions }, room, shows_audience) {
     icon: room.privacy === "everybody" ? "room" : room.privacy === "members" ? "lock" : undefined,
     label: room.title(me),
     remark: [shows_audience && room.audience, state].filter(Boolean).join(", "),
-    choose: () => subscriptions.open(room),
+    choose: () => by.open(room),
   };
 }

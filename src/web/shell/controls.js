@@ -3,17 +3,17 @@
 import { about } from "../panels/about.js";
 import { pick_recipients, show_users } from "../panels/directory.js";
 import { browse_rooms, new_room } from "../panels/room_dialogs.js";
-import { is_listed, urgency } from "../panels/sidebar.js";
 import { go_to } from "../panels/switcher.js";
 import { at } from "../base/dom.js";
 import { toggle_menu } from "../base/menu.js";
+import { count_untaken } from "../client/alerts.js";
 import { Keys, show_keys } from "./keys.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
 /**
  * @typedef {{router: import("./router.js").Router, view: import("./room_view.js").RoomView,
  *   search: import("../panels/search.js").Search, overview: import("../panels/overview.js").Overview,
- *   show_pins: () => void}} Views
+ *   sidebar: import("../panels/sidebar.js").Sidebar}} Views
  */
 
 /**
@@ -22,37 +22,27 @@ import { Keys, show_keys } from "./keys.js";
  * @returns {Keys}
  */
 export function connect_controls(chat, views) {
-  const { router, view, search, overview } = views;
-  /** @type {(text?: string) => void} */
-  const show_search = (text) => {
-    if (router.view !== "messages" && router.room) chat.subscriptions.open(router.room);
-    search.show(text);
-  };
-  for (const [id, action] of Object.entries(clicks(chat, views, show_search))) at(id).addEventListener("click", action);
-  for (const behind of document.querySelectorAll(".behind")) {
-    const close = behind.parentElement?.querySelector("[data-icon=close]");
-    behind.addEventListener("click", () => close?.dispatchEvent(new Event("click")));
+  const { router, view, search, overview, sidebar } = views;
+  for (const [id, action] of Object.entries(clicks(chat, views))) at(id).addEventListener("click", action);
+  for (const button of document.querySelectorAll(".behind")) {
+    button.addEventListener("click", () =>
+      router.show(count_untaken(chat.alerts.all) || !chat.account ? "alerts" : "inbox"),
+    );
   }
   return new Keys({
-    go: () => go_to(chat, show_search),
+    go: () => go_to(chat, (text) => search.show(text)),
     search: (is_here) =>
-      show_search(is_here && view.room ? `in:${view.room.name.replace(/.* .*/, '"$&"')} ` : undefined),
-    next: (step) => {
-      /** @type {(room: import("../client/rooms/rooms.js").Room) => unknown} */
-      const is_next = (room) =>
-        is_listed(chat, room) && (step < 0 || (urgency(room) && !chat.membership.is_muted(room)));
-      const all = [...chat.rooms.values()].filter((room) => room === view.room || is_next(room));
-      const next = all[(all.findIndex((room) => room === view.room) + step + all.length) % all.length];
-      if (next && next !== view.room) chat.subscriptions.open(next);
-    },
+      search.show(is_here && view.room ? `in:${view.room.name.replace(/.* .*/, '"$&"')} ` : undefined),
+    next: (step) => sidebar.open_next(step),
     escape: () => {
-      view.people.toggle(false);
-      if (view.panel.is_open) view.panel.dismiss();
-      else if (router.view === "settings") router.close_view();
-      else if (search.close() || router.view === "messages") view.composer.focus();
+      const { route } = router;
+      const restores_focus = view.panel.is_open;
+      if (route.view === "settings") router.close_view();
+      else if (route.thread || route.panel || route.search !== null) router.close_panel();
+      if (route.view === "messages" && !restores_focus) view.composer.focus();
     },
     write: () => {
-      if (overview.handled) chat.subscriptions.open_message(overview.handled.room_id, overview.handled.position);
+      if (overview.handled) chat.open_message(overview.handled.room_id, overview.handled.position);
       view.active_box.focus();
     },
   });
@@ -61,16 +51,13 @@ export function connect_controls(chat, views) {
 /**
  * @param {Chat} chat
  * @param {Views} views
- * @param {(text?: string) => void} show_search
  * @returns {Record<string, () => void>} By the id of the button.
  */
-function clicks(chat, { router, view, search, show_pins }, show_search) {
-  /** @type {(is_shown?: boolean) => void} */
-  const toggle_people = (is_shown) => {
-    view.panel.close();
-    search.close();
-    view.people.toggle(is_shown);
-  };
+function clicks(chat, { router, view, search }) {
+  /** @type {() => void} */
+  const show_pins = () => router.show_room({ panel: "pins" });
+  /** @type {() => void} */
+  const show_members = () => router.show_room({ panel: "members", search: null });
   /** @type {(id: string, items: Record<string, (chat: Chat) => void>) => () => void} */
   const menu = (id, items) => () =>
     toggle_menu(
@@ -80,11 +67,14 @@ function clicks(chat, { router, view, search, show_pins }, show_search) {
   /** @type {(chat: Chat) => void} */
   const notes = ({ account, operations }) => (account ? operations.open_direct([account]) : pick_recipients(chat));
   return {
-    go: () => go_to(chat, show_search),
-    find: () => show_search(),
+    go: () => go_to(chat, (text) => search.show(text)),
+    find: () => search.show(),
     pins: show_pins,
-    details: () => view.room && about(chat, view.room, show_pins, () => toggle_people(true)),
-    who: () => toggle_people(),
+    details: () => view.room && about(chat, view.room, show_pins, show_members),
+    who: () => (router.route.panel === "members" ? router.close_panel() : show_members()),
+    "panel-close": () => router.close_panel(),
+    "people-close": () => router.close_panel(),
+    unsought: () => router.close_panel(),
     keys: show_keys,
     "add-room": menu("add-room", { "Create a room": new_room, "Browse rooms": browse_rooms }),
     "add-direct": menu("add-direct", {

@@ -19,6 +19,7 @@ export class RoomHeader {
   constructor(chat) {
     this.#chat = chat;
     at("topic").addEventListener("click", () => at("topic").classList.toggle("whole"));
+    at("star").addEventListener("click", () => this.#room && chat.membership.toggle_star(this.#room));
     at("firing").addEventListener("click", () => this.#next_alert(true));
     at("taken").addEventListener("click", () => this.#next_alert(false));
   }
@@ -44,6 +45,7 @@ export class RoomHeader {
       at(kind).hidden = !count;
       at(`${kind}-count`).textContent = `${count} ${kind}`;
     }
+    at("star").ariaPressed = String(membership.is_starred(room));
     at("left").hidden = !membership.has_left(room.id);
     at("notices-help").hidden = opening !== null || !room.is_account_notices;
     at("gone").hidden = !departure?.alone;
@@ -57,6 +59,6 @@ export class RoomHeader {
     const open = this.#room ? this.#chat.alerts.in_room(this.#room.id) : [];
     const alerts = open.filter(({ state }) => (state === "firing") === is_firing);
     const alert = alerts[this.#jumps++ % alerts.length];
-    if (alert) this.#chat.subscriptions.open_message(alert.room_id, alert.position);
+    if (alert) this.#chat.open_message(alert.room_id, alert.position);
   }
 }

@@ -10,16 +10,14 @@ import { Rows } from "../messages/rows.js";
 import { thread_of } from "../client/operations.js";
 import { MessagePanel } from "../threads/panel.js";
 import { RepliesBar } from "../threads/replies_bar.js";
+import { link_to } from "./address.js";
 import { RoomHeader } from "./room_header.js";
-import { link_to } from "./router.js";
 import { Unsent } from "./unsent.js";
 
 /** @typedef {import("../client/rooms/rooms.js").Item} Item */
 /** @typedef {import("../client/rooms/rooms.js").Room} Room */
 
 export class RoomView {
-  /** @type {Room | null} */
-  room = null;
   /** The notes that wait for a room to be open and loaded. @type {[string, boolean][]} */
   #notes = [];
   /** What the placeholders of the message boxes were last drawn for. */
@@ -29,15 +27,17 @@ export class RoomView {
   /** Whether the room was opened before it was known where its unread messages start. */
   #awaits_marker = false;
   #header;
+  #router;
   #chat;
 
   /**
    * @param {import("../client/chat.js").Chat} chat
+   * @param {import("./router.js").Router} router
    * @param {import("../messages/composer.js").Views["run"]} run Runs a command.
-   * @param {() => void} on_panel_change
    */
-  constructor(chat, run, on_panel_change) {
+  constructor(chat, router, run) {
     this.#chat = chat;
+    this.#router = router;
     this.#header = new RoomHeader(chat);
     /** @type {(text: string) => void} */
     const note = (text) => this.note(text);
@@ -46,20 +46,24 @@ export class RoomView {
     const { composer } = this;
     this.cards = new FileCards(chat.file_channel, at("scroll"));
     this.people = new People(chat, (name) => composer.fill(`${composer.text.value}@${name} `));
-    /** @type {Pick<import("../messages/actions.js").Views, "address" | "mark_unread">} */
+    /** @type {Pick<import("../messages/actions.js").Views, "address" | "mark_unread" | "reply" | "show_thread">} */
     const shared = {
       address: (room, position) => link_to(room.name, position),
       mark_unread: (item) => this.#mark_unread(item),
+      show_thread: (thread) => this.panel.open_thread(thread),
+      reply: (item) => {
+        this.panel.open_thread(thread_of(item));
+        this.panel.composer.answer(item.reply_to ? item : undefined);
+      },
     };
     /** @type {MessagePanel} */
-    this.panel = new MessagePanel(chat, {
+    this.panel = new MessagePanel(chat, router, {
       ...shared,
       edit_in_room: (item) => {
-        this.panel.close();
+        router.show_room({});
         composer.edit(item);
       },
       changed: () => {
-        on_panel_change();
         this.#draw_panel();
         this.draw_outbox();
       },
@@ -67,21 +71,26 @@ export class RoomView {
     const rows = new Rows(chat, {
       ...shared,
       edit: (item) => composer.edit(item),
-      reply: (item) => this.panel.reply(item),
-      show_thread: (seq) => this.room && this.panel.show(this.room, seq),
+      thread: () => router.route.thread,
       file: (attachment) => this.cards.get(attachment).element,
     });
     this.messages = new Messages(rows, {
+      room: () => this.room,
       extend: (room, side) => chat.history.extend(room, side),
       are_mentions_known: () => !this.room || chat.unread.are_mentions_known(this.room),
-      newest: (room) => chat.subscriptions.open(room, 0),
+      newest: (room) => router.open(room, 0),
       seen: (room, seq) => this.#awaits_marker || chat.unread.mark_read(room, seq),
     });
     this.unsent = new Unsent(chat, composer, this.panel);
-    this.replies = new RepliesBar(chat, (thread) => this.room && this.panel.show(this.room, thread));
+    this.replies = new RepliesBar(chat, shared.show_thread);
     at("missed").addEventListener("click", () => this.#go_to_passed_mention());
     at("rejoin").addEventListener("click", () => this.room && chat.membership.join(this.room));
     this.#listen_to_pointer();
+  }
+
+  /** @returns {Room | null} */
+  get room() {
+    return this.#router.route.room;
   }
 
   /** @returns {Composer} The message box that the user's typing is meant for. */
@@ -117,40 +126,56 @@ export class RoomView {
   }
 
   /**
-   * @param {Room} room
-   * @param {number} [position]
+   * Shows what the route names.
+   * @param {Room | null} previous
+   * @param {import("./router.js").Move} [move]
    */
-  open(room, position) {
-    const { operations } = this.#chat;
-    const has_arrived = operations.opening?.room === room;
-    if (!has_arrived) this.composer.keep_direct_text("Not sent, because you opened another room.");
-    operations.opening = null;
-    if (this.room !== room) {
-      this.room?.leave();
-      if (room.has_partners) this.#chat.departures.refresh();
-    }
-    if (this.room !== room || is_narrow()) this.panel.close();
-    this.room = room;
-    this.#awaits_marker = !room.reading.is_known && position === undefined;
-    if (this.composer.room !== room) this.composer.open(room, { has_arrived });
-    this.#header.draw(room);
-    this.replies.draw(room, this.panel.numbers);
-    this.messages.open(room, this.#chat.me, position);
-    this.people.draw(room);
-    this.#show_notes();
-    this.draw_outbox();
+  show(previous, move) {
+    const { view, room, panel } = this.#router.route;
+    const is_moving = room && move && view === "messages";
+    if (room !== previous) previous?.leave();
+    if (!room) this.composer.close();
+    let is_panel_new = false;
+    /** @type {() => void} */
+    const show_panels = () => {
+      this.people.show(panel === "members");
+      is_panel_new = this.panel.show(move?.scroll?.panel);
+    };
+    // A panel makes the room narrower, which moves its rows.
+    if (is_moving || this.messages.is_following) show_panels();
+    else this.messages.hold(show_panels);
+    if (is_moving) this.#enter(room, room !== previous, move);
     // A phone's keyboard would cover the messages.
-    if (!is_touch()) this.composer.focus();
-    this.#show_in_thread(room, position);
+    if (is_panel_new && (this.panel.is_open || !move)) this.panel.focus();
+    else if (is_moving && !is_touch()) this.composer.focus();
+    if (is_moving && !move.scroll?.messages && typeof move.target === "number") this.#show_in_thread(room, move.target);
   }
 
   /**
    * @param {Room} room
-   * @param {number} thread
+   * @param {boolean} is_other Whether another room was open.
+   * @param {import("./router.js").Move} move
    */
-  open_thread(room, thread) {
-    this.#chat.subscriptions.open(room);
-    this.panel.show(room, thread);
+  #enter(room, is_other, { scroll, target }) {
+    const { operations, subscriptions, departures, me } = this.#chat;
+    const anchor = scroll?.messages;
+    const has_arrived = operations.opening?.room === room;
+    subscriptions.load(room, anchor?.position ?? target);
+    // A user who only returns to the room finds it as it was.
+    if (is_other || !scroll) {
+      if (!has_arrived) this.composer.keep_direct_text("Not sent, because you opened another room.");
+      operations.opening = null;
+    }
+    if (is_other || !anchor) room.enter();
+    if (is_other && room.has_partners) departures.refresh();
+    this.#awaits_marker = !room.reading.is_known && !anchor && target === undefined;
+    if (this.composer.room !== room && !operations.opening) this.composer.open(room, { has_arrived });
+    this.#header.draw(room);
+    this.replies.draw(room, this.panel.numbers);
+    this.messages.open(me, anchor ?? (typeof target === "number" ? target : undefined));
+    this.people.draw(room);
+    this.#show_notes();
+    this.draw_outbox();
   }
 
   /**
@@ -160,8 +185,8 @@ export class RoomView {
    */
   #show_in_thread(room, position = 0) {
     const item = room.timeline.at(position);
-    if (!item?.thread_only) return;
-    this.panel.show(room, thread_of(item), item.position);
+    if (!item?.thread_only || this.#router.route.view !== "messages") return;
+    this.#router.amend({ thread: thread_of(item), panel: "", position: item.position });
     // The room has no row for it, so going there would only skip unread messages.
     this.#go_to_unread(room);
   }
@@ -187,33 +212,30 @@ export class RoomView {
    */
   on_sought(room, position) {
     if (room !== this.room) return;
-    this.messages.open(room, this.#chat.me, position);
+    const { restored } = this.messages;
+    const anchor = this.messages.wanted ? restored : undefined;
+    this.messages.open(this.#chat.me, anchor ?? position);
     this.messages.fill();
     this.panel.reload();
     this.#show_notes();
-    this.#show_in_thread(room, position);
+    if (!anchor) this.#show_in_thread(room, position);
   }
 
-  /** @param {Room} room A room that has another page of history. */
+  /** @param {Room} room A room whose loaded history has gained or lost a page. */
   on_paged(room) {
     if (room !== this.room) return;
     this.messages.older();
     this.messages.fill();
-  }
-
-  /** Closes the room, because it is gone. Its draft stays stored. */
-  close() {
-    this.room = null;
-    this.composer.close();
-    this.panel.close();
+    this.#show_notes();
   }
 
   /** Attaches the message box to the room that is being created, or to the open room again. */
   on_opening() {
     const { opening } = this.#chat.operations;
+    const { panel } = this.#router.route;
+    if (this.room && opening) this.#router.show_room(panel === "members" ? { panel } : {});
     if (this.room && !opening) this.composer.open(this.room);
     else this.composer.close(opening?.title);
-    if (opening) this.panel.close();
     if (this.room) this.#header.draw(this.room);
   }
 
@@ -270,7 +292,7 @@ export class RoomView {
 
   /** Goes to the end of the room. */
   show_end() {
-    if (this.room?.is_cut || this.room?.is_seeking) this.#chat.subscriptions.open(this.room, 0);
+    if (this.room?.is_cut || this.room?.is_seeking) this.#router.open(this.room, 0);
     else this.messages.skip();
   }
 
@@ -300,7 +322,7 @@ export class RoomView {
     if (!room.unread || this.messages.is_skipping) return;
     if (room.next && !room.has_first_unread) this.#chat.history.seek(room, { message: room.reading.seq + 1 }, false);
     room.mark_new(room.reading.seq);
-    this.messages.open(room, this.#chat.me);
+    this.messages.open(this.#chat.me);
   }
 
   /** Shows the messages and uploads that are not stored yet. */

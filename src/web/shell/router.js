@@ -1,59 +1,247 @@
-// Decides which view is shown, and keeps the address and the tab's title in step with it.
+// Owns the navigation value, and keeps the address and the browser's history in step with it. The views draw from it.
 
 import { follow_link } from "../login/links.js";
 import { follow_redirect } from "../login/sso.js";
-import { count_for_you } from "../panels/sidebar.js";
 import { dialog } from "../base/dialog.js";
-import { at, button, decoded, is_narrow, make } from "../base/dom.js";
-import { BASE, SHARED_BASE, page_path } from "../base/site.js";
-import { count_untaken } from "../client/alerts.js";
+import { button, is_narrow, make } from "../base/dom.js";
+import { page_path } from "../base/site.js";
+import { PLAIN_ROOM, address_of, read_address } from "./address.js";
+import { Entries } from "./entries.js";
 import { show_file } from "./file_link.js";
 
 const LOBBY = "lobby";
-const LIST_ADDRESS = "?view=rooms";
 
 /** @typedef {import("../client/rooms/rooms.js").Room} Room */
-/** @typedef {"rooms" | "messages" | "alerts" | "inbox" | "threads" | "cluster" | "settings"} View */
+/** @typedef {import("./address.js").Route} Route */
+/** @typedef {import("./entries.js").Scroll} Scroll */
+/**
+ * How the views scroll: back to where they were, or else to `target` in the room.
+ * @typedef {{scroll?: Scroll, target?: import("../client/rooms/subscriptions.js").Target}} Move
+ */
+/**
+ * Without a `move`, only the panels have changed.
+ * @typedef {{draw: (previous: Route, move?: Move) => void, scroll: () => Scroll}} Views
+ */
 
-/** @type {(room: string, position: number) => string} */
-export const link_to = (room, position) => `${SHARED_BASE}#${encodeURIComponent(room)}/${position}`;
-
-/** @type {(name: string) => string} */
-const parameter = (name) => new URLSearchParams(location.search).get(name) ?? "";
-
-/** @returns {View} The view that the address names. Only a narrow window shows the room list by itself. */
-function addressed_view() {
-  if (location.hash) return "messages";
-  if (page_path() === "cluster") return "cluster";
-  const views = /** @type {View[]} */ (["alerts", "inbox", "threads", "settings", ...(is_narrow() ? ["rooms"] : [])]);
-  return views.find((view) => view === parameter("view")) ?? "messages";
-}
+/** @type {() => boolean} */
+const is_logging_in = () => document.querySelector("dialog.welcome[open]") !== null;
 
 export class Router {
-  /** @type {View} */
-  view = "messages";
-  /** The room of the messages view, even while another view is shown. @type {Room | null} */
-  room = null;
-  /** The section of the settings. */
-  section = "";
+  /** @type {Route} */
+  #route = { ...PLAIN_ROOM, room: null };
+  #entries = new Entries();
+  /** Where the room was when another view replaced it. @type {Scroll["messages"]} */
+  #left_at;
   /** The file that the first address names, until a server can be asked for it. */
-  #file = Number(parameter("file"));
-  /** Whether the browser's history already has an entry for the view that is about to be shown. */
-  #is_following_address = false;
+  #file = Number(new URLSearchParams(location.search).get("file"));
+  /** Whether the browser is going back because the user has closed a panel. */
+  #is_closing = false;
   #is_looking_up = false;
   #is_opening_early = false;
   #chat;
-  #on_change;
+  #views;
 
   /**
    * @param {import("../client/chat.js").Chat} chat
-   * @param {(view: View) => void} on_change
+   * @param {Views} views
    */
-  constructor(chat, on_change) {
+  constructor(chat, views) {
     this.#chat = chat;
-    this.#on_change = on_change;
-    addEventListener("popstate", () => this.follow_address());
+    this.#views = views;
+    history.scrollRestoration = "manual";
+    addEventListener("popstate", () => this.#on_traversal());
+    addEventListener("pagehide", () => this.#save());
+    // A browser can discard a hidden tab without another event.
+    document.addEventListener("visibilitychange", () => this.#save());
     document.addEventListener("click", (event) => this.#on_click(event));
+  }
+
+  /** @returns {Readonly<Route>} */
+  get route() {
+    return this.#route;
+  }
+
+  /** Shows what can be shown before any server answers. */
+  start() {
+    if (follow_redirect(this.#chat) || follow_link(this.#chat)) return;
+    const { route, name } = this.#address;
+    if (!this.#chat.me || route.view === "cluster") return;
+    if (route.view !== "messages") this.#arrive(null);
+    else if ((!route.position || this.#entries.place) && !page_path()) {
+      const room = this.#chat.subscriptions.restore(name);
+      if (room) this.#arrive(room);
+    }
+  }
+
+  /** Opens a remembered room, because no server answers. */
+  start_offline() {
+    const { route, name } = this.#address;
+    if (this.#route.room || !this.#chat.me || route.view !== "messages") return;
+    const room = this.#chat.subscriptions.restore_recent(name);
+    if (room) this.#arrive(room);
+  }
+
+  /**
+   * Shows what the address names, as soon as that is possible, unless it is shown already.
+   * @returns {Promise<void>}
+   */
+  async resume() {
+    const { view } = this.#address.route;
+    if (is_logging_in()) return;
+    if (this.#file && this.#chat.is_ready) show_file(this.#chat, this.#file);
+    if (this.#chat.is_ready) this.#file = 0;
+    if (view === "messages" ? !this.#route.room : view !== this.#route.view) await this.#follow_address();
+  }
+
+  /**
+   * Opens a room. The members and the search stay beside it, and so does its own thread.
+   * @param {Room} room
+   * @param {Move["target"]} [target]
+   * @param {number} [thread]
+   */
+  open(room, target, thread) {
+    const before = is_narrow() ? { ...PLAIN_ROOM, room } : this.#route;
+    const stays = (room === before.room || before.panel === "members") && !thread;
+    const panels = stays ? { thread: before.thread, panel: before.panel } : { thread: thread ?? 0 };
+    const position = typeof target === "number" ? target : 0;
+    this.#go({ ...PLAIN_ROOM, room, position, search: before.search, ...panels }, { target });
+  }
+
+  /**
+   * Shows a view other than a room.
+   * @param {Route["view"]} view
+   * @param {string} [section]
+   */
+  show(view, section = "") {
+    this.#go({ ...PLAIN_ROOM, view, section, room: this.#route.room }, {});
+  }
+
+  /**
+   * Shows the room where the user has left it, with a thread, a panel or the search, or without any.
+   * @param {Partial<Pick<Route, "thread" | "panel" | "search">>} panels
+   */
+  show_room(panels = { search: null }) {
+    const { view, room: open } = this.#route;
+    const room = open ?? this.#home;
+    const move = !open ? {} : view === "messages" ? undefined : { scroll: { messages: this.#left_at } };
+    if (room) this.#go({ ...PLAIN_ROOM, room, search: this.#route.search, ...panels }, move);
+  }
+
+  /** Closes the thread or the panel, or else the search. */
+  close_panel() {
+    const { thread, panel, search } = this.#route;
+    const route = {
+      ...this.#route,
+      position: 0,
+      thread: 0,
+      panel: PLAIN_ROOM.panel,
+      search: thread || panel ? search : null,
+    };
+    if (!is_narrow()) this.#go(route);
+    // On a phone, Back must not open it again.
+    else if (this.#entries.parent !== "room") this.#set(route);
+    else if (!this.#is_closing) {
+      this.#is_closing = true;
+      history.back();
+    }
+  }
+
+  /** Returns to the room list of a narrow window. */
+  back() {
+    if (this.#entries.parent === "rooms") history.back();
+    else this.show("rooms");
+  }
+
+  /** Leaves the settings. */
+  close_view() {
+    if (is_narrow()) this.show("rooms");
+    else this.show_room();
+  }
+
+  /**
+   * Corrects the current entry. Without a change, it updates the room's name in the address.
+   * @param {Partial<Route>} [change]
+   */
+  amend(change = {}) {
+    if (this.#route.room) this.#set({ ...this.#route, ...change });
+  }
+
+  /** Leaves a room that is gone. */
+  leave_room() {
+    const room = this.#route.view === "messages" ? (this.#home ?? null) : null;
+    this.#set({ ...this.#route, room, position: 0, thread: 0, panel: "" }, room ? {} : undefined);
+  }
+
+  /** Drops all that refers to a replaced history. The address keeps the room's name, which `resume` opens again. */
+  reset() {
+    const route = { ...this.#route, position: 0, thread: 0 };
+    this.#entries.reset();
+    this.#set({ ...route, room: null }, undefined, route.room ? address_of(route) : location.href);
+  }
+
+  /** @returns {ReturnType<typeof read_address>} */
+  get #address() {
+    return read_address((name) => this.#chat.rooms.named(name));
+  }
+
+  /** @returns {Room | undefined} The lobby, or another room if the user has left it. */
+  get #home() {
+    const { rooms, membership } = this.#chat;
+    const all = [rooms.named(LOBBY) ?? [], [...rooms.values()].filter((room) => !room.is_cluster_room)].flat();
+    return all.find(({ id }) => !membership.has_left(id)) ?? all[0];
+  }
+
+  /** Remembers what is on screen, because the user is about to leave it. */
+  #save() {
+    const [{ view, room }, scroll] = [this.#route, this.#views.scroll()];
+    if (view === "messages") this.#left_at = scroll.messages;
+    if (!this.#chat.is_left) this.#entries.save({ ...scroll, room: room?.id });
+  }
+
+  /**
+   * Adds an entry to the history, unless its address would be the same.
+   * @param {Route} route
+   * @param {Move} [move]
+   */
+  #go(route, move) {
+    const [{ view, thread, panel, search }, url] = [this.#route, address_of(route)];
+    const opens_panel = !move && !thread && !panel && search === null;
+    this.#save();
+    if (url !== location.href) this.#entries.push(url, view === "rooms" ? "rooms" : opens_panel ? "room" : "");
+    this.#set(route, move);
+  }
+
+  /**
+   * Shows a route at the browser's current entry.
+   * @param {Route} route
+   * @param {Move} [move]
+   * @param {string} [url]
+   */
+  #set(route, move, url = address_of(route)) {
+    const previous = this.#route;
+    this.#route = route;
+    this.#entries.show(url, route.thread ? address_of({ ...PLAIN_ROOM, room: route.room }) : undefined);
+    this.#views.draw(previous, move);
+  }
+
+  /**
+   * Shows what the address names, scrolled as it was if the user has been at this entry before.
+   * @param {Room | null} room
+   */
+  #arrive(room) {
+    const { route } = this.#address;
+    this.#set({ ...route, room }, { scroll: this.#entries.place, target: route.position || undefined });
+  }
+
+  /** Follows Back, Forward, or an address that the user has edited. */
+  #on_traversal() {
+    const [{ route, name }, { room, thread }] = [this.#address, this.#route];
+    // The user has not seen the room below a thread that a link has opened, so it stays as it is.
+    const uncovers_room = thread && name === room?.name && !route.position && !this.#entries.place;
+    this.#save();
+    if (this.#is_closing || uncovers_room) this.#set({ ...route, room });
+    else this.#follow_address();
+    this.#is_closing = false;
   }
 
   /**
@@ -67,193 +255,65 @@ export class Router {
     const file = Number(new URL(link.href).searchParams.get("file"));
     if (file) return void show_file(this.#chat, file);
     link.closest("dialog")?.close();
-    if (link.href !== location.href) history.pushState({ follows_list: this.view === "rooms" }, "", link.href);
-    return void this.follow_address();
-  }
-
-  /** Shows what can be shown before any server answers. */
-  start() {
-    if (follow_redirect(this.#chat) || follow_link(this.#chat)) return;
-    const view = addressed_view();
-    if (!this.#chat.me || view === "cluster") return;
-    if (view !== "messages") this.#replacing(() => this.show(view, parameter("section")));
-    else if (!this.#place().position && !page_path()) {
-      this.#replacing(() => this.#chat.subscriptions.restore(this.#place().room));
-    }
-  }
-
-  /** Opens a remembered room, because no server answers. */
-  start_offline() {
-    if (this.room || !this.#chat.me || addressed_view() !== "messages") return;
-    this.#replacing(() => this.#chat.subscriptions.restore_recent(this.#place().room));
-  }
-
-  /**
-   * Shows what the address names, as soon as that is possible, unless it is shown already.
-   * @returns {Promise<void>}
-   */
-  async resume() {
-    const view = addressed_view();
-    if (document.querySelector("dialog.welcome[open]")) return;
-    if (this.#file && this.#chat.is_ready) show_file(this.#chat, this.#file);
-    if (this.#chat.is_ready) this.#file = 0;
-    if (view === "messages" ? !this.room : view !== this.view) await this.follow_address();
+    this.#save();
+    if (link.href === location.href) this.#entries.save({});
+    else this.#entries.push(link.href, this.#route.view === "rooms" ? "rooms" : "");
+    return void this.#follow_address();
   }
 
   /**
    * Shows what the address names, or else the room where the user was.
    * @returns {Promise<void>}
    */
-  async follow_address() {
+  async #follow_address() {
     if (follow_link(this.#chat)) return;
     const { rooms, subscriptions, is_ready } = this.#chat;
-    const view = addressed_view();
-    if (view !== "messages") return this.#replacing(() => this.show(view, parameter("section")));
-    const { room: name, position } = this.#place();
+    const { route, name } = this.#address;
+    if (route.view !== "messages") return this.#arrive(this.#route.room);
     const wanted = name || (subscriptions.last_opened ?? LOBBY);
-    // The room may have been renamed.
-    const room = rooms.get(history.state?.room) ?? rooms.named(wanted);
-    if (room && (rooms.is_loaded || this.room)) this.#replacing(() => subscriptions.open(room, position));
-    else if (!rooms.is_loaded) await (is_ready && this.#open_early(wanted, position));
-    else if (name) this.#look_up(name, position);
-    else this.#replacing(() => this.go_home());
+    const room = rooms.get(this.#entries.place?.room ?? 0) ?? rooms.named(wanted);
+    if (room && (rooms.is_loaded || this.#route.room)) this.#arrive(room);
+    else if (!rooms.is_loaded) await (is_ready && this.#open_early(wanted));
+    else if (name) this.#look_up(name);
+    else this.#arrive_home();
+  }
+
+  /** Shows the lobby instead of the room that the address names. */
+  #arrive_home() {
+    const room = this.#home;
+    if (room) this.#set({ ...PLAIN_ROOM, room }, {});
   }
 
   /**
    * Opens a room before the list of all rooms has arrived. If that fails, the list decides.
    * @param {string} name
-   * @param {number} [position]
    * @returns {Promise<void>}
    */
-  async #open_early(name, position) {
+  async #open_early(name) {
     if (this.#is_opening_early) return;
     const address = location.href;
     this.#is_opening_early = true;
     const { room } = await this.#chat.rooms.look_up(name);
     this.#is_opening_early = false;
-    const is_wanted = !this.room && location.href === address && room?.id === (history.state?.room ?? room?.id);
-    if (room && is_wanted) this.#replacing(() => this.#chat.subscriptions.open(room, position));
-  }
-
-  /** Opens the lobby, or another room if the user has left it. */
-  go_home() {
-    const { rooms, membership, subscriptions } = this.#chat;
-    const all = [rooms.named(LOBBY) ?? [], [...rooms.values()].filter((room) => !room.is_cluster_room)].flat();
-    const room = all.find(({ id }) => !membership.has_left(id)) ?? all[0];
-    if (room) subscriptions.open(room);
-  }
-
-  /** Returns to the room list of a narrow window. */
-  back() {
-    if (history.state?.follows_list) history.back();
-    else this.show("rooms");
-  }
-
-  /** Leaves the settings. */
-  close_view() {
-    if (is_narrow()) this.show("rooms");
-    else if (this.room) this.#chat.subscriptions.open(this.room);
-    else this.go_home();
-  }
-
-  /** Updates the address after the open room was renamed. */
-  rename() {
-    if (this.view === "messages") this.#replacing(() => this.show("messages"));
-  }
-
-  /**
-   * @param {View} view
-   * @param {string} [settings_section]
-   */
-  show(view, settings_section = "") {
-    const follows_list = this.view === "rooms";
-    const section = ["alerts", "inbox", "threads"].includes(view) ? "overview" : view;
-    [this.view, this.section] = [view, settings_section];
-    for (const name of ["rooms", "messages", "overview", "cluster", "settings"]) {
-      document.body.classList.toggle(`at-${name}`, name === section);
-    }
-    at("chat").hidden = section !== "messages" && section !== "rooms";
-    at("settings-page").hidden = section !== "settings";
-    at("settings").ariaCurrent = section === "settings" ? "page" : null;
-    // On a phone, the list of rooms is the whole page.
-    at("side").role = view === "rooms" ? "main" : "navigation";
-    at("overview").hidden = section !== "overview";
-    at("at-cluster").hidden = section !== "cluster";
-    at("to-cluster").ariaCurrent = section === "cluster" ? "page" : null;
-    const room = view === "messages" ? this.room : null;
-    const query = `?view=${view}${settings_section && `&section=${encodeURIComponent(settings_section)}`}`;
-    const address = room ? `#${encodeURIComponent(room.name)}` : view === "cluster" ? view : query;
-    this.#record(BASE + address, { room: room?.id, follows_list });
-    this.#on_change(view);
-    this.update_title();
-  }
-
-  /** Sets the tab's title. */
-  update_title() {
-    const { alerts, me } = this.#chat;
-    const [mine, untaken] = [count_for_you(this.#chat), count_untaken(alerts.all)];
-    const titles = {
-      alerts: "Alerts",
-      inbox: "Inbox",
-      threads: "Threads",
-      cluster: "Cluster",
-      settings: "Settings",
-      rooms: "",
-      messages: this.room?.title(me),
-    };
-    const place = titles[this.view];
-    const parts = [mine && `(${mine})`, untaken && `[${untaken} firing]`, place && `${place} ·`, "SyncNet"];
-    document.title = parts.filter(Boolean).join(" ");
-  }
-
-  /**
-   * @param {string} url
-   * @param {{room?: number, follows_list: boolean}} state
-   */
-  #record(url, state) {
-    if (is_narrow() && !history.state && this.view !== "rooms") {
-      // On a phone, Back leads from the first view to the room list.
-      history.replaceState({}, "", BASE + LIST_ADDRESS);
-      history.pushState({ ...state, follows_list: true }, "", url);
-    } else if (this.#is_following_address || url === location.href) {
-      history.replaceState({ ...state, follows_list: history.state?.follows_list }, "", url);
-    } else history.pushState(state, "", url);
-  }
-
-  /** @param {() => void} navigate */
-  #replacing(navigate) {
-    this.#is_following_address = true;
-    navigate();
-    this.#is_following_address = false;
-  }
-
-  /** @returns {{room: string, position?: number}} The room that the address names, and the place in it. */
-  #place() {
-    const { rooms } = this.#chat;
-    const encoded = location.hash.slice(1) || page_path();
-    const path = decoded(encoded);
-    // Links encode a slash in a name, so a room called "plans/2" does not capture the link to a message in "plans".
-    const [, room, position] = /^(.+)\/(\d+)$/.exec(encoded)?.map(decoded) ?? [];
-    if (room && (rooms.named(room) || !rooms.named(path))) return { room, position: Number(position) };
-    return { room: path.startsWith("join=") || path === "cluster" ? "" : path };
+    const is_wanted = !this.#route.room && location.href === address;
+    if (room && is_wanted && room.id === (this.#entries.place?.room ?? room.id)) this.#arrive(room);
   }
 
   /**
    * Opens a room that is not listed. It may be private, so an address alone never creates one of that name.
    * @param {string} name
-   * @param {number} [position]
    * @returns {Promise<void>}
    */
-  async #look_up(name, position) {
-    const { rooms, subscriptions, operations } = this.#chat;
+  async #look_up(name) {
+    const { rooms, operations } = this.#chat;
     if (this.#is_looking_up) return;
     const address = location.href;
     this.#is_looking_up = true;
     const { room, code, fresh } = await rooms.look_up(name);
     this.#is_looking_up = false;
-    if (code === "no_server" || location.href !== address || document.querySelector("dialog.welcome[open]")) return;
-    this.#replacing(() => (room ? subscriptions.open(room, position) : this.go_home()));
-    if (room) return;
+    if (code === "no_server" || location.href !== address || is_logging_in()) return;
+    if (room) return this.#arrive(room);
+    this.#arrive_home();
     const create = button("Create public room", () => {
       box.close();
       operations.create(name, { reuse_name: false });

@@ -23,7 +23,7 @@ export class Status {
   /**
    * @param {import("../client/chat.js").Chat} chat
    * @param {import("../cluster/servers.js").Servers} servers
-   * @param {{show_cluster: () => void, show_notifications: () => void, open_thread: () => number | null}} views
+   * @param {{show_cluster: () => void, show_notifications: () => void, open_thread: () => number}} views
    */
   constructor(chat, servers, views) {
     this.#chat = chat;

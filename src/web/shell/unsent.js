@@ -94,7 +94,7 @@ export class Unsent {
    */
   #open_box(thread) {
     if (!thread || !this.#composer.room) return this.#composer;
-    this.#panel.show(this.#composer.room, thread);
+    this.#panel.open_thread(thread);
     return this.#panel.composer;
   }
 }

@@ -1,10 +1,10 @@
 // The panel beside the messages that shows a thread with its own message box, or the room's pinned messages.
 
-import { at, is_narrow, is_touch, make, set_children } from "../base/dom.js";
+import { at, is_touch, make, set_children } from "../base/dom.js";
+import { always } from "../base/store.js";
 import { FileCards } from "../files/cards.js";
 import { Composer } from "../messages/composer.js";
 import { Rows } from "../messages/rows.js";
-import { thread_of } from "../client/operations.js";
 import { ThreadReader } from "./reader.js";
 import { Selection } from "./selection.js";
 
@@ -29,20 +29,21 @@ export class MessagePanel {
   #wanted = 0;
   /** What had the focus before the panel opened. @type {Element | null} */
   #opener = null;
-  /** The address of the history entry that a phone's Back button leaves to close the panel, if there is one. */
-  #entry = "";
   #also = /** @type {HTMLInputElement} */ (at("also"));
   #chat;
   #rows;
+  #router;
   #on_change;
 
   /**
    * @param {import("../client/chat.js").Chat} chat
-   * @param {Pick<import("../messages/actions.js").Views, "address" | "mark_unread"> &
+   * @param {import("../shell/router.js").Router} router
+   * @param {Pick<import("../messages/actions.js").Views, "address" | "mark_unread" | "reply" | "show_thread"> &
    *   {edit_in_room: (item: Item) => void, changed: () => void}} views
    */
-  constructor(chat, views) {
+  constructor(chat, router, views) {
     this.#chat = chat;
+    this.#router = router;
     this.#on_change = views.changed;
     this.cards = new FileCards(chat.file_channel, at("panel-scroll"));
     this.reader = new ThreadReader(chat, () => this.draw());
@@ -56,31 +57,24 @@ export class MessagePanel {
       },
       reply_details: (answered) => this.#reply_details(answered),
     });
-    /** @type {(item: Item) => void} */
-    const show_in_room = ({ room, position }) => {
-      // On a phone the panel covers the room.
-      if (is_narrow()) this.close();
-      chat.subscriptions.open_message(room, position);
-    };
     /** @type {import("../messages/rows.js").Views} */
     const row_views = {
       ...views,
       mark_unread: (item) => (item.thread_only ? this.reader.mark_unread(item) : views.mark_unread(item)),
       edit: (item) => (this.thread ? this.composer.edit(item) : views.edit_in_room(item)),
-      reply: (item) => this.reply(item),
-      show_thread: (seq) => this.#selection && this.show(this.#selection.room, seq),
-      show_in_room,
+      show_in_room: ({ position }) => this.#selection && router.open(this.#selection.room, position),
+      thread: () => this.thread,
       file: (attachment) => this.cards.get(attachment).element,
     };
     this.#rows = new Rows(chat, row_views, true);
-    at("panel-close").addEventListener("click", () => this.dismiss());
-    addEventListener("popstate", (event) => this.#on_back(event));
+    at("widen").addEventListener("click", () => this.#widen(at("widen").ariaPressed !== "true"));
+    this.#widen(always.get("is_panel_wide", false));
     at("following").addEventListener("click", () => this.#toggle_following());
   }
 
-  /** @returns {number | null} The first message of the open thread. */
+  /** @returns {number} The first message of the open thread, or 0. */
   get thread() {
-    return this.#selection?.root ?? null;
+    return this.#router.route.thread;
   }
 
   /** @returns {boolean} */
@@ -101,72 +95,68 @@ export class MessagePanel {
   }
 
   /**
-   * @param {Room} room
-   * @param {number | null} root The number of the message that starts a thread, or `null` for the pins.
-   * @param {number} [position] A reply to scroll to.
+   * Shows the thread or the pins that the route names, or else hides the panel.
+   * @param {import("../base/anchors.js").Anchor} [anchor] Where it was scrolled to.
+   * @returns {boolean} Whether it shows something else than before.
    */
-  show(room, root, position = 0) {
-    if (!at("panel").contains(document.activeElement)) this.#opener = document.activeElement;
-    const entry = this.#entry;
-    if (this.#selection?.room !== room || this.#selection.root !== root) {
-      this.close();
-      this.#selection = new Selection(this.#chat, room, root, () => this.#on_change());
-      this.#also.checked = false;
-      this.reader.open(this.#selection);
-      this.#selection.reload();
+  show(anchor) {
+    const { room, thread, panel, position } = this.#router.route;
+    const root = thread || (panel === "pins" ? null : undefined);
+    const is_new = this.#selection
+      ? this.#selection.room !== room || this.#selection.root !== root
+      : root !== undefined;
+    if (is_new) {
+      if (root !== undefined && !at("panel").contains(document.activeElement)) this.#opener = document.activeElement;
+      if (this.#selection) this.#selection.is_closed = true;
+      this.#selection =
+        room && root !== undefined ? new Selection(this.#chat, room, root, () => this.#on_loaded()) : null;
+      this.#clear();
+      this.#selection?.reload();
     }
-    if (is_narrow() && !entry) history.pushState({ ...history.state, follows_list: false }, "");
-    [this.#wanted, this.#entry] = [position, is_narrow() ? location.href : ""];
-    at("panel").hidden = false;
-    at("thread-composer").hidden = root === null;
-    document.body.classList.add("has-panel");
+    if (anchor) this.reader.restore(anchor);
+    this.#wanted = !anchor && room?.timeline.at(position)?.thread_only ? position : 0;
+    at("panel").hidden = !this.#selection;
+    at("thread-composer").hidden = !thread;
+    document.body.classList.toggle("has-panel", this.is_open);
     this.#on_change();
-    (root === null || is_touch() ? at("panel") : this.composer.text).focus();
+    return is_new;
   }
 
-  /** @param {Item} item A message to answer in its thread. */
-  reply(item) {
-    const room = this.#chat.rooms.get(item.room);
-    if (!room) return;
-    this.show(room, thread_of(item));
-    this.composer.answer(item.reply_to ? item : undefined);
+  /** @param {number} thread A thread of the open room. */
+  open_thread(thread) {
+    this.#router.show_room({ thread });
+    this.focus();
   }
 
-  /** Hides the panel. */
-  close() {
-    if (!this.#selection) return;
-    this.#selection.is_closed = true;
-    [this.#selection, this.#entry] = [null, ""];
+  /** Focuses the open panel, or else what had the focus before it opened. */
+  focus() {
+    const row = this.#opener?.closest("[data-position]")?.getAttribute("data-position");
+    const opener = row ? at("log").querySelector(`[data-position="${row}"]`) : this.#opener;
+    if (this.is_open) (!this.thread || is_touch() ? at("panel") : this.composer.text).focus();
+    else if (opener instanceof HTMLElement && !is_touch()) opener.focus({ preventScroll: true });
+  }
+
+  /** Removes all that belongs to the previous selection. */
+  #clear() {
     this.#drawn.clear();
-    this.reader.open(null);
-    at("panel-note").textContent = "";
+    this.#also.checked = false;
+    this.reader.open(this.#selection);
     this.composer.close();
+    at("panel-note").textContent = "";
     at("panel-list").replaceChildren();
-    at("panel").hidden = true;
-    document.body.classList.remove("has-panel");
-    this.#on_change();
   }
 
-  /** @param {Event} event Going back from the panel leaves the room as it was, so the router must not open it again. */
-  #on_back(event) {
-    if (this.#entry !== location.href) return;
-    event.stopImmediatePropagation();
-    this.#entry = "";
-    this.dismiss();
+  /** The route may have named a later version of the thread's first message, or a reply. */
+  #on_loaded() {
+    const thread = this.#selection?.root;
+    if (thread && thread !== this.thread) this.#router.amend({ thread });
+    else this.#on_change();
   }
 
-  /** Hides the panel at the user's request, and restores the previous focus. */
-  dismiss() {
-    if (this.#entry) {
-      history.back();
-      return;
-    }
-    this.close();
-    const row = this.#opener?.closest("[data-position]");
-    const target = row
-      ? at("log").querySelector(`[data-position="${row.getAttribute("data-position")}"]`)
-      : this.#opener;
-    if (target instanceof HTMLElement && !is_touch()) target.focus({ preventScroll: true });
+  /** @param {boolean} is_wide */
+  #widen(is_wide) {
+    always.set("is_panel_wide", is_wide);
+    at("widen").ariaPressed = String(is_wide);
   }
 
   /** @param {Item} event A new event of the open room. */
@@ -193,9 +183,9 @@ export class MessagePanel {
     at("panel-status").textContent = status;
     at("also-label").hidden = !this.#has_threads;
     const change = chat.outbox.waiting.findLast(
-      ({ act }) => act.follow?.room === room.id && act.follow.thread === root,
+      ({ act }) => act.follow?.room === room.id && act.follow?.thread === root,
     );
-    const is_following = change?.act.follow.on ?? result?.thread?.following;
+    const is_following = change?.act.follow?.on ?? result?.thread?.following;
     at("following").hidden = !chat.account || is_following === undefined;
     at("following").ariaPressed = String(Boolean(is_following));
     at("following-label").textContent =
@@ -222,7 +212,7 @@ export class MessagePanel {
   #draw_rows(room, items) {
     const [list, old, chat] = [at("panel-list"), this.#drawn, this.#chat];
     const focused = list.querySelector("li:focus-within")?.getAttribute("data-position");
-    const count = this.thread === null ? 0 : items.filter((item) => item.reply_to).length;
+    const count = !this.thread ? 0 : items.filter((item) => item.reply_to).length;
     this.#drawn = new Map();
     for (const item of items) {
       if (count && item.reply_to) {
@@ -258,7 +248,7 @@ export class MessagePanel {
   /** @returns {Promise<void>} */
   async #toggle_following() {
     const selection = this.#selection;
-    if (!selection?.result?.thread) return;
+    if (!selection?.result?.thread || selection.root === null) return;
     const follow = { room: selection.room.id, thread: selection.root, on: at("following").ariaPressed !== "true" };
     const outcome = this.#chat.operations.perform({ follow });
     this.#on_change();

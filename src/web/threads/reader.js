@@ -1,15 +1,20 @@
 // Scrolls the panel so that no unread reply passes unseen, and marks those on screen as read.
 
+import { anchor_of, position_of, scroll_to_anchor } from "../base/anchors.js";
 import { at } from "../base/dom.js";
-import { is_watched, on_cover_change, place_of_row } from "../base/visibility.js";
+import { is_watched, on_watch_change, place_of_row } from "../base/visibility.js";
 
 /** This near its end, the panel follows new replies. */
 const END = 48;
 /** The space above the first unread reply when the panel stops there. */
 const CONTEXT = 48;
+/** A message of the room is read once it has stayed on screen for this long. */
+const SETTLE_MS = 150;
 
 /** @typedef {import("../client/rooms/rooms.js").Item} Item */
+/** @typedef {import("../client/rooms/rooms.js").Room} Room */
 /** @typedef {import("./selection.js").Selection} Selection */
+/** @typedef {import("../base/anchors.js").Anchor} Anchor */
 
 export class ThreadReader {
   /** The position of the reply below the "New" line, or 0. */
@@ -23,10 +28,14 @@ export class ThreadReader {
   /** The panel does not scroll back to the unread replies up to this one, because the user has gone past them. */
   #passed = 0;
   #is_following = false;
+  /** Whether the user has seen the loaded thread. */
+  #was_watched = false;
   /** The user has marked replies as unread, so nothing is read until the thread is opened again. */
   #stays_unread = false;
   /** The scroll offset that was last set here, and not by the user. */
   #offset = -1;
+  /** Where the panel is to return to, once it has its rows. @type {Anchor | undefined} */
+  #restored;
   #scroll = at("panel-scroll");
   #chat;
   #redraw;
@@ -40,18 +49,25 @@ export class ThreadReader {
     this.#redraw = redraw;
     this.#scroll.addEventListener("scroll", () => this.#on_scroll(), { passive: true });
     at("thread-news").addEventListener("click", () => {
+      const [first] = this.#off_screen;
+      if (!first) return this.skip();
       this.#stays_unread = false;
-      this.#stop_at(this.#unread[0]);
-      this.#read();
+      this.#stop_at(first);
+      return this.#read();
     });
     for (const type of ["focus", "visibilitychange"]) addEventListener(type, () => this.follow());
-    on_cover_change(() => this.follow());
+    on_watch_change(() => this.follow());
     new ResizeObserver(() => this.follow()).observe(this.#scroll);
   }
 
   /** @returns {boolean} Whether the user sees new replies as they arrive. */
   get is_watching() {
     return this.#is_following && is_watched(this.#scroll);
+  }
+
+  /** @returns {Anchor | undefined} Where the panel is, or is about to be. */
+  get anchor() {
+    return this.#restored ?? anchor_of(this.#scroll, this.#is_following);
   }
 
   /** @returns {boolean} Whether the replies are loaded, and which of them are unread. */
@@ -71,24 +87,36 @@ export class ThreadReader {
     return this.#items.filter((item) => replies.has(item.seq) || is_new(item));
   }
 
+  /** @returns {Item[]} The unread replies that the user has to scroll to. */
+  get #off_screen() {
+    return this.#unread.filter((item) => this.#place(item) !== "visible");
+  }
+
+  /** @param {Anchor | undefined} anchor */
+  restore(anchor) {
+    this.#restored = anchor;
+  }
+
   /** @param {Selection | null} selection */
   open(selection) {
     [this.#selection, this.#items, this.fresh, this.#passed] = [selection, [], 0, 0];
-    [this.#is_following, this.#stays_unread] = [Boolean(selection?.root), false];
+    [this.#is_following, this.#stays_unread, this.#was_watched] = [Boolean(selection?.root), false, false];
     this.#seen.clear();
+    this.#restored = undefined;
   }
 
   /** @param {Item[]} items The messages that are about to get rows. */
   set_items(items) {
-    const [known, was_loaded] = [this.#items.at(-1)?.position ?? 0, this.#seen.size > 0];
+    const known = this.#items.at(-1)?.position ?? 0;
     this.#items = items;
     const first = this.#unread[0]?.position;
-    if (first && (!was_loaded || (first > known && !this.is_watching))) this.fresh = first;
+    if (first && (!this.#was_watched || (first > known && !this.is_watching))) this.fresh = first;
   }
 
   /** Keeps the newest reply in view, unless that would pass an unread one or the user has scrolled away. */
   follow() {
-    if (this.#is_following) {
+    if (this.#restored) this.#return_to(this.#restored);
+    else if (this.#is_following) {
       this.#scroll_to(this.#scroll.scrollHeight);
       const first = this.#unread.find(({ seq }) => seq > this.#passed);
       if (first && this.#place(first) === "above") this.#stop_at(first);
@@ -98,13 +126,15 @@ export class ThreadReader {
 
   /** @param {Element} row A message that the user has asked for. */
   show(row) {
-    row.scrollIntoView({ block: "nearest" });
+    // A button may appear below the list, so the lower edge would not be safe.
+    row.scrollIntoView({ block: row.clientHeight < this.#scroll.clientHeight / 2 ? "center" : "start" });
     [this.#is_following, this.#offset] = [false, this.#scroll.scrollTop];
     this.#read();
   }
 
   /** Goes to the end, past any unread replies. */
   skip() {
+    this.#restored = undefined;
     [this.#is_following, this.#stays_unread, this.#passed] = [true, false, this.#items.at(-1)?.seq ?? 0];
     this.follow();
   }
@@ -120,10 +150,23 @@ export class ThreadReader {
     this.#redraw();
   }
 
+  /** @param {Anchor} anchor */
+  #return_to(anchor) {
+    const rows = [...this.#scroll.querySelectorAll("[data-position]")];
+    const row = this.#row(anchor) ?? rows.find((it) => position_of(it) > anchor.position);
+    at("thread-news").hidden = true;
+    const is_at_end = !row || scroll_to_anchor(this.#scroll, row, anchor);
+    [this.#is_following, this.#offset] = [is_at_end && Boolean(this.#selection?.root), this.#scroll.scrollTop];
+    if (!this.#is_loaded || this.#selection?.result?.error) return;
+    this.#restored = undefined;
+    this.#passed = this.#items.at(-1)?.seq ?? 0;
+  }
+
   /** Follows the end if the user has scrolled there. */
   #on_scroll() {
     const { scrollTop, scrollHeight, clientHeight } = this.#scroll;
     if (scrollTop !== this.#offset && this.#selection?.root && this.#is_loaded) {
+      this.#restored = undefined;
       [this.#is_following, this.#offset] = [scrollHeight - scrollTop - clientHeight < END, -1];
       if (this.#is_following) this.#passed = this.#items.at(-1)?.seq ?? 0;
     }
@@ -154,7 +197,7 @@ export class ThreadReader {
   }
 
   /**
-   * @param {Item} item
+   * @param {{position: number}} item
    * @returns {Element | null}
    */
   #row({ position }) {
@@ -170,22 +213,51 @@ export class ThreadReader {
     return row && place_of_row(row, this.#scroll.getBoundingClientRect());
   }
 
-  /** Marks the replies on screen as read, and offers the way to the others. */
+  /** Marks the messages on screen as read, and offers the way to the other replies. */
   #read() {
-    const selection = this.#selection;
+    const { room, root } = this.#selection ?? {};
     // The button takes space from the list.
     this.#draw_button();
-    if (!selection?.root || !this.#is_loaded || this.#stays_unread || !is_watched(this.#scroll)) return;
-    const seen = this.#unread.filter((item) => this.#place(item) === "visible").map(({ seq }) => seq);
-    for (const seq of [selection.root, ...seen]) this.#seen.add(seq);
-    this.#chat.unread.replies.mark_read(selection.room, seen);
+    if (!room || !root || !this.#is_loaded || this.#stays_unread || !is_watched(this.#scroll)) return;
+    this.#was_watched = true;
+    this.#mark_read(room, this.#unread.filter((item) => this.#place(item) === "visible"));
+    // The panel does not stop at the room's messages, so a burst can pass them before they are painted.
+    const [selection, candidates] = [this.#selection, this.#unread_in_room(room)];
+    if (!candidates.length) return;
+    setTimeout(() => {
+      if (selection !== this.#selection || !is_watched(this.#scroll)) return;
+      this.#mark_read(room, this.#unread_in_room(room).filter((item) => candidates.some(({ seq }) => seq === item.seq)));
+    }, SETTLE_MS);
   }
 
-  /** Shows how many unread replies are off screen. */
+  /**
+   * @param {Room} room
+   * @returns {Item[]} The first message and the replies that were also sent to the room, if on screen and unread there.
+   */
+  #unread_in_room({ stays_unread, reading }) {
+    /** @type {(item: Item) => boolean} */
+    const is_unread = ({ seq, thread_only }) => !thread_only && !this.#seen.has(seq) && reading.is_unread(seq);
+    return stays_unread ? [] : this.#items.filter((item) => is_unread(item) && this.#place(item) === "visible");
+  }
+
+  /**
+   * @param {Room} room
+   * @param {Item[]} items
+   */
+  #mark_read(room, items) {
+    const numbers = items.map(({ seq }) => seq);
+    for (const seq of numbers) this.#seen.add(seq);
+    this.#chat.unread.replies.mark_read(room, numbers);
+  }
+
+  /** Shows how many unread replies are off screen, or else the way to the latest one. */
   #draw_button() {
-    const places = this.#unread.map((item) => this.#place(item)).filter((place) => place !== "visible");
-    const [count, arrow] = [places.length, places[0] === "above" ? "↑" : "↓"];
-    at("thread-news").hidden = !count;
-    at("thread-news").textContent = `${count} new ${count === 1 ? "reply" : "replies"} ${arrow}`;
+    const [button, replies] = [at("thread-news"), this.#off_screen];
+    const { scrollTop, scrollHeight, clientHeight } = this.#scroll;
+    const is_away = this.#selection?.root && !this.#is_following && scrollHeight - scrollTop - clientHeight >= END;
+    const arrow = replies.length && this.#place(replies[0]) === "above" ? "↑" : "↓";
+    const count = `${replies.length} new ${replies.length === 1 ? "reply" : "replies"}`;
+    button.hidden = !replies.length && !is_away;
+    button.textContent = `${replies.length ? count : "Jump to latest"} ${arrow}`;
   }
 }

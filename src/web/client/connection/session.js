@@ -3,6 +3,8 @@
 
 import { random } from "../../base/store.js";
 
+/** @import { Message, Operation, Outcome, Request, ServerMessage, WireOperation } from "../protocol.js" */
+
 const BUSY_RETRY_MS = 500;
 /** An operation that every server rejects. It uses up the number of one that the server could not parse. */
 const PLACEHOLDER = { leave: { room: 0 } };
@@ -12,24 +14,24 @@ const PLACEHOLDER = { leave: { room: 0 } };
  * until the preceding operation has opened the conversation. Such an operation `is_quiet`. `thread` is the thread in
  * whose box it was written, and `is_put` says that a server may have received it. `former_text` is what an edit
  * replaces. `withdrawn` is the message that the user has taken back, and whose number `act` now uses up.
- * @typedef {{n: number, act: any, at: number, state: "new" | "failed" | "unsure", why?: string, is_long?: boolean,
+ * @typedef {{n: number, act: Operation, at: number, state: "new" | "failed" | "unsure", why?: string, is_long?: boolean,
  *   room_name?: string, draft_name?: string, to?: string[], is_quiet?: boolean, is_unsupported?: boolean,
- *   thread?: number, is_put?: boolean, former_text?: string, withdrawn?: any}} Sent
+ *   thread?: number, is_put?: boolean, former_text?: string, withdrawn?: Operation}} Sent
  */
+/** @typedef {{room: number, text: string, reply_to?: number}} Written */
 /** @typedef {{id: number, secret: string, next: number}} SessionState */
 /**
  * `may_resume` is awaited before anything is sent in an open session. `is_held` delays an operation further.
- * @typedef {{send: (message: object) => void, changed: () => void, may_resume: () => Promise<boolean>,
- *   is_held: (sent: Sent) => boolean, supports: (act: any) => boolean, opened: () => void,
- *   quorum_changed: () => void,
- *   told: (sent: Sent, outcome: any) => void, expired: () => void, refused: (code: string, text: string) => void}} Host
+ * @typedef {{send: (message: Request) => void, changed: () => void, may_resume: () => Promise<boolean>,
+ *   is_held: (sent: Sent) => boolean, supports: (act: Operation) => boolean, opened: () => void, quorum_changed: () => void,
+ *   told: (sent: Sent, outcome: Outcome) => void, expired: () => void, refused: (code: string, text: string) => void}} Host
  */
 
 /**
  * Returns the part of an operation that has the user's text, if it has one.
- * @type {(sent: Sent) => {room: number, text: string, reply_to?: number} | undefined}
+ * @type {(sent: Sent) => Written | undefined}
  */
-export const message_of = ({ act }) => act.post ?? act.edit ?? act.post_file;
+export const message_of = ({ act }) => /** @type {Written | undefined} */ (act.post ?? act.edit ?? act.post_file);
 
 /**
  * Returns whether the user would miss an operation.
@@ -84,7 +86,7 @@ export class Session {
 
   /**
    * Submits an operation, now or as soon as a server can store it.
-   * @param {any} act
+   * @param {Operation} act
    * @param {Partial<Sent>} [details]
    * @returns {Sent}
    */
@@ -116,7 +118,12 @@ export class Session {
     if (has_changed) this.#host.changed();
     for (const { n, act, is_unsupported } of due) {
       const oldest = Math.min(waiting[0].n, this.#keep_from);
-      this.#host.send({ type: "act", n, oldest, act: is_unsupported ? PLACEHOLDER : act });
+      this.#host.send({
+        type: "act",
+        n,
+        oldest,
+        act: is_unsupported ? PLACEHOLDER : /** @type {WireOperation} */ (act),
+      });
     }
     return has_changed;
   }
@@ -181,7 +188,7 @@ export class Session {
 
   /**
    * Handles a message about the session. Returns whether it was one.
-   * @param {any} message
+   * @param {ServerMessage} message
    * @returns {boolean}
    */
   hear(message) {
@@ -200,7 +207,9 @@ export class Session {
    * @returns {boolean} Whether it is about a cron schedule. Otherwise the id may be that of a query.
    */
   #on_upgrade_needed({ id, text }) {
-    const sent = this.waiting.find(({ n, act }) => n === id && act.monitor?.change.cron);
+    const sent = this.waiting.find(
+      ({ n, act }) => n === id && typeof act.monitor?.change === "object" && "cron" in act.monitor.change,
+    );
     if (sent) sent.why = text;
     return Boolean(sent);
   }
@@ -225,16 +234,18 @@ export class Session {
     this.#host.opened();
   }
 
-  /** @param {any} ack */
+  /** @param {Outcome & {n: number}} ack */
   #on_ack(ack) {
     const sent = this.waiting.find(({ n }) => n === ack.n);
     if (!sent) return;
+    /** @type {Outcome} */
     const unsupported = { code: "not_yet", text: "This is unavailable until all servers are upgraded." };
     const explained = ack.code === "not_yet" && sent.why ? { ...ack, text: sent.why } : ack;
     const outcome = ack.code && sent.is_unsupported ? unsupported : explained;
     const dependent = this.waiting.find(({ n, act }) => n === ack.n + 1 && act.post?.room === null);
     // No room has the id 0, so the message then fails too.
-    if (dependent) [dependent.act.post.room, dependent.why] = [outcome.room ?? 0, outcome.code && outcome.text];
+    if (dependent?.act.post)
+      [dependent.act.post.room, dependent.why] = [outcome.room ?? 0, outcome.code && outcome.text];
     if (outcome.code && message_of(sent)) Object.assign(sent, { state: "failed", why: sent.why || outcome.text });
     else this.sent = this.sent.filter((other) => other !== sent);
     this.#host.changed();

@@ -4,13 +4,15 @@
 const RESEND_MS = 5000;
 
 /** @typedef {{thread: number, replies: number[]}} UnreadThread */
-/** @typedef {{mentioned: number[], notified: number[], threads: UnreadThread[]}} UnreadLists */
+/** @typedef {{mentioned: number[], notified: number[], threads: UnreadThread[], seen?: number[]}} UnreadLists */
 
 export class ReadState {
   /** The last message that was on screen, until the server reports it as read. @type {number | null} */
   pending = null;
   /** The own, deleted and thread-only messages that may follow the marker. @type {Set<number>} */
   uncounted = new Set();
+  /** The messages after the marker that were read in a thread's panel. @type {Set<number>} */
+  seen = new Set();
   /** The unread messages that mention the user. @type {Set<number>} */
   mentioned = new Set();
   /** The unread messages in the inbox. @type {Set<number>} */
@@ -61,7 +63,7 @@ export class ReadState {
     if (!this.is_known) return 0;
     const split = Math.max(this.seq, this.#counted.seq);
     let [counted, later] = [split - this.seq, last_seq - split];
-    for (const seq of this.uncounted) {
+    for (const seq of this.seen.size ? new Set([...this.uncounted, ...this.seen]) : this.uncounted) {
       if (seq <= this.seq) this.uncounted.delete(seq);
       else if (seq > split) later -= 1;
       else counted -= 1;
@@ -80,7 +82,8 @@ export class ReadState {
    * @param {number} seq The room's last message at the server.
    * @param {UnreadLists} lists
    */
-  set_lists(seq, { mentioned, notified, threads }) {
+  set_lists(seq, { mentioned, notified, threads, seen }) {
+    this.seen = new Set(seen);
     [this.listed_until, this.mentioned, this.notified] = [seq, new Set(mentioned), new Set(notified)];
     this.replies = new Map(threads.flatMap(({ thread, replies }) => replies.map((reply) => [reply, thread])));
     this.#unlist_until(this.pending ?? -1);
@@ -104,8 +107,17 @@ export class ReadState {
     return true;
   }
 
-  /** @param {number} seq */
+  /**
+   * @param {number} seq A message of the room's timeline.
+   * @returns {boolean}
+   */
+  is_unread(seq) {
+    return this.notified.has(seq) || (seq > this.seq && !this.seen.has(seq) && !this.uncounted.has(seq));
+  }
+
+  /** @param {number} seq A message that was read in its thread. */
   read_reply(seq) {
+    if (!this.replies.has(seq)) this.seen.add(seq);
     for (const list of [this.replies, this.mentioned, this.notified]) list.delete(seq);
   }
 

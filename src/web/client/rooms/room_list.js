@@ -226,7 +226,7 @@ export class RoomList extends Map {
   /** @returns {Room[]} The rooms to request even if they have no new event. */
   #rooms_to_check() {
     const all = [...this.values()];
-    const urgent = [...all.filter((room) => room.is_open), ...all.filter((room) => room.missing)];
+    const urgent = [...all.filter((room) => room === this.#chat.room), ...all.filter((room) => room.missing)];
     const unread = all.filter((room) => room.unread || room.mentions);
     const turns = [...this.#next_turn("unread", unread), ...this.#next_turn("others", all)];
     return [...new Set([...urgent.slice(0, CHECKED.others), ...turns])];

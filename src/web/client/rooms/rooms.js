@@ -15,7 +15,11 @@ const LEFT_MAX = 20;
  */
 
 export class Room {
-  /** @param {any} info */
+  name = "";
+  topic = "";
+  standing = "";
+
+  /** @param {import("./room_list.js").RoomInfo} info */
   constructor(info) {
     this.id = info.room;
     this.timeline = new Timeline();
@@ -39,12 +43,10 @@ export class Room {
     this.viewed = 0;
     /** The user looks at a place that was looked for. */
     this.is_anchored = false;
-    /** Where the last subscription started, if the room is followed. @type {object | null} */
+    /** Where the last subscription started, if the room is followed. @type {import("../protocol/requests.js").SubscribeFrom | null} */
     this.start = null;
     /** Whether the server has confirmed `start`. Until then, events belong to an earlier subscription. */
     this.is_subscribed = false;
-    /** Whether it is the room that the tab shows. */
-    this.is_open = false;
     /** The position of the last message of this tab that was acknowledged. Its event may not have arrived yet. */
     this.last_own_position = 0;
     /** The request for more history that is in progress. @type {object | null} */
@@ -68,7 +70,7 @@ export class Room {
     this.told = this.position;
   }
 
-  /** @param {any} info */
+  /** @param {import("./room_list.js").RoomInfo} info */
   update(info) {
     this.name = info.name;
     this.topic = info.topic ?? "";
@@ -296,7 +298,6 @@ export class Room {
 
   /** The user comes in: what is new is marked until the room is left. */
   enter() {
-    this.is_open = true;
     this.stays_unread = false;
     this.backlog_end = this.position;
     if (!this.next) this.told = this.position;
@@ -304,7 +305,6 @@ export class Room {
   }
 
   leave() {
-    this.is_open = false;
     this.viewed = 0;
     this.mark_new(Infinity);
   }

@@ -1,7 +1,10 @@
-// Opens rooms, follows their events, and remembers enough to show a room before any server answers.
+// Loads rooms, follows their events, and remembers enough to show a room before any server answers.
 
 import { always, here } from "../../base/store.js";
 import { KEPT } from "./rooms.js";
+
+/** @import { Message } from "../protocol.js" */
+/** @import { SubscribeFrom } from "../protocol/requests.js" */
 
 /** The number of messages with which a room opens at its end. */
 const PAGE = 100;
@@ -15,13 +18,18 @@ const FOLLOWED_MAX = 200;
 const FLOOD_EVENTS = 1000;
 const FLOOD_MS = 10_000;
 const RETRY_MS = 1000;
-/** The number of events of the open room that survive a reload. */
-const REMEMBERED_EVENTS = 50;
+/** The number of the open room's latest events that survive a reload. More do if the user has scrolled up to them. */
+const REMEMBERED_EVENTS = { min: 50, max: 400 };
 /** The number of rooms to which a new tab can queue messages while no server answers. */
 const RECENT_ROOMS_MAX = 20;
 
 /** @typedef {import("./rooms.js").Item} Item */
 /** @typedef {import("./rooms.js").Room} Room */
+/**
+ * Where to show a room: at a position, at its end (0), at a point that has to be requested, or else at its first
+ * unread message.
+ * @typedef {number | import("./history.js").Anchor | undefined} Target
+ */
 
 /** @type {(room: Room) => object} */
 const describe = ({ id, name, topic, privacy, position, seq }) => ({ room: id, name, topic, privacy, position, seq });
@@ -75,17 +83,19 @@ export class Subscriptions {
   }
 
   /**
-   * Shows a room at a position, at its end (0), or else at its first unread message.
+   * Loads what is needed to show a room, and follows it.
    * @param {Room} room
-   * @param {number} [position]
+   * @param {Target} target
    */
-  open(room, position) {
-    const { history, membership, lookup } = this.#chat;
-    const at_unread = position === undefined && room.unread > 0;
-    room.is_anchored = Boolean(position) || (at_unread && room.unread > PAGE);
-    if (position) {
-      if (!room.timeline.shows(position)) history.seek(room, { position }, true);
-    } else if (position === undefined && room.reading.earlier_mention) {
+  load(room, target) {
+    const { history, membership, lookup, typing } = this.#chat;
+    const at_unread = target === undefined && room.unread > 0;
+    room.is_anchored = Boolean(target) || (at_unread && room.unread > PAGE);
+    if (typeof target === "object") {
+      history.seek(room, target, true);
+    } else if (target) {
+      if (!room.timeline.shows(target)) history.seek(room, { position: target }, true);
+    } else if (target === undefined && room.reading.earlier_mention) {
       room.is_anchored = true;
       history.seek(room, { message: room.reading.earlier_mention }, true);
     } else if (at_unread && !room.has_first_unread) {
@@ -97,33 +107,15 @@ export class Subscriptions {
       this.subscribe(room, { last: PAGE });
     } else if (room.items.length < PAGE) history.extend(room, "before");
     membership.enter(room);
-    this.#show(room, position);
-  }
-
-  /**
-   * @param {number} id
-   * @param {number} position
-   */
-  open_message(id, position) {
-    const room = this.#chat.rooms.get(id);
-    if (room) this.open(room, position);
-  }
-
-  /**
-   * Shows a room from a point that lies outside its loaded history.
-   * @param {Room} room
-   * @param {import("./history.js").Anchor} at
-   */
-  seek(room, at) {
-    this.#chat.history.seek(room, at, true);
-    room.is_anchored = true;
-    this.#show(room);
+    typing.watch(room.id);
+    this.#sought = null;
+    this.#make_recent(room);
   }
 
   /**
    * Loads a room from a server that has no pages of history.
    * @param {Room} room
-   * @param {object} from
+   * @param {SubscribeFrom} from
    * @param {boolean} highlights Whether the view goes to the first event.
    */
   replay(room, from, highlights) {
@@ -137,14 +129,14 @@ export class Subscriptions {
    * @param {number} count
    */
   replay_older(room, count) {
-    room.request = { position: Math.max(room.begins, room.first - Math.max(count, room.items.length)) };
-    this.subscribe(room, room.request);
+    const from = { position: Math.max(room.begins, room.first - Math.max(count, room.items.length)) };
+    this.subscribe(room, (room.request = from));
   }
 
   /**
    * Starts or replaces a room's subscription.
    * @param {Room} room
-   * @param {object} from
+   * @param {SubscribeFrom} from
    * @returns {Promise<void>}
    */
   async subscribe(room, from) {
@@ -171,7 +163,7 @@ export class Subscriptions {
     const news = room.take(item);
     if (item.position + 1 === room.next) chat.unread.on_event(room, item, news.item);
     chat.lookup.on_event(item);
-    if (item.seq && room.is_open) chat.typing.stop(item.user);
+    if (item.seq && room === chat.room) chat.typing.stop(item.user);
     chat.by.item(room, news, item);
     if (this.#sought === room) {
       this.#sought = null;
@@ -179,7 +171,7 @@ export class Subscriptions {
     }
     if (room.is_overfull && !room.request) chat.history.recenter(room, Math.floor(room.viewed) || room.next);
     // The room list still counts its messages, and the inbox has those that notify.
-    if (!room.is_open && chat.unread.has_inbox && this.#is_flooded(room)) this.release(room);
+    if (room !== chat.room && chat.unread.has_inbox && this.#is_flooded(room)) this.release(room);
   }
 
   /**
@@ -195,68 +187,67 @@ export class Subscriptions {
     return traffic.events >= FLOOD_EVENTS;
   }
 
-  /** @param {any} gap A range that retention has removed. */
+  /** @param {Message<"gap">} gap A range that retention has removed. */
   on_gap(gap) {
     const room = this.#chat.rooms.get(gap.room);
     if (!room?.is_subscribed) return;
     const [from, to] = gap.seqs;
     room.forget(gap.positions[1], from <= to ? to : 0);
-    this.#chat.by.item(room, { what: "older" }, gap);
+    this.#chat.by.paged(room);
   }
 
-  /** @param {Room} room The open room, which is to be shown at once after a reload. */
-  remember(room) {
+  /**
+   * @param {Room} room The open room, which is to be shown at once after a reload.
+   * @param {number} [shown] The position of the first message on screen.
+   */
+  remember(room, shown = Infinity) {
     if (this.#chat.is_left) return;
     const loaded = room.is_cut ? [] : room.timeline.events;
-    const events = loaded.filter((it) => it.event !== "note" && it.position >= room.first).slice(-REMEMBERED_EVENTS);
+    const stored = loaded.filter((it) => it.event !== "note" && it.position >= room.first);
+    const { min, max } = REMEMBERED_EVENTS;
+    const events = stored.filter((it, index) => index >= stored.length - min || it.position >= shown).slice(-max);
     always.set("shown", { of: this.#chat.me, info: describe(room), events });
   }
 
   /**
-   * Shows what the tab showed before a reload.
    * @param {string} name The room that the address names, if any.
+   * @returns {Room | undefined} The room that the tab showed before a reload, with its latest messages.
    */
   restore(name) {
     const { info, events, of } = always.get("shown", {});
     // All tabs share the record, so that a logout in any of them erases it.
     const own = here.get("room", null);
-    if (!events || of !== this.#chat.me || !own || (name || own) !== info.name) return;
+    if (!events || of !== this.#chat.me || !own || (name || own) !== info.name) return undefined;
     const room = this.#chat.rooms.add(info);
     events.forEach((/** @type {Item} */ event) => room.take(event));
-    if (room.unread && !room.has_first_unread) room.reset();
-    else this.#show(room);
+    const is_usable = !room.unread || room.has_first_unread;
+    if (!is_usable) room.reset();
     room.start = { last: PAGE };
     this.#followed.add(room);
+    return is_usable ? room : undefined;
   }
 
   /**
-   * Lists the rooms that were opened last, and shows one without its messages. This is for when no server answers.
+   * Lists the rooms that were opened last, without their messages. This is for when no server answers.
    * @param {string} name The room that the address names, if any.
+   * @returns {Room | undefined} The one to show.
    */
   restore_recent(name) {
     const { rooms } = this.#chat;
     for (const info of always.get("recent_rooms", [])) {
       if (!rooms.has(info.room)) this.follow(rooms.add(info));
     }
-    const room = rooms.named(name || (this.last_opened ?? ""));
-    if (room) this.open(room);
     this.#chat.by.counts();
+    return rooms.named(name || (this.last_opened ?? ""));
   }
 
-  /**
-   * @param {Room} room
-   * @param {number} [position]
-   */
-  #show(room, position) {
+  /** @param {Room} room */
+  #make_recent(room) {
     this.#followed.delete(room);
     this.#followed.add(room);
     if (this.#followed.size > FOLLOWED_MAX) this.release([...this.#followed][0]);
-    room.enter();
-    const others = always.get("recent_rooms", []).filter((/** @type {any} */ info) => info.room !== room.id);
+    const others = always.get("recent_rooms", []).filter((/** @type {{room: number}} */ info) => info.room !== room.id);
     always.set("recent_rooms", [describe(room), ...others].slice(0, RECENT_ROOMS_MAX));
     here.set("room", room.name);
-    this.#sought = null;
-    this.#chat.typing.watch(room.id);
-    this.#chat.by.entered(room, position);
   }
 }

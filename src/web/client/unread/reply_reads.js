@@ -1,4 +1,4 @@
-// Tells the server which replies the user has read in their threads. Reading a room does not read them.
+// Tells the server which messages the user has read in their threads. Reading a room does not read the replies.
 
 import { LIMITS } from "../../base/definitions.js";
 
@@ -26,7 +26,7 @@ export class ReplyReads {
    */
   unconfirmed(room) {
     const submitted = this.#chat.outbox.waiting.flatMap(({ act }) =>
-      act.read_replies?.room === room.id ? act.read_replies.replies : [],
+      act.read_replies && act.read_replies.room === room.id ? act.read_replies.replies : [],
     );
     return [...submitted, ...(this.#unsent.get(room) ?? [])];
   }
@@ -36,11 +36,12 @@ export class ReplyReads {
    * @param {number[]} replies
    */
   mark_read(room, replies) {
-    if (!replies.length || !this.#chat.account) return;
+    if (!replies.length) return;
     for (const seq of replies) room.reading.read_reply(seq);
+    this.#chat.by.counts();
+    if (!this.#chat.account) return;
     if (!this.#unsent.size) setTimeout(() => this.#flush(), BATCH_MS);
     this.#unsent.set(room, [...(this.#unsent.get(room) ?? []), ...replies]);
-    this.#chat.by.counts();
   }
 
   /**

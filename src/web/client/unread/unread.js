@@ -62,7 +62,7 @@ export class Unread {
     if (!reading) return false;
     if (seq > (reading.listed_until ?? -1))
       return unread && (in_thread || !seq || !reading.is_known || seq > reading.seq);
-    return in_thread ? reading.replies.has(seq) : reading.notified.has(seq) || seq > reading.seq;
+    return in_thread ? reading.replies.has(seq) : reading.is_unread(seq);
   }
 
   /**
@@ -95,7 +95,8 @@ export class Unread {
 
   /** @param {Room} room */
   on_added(room) {
-    room.can_be_new = (item) => room.stays_unread || Boolean(item.is_alert) || !this.#is_uncounted(item);
+    room.can_be_new = (item) =>
+      room.stays_unread || (!room.reading.seen.has(item.seq) && (Boolean(item.is_alert) || !this.#is_uncounted(item)));
     room.reading.pending = this.#pending.get(room.id) ?? null;
     this.list.on_added(room);
     const is_new = !this.#chat.account && room.id > always.get("last_room", Infinity);
@@ -143,6 +144,15 @@ export class Unread {
     this.#chat.by.counts();
   }
 
+  /** @param {Room[]} rooms Their messages and the replies in their threads become read, at the user's request. */
+  mark_all_read(rooms) {
+    for (const room of rooms) {
+      room.stays_unread = false;
+      this.replies.mark_read(room, [...room.reading.replies.keys()]);
+      this.mark_read(room, room.seq);
+    }
+  }
+
   /**
    * Makes a message and all later ones unread, on all of the user's devices.
    * @param {Room} room
@@ -162,8 +172,9 @@ export class Unread {
     if (!this.#chat.account) this.#baselines.set(id, seq - 1);
     if (!room) return;
     room.reading.pending = null;
+    room.reading.seen.clear();
     room.reading.count_after(seq - 1);
-    room.stays_unread = room.is_open;
+    room.stays_unread = room === this.#chat.room;
     for (const item of room.timeline.all.filter((it) => it.seq >= seq && this.#is_uncounted(it))) {
       room.reading.uncounted.add(item.seq);
     }

@@ -46,8 +46,8 @@ export class UnreadList {
   /** @returns {Promise<{fresh?: boolean, code?: string, pause_ms?: number}>} */
   async #load() {
     const [chat, since] = [this.#chat, this.#cursor];
-    let [cursor, fresh] = [undefined, true];
-    for (let after = 0; after !== null;) {
+    let [cursor, fresh] = [/** @type {number | undefined} */ (undefined), true];
+    for (let after = /** @type {number | null} */ (0); after !== null;) {
       const page = await chat.ask({ type: "unread", after, since, watch: true });
       if (page.code === "not_yet") for (const { reading } of chat.rooms.values()) reading.listed_until = null;
       if (page.code) return { code: page.code };
