@@ -1,5 +1,5 @@
-// A user walks at random through the web UI while others post. Nothing is read until it has been seen, what has been seen is
-// read, and every count equals a reference model's.
+// A user walks at random through the web UI while others post. Nothing is read until the user has seen it, what has been
+// seen is read, every count equals a reference model's, and a reload, Back or Forward shows what was there before.
 
 import assert from "node:assert/strict";
 import { run_walk } from "./walk/run.mjs";
@@ -22,6 +22,12 @@ const MINIMUMS = {
   "posts behind a dialog": [1, 6],
   "posts behind another view": [1, 6],
   "posts behind another window": [1, 6],
+  "posts behind an unattended window": [1, 6],
+  "room message read in the panel": [1, 6],
+  "reload to a thread": [1, 6],
+  "reload to a scrolled room": [1, 6],
+  "Back or Forward to a thread": [1, 6],
+  "Back or Forward to a scrolled room": [1, 6],
   "Open in the replies bar": [0, 1],
   "Dismiss in the replies bar": [0, 1],
   Follow: [0, 1],

@@ -1,6 +1,7 @@
 // The actions that the steps of a walk share.
 
 import { Thread } from "./model.mjs";
+import { same_place } from "./places.mjs";
 
 /** @typedef {import("./walker.mjs").Walker} Walker */
 /** @typedef {import("./model.mjs").Timeline} Timeline */
@@ -44,6 +45,29 @@ export async function jump(walker, action, label) {
     label ? [[`${label} is on screen`, walker.on_screen.some((row) => row.label === label), true]] : [],
   );
   walker.markers.is_jumping = false;
+}
+
+/**
+ * Reloads, or goes Back or Forward. The screen must then be as it was at that entry of the history.
+ * @param {Walker} walker
+ * @param {"reload" | "goBack" | "goForward"} action
+ */
+export async function revisit(walker, action) {
+  const { tab, page, model, markers } = walker;
+  await walker.check();
+  const places = new Map(tab.places);
+  walker.log(action);
+  markers.is_jumping = true;
+  await page[action]();
+  await page.waitForSelector("#rooms [data-room]", { state: "attached" });
+  if (action === "reload") tab.marked_unread.clear();
+  await walker.check(() => [...same_place(places.get(tab.frame.entry), tab.frame, model)]);
+  markers.is_jumping = false;
+  const { width, root, visible, at_end } = places.get(tab.frame.entry) ?? {};
+  if (width !== tab.frame.width) return;
+  const kind = action === "reload" ? "reload" : "Back or Forward";
+  if (root) walker.cover(`${kind} to a thread`);
+  if (!at_end.room && visible.some(({ is_in_panel }) => !is_in_panel)) walker.cover(`${kind} to a scrolled room`);
 }
 
 /**

@@ -39,7 +39,7 @@ export function* displayed_counts(model, { room: room_id, root, rows, summaries,
   const totals = {
     "inbox-count": Math.min(Math.max(number_in(texts["inbox-count"]), inbox_min), unread_in_inbox.length),
     "threads-count": unread_threads.length,
-    waiting: model.rooms.reduce((sum, room) => sum + room.for_user, 0),
+    "for-you": model.rooms.reduce((sum, room) => sum + room.for_user, 0),
     news: model.timeline(room_id)?.unread.length,
   };
   // This button counts the replies that are scrolled out of view, which is unknown while the thread is covered.
@@ -49,7 +49,7 @@ export function* displayed_counts(model, { room: room_id, root, rows, summaries,
   for (const [id, text] of Object.entries(texts)) if (id in totals) yield [`#${id}`, number_in(text), totals[id]];
   if (threads) {
     const actual = threads.map(([id, text]) => `${id}=${number_in(text, "new")}`);
-    const expected = unread_threads.map(({ room, root, unread }) => `${room.id}:${root.seq}=${unread.length}`);
+    const expected = model.followed_threads.map(({ room, root, unread }) => `${room.id}:${root.seq}=${unread.length}`);
     yield ["Threads view", actual.sort().join(), expected.sort().join()];
   }
   for (const [label, is_new] of inbox ?? []) {

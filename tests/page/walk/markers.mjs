@@ -18,7 +18,7 @@ export class MarkerChecker {
 
   /**
    * @param {import("./model.mjs").Model} model
-   * @param {(timeline: Timeline, last: string) => void} on_read
+   * @param {(timeline: Timeline, last: string, is_in_panel: boolean) => void} on_read
    */
   constructor(model, on_read) {
     this.#model = model;
@@ -58,13 +58,13 @@ export class MarkerChecker {
     for (const { room: id, seq, replies } of frame.markers) {
       const room = this.#model.timeline(id);
       if (!room) continue;
-      for (const timeline of replies ? room.threads : [room]) {
+      for (const timeline of replies ? [room, ...room.threads] : [room]) {
         const passed = timeline.unread.filter((message) => replies?.includes(message.seq) ?? message.seq <= seq);
         if (!passed.length) continue;
         for (const message of passed) message.is_read = true;
         const { label } = passed.at(-1);
-        this.#on_read(timeline, label);
-        const objection = replies ? this.#check_replies(timeline, passed) : this.#check_room(room, passed, frame.cover);
+        this.#on_read(timeline, label, Boolean(replies));
+        const objection = replies ? this.#check_replies(passed) : this.#check_room(room, passed, frame.cover);
         const remark = timeline === this.held ? " after Mark as unread" : "";
         if (objection) yield `${timeline.name} was read up to ${label}, ${objection}${remark}`;
       }
@@ -72,11 +72,11 @@ export class MarkerChecker {
   }
 
   /**
-   * Requires that each reply was on screen.
-   * @type {(thread: Timeline, passed: Message[]) => string | undefined}
+   * Requires that each message was on screen in its thread.
+   * @type {(passed: Message[]) => string | undefined}
    */
-  #check_replies = (thread, passed) => {
-    const unseen = passed.find(({ seq }) => !this.#readable.get(thread)?.has(seq));
+  #check_replies = (passed) => {
+    const unseen = passed.find(({ thread, seq }) => !this.#readable.get(thread)?.has(seq));
     return unseen && `but ${unseen.label} was not on screen`;
   };
 

@@ -84,9 +84,20 @@ export class Model {
   /** By label. @type {Map<string, Message>} */
   messages = new Map();
 
+  /** @returns {number} It changes whenever a message is posted, deleted or read. */
+  get changes() {
+    return [...this.messages.values()].reduce((sum, it) => sum + 1 + Boolean(it.is_deleted) + Boolean(it.is_read), 0);
+  }
+
   /** @returns {Thread[]} */
   get threads() {
     return this.rooms.flatMap(({ threads }) => threads);
+  }
+
+  /** @returns {Thread[]} Those that have a reply, in the thread or also in the room. */
+  get followed_threads() {
+    const replies = [...this.messages.values()].filter((it) => it.thread.root !== it && !it.is_deleted);
+    return [...new Set(replies.map(({ thread }) => thread))].filter((it) => it.is_followed || it.room.is_direct);
   }
 
   /** @returns {Thread[]} */

@@ -6,8 +6,11 @@
  */
 /**
  * What a frame showed to the user, and the markers that the tab has sent since the previous one. `cover` names what
- * hides the room, if anything does.
- * @typedef {{visible: Visible[], cover: string, markers: {room: number, seq?: number, replies?: number[]}[]}} Frame
+ * hides the room, if anything does. `entry` identifies the entry of the browser's history, `view` has the heading of the
+ * view or room, and `root` the label of the open thread's first message.
+ * @typedef {{visible: Visible[], cover: string, markers: {room: number, seq?: number, replies?: number[]}[],
+ *   entry: string, width: number, view: string, root: string, search: string | null,
+ *   at_end: Record<string, boolean>}} Frame
  */
 
 /**
@@ -18,6 +21,14 @@ export function install_observer() {
   const MARGIN_PX = 8;
   const [frames, markers, waiting] = [[], [], []];
   let is_due = false;
+  // The manual promises "about a minute". Within these bounds, what is on screen may be read, but need not be.
+  const [PRESENT_MS, AWAY_MS] = [55_000, 65_000];
+  let input_at = Date.now();
+  for (const type of ["keydown", "mousedown", "mousemove", "touchstart", "wheel", "input", "popstate"]) {
+    addEventListener(type, ({ isTrusted }) => isTrusted && (input_at = Date.now()), { capture: true, passive: true });
+  }
+  /** @type {() => boolean} */
+  const is_away = () => Date.now() - input_at > AWAY_MS;
 
   /** @type {(row: Element) => Visible[]} */
   const inspect = (row) => {
@@ -33,7 +44,8 @@ export function install_observer() {
     /** @type {(x: number, y: number) => boolean} */
     const hits = (x, y) => row.closest(".messages").contains(document.elementFromPoint(x, y));
     if (!hits(left, top) && !hits(left, bottom)) return [];
-    const is_clear = hits(left, top - MARGIN_PX) && hits(box.right - MARGIN_PX, bottom + MARGIN_PX);
+    const is_present = Date.now() - input_at < PRESENT_MS;
+    const is_clear = is_present && hits(left, top - MARGIN_PX) && hits(box.right - MARGIN_PX, bottom + MARGIN_PX);
     const line = row.parentElement.querySelector(".fresh")?.getBoundingClientRect();
     const is_below_new_line = Boolean(line) && line.top < top && hits(left, line.top + line.height / 2);
     return [{ label, is_in_panel: Boolean(row.closest("#panel")), is_clear, is_below_new_line }];
@@ -42,17 +54,35 @@ export function install_observer() {
   /** @type {() => string} */
   const find_cover = () => {
     if (!document.hasFocus()) return "another window";
+    if (is_away()) return "an unattended window";
     const box = document.querySelector("#scroll")?.getBoundingClientRect();
     if (!box?.height) return "another view";
     const top = document.elementFromPoint(box.left + 80, box.top + box.height / 2)?.closest("aside, dialog");
     return !top ? "" : top.matches("dialog") ? "a dialog" : `the ${top.id}`;
   };
 
+  /** @type {() => object} */
+  const find_place = () => {
+    /** @type {(selector: string) => HTMLElement | undefined} */
+    const shown = (selector) => [...document.querySelectorAll(selector)].find((it) => it.checkVisibility());
+    /** @type {(list?: Element) => boolean} */
+    const is_at_end = (list) => Boolean(list) && list.scrollHeight - list.scrollTop - list.clientHeight < 2;
+    const first = document.querySelector("#panel-list > li:not(:has(.quoted)) .text");
+    return {
+      entry: window.navigation.currentEntry?.key,
+      width: innerWidth,
+      view: shown("#title, #overview-title, #settings-page h1, #at-cluster header b")?.textContent ?? "",
+      root: shown("#thread-text") ? (first?.textContent.match(/m\d{4}/)?.[0] ?? "loading") : "",
+      search: shown("#sought")?.value ?? null,
+      at_end: { room: is_at_end(shown("#scroll")), panel: is_at_end(shown("#panel-scroll")) },
+    };
+  };
+
   /** @type {() => void} */
   const record = () => {
     is_due = false;
-    const rows = document.hasFocus() ? [...document.querySelectorAll("#log > li, #panel-list > li")] : [];
-    frames.push({ visible: rows.flatMap(inspect), cover: find_cover(), markers: markers.splice(0) });
+    const rows = document.hasFocus() && !is_away() ? [...document.querySelectorAll("#log > li, #panel-list > li")] : [];
+    frames.push({ visible: rows.flatMap(inspect), cover: find_cover(), markers: markers.splice(0), ...find_place() });
     waiting.shift()?.(frames.splice(0));
   };
 
@@ -68,7 +98,7 @@ export function install_observer() {
   };
   const everything = { subtree: true, childList: true, attributes: true, characterData: true };
   new MutationObserver(record_next_frame).observe(document, everything);
-  for (const type of ["scroll", "resize", "focus"]) addEventListener(type, record_next_frame, true);
+  for (const type of ["scroll", "resize", "focus", "mousemove"]) addEventListener(type, record_next_frame, true);
 
   window.acks = {};
   const { send } = WebSocket.prototype;
@@ -126,7 +156,9 @@ export function read_display() {
       is_bold: getComputedStyle(row.querySelector(".label")).fontWeight >= 600,
     },
   ]);
-  const counters = [...all("#inbox-count, #threads-count"), ...shown("#waiting, #news, #thread-news")];
+  const counters = [...all("#inbox-count, #threads-count"), ...shown("#news, #thread-news")];
+  // Without the sidebar, a header must count what is for the user.
+  const for_you = shown("#side").length ? {} : { "for-you": text(shown(".counts .you, #waiting.you")[0]) };
   return {
     room: Number(all("#rooms [aria-current]")[0]?.dataset.room),
     root: label(shown("#thread-text").length ? all("#panel-list .text")[0] : undefined),
@@ -134,6 +166,6 @@ export function read_display() {
     summaries: shown("#log [data-thread]").map((summary) => [Number(summary.dataset.thread), text(summary)]),
     threads: view === "Threads" ? items.map((item) => [item.dataset.id, text(item)]) : null,
     inbox: view === "Inbox" ? items.map((item) => [label(item), /\bNew\b/.test(text(item))]) : null,
-    texts: Object.fromEntries(counters.map((element) => [element.id, text(element)])),
+    texts: { ...Object.fromEntries(counters.map((element) => [element.id, text(element)])), ...for_you },
   };
 }

@@ -46,6 +46,7 @@ export async function run_walk({ seed, rounds, build, sought }) {
         walker.size = size;
         await jump(walker, () => walker.tab.set_size(size));
       }
+      await walker.tab.nudge();
       await steps[name](walker);
       await walker.check();
       if (walker.random.chance(0.3)) await chatter(walker).then(() => walker.check());

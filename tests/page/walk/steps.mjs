@@ -10,6 +10,7 @@ import {
   jump,
   open_at_unread,
   post_behind,
+  revisit,
   show_room,
   show_thread,
 } from "./actions.mjs";
@@ -321,14 +322,97 @@ export async function switch_tabs(walker) {
     tabs.reverse();
     await walker.tab.set_size(walker.size);
     await walker.tab.set_attention("focused");
+    await walker.tab.nudge();
   }
+}
+
+/**
+ * Scrolls up in a room that is longer than the screen.
+ * @param {Walker} walker
+ * @returns {Promise<import("./model.mjs").Thread>} One of its threads.
+ */
+async function settle_somewhere(walker) {
+  const { random, page, team } = walker;
+  const thread = followed_thread(walker);
+  await show_room(walker, thread.room);
+  await team.post(thread.room, 40);
+  await team.post(thread, random.pick([1, 30]));
+  await catch_up(walker);
+  await page.hover("#scroll", { position: { x: 4, y: 100 } });
+  await jump(walker, () => page.mouse.wheel(0, -random.between(200, 600)));
+  return thread;
 }
 
 /** @param {Walker} walker */
 export async function reload(walker) {
-  await walker.page.reload();
-  await walker.page.waitForSelector("#rooms [data-room]", { state: "attached" });
-  walker.tab.marked_unread.clear();
+  if (walker.sought) return;
+  await revisit(walker, "reload");
+  const thread = await settle_somewhere(walker);
+  await revisit(walker, "reload");
+  await show_thread(walker, thread);
+  await revisit(walker, "reload");
+}
+
+/** @param {Walker} walker */
+export async function go_back_and_forward(walker) {
+  const { random, page } = walker;
+  if (walker.sought) return;
+  await show_thread(walker, await settle_somewhere(walker));
+  // Not by way of closing the panel, which a phone does by going Back.
+  const other = random.pick(walker.model.rooms.filter((room) => room !== walker.room && room.is_public));
+  await jump(walker, () =>
+    page.keyboard.press("Control+k").then(async () => {
+      await page.fill("#wanted", `#${other.name}`);
+      await page.keyboard.press("Enter");
+    }),
+  );
+  for (const [action, is_possible] of Object.entries({ goBack: "canGoBack", goForward: "canGoForward" })) {
+    for (let count = random.between(3, 6); count > 0; count -= 1) {
+      if (!(await page.evaluate((name) => window.navigation[name], is_possible))) break;
+      if (random.chance(0.3)) await chatter(walker);
+      await revisit(walker, action);
+    }
+  }
+}
+
+/** @param {Walker} walker Leaves the window focused, and comes back after some minutes. */
+export async function walk_away(walker) {
+  if (walker.sought) return;
+  if (!walker.thread) await catch_up(walker);
+  await walker.check();
+  walker.log("walks away");
+  await walker.page.evaluate((ms) => window.skip_time(ms), walker.random.between(70, 200) * 1000);
+  await walker.team.post(walker.thread ?? walker.room, 1, { mention_at: 0 });
+  await post_behind(walker);
+  await walker.tab.nudge();
+}
+
+/** @param {Walker} walker Reads a mention that starts a thread, without seeing its room. */
+export async function read_in_panel(walker) {
+  const { team, tab } = walker;
+  if (walker.sought) return;
+  const room = public_room(walker);
+  await tab.select("#to-threads");
+  await team.post(room, 40);
+  const [{ thread }] = await team.post(room, 1, { mention_at: 0 });
+  await team.post(thread, 1);
+  await walker.check();
+  await open_at_unread(walker, thread, () => select_in_threads_view(walker, thread, "Open"));
+  await walker.check_stored();
+}
+
+/** @param {Walker} walker */
+export async function mark_room_read(walker) {
+  const { tab, page, random, model } = walker;
+  if (walker.sought) return;
+  await tab.select("#to-alerts");
+  const room = random.pick(model.rooms);
+  await walker.team.post(room, random.between(1, 30), { mention_at: 0 });
+  await walker.check();
+  walker.log(`marks ${room.name} as read`);
+  await tab.select(`#rooms [data-room="${room.id}"]`, { button: "right" });
+  for (const timeline of [room, ...room.threads]) timeline.read();
+  await page.getByRole("menuitem", { name: "Mark as read" }).click();
 }
 
 /** @param {Walker} walker */

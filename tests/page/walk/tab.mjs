@@ -23,6 +23,9 @@ export class Tab {
   root = "";
   /** What has stayed open here since it was marked as unread. @type {Set<import("./model.mjs").Timeline>} */
   marked_unread = new Set();
+  /** By the entry of the browser's history. @type {Map<string, import("./places.mjs").Place>} */
+  places = new Map();
+  #moves = 0;
   #devtools;
 
   /** @param {any} page */
@@ -43,6 +46,11 @@ export class Tab {
       if (!is_open) this.marked_unread.delete(timeline);
     }
     return frames;
+  }
+
+  /** Moves the pointer a little, in a corner where it points at nothing. */
+  async nudge() {
+    await this.page.mouse.move(1 + (this.#moves++ % 2), 1);
   }
 
   /** @param {keyof SIZES} size A phone also has a touch screen, where nothing hovers. */
@@ -91,14 +99,17 @@ export class Tab {
     await this.#close("#panel-close", "#unsought", "#people-close");
   }
 
-  /** @param {string} selector An element of the sidebar, which a phone must go back to. */
-  async select(selector) {
+  /**
+   * @param {string} selector An element of the sidebar, which a phone must go back to.
+   * @param {object} [options] Those of the click.
+   */
+  async select(selector, options) {
     if (!(await this.page.isVisible("#side"))) {
       await this.#close("#settings-close");
       await this.close_panels();
       await this.#close("#back", "#overview-back", "#back-too");
     }
-    await this.page.click(selector);
+    await this.page.click(selector, options);
   }
 
   /**

@@ -23,7 +23,12 @@ export class Violation extends Error {}
 export class Walker {
   model = new Model();
   team = new Team(this.model, (text) => this.log(text));
-  markers = new MarkerChecker(this.model, (timeline, last) => {
+  markers = new MarkerChecker(this.model, (timeline, last, is_in_panel) => {
+    if (is_in_panel && !(timeline instanceof Thread)) {
+      this.log(`(${last} of ${timeline.name} is read in the panel)`);
+      this.cover("room message read in the panel");
+      return;
+    }
     this.log(`(${timeline.name} is read up to ${last})`);
     this.cover(
       `${timeline instanceof Thread ? "thread" : "room"} read ${timeline.unread.length ? "in part" : "fully"}`,
@@ -136,7 +141,11 @@ export class Walker {
     for (let before = ""; ; await sleep(POLL_MS)) {
       // Another tab may pass on a marker, so the frames of the tab in use are taken last and applied first.
       const frames = [];
-      for (const tab of this.tabs.toReversed()) frames.unshift(...(await tab.observe()));
+      for (const tab of this.tabs.toReversed()) {
+        const observed = await tab.observe();
+        for (const frame of observed) tab.places.set(frame.entry, { ...frame, changes: this.model.changes });
+        frames.unshift(...observed);
+      }
       assert.deepEqual(this.#errors, []);
       this.#fail(this.#relevant(frames.flatMap((frame) => [...this.markers.apply(frame)])));
       const counts = [...this.#counts(), ...(await expectations())];
@@ -176,7 +185,10 @@ export class Walker {
       // A room's marker must not pass a mention that a jump has left above the screen.
       const top = this.on_screen.find((row) => row.timeline === timeline && row.is_clear).seq;
       if (!timeline.root && timeline.unread.some(({ seq, is_mention }) => is_mention && seq < top)) continue;
-      yield [`${label} is unread on screen`, timeline.unread.some((message) => message.label === label), false];
+      // A panel also shows messages of the room.
+      const { room } = this.model.messages.get(label);
+      const unread = [...timeline.unread, ...(this.tab.marked_unread.has(room) || this.sought ? [] : room.unread)];
+      yield [`${label} is unread on screen`, unread.some((message) => message.label === label), false];
     }
   }
 
