@@ -14,7 +14,7 @@ const NETWORK = { round_trip: 150, bits_per_second: 2_000_000 };
 /** The time after the first room for the rest of the load, and the time for which the idle tab is then observed. */
 const [SETTLE_MS, IDLE_MS] = [15_000, 60_000];
 const KIB = 1024;
-const RELEASE = "e88bea6";
+const RELEASE = "045cf32";
 
 /** @typedef {{ms: number, assets: number, data: number, idle?: number}} Result */
 
@@ -91,8 +91,7 @@ export default async function first_load() {
       };
     });
     console.table({ [RELEASE]: before, "this version": now });
-    if (now["first room, ms"] > before["first room, ms"] * 1.1)
-      console.log("MISSED: the first room takes over 10% longer");
+    if (now["first room, ms"] > before["first room, ms"]) console.log("MISSED: the first room takes longer");
     assert.ok(now["assets, KiB"] < 250 && now["idle, bytes/s"] < 1000, "too much is transferred");
   } finally {
     await Promise.all(clusters.map(({ end }) => end()));

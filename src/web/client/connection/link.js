@@ -27,6 +27,8 @@ const without = (servers, others) => servers.filter(({ address }) => !others.som
 /** Returns whole milliseconds, which serve as the id of a ping. */
 const clock = () => Math.floor(performance.now());
 
+/** The connection that boot.js has started. @typedef {{socket: WebSocket, received: MessageEvent[], began: number}} EarlyConnection */
+
 export class Link {
   /** @param {{heard: (message: ServerMessage) => void, lost: (since: number) => void, failed: () => void}} told `since` is when the
    *   server was last known to respond. `failed` follows a failed attempt to connect. */
@@ -56,7 +58,8 @@ export class Link {
     /** It left a server that was there, to look for a majority. */
     this.is_searching = false;
     this.diagnosis = new Diagnosis();
-    this.connect();
+    const early = /** @type {{early_connection?: EarlyConnection}} */ (window).early_connection;
+    this.connect(early && early.socket.readyState <= WebSocket.OPEN ? early : undefined);
     setInterval(() => this.look(), PING);
     addEventListener("online", () => this.is_up || this.next());
   }
@@ -76,8 +79,12 @@ export class Link {
     return this.urls[this.index] ?? OWN_SOCKET;
   }
 
-  connect() {
-    this.use(new WebSocket(this.url));
+  /** @param {EarlyConnection} [early] */
+  connect(early) {
+    const socket = early?.socket ?? new WebSocket(this.url);
+    this.use(socket, early?.began);
+    // The rest of the client is not constructed yet.
+    queueMicrotask(() => early?.received.splice(0).forEach((event) => socket.onmessage?.(event)));
     // Once the network is known, a timeout more likely means a lost site, which must not delay the next attempt at the survivor.
     const doublings = this.answered_at ? Math.floor(this.timeouts / this.urls.length) : this.timeouts;
     const timeout = Math.max(CONNECT_TIMEOUT, CONNECT_ROUND_TRIPS * this.round_trip) * 2 ** doublings;
@@ -95,18 +102,17 @@ export class Link {
     this.use(socket);
   }
 
-  /** Makes a socket the current one. @param {WebSocket} socket */
-  use(socket) {
+  /** Makes a socket the current one. @param {WebSocket} socket @param {number} began When it started to connect. */
+  use(socket, began = clock()) {
     const { url } = this;
     this.socket = socket;
-    const began = clock();
     socket.onmessage = (event) => {
       if (this.socket !== socket) return;
       this.answered_at = this.heard_at = Date.now();
       /** @type {ServerMessage} */
       const message = JSON.parse(event.data);
       if (message.type === "pong") return void (this.round_trip = clock() - message.id);
-      if (!this.is_up) this.round_trip = clock() - began;
+      if (!this.is_up) this.round_trip = Math.ceil(event.timeStamp - began);
       if (message.type === "welcome") this.welcomed(message);
       if (message.type === "quorum") this.alone = message.available ? 0 : Date.now();
       this.told.heard(message);
