@@ -104,7 +104,7 @@ export default async function alerts() {
     for (const n of [1, 2]) running[n].kill("SIGKILL");
     await mara.shows("#overview-status", /may be out of date/);
     await mara.page.locator("#overview-list >> text='Take'").first().click();
-    await mara.shows("#overview-list > li:first-child .side", /^Queued/);
+    await mara.shows("#overview-list > li:first-child .side", /^DiscardQueued/);
     await mara.pictured("alerts-no-quorum");
     again(1);
     await mara.shows("#overview-list > li:last-child", /Taken by mara/);

@@ -52,8 +52,13 @@ async function threads_and_drafts(mara) {
   await is_at(mara, "/#ops");
   await shows("#log .summary", /Draft reply/);
   await audit_themes(page, "draft-reply");
-  await page.click("#log .summary");
+  await page.click("#to-threads");
+  await shows("#rooms", /ops, draft/);
+  await shows("#overview-list", /Draft reply/);
+  await page.click("#overview-list .text");
   await page.keyboard.press("Enter");
+  await page.keyboard.press("Escape");
+  assert.equal(await page.evaluate(() => document.activeElement.id), "text");
   await shows("#log .summary", /^(?!.*Draft).*1 reply/);
 
   // A thread in which only the user has replied is listed, and stays so after it was opened.
@@ -118,6 +123,12 @@ async function positions_and_search(mara) {
     await page.goBack();
   });
   assert.equal(await page.inputValue("#sought"), "777");
+  await page.click("#title");
+  await page.goBack();
+  await page.waitForSelector("dialog[open]", { state: "detached" });
+  await page.keyboard.press("Control+Shift+F");
+  await page.keyboard.type("888");
+  await shows("#hits", /line 888/);
 
   // Nine days later, the middle of that day still has its date.
   await page.clock.setFixedTime(Date.now() + 9 * DAY_MS);

@@ -102,7 +102,10 @@ async function marking_as_read(mara, phone, { post }) {
   await phone.shows("#rooms", /room-50(?!,)/);
   await mara.page.click("#to-inbox");
   await mara.page.click("#overview-read");
-  await mara.shows("dialog", /Rooms#room-0#room-100#room-150#room-2#room-3Cancel/);
+  await mara.shows(
+    "dialog",
+    /Rooms#room-0 \(1 for you\)#room-100 \(1 for you\)#room-150 \(1 for you\)#room-2#room-3Cancel/,
+  );
   await audit_themes(mara.page, "mark-all-read");
   await mara.presses("Mark as read");
   await phone.shows("#inbox-count", /^$/);

@@ -13,6 +13,7 @@ const PATHS = {
   clock: `${CIRCLE}M8 4.8V8l2 1.5`,
   close: "m4 4 8 8m0-8-8 8",
   computer: "M3 3.5h10V11H3zM1.5 13h13",
+  draft: "m3 13 .6-3 7.2-7.2 2.4 2.4L6 12.4z",
   expand: "m4.5 6.5 3.5 3.5 3.5-3.5",
   inbox: "M2 9l2-5.5h8L14 9v4H2zM2 9h3.3l1 1.7h3.4l1-1.7H14",
   lock: "M4 7.5h8v6H4zm1.5 0V5a2.5 2.5 0 0 1 5 0v2.5",

@@ -11,11 +11,21 @@ export const place_of = ({ id, name }, thread) => ({ key: thread ? `${id}:${thre
 /** @type {(name: string) => string} */
 const name_key = (name) => `#${name.toLowerCase()}`;
 
-/** The keys of the stored drafts. Each row of messages asks for them. @type {Set<string> | null} */
+/** The keys of the stored drafts. Each row of messages asks for them. @type {string[] | null} */
 let keys = null;
 
+/** @type {() => string[]} */
+const draft_keys = () => (keys ??= Object.keys(always.get("drafts", {})));
+
 /** @type {(place: Place) => boolean} */
-export const has_draft = ({ key }) => (keys ??= new Set(Object.keys(always.get("drafts", {})))).has(key);
+export const has_draft = ({ key }) => draft_keys().includes(key);
+
+/**
+ * Returns the threads of a room that have a draft. The room's own draft counts as thread 0.
+ * @type {(room: {id: number}) => number[]}
+ */
+export const drafts_in = ({ id }) =>
+  draft_keys().flatMap((key) => (parseInt(key, 10) === id ? Number(key.split(":")[1] ?? 0) : []));
 
 watch_drafts(() => (keys = null));
 

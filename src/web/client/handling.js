@@ -7,13 +7,14 @@ import { is_open_alert } from "./rooms/timeline.js";
 /** @typedef {import("./rooms/timeline.js").Item} Item */
 
 /**
- * The state of an alert or a message. `seq` is the message to amend, `is_disputed` means that the source still reports
+ * The state of an alert or a message. `seq` is the message to amend, `seqs` its first and latest version.
+ * `is_disputed` means that the source still reports
  * an alert that is marked as done, and `is_waiting` that the user's own change is not acknowledged yet. The state
  * `unlisted` is that of an alert that the server no longer lists, for a reason that the loaded history does not show.
  * @typedef {{room: number, seq: number, state: string, assignee?: string | null, is_alert: boolean,
  *   is_disputed: boolean, is_waiting: boolean, may_write: boolean, may_handle: boolean, since: number, until?: number,
  *   paging?: import("./alerts.js").Paging, has_take_ended?: boolean, may_snooze?: boolean,
- *   has_reminder?: boolean}} Handling
+ *   has_reminder?: boolean, may_withdraw: boolean, seqs: (number | undefined)[]}} Handling
  */
 /**
  * The list of open alerts reflects a room's events up to `covered`. `pending` names the list that was current when the
@@ -117,13 +118,38 @@ export function handling_of_alert(chat, { room_id: room, seq, first_seq, state, 
  * @param {Chat} chat
  * @param {number} room
  * @param {(number | undefined)[]} seqs
- * @returns {{may_write: boolean, may_handle: boolean, is_waiting: boolean}}
+ * @returns {import("./connection/session.js").Sent[]} The user's unacknowledged changes of who handles a message.
+ */
+function waiting_changes(chat, room, seqs) {
+  return chat.outbox.waiting.filter(({ act }) => {
+    const target = act.take ?? act.release ?? act.settle ?? act.reopen;
+    return target?.room === room && seqs.includes(target.seq);
+  });
+}
+
+/**
+ * @param {Chat} chat
+ * @param {number} room
+ * @param {(number | undefined)[]} seqs
+ * @returns {Pick<Handling, "seqs" | "may_write" | "may_handle" | "is_waiting" | "may_withdraw">}
  */
 function own_part(chat, room, seqs) {
-  const targets = chat.outbox.waiting.map(({ act }) => act.take ?? act.release ?? act.settle ?? act.reopen);
+  const waiting = waiting_changes(chat, room, seqs);
   return {
+    seqs,
     may_write: chat.rooms.get(room)?.may_write ?? true,
     may_handle: chat.rooms.get(room)?.may_handle_alerts ?? true,
-    is_waiting: targets.some((target) => target?.room === room && seqs.includes(target.seq)),
+    is_waiting: waiting.length > 0,
+    may_withdraw: !chat.is_live && waiting.some(({ is_put }) => !is_put),
   };
+}
+
+/**
+ * Discards the user's queued changes, except those that a server may have.
+ * @param {Chat} chat
+ * @param {Handling} handling
+ */
+export function withdraw_handling(chat, { room, seqs }) {
+  for (const sent of waiting_changes(chat, room, seqs)) if (!sent.is_put) chat.outbox.withdraw_message(sent);
+  chat.by.sent();
 }

@@ -6,12 +6,13 @@ import { phrase } from "../base/names.js";
 import { link, rich } from "../base/rich.js";
 import { span } from "../base/time.js";
 import { describe_pages, describe_take, subject } from "../client/alerts.js";
+import { withdraw_handling } from "../client/handling.js";
 import { expanded, render } from "./markup.js";
 import { pick_snooze } from "./pickers.js";
 import { with_tables } from "./tables.js";
 
-/** A longer first line is cut until the user expands the alert. Beside the state, there is space for less. */
-const SUMMARY_LENGTH_MAX = { alone: 240, beside_state: 36 };
+/** A longer first line is cut until the user expands the alert. Beside the title, there is space for less. */
+const SUMMARY_LENGTH_MAX = { alone: 240, beside_title: 36 };
 const CRITICAL_PRIORITY = 5;
 /** A button that replaces another ignores clicks for this long, because they were meant for the other one. */
 const GUARD_MS = 1000;
@@ -102,12 +103,19 @@ function guarded_button(id, { id: name, label, run }) {
   if (buttons.size >= GUARDS_MAX) buttons.clear();
   buttons.set(id, { label, since });
   const element = button(label, () => element.ariaDisabled || run(), { class: "button", "data-action": name });
-  const remaining = since + GUARD_MS - performance.now();
-  if (remaining > 0) {
-    element.ariaDisabled = "true";
-    setTimeout(() => (element.ariaDisabled = null), remaining);
-  }
+  guard(element, since + GUARD_MS - performance.now());
   return element;
+}
+
+/**
+ * Makes an alert's button ignore clicks for a moment, because it has taken another's place.
+ * @param {Element} element
+ * @param {number} [ms]
+ */
+export function guard(element, ms = GUARD_MS) {
+  if (ms <= 0) return;
+  element.ariaDisabled = "true";
+  setTimeout(() => (element.ariaDisabled = null), ms);
 }
 
 /**
@@ -160,8 +168,6 @@ export function alert_card(chat, alert, handling) {
   const summary = full.split("\n", 1)[0].slice(0, SUMMARY_LENGTH_MAX.alone);
   const id = `${handling.room}:alert${alert.first_seq}`;
   const [lasts, ...others] = describe_state(chat, handling);
-  // The summary comes first if it could otherwise be cut off.
-  const is_long = title !== "" && summary.length > SUMMARY_LENGTH_MAX.beside_state;
   const pages = describe_pages(handling.paging);
   const is_missed = handling.paging?.missed;
   const facts = [
@@ -169,7 +175,6 @@ export function alert_card(chat, alert, handling) {
     ...others,
     state === "firing" && priority === CRITICAL_PRIORITY && "Critical",
     times && `${times} times today`,
-    title && !is_long && summary && make("bdi", {}, ...rich(summary, me)),
     !is_missed && pages && make("span", { class: "pages", title: pages }, pages),
   ].flatMap((fact) => (fact ? [" · ", fact] : []));
   const details = make("div", { class: "details", dir: "auto" });
@@ -180,9 +185,10 @@ export function alert_card(chat, alert, handling) {
     else expanded.delete(id);
     const content = is_open
       ? render(with_tables(alert.markup ?? [full]), { me, id, blocks: 0 })
-      : is_long
+      : title
         ? rich(summary, me)
         : [];
+    details.classList.toggle("short", !is_open && summary.length <= SUMMARY_LENGTH_MAX.beside_title);
     // The line of facts may be cut off.
     details.replaceChildren(...content, ...(is_open && pages ? [make("div", { class: "small" }, pages)] : []));
     more.textContent = is_open ? "Less" : "Details";
@@ -198,7 +204,8 @@ export function alert_card(chat, alert, handling) {
     make("div", { class: "facts" }, lasts, make("span", { class: "others" }, ...facts.slice(1))),
   );
   const [action, ...other_actions] = state === "ended" ? [] : handling_actions(chat, handling);
-  const snooze = other_actions.find((it) => it.id === "snooze");
+  const discard = { id: "discard", label: "Discard", run: () => withdraw_handling(chat, handling) };
+  const second = handling.may_withdraw ? discard : other_actions.find((it) => it.id === "snooze");
   if (!action && buttons.has(id)) buttons.set(id, { label: "", since: 0 });
   const side = make(
     "div",
@@ -206,7 +213,7 @@ export function alert_card(chat, alert, handling) {
     (summary !== full || pages !== "") && more,
     /^https?:/.test(address) && link("View", address),
     // The empty element keeps the card's height the same in every state.
-    snooze ? button(snooze.label, snooze.run, { "data-action": snooze.id }) : make("span", { class: "placeholder" }),
+    second ? button(second.label, second.run, { "data-action": second.id }) : make("span", { class: "placeholder" }),
     handling.is_waiting && make("span", { class: "waiting" }, waiting_label(chat)),
     action && guarded_button(id, action),
   );

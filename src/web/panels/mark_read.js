@@ -1,6 +1,7 @@
 // Marks several rooms as read at once. That cannot be undone, so it asks first.
 
 import { confirm_action, named_list } from "../base/dialog.js";
+import { urgency } from "./badges.js";
 
 /** @typedef {import("../client/rooms/rooms.js").Room} Room */
 
@@ -13,7 +14,11 @@ export const has_unread = (room) => room.unread + room.news_for_you + room.readi
  */
 export function confirm_read(chat, rooms) {
   const effect = "All their messages and replies become read, including those that mention you. Alerts stay open.";
-  const names = named_list("Rooms", rooms.map((room) => room.label(chat.me)).sort());
+  // The question names only the first few.
+  const sorted = rooms.toSorted((a, b) => urgency(b) - urgency(a) || a.name.localeCompare(b.name));
+  /** @type {(room: Room) => string} */
+  const describe = (room) => room.label(chat.me) + (room.news_for_you ? ` (${room.news_for_you} for you)` : "");
+  const names = named_list("Rooms", sorted.map(describe));
   confirm_action("Mark these rooms as read?", [effect, ...names], "Mark as read", () =>
     chat.unread.mark_all_read(rooms),
   );

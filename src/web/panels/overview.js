@@ -4,9 +4,10 @@ import { LIMITS } from "../base/definitions.js";
 import { at, button, copy_text, make, set_children } from "../base/dom.js";
 import { rich } from "../base/rich.js";
 import { moment } from "../base/time.js";
+import { alert_name } from "../commands/targets.js";
 import { excerpt } from "../files/attachment.js";
 import { more_button } from "../messages/actions.js";
-import { alert_card, handling_actions } from "../messages/alert.js";
+import { alert_card, guard, handling_actions } from "../messages/alert.js";
 import { heading } from "../messages/heading.js";
 import { subject } from "../client/alerts.js";
 import { handling_of_alert } from "../client/handling.js";
@@ -52,6 +53,8 @@ const REASONS = {
 export class Overview {
   /** The alert whose button the user has pressed last. What the user types next is for its room. @type {Alert | null} */
   handled = null;
+  /** The alert that the user has marked as done last. It leaves the list, so the view offers to reopen it. @type {Alert | null} */
+  #closed = null;
   #rows_max = ROWS_STEP;
   /** The rows by their content. An unchanged row stays, so it keeps the focus and stays expanded. @type {Map<string, HTMLElement>} */
   #rows = new Map();
@@ -72,6 +75,11 @@ export class Overview {
     this.threads = new ThreadList(chat, (room, thread) => router.open(room, undefined, thread));
     at("overview-close").addEventListener("click", () => choose_alerts_to_close(chat));
     at("overview-monitors").addEventListener("click", () => show_monitors(chat));
+    at("undo-button").addEventListener("click", () => {
+      if (this.#closed) chat.operations.handle("reopen", { room: this.#closed.room_id, seq: this.#closed.seq });
+      this.#closed = null;
+      this.draw();
+    });
     at("overview-read").addEventListener("click", () => confirm_read(chat, this.#rooms_in_inbox));
     at("overview-more").addEventListener("click", () => {
       if (this.#view === "inbox") this.pages.load_more();
@@ -108,12 +116,13 @@ export class Overview {
    */
   open(scroll = 0) {
     const [view, filter] = [this.#view, this.#filter];
-    this.handled = null;
+    this.handled = this.#closed = null;
     this.#wanted = view ? scroll : 0;
     if (view && !(scroll && this.#opened === view + filter)) this.pages.reset(view === "inbox" ? filter : "All");
     if (view && !this.#opened.startsWith(view)) {
       /** @type {(label: string) => HTMLElement} */
       const choice = (label) => button(label, () => this.#router.show(view, section_of(label)), { class: "button" });
+      at("overview-list").replaceChildren();
       at("overview-filters").replaceChildren(...(FILTER_LABELS[view] ?? []).map(choice));
     }
     if (view) this.#opened = view + filter;
@@ -159,6 +168,9 @@ export class Overview {
     at("overview-filters").hidden = is_alerts || !account;
     for (const filter of at("overview-filters").children)
       filter.ariaPressed = String(filter.textContent === this.#filter);
+    const closed = this.#closed && !alerts.find(this.#closed.room_id, this.#closed) ? alert_name(this.#closed) : "";
+    at("undo").hidden = !closed;
+    if (closed && !at("undo-text").textContent.endsWith(closed)) at("undo-text").textContent = `Marked done: ${closed}`;
     this.#draw_rows(rows);
     if (this.#wanted) at("overview-scroll").scrollTop = this.#wanted;
     if (rows.length) this.#wanted = 0;
@@ -208,7 +220,13 @@ export class Overview {
       const key = JSON.stringify(content);
       this.#rows.set(key, old.get(key) ?? create());
     }
+    const ids = Array.from(list.children, (row) => row.getAttribute("data-id"));
     set_children(list, [...this.#rows.values()]);
+    // The second tap of a double tap must not take the alert that has moved under the finger.
+    for (const [index, row] of [...list.children].slice(0, ids.length).entries()) {
+      const action = ids[index] !== row.getAttribute("data-id") && row.querySelector(".card .button");
+      if (action) guard(action);
+    }
     if (focused && !list.contains(document.activeElement)) {
       /** @type {HTMLElement | null} */ (list.querySelector(`[data-id="${focused}"]`))?.focus({ preventScroll: true });
     }
@@ -243,7 +261,10 @@ export class Overview {
         class: "row first alert",
         tabindex: -1,
         "data-id": `${alert.room_id}:${alert.first_seq}`,
-        onclick: () => (this.handled = alert),
+        onclick: (/** @type {{target: Element}} */ { target }) => {
+          this.handled = alert;
+          if (target.matches("[data-action=settle]:not([aria-disabled])")) this.#closed = alert;
+        },
       },
       ...heading(
         chat,

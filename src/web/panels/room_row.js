@@ -5,6 +5,7 @@ import { make } from "../base/dom.js";
 import { icon } from "../base/icons.js";
 import { toggle_menu } from "../base/menu.js";
 import { count_untaken } from "../client/alerts.js";
+import { drafts_in } from "../client/drafts.js";
 import { alert_badge } from "./badges.js";
 import { has_unread } from "./mark_read.js";
 
@@ -75,7 +76,9 @@ export function room_row(chat, room, is_current) {
   const profile = partners.length === 1 && !is_abandoned ? chat.profiles.with_presence(partners[0]) : {};
   const is_muted = chat.membership.is_muted(room);
   const [unread, mine] = is_muted ? [0, 0] : [room.unread, room.news_for_you];
+  const is_drafted = !is_current && drafts_in(room).length > 0;
   const state = [
+    is_drafted,
     label,
     room.privacy,
     is_current,
@@ -105,6 +108,7 @@ export function room_row(chat, room, is_current) {
     is_mentioned && `${room.mentions} ${room.mentions === 1 ? "mention" : "mentions"}`,
     !is_muted && room.replies && `${room.replies} in threads`,
     profile.online && "online",
+    is_drafted && "draft",
   ];
   const counter = mine ? `${is_mentioned ? "@" : ""}${mine}` : unread;
   const attributes = {
@@ -127,6 +131,7 @@ export function room_row(chat, room, is_current) {
     make("span", { class: "label", dir: "auto" }, is_with_one_user(chat, room) ? chat.profiles.label(label) : label),
     is_abandoned && make("span", { class: "badge" }, "Gone"),
     make("span", { class: "unseen" }, ...facts.map((fact) => (fact ? `, ${fact}` : ""))),
+    is_drafted && icon("draft"),
     alert_badge(alerts),
     counter !== 0 && make("span", { class: mine ? "counter you" : "counter", "aria-hidden": "true" }, String(counter)),
   ];

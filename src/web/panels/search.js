@@ -40,10 +40,11 @@ export class Search {
     this.input.addEventListener("keydown", (event) => this.key(event));
   }
 
-  /** Opens the search, by default with its last text. @param {string} text */
-  show(text = this.input.value) {
-    this.router.show_room({ search: text });
+  /** Opens the search, by default with its last text, which typing replaces. @param {string} [text] */
+  show(text) {
+    this.router.show_room({ search: text ?? this.input.value });
     this.input.focus();
+    if (text === undefined) this.input.select();
   }
 
   /** Shows the search that the route names. @param {string | null} previous What it named before. */

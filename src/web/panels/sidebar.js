@@ -43,7 +43,10 @@ export class Sidebar {
     }
     at("read-all").addEventListener("click", () => confirm_read(chat, this.#rooms.filter(has_unread)));
     at("rooms").addEventListener("scroll", () => this.#draw_edges(), { passive: true });
-    new ResizeObserver(() => this.#draw_edges()).observe(at("rooms"));
+    new ResizeObserver(() => {
+      if (this.#revealed) button_of(this.#revealed)?.scrollIntoView({ block: "nearest" });
+      this.#draw_edges();
+    }).observe(at("rooms"));
   }
 
   /** Updates the lists, and the user at their foot. */

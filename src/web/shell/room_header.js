@@ -1,5 +1,6 @@
 // The header of the open room: its name, topic and alerts, and the remarks above its message box.
 
+import { unarchive_room } from "../panels/room_endings.js";
 import { at } from "../base/dom.js";
 import { icon } from "../base/icons.js";
 import { rich } from "../base/rich.js";
@@ -20,6 +21,7 @@ export class RoomHeader {
     this.#chat = chat;
     at("topic").addEventListener("click", () => at("topic").classList.toggle("whole"));
     at("star").addEventListener("click", () => this.#room && chat.membership.toggle_star(this.#room));
+    at("unarchive").addEventListener("click", () => this.#room && unarchive_room(chat, this.#room));
     at("firing").addEventListener("click", () => this.#next_alert(true));
     at("taken").addEventListener("click", () => this.#next_alert(false));
   }
@@ -46,6 +48,7 @@ export class RoomHeader {
       at(`${kind}-count`).textContent = `${count} ${kind}`;
     }
     at("star").ariaPressed = String(membership.is_starred(room));
+    at("archived").hidden = !room.archived || !this.#chat.owns(room);
     at("left").hidden = !membership.has_left(room.id);
     at("notices-help").hidden = opening !== null || !room.is_account_notices;
     at("gone").hidden = !departure?.alone;

@@ -239,6 +239,8 @@ export class Router {
     // The user has not seen the room below a thread that a link has opened, so it stays as it is.
     const uncovers_room = thread && name === room?.name && !route.position && !this.#entries.place;
     this.#save();
+    // A dialog belongs to the view that the user is leaving.
+    if (!is_logging_in()) document.querySelector("dialog")?.close();
     if (this.#is_closing || uncovers_room) this.#set({ ...route, room });
     else this.#follow_address();
     this.#is_closing = false;

@@ -64,8 +64,8 @@ export class Status {
     else if (!band)
       announce(this.#band?.level === "urgent" && this.#chat.is_live ? "Connected to a quorum again." : "");
     this.#band = band;
-    // On a phone, the panel covers the room's band.
-    for (const element of [at("band"), at("thread-band")]) {
+    // Other views replace the room, and on a phone the panel covers it.
+    for (const element of [at("band"), at("thread-band"), at("overview-band")]) {
       element.hidden = !band;
       element.className = `band ${band?.level ?? ""}`;
       const is_urgent = band?.level === "urgent";

@@ -3,7 +3,7 @@
 import { button, make } from "../base/dom.js";
 import { rich } from "../base/rich.js";
 import { moment } from "../base/time.js";
-import { has_draft, place_of } from "../client/drafts.js";
+import { drafts_in, has_draft, place_of } from "../client/drafts.js";
 import { Watcher } from "../client/watcher.js";
 import { heading } from "../messages/heading.js";
 import { one_line } from "../messages/rows.js";
@@ -80,7 +80,7 @@ export class ThreadList {
     };
   }
 
-  /** @returns {Entry[]} An unread thread that the server's pages lack comes first. */
+  /** @returns {Entry[]} A thread that is unread or has a draft, and that the server's pages lack, comes first. */
   #entries() {
     const chat = this.#chat;
     const unread = new Map(unread_threads(chat).map((it) => [`${it.room.id}:${it.thread}`, it]));
@@ -93,7 +93,13 @@ export class ThreadList {
       unread.delete(`${id}:${thread}`);
       return room && is_wanted(chat, room) ? [{ room, thread, latest, replies }] : [];
     });
-    return [...unread.values(), ...listed];
+    const known = [...unread.values(), ...listed];
+    const drafted = [...chat.rooms.values()].flatMap((room) =>
+      drafts_in(room)
+        .filter((thread) => thread && !known.some((it) => it.room === room && it.thread === thread))
+        .map((thread) => ({ room, thread, latest: thread, replies: [] })),
+    );
+    return [...drafted, ...known];
   }
 
   /** @returns {Promise<{fresh?: boolean, code?: string, pause_ms?: number}>} */
@@ -154,6 +160,8 @@ export class ThreadList {
           class: `row first thread${replies.length ? " unread" : ""}`,
           tabindex: -1,
           "data-id": `${room.id}:${thread}`,
+          onclick: (/** @type {{target: Element}} */ { target }) =>
+            target.closest("a, button") || String(getSelection()) || this.#open(room, thread),
         },
         ...(reply ? heading(chat, reply.user, ...facts) : [make("div", { class: "heading" }, ...facts)]),
         make(

@@ -133,7 +133,11 @@ export class MessagePanel {
     const row = this.#opener?.closest("[data-position]")?.getAttribute("data-position");
     const opener = row ? at("log").querySelector(`[data-position="${row}"]`) : this.#opener;
     if (this.is_open) (!this.thread || is_touch() ? at("panel") : this.composer.text).focus();
-    else if (opener instanceof HTMLElement && !is_touch()) opener.focus({ preventScroll: true });
+    else if (!is_touch()) {
+      // The opener may be gone, or in another view.
+      at("text").focus();
+      if (opener instanceof HTMLElement) opener.focus({ preventScroll: true });
+    }
   }
 
   /** Removes all that belongs to the previous selection. */

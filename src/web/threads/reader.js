@@ -220,13 +220,19 @@ export class ThreadReader {
     this.#draw_button();
     if (!room || !root || !this.#is_loaded || this.#stays_unread || !is_watched(this.#scroll)) return;
     this.#was_watched = true;
-    this.#mark_read(room, this.#unread.filter((item) => this.#place(item) === "visible"));
+    this.#mark_read(
+      room,
+      this.#unread.filter((item) => this.#place(item) === "visible"),
+    );
     // The panel does not stop at the room's messages, so a burst can pass them before they are painted.
     const [selection, candidates] = [this.#selection, this.#unread_in_room(room)];
     if (!candidates.length) return;
     setTimeout(() => {
       if (selection !== this.#selection || !is_watched(this.#scroll)) return;
-      this.#mark_read(room, this.#unread_in_room(room).filter((item) => candidates.some(({ seq }) => seq === item.seq)));
+      this.#mark_read(
+        room,
+        this.#unread_in_room(room).filter((item) => candidates.some(({ seq }) => seq === item.seq)),
+      );
     }, SETTLE_MS);
   }
 

@@ -4,6 +4,8 @@ import { is_message, replies_to } from "../client/rooms/timeline.js";
 
 /** The shortest time between two requests, so that a burst of changes causes few. */
 const RELOAD_PAUSE_MS = 200;
+/** A list that no quorum has confirmed is requested again after this time. */
+const RETRY_MS = 2000;
 
 /** @typedef {import("../client/rooms/rooms.js").Item} Item */
 /** @typedef {import("../client/rooms/rooms.js").Room} Room */
@@ -22,6 +24,7 @@ export class Selection {
   #complete = new Map();
   #is_loading = false;
   #is_outdated = false;
+  #retry = 0;
   #chat;
   #on_change;
 
@@ -95,5 +98,7 @@ export class Selection {
       await new Promise((done) => setTimeout(done, RELOAD_PAUSE_MS));
     }
     this.#is_loading = false;
+    clearTimeout(this.#retry);
+    if (!this.is_closed && !this.result?.fresh) this.#retry = setTimeout(() => this.reload(), RETRY_MS);
   }
 }
