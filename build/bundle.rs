@@ -13,6 +13,15 @@ pub fn bundle(entry: &str, read: &dyn Fn(&Path) -> Result<String, String>) -> Re
     Ok(bundler.script)
 }
 
+/// Returns a style sheet without its indentation, and without the comments that start a line.
+pub fn without_comment_lines(source: &str) -> String {
+    let (mut lines, mut text) = (source.lines(), String::new());
+    while let Some(line) = lines.next() {
+        text += &without_comment(line, &mut lines);
+    }
+    text
+}
+
 struct Bundler<'a> {
     read: &'a dyn Fn(&Path) -> Result<String, String>,
     /// The number of each module, or `None` while its imports are being added.
@@ -113,6 +122,12 @@ mod tests {
             // main.js\nconst module2 = (() => {\nconst {  b: c,} = module1;\nconst { a } = module0;\n(c)(a);\n\
             return {  };\n})();\n";
         assert_eq!(script.as_deref(), Ok(expected));
+    }
+
+    #[test]
+    fn a_style_sheet_loses_only_its_comment_lines() {
+        let source = "/* One\n   two */\n@media print {\n  * { content: \"/*\"; }\n}\n";
+        assert_eq!(without_comment_lines(source), "@media print {\n* { content: \"/*\"; }\n}\n");
     }
 
     #[test]

@@ -20,12 +20,13 @@ const STYLES: [&str; 10] =
 /// Returns each file, its compressed form, and the name under which it is served. `read` returns a file of `src/web`.
 pub fn files(read: &dyn Fn(&Path) -> Result<String, String>) -> Result<Vec<(String, Vec<u8>)>, String> {
     let style: Result<String, _> = STYLES.iter().map(|name| read(format!("styles/{name}.css").as_ref())).collect();
+    let style = style.map(|text| bundle::without_comment_lines(&text));
     let module = |path: &Path| if path == Path::new(DEFINITIONS) { Ok(definitions::module()) } else { read(path) };
     let sources =
         [("main", "js", bundle::bundle("main.js", &module)?), ("style", "css", style?), ("emoji", "json", emoji())];
     let mut files = Vec::new();
     for (stem, extension, text) in sources {
-        let mut gzip = flate2::write::GzEncoder::new(Vec::new(), Default::default());
+        let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::best());
         let compressed = gzip.write_all(text.as_bytes()).and_then(|()| gzip.finish()).map_err(|it| it.to_string())?;
         let mut checksum = flate2::Crc::new();
         checksum.update(text.as_bytes());

@@ -60,7 +60,9 @@ static DOCUMENT: LazyLock<String> = LazyLock::new(|| {
         "<script>{BOOT}</script>\n<script type=\"module\" src=\"app/{script}\"></script>\n\
          <link rel=\"stylesheet\" href=\"app/{style}\">\n<meta name=\"emoji\" content=\"app/{emoji}\">\n"
     );
-    include_str!("../../web/index.html").replace("<!-- style and scripts -->\n", &head)
+    // The document is not compressed.
+    let lines = include_str!("../../web/index.html").lines().flat_map(|line| [line.trim_start(), "\n"]);
+    String::from_iter(lines).replace("<!-- style and scripts -->\n", &head)
 });
 
 /// The hash of the inline script. Browsers block it unless the content security policy lists this.

@@ -21,7 +21,9 @@ const stored_rows = (list) => [...list.querySelectorAll('li[data-position]:not([
  */
 export function first_visible_row(list) {
   const { top } = list.getBoundingClientRect();
-  return stored_rows(list).find((row) => row.getBoundingClientRect().bottom > top);
+  const rows = stored_rows(list);
+  // A list is usually near its end.
+  return rows[rows.findLastIndex((row) => row.getBoundingClientRect().bottom <= top) + 1];
 }
 
 /** @type {(list: Element, row: Element) => number} */

@@ -32,7 +32,7 @@ for (const type of INPUTS) {
 }
 // Browsers also send this event when the page moves under a resting pointer.
 addEventListener("pointermove", ({ screenX, screenY }) => {
-  if (pointer !== `${screenX} ${screenY}`) record_input();
+  if (pointer && pointer !== `${screenX} ${screenY}`) record_input();
   pointer = `${screenX} ${screenY}`;
 });
 addEventListener("pagehide", () => here.set("input_at", is_reloading() ? input_at : null));

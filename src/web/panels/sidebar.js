@@ -26,6 +26,10 @@ export class Sidebar {
   #revealed = null;
   /** The room that each edge points to, and what it shows. @type {Record<string, {room?: Room, state: string}>} */
   #edges = { above: { state: "" }, below: { state: "" } };
+  /** The rooms that need the user, and the middle of each one's row in the list. @type {{room: Room, middle: number}[]} */
+  #urgent = [];
+  /** What the foot of the sidebar shows. */
+  #user = "";
   #toggles = /** @type {HTMLElement[]} */ ([...document.querySelectorAll("[data-list]")]);
   #chat;
   #router;
@@ -45,7 +49,7 @@ export class Sidebar {
     at("rooms").addEventListener("scroll", () => this.#draw_edges(), { passive: true });
     new ResizeObserver(() => {
       if (this.#revealed) button_of(this.#revealed)?.scrollIntoView({ block: "nearest" });
-      this.#draw_edges();
+      this.#measure();
     }).observe(at("rooms"));
   }
 
@@ -67,15 +71,13 @@ export class Sidebar {
     at("starred-section").hidden = !sorted.some((it) => chat.membership.is_starred(it));
     at("read-all").hidden = !sorted.some(has_unread);
     if (focused && document.activeElement === document.body) button_of({ id: Number(focused) })?.focus();
-    this.#draw_edges();
+    this.#draw_user();
+    this.#measure();
     const row = current && current !== this.#revealed && chat.rooms.is_loaded && button_of(current);
     if (row) {
       this.#revealed = current;
       row.scrollIntoView({ block: "nearest" });
     }
-    at("me").replaceChildren(chat.profiles.label(chat.me));
-    const { full_name } = chat.profiles.get(chat.me);
-    at("my-avatar").replaceChildren(avatar(chat.me, { full_name, online: chat.is_live || undefined }));
   }
 
   /** @param {1 | -1} step Opens the next unread room, or the previous one, in the displayed order. */
@@ -120,27 +122,42 @@ export class Sidebar {
     const is_shown = (room) => !this.#collapsed.has(list) || room === current || this.#is_urgent(room);
     const unread = rooms.filter((room) => !is_shown(room) && this.#is_unread(room)).length;
     toggle.ariaExpanded = String(!this.#collapsed.has(list));
-    toggle.lastElementChild?.replaceChildren(unread ? ` ${unread} unread` : "");
+    const [count, text] = [toggle.lastElementChild, unread ? ` ${unread} unread` : ""];
+    if (count && count.textContent !== text) count.textContent = text;
     set_children(
       at(list),
       rooms.filter(is_shown).map((room) => room_row(this.#chat, room, room === current)),
     );
   }
 
-  /** Points to the rooms that need the user, and that are scrolled out of view. */
-  #draw_edges() {
-    const urgent = this.#rooms.filter(this.#is_urgent);
-    const frame = urgent.length ? at("rooms").getBoundingClientRect() : new DOMRect();
-    const rows = (frame.height ? urgent : []).map((room) => {
-      const { top = frame.top, height = 0 } = button_of(room)?.getBoundingClientRect() ?? {};
-      return { room, middle: top + height / 2 };
+  /** Shows the user's name and avatar. */
+  #draw_user() {
+    const { me, profiles, is_live } = this.#chat;
+    const { full_name } = profiles.get(me);
+    if (this.#user === `${me} ${full_name} ${is_live}`) return;
+    this.#user = `${me} ${full_name} ${is_live}`;
+    at("me").replaceChildren(profiles.label(me));
+    at("my-avatar").replaceChildren(avatar(me, { full_name, online: is_live || undefined }));
+  }
+
+  /** Finds the rows that need the user. Scrolling does not move them within the list. */
+  #measure() {
+    this.#urgent = this.#rooms.filter(this.#is_urgent).flatMap((room) => {
+      const { offsetTop = 0, offsetHeight } = button_of(room) ?? {};
+      return offsetHeight ? { room, middle: offsetTop + offsetHeight / 2 } : [];
     });
-    /** @type {(is_hidden: (middle: number) => boolean) => Room[]} */
-    const rooms_where = (is_hidden) => rows.filter(({ middle }) => is_hidden(middle)).map(({ room }) => room);
-    this.#draw_edge("above", rooms_where((middle) => middle < frame.top).reverse());
+    this.#draw_edges();
+  }
+
+  /** Points to those that are scrolled out of view. */
+  #draw_edges() {
+    const { scrollTop = 0, clientHeight = 0 } = this.#urgent.length ? at("rooms") : {};
+    const above = this.#urgent.filter(({ middle }) => middle < scrollTop);
+    const below = this.#urgent.filter(({ middle }) => middle > scrollTop + clientHeight);
+    this.#draw_edge("above", above.map(({ room }) => room).reverse());
     this.#draw_edge(
       "below",
-      rooms_where((middle) => middle > frame.bottom),
+      below.map(({ room }) => room),
     );
   }
 
