@@ -12,6 +12,8 @@ import { room_row, sort_key } from "./room_row.js";
 /** @typedef {import("../client/rooms/rooms.js").Room} Room */
 /** @typedef {import("../client/chat.js").Chat} Chat */
 
+/** The edges follow once the list has stopped scrolling for this long. */
+const SCROLL_REST_MS = 50;
 const collator = new Intl.Collator(undefined, { numeric: true });
 
 /** @type {(room: {id: number}) => HTMLElement | null} */
@@ -46,7 +48,11 @@ export class Sidebar {
       at(id).addEventListener("click", () => edge.room && router.open(edge.room));
     }
     at("read-all").addEventListener("click", () => confirm_read(chat, this.#rooms.filter(has_unread)));
-    at("rooms").addEventListener("scroll", () => this.#draw_edges(), { passive: true });
+    let timer = 0;
+    at("rooms").addEventListener("scroll", () => {
+      clearTimeout(timer);
+      timer = setTimeout(() => this.#draw_edges(), SCROLL_REST_MS);
+    });
     new ResizeObserver(() => {
       if (this.#revealed) button_of(this.#revealed)?.scrollIntoView({ block: "nearest" });
       this.#measure();
