@@ -179,7 +179,8 @@ fn a_reply_or_edit_for_a_private_message_does_not_reach_a_public_room() {
     ann.enter("/msg nobody secret");
     ann.expect_text("not sent");
     ann.enter("/history");
-    ann.wait_until("history is shown", |ann| ann.count("@ann yes") == 2);
+    // If the inbox item arrives after later output, the mention also gets a line of its own.
+    ann.wait_until("history is shown", |ann| ann.count("(re: \"lunch?\") @ann yes") == 2);
     ann.enter("/edit secret");
     ann.expect_text("your last line was not sent");
     ann.enter("/mgs bob secret");
