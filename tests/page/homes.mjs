@@ -21,6 +21,7 @@ export default async function homes() {
       await page.click("#title");
       await page.getByPlaceholder("Type ops to confirm").fill("ops");
       await page.keyboard.press("Enter");
+      await page.getByRole("button", { name: "Delete room" }).click();
     };
     await until("server2 orders its rooms", async () =>
       (await (await fetch(`http://127.0.0.1:${http[1]}/metrics`)).text()).includes("syncnet_home_active 1"),

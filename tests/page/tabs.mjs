@@ -42,6 +42,7 @@ export default async function tabs() {
     await other.click("#title");
     await other.fill(".box [placeholder='Type budget to confirm']", "budget");
     await other.click(".box button:has-text('Delete')");
+    await other.click(".question button:has-text('Delete room')");
     await mara.sees("budget was deleted, or you no longer have access. Unsent messages: “half a thought”");
 
     // Whoever logs out has left in both.
