@@ -89,7 +89,7 @@ export default async function in_firefox() {
     await shows(
       next,
       "#log .row:not(.event) .text",
-      /^db2 is behind\n@jonas I will look\ndb1 +Taken by mara.*The disk is full\ndb is slow\nafter the failover\nwithout a quorum\ndone$/,
+      /^db2 is behind\n@jonas I will look\ndb1 +The disk is full +Taken by mara.*\ndb is slow\nafter the failover\nwithout a quorum\ndone$/,
     );
     assert.deepEqual(errors, []);
   } finally {

@@ -38,8 +38,8 @@ export class ThreadList {
   #followed = [];
   #has_more = false;
   #rows_max = ROWS_STEP;
-  /** The unread replies when the list was last requested. */
-  #unread = "";
+  /** The version of the unread list when this list was last requested. */
+  #version = 0;
   #chat;
   #open;
 
@@ -84,10 +84,9 @@ export class ThreadList {
   #entries() {
     const chat = this.#chat;
     const unread = new Map(unread_threads(chat).map((it) => [`${it.room.id}:${it.thread}`, it]));
-    const state = [...unread].map(([key, { latest }]) => `${key}:${latest}`).join();
-    // A room that is not followed has no events.
-    if (state !== this.#unread && chat.account) this.watcher.refresh();
-    this.#unread = state;
+    // The server announces only that the unread list has changed.
+    if (this.#version !== chat.unread.list.version) this.watcher.refresh();
+    this.#version = chat.unread.list.version;
     const listed = this.#followed.flatMap(({ room: id, thread, latest }) => {
       const [room, replies] = [chat.rooms.get(id), unread.get(`${id}:${thread}`)?.replies ?? []];
       unread.delete(`${id}:${thread}`);

@@ -10,6 +10,8 @@ const NOTHING = { mentioned: [], notified: [], threads: [] };
 /** @typedef {import("../rooms/reading.js").UnreadLists & {room: number, seq: number, read: number, unread: number}} Entry */
 
 export class UnreadList {
+  /** Counts the responses. Following a thread on another device also causes one. */
+  version = 0;
   /** Requests only the changes since the last list. @type {number | undefined} */
   #cursor;
   /** The entries of the rooms that the room list does not have yet. @type {Map<number, Entry>} */
@@ -65,6 +67,7 @@ export class UnreadList {
     }
     // Without a quorum, the request is repeated every second. Its return invalidates the cursor.
     if ((fresh || !chat.has_quorum) && since === this.#cursor) this.#cursor = cursor;
+    this.version += 1;
     return { fresh, pause_ms: PAUSE_MS };
   }
 
