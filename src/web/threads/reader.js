@@ -49,10 +49,9 @@ export class ThreadReader {
     this.#redraw = redraw;
     this.#scroll.addEventListener("scroll", () => this.#on_scroll(), { passive: true });
     at("thread-news").addEventListener("click", () => {
-      const [first] = this.#off_screen;
-      if (!first) return this.skip();
+      if (!this.#off_screen.length) return this.skip();
       this.#stays_unread = false;
-      this.#stop_at(first);
+      this.#stop_at(this.#unread[0]);
       return this.#read();
     });
     for (const type of ["focus", "visibilitychange"]) addEventListener(type, () => this.follow());
