@@ -32,6 +32,9 @@ function fill(element, has, inside) {
 /** A button that says what it does. @param {string} name @param {() => void} does @param {Record<string, any>} [has] */
 export const button = (name, does, has = {}) => make("button", { type: "button", onclick: does, ...has }, name);
 
+/** Returns a row's click handler, which spares its controls and a selection of its text. @param {() => void} open */
+export const row_click = (open) => (/** @type {{target: Element}} */ { target }) => target.closest("a, button") || String(getSelection()) || open();
+
 let is_pressed = false;
 addEventListener("pointerdown", () => (is_pressed = true), true);
 // The click comes after it.

@@ -15,10 +15,15 @@ export const urgency = (room) => (room.news_for_you ? 2 : room.unread ? 1 : 0);
 
 /**
  * @param {Chat} chat
- * @returns {number} How many unread messages are for the user.
+ * @param {Room[]} [rooms] By default all.
+ * @returns {number} How many of their unread messages are for the user.
  */
-export const count_for_you = ({ rooms, membership }) =>
-  [...rooms.values()].reduce((sum, room) => sum + (membership.is_muted(room) ? 0 : room.news_for_you), 0);
+export const count_for_you = (chat, rooms = [...chat.rooms.values()]) =>
+  rooms.reduce((sum, room) => sum + (chat.membership.is_muted(room) ? 0 : room.news_for_you), 0);
+
+/** @type {(count: number) => HTMLElement | string} */
+export const for_you_badge = (count) =>
+  count ? make("span", { class: "counter you" }, String(count), make("span", { class: "unseen" }, " for you")) : "";
 
 /**
  * Returns whether the sidebar lists a room. One that the user has left appears only for a mention.

@@ -1,7 +1,7 @@
 // The Alerts, Inbox and Threads views, which span all rooms, and their links in the sidebar.
 
 import { LIMITS } from "../base/definitions.js";
-import { at, button, copy_text, make, set_children } from "../base/dom.js";
+import { at, button, copy_text, make, row_click, set_children } from "../base/dom.js";
 import { rich } from "../base/rich.js";
 import { moment } from "../base/time.js";
 import { alert_name } from "../commands/targets.js";
@@ -287,11 +287,14 @@ export class Overview {
     const text = excerpt(item, EXCERPT_LENGTH_MAX);
     /** @type {() => void} */
     const open = () => this.chat.open_message(item.room_id, item.position);
-    /** @type {(event: {target: Element}) => unknown} */
-    const onclick = ({ target }) => target.closest("a, button") || String(getSelection()) || open();
     return make(
       "li",
-      { class: `row first inbox${is_unread ? " unread" : ""}`, tabindex: -1, "data-id": item.id, onclick },
+      {
+        class: `row first inbox${is_unread ? " unread" : ""}`,
+        tabindex: -1,
+        "data-id": item.id,
+        onclick: row_click(open),
+      },
       ...heading(
         this.chat,
         item.user,

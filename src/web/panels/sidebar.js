@@ -5,7 +5,7 @@ import { avatar } from "../base/avatar.js";
 import { at, make, set_children } from "../base/dom.js";
 import { always } from "../base/store.js";
 import { count_untaken } from "../client/alerts.js";
-import { alert_badge, is_listed, urgency } from "./badges.js";
+import { alert_badge, count_for_you, for_you_badge, is_listed, urgency } from "./badges.js";
 import { confirm_read, has_unread } from "./mark_read.js";
 import { room_row, sort_key } from "./room_row.js";
 
@@ -104,11 +104,8 @@ export class Sidebar {
   /** @type {(room: Room) => boolean} */
   #is_unread = (room) => urgency(room) > 0 && !this.#chat.membership.is_muted(room);
 
-  /** @type {(room: Room) => number} */
-  #count_for_you = (room) => (this.#chat.membership.is_muted(room) ? 0 : room.news_for_you);
-
   /** @type {(room: Room) => boolean} */
-  #is_urgent = (room) => this.#count_for_you(room) > 0 || count_untaken(this.#chat.alerts.in_room(room.id)) > 0;
+  #is_urgent = (room) => count_for_you(this.#chat, [room]) > 0 || count_untaken(this.#chat.alerts.in_room(room.id)) > 0;
 
   /** @param {string} list */
   #toggle(list) {
@@ -174,7 +171,7 @@ export class Sidebar {
   #draw_edge(id, rooms) {
     const [chat, edge] = [this.#chat, this.#edges[id]];
     const alerts = rooms.flatMap((room) => chat.alerts.in_room(room.id)).filter(({ state }) => state === "firing");
-    const mine = rooms.reduce((sum, room) => sum + this.#count_for_you(room), 0);
+    const mine = count_for_you(chat, rooms);
     edge.room = rooms.find((room) => room.id === alerts[0]?.room_id) ?? rooms[0];
     const state = [edge.room?.title(chat.me), rooms.length, alerts.length, mine].join();
     if (state === edge.state) return;
@@ -185,7 +182,7 @@ export class Sidebar {
       make("bdi", { class: "label" }, edge.room?.title(chat.me)),
       rooms.length > 1 ? make("span", { class: "small" }, ` +${rooms.length - 1} `) : "",
       alert_badge(alerts) || "",
-      mine ? make("span", { class: "counter you" }, String(mine), make("span", { class: "unseen" }, " for you")) : "",
+      for_you_badge(mine),
     );
   }
 }

@@ -1,7 +1,7 @@
 // Shows the view that the route names, and what is urgent: in the tab's title, and wherever the sidebar can be hidden.
 
-import { alert_badge, count_for_you } from "../panels/badges.js";
-import { at, make } from "../base/dom.js";
+import { alert_badge, count_for_you, for_you_badge } from "../panels/badges.js";
+import { at } from "../base/dom.js";
 import { count_untaken } from "../client/alerts.js";
 
 /** @typedef {import("./address.js").Route} Route */
@@ -40,10 +40,7 @@ export function draw_urgent(chat, { view, room }) {
   if (drawn === `${mine} ${firing}`) return;
   drawn = `${mine} ${firing}`;
   for (const counts of document.querySelectorAll(".counts")) {
-    counts.replaceChildren(
-      (firing && alert_badge(chat.alerts.all)) || "",
-      mine ? make("span", { class: "counter you" }, String(mine), make("span", { class: "unseen" }, " for you")) : "",
-    );
+    counts.replaceChildren((firing && alert_badge(chat.alerts.all)) || "", for_you_badge(mine));
     counts.toggleAttribute("hidden", !mine && !firing);
   }
 }

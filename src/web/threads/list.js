@@ -1,6 +1,6 @@
 // The Threads view: the threads of all rooms that the user follows, by their latest reply.
 
-import { button, make } from "../base/dom.js";
+import { button, make, row_click } from "../base/dom.js";
 import { rich } from "../base/rich.js";
 import { moment } from "../base/time.js";
 import { drafts_in, has_draft, place_of } from "../client/drafts.js";
@@ -159,8 +159,7 @@ export class ThreadList {
           class: `row first thread${replies.length ? " unread" : ""}`,
           tabindex: -1,
           "data-id": `${room.id}:${thread}`,
-          onclick: (/** @type {{target: Element}} */ { target }) =>
-            target.closest("a, button") || String(getSelection()) || this.#open(room, thread),
+          onclick: row_click(() => this.#open(room, thread)),
         },
         ...(reply ? heading(chat, reply.user, ...facts) : [make("div", { class: "heading" }, ...facts)]),
         make(

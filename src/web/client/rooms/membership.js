@@ -87,7 +87,6 @@ export class Membership {
   async refresh() {
     const [chat, changes] = [this.#chat, this.#changes];
     if (!chat.account || chat.outbox.waiting.some(({ act }) => act.notification_level ?? act.star)) return;
-    /** @type {{levels?: [number, string][], stars?: number[]}} */
     const { levels, stars } = await chat.ask({ type: "notification_settings" });
     if (!levels || changes !== this.#changes) return;
     /** @type {(wanted: string) => number[]} */
