@@ -260,8 +260,13 @@ pub fn notified_accounts(state: &State, event: &RoomEvent<'_>) -> Vec<AccountId>
 }
 
 /// Returns whether the current entry has put a thread into an account's list, or has moved it to the top.
-pub fn has_listed_thread(state: &State, account: AccountId, (room, root): (RoomId, Seq)) -> bool {
+pub fn has_listed_thread(state: &State, account: AccountId, room: RoomId, root: Seq) -> bool {
     state.message_tables().listed_at(account, room.at(root)) == Some(state.applied())
+}
+
+/// Returns whether an account's read marker leaves a message unread, even if it is past that message.
+pub fn marker_leaves_unread(state: &State, account: AccountId, room: RoomId, seq: Seq) -> bool {
+    state.read_markers().leaves_unread(account, room.at(seq))
 }
 
 /// Returns the thread of a message, if the state still knows it.

@@ -10,8 +10,8 @@ pub(crate) const UNREAD_REPLIES_MAX: usize = 524_288;
 pub(crate) const UNREAD_REPLIES_PER_ROOM_MAX: usize = 1024;
 /// A list loses an eighth at once, so that most replies do not scan it.
 pub(crate) const UNREAD_REPLIES_EVICTION_DIVISOR: usize = 8;
-/// Maximum messages after their read markers that accounts have seen in threads, at 8 bytes each and about 150 per account and
-/// room. The longest list loses its oldest, which is then unread again.
+/// Maximum messages that count as read only because accounts have seen them in threads, at 8 bytes each and about 150
+/// per account and room. The longest list loses its oldest, which is then unread again.
 pub(crate) const SEEN_MESSAGES_MAX: usize = 262_144;
 /// Maximum length of one account's list in one room. It bounds the work of counting, and the size of a response.
 pub(crate) const SEEN_MESSAGES_PER_ROOM_MAX: usize = 1024;

@@ -3,7 +3,7 @@
 use super::accounts::new_key;
 use super::*;
 use crate::chat::command::Actor;
-use crate::chat::operation::Mentions;
+use crate::chat::operation::{Mentions, RecallDetails};
 use crate::chat::unread::inbox::Audience;
 use crate::model::{AccountRole, Amendment, PersonalChange, RoomChange, RoomRole};
 use crate::types::FeatureLevel;
@@ -246,6 +246,51 @@ fn a_message_seen_in_a_thread_is_read_only_from_level_10() {
         assert_eq!(unread(&log, "bob", LOBBY).0, expected);
     }
     assert_eq!(summary(&log, "bob", LOBBY).seen, [Seq(2)]);
+}
+
+/// Edits a message in the lobby, so that it mentions everyone or no one.
+fn edit(log: &mut TestLog, session: SessionId, seq: u64, everyone: bool) {
+    let act = Operation::Amend { room: LOBBY, seq: Seq(seq), amendment: Amendment::Text("edited".into()) };
+    let state = log.state.session(session).unwrap();
+    let (head, user) = (head(session, state.last.0 + 1), state.name.shown.to_string().into());
+    let Command::Recalled(mut recalled) = log.with_recall(Command::Act(SequencedOperation { head, user, act })) else {
+        panic!("an edit should need the log");
+    };
+    let (_, mentions, recall) = &mut *recalled;
+    *mentions = Some(Mentions { accounts: Vec::new(), everyone });
+    recall.target.iter_mut().for_each(|target| target.author = log.state.access().authorship(session));
+    recall.details = Some(RecallDetails { identity: None, trimmed: LogIndex(0), span: None, resolves: false });
+    assert_eq!(outcome(&log.apply(&Command::Recalled(recalled))), Outcome::Done);
+}
+
+#[test]
+fn a_mention_of_everyone_that_an_edit_adds_is_read_once_it_is_seen_in_a_thread() {
+    let (mut log, [ann, bob, _]) = aging();
+    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::SEEN_MESSAGES }));
+    ["one", "two", "three", "four"].into_iter().for_each(|text| _ = log.post_text(ann, LOBBY, text));
+    ["bob", "cy"].into_iter().for_each(|user| read(&mut log, user, LOBBY, 4));
+    let unread = |log: &TestLog, user| {
+        let summary = summary(log, user, LOBBY);
+        assert_eq!(summary.mentioned, summary.notified);
+        assert_eq!(summary.mentioned.len(), log.state.read_markers().mentions(log.account(user).id, LOBBY));
+        Vec::from_iter(summary.mentioned.iter().map(|seq| seq.0))
+    };
+    let see = PersonalChange::ReadReplies { room: LOBBY, replies: vec![Seq(3)] };
+    [2, 3].into_iter().for_each(|seq| edit(&mut log, ann, seq, true));
+    personal(&mut log, bob, see.clone()).unwrap();
+    assert_eq!([unread(&log, "bob"), unread(&log, "cy")], [vec![2], vec![2, 3]]);
+
+    // Neither reading an earlier message nor marking a later one as unread brings it back.
+    read(&mut log, "bob", LOBBY, 1);
+    personal(&mut log, bob, PersonalChange::MarkUnread { room: LOBBY, seq: Seq(4) }).unwrap();
+    assert_eq!(unread(&log, "bob"), [2]);
+
+    [false, true].into_iter().for_each(|everyone| edit(&mut log, ann, 3, everyone));
+    assert_eq!(unread(&log, "bob"), [2, 3]);
+    personal(&mut log, bob, see).unwrap();
+    read(&mut log, "bob", LOBBY, 4);
+    assert!(unread(&log, "bob").is_empty());
+    assert!(log.state.unread().cache_usage().iter().any(|(name, len, _)| (*name, *len) == ("seen_messages", 0)));
 }
 
 #[test]

@@ -25,11 +25,15 @@ impl LateMentions {
 
     /// Returns an account's unread mentions up to its read marker.
     pub fn unread(&self, account: AccountId, room: RoomId, marker: Seq) -> impl Iterator<Item = Seq> {
-        let last_read = self.last_read.get(&(room, account)).map_or(0, |index| index.0);
-        let of_everyone = self.edits_up_to(room, marker);
-        let of_everyone = of_everyone.filter(move |(_, edit)| edit.rank > last_read && edit.value != Some(account));
         let by_name = self.by_name.range((account, room, Seq(0))..=(account, room, marker));
-        by_name.map(|(.., seq)| *seq).chain(of_everyone.map(|(seq, _)| seq))
+        by_name.map(|(.., seq)| *seq).chain(self.unread_of_everyone(account, room, marker))
+    }
+
+    /// Returns the messages up to an account's read marker that have mentioned everyone since it last read the room.
+    pub fn unread_of_everyone(&self, account: AccountId, room: RoomId, marker: Seq) -> impl Iterator<Item = Seq> {
+        let last_read = self.last_read.get(&(room, account)).map_or(0, |index| index.0);
+        let edits = self.edits_up_to(room, marker);
+        edits.filter(move |(_, edit)| edit.rank > last_read && edit.value != Some(account)).map(|(seq, _)| seq)
     }
 
     pub fn mark_read(&mut self, account: AccountId, room: RoomId, seq: Seq) {

@@ -101,7 +101,7 @@ impl Unread {
             }
             self.markers.own.set_marker(account, (room, seq), access.env.applied.0);
             self.inbox.mark_read(account, room, seq);
-            self.markers.seen.advance((room, account), seq);
+            self.markers.forget_covered(account, room, seq);
         }
         self.markers.table.insert(account, Marker { room, seq, is_evictable });
     }
@@ -110,7 +110,7 @@ impl Unread {
     pub(in crate::chat) fn mark_unread(&mut self, access: Access<'_>, account: AccountId, room: RoomId, seq: Seq) {
         self.set_marker(access, account, room, seq.previous());
         self.markers.forget_late_mentions_after(account, room, seq.previous());
-        self.markers.seen.table.change((room, account), Vec::clear);
+        self.markers.seen.retain((room, account), |seen| seen < seq);
     }
 
     pub(in crate::chat) fn mark_replies_read(&mut self, account: AccountId, room: RoomId, replies: &[Seq]) {
@@ -133,7 +133,8 @@ impl Unread {
             return;
         }
         self.markers.late_mentions.by_name.remove(&(account, room, seq));
-        if self.markers.of(account, room) < Some(seq) && !self.is_read_in_thread(access.env, messages, account, message)
+        if self.markers.leaves_unread(account, message)
+            && !self.is_read_in_thread(access.env, messages, account, message)
         {
             self.markers.seen.add((room, account), seq);
         }

@@ -10,7 +10,7 @@ use super::thread_replies::{ThreadReplies, before_shown};
 use super::unread_replies::UnreadReplies;
 use crate::chat::env::{Counts, has_share};
 use crate::limits;
-use crate::types::{AccountId, RoomId, Seq};
+use crate::types::{AccountId, MessageRef, RoomId, Seq};
 
 /// The read markers and mentions of all accounts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -56,7 +56,24 @@ impl ReadMarkers {
 
     /// Returns the messages that an account had read before an edit made them mention it.
     pub(crate) fn late_mentions_in(&self, account: AccountId, room: RoomId) -> impl Iterator<Item = Seq> {
-        self.late_mentions.unread(account, room, self.of(account, room).unwrap_or_default())
+        let unread = self.late_mentions.unread(account, room, self.of(account, room).unwrap_or_default());
+        unread.filter(move |seq| !self.seen.table.contains((room, account), *seq))
+    }
+
+    /// Returns whether the account's read marker leaves a message unread, unless it was seen in a thread. The marker does not
+    /// cover a mention of everyone that an edit has added since.
+    pub(crate) fn leaves_unread(&self, account: AccountId, MessageRef { room, seq }: MessageRef) -> bool {
+        self.of(account, room).is_none_or(|marker| {
+            marker < seq || self.late_mentions.unread_of_everyone(account, room, marker).any(|other| other == seq)
+        })
+    }
+
+    /// Forgets that messages were seen in a thread once the account's read marker covers them.
+    pub(super) fn forget_covered(&mut self, account: AccountId, room: RoomId, marker: Seq) {
+        if self.seen.table.get((room, account)).first().is_some_and(|first| *first <= marker) {
+            let late = BTreeSet::from_iter(self.late_mentions.unread_of_everyone(account, room, marker));
+            self.seen.retain((room, account), |seq| seq > marker || late.contains(&seq));
+        }
     }
 
     /// Returns an account's read marker, or the value that stands in for an evicted one.

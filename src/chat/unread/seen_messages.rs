@@ -1,5 +1,5 @@
-//! The messages after its read marker that an account has seen in a thread, and that therefore count as read. Empty below
-//! feature level 10.
+//! The messages that an account has seen in a thread, and that therefore count as read although its read marker leaves them
+//! unread. Empty below feature level 10.
 
 use std::ops::RangeInclusive;
 
@@ -24,11 +24,8 @@ impl SeenMessages {
         self.table.evict(limits::SEEN_MESSAGES_MAX, drop_oldest);
     }
 
-    /// Drops the messages that a read marker has passed.
-    pub fn advance(&mut self, reader: Reader, marker: Seq) {
-        if self.table.get(reader).first().is_some_and(|first| *first <= marker) {
-            self.table.change(reader, |list| list.retain(|seq| *seq > marker));
-        }
+    pub fn retain(&mut self, reader: Reader, is_kept: impl Fn(Seq) -> bool) {
+        self.table.change(reader, |list| list.retain(|seq| is_kept(*seq)));
     }
 
     /// Makes a message unread again for one account, or for all.
@@ -60,12 +57,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_full_list_keeps_the_latest_messages_until_the_marker_passes() {
+    fn a_full_list_keeps_the_latest_messages() {
         let (mut seen, reader) = (SeenMessages::default(), (RoomId(1), AccountId(2)));
         let max = limits::SEEN_MESSAGES_PER_ROOM_MAX as u64;
         (1..=max + 2).for_each(|seq| seen.add(reader, Seq(seq)));
         assert_eq!(seen.table.get(reader), Vec::from_iter((3..=max + 2).map(Seq)));
-        seen.advance(reader, Seq(max + 2));
+        seen.retain(reader, |_| false);
         assert_eq!(seen, SeenMessages::default());
     }
 }

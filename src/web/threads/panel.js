@@ -165,6 +165,7 @@ export class MessagePanel {
 
   /** @param {Item} event A new event of the open room. */
   on_event(event) {
+    this.reader.on_event(event);
     this.#selection?.on_event(event);
   }
 

@@ -112,6 +112,11 @@ export class ThreadReader {
     if (first && (!this.#was_watched || (first > known && !this.is_watching))) this.fresh = first;
   }
 
+  /** @param {Item} event A new event of the room. An edit that adds a mention makes its message unread again. */
+  on_event({ event, of = 0 }) {
+    if (event === "edited") this.#seen.delete(of);
+  }
+
   /** Keeps the newest reply in view, unless that would pass an unread one or the user has scrolled away. */
   follow() {
     if (this.#restored) this.#return_to(this.#restored);
@@ -237,11 +242,13 @@ export class ThreadReader {
 
   /**
    * @param {Room} room
-   * @returns {Item[]} The first message and the replies that were also sent to the room, if on screen and unread there.
+   * @returns {Item[]} The messages on screen that are unread in the room: the first one, the replies that were also sent
+   *   to the room, and those that mention everyone.
    */
   #unread_in_room({ stays_unread, reading }) {
     /** @type {(item: Item) => boolean} */
-    const is_unread = ({ seq, thread_only }) => !thread_only && !this.#seen.has(seq) && reading.is_unread(seq);
+    const is_unread = ({ seq, thread_only }) =>
+      !this.#seen.has(seq) && (reading.mentioned.has(seq) || (!thread_only && reading.is_unread(seq)));
     return stays_unread ? [] : this.#items.filter((item) => is_unread(item) && this.#place(item) === "visible");
   }
 

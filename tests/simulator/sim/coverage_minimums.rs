@@ -591,6 +591,7 @@ const AGING: &[(&str, u64)] = &[
     ("replies marked as unread", 500),
     ("messages seen in threads", 5_000),
     ("seen messages evicted", 400),
+    ("late mentions of everyone seen in threads", 30),
     ("followed threads compared", 9_000),
     ("threads followed by mention", 4_000),
     ("threads followed by taking", 7_000),

@@ -71,7 +71,7 @@ pub fn apply(
         threads.choose((room.id, root, true, account), now.index, capacity);
         // A thread's first reply lists it only for those whose choice survives until that reply notifies the followers.
         if thread_lists.replies(room, root, now).any(|it| it.event.seq != event.seq && now.has(it.index)) {
-            thread_lists.follow(account, (room, root), now);
+            thread_lists.follow(account, threads::Thread { room, root }, now);
         }
         counts.increment(if event.what.text().is_some() {
             "threads followed by mention"

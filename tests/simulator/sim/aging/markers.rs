@@ -131,7 +131,7 @@ impl Markers {
         let last = room.messages.values().rfind(|it| it.index <= at.index).map_or(Seq(0), |it| it.event.seq);
         let read = self.last_read(account, room).or(model.tables(at).unread.baseline(account, room.id)).unwrap_or(last);
         let own = self.own.get(&(account, room.id)).map_or(&[][..], |own| &own.numbers);
-        let is_seen = |seq| model.tables(at).seen.contains((room.id, account), seq);
+        let is_seen = |seq| model.tables(at).seen.contains(room.id, account, seq);
         let is_shown = |seq: &Seq| !matches!(room.messages[seq].thread, Some((_, true))) && !is_seen(*seq);
         let later = || (read.0 + 1..=last.0).map(Seq).filter(|seq| !own.contains(seq) && is_shown(seq));
         let inexact = own.iter().filter(|seq| **seq > read).skip(EXACT_OWN_MESSAGES_MAX);

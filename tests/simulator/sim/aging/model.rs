@@ -3,14 +3,17 @@
 //! A replica of the real state machine supplies the result and the events of each command. Its state is read only where the
 //! manual allows several outcomes: whether a deletion or an alert follows a link from before feature level 9 through an expired
 //! message, when the inbox items of a deleted message free their space, where an evicted read marker resumes, who still
-//! follows an old thread, and which thread a take or an edit finds without the log.
+//! follows an old thread, and which thread a take or an edit finds without the log. It also tells which mentions of everyone an
+//! edit has added since a room was read.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use syncnet::chat::command::{Change, Command, LeaderCommand, ServerCommand, Stamp};
 use syncnet::chat::{OperationStatus, Reply, State};
 use syncnet::consensus::message::{Entry, EntryKind};
-use syncnet::internals::{PersonalChange, event_identity, event_resolves, recalled_thread, thread_place};
+use syncnet::internals::{
+    PersonalChange, event_identity, event_resolves, marker_leaves_unread, recalled_thread, thread_place,
+};
 use syncnet::model::{Amendment, ErrorCode, EventKind, Operation, Outcome, Privacy, RoomEvent};
 use syncnet::protocol::wire::auth::key_id;
 use syncnet::protocol::wire::command::{decode, encode};
@@ -224,7 +227,14 @@ impl Model {
         self.tables.markers.set(key, marker, self.index);
         self.tables.markers.evict(key, &self.rooms, self.capacity, counts);
         self.tables.inboxes.mark_read(key.0, key.1, marker);
-        self.tables.seen.remove((key.1, key.0), |seq| seq <= marker);
+        let (account, room) = key;
+        let id = self.account_id(account);
+        let is_covered = |seq| seq <= marker && !marker_leaves_unread(&self.replica, id, room, seq);
+        self.tables.seen.remove(room, account, is_covered);
+    }
+
+    fn account_id(&self, account: usize) -> AccountId {
+        *self.accounts.iter().find(|(_, number)| **number == account).expect("a registered account").0
     }
 
     fn change_personal(
@@ -244,15 +254,16 @@ impl Model {
                 self.tables.threads.choose((room, root, is_on, account), self.index, self.capacity);
                 self.tables.unread.read((room, account), |_, thread| !is_on && thread == root);
                 let (now, followed) = (self.now(), self.rooms.iter().find(|it| it.id == room).expect("a room"));
+                let thread = threads::Thread { room: followed, root };
                 match is_on {
-                    true => self.tables.thread_lists.follow(account, (followed, root), now),
-                    false => self.tables.thread_lists.unfollow(account, (room, root)),
+                    true => self.tables.thread_lists.follow(account, thread, now),
+                    false => self.tables.thread_lists.unfollow(account, thread),
                 }
                 counts.increment("threads followed or unfollowed");
             }
             PersonalChange::MarkUnread { room, seq } => {
                 self.set_marker((account, room), Seq(seq.0 - 1), counts);
-                self.tables.seen.remove((room, account), |_| true);
+                self.tables.seen.remove(room, account, |seen| seen >= seq);
                 counts.increment("messages marked as unread");
             }
             PersonalChange::ReadReplies { room, ref replies } => {
@@ -261,19 +272,25 @@ impl Model {
                 let read =
                     read.count() as u64 + self.tables.unread.read((room, account), |seq, _| replies.contains(&seq));
                 counts.add("replies read in their threads", read);
-                for &seq in replies.iter().filter(|seq| **seq > marker && self.replica.level() >= FeatureLevel(10)) {
+                for &seq in replies.iter().filter(|_| self.replica.level() >= FeatureLevel(10)) {
+                    if seq <= marker {
+                        if !marker_leaves_unread(&self.replica, self.account_id(account), room, seq) {
+                            continue;
+                        }
+                        counts.increment("late mentions of everyone seen in threads");
+                    }
                     // A reply that stays in its thread depends on the marker only if it has notified all readers.
                     let items = &self.tables.inboxes.items;
                     let is_shared = items.iter().any(|it| (it.room, it.seq, it.account) == (room, seq, None));
                     let is_thread_only = matches!(self.room(room).messages[&seq].thread, Some((_, true)));
                     if is_shared || !is_thread_only || self.replica.is_deleted(room, seq) {
-                        self.tables.seen.add((room, account), seq, self.capacity, counts);
+                        self.tables.seen.add(room, account, seq, self.capacity, counts);
                     }
                 }
             }
             // The workload's second message is not a reply.
             PersonalChange::UnreadReplies { room, thread, ref replies } => {
-                self.tables.seen.remove((room, account), |seq| replies.contains(&seq));
+                self.tables.seen.remove(room, account, |seq| replies.contains(&seq));
                 if !self.replica.is_deleted(room, replies[0]) {
                     self.tables.unread.add_reply((room, account), (replies[0], thread), self.capacity, counts);
                     counts.increment("replies marked as unread");

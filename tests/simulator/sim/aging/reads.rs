@@ -55,7 +55,7 @@ fn compare(
             unread::compare(model, query, asked, page)
         }
         (Request::Threads { before, .. }, Response::Threads { page, .. }) => {
-            model.tables(at).thread_lists.compare(model, (query.account, *before), page, at)
+            model.tables(at).thread_lists.compare(model, query.account, *before, page, at)
         }
         (_, Response::Alerts { alerts, .. }) => model.tables(at).alerts.compare(model, query.account, alerts),
         (_, Response::WithOwnMessages(response, _)) => compare(model, query, response, (at, last)),

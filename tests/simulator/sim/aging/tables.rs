@@ -18,7 +18,7 @@ use super::room::{Message, Moment, Room};
 use super::seen::Seen;
 use super::spans::Spans;
 use super::thread_lists::ThreadLists;
-use super::threads::Threads;
+use super::threads::{Thread, Threads};
 use super::unread::Unread;
 use crate::sim::coverage::Coverage;
 
@@ -73,18 +73,19 @@ impl Tables {
         // An edit makes its message unread again for those whom it newly mentions.
         for item in self.inboxes.items.iter().filter(|it| it.id == event.lamport && !event.what.is_message()) {
             for account in (0..ACCOUNTS.len()).filter(|it| item.account.is_none_or(|other| other == *it)) {
-                self.seen.remove((room.id, account), |seq| seq == item.seq);
+                self.seen.remove(room.id, account, |seq| seq == item.seq);
             }
         }
         following::apply(self, step, replica, |id| accounts[&id], counts)?;
         let notified = Vec::from_iter(notified_accounts(replica, event).iter().map(|id| accounts[id]));
         let followers = self.threads.apply(step, &notified, counts);
         if let Some((root, _)) = message.and_then(|it| it.thread) {
+            let thread = Thread { room, root };
             for (&id, &account) in accounts {
                 let is_participant = room.is_direct && room.is_readable(Some(account));
-                let is_known = has_listed_thread(replica, id, (room.id, root));
-                if is_participant || self.threads.follows(account, (room, root), now, is_known) {
-                    self.thread_lists.follow(account, (room, root), now);
+                let is_known = has_listed_thread(replica, id, room.id, root);
+                if is_participant || self.threads.follows(account, thread, now, is_known) {
+                    self.thread_lists.follow(account, thread, now);
                 }
             }
         }

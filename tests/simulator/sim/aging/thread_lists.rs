@@ -8,6 +8,7 @@ use syncnet::types::{Lamport, LogIndex, RoomId, Seq};
 
 use super::model::Model;
 use super::room::{Message, Moment, Room};
+use super::threads::Thread;
 
 const THREADS_PER_PAGE: usize = 40;
 
@@ -21,7 +22,7 @@ pub struct ThreadLists {
 
 impl ThreadLists {
     /// A thread is listed only while it has a reply that has not expired. The next reply lists it for those who follow it then.
-    pub fn follow(&mut self, account: usize, (room, root): (&Room, Seq), now: Moment) {
+    pub fn follow(&mut self, account: usize, Thread { room, root }: Thread<'_>, now: Moment) {
         if self.replies(room, root, now).any(|it| now.has(it.index)) {
             self.followed.insert((account, room.id, root), now.index);
         }
@@ -32,8 +33,8 @@ impl ThreadLists {
         self.followed.retain(|_, index| *index > trimmed);
     }
 
-    pub fn unfollow(&mut self, account: usize, (room, root): (RoomId, Seq)) {
-        self.followed.remove(&(account, room, root));
+    pub fn unfollow(&mut self, account: usize, Thread { room, root }: Thread<'_>) {
+        self.followed.remove(&(account, room.id, root));
     }
 
     /// Returns the replies of a thread, newest first.
@@ -48,7 +49,8 @@ impl ThreadLists {
     pub fn compare(
         &self,
         model: &Model,
-        (account, before): (usize, Option<Lamport>),
+        account: usize,
+        before: Option<Lamport>,
         page: &ThreadPage,
         at: Moment,
     ) -> Result<&'static str, String> {

@@ -10,6 +10,13 @@ use super::tables::Step;
 use crate::sim::coverage::Coverage;
 use crate::sim::tolerances::{Tolerance, tolerate};
 
+#[derive(Clone, Copy)]
+pub struct Thread<'a> {
+    pub room: &'a Room,
+    /// The thread's first message.
+    pub root: Seq,
+}
+
 #[derive(Clone, Default)]
 pub struct Threads {
     /// When an account chose to follow a thread (true) or not.
@@ -78,7 +85,7 @@ fn writers(room: &Room, root: Seq, now: Moment) -> impl Iterator<Item = Writer> 
 
 impl Threads {
     /// Returns whether an account follows a thread. `is_known` decides about a writer whom the servers may have forgotten.
-    pub fn follows(&self, account: usize, (room, root): (&Room, Seq), now: Moment, is_known: bool) -> bool {
+    pub fn follows(&self, account: usize, Thread { room, root }: Thread<'_>, now: Moment, is_known: bool) -> bool {
         let has_written = || {
             let is_latest = |it: &&Message| it.index == now.index && it.thread.is_some_and(|(other, _)| other == root);
             room.messages

@@ -74,11 +74,12 @@ impl Unread {
 fn is_unread(model: &Model, account: usize, (room, seq): (&Room, Seq), at: Moment) -> Option<bool> {
     let (tables, message) = (model.tables(at), room.messages.get(&seq).filter(|it| it.index <= at.index)?);
     let is_shared = tables.inboxes.items.iter().any(|it| (it.room, it.seq, it.account) == (room.id, seq, None));
+    let is_seen = tables.seen.contains(room.id, account, seq);
     if let Some((_, true)) = message.thread {
-        return (tables.unread.is_active && !is_shared)
+        return (tables.unread.is_active && (!is_shared || is_seen))
             .then(|| tables.unread.replies_of((room.id, account)).contains_key(&seq));
     }
-    if tables.seen.contains((room.id, account), seq) {
+    if is_seen {
         return Some(false);
     }
     let is_certain = *room.current(seq, at) == message.event && tables.markers.stored((account, room.id)) >= seq;

@@ -87,7 +87,14 @@ fn personal_change(model: &Model, principal: &Principal, rng: &mut Rng) -> Optio
     let room = room(model, principal.account, rng);
     if rng.chance(30) {
         let mut seen = || message(model, room, rng, |_| true).map(|it| it.event.seq);
-        return Some(PersonalChange::ReadReplies { room: room.id, replies: vec![seen()?, seen()?] });
+        let mut replies = vec![seen()?, seen()?];
+        // Users open the threads that their inbox leads to.
+        let shared = tables.inboxes.items.iter().rfind(|it| {
+            (it.room, it.account, it.reason) == (room.id, None, InboxReason::Mention)
+                && room.messages[&it.seq].event.lamport != it.id
+        });
+        replies.extend(shared.map(|it| it.seq));
+        return Some(PersonalChange::ReadReplies { room: room.id, replies });
     }
     let reply = message(model, room, rng, |it| it.thread.is_some())?;
     // From feature level 9 on, any message names its thread, even if that has no replies yet.
