@@ -43,7 +43,7 @@ const chat = new Chat({
   ready: (interruption) => {
     // Without a quorum, no session can confirm the name.
     if (!chat.has_quorum) greeted();
-    if (interruption && view.room) view.note(servers.describe(interruption));
+    if (interruption) view.note_connection(servers.describe(interruption));
     if (view.room) view.messages.pause(CATCH_UP_MS);
     servers.look();
     offer(chat);
@@ -104,7 +104,7 @@ const chat = new Chat({
   quorum: (available) => {
     draw_outbox();
     if (view.room) view.people.change(view.room);
-    if (available && chat.is_ready) view.note("Quorum restored. Sending any queued messages.");
+    if (available && chat.is_ready) view.note_connection("Quorum restored. Sending any queued messages.");
     servers.look();
   },
   connection: () => {

@@ -18,7 +18,7 @@ import { Unsent } from "./unsent.js";
 /** @typedef {import("../client/rooms/rooms.js").Room} Room */
 
 export class RoomView {
-  /** The notes that wait for a room to be open and loaded. @type {[string, boolean][]} */
+  /** The notes that wait for a room to be open and loaded. @type {Parameters<RoomView["note"]>[]} */
   #notes = [];
   /** What the placeholders of the message boxes were last drawn for. */
   #box_state = "";
@@ -267,15 +267,25 @@ export class RoomView {
    * Tells this user something, in the open room or the next one.
    * @param {string} text
    * @param {boolean} [is_output] Whether it waits until the room has loaded, to be at its end, as the output of a command does.
+   * @param {boolean} [is_in_panel] Whether a panel that covers the room also shows it.
    * @returns {void}
    */
-  note(text, is_output = false) {
+  note(text, is_output = false, is_in_panel = true) {
     const is_loading = this.#chat.is_ready && (is_output ? this.room?.is_loading : this.room?.is_seeking);
-    if (!this.room || is_loading) return void this.#notes.push([text, is_output]);
-    if (this.panel.is_open && is_narrow()) this.panel.note(text);
+    if (!this.room || is_loading) return void this.#notes.push([text, is_output, is_in_panel]);
+    if (is_in_panel && this.panel.is_open && is_narrow()) this.panel.note(text);
     const { what, item } = this.room.note(text, is_output);
     if (what === "added") this.messages.add();
     else if (item) this.messages.change(item);
+  }
+
+  /**
+   * Records a change of the connection among the open room's messages. In the panel it would stay after it is outdated,
+   * and the panel's band shows the current state.
+   * @param {string} text
+   */
+  note_connection(text) {
+    if (this.room) this.note(text, false, false);
   }
 
   /**
