@@ -107,6 +107,20 @@ async function queued(mara) {
   assert.deepEqual(await page.evaluate(() => globalThis.acts), [], "nothing is sent without a quorum");
 }
 
+/**
+ * Without Web Locks, a tab can take another for closed and adopt its queue. Neither sends what the other has discarded.
+ * @param {User} mara A user without a quorum.
+ * @returns {Promise<void>}
+ */
+async function two_tabs(mara) {
+  for (const text of ["discarded in the first tab", "discarded in the second tab"]) await mara.says(text);
+  const page = await mara.context.newPage();
+  await page.addInitScript(() => delete Navigator.prototype.locks);
+  await page.goto(mara.page.url());
+  await remedy({ page }, "in the second tab", "Discard").click();
+  await remedy(mara, "in the first tab", "Discard").click();
+}
+
 /** @returns {Promise<void>} */
 export default async function withdrawal() {
   const { http, running, again, end } = await cluster();
@@ -137,14 +151,16 @@ export default async function withdrawal() {
     await remedy(mara, "after a reload", "Discard").dblclick();
     await page.reload();
     await mara.shows("#pending", /third/);
+    await two_tabs(mara);
+    await mara.says("last");
 
     for (const n of [1, 2]) again(n);
-    await jonas.sees("third");
+    await jonas.sees("last");
     await jonas.sees("from the phone");
     await jonas.shows("#log .summary", /1 reply/);
     assert.deepEqual(
       (await jonas.texts()).filter((text) => !/created the room|Quorum|from the phone/.test(text)),
-      ["db1 is slow (edited)", "Message deleted", "after the lost one", "first", "second", "third"],
+      ["db1 is slow (edited)", "Message deleted", "after the lost one", "first", "second", "third", "last"],
     );
     assert.doesNotMatch(await text_of(jonas.page, "#rooms"), /mara/);
     await until("the outbox is empty", () =>

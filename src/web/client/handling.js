@@ -150,6 +150,6 @@ function own_part(chat, room, seqs) {
  * @param {Handling} handling
  */
 export function withdraw_handling(chat, { room, seqs }) {
-  for (const sent of waiting_changes(chat, room, seqs)) if (!sent.is_put) chat.outbox.withdraw_message(sent);
+  for (const sent of waiting_changes(chat, room, seqs)) if (!sent.is_put) chat.outbox.withdraw(sent);
   chat.by.sent();
 }

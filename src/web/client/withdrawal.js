@@ -29,7 +29,7 @@ export const unsent_in = ({ outbox, uploads }, room) =>
  */
 export function discard(chat, sent) {
   if (sent.state !== "new") chat.session.drop(sent);
-  else if (chat.outbox.withdraw_message(sent) && sent.is_put) {
+  else if (chat.outbox.withdraw(sent) && sent.is_put) {
     const remedy = chat.account ? "If so, it will be undone, but others may see it first." : "Guests can’t delete it.";
     chat.by.note(`A server may already have that message. ${remedy}`, true);
   }

@@ -99,12 +99,12 @@ export class Outbox {
   }
 
   /**
-   * @param {Sent} sent A message in any of the sessions.
+   * @param {Sent} sent An operation in any of the sessions.
    * @returns {boolean} Whether it was still waiting.
    */
-  withdraw_message(sent) {
+  withdraw(sent) {
     const session = this.#sessions.find(({ waiting }) => waiting.includes(sent));
-    session?.withdraw_message(sent);
+    session?.withdraw(sent);
     return session !== undefined;
   }
 

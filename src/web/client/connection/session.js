@@ -1,13 +1,15 @@
 // A session numbers the user's operations. Each is sent again, to any server, until it is acknowledged, and is applied
 // once. Only the page that created a session adds operations to it, so any tab can safely send them again.
 
-import { random } from "../../base/store.js";
+import { always, random } from "../../base/store.js";
 
 /** @import { Message, Operation, Outcome, Request, ServerMessage, WireOperation } from "../protocol.js" */
 
 const BUSY_RETRY_MS = 500;
 /** An operation that every server rejects. It uses up the number of one that the server could not parse. */
 const PLACEHOLDER = { leave: { room: 0 } };
+/** The browser remembers this many withdrawn operations for its other tabs. */
+const WITHDRAWALS_MAX = 200;
 
 /**
  * An operation in the outbox. `why` explains a failure. A message with `to` is for those users: its room is `null`
@@ -43,6 +45,17 @@ export const matters = ({ act, withdrawn }) =>
 /** @type {(failed: Sent, other: Sent) => boolean} */
 const is_same_failure = (failed, other) =>
   other.state !== "new" && failed.at === other.at && JSON.stringify(failed.act) === JSON.stringify(other.act);
+
+/**
+ * Replaces a waiting operation with the placeholder. A message is replaced even if a server may have it. The servers apply
+ * whichever of the two they order first and acknowledge that one, so an acknowledgment without an error means that it is
+ * stored.
+ * @param {Sent} sent
+ */
+function cancel(sent) {
+  if (message_of(sent)) Object.assign(sent, { withdrawn: sent.act, act: PLACEHOLDER, is_quiet: !sent.is_put });
+  else if (!sent.is_put) Object.assign(sent, { act: PLACEHOLDER, is_quiet: true });
+}
 
 /** @returns {SessionState} */
 const new_state = () => ({ id: 0, secret: random(16), next: 1 });
@@ -107,6 +120,8 @@ export class Session {
     if (!this.is_open) return false;
     const { waiting } = this;
     const unseen = waiting.filter(({ n }) => n > this.#last_put);
+    const withdrawals = unseen.length ? always.get("withdrawals", []) : [];
+    unseen.filter((sent) => withdrawals.includes(this.#id_of(sent))).forEach(cancel);
     const held = unseen.findIndex((sent) => sent.act.post?.room === null || this.#host.is_held(sent));
     const due = held < 0 ? unseen : unseen.slice(0, held);
     const has_changed = due.some(({ is_put }) => !is_put);
@@ -139,22 +154,23 @@ export class Session {
     this.#host.changed();
   }
 
-  /** @param {Sent} sent An operation that is to have no effect, if that is still possible. */
+  /** @param {Sent} sent A waiting operation that is to have no effect, if that is still possible. */
   withdraw(sent) {
-    if (!sent.is_put) Object.assign(sent, { act: PLACEHOLDER, is_quiet: true });
+    const opening = sent.to && this.waiting.find(({ n, act }) => n === sent.n - 1 && act.gather);
+    const all = opening ? [opening, sent] : [sent];
+    all.forEach(cancel);
+    // Without Web Locks, a frozen tab is taken for closed. Two tabs then have this session, and either may send it.
+    const withdrawals = [...always.get("withdrawals", []), ...all.map((it) => this.#id_of(it))];
+    always.set("withdrawals", withdrawals.slice(-WITHDRAWALS_MAX));
     this.#host.changed();
   }
 
   /**
-   * Replaces a waiting message with the placeholder, even if a server may have it. The servers apply whichever of the
-   * two they order first and acknowledge that one, so an acknowledgment without an error means that it is stored.
    * @param {Sent} sent
+   * @returns {string} What identifies an operation in all tabs.
    */
-  withdraw_message(sent) {
-    Object.assign(sent, { withdrawn: sent.act, act: PLACEHOLDER, is_quiet: !sent.is_put });
-    const opening = sent.to && this.waiting.find(({ n, act }) => n === sent.n - 1 && act.gather);
-    if (opening) this.withdraw(opening);
-    else this.#host.changed();
+  #id_of({ n }) {
+    return `${this.state.secret.slice(0, 8)}/${n}`;
   }
 
   /** @param {Sent} sent An operation that is no longer waiting. */
