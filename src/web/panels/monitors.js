@@ -25,6 +25,28 @@ export function confirm_monitor_removal(name, room, remove) {
   confirm_action(`Remove the monitor ${name} from ${room}?`, [effect], "Remove monitor", remove);
 }
 
+/**
+ * @param {Chat} chat
+ * @param {number} [room] Without it, lists the monitors of all rooms.
+ * @returns {Promise<{monitors: Monitor[], is_fresh: boolean, error?: string}>} After an error, the list is incomplete.
+ */
+export async function load_monitors(chat, room) {
+  /** @type {Monitor[]} */
+  const monitors = [];
+  /** @type {[number, string] | null} */
+  let after = null;
+  let is_fresh = true;
+  do {
+    /** @type {import("../client/protocol.js").ResponseTo<"alert_settings">} */
+    const page = await chat.ask({ type: "alert_settings", room, after });
+    if (page.code) return { monitors, is_fresh: false, error: page.text };
+    monitors.push(...page.monitors);
+    is_fresh &&= page.fresh;
+    after = page.more;
+  } while (after);
+  return { monitors, is_fresh };
+}
+
 /** @param {Chat} chat */
 export function show_monitors(chat) {
   /** @type {Monitor[]} */
@@ -76,15 +98,8 @@ export function show_monitors(chat) {
 
   /** @type {() => Promise<void>} */
   const load = async () => {
-    /** @type {Monitor[]} */
-    const monitors = [];
-    let [after, is_fresh] = [/** @type {[number, string] | null} */ (null), true];
-    do {
-      const page = await chat.ask({ type: "alert_settings", after });
-      if (page.code) return void (status.textContent = page.text);
-      monitors.push(...page.monitors);
-      [after, is_fresh] = [page.more, is_fresh && page.fresh];
-    } while (after);
+    const { monitors, is_fresh, error } = await load_monitors(chat);
+    if (error) return void (status.textContent = error);
     monitors.sort((a, b) => Number(b.state === "down") - Number(a.state === "down"));
     shown = monitors;
     list.replaceChildren(...monitors.map(row_of));

@@ -4,10 +4,10 @@ import { capitalized } from "../admin/dependents.js";
 import { confirm_action, dialog, named_list } from "../base/dialog.js";
 import { make } from "../base/dom.js";
 import { alert_name } from "../commands/targets.js";
+import { load_monitors } from "./monitors.js";
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
 /** @typedef {import("../client/rooms/rooms.js").Room} Room */
-/** @typedef {import("./monitors.js").Monitor} Monitor */
 
 export const ARCHIVE_EFFECT =
   "Archiving ends a room’s open alerts and reminders, and pauses its monitors. It accepts no new alerts, so its " +
@@ -17,32 +17,11 @@ export const DELETE_EFFECT = "Deleting a room also ends its on-call list, escala
 /**
  * @param {Chat} chat
  * @param {Room} room
- * @returns {Promise<{monitors: Monitor[], is_fresh: boolean}>}
- */
-async function load_monitors(chat, room) {
-  /** @type {Monitor[]} */
-  const monitors = [];
-  /** @type {[number, string] | null | undefined} */
-  let after = null;
-  let is_fresh = true;
-  do {
-    /** @type {import("../client/protocol.js").ResponseTo<"alert_settings">} */
-    const page = await chat.ask({ type: "alert_settings", room: room.id, after });
-    monitors.push(...(page.monitors ?? []));
-    is_fresh &&= Boolean(page.fresh);
-    after = page.more;
-  } while (after);
-  return { monitors, is_fresh };
-}
-
-/**
- * @param {Chat} chat
- * @param {Room} room
  * @param {"paused" | "removed"} fate What happens to the monitors.
  * @returns {Promise<HTMLElement[]>} What ends with a room. It is empty only if that is known to be nothing.
  */
 async function describe_losses(chat, room, fate) {
-  const { monitors, is_fresh } = await load_monitors(chat, room);
+  const { monitors, is_fresh } = await load_monitors(chat, room.id);
   const affected = monitors.filter(({ state }) => state !== fate).map(({ name }) => name);
   const is_known = is_fresh && chat.alerts.watcher.status === "fresh";
   const doubt = "The room’s alerts and monitors could not be confirmed with a quorum, so there may be others.";
@@ -80,7 +59,7 @@ export async function archive_room(chat, room) {
 export async function unarchive_room(chat, room) {
   const { code, text: reason = "" } = await chat.operations.perform({ archive: { room: room.id, on: false } });
   if (code) return chat.by.note(capitalized(reason), true);
-  const { monitors, is_fresh } = await load_monitors(chat, room);
+  const { monitors, is_fresh } = await load_monitors(chat, room.id);
   const paused = monitors.filter(({ state }) => state === "paused").map(({ name }) => name);
   if (!paused.length && is_fresh) return undefined;
   const names = paused.length ? `: ${paused.join(", ")}` : "";
