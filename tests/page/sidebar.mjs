@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { setTimeout as sleep } from "node:timers/promises";
 import { audit_themes } from "./access.mjs";
 import { PASSWORD } from "./attention.mjs";
 import { cluster, person, text_of, until } from "./stage.mjs";
@@ -33,6 +34,13 @@ async function hidden_rooms(mara, jonas, { post }) {
   await post("room-20", "nothing special");
   await shows("#below", /room-150 \+1 2 for you/);
   await audit_themes(page, "sidebar-edge");
+  // The bar also counts the row that it covers.
+  await page.locator("#rooms li", { hasText: "room-150" }).evaluate((row) => {
+    const list = row.closest("#rooms");
+    list.scrollTop += row.getBoundingClientRect().bottom - list.getBoundingClientRect().bottom;
+  });
+  await sleep(500);
+  assert.match(await text_of(page, "#below"), /room-150 \+1 2 for you/);
   await page.click("#below");
   await mara.sees("@mara look");
   await shows("#below", /@jonas.*1 for you/);

@@ -28,7 +28,7 @@ export class Sidebar {
   #revealed = null;
   /** The room that each edge points to, and what it shows. @type {Record<string, {room?: Room, state: string}>} */
   #edges = { above: { state: "" }, below: { state: "" } };
-  /** The rooms that need the user, and the middle of each one's row in the list. @type {{room: Room, middle: number}[]} */
+  /** The rooms that need the user, and where their rows are. @type {{room: Room, middle: number, height: number}[]} */
   #urgent = [];
   /** What the foot of the sidebar shows. */
   #user = "";
@@ -147,7 +147,7 @@ export class Sidebar {
   #measure() {
     this.#urgent = this.#rooms.filter(this.#is_urgent).flatMap((room) => {
       const { offsetTop = 0, offsetHeight } = button_of(room) ?? {};
-      return offsetHeight ? { room, middle: offsetTop + offsetHeight / 2 } : [];
+      return offsetHeight ? { room, middle: offsetTop + offsetHeight / 2, height: offsetHeight } : [];
     });
     this.#draw_edges();
   }
@@ -155,13 +155,20 @@ export class Sidebar {
   /** Points to those that are scrolled out of view. */
   #draw_edges() {
     const { scrollTop = 0, clientHeight = 0 } = this.#urgent.length ? at("rooms") : {};
-    const above = this.#urgent.filter(({ middle }) => middle < scrollTop);
-    const below = this.#urgent.filter(({ middle }) => middle > scrollTop + clientHeight);
-    this.#draw_edge("above", above.map(({ room }) => room).reverse());
+    this.#draw_edge("above", this.#beyond((middle) => scrollTop - middle).reverse());
     this.#draw_edge(
       "below",
-      below.map(({ room }) => room),
+      this.#beyond((middle) => middle - scrollTop - clientHeight),
     );
+  }
+
+  /**
+   * @param {(middle: number) => number} distance How far a row is beyond an edge of the list.
+   * @returns {Room[]} The rooms beyond that edge. If there are any, their bar covers one more row, which counts too.
+   */
+  #beyond(distance) {
+    const hidden = this.#urgent.filter(({ middle, height }) => distance(middle) > -height);
+    return hidden.some(({ middle }) => distance(middle) > 0) ? hidden.map(({ room }) => room) : [];
   }
 
   /**
