@@ -32,6 +32,16 @@ export default async function phone_alerts() {
     assert.deepEqual(await page.evaluate(find_cut_texts), []);
     await audit_themes(page, "phone-alerts");
 
+    await page.locator("#overview-list [data-action=snooze]").first().tap();
+    await shows("dialog[open] h3", /^db\d.*do NOT fail over/);
+    await audit_themes(page, "phone-snooze");
+    await page.keyboard.press("Escape");
+    await page.locator("#overview-list [aria-label=More]").first().tap();
+    await page.getByRole("menuitem", { name: "Open thread" }).tap();
+    await shows("#panel .card", /do NOT fail over/);
+    await page.goto(`http://127.0.0.1:${http[0]}/?view=alerts`);
+    await shows("#overview-list .lasts", /^Firing.*\nFiring/);
+
     const { x, y } = await page.locator("#overview-list [data-action=take]").first().boundingBox();
     await page.touchscreen.tap(x + 20, y + 20);
     await page.waitForSelector("#overview-list > li:last-child .card.taken");

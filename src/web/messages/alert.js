@@ -7,6 +7,7 @@ import { link, rich } from "../base/rich.js";
 import { span } from "../base/time.js";
 import { describe_pages, describe_take, subject } from "../client/alerts.js";
 import { withdraw_handling } from "../client/handling.js";
+import { alert_name } from "../commands/targets.js";
 import { expanded, render } from "./markup.js";
 import { pick_snooze } from "./pickers.js";
 import { with_tables } from "./tables.js";
@@ -85,7 +86,10 @@ export function handling_actions(chat, handling) {
   if (state === "unlisted") return [settle];
   if (state === "done") return !is_alert ? [take] : handling.is_disputed ? [reopen, take] : [reopen];
   /** @type {() => void} */
-  const run = () => pick_snooze((for_ms) => chat.operations.submit({ take: { room, seq, for_ms } }));
+  const run = () => {
+    const alert = chat.alerts.find(room, { seq });
+    pick_snooze(alert ? alert_name(alert) : "", (for_ms) => chat.operations.submit({ take: { room, seq, for_ms } }));
+  };
   const snooze = handling.may_snooze ? [{ id: "snooze", label: "Snooze", run }] : [];
   if (!assignee) return is_alert ? [take, ...snooze, settle] : [take];
   if (!is_taken || assignee !== chat.me) return [take, ...snooze, release, settle];

@@ -98,8 +98,11 @@ export function pick_reminder(remind) {
   const box = dialog("Set a reminder", explanation, make("div", { class: "choices" }, ...choices));
 }
 
-/** @param {(for_ms: number) => void} snooze */
-export function pick_snooze(snooze) {
+/**
+ * @param {string} name Names the alert, which the dialog may cover.
+ * @param {(for_ms: number) => void} snooze
+ */
+export function pick_snooze(name, snooze) {
   const choices = SNOOZE_HOURS.map(([label, hours]) =>
     button(`For ${label}`, () => {
       box.close();
@@ -108,5 +111,10 @@ export function pick_snooze(snooze) {
   );
   const text =
     "You take the alert, and it stays quiet unless it gets worse. If it is still open after this time, it pages again.";
-  const box = dialog("Snooze the alert", make("p", {}, text), make("div", { class: "choices" }, ...choices));
+  const box = dialog(
+    "Snooze the alert",
+    make("h3", { dir: "auto" }, name),
+    make("p", {}, text),
+    make("div", { class: "choices" }, ...choices),
+  );
 }

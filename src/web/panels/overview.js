@@ -254,7 +254,9 @@ export class Overview {
     const handling = handling_of_alert(chat, alert);
     const facts = [`since ${moment(alert.first_time)}`, `priority ${alert.priority}`, alert.escalated && "escalated"];
     const copy = { label: "Copy link", run: () => copy_text(link_to(alert.room, alert.position)) };
-    const more = more_button(() => [...handling_actions(chat, handling), copy]);
+    const room = chat.rooms.get(alert.room_id);
+    const thread = room ? [{ label: "Open thread", run: () => this.#router.open(room, undefined, alert.seq) }] : [];
+    const more = more_button(() => [...handling_actions(chat, handling), ...thread, copy]);
     return make(
       "li",
       {
