@@ -274,7 +274,7 @@ router.start();
 setInterval(() => chat.outbox.all.length && draw_outbox(), OUTBOX_TICK_MS);
 // Queued messages are stored, but they are sent only while a tab is open.
 addEventListener("beforeunload", (event) => {
-  const is_sending = chat.outbox.waiting.some(message_of) || chat.uploads.is_active || view.composer.has_unsaved_text;
+  const is_sending = chat.outbox.waiting.some(message_of) || chat.uploads.is_active || view.has_unsaved_input;
   if (!chat.is_left && !is_reloading() && is_sending) event.preventDefault();
 });
 addEventListener("pagehide", () => {
@@ -286,11 +286,9 @@ addEventListener("pagehide", () => {
   view.unsent.cancel_uploads();
 });
 reload_for_new_servers(chat.link, () => {
-  const has_files = [view, view.panel].some(
-    ({ composer, cards }) => composer.staging.has_files || cards.is_downloading,
-  );
+  const is_downloading = [view, view.panel].some(({ cards }) => cards.is_downloading);
   const has_form = document.querySelector("dialog[open] input, #settings-content input") !== null;
-  return has_files || chat.uploads.all.length > 0 || view.composer.has_unsaved_text || has_form;
+  return is_downloading || chat.uploads.all.length > 0 || view.has_unsaved_input || has_form;
 });
 if (!chat.account) unsubscribe();
 navigator.serviceWorker?.register(`${BASE}worker.js`).catch((error) => {

@@ -38,6 +38,10 @@ export default async function pastes() {
     await mara.shows("#advice", /^Message exceeds the 64 KiB limit. Attach as a file$/);
     await mara.presses("Attach as a file");
     assert.equal(await page.inputValue("#text"), "the log: ");
+    // A reload would lose the file, so the browser asks first.
+    const question = page.waitForEvent("dialog");
+    await page.evaluate(() => void setTimeout(() => location.reload()));
+    await (await question).dismiss();
     await page.keyboard.press("Enter");
     await mara.shows("#log > li:last-child", /the log:.*worker 0 lost.*pasted\.txt113/s);
 

@@ -2,7 +2,7 @@
 
 import { browser } from "./stage.mjs";
 
-const scenes = process.env.ONLY?.split(",") ?? ["outage", "rooms", "alerts", "cleanup", "monitors", "inbox", "scale", "history", "versions", "many_rooms", "tabs", "servers", "homes", "closed", "access", "addresses", "rebalance", "restore", "survivor", "takeover", "files", "outbox", "daily", "focus", "threads", "place", "sidebar", "keyboard", "phone_alerts", "phone_threads", "unattended", "withdrawal", "endings", "pastes", "habits", "incident", "upgrade", "admin", "checklist", "integrations", "offboarding", "passwords", "sso", "held_level", "names", "languages", "departures", "escalation", "snooze", "rotation", "take_action", "ping_commands", "members", "credentials", "certificates", "destinations", "walk", "walk_release", "unread_outage", "access_unread", "firefox", "webkit", "push", "proxies"];
+const scenes = process.env.ONLY?.split(",") ?? ["outage", "rooms", "alerts", "cleanup", "monitors", "inbox", "scale", "history", "versions", "many_rooms", "tabs", "servers", "homes", "closed", "access", "addresses", "rebalance", "restore", "survivor", "takeover", "files", "outbox", "daily", "focus", "threads", "place", "sidebar", "keyboard", "phone_alerts", "phone_threads", "unattended", "unseen_mentions", "withdrawal", "endings", "pastes", "habits", "incident", "upgrade", "admin", "checklist", "integrations", "offboarding", "passwords", "sso", "held_level", "names", "languages", "departures", "escalation", "snooze", "rotation", "take_action", "ping_commands", "members", "credentials", "certificates", "destinations", "walk", "walk_release", "unread_outage", "access_unread", "firefox", "webkit", "push", "proxies"];
 try {
   for (const scene of scenes) {
     const began = Date.now();

@@ -47,7 +47,7 @@ export class Messages {
     this.paused_until = 0;
     /** Whether the user has chosen to go past the unread messages. */
     this.is_skipping = false;
-    /** Whether the user has gone to a message, and nothing was read since. */
+    /** Whether the user has gone to a message or has sent one, and nothing was read since. */
     this.has_jumped = false;
     /** The scroll offset at which `follow` last stopped. */
     this.stopped_at = -1;
@@ -64,7 +64,9 @@ export class Messages {
     // At an end, or with too few rows, nothing scrolls.
     for (const type of ["wheel", "touchmove"]) this.scroll.addEventListener(type, () => this.extend(), { passive: true });
     this.news.addEventListener("click", () => {
-      if (this.room?.is_cut) return this.by.newest(this.room);
+      const { room } = this;
+      room?.reading.unnoticed.forEach((seq) => room.reading.noticed.add(seq));
+      if (room?.is_cut) return this.by.newest(room);
       this.skip();
     });
     addEventListener("focus", () => this.pause(FOCUS_PAUSE));
@@ -97,19 +99,43 @@ export class Messages {
     return this.is_watched && performance.now() >= this.paused_until && !this.wanted && !this.room?.is_loading && !this.room?.stays_unread;
   }
 
-  /** The first unread mention that a jump has passed, or 0. The marker would read it unseen, so it waits. @returns {number} */
-  get passed_mention() {
-    if (!this.has_jumped || !this.room?.reading.mentioned.size) return 0;
-    const [{ reading }, frame] = [this.room, this.scroll.getBoundingClientRect()];
+  /** The first message on screen, or the one that the user has gone to. @returns {number} */
+  get first_on_screen() {
+    const frame = this.scroll.getBoundingClientRect();
     const top = [...this.log.children].find((one) => one.classList.contains("found") || place_of_row(one, frame) !== "above");
-    const position = Number(top?.getAttribute("data-position") ?? Infinity);
-    const first = this.items.slice(this.from).find((item) => item.position >= position && item.first_seq)?.first_seq ?? Infinity;
-    return [...reading.mentioned].find((seq) => seq > reading.seq && seq < first && !reading.replies.has(seq)) ?? 0;
+    const position = position_of(top) || Infinity;
+    return this.items.slice(this.from).find((item) => item.position >= position && item.first_seq)?.first_seq ?? Infinity;
   }
 
-  /** Whether a jump has passed an unread mention, or may have. Nothing is read, and the view stays. @returns {boolean} */
+  /** The message before the first one below the screen. The marker moves there. @returns {number} */
+  get last_reached() {
+    const frame = this.scroll.getBoundingClientRect();
+    const position = position_of([...this.log.children].findLast((one) => place_of_row(one, frame) !== "below"));
+    const next = this.items.slice(this.from).find((item) => item.position > position && item.first_seq);
+    return next?.first_seq ? next.first_seq - 1 : this.room?.timeline.last_seq ?? 0;
+  }
+
+  /** @param {number} seq */
+  is_on_screen(seq) {
+    const row = this.at(this.room?.timeline.get(seq)?.position);
+    return row !== null && (row.classList.contains("found") || place_of_row(row, this.scroll.getBoundingClientRect()) === "visible");
+  }
+
+  /**
+   * The first mention that the marker would read unseen, or 0. A jump has passed it, or an edit has added it to a message
+   * before the marker or to a reply that the room does not show.
+   * @returns {number}
+   */
+  get passed_mention() {
+    if (!this.room?.reading.mentioned.size) return 0;
+    const [{ reading, timeline }, first] = [this.room, this.has_jumped ? this.first_on_screen : 0];
+    const is_passed = (/** @type {number} */ seq) => seq <= reading.seq || seq < first || (timeline.get(seq)?.thread_only && seq <= this.last_reached);
+    return reading.unnoticed.find((seq) => is_passed(seq) && !this.is_on_screen(seq)) ?? 0;
+  }
+
+  /** Whether a mention is passed, or may be. Nothing is read, and the view stays. @returns {boolean} */
   get is_held() {
-    return this.has_jumped && (this.passed_mention > 0 || !this.by.are_mentions_known());
+    return this.passed_mention > 0 || (this.has_jumped && !this.by.are_mentions_known());
   }
 
   /** Counts nothing as read for a moment, while missed messages arrive. @param {number} ms */
@@ -130,13 +156,11 @@ export class Messages {
     const { room } = this;
     this.is_read_due = false;
     if (room) room.viewed = this.is_following ? 0 : this.items[(this.from + this.to) >> 1]?.position ?? 0;
-    if (room && this.is_reading && !this.is_due && !this.is_held) {
+    const is_reading = room && this.is_reading && !this.is_due;
+    if (is_reading) room.reading.unnoticed.filter((seq) => this.is_on_screen(seq)).forEach((seq) => room.reading.noticed.add(seq));
+    if (is_reading && !this.is_held) {
       this.has_jumped = false;
-      const frame = this.scroll.getBoundingClientRect();
-      const last = [...this.log.children].findLast((one) => place_of_row(one, frame) !== "below");
-      const position = Number(last?.getAttribute("data-position") ?? 0);
-      const next = this.items.slice(this.from).find((item) => item.position > position && item.first_seq);
-      this.by.seen(room, next?.first_seq ? next.first_seq - 1 : room.timeline.last_seq);
+      this.by.seen(room, this.last_reached);
       if (!room.unread) this.is_skipping = false;
     }
     this.bar();
@@ -373,9 +397,11 @@ export class Messages {
     const missed = this.room?.unread ?? 0;
     const { scrollTop, scrollHeight, clientHeight } = this.scroll;
     const is_at_end = this.to === this.items.length && scrollHeight - scrollTop - clientHeight < 1 && !this.room?.is_cut;
-    this.news.textContent = missed ? `${missed} new ${missed === 1 ? "message" : "messages"} ↓` : "Jump to latest ↓";
+    const [count, is_there] = [missed && `${missed} new ${missed === 1 ? "message" : "messages"}`, this.is_following || is_at_end];
+    // At the end, the button only skips the mention that keeps the room unread.
+    this.news.textContent = is_there ? `Mark ${count || "the mention"} as read` : `${count || "Jump to latest"} ↓`;
     at("missed").hidden = !this.passed_mention;
-    this.news.hidden = at("missed").hidden && (this.is_following || is_at_end);
+    this.news.hidden = at("missed").hidden && is_there;
   }
 
   /** Shows the day of the first message on screen, unless its divider is there, or the view follows today's messages. */

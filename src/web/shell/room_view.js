@@ -98,6 +98,11 @@ export class RoomView {
     return this.panel.thread && (this.#is_panel_active || is_narrow()) ? this.panel.composer : this.composer;
   }
 
+  /** @returns {boolean} Whether a message box has text or files that a reload would lose. */
+  get has_unsaved_input() {
+    return this.composer.has_unsaved_text || [this, this.panel].some(({ composer }) => composer.staging.has_files);
+  }
+
   /** Tracks the pane in which the user works. */
   #listen_to_pointer() {
     for (const type of ["pointerdown", "focusin"]) {
@@ -191,7 +196,7 @@ export class RoomView {
     this.#go_to_unread(room);
   }
 
-  /** Shows the first unread mention that a jump has passed. */
+  /** Shows the first mention that keeps the room unread. */
   #go_to_passed_mention() {
     const [{ room }, message] = [this, this.messages.passed_mention];
     if (room && message) this.#chat.history.seek(room, { message }, true);
@@ -300,10 +305,11 @@ export class RoomView {
     else this.note(`In ${reply_to ? "a thread of " : ""}${room.label(this.#chat.me)}: ${text}`);
   }
 
-  /** Goes to the end of the room. */
+  /** Goes to the end of the room. The user has not asked to skip a mention, so one on the way stays unread. */
   show_end() {
     if (this.room?.is_cut || this.room?.is_seeking) this.#router.open(this.room, 0);
     else this.messages.skip();
+    this.messages.has_jumped = true;
   }
 
   /** Updates all that depends on the client's state. */

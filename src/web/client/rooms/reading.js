@@ -15,11 +15,13 @@ export class ReadState {
   seen = new Set();
   /** The unread messages that mention the user. @type {Set<number>} */
   mentioned = new Set();
+  /** The unread mentions that were on screen, or that the user has chosen to skip. @type {Set<number>} */
+  noticed = new Set();
   /** The unread messages in the inbox. @type {Set<number>} */
   notified = new Set();
   /** The thread of each unread reply that stays there. @type {Map<number, number>} */
   replies = new Map();
-  /** The last message that these three cover. @type {number | null} */
+  /** The last message that these lists cover. @type {number | null} */
   listed_until = null;
   #counted = { seq: 0, read: Infinity, unread: 0, mentions: 0 };
   #sent = { seq: -1, at: 0 };
@@ -40,9 +42,14 @@ export class ReadState {
     return Math.max(this.mentioned.size, is_counted ? this.#counted.mentions : 0);
   }
 
-  /** @returns {number | undefined} An unread mention before the marker, such as one that an edit has added. */
+  /** @returns {number[]} The mentions that the user has not seen, and that a later marker would read. */
+  get unnoticed() {
+    return [...this.mentioned].filter((seq) => !this.replies.has(seq) && !this.noticed.has(seq));
+  }
+
+  /** @returns {number | undefined} Such a mention before the marker, where an edit has added it. */
   get earlier_mention() {
-    return [...this.mentioned].find((seq) => seq <= this.seq && !this.replies.has(seq));
+    return this.unnoticed.find((seq) => seq <= this.seq);
   }
 
   /** @returns {UnreadThread[]} */
@@ -86,6 +93,7 @@ export class ReadState {
     this.seen = new Set(seen);
     [this.listed_until, this.mentioned, this.notified] = [seq, new Set(mentioned), new Set(notified)];
     this.replies = new Map(threads.flatMap(({ thread, replies }) => replies.map((reply) => [reply, thread])));
+    this.noticed = new Set(mentioned.filter((mention) => this.noticed.has(mention)));
     this.#unlist_until(this.pending ?? -1);
   }
 
@@ -142,7 +150,7 @@ export class ReadState {
    */
   #unlist_until(last) {
     const passed = [...this.mentioned, ...this.notified].filter((seq) => seq <= last && !this.replies.has(seq));
-    for (const seq of passed) for (const list of [this.mentioned, this.notified]) list.delete(seq);
+    for (const seq of passed) for (const list of [this.mentioned, this.noticed, this.notified]) list.delete(seq);
     return passed.length > 0;
   }
 }

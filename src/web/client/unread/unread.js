@@ -223,7 +223,7 @@ export class Unread {
     if (this.#is_uncounted(event)) room.reading.uncounted.add(event.seq);
     if (event.event === "deleted" && event.of) room.reading.uncounted.add(event.of);
     const is_rewrite = event.event === "edited" || event.event === "deleted";
-    if (is_own && event.seq === room.reading.seq + 1) this.mark_read(room, event.seq);
+    if (is_own && event.seq === room.reading.seq + 1 && !room.reading.earlier_mention) this.mark_read(room, event.seq);
     if (!this.has_inbox) {
       if (event.seq || is_rewrite) this.#count_without_inbox(room, event, message);
     } else if (is_rewrite && event.position > room.told) {
