@@ -20,6 +20,19 @@ async function press_action(action) {
   await new Promise((resolve) => globalThis.dispatchEvent(Object.assign(event, { waitUntil: resolve })));
 }
 
+/**
+ * Runs in the service worker. Chromium forgets a notification if they are listed while it is being shown, so this makes the
+ * two calls take turns.
+ */
+function serialize_notifications() {
+  const { registration } = globalThis;
+  let last = Promise.resolve();
+  for (const name of ["showNotification", "getNotifications"]) {
+    const call = registration[name].bind(registration);
+    registration[name] = (...parameters) => (last = last.catch(() => {}).then(() => call(...parameters)));
+  }
+}
+
 /** @returns {Promise<{body: string, actions: string[]}[]>} Runs in the service worker. */
 async function list_notifications() {
   const all = await globalThis.registration.getNotifications();
@@ -43,6 +56,7 @@ export default async function take_action() {
     await until("the cluster has the subscription", () => log().includes("turned on Web Push"));
     await page.evaluate(() => navigator.serviceWorker.ready);
     const [worker] = context.serviceWorkers();
+    await worker.evaluate(serialize_notifications);
     await page.goto("about:blank");
     const devtools = await context.newCDPSession(page);
     let registrationId;
