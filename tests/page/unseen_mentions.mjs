@@ -86,6 +86,7 @@ async function sending(stage) {
   await mara.goes("ops");
   await mara.says("what did I miss?");
   await stay_unread(stage, [acks[60].seq]);
+  // The view is at the end, where the user's message is.
   await mara.page.getByRole("button", { name: /^Mark \d+ new messages as read$/ }).click();
   await all_are_read(stage);
 }

@@ -400,8 +400,11 @@ export class Messages {
     const [count, is_there] = [missed && `${missed} new ${missed === 1 ? "message" : "messages"}`, this.is_following || is_at_end];
     // At the end, the button only skips the mention that keeps the room unread.
     this.news.textContent = is_there ? `Mark ${count || "the mention"} as read` : `${count || "Jump to latest"} ↓`;
-    at("missed").hidden = !this.passed_mention;
-    this.news.hidden = at("missed").hidden && is_there;
+    const [was_passed, is_passed] = [!at("missed").hidden, this.passed_mention > 0];
+    at("missed").hidden = !is_passed;
+    this.news.hidden = !is_passed && is_there;
+    // The two bars take so much space that the next scroll event would no longer find the view at the end.
+    if (is_passed && !was_passed && this.is_following) this.scroll.scrollTop = this.scroll.scrollHeight;
   }
 
   /** Shows the day of the first message on screen, unless its divider is there, or the view follows today's messages. */
