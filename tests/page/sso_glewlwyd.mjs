@@ -1,0 +1,158 @@
+// Single sign-on through a second real provider, Glewlwyd: sign-ons, linking in a shared browser, and a directory sync.
+
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { appendFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { PASSWORD } from "./attention.mjs";
+import { Glewlwyd, is_installed, log_in } from "./glewlwyd.mjs";
+import { browser, cluster, person, shows, syncnetd, text_of, until } from "./stage.mjs";
+
+const CONFIG = `auth = "closed"\n[tls]\ncertificate_file = "tls/server.crt"\nkey_file = "tls/server.key"`;
+/** Percent-encoding changes it, and Glewlwyd does not decode the credentials of HTTP Basic. */
+const SECRET = "c3luY25ldA+secret/of+base64==";
+const GROUPS = { ann: ["staff"], cy: ["staff", "chat-admins"], dee: ["staff"], eve: ["visitors"], robert: ["staff"] };
+
+/** @type {(page: any, name: string | RegExp) => Promise<void>} */
+const press = (page, name) => page.getByRole("button", { name, exact: true }).click();
+
+/** @type {(page: any, name: string) => Promise<void>} */
+const is_logged_in = async (page, name) => {
+  /** @type {() => Promise<string | null>} */
+  const account = () => page.evaluate(() => JSON.parse(localStorage.getItem("syncnet.account")));
+  await until(
+    `${name} is logged in`,
+    async () => (await account()) === name && page.isHidden("dialog.welcome[open]"),
+  ).catch(async (error) =>
+    assert.fail(`${error.message}, at ${page.url()}: ${await text_of(page, "dialog, .error-code")}`),
+  );
+};
+
+/**
+ * Runs `syncnetctl` as the operator, requires exit status 0, and returns its output.
+ * @param {any} servers
+ * @param {...string} words
+ * @returns {string}
+ */
+function syncnetctl({ folder }, ...words) {
+  const options = { cwd: folder, encoding: "utf8", env: { HOME: folder } };
+  const program = join(dirname(syncnetd), "syncnetctl");
+  const { status, stdout, stderr } = spawnSync(program, [...words, "--config", "cluster.toml"], options);
+  assert.equal(status, 0, `syncnetctl ${words.join(" ")} exited with ${status}:\n${stdout}${stderr}`);
+  return stdout;
+}
+
+/**
+ * Returns one field of each linked account, by the account's name.
+ * @param {any} servers
+ * @param {"subject" | "administrator" | "suspended"} field
+ * @returns {Record<string, string | boolean>}
+ */
+function links(servers, field) {
+  const lines = syncnetctl(servers, "user", "links", "--json").trim().split("\n");
+  return Object.fromEntries(lines.map((line) => JSON.parse(line)).map((link) => [link.name, link[field]]));
+}
+
+/**
+ * Reloads the servers with the provider.
+ * @param {any} servers
+ * @param {string} issuer
+ */
+async function add_provider({ folder, running, log }, issuer) {
+  writeFileSync(join(folder, "oidc.secret"), SECRET, { mode: 0o600 });
+  const section = `[oidc]\nissuer = "${issuer}"\nclient_id = "syncnet"\nclient_secret_file = "oidc.secret"
+    ca_file = "tls/ca.crt"\nscopes = ["profile", "groups"]
+    allow = { groups = "staff" }\nadmin = { groups = "chat-admins" }`;
+  appendFileSync(join(folder, "cluster.toml"), section);
+  running.forEach((server) => server.kill("SIGHUP"));
+  await until("the servers have reloaded", () => log().match(/configuration file: oidc/g)?.length === 3);
+}
+
+/**
+ * Logs in at the provider with a new browser.
+ * @param {string} url
+ * @param {string} name
+ * @param {() => unknown} [meanwhile] Runs while the browser is at the provider.
+ * @returns {Promise<any>}
+ */
+async function sign_on(url, name, meanwhile) {
+  const page = await browser.newPage({ viewport: { width: 1360, height: 860 } });
+  page.on("pageerror", (error) => assert.fail(error.stack));
+  await page.goto(url);
+  await press(page, /^Log in with/);
+  await page.waitForURL(/login\.html/);
+  await meanwhile?.();
+  await log_in(page, name);
+  return page;
+}
+
+/**
+ * Links bob to robert in a browser that has another user's session at the provider.
+ * @param {string} base
+ * @param {object[]} cookies That session.
+ */
+async function link_in_shared_browser(base, cookies) {
+  const bob = await person("bob", base, { room: "lobby", password: PASSWORD, storageState: { cookies, origins: [] } });
+  await bob.settings("Password and logins");
+  await bob.page.getByLabel("Password of bob").fill(PASSWORD);
+  await bob.presses("Link this account");
+  // Glewlwyd shows this button only if it has a session and asks for a login anyway.
+  await shows(bob.page, "form button", /Manage connected users/);
+  await log_in(bob.page, "robert");
+  await bob.page.getByText("Link bob to robert?", { exact: true }).waitFor();
+  await bob.presses("Link bob to robert");
+  await bob.shows("#settings-content", /has no password/);
+}
+
+/**
+ * Syncs the accounts with the provider's directory, and returns the names of those that are suspended afterwards.
+ * @param {any} servers
+ * @param {Glewlwyd} provider
+ * @returns {Promise<string[]>}
+ */
+async function sync(servers, provider) {
+  writeFileSync(join(servers.folder, "users.json"), JSON.stringify(await provider.export_directory("chat-admins")));
+  syncnetctl(servers, "user", "sync", "users.json");
+  const suspended = links(servers, "suspended");
+  return Object.keys(suspended)
+    .filter((name) => suspended[name])
+    .sort();
+}
+
+/** @returns {Promise<string | void>} Why the scenario was skipped, if it was. */
+export default async function sso_glewlwyd() {
+  if (!is_installed) return "Glewlwyd is not installed (Debian: glewlwyd, which scripts/check full unpacks)";
+  const servers = await cluster(CONFIG);
+  const bases = servers.http.map((port) => `https://127.0.0.1:${port}/`);
+  const provider = new Glewlwyd(servers.folder);
+  try {
+    await provider.start({ secret: SECRET, redirect_uris: bases });
+    for (const [name, groups] of Object.entries(GROUPS)) await provider.add_user(name, groups);
+    servers.program("syncnetctl", ["user", "add", "--config", "cluster.toml", "bob"]);
+    await add_provider(servers, provider.issuer);
+    syncnetctl(servers, "test-sso");
+
+    await is_logged_in(await sign_on(bases[0], "ann"), "ann");
+    await shows(await sign_on(bases[0], "eve"), "dialog", /not allowed.*"groups" is "visitors"/);
+    const cy = await sign_on(`${bases[1]}?view=settings&section=users`, "cy");
+    await shows(cy, "#settings-content .listing", /cy of Example · Administrator · single sign-on/);
+
+    await link_in_shared_browser(bases[0], await cy.context().cookies());
+    assert.equal(links(servers, "subject").bob, provider.subject_of("robert"));
+    assert.deepEqual(links(servers, "administrator"), { ann: false, bob: false, cy: true });
+
+    await is_logged_in(await sign_on(bases[2], "dee", () => servers.running[2].kill("SIGKILL")), "dee");
+
+    assert.deepEqual(await sync(servers, provider), []);
+    await provider.disable_user("ann");
+    assert.deepEqual(await sync(servers, provider), ["ann"]);
+    await provider.delete_user("robert");
+    assert.deepEqual(await sync(servers, provider), ["ann", "bob"]);
+  } catch (error) {
+    console.error(`The end of Glewlwyd's log:\n${provider.log.slice(-2000)}`);
+    throw error;
+  } finally {
+    await provider.stop();
+    await servers.end();
+  }
+}
