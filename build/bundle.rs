@@ -77,13 +77,24 @@ fn declared_name(declaration: &str) -> Option<&str> {
 }
 
 /// Returns a line without its indentation, and without the comment that it starts with, which may continue in `rest`.
+/// It also loses its JSDoc type annotations.
 fn without_comment<'a>(line: &'a str, rest: &mut impl Iterator<Item = &'a str>) -> String {
     let mut code = line.trim_start();
     if code.starts_with("/*") {
         let end = [code].into_iter().chain(rest).find_map(|line| line.split_once("*/"));
         code = end.map_or("", |(_, after)| after.trim_start());
     }
-    if code.is_empty() || code.starts_with("//") { String::new() } else { format!("{code}\n") }
+    if code.is_empty() || code.starts_with("//") {
+        return String::new();
+    }
+    let mut text = String::new();
+    while let Some((before, annotation)) = code.split_once("/** @type {")
+        && let Some((_, after)) = annotation.split_once("} */ ")
+    {
+        text += before;
+        code = after;
+    }
+    format!("{text}{code}\n")
 }
 
 fn resolve(importer: &Path, target: &str) -> PathBuf {
@@ -112,14 +123,14 @@ mod tests {
         let script = bundled(&[
             (
                 "main.js",
-                "import {\n  b as c,\n} from \"./x/b.js\";\nimport { a } from \"./a.js\";\n  /** @type {X} */ (c)(a);",
+                "import {\n  b as c,\n} from \"./x/b.js\";\nimport { a } from \"./a.js\";\n  /** @type {X} */ (c)(/** @type {Y} */ (a));",
             ),
             ("x/b.js", "import { a } from \"../a.js\";\n/**\n * Text.\n */\nexport async function b() {}"),
             ("a.js", "// Text.\n\nexport const a = \"//\";"),
         ]);
         let expected = "// a.js\nconst module0 = (() => {\nconst a = \"//\";\nreturn { a };\n})();\n\
             // x/b.js\nconst module1 = (() => {\nconst { a } = module0;\nasync function b() {}\nreturn { b };\n})();\n\
-            // main.js\nconst module2 = (() => {\nconst {  b: c,} = module1;\nconst { a } = module0;\n(c)(a);\n\
+            // main.js\nconst module2 = (() => {\nconst {  b: c,} = module1;\nconst { a } = module0;\n(c)((a));\n\
             return {  };\n})();\n";
         assert_eq!(script.as_deref(), Ok(expected));
     }

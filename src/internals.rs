@@ -37,7 +37,7 @@ pub use crate::chat::operation::recall::Sought;
 pub use crate::chat::ownership::OwnershipChange;
 pub use crate::cli::commands::send::lines::LineSplitter;
 pub use crate::cli::commands::timeline::backlog::{Backlog, replaces};
-pub use crate::model::accounts::identity::{IdentityRequest, IdentityResponse, SyncAction};
+pub use crate::model::accounts::identity::{IdentityRequest, IdentityResponse, SsoCallback, SyncAction};
 pub use crate::model::accounts::ownership::{
     Departure, Dependent, DependentEffect, DependentKind, IntegrationToken, OwnershipRequest, OwnershipResponse,
     PlannedChange, TokenState,
@@ -59,7 +59,7 @@ pub use crate::model::notifications::notification::{
 };
 pub use crate::model::notifications::take_link::{TakeLinkKey, TakeOutcome};
 pub use crate::model::notifications::unread::{InboxFilter, UnreadPage, UnreadQuery, UnreadRoom};
-pub use crate::node::interface::{Flow, ProviderError, ProviderJob, ProviderReport, ProviderUser};
+pub use crate::node::interface::{Flow, ProviderError, ProviderJob, ProviderReport, ProviderUser, RefusedUser};
 pub use crate::storage::log::link_query::{LinkQuery, LinkResult};
 pub use crate::util::marks::take_marks;
 pub use crate::util::table_size::shrink_tables;

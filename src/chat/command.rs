@@ -190,7 +190,7 @@ impl AccountCommand<'_> {
         match self.change {
             Change::ResetPassword { .. } => FeatureLevel::CHECKED_RESETS,
             Change::Ownership(_) => FeatureLevel::OWNERSHIP,
-            Change::Identity(_) => FeatureLevel::SINGLE_SIGN_ON,
+            Change::Identity(ref change) => change.level(),
             Change::ResetTime { .. } => FeatureLevel::TIME_RESET,
             Change::RevokeKeys { .. } => FeatureLevel::AUDITED_KEYS,
             Change::AddBot { .. } => FeatureLevel::BOTS,
@@ -280,6 +280,8 @@ impl AccountCommand<'_> {
             Change::Ownership(change) => change.audit_text(name),
             Change::Identity(change) => change.audit_text(name),
             Change::Configure(setting) => format!("set {} to {setting}", setting.key()),
+            Change::Room(_, RoomAction::Delete) if name.is_empty() => "deleted a private room".to_string(),
+            Change::Room(_, RoomAction::Move(to)) if name.is_empty() => format!("moved a private room to {to}"),
             Change::Room(_, RoomAction::Move(to)) => format!("moved the room {name} to {to}"),
             Change::Room(_, RoomAction::Delete) => format!("deleted the room {name}"),
         }

@@ -32,7 +32,8 @@ impl Setting {
     /// Returns the defaults of the settings that the file does not have.
     pub(crate) fn log_only() -> impl Iterator<Item = Setting> {
         let capacities = Capacity::ALL.map(|capacity| Setting::Capacity(capacity, capacity.by_default()));
-        let chat = [Setting::ExplicitRooms(false), Setting::EditWindow(Some(limits::EDIT_WINDOW))];
+        let chat =
+            [Setting::ExplicitRooms(false), Setting::EditWindow(Some(limits::EDIT_WINDOW)), Setting::Passwords(true)];
         chat.into_iter().chain(capacities).chain([Setting::DeliveryPaused(false)])
     }
 }

@@ -43,7 +43,7 @@ pub use http::HttpTrust;
 pub(crate) use implicit::{check_implicit, find_trusted_config};
 pub use keys::OmittedKeys;
 pub use local::LocalConfig;
-pub(crate) use oidc::{ClaimRule, OidcConfig};
+pub(crate) use oidc::{ClaimRule, OidcConfig, SignOnRules};
 pub(crate) use public::parse_host;
 pub use public::{PublicAddresses, PublicUrl};
 pub(crate) use quantity::duration as parse_duration;

@@ -1,15 +1,17 @@
 //! The `[oidc]` section: the identity provider, and who may log in through it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
+use sha2::{Digest, Sha256};
 use toml::Spanned;
 
 use super::{ConfigError, Invalid, PublicUrl, Secret, secret};
 use crate::limits;
 use crate::model::AuthMode;
 use crate::util::text::shell;
+use crate::util::text::truncate::shorten;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct OidcConfig {
@@ -127,7 +129,36 @@ fn rule(key: &str, raw: &RawRule) -> Result<ClaimRule, Invalid> {
     })
 }
 
+/// The values of `[oidc]` that all servers must share, by key. It is empty without that section.
+pub(crate) type SignOnRules = BTreeMap<String, String>;
+
+impl ClaimRule {
+    /// Formats it in a way that does not depend on the order of its values.
+    fn describe(&self) -> String {
+        format!("{} = {:?}", self.claim, Vec::from_iter(BTreeSet::from_iter(&self.values)))
+    }
+}
+
 impl OidcConfig {
+    /// Returns its values other than the files.
+    pub fn rules(&self) -> SignOnRules {
+        let scopes = Vec::from_iter(BTreeSet::from_iter(self.scopes.split(' '))).join(" ");
+        let values = [
+            ("issuer", self.issuer.clone()),
+            ("client_id", self.client_id.clone()),
+            ("scopes", scopes),
+            ("subject_claim", self.subject_claim.clone()),
+            ("name_claim", self.name_claim.clone()),
+            ("allow", self.allow.describe()),
+            ("admin", self.admin.as_ref().map_or("none".to_string(), ClaimRule::describe)),
+        ];
+        let bounded = |value: String| match shorten(&value, limits::SIGN_ON_RULE_BYTES_MAX) {
+            short if short == value => value,
+            short => format!("{short} (hash {})", hex::encode(&Sha256::digest(&value)[..8])),
+        };
+        values.into_iter().map(|(key, value)| (format!("oidc.{key}"), bounded(value))).collect()
+    }
+
     /// Returns the files that the section names, each with whether it is secret.
     pub fn files(&self) -> impl Iterator<Item = (&Path, bool)> {
         [(&*self.client_secret_file, true)].into_iter().chain(self.ca_file.as_deref().map(|file| (file, false)))

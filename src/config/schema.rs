@@ -64,6 +64,7 @@ impl Config {
         match current {
             Setting::ExplicitRooms(_) => return flag().map(Setting::ExplicitRooms),
             Setting::DeliveryPaused(_) => return flag().map(Setting::DeliveryPaused),
+            Setting::Passwords(_) => return flag().map(Setting::Passwords),
             _ => {}
         }
         if let Setting::EditWindow(_) = current {

@@ -38,6 +38,8 @@ pub enum Setting {
     Capacity(Capacity, usize),
     /// Whether nothing is sent to destinations and endpoints. Only the log has this setting.
     DeliveryPaused(bool),
+    /// Whether other accounts than emergency accounts can use a password. Only the log has this setting.
+    Passwords(bool),
 }
 
 impl Setting {
@@ -66,6 +68,7 @@ impl Setting {
             Setting::ExplicitRooms(_) => "chat.explicit_rooms",
             Setting::EditWindow(_) => "chat.edit_window",
             Setting::DeliveryPaused(_) => "delivery.paused",
+            Setting::Passwords(_) => "chat.passwords",
         }
     }
 
@@ -75,6 +78,7 @@ impl Setting {
             Setting::ExplicitRooms(_) => FeatureLevel::GUARDED_ROOMS,
             Setting::EditWindow(_) | Setting::Capacity(..) => FeatureLevel::AGING,
             Setting::DeliveryPaused(_) => FeatureLevel::DELIVERY,
+            Setting::Passwords(_) => FeatureLevel::GUARDED_SIGN_ON,
             _ => FeatureLevel::SETTINGS,
         }
     }
@@ -91,8 +95,11 @@ impl Setting {
             Setting::Leader(mode) => config.leader = mode,
             Setting::Routing(routing) => config.routing = routing,
             Setting::Ordering(ordering) => config.ordering = ordering,
-            Setting::EditWindow(_) | Setting::ExplicitRooms(_) | Setting::Capacity(..) | Setting::DeliveryPaused(_) => {
-            }
+            Setting::EditWindow(_)
+            | Setting::ExplicitRooms(_)
+            | Setting::Capacity(..)
+            | Setting::DeliveryPaused(_)
+            | Setting::Passwords(_) => {}
             Setting::HeartbeatInterval(span) => config.timing.heartbeat_interval = span,
             Setting::FailureTimeout(span) => config.timing.failure_timeout = span,
             Setting::ElectionTimeout(span) => config.timing.election_timeout = span,
@@ -146,7 +153,9 @@ impl fmt::Display for Setting {
             Setting::Routing(Routing::Forward) => f.write_str("forward"),
             Setting::Routing(Routing::Redirect) => f.write_str("redirect"),
             Setting::Ordering(ordering) => f.write_str(ordering.name()),
-            Setting::ExplicitRooms(is_on) | Setting::DeliveryPaused(is_on) => write!(f, "{is_on}"),
+            Setting::ExplicitRooms(is_on) | Setting::DeliveryPaused(is_on) | Setting::Passwords(is_on) => {
+                write!(f, "{is_on}")
+            }
         }
     }
 }

@@ -20,6 +20,16 @@ pub(crate) const SYNC_FILE_BYTES_MAX: u64 = 64 * 1024 * 1024;
 /// Without `--force`, a sync suspends at most this part of the linked accounts, or else this many.
 pub(crate) const SYNC_SUSPENSION_DIVISOR: usize = 10;
 pub(crate) const SYNC_SUSPENSIONS_ALLOWED: usize = 2;
+/// The time in which a user must confirm a link after logging in at the provider.
+pub(crate) const LINK_OFFER_LIFETIME: Span = Span::from_ms(600_000);
+/// The accounts that can keep a password. One response lists them all.
+pub(crate) const EMERGENCY_ACCOUNTS_MAX: usize = 16;
+/// The accounts that one message names. It counts the others.
+pub(crate) const NAMED_ACCOUNTS_MAX: usize = 20;
+/// The sign-ons in a row that must fail at UserInfo before that is a problem. One failure may concern only one user.
+pub(crate) const USER_INFO_FAILURES_MAX: u32 = 3;
+/// The value of a key of `[oidc]` that servers send each other. A longer one ends in its hash.
+pub(crate) const SIGN_ON_RULE_BYTES_MAX: usize = 120;
 
 /// The threads that call the provider. They send no pages, so a provider that hangs delays none.
 pub(crate) const PROVIDER_THREADS: usize = 2;

@@ -106,6 +106,8 @@ pub const REGISTER_COST: Span = Span::from_ms(10_000);
 pub const HASHES_MAX: usize = 64;
 /// Maximum account changes waiting to be applied, across all clients of a server.
 pub const ACCOUNT_CHANGES_MAX: usize = 1024;
+/// Of those, the logouts that a server keeps proposing after their clients have stopped waiting.
+pub(crate) const ABANDONED_LOGOUTS_MAX: usize = ACCOUNT_CHANGES_MAX / 2;
 /// Maximum length of an encoded password hash, in bytes.
 pub const PASSWORD_HASH_BYTES_MAX: usize = 256;
 /// Maximum length of a key label, in bytes.

@@ -354,6 +354,16 @@ error_codes! {
     TooManyBadLinks = 106, "too_many_bad_links",
         "your network has sent too many links that do not work; try again in a minute, or log in to take the alert";
     TooManyStars = 107, "too_many_stars", "you have starred the maximum number of rooms; remove a star first";
+    /// The setting `chat.passwords` is false, and the account is not an emergency account.
+    PasswordsOff = 108, "passwords_off",
+        "passwords and invitations are turned off, except for emergency accounts; use single sign-on or a pairing link";
+    /// The change would let another user than an operator take over an emergency account.
+    EmergencyAccount = 109, "emergency_account",
+        "that is an emergency account: it cannot be linked, and only its user or an operator can set its password";
+    NoEmergencyAdministrator = 110, "no_emergency_administrator",
+        "no emergency account is an active administrator with a password; name one with `syncnetctl user emergency NAME`";
+    TooManyEmergencyAccounts = 111, "too_many_emergency_accounts",
+        "the cluster has the maximum number of emergency accounts; remove one with `syncnetctl user emergency --remove`";
 }
 
 impl From<ErrorCode> for u32 {

@@ -30,7 +30,8 @@ pub use accounts::account::{
     InvitationInfo, KeyInfo, KeySecret, KeySpec, Scope, TokenScope,
 };
 pub(crate) use accounts::identity::{
-    CheckResult, IdentityRequest, IdentityResponse, LinkedAccount, ProviderCheck, SsoCallback, SyncAction,
+    CheckResult, IdentityRequest, IdentityResponse, LinkOffer, LinkedAccount, ProviderCheck, SignOnPolicy, SsoCallback,
+    SyncAction, list_accounts,
 };
 pub(crate) use accounts::ownership::{
     Departure, Dependent, DependentEffect, DependentKind, IntegrationToken, OwnershipRequest, OwnershipResponse,

@@ -389,6 +389,7 @@ impl Node {
             PeerMessage::MaxLevel(hold) => _ = self.view.peers.holds.insert(from, hold),
             PeerMessage::ConfiguredAuth(auth) => self.record_peer_auth(from, auth),
             PeerMessage::Settings(settings) => self.record_peer_settings(from, *settings),
+            PeerMessage::SignOnRules(rules) => self.record_sign_on_rules(from, rules.into_iter().collect()),
         }
     }
 

@@ -248,6 +248,12 @@ impl FeatureLevel {
     pub(crate) const THREAD_LISTS: FeatureLevel = FeatureLevel(10);
     /// A message after the read marker counts as read once the account has seen it in a thread.
     pub(crate) const SEEN_MESSAGES: FeatureLevel = FeatureLevel(10);
+    /// Undoing a link ends what it has granted, refused sign-ons are recorded, and passwords can be turned off.
+    pub(crate) const GUARDED_SIGN_ON: FeatureLevel = FeatureLevel(10);
+    /// Accounts record the administrators who have given access to them.
+    pub(crate) const SPONSORS: FeatureLevel = FeatureLevel(10);
+    /// The audit log includes privileged and destructive operations on rooms.
+    pub(crate) const ROOM_AUDIT: FeatureLevel = FeatureLevel(10);
     /// The highest level that this program supports.
     pub(crate) const SUPPORTED: FeatureLevel = FeatureLevel(10);
 

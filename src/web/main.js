@@ -25,7 +25,7 @@ import { RoomView } from "./shell/room_view.js";
 import { Router } from "./shell/router.js";
 import { Status } from "./shell/status.js";
 import { Chat } from "./client/chat.js";
-import { logout_notice } from "./client/login.js";
+import { complete_logouts, logout_notice } from "./client/login.js";
 import { unsubscribe } from "./client/push.js";
 import { message_of } from "./client/connection/session.js";
 
@@ -269,7 +269,10 @@ add_icons();
 apply_theme();
 sidebar.draw();
 // The login form repeats this, but needs a server.
-if (logout_notice()) dialog("Logged out", make("p", {}, logout_notice()));
+if (logout_notice()) dialog("Logged out", make("p", { class: "logout-notice" }, logout_notice()));
+complete_logouts(chat, () => {
+  for (const notice of document.querySelectorAll(".logout-notice")) notice.textContent = "The logout is complete.";
+});
 router.start();
 setInterval(() => chat.outbox.all.length && draw_outbox(), OUTBOX_TICK_MS);
 // Queued messages are stored, but they are sent only while a tab is open.

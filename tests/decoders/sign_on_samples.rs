@@ -22,6 +22,7 @@ pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
             let requests = [
                 json!({"sso_start": {"key": "k", "base": "b", "link": ["ann", "p"]}}),
                 json!({"sso_finish": {"key": "k", "label": "l", "base": "b", "code": "c", "state": "s", "iss": "i"}}),
+                json!({"sso_confirm": {"key": "k", "label": "l", "offer": "o"}}),
                 json!({"sync": {"name": "ann", "last_login": 5, "action": "suspend"}}),
             ];
             let requests = requests.map(|it| AccountRequest::Identity(from_value(it).unwrap()).into());
@@ -35,6 +36,7 @@ pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
             let responses = [
                 json!({"links": {"accounts": [account], "more": true}}),
                 json!({"checks": [{"subject": "clock", "is_address": false, "result": {"failed": "x"}}]}),
+                json!({"policy": {"issuer": "i", "sets_roles": true, "passwords": false, "emergency_accounts": ["a"]}}),
                 json!({"qr_code": ["01", "10"]}),
             ];
             let responses = responses.map(|it| AccountResponse::Identity(from_value(it).unwrap()));

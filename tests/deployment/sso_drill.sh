@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 #
-# Single sign-on is set up from the manual, and Bob and Kim use it. Then the identity provider hangs.
+# Single sign-on is set up from the manual, and Bob and Kim use it. Then passwords are turned off, and the identity
+# provider hangs.
 
 # shellcheck source=tests/deployment/offboarding_drill.sh
 source "$(dirname "${BASH_SOURCE[0]}")/offboarding_drill.sh"
@@ -32,6 +33,7 @@ link_bob() {
     browser click 'text="Link this account"'
     browser fill 'Company login' robert
     browser click 'text=Sign in'
+    browser click "button:text-is('Link bob to robert')"
     shown 'Bob links his account' '#settings-content' 'has no password'
     browser click '#settings-close' "#room-list >> text='alerts'"
     verify 'his password has ended' prints db1 \
@@ -76,10 +78,36 @@ block() {
     section "$sso_manual" "$1" | sed -n "/^\`\`\`$2/,/^\`\`\`\$/{//!p}"
 }
 
+# Runs the manual's commands, of which the third only previews the change.
+turn_off_passwords() {
+    local commands
+    commands=$(section "$sso_manual" 'Turn off passwords' | sed -n 's/^ *\$ /$ /p')
+    run_commands chat1 "$(sed -n 1,2p <<<"$commands")"
+    verify 'the preview names Ann' prints chat1 "$(sed -n '3s/^\$ //p' <<<"$commands")" 'password: ann'
+    run_commands chat1 "$(sed -n 4p <<<"$commands")"
+}
+
+use_emergency_account() {
+    local login="export SYNCNET_PASSWORD='$password' HOME=\$(mktemp -d); syncnet login -s chat.example.org --tls system"
+    verify "Ann's password is rejected" prints db1 "$login ann" 'turned off'
+    verify 'the emergency administrator logs in a new terminal' on db1 "$login rescue && syncnetctl user list"
+    verify_within "$alert_limit" "$(now)" 'Ann is told' \
+        prints chat1 'syncnet tail --no-follow --inbox' 'emergency account rescue has logged in'
+    browser device rescue
+    browser open https://chat.example.org/
+    shown 'a new browser is told that passwords are off' '.sso' 'emergency account'
+    browser screenshot "$instance/passwords-off.png"
+    browser login rescue "$password"
+    shown 'the emergency administrator logs in there too' '#room-list' 'alerts'
+    browser device desktop
+}
+
 # Runs the manual's commands for links and the sync. Its example of an export lacks Kim and Lee.
 sync_users() {
     local heading='Suspend users who have left' job
     run_commands chat1 "$(block 'Link existing accounts' console)"
+    verify "unlinking keeps the login that Bob had before his link" post laptop
+    run_commands chat1 "$(block 'Link existing accounts' console | grep 'user link bob')"
     block "$heading" json | on chat1 'tee export.json >users.json'
     run_commands chat1 "$(block "$heading" console)"
     verify 'the sync suspends Kim' prints chat1 'sudo syncnetctl user list' 'kim.*suspended'
@@ -87,7 +115,9 @@ sync_users() {
     on chat1 "$job" || true
     shown 'a failed export opens an alert' '#log' 'user-sync has failed'
     on chat1 "printf '#!/bin/sh\ncat export.json' | sudo install /dev/stdin /usr/bin/export-users"
-    verify 'the job succeeds once the export works' on chat1 "$job"
+    verify 'the job fails while Ann is not linked' prints chat1 "$job" 'not linked.*ann'
+    on chat1 sudo syncnetctl user link ann 3f0c9a52-7d41
+    verify 'the job succeeds once she is' on chat1 "$job"
 }
 
 pair_devices() {
@@ -127,12 +157,14 @@ drill_sso_outage() {
     sign_on
     sign_on_under_faults
     browser device desktop
+    turn_off_passwords
     kill -STOP "$(</run/oidc.pid)"
     restart_all_servers
     verify_alert
     verify 'Bob posts from his terminal' post laptop
     verify_health
     pair_devices
+    use_emergency_account
     verify 'every message is stored' has_all_messages chat2
     sync_users
     kill -KILL "$(</run/oidc.pid)"

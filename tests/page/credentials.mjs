@@ -87,6 +87,17 @@ export default async function () {
       const stored = await away.evaluate(() => JSON.stringify([{ ...localStorage }, { ...sessionStorage }]));
       return !stored.includes(key) && !stored.includes("deploy failed");
     });
+    // The restart makes the server forget the request, so only the browser can complete the logout.
+    const token = `syncnet_${Buffer.from(key, "hex").toString("base64url")}`;
+    /** @type {() => Promise<number>} */
+    const status = async () =>
+      (await fetch(new URL("/ops/json?poll=1", page.url()), { headers: { authorization: `Bearer ${token}` } })).status;
+    assert.equal(await status(), 200);
+    servers.running[0].kill("SIGKILL");
+    await new Promise((done) => servers.running[0].once("exit", done));
+    [0, 1].forEach((n) => servers.again(n));
+    await second.shows("dialog.welcome", /The logout is complete/);
+    await until("the key is rejected", async () => (await status()) === 401);
   } finally {
     await servers.end();
   }

@@ -1,40 +1,22 @@
 // Single sign-on through a real provider, and pairing while that is down.
 
 import assert from "node:assert/strict";
-import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { audit_widths } from "./access.mjs";
 import { PASSWORD } from "./attention.mjs";
 import { create_provider } from "./oidc_provider.mjs";
-import { browser, cluster, free_ports, modules, person, shows, text_of, until } from "./stage.mjs";
+import { CONFIG, add_provider, is_logged_in, new_device, press, syncnetctl } from "./sso_steps.mjs";
+import { browser, cluster, free_ports, modules, person, shows, until } from "./stage.mjs";
 
-const CONFIG = `auth = "closed"\n[tls]\ncertificate_file = "tls/server.crt"\nkey_file = "tls/server.key"`;
 /** Both need encoding. */
 const [SECRET, ODD_NAME] = ["a secret: 100% +&~", "jü&r~gen"];
 
-/** @type {(page: any, name: string | RegExp) => Promise<void>} */
-const press = (page, name) => page.getByRole("button", { name, exact: true }).click();
-
 /** @type {(page: any, name: string) => Promise<void>} */
-const is_logged_in = async (page, name) => {
-  /** @type {() => Promise<string | null>} */
-  const account = () => page.evaluate(() => JSON.parse(localStorage.getItem("syncnet.account")));
-  await until(
-    `${name} is logged in`,
-    async () => (await account()) === name && page.isHidden("dialog.welcome[open]"),
-  ).catch(async (error) =>
-    assert.fail(`${error.message}, at ${page.url()}: ${await text_of(page, "dialog, .error-code")}`),
-  );
-  assert.doesNotMatch(page.url(), /code=|pair=/);
-};
-
-/** @type {(url: string) => Promise<any>} */
-const new_device = async (url) => {
-  const page = await browser.newPage({ viewport: { width: 1360, height: 860 } });
-  page.on("pageerror", (error) => assert.fail(error.stack));
-  await page.goto(url);
-  return page;
+const log_in = async (page, name) => {
+  await page.getByLabel("Company login").fill(name);
+  await press(page, "Sign in");
 };
 
 /**
@@ -59,18 +41,12 @@ async function sign_on(url, name, meanwhile) {
  * @param {string[]} redirect_uris
  * @returns {Promise<import("node:https").Server>}
  */
-async function add_provider({ folder, running, log }, redirect_uris) {
+async function start_provider(servers, redirect_uris) {
   const [port] = await free_ports(1);
-  const [key, cert] = ["key", "crt"].map((kind) => readFileSync(join(folder, `tls/server.${kind}`)));
+  const [key, cert] = ["key", "crt"].map((kind) => readFileSync(join(servers.folder, `tls/server.${kind}`)));
   const issuer = `https://127.0.0.1:${port}`;
   const provider = await create_provider(modules, { issuer, key, cert, secret: SECRET, redirect_uris });
-  writeFileSync(join(folder, "oidc.secret"), `\uFEFF${SECRET}\r\n`, { mode: 0o600 });
-  const section = `[oidc]\nissuer = "${issuer}"\nclient_id = "syncnet"\nclient_secret_file = "oidc.secret"
-    ca_file = "tls/ca.crt"\nscopes = ["profile", "groups"]
-    allow = { groups = ["staff", "chat-admins"] }\nadmin = { groups = "chat-admins" }`;
-  appendFileSync(join(folder, "cluster.toml"), section);
-  running.forEach((server) => server.kill("SIGHUP"));
-  await until("the servers have reloaded", () => log().match(/configuration file: oidc/g)?.length === 3);
+  await add_provider(servers, issuer, `\uFEFF${SECRET}\r\n`);
   return provider.listen(port, "127.0.0.1");
 }
 
@@ -107,6 +83,18 @@ async function existing_accounts(base) {
   const bob = await sign_on(base, "bob");
   await bob.getByLabel("Password of bob").fill(PASSWORD);
   await press(bob, "Link this account");
+  // The provider asks again, although this browser has a session there. Another person answers first.
+  await log_in(bob, "ada");
+  await shows(bob, "dialog", /Link bob to ada\?.*ada of Example, subject id-ada.*becomes an administrator/);
+  await audit_widths(bob, "sso-confirm");
+  await press(bob, "Cancel");
+  await bob.context().clearCookies();
+  await press(bob, /^Log in with/);
+  await log_in(bob, "bob");
+  await bob.getByLabel("Password of bob").fill(PASSWORD);
+  await press(bob, "Link this account");
+  await log_in(bob, "bob");
+  await press(bob, "Link bob to bob");
   await is_logged_in(bob, "bob");
 
   const dan = await person("dan", base, { room: "lobby", password: PASSWORD });
@@ -114,8 +102,8 @@ async function existing_accounts(base) {
   await dan.page.getByLabel("Password of dan").fill(PASSWORD);
   await audit_widths(dan.page, "sso-link");
   await dan.presses("Link this account");
-  await dan.page.getByLabel("Company login").fill("daniel");
-  await dan.presses("Sign in");
+  await log_in(dan.page, "daniel");
+  await dan.presses("Link dan to daniel");
   await dan.shows("#settings-content", /has no password/);
   await dan.shows("#settings-content .listing b", /^browser$/);
   await is_logged_in(await sign_on(base, "daniel"), "dan");
@@ -150,6 +138,8 @@ async function pairing(servers, page, bases) {
   const phone = await new_device(bases[1]);
   await press(phone, /^Log in with/);
   await shows(phone, ".sso", /provider is unavailable.*link from a device/);
+  await shows(phone, ".sso", /Other passwords are turned off/);
+  assert.ok(await phone.getByText("Forgot your password?").isHidden());
   await audit_widths(phone, "sso-down");
   await page.emulateMedia({ colorScheme: "dark" });
   const { link, scanned } = await create_pairing(page, bases[1]);
@@ -180,7 +170,7 @@ export default async function sso() {
   let provider;
   try {
     for (const name of ["bob", "dan"]) servers.program("syncnetctl", ["user", "add", "--config", "cluster.toml", name]);
-    provider = await add_provider(servers, bases);
+    provider = await start_provider(servers, bases);
     await rejections(bases[0]);
     await existing_accounts(bases[0]);
     await Promise.all(browser.contexts().map((context) => context.close()));
@@ -192,6 +182,9 @@ export default async function sso() {
     await shows(ada, "#settings-content .listing", /ada of Example · Administrator · single sign-on/);
     for (const name of ["Manage dan", "Revoke all logins", "Revoke", "Manage dan"]) await press(ada, name);
     await shows(ada, "dialog [role=status]", /^No/);
+    servers.program("syncnetctl", ["user", "add", "--admin", "--config", "cluster.toml", "rescue"]);
+    syncnetctl(servers, "user", "emergency", "rescue");
+    syncnetctl(servers, "config", "set", "chat.passwords", "false");
 
     // The server fails once it has used the code, so the browser has to get another.
     servers.again(2);
@@ -201,8 +194,7 @@ export default async function sso() {
     const odd = await sign_on(bases[2], ODD_NAME);
     // The repeated code has revoked the grant, so the provider asks again.
     await until("the code is used", () => redemptions.length > 0);
-    await odd.getByLabel("Company login").fill(ODD_NAME);
-    await press(odd, "Sign in");
+    await log_in(odd, ODD_NAME);
     await is_logged_in(odd, ODD_NAME);
     assert.equal(redemptions.length, 2);
 

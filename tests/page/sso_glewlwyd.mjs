@@ -1,46 +1,16 @@
 // Single sign-on through a second real provider, Glewlwyd: sign-ons, linking in a shared browser, and a directory sync.
 
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
-import { appendFileSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { PASSWORD } from "./attention.mjs";
 import { Glewlwyd, is_installed, log_in } from "./glewlwyd.mjs";
-import { browser, cluster, person, shows, syncnetd, text_of, until } from "./stage.mjs";
+import { CONFIG, add_provider, is_logged_in, new_device, press, syncnetctl } from "./sso_steps.mjs";
+import { cluster, person, shows } from "./stage.mjs";
 
-const CONFIG = `auth = "closed"\n[tls]\ncertificate_file = "tls/server.crt"\nkey_file = "tls/server.key"`;
 /** Percent-encoding changes it, and Glewlwyd does not decode the credentials of HTTP Basic. */
 const SECRET = "c3luY25ldA+secret/of+base64==";
 const GROUPS = { ann: ["staff"], cy: ["staff", "chat-admins"], dee: ["staff"], eve: ["visitors"], robert: ["staff"] };
-
-/** @type {(page: any, name: string | RegExp) => Promise<void>} */
-const press = (page, name) => page.getByRole("button", { name, exact: true }).click();
-
-/** @type {(page: any, name: string) => Promise<void>} */
-const is_logged_in = async (page, name) => {
-  /** @type {() => Promise<string | null>} */
-  const account = () => page.evaluate(() => JSON.parse(localStorage.getItem("syncnet.account")));
-  await until(
-    `${name} is logged in`,
-    async () => (await account()) === name && page.isHidden("dialog.welcome[open]"),
-  ).catch(async (error) =>
-    assert.fail(`${error.message}, at ${page.url()}: ${await text_of(page, "dialog, .error-code")}`),
-  );
-};
-
-/**
- * Runs `syncnetctl` as the operator, requires exit status 0, and returns its output.
- * @param {any} servers
- * @param {...string} words
- * @returns {string}
- */
-function syncnetctl({ folder }, ...words) {
-  const options = { cwd: folder, encoding: "utf8", env: { HOME: folder } };
-  const program = join(dirname(syncnetd), "syncnetctl");
-  const { status, stdout, stderr } = spawnSync(program, [...words, "--config", "cluster.toml"], options);
-  assert.equal(status, 0, `syncnetctl ${words.join(" ")} exited with ${status}:\n${stdout}${stderr}`);
-  return stdout;
-}
 
 /**
  * Returns one field of each linked account, by the account's name.
@@ -54,21 +24,6 @@ function links(servers, field) {
 }
 
 /**
- * Reloads the servers with the provider.
- * @param {any} servers
- * @param {string} issuer
- */
-async function add_provider({ folder, running, log }, issuer) {
-  writeFileSync(join(folder, "oidc.secret"), SECRET, { mode: 0o600 });
-  const section = `[oidc]\nissuer = "${issuer}"\nclient_id = "syncnet"\nclient_secret_file = "oidc.secret"
-    ca_file = "tls/ca.crt"\nscopes = ["profile", "groups"]
-    allow = { groups = "staff" }\nadmin = { groups = "chat-admins" }`;
-  appendFileSync(join(folder, "cluster.toml"), section);
-  running.forEach((server) => server.kill("SIGHUP"));
-  await until("the servers have reloaded", () => log().match(/configuration file: oidc/g)?.length === 3);
-}
-
-/**
  * Logs in at the provider with a new browser.
  * @param {string} url
  * @param {string} name
@@ -76,9 +31,7 @@ async function add_provider({ folder, running, log }, issuer) {
  * @returns {Promise<any>}
  */
 async function sign_on(url, name, meanwhile) {
-  const page = await browser.newPage({ viewport: { width: 1360, height: 860 } });
-  page.on("pageerror", (error) => assert.fail(error.stack));
-  await page.goto(url);
+  const page = await new_device(url);
   await press(page, /^Log in with/);
   await page.waitForURL(/login\.html/);
   await meanwhile?.();
@@ -129,7 +82,7 @@ export default async function sso_glewlwyd() {
     await provider.start({ secret: SECRET, redirect_uris: bases });
     for (const [name, groups] of Object.entries(GROUPS)) await provider.add_user(name, groups);
     servers.program("syncnetctl", ["user", "add", "--config", "cluster.toml", "bob"]);
-    await add_provider(servers, provider.issuer);
+    await add_provider(servers, provider.issuer, SECRET);
     syncnetctl(servers, "test-sso");
 
     await is_logged_in(await sign_on(bases[0], "ann"), "ann");

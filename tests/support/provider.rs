@@ -16,7 +16,7 @@ use sha2::{Digest, Sha256};
 
 use super::cluster::Cluster;
 
-pub const CLIENT_SECRET: &str = "the-client-secret";
+pub const CLIENT_SECRET: &str = "the+client/secret=";
 
 type Form = BTreeMap<String, String>;
 
@@ -24,8 +24,12 @@ type Form = BTreeMap<String, String>;
 pub struct State {
     /// Fields to replace, or with `null` to remove, in the response of a path, or in the token's `header` or `claims`. The field
     /// `status` of a response is its HTTP status. `signer`, `key`, `secret` and `skew` replace those properties of the provider.
+    /// `client_auth` is `post` or `unencoded` for a client that is not registered for standard HTTP Basic. `signed_userinfo`
+    /// replaces fields of a UserInfo response that is then signed.
     pub overrides: Value,
     pub requests: usize,
+    /// The `prompt` of the latest authorization request.
+    pub prompt: Option<String>,
     /// The authorization request and the user's claims, by code.
     grants: BTreeMap<String, (Form, Value)>,
 }
@@ -97,6 +101,7 @@ impl Provider {
             ["code", "chat", "openid profile", "S256"]
         );
         let code = format!("code-{}", request["state"]);
+        self.state().prompt = request.get("prompt").cloned();
         self.state().grants.insert(code.clone(), (request, user));
         code
     }
@@ -129,13 +134,19 @@ impl Provider {
         };
         let response = state.overridden(name, response);
         let date = jiff::Timestamp::from_second(now() + state.overrides["skew"].as_i64().unwrap_or(0)).ok()?;
-        let (status, location, body) = (
-            response["status"].as_u64().unwrap_or(200),
-            response["location"].as_str().unwrap_or("/"),
-            response.to_string(),
-        );
+        let (status, location) =
+            (response["status"].as_u64().unwrap_or(200), response["location"].as_str().unwrap_or("/"));
+        let (media_type, body) = if name == "userinfo" && state.overrides["signed_userinfo"].is_object() {
+            let mut claims = response.clone();
+            (claims["iss"], claims["aud"]) = (self.issuer.clone().into(), "chat".into());
+            let claims = state.overridden("signed_userinfo", claims);
+            ("application/jwt; charset=utf-8", state.sign(&claims, &claims["signer"]))
+        } else {
+            ("application/json", response.to_string())
+        };
         let date = date.strftime("%a, %d %b %Y %T GMT");
         let head = format!("HTTP/1.1 {status} X\r\nDate: {date}\r\nLocation: {location}\r\nConnection: close\r\n");
+        let head = format!("{head}Content-Type: {media_type}\r\n");
         stream.get_mut().write_all(format!("{head}Content-Length: {}\r\n\r\n{body}", body.len()).as_bytes()).ok()?;
         stream.get_mut().flush().ok()
     }
@@ -151,23 +162,30 @@ impl State {
 
     fn redeem(&mut self, issuer: &str, basic: &str, form: &Form) -> Value {
         let secret = self.overrides["secret"].as_str().unwrap_or(CLIENT_SECRET);
-        let is_client = match self.overrides["discovery"]["token_endpoint_auth_methods_supported"].is_null() {
-            true => basic == STANDARD.encode(format!("chat:{secret}")),
-            false => basic.is_empty() && form["client_id"] == "chat" && form["client_secret"] == secret,
+        let encoded = String::from_iter(form_urlencoded::byte_serialize(secret.as_bytes()));
+        let is_client = match self.overrides["client_auth"].as_str() {
+            None => basic == STANDARD.encode(format!("chat:{encoded}")),
+            Some("unencoded") => basic == STANDARD.encode(format!("chat:{secret}")),
+            Some(_) => basic.is_empty() && form["client_id"] == "chat" && form["client_secret"] == secret,
         };
+        // Any attempt uses the code up.
+        let grant = self.grants.remove(&form["code"]);
         if !is_client {
             return json!({"status": 401, "error": "invalid_client"});
         }
         let challenge = URL_SAFE_NO_PAD.encode(Sha256::digest(&form["code_verifier"]));
         let is_own = |it: &Form| it["code_challenge"] == challenge && it["redirect_uri"] == form["redirect_uri"];
-        let Some((request, user)) = self.grants.remove(&form["code"]).filter(|(request, _)| is_own(request)) else {
+        let Some((request, user)) = grant.filter(|(request, _)| is_own(request)) else {
             return json!({"status": 400, "error": "invalid_grant"});
         };
         let claims = json!({"iss": issuer, "sub": user["sub"], "aud": "chat", "nonce": request["nonce"], "iat": now(), "exp": now() + 60});
-        let parts =
-            [self.overridden("header", json!({"alg": "EdDSA", "kid": "one"})), self.overridden("claims", claims)];
-        let message = parts.map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
-        let signature = URL_SAFE_NO_PAD.encode(key_pair(&self.overrides["signer"]).sign(message.as_bytes()));
-        json!({"id_token": format!("{message}.{signature}"), "access_token": hex::encode(user.to_string()), "token_type": "Bearer"})
+        let id_token = self.sign(&self.overridden("claims", claims), &self.overrides["signer"]);
+        json!({"id_token": id_token, "access_token": hex::encode(user.to_string()), "token_type": "Bearer"})
+    }
+
+    fn sign(&self, claims: &Value, signer: &Value) -> String {
+        let header = self.overridden("header", json!({"alg": "EdDSA", "kid": "one"}));
+        let message = [&header, claims].map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
+        format!("{message}.{}", URL_SAFE_NO_PAD.encode(key_pair(signer).sign(message.as_bytes())))
     }
 }

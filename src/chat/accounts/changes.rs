@@ -88,6 +88,9 @@ impl Accounts {
 
     /// Returns false if the role is unchanged.
     pub(in crate::chat) fn set_rank(&mut self, id: AccountId, rank: AccountRole) -> Result<bool, ErrorCode> {
+        if let Some(details) = self.link_details_mut(id).filter(|_| rank == AccountRole::Member) {
+            details.has_own_role = false;
+        }
         let account = self.get_mut(id).ok_or(ErrorCode::NoSuchAccount)?;
         Ok(std::mem::replace(&mut account.rank, rank) != rank)
     }

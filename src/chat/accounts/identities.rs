@@ -6,8 +6,9 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::Accounts;
+use crate::chat::actor::KeyId;
 use crate::limits;
-use crate::model::ErrorCode;
+use crate::model::{AccountRole, DestinationId, ErrorCode};
 use crate::types::AccountId;
 
 /// Identifies a user of a provider. The order of the fields is part of the log and checkpoint formats.
@@ -47,6 +48,25 @@ pub(crate) struct IdentityLink {
     /// The last login at the provider, as Unix time in milliseconds.
     pub login_ms: Option<u64>,
     pub trust: LinkTrust,
+    /// The default below feature level 10. It has its own checkpoint record.
+    #[serde(skip)]
+    pub details: LinkDetails,
+}
+
+/// What the account had before its link, and what the provider has last said. With the default values, the link counts as
+/// having granted everything. The order of the fields is part of the checkpoint format.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct LinkDetails {
+    /// When the link was created, as Unix time in milliseconds.
+    pub since_ms: u64,
+    /// The account's newest destination at that time.
+    pub last_destination: Option<DestinationId>,
+    /// Whether the account is an administrator for another reason than the link.
+    pub has_own_role: bool,
+    /// Whether the latest sign-on was refused.
+    pub is_refused: bool,
+    /// The full name that the provider has last sent. Until that changes, the user can choose another.
+    pub full_name: Arc<str>,
 }
 
 /// An account has at most one identity, and an identity at most one account.
@@ -65,7 +85,7 @@ impl Identities {
         self.accounts.get(id).copied()
     }
 
-    pub(super) fn all(&self) -> &BTreeMap<AccountId, IdentityLink> {
+    pub fn all(&self) -> &BTreeMap<AccountId, IdentityLink> {
         &self.links
     }
 
@@ -94,7 +114,7 @@ impl Identities {
     }
 
     pub(super) fn times_mut(&mut self) -> impl Iterator<Item = &mut u64> {
-        self.links.values_mut().filter_map(|link| link.login_ms.as_mut())
+        self.links.values_mut().flat_map(|link| link.login_ms.iter_mut().chain([&mut link.details.since_ms]))
     }
 }
 
@@ -115,7 +135,8 @@ impl Accounts {
                 return Ok(std::mem::replace(&mut old.trust, trust) != trust);
             }
             (Some((id, trust)), _) => {
-                self.identities.insert(account, IdentityLink { id: id.clone(), login_ms: None, trust })?
+                let link = IdentityLink { id: id.clone(), login_ms: None, trust, details: LinkDetails::default() };
+                self.identities.insert(account, link)?
             }
             (None, Some(_)) => self.identities.remove(account),
             (None, None) => return Ok(false),
@@ -125,6 +146,22 @@ impl Accounts {
         Ok(true)
     }
 
+    pub(in crate::chat) fn link_details_mut(&mut self, account: AccountId) -> Option<&mut LinkDetails> {
+        self.identities.links.get_mut(&account).map(|link| &mut link.details)
+    }
+
+    /// Returns the keys that the account has gained since its link. The linked user may have created any of them.
+    pub(in crate::chat) fn keys_since_link(&self, account: AccountId) -> Vec<KeyId> {
+        let since_ms = self.identities.of(account).map_or(u64::MAX, |link| link.details.since_ms);
+        self.keys_of(account).filter(|(_, key)| key.since_ms >= since_ms).map(|(id, _)| *id).collect()
+    }
+
+    /// Returns whether the account is an administrator only because of its link.
+    pub(in crate::chat) fn has_role_from_link(&self, account: AccountId) -> bool {
+        self.get(account).is_some_and(|it| it.rank == AccountRole::Administrator)
+            && self.identities.of(account).is_some_and(|link| !link.details.has_own_role)
+    }
+
     pub(in crate::chat) fn block_unconfirmed_link(&mut self, account: AccountId) {
         if let Some(link) = self.identities.links.get_mut(&account).filter(|it| it.trust == LinkTrust::PasswordOnly) {
             link.trust = LinkTrust::Blocked;
@@ -132,6 +169,9 @@ impl Accounts {
     }
 
     pub(in crate::chat) fn record_provider_login(&mut self, account: AccountId, now_ms: u64) {
-        self.identities.links.entry(account).and_modify(|link| link.login_ms = Some(now_ms));
+        if let Some(link) = self.identities.links.get_mut(&account) {
+            link.login_ms = Some(now_ms);
+            link.details.is_refused = false;
+        }
     }
 }

@@ -5,6 +5,7 @@ mod bots;
 mod changes;
 pub(crate) mod credentials;
 pub(super) mod disabled_tokens;
+mod emergency;
 pub(super) mod grants;
 pub(crate) mod identities;
 pub(crate) mod identity_change;
@@ -13,6 +14,7 @@ mod invitations;
 pub(super) mod keys;
 pub(super) mod single_use_links;
 mod snapshot;
+mod sponsors;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -27,6 +29,7 @@ use self::grants::{Grant, Grants};
 use self::identities::Identities;
 use self::integrations::TeamToken;
 use self::single_use_links::SingleUseLink;
+use self::sponsors::Sponsors;
 use crate::chat::actor::{Actor, KeyId};
 use crate::chat::env::{Env, Ledger, Owner, SharedTable, with_reserve};
 use crate::config::Capacity;
@@ -146,6 +149,9 @@ pub struct Accounts {
     reset_links: BTreeMap<AccountId, SingleUseLink>,
     pairings: BTreeMap<AccountId, SingleUseLink>,
     identities: Identities,
+    /// None of them is linked or a team integration.
+    emergency: BTreeSet<AccountId>,
+    sponsors: Sponsors,
     /// Keys that were removed from an account. In each entry, `owner` is that account and `rank` is the log index at
     /// which the key was removed.
     former_keys: SharedTable<KeyId, FormerKey>,
@@ -278,6 +284,8 @@ impl Accounts {
             self.owners.release(id);
             self.full_names.remove(&id);
             self.identities.remove(id);
+            self.emergency.remove(&id);
+            self.sponsors.forget(id);
             self.former_owners.remove(&id);
             let keys: Vec<KeyId> = self.keys_of(id).map(|(key, _)| *key).collect();
             keys.iter().for_each(|key| self.remove_key(key));

@@ -30,6 +30,10 @@ impl Accounts {
         self.reset_links.iter().filter(move |(_, link)| link.expires_ms > now_ms).map(|(id, link)| (*id, link))
     }
 
+    pub(in crate::chat) fn reset_link_issuer(&self, account: AccountId) -> Option<Issuer> {
+        self.reset_links.get(&account).map(|link| link.issuer)
+    }
+
     pub(crate) fn check_reset_link(&self, account: AccountId, code: KeyId, now_ms: u64) -> Result<(), ErrorCode> {
         let link = self.reset_links.get(&account).filter(|link| link.accepts(code, now_ms));
         link.map(drop).ok_or(ErrorCode::BadResetLink)

@@ -1,6 +1,7 @@
 //! Writes the accounts to a snapshot, and validates what it restores from one.
 
 use super::grants::waiting_name;
+use super::identities::{IdentityLink, LinkDetails};
 use super::{Account, AccountKey, Accounts};
 use crate::chat::actor::KeyId;
 use crate::chat::env::Env;
@@ -31,8 +32,15 @@ impl Accounts {
         out.pairs(self.disabled.iter(), Record::DisabledToken);
         out.map(&self.reset_links, Record::ResetLink);
         out.map(&self.lineages, Record::Lineage);
-        out.map(self.identities.all(), Record::Identity);
+        let without_details = |link: &IdentityLink| IdentityLink { details: LinkDetails::default(), ..link.clone() };
+        out.records(
+            self.identities.all().iter().map(move |(account, link)| Record::Identity(*account, without_details(link))),
+        );
         out.map(&self.pairings, Record::Pairing);
+        let detailed = self.identities.all().iter().filter(|(_, link)| link.details != LinkDetails::default());
+        out.records(detailed.map(|(account, link)| Record::LinkDetails(*account, link.details.clone().into())));
+        out.records(self.emergency.iter().copied().map(Record::EmergencyAccount));
+        out.map(self.sponsors.all(), Record::Sponsors);
     }
 
     pub(in crate::chat) fn restore_row(&mut self, env: &Env, row: SnapshotRow) -> Result<(), SnapshotError> {
@@ -110,6 +118,20 @@ impl Accounts {
                     it.password.is_none() && !it.is_integration() && self.identities.of(account).is_none()
                 })?;
                 self.identities.insert(account, link).ok()
+            }
+            _ if !env.guards_sign_on() => None,
+            Record::LinkDetails(account, details) => {
+                let own = self.link_details_mut(account).filter(|own| **own == LinkDetails::default())?;
+                (details.full_name.len() <= limits::FULL_NAME_BYTES_MAX).then(|| *own = *details)
+            }
+            Record::EmergencyAccount(account) => {
+                (!self.is_integration(account) && self.set_emergency(account, true) == Ok(true)).then_some(())
+            }
+            Record::Sponsors(account, sponsors) => {
+                let exist = sponsors.iter().chain([&account]).all(|id| self.get(*id).is_some());
+                (exist && !self.sponsors.all().contains_key(&account)).then_some(())?;
+                sponsors.iter().for_each(|sponsor| self.sponsors.add(account, *sponsor));
+                (self.sponsors.all().get(&account) == Some(&sponsors)).then_some(())
             }
             _ => None,
         }

@@ -148,7 +148,7 @@ impl Alerts {
             Record::Announcement(id, it) => {
                 let fits = it.text.len() <= limits::ANNOUNCEMENT_BYTES_MAX && it.mentions.accounts.len() <= 1;
                 (fits && access.env.has_ownership() && access.rooms.has_reached(id.0.at(Seq(0))))
-                    .then(|| self.queue_announcement(id, it))
+                    .then(|| self.queue_announcement(access, id, it))
             }
             _ => None,
         }

@@ -153,6 +153,14 @@ impl Env {
         window.is_none_or(|window| self.clock.time_ms.saturating_sub(time_ms) <= window.as_ms())
     }
 
+    pub(crate) fn has_passwords(&self) -> bool {
+        self.recorded.iter().all(|setting| setting != Setting::Passwords(false))
+    }
+
+    pub(crate) fn guards_sign_on(&self) -> bool {
+        self.level >= FeatureLevel::GUARDED_SIGN_ON
+    }
+
     pub(crate) fn is_delivery_paused(&self) -> bool {
         self.recorded.iter().any(|setting| setting == Setting::DeliveryPaused(true))
     }

@@ -22,6 +22,14 @@ pub(in crate::chat) struct Deletion {
     pub messages: Vec<(Seq, Option<Slot>)>,
 }
 
+/// The capacity in which a session may amend a message.
+#[derive(PartialEq, Eq)]
+enum Authority {
+    Writer,
+    Author,
+    Moderator,
+}
+
 impl Messages {
     /// Checks that a session may amend a message. Returns the position that the amendment gets.
     pub(in crate::chat) fn check_amendment(
@@ -61,9 +69,9 @@ impl Messages {
         message @ MessageRef { seq, .. }: MessageRef,
         amendment: &Amendment<'_>,
         target: Option<&Target>,
-    ) -> Result<(), ErrorCode> {
+    ) -> Result<Authority, ErrorCode> {
         if !matches!(amendment, Amendment::Text(_) | Amendment::Deleted) {
-            return Ok(());
+            return Ok(Authority::Writer);
         }
         let room = self.amendable_room(access.rooms, message)?;
         let principal @ Principal::Account(account, _) = access.principal_of(id)? else {
@@ -76,10 +84,11 @@ impl Messages {
         if posted_ms.is_some_and(|time_ms| access.env.is_in_edit_window(time_ms))
             || self.recent.author(room.id, seq, access.env.clock.time_ms) == Some(account.id)
         {
-            return Ok(());
+            return Ok(Authority::Author);
         }
         if posted_ms.is_some() && access.env.recalls() && *amendment == Amendment::Deleted {
-            return authorize(access.env.auth, principal, Permission::DeleteOld(room.into()));
+            return authorize(access.env.auth, principal, Permission::DeleteOld(room.into()))
+                .map(|()| Authority::Author);
         }
         // Moderators must edit under their account's name. If they took the author's name, the edit would appear to
         // come from the author.
@@ -87,7 +96,20 @@ impl Messages {
         if access.env.is_hardened() && uses_alias && *amendment != Amendment::Deleted {
             return Err(ErrorCode::NotAuthor);
         }
-        authorize(access.env.auth, principal, Permission::Moderate(room.into())).map_err(|_| ErrorCode::NotAuthor)
+        authorize(access.env.auth, principal, Permission::Moderate(room.into())).map_err(|_| ErrorCode::NotAuthor)?;
+        Ok(Authority::Moderator)
+    }
+
+    /// Returns whether a session can edit or delete a message only because it moderates the room.
+    pub(in crate::chat) fn is_moderation(
+        &self,
+        access: Access<'_>,
+        id: SessionId,
+        message: MessageRef,
+        amendment: &Amendment<'_>,
+        target: Option<&Target>,
+    ) -> bool {
+        self.authorize_change(access, id, message, amendment, target) == Ok(Authority::Moderator)
     }
 
     /// Returns whether a session needs proof of its authorship in order to edit or delete a message.

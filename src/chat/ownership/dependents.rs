@@ -62,7 +62,10 @@ impl Cause {
     fn on_link(&self, trust: LinkTrust) -> DependentEffect {
         match self {
             Cause::Delete => Ended,
-            _ if trust == LinkTrust::PasswordOnly && self.on_key(None) == Ended => Disabled,
+            _ if self.on_key(None) != Ended => Kept,
+            _ if trust == LinkTrust::PasswordOnly => Disabled,
+            // A thief may have created the link under the user's name, or may have a session at the provider.
+            _ if trust == LinkTrust::Confirmed && !self.is_departure() => Exposed,
             _ => Kept,
         }
     }

@@ -7,8 +7,8 @@ use super::dependents::{Cause, Dependents, Entry};
 use super::{OwnershipChange, Transfer, access};
 use crate::chat::alerts::announcements::Announcement;
 use crate::chat::operation::{Mentions, ON_CALL};
-use crate::model::{DependentEffect, DependentKind, Privacy, RoomRole};
-use crate::types::{AccountId, RoomId};
+use crate::model::{DependentEffect, DependentKind, Privacy, RoomRole, list_accounts};
+use crate::types::{AccountId, FeatureLevel, RoomId};
 
 /// One sentence of a room's notice, and whom it must reach.
 enum News {
@@ -60,8 +60,8 @@ impl Transfer<'_> {
         }
     }
 
-    /// Tells the administrators which senders a directory sync has stopped, because it runs unattended.
-    pub fn report_stopped_integrations(&mut self, Dependents { account, entries, .. }: &Dependents) {
+    /// Tells the administrators which senders a directory sync has stopped and which accounts it has not, because it runs unattended.
+    pub fn report_sync(&mut self, Dependents { account, entries, .. }: &Dependents) {
         let stopped = entries.iter().filter_map(|((kind, ..), entry)| match kind {
             DependentKind::Bot => Some(entry.bot.as_ref()?.shown.to_string()),
             DependentKind::Token => {
@@ -71,10 +71,18 @@ impl Transfer<'_> {
             _ => None,
         });
         let (stopped, name) = (Vec::from_iter(stopped).join(", "), &account.name.shown);
-        if let Some(room) = self.accounts.audit_room().filter(|_| !stopped.is_empty()) {
-            let cause = format!("A directory sync has suspended {name}.");
-            let news = News::Everyone(format!("Adopt or replace what is still needed. These have stopped: {stopped}."));
-            self.alerts.announce(access!(self), room, compose(cause, vec![news]));
+        let sponsored =
+            if self.env.level >= FeatureLevel::SPONSORS { self.accounts.sponsored_by(account.id) } else { Vec::new() };
+        let sponsored = list_accounts(sponsored.iter().map(|account| &*account.name.shown));
+        let news = [
+            (!sponsored.is_empty())
+                .then(|| format!("They have given access to these accounts, so check who uses each: {sponsored}.")),
+            (!stopped.is_empty())
+                .then(|| format!("Adopt or replace what is still needed. These have stopped: {stopped}.")),
+        ];
+        let news = Vec::from_iter(news.into_iter().flatten().map(News::Everyone));
+        if !news.is_empty() {
+            self.alerts.audit(access!(self), compose(format!("A directory sync has suspended {name}."), news));
         }
     }
 

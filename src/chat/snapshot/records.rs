@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::chat::accounts::disabled_tokens::DisabledToken;
 use crate::chat::accounts::grants::Grant;
-use crate::chat::accounts::identities::IdentityLink;
+use crate::chat::accounts::identities::{IdentityLink, LinkDetails};
 use crate::chat::accounts::integrations::TeamToken;
 use crate::chat::accounts::single_use_links::SingleUseLink;
 use crate::chat::accounts::{FormerKey, Issuer};
@@ -136,6 +136,9 @@ pub(in crate::chat) enum Record {
     ShiftInboxItem(Audience, Lamport, Box<(Entry<Reference>, Routing)>),
     GroupArrivals(AlertId, Box<Arrivals>),
     Rotation(RoomId, Box<Rotation>),
+    LinkDetails(AccountId, Box<LinkDetails>),
+    EmergencyAccount(AccountId),
+    Sponsors(AccountId, Vec<AccountId>),
 }
 
 /// The part of the state that writes and validates a record.
@@ -232,6 +235,7 @@ impl Record {
             Record::FailedBackup(..) => (62, Part::Cluster),
             Record::FirstNewRoom(..) | Record::PagingPolicy(..) => (63, Part::Alerts),
             Record::Rotation(..) => (64, Part::Alerts),
+            Record::LinkDetails(..) | Record::EmergencyAccount(..) | Record::Sponsors(..) => (65, Part::Accounts),
         }
     }
 }

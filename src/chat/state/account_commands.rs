@@ -1,9 +1,9 @@
 //! Decides who may make an account change, and whom else it concerns.
 
 use crate::chat::access::Access;
+use crate::chat::accounts::Principal;
 use crate::chat::accounts::identities::LinkTrust;
 use crate::chat::accounts::identity_change::IdentityChange;
-use crate::chat::accounts::{Accounts, Principal};
 use crate::chat::actor::Actor;
 use crate::chat::authorization::{Permission, authorize};
 use crate::chat::command::{AccountCommand, Change};
@@ -11,6 +11,7 @@ use crate::chat::delivery::Destinations;
 use crate::chat::homes::routing::authorize_room_action;
 use crate::chat::ownership::OwnershipChange;
 use crate::chat::ownership::dependents::Cause;
+use crate::config::Setting;
 use crate::model::{AccountRole, AuthMode, ErrorCode, SyncAction};
 use crate::types::{AccountId, FeatureLevel};
 
@@ -88,6 +89,8 @@ pub(super) fn authorize_account_command(access: Access<'_>, command: &AccountCom
         | Change::AddBot { account, .. }
         | Change::RemoveKeys { account, .. }
         | Change::Password { account, .. } => own(*account),
+        // An administrator could otherwise create an account that the identity provider does not control.
+        Change::Configure(Setting::Passwords(_)) => authorize(access.env.auth, principal, Permission::GrantLogin),
         Change::Rank { .. }
         | Change::ResetPassword { .. }
         | Change::PasswordAndRevoke { .. }
@@ -139,18 +142,20 @@ fn authorize_identity(
     let principal = accounts.principal_of_actor(env, by);
     let uses_login = matches!(by, Actor::Key(key) if !accounts.is_token(&key));
     match *change {
-        _ if env.level < FeatureLevel::SINGLE_SIGN_ON => Err(ErrorCode::NotYet),
+        _ if env.level < change.level() => Err(ErrorCode::NotYet),
         // Another login may have taken the identity or the name.
         IdentityChange::Register { ref id, ref name, .. } => {
             let is_free = accounts.identities().check_free(id).is_ok() && accounts.named(&name.folded).is_none();
             if is_free { Ok(()) } else { Err(ErrorCode::SsoExpired) }
         }
-        IdentityChange::LogIn { account, generation, .. } => {
+        IdentityChange::LogIn { account, generation, .. }
+        | IdentityChange::SignOn { account, generation, .. }
+        | IdentityChange::Refuse { account, generation, .. } => {
             let account =
                 accounts.get(account).filter(|it| it.generation == generation).ok_or(ErrorCode::SsoExpired)?;
             match accounts.identities().of(account.id) {
                 _ if account.is_suspended => Err(ErrorCode::Suspended),
-                Some(link) if link.trust == LinkTrust::Blocked => Err(ErrorCode::LinkBlocked),
+                Some(link) if link.trust == LinkTrust::Blocked && change.key().is_some() => Err(ErrorCode::LinkBlocked),
                 _ => Ok(()),
             }
         }
@@ -159,9 +164,10 @@ fn authorize_identity(
         IdentityChange::Pair { account, .. } if uses_login && principal.account_id() == Some(account) => {
             authorize(env.auth, principal, Permission::ManageOwnAccount)
         }
-        IdentityChange::Pair { .. } | IdentityChange::Link { .. } => {
-            authorize(env.auth, principal, Permission::GrantLogin)
-        }
+        IdentityChange::Pair { .. }
+        | IdentityChange::Link { .. }
+        | IdentityChange::LinkKeepingAccess { .. }
+        | IdentityChange::Emergency { .. } => authorize(env.auth, principal, Permission::GrantLogin),
         IdentityChange::Sync { account, login_ms, action } => {
             authorize(env.auth, principal, Permission::Administer)?;
             accounts.identities().of(account).filter(|link| link.login_ms == login_ms).ok_or(ErrorCode::StaleSync)?;
@@ -171,17 +177,11 @@ fn authorize_identity(
     }
 }
 
-/// Rejects every way to give a linked account a password, which would bypass the provider's second factor.
-pub(super) fn check_linked_account(accounts: &Accounts, change: &Change) -> Result<(), ErrorCode> {
-    match *change {
-        Change::Password { account, hash: Some(_), .. }
-        | Change::ResetPassword { account, hash: Some(_), .. }
-        | Change::PasswordAndRevoke { account, hash: Some(_) }
-        | Change::Ownership(
-            OwnershipChange::ResetLink { account, code: Some(_) } | OwnershipChange::UseResetLink { account, .. },
-        ) if accounts.identities().of(account).is_some() => Err(ErrorCode::LinkedAccount),
-        _ => Ok(()),
-    }
+/// Returns the account whose link a change undoes. A link to another issuer only moves the user to that provider.
+pub(super) fn undone_link(Access { env, accounts, .. }: Access<'_>, change: &Change) -> Option<AccountId> {
+    let Change::Identity(IdentityChange::Link { account, id }) = change else { return None };
+    let old = &accounts.identities().of(*account).filter(|_| env.guards_sign_on())?.id;
+    id.as_ref().is_none_or(|new| new.issuer == old.issuer && new.subject != old.subject).then_some(*account)
 }
 
 /// Returns the account to which a change gives something that only a person can have.
@@ -193,7 +193,12 @@ fn user_changed_by(change: &Change) -> Option<AccountId> {
         | Change::ResetPassword { account, .. }
         | Change::PasswordAndRevoke { account, .. }
         | Change::Rank { account, .. }
-        | Change::Identity(IdentityChange::Link { account, .. } | IdentityChange::Pair { account, .. })
+        | Change::Identity(
+            IdentityChange::Link { account, .. }
+            | IdentityChange::LinkKeepingAccess { account, .. }
+            | IdentityChange::Emergency { account, .. }
+            | IdentityChange::Pair { account, .. },
+        )
         | Change::Ownership(OwnershipChange::ResetLink { account, .. }) => Some(account),
         _ => None,
     }
@@ -219,7 +224,10 @@ pub(super) fn account_notified_by(
         )
         | Change::Identity(
             IdentityChange::LogIn { account, link: Some(_), .. }
+            | IdentityChange::SignOn { account, link: Some(_), .. }
             | IdentityChange::Link { account, .. }
+            | IdentityChange::LinkKeepingAccess { account, .. }
+            | IdentityChange::Emergency { account, .. }
             | IdentityChange::UsePairing { account, .. },
         ) => Some(account),
         Change::Identity(IdentityChange::Pair { account, .. }) => (own != Some(account)).then_some(account),
@@ -231,8 +239,12 @@ pub(super) fn account_notified_by(
 }
 
 /// Returns the account that loses some of its access if the command is applied, and how.
-pub(crate) fn access_ended_by(accounts: &Accounts, command: &AccountCommand<'_>) -> Option<(AccountId, Cause)> {
+pub(crate) fn access_ended_by(access: Access<'_>, command: &AccountCommand<'_>) -> Option<(AccountId, Cause)> {
+    let accounts = access.accounts;
     Some(match (&command.change, command.by) {
+        (change, _) if let Some(account) = undone_link(access, change) => {
+            (account, Cause::Revoke(accounts.with_derived(account, accounts.keys_since_link(account))))
+        }
         (&Change::Suspend { account, is_suspended: true }, _)
         | (&Change::Identity(IdentityChange::Sync { account, action: SyncAction::Suspend, .. }), _) => {
             (account, Cause::Suspend { revokes: false })
@@ -253,13 +265,23 @@ pub(crate) fn access_ended_by(accounts: &Accounts, command: &AccountCommand<'_>)
 }
 
 /// Returns the administrator who will lose the role, or all keys, if the change is applied.
-pub(super) fn administrator_removed_by(accounts: &Accounts, change: &Change) -> Option<AccountId> {
+pub(super) fn administrator_removed_by(access: Access<'_>, change: &Change) -> Option<AccountId> {
+    let accounts = access.accounts;
+    if let Some(account) = undone_link(access, change) {
+        return accounts.has_role_from_link(account).then_some(account);
+    }
+    if let Change::Identity(IdentityChange::SignOn { account, .. }) = *change
+        && accounts.is_last_administrator(account)
+    {
+        return None;
+    }
     let (Change::Rank { account, rank: AccountRole::Member }
     | Change::Suspend { account, is_suspended: true }
     | Change::Delete { account }
     | Change::Ownership(OwnershipChange::Offboard { account, .. })
     | Change::Identity(
         IdentityChange::LogIn { account, rank: Some(AccountRole::Member), .. }
+        | IdentityChange::SignOn { account, rank: Some(AccountRole::Member), .. }
         | IdentityChange::Sync { account, action: SyncAction::Demote | SyncAction::Suspend, .. },
     )
     | Change::PasswordAndRevoke { account, .. }) = change

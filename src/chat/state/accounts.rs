@@ -3,6 +3,7 @@
 use super::State;
 use super::messages::take_by_link;
 use crate::chat::accounts::credentials::NewKey;
+use crate::chat::accounts::identity_change::IdentityChange;
 use crate::chat::accounts::keys::is_login;
 use crate::chat::accounts::{Account, FormerKey, Invitation};
 use crate::chat::actor::{Actor, KeyId};
@@ -12,10 +13,12 @@ use crate::chat::ownership::dependents::{Cause, Dependents};
 use crate::chat::rooms::own_rooms::AUDIT_ROOM;
 use crate::chat::sessions::Session;
 use crate::chat::state::account_commands::{
-    access_ended_by, account_notified_by, administrator_removed_by, authorize_account_command, check_linked_account,
+    access_ended_by, account_notified_by, administrator_removed_by, authorize_account_command,
 };
+use crate::chat::state::passwords::{check_passwords, emergency_login};
+use crate::chat::state::sponsors::{record_sponsor, sponsor_of};
 use crate::config::Capacity;
-use crate::model::{ErrorCode, Name};
+use crate::model::{AccountRole, ErrorCode, Name};
 use crate::types::{AccountId, FeatureLevel, RoomId};
 
 impl State {
@@ -23,13 +26,18 @@ impl State {
         if let Some(result) = self.accounts.outcome_of(command.ticket) {
             return Reply::Account { ticket: command.ticket, result };
         }
-        let former = administrator_removed_by(&self.accounts, &command.change);
+        let former = administrator_removed_by(access!(self), &command.change);
+        let sponsor = sponsor_of(access!(self), command);
         let notified = account_notified_by(access!(self), &self.destinations, command);
         let changed = authorize_account_command(access!(self), command)
-            .and_then(|()| check_linked_account(&self.accounts, &command.change))
+            .and_then(|()| check_passwords(access!(self), command))
             .and_then(|()| self.change_with_dependents(command, events));
         if changed == Ok(true) && (self.env.is_hardened() || command.is_audited()) {
             self.append_audit_entry(events);
+            record_sponsor(&mut self.accounts, &self.env, command, sponsor);
+            if let Some(announcement) = emergency_login(&self.accounts, command) {
+                self.alerts.audit(access!(self), announcement);
+            }
             self.accounts.end_invitations(&self.env, former);
             self.accounts.end_single_use_links(&self.env, former);
             self.accounts.expose_team_tokens();
@@ -64,7 +72,7 @@ impl State {
         command: &AccountCommand<'_>,
         events: &mut EventLocations,
     ) -> Result<bool, ErrorCode> {
-        let ended = access_ended_by(&self.accounts, command).filter(|_| self.env.has_ownership());
+        let ended = access_ended_by(access!(self), command).filter(|_| self.env.has_ownership());
         let Some((account, cause)) = ended.and_then(|(id, cause)| Some((self.accounts.get(id)?, cause))) else {
             return self.apply_account_change(command, events);
         };
@@ -81,8 +89,8 @@ impl State {
         }
         let change = if let Change::Ownership(change) = &command.change { Some(change) } else { None };
         transfer!(self).hand_over(&dependents, change, is_voluntary);
-        if is_changed && matches!(command.change, Change::Identity(_)) {
-            transfer!(self).report_stopped_integrations(&dependents);
+        if is_changed && matches!(command.change, Change::Identity(IdentityChange::Sync { .. })) {
+            transfer!(self).report_sync(&dependents);
         }
         Ok(is_changed)
     }
@@ -131,7 +139,15 @@ impl State {
                 self.messages.cancel_reminders_of(*account);
                 self.revoke_keys(*account, None, events).map(|()| true)
             }
-            Change::Rank { account, rank } => self.accounts.set_rank(*account, *rank),
+            Change::Rank { account, rank } => {
+                let is_changed = self.accounts.set_rank(*account, *rank)?;
+                if let Some(details) =
+                    self.accounts.link_details_mut(*account).filter(|_| is_changed && self.env.guards_sign_on())
+                {
+                    details.has_own_role = *rank == AccountRole::Administrator;
+                }
+                Ok(is_changed)
+            }
             Change::Suspend { account, is_suspended } => {
                 let is_changed = self.accounts.set_suspended(*account, *is_suspended)?;
                 if *is_suspended && let Some(name) = self.accounts.get(*account).map(|it| it.name.folded.clone()) {

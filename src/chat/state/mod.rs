@@ -44,16 +44,19 @@ macro_rules! transfer {
 
 mod account_commands;
 mod accounts;
+mod audit;
 mod commands;
 mod identity;
 mod messages;
 mod notifications;
 mod operations;
 mod ownership;
+mod passwords;
 mod queries;
 mod readmission;
 mod rooms;
 pub(crate) mod snapshot;
+mod sponsors;
 mod timers;
 mod usage;
 

@@ -1,6 +1,7 @@
 //! Applies the operations of sessions in sequence, and dispatches them.
 
 use super::State;
+use super::audit::AuditEntry;
 use crate::chat::accounts::Principal;
 use crate::chat::applied::{EventLocation, EventLocations, OperationStatus, Reply};
 use crate::chat::env::Stamp;
@@ -80,7 +81,11 @@ impl State {
         if let Some(Recall { target: Some(target), .. }) = operation.recall {
             self.messages.restore_versions(access!(self), operation.act, cx.author.owner, target);
         }
+        let audit_entry = AuditEntry::prepare(self, cx);
         let result = self.execute(cx);
+        if let (Some(entry), Ok(_)) = (audit_entry, &result) {
+            entry.write(self, cx);
+        }
         if let (Some((root, span)), Ok(_)) = (operation.recall.and_then(Recall::span), &result)
             && let Some(named) = named_thread(self.access(), &operation).filter(|named| root <= named.seq)
         {

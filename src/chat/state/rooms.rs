@@ -208,7 +208,7 @@ impl State {
         Ok(Outcome::Done)
     }
 
-    /// Applies an authorized action. Returns whether it belongs in the audit log, which must not reveal private rooms.
+    /// Applies an authorized action. Returns whether it belongs in the audit log, whose entry does not name a private room.
     pub(super) fn apply_room_action(&mut self, by: Actor, id: RoomId, action: RoomAction) -> Result<bool, ErrorCode> {
         let room = self.rooms.get(id).ok_or(ErrorCode::NoSuchRoom)?;
         let is_public = room.privacy() == Privacy::Everybody;
@@ -220,7 +220,7 @@ impl State {
                 _ => self.delete_room(Owner::Unknown, id),
             },
         }
-        Ok(is_public)
+        Ok(is_public || self.env.level >= FeatureLevel::ROOM_AUDIT)
     }
 
     fn delete_room(&mut self, by: Owner, id: RoomId) {

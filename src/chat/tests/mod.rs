@@ -2,6 +2,7 @@
 
 mod accounts;
 mod alerts;
+mod audit;
 mod capacities;
 mod file_removal;
 mod files;

@@ -296,7 +296,7 @@ fn a_preview_lists_exactly_what_its_change_ends_and_every_state_survives_a_snaps
             log.apply(&Command::Server(ServerCommand::TokenRejected(key(rng.below(new.into()) as u8))));
             let ((by, change), before) = (random_change(&mut rng, &log.state, new), log.state.clone());
             let command = AccountCommand { ticket: rng.draw(), by, author: "a".into(), name: "b".into(), change };
-            let ended = access_ended_by(before.accounts(), &command);
+            let ended = access_ended_by(before.access(), &command);
             if let Reply::Account { result: Ok(()), .. } = log.apply(&Command::Account(command.into())).result
                 && let Some((account, cause)) = ended
             {

@@ -41,7 +41,9 @@ impl TestLog {
         });
         let read_at = self.state.room(room).map(|room| (room.seq, clock.lamport));
         let sender = self.state.access().authorship(operation.head.session).id;
-        Command::Recalled((operation, None, Recall { sender, read_at, target, thread: None, details: None }).into())
+        let details = RecallDetails { identity: None, trimmed: self.state.trimmed(), span: None, resolves: false };
+        let details = (self.state.env().records_identities() && target.is_some()).then_some(details);
+        Command::Recalled((operation, None, Recall { sender, read_at, target, thread: None, details }).into())
     }
 
     /// Posts a notice as ann, and returns what a read of the log would find now.

@@ -6,7 +6,9 @@ use super::restore::restored;
 use super::*;
 use crate::chat::accounts::identities::ExternalId;
 use crate::chat::accounts::identity_change::IdentityChange::{self, *};
-use crate::model::SyncAction;
+use crate::chat::ownership::OwnershipChange;
+use crate::model::{AccountRole, SyncAction};
+use crate::types::FeatureLevel;
 
 fn change(log: &mut TestLog, by: Actor, change: IdentityChange) -> Result<(), ErrorCode> {
     let result = log.change(by, "ann", Change::Identity(change)).0;
@@ -45,4 +47,93 @@ fn a_new_link_ends_a_sign_on_in_progress_and_a_sign_on_ends_a_sync() {
     assert_eq!(change(&mut log, Actor::Anonymous, new), Ok(()));
     let sync = Sync { account, login_ms: None, action: SyncAction::Suspend };
     assert_eq!(change(&mut log, Actor::Operator, sync), Err(ErrorCode::StaleSync));
+}
+
+fn upgrade(log: &mut TestLog) {
+    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::GUARDED_SIGN_ON }));
+}
+
+fn sign_on(log: &mut TestLog, rank: Option<AccountRole>, number: u8, full_name: &str) {
+    let (account, generation) = (log.account("ann").id, log.account("ann").generation);
+    let login = SignOn { account, generation, link: None, rank, key: new_key(number), full_name: full_name.into() };
+    change(log, Actor::Anonymous, login).unwrap();
+}
+
+#[test]
+fn undoing_a_link_ends_what_it_may_have_granted_but_another_issuer_does_not() {
+    let moved = Some(ExternalId { issuer: "https://new.test".into(), subject: "cy".into() });
+    for (is_from_level_9, new, expected) in [
+        (false, id("ann"), [true, false, false]),
+        (false, None, [true, false, false]),
+        (true, None, [false, false, false]),
+        (false, id("cy"), [true, true, true]),
+        (false, moved, [true, true, true]),
+    ] {
+        let (mut log, _) = team();
+        let account = log.account("ann").id;
+        if !is_from_level_9 {
+            upgrade(&mut log);
+        }
+        change(&mut log, Actor::Operator, Link { account, id: id("cy") }).unwrap();
+        upgrade(&mut log);
+        sign_on(&mut log, Some(AccountRole::Administrator), 11, "");
+        change(&mut log, Actor::Operator, Link { account, id: new.clone() }).unwrap();
+        let [earlier, granted] = [1, 11].map(|number| log.state.accounts().key(&key(number)).is_some());
+        assert_eq!([earlier, granted, log.account("ann").rank == AccountRole::Administrator], expected, "{new:?}");
+    }
+}
+
+#[test]
+fn a_full_name_follows_the_provider_only_when_it_changes_there() {
+    let (mut log, [session, ..]) = team();
+    let account = log.account("ann").id;
+    upgrade(&mut log);
+    change(&mut log, Actor::Operator, Link { account, id: id("ann") }).unwrap();
+    sign_on(&mut log, None, 11, "Ann A");
+    log.perform(session, Operation::Personal { change: crate::model::PersonalChange::FullName("Annie".into()).into() });
+    for (number, sent, expected) in [(12, "Ann A", "Annie"), (13, "", "Annie"), (14, "Ann B", "Ann B")] {
+        sign_on(&mut log, None, number, sent);
+        assert_eq!(log.state.accounts().full_name(account).map(|it| &**it), Some(expected));
+    }
+}
+
+#[test]
+fn an_administrator_cannot_hide_an_account_behind_another() {
+    let (mut log, _) = team();
+    upgrade(&mut log);
+    let apply = |log: &mut TestLog, by, change| {
+        log.change(Actor::Key(key(by)), "cy", change).0.unwrap();
+        assert!(super::snapshot::build(log.state.rows()).unwrap() == log.state);
+    };
+    let sponsored = |log: &TestLog| {
+        Vec::from_iter(
+            log.state.accounts().sponsored_by(log.account("cy").id).iter().map(|it| it.name.shown.to_string()),
+        )
+    };
+    let register = |user, rank, number, invitation| Change::Register {
+        name: name(user),
+        password: None,
+        rank,
+        key: Some(new_key(number)),
+        invitation,
+    };
+    apply(&mut log, 3, register("first", AccountRole::Administrator, 21, None));
+    apply(&mut log, 21, register("second", AccountRole::Administrator, 22, None));
+    apply(&mut log, 22, Change::Invite { code: key(40), uses: 1, expires_ms: u64::MAX });
+    log.change(Actor::Invited, "third", register("third", AccountRole::Member, 23, Some(key(40)))).0.unwrap();
+    let (account, hash) = (log.account("bob").id, Some(PasswordHash("hash".into())));
+    apply(&mut log, 22, Change::Ownership(OwnershipChange::ResetLink { account, code: Some(key(41)) }));
+    log.change(
+        Actor::Anonymous,
+        "bob",
+        Change::Ownership(OwnershipChange::UseResetLink { account, code: key(41), hash }),
+    )
+    .0
+    .unwrap();
+    assert_eq!(sponsored(&log), ["first", "second", "bob", "third"]);
+
+    let [first, second] = ["first", "second"].map(|user| log.account(user).id);
+    apply(&mut log, 22, Change::Delete { account: first });
+    log.change(Actor::Operator, "second", Change::PasswordAndRevoke { account: second, hash: None }).0.unwrap();
+    assert_eq!(sponsored(&log), ["bob", "third"]);
 }

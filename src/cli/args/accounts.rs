@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use super::identity::{self, IdentityCommand, SYNC};
+use super::identity::{self, EMERGENCY, IdentityCommand, LINK, SYNC, UNLINK};
 use super::ownership::{self, AS_JSON, DELETE, INTEGRATION, OwnershipCommand, SUSPEND, account_name};
 use super::{CLIENT_NOTES, CLIENT_OPTIONS, CONFIG, Matches, Opt, Table, UsageError, bench};
 use crate::model::{AccountRole, POST_SCOPE, Scope};
@@ -242,6 +242,7 @@ pub static USER: Table = Table {
         "link [OPTIONS] NAME SUBJECT",
         "links [OPTIONS]",
         "sync [OPTIONS] FILE",
+        "emergency [OPTIONS] [NAME]",
     ],
     options: &[&[AS_JSON, CONFIG], bench::COMMON],
     subcommands: &[
@@ -257,12 +258,13 @@ pub static USER: Table = Table {
         ("detach", "Remove one of an account's destinations"),
         ("pair", "Print a single-use link that logs in a user's device"),
         ("link", "Link an account to a subject of the identity provider"),
-        ("unlink", "Remove that link, so that the account can have a password"),
+        ("unlink", "Remove that link, and end what it has granted"),
         ("links", "List the linked accounts"),
         ("sync", "Suspend the linked accounts that a directory export lacks"),
+        ("emergency", "Name an account that keeps its password when passwords are off"),
     ],
     notes: "Requires an administrator account or read access to the cluster secret.\n\
-            pair, link and unlink require the secret.",
+            pair, link, unlink and emergency NAME require the secret.",
     misuse: 2,
 };
 
@@ -304,7 +306,7 @@ pub static USER_PASSWORD: Table = Table {
         bench::COMMON,
     ],
     subcommands: &[],
-    notes: "",
+    notes: "For an account that cannot have a password, --revoke-keys asks for none.",
     misuse: 2,
 };
 
@@ -460,6 +462,9 @@ pub(super) fn admin_table(table: &Table, word: &str) -> Option<&'static Table> {
         ("syncnetctl user", "suspend") => Some(&SUSPEND),
         ("syncnetctl user", "delete") => Some(&DELETE),
         ("syncnetctl user", "sync") => Some(&SYNC),
+        ("syncnetctl user", "link") => Some(&LINK),
+        ("syncnetctl user", "unlink") => Some(&UNLINK),
+        ("syncnetctl user", "emergency") => Some(&EMERGENCY),
         ("syncnetctl user", "add") => Some(&USER_ADD),
         ("syncnetctl user", "password") => Some(&USER_PASSWORD),
         ("syncnetctl invite", "new") => Some(&INVITE_NEW),
@@ -473,8 +478,8 @@ pub(super) fn admin_table(table: &Table, word: &str) -> Option<&'static Table> {
 pub(super) fn parse_admin(table: &Table, matches: &mut Matches) -> Result<Option<AdminCommand>, UsageError> {
     let is_group = [&USER, &INVITE, &KEYS, &BAN, &INTEGRATION].contains(&table);
     if !is_group
-        && ![&USER_ADD, &USER_PASSWORD, &SUSPEND, &DELETE, &SYNC, &INVITE_NEW, &KEYS_LIST, &BAN_ADD, &AUDIT]
-            .contains(&table)
+        && ![&USER_ADD, &USER_PASSWORD, &SUSPEND, &DELETE, &INVITE_NEW, &KEYS_LIST, &BAN_ADD, &AUDIT].contains(&table)
+        && ![&SYNC, &LINK, &UNLINK, &EMERGENCY].contains(&table)
     {
         return Ok(None);
     }

@@ -23,6 +23,8 @@ pub(super) static SYNC: Table = Table {
         &[
             Opt::flag("dry-run", "Only list what would change"),
             Opt::flag("force", "Suspend more than two accounts and 10% of the linked ones"),
+            Opt::flag("strict", "Also fail while an active account is not linked"),
+            Opt::value("except", "NAME", "Do not report this unlinked account (repeatable)"),
             Opt::flag("keep-bots", "Adopt their bots for the team, so that they keep posting"),
             AS_JSON,
             CONFIG,
@@ -36,7 +38,40 @@ pub(super) static SYNC: Table = Table {
     misuse: 2,
 };
 
-/// A command that needs feature level 9.
+const KEEP_ACCESS: Opt = Opt::flag("keep-access", "Keep the logins, tokens and role that the old link has granted");
+
+pub(super) static LINK: Table = Table {
+    name: "syncnetctl user link",
+    summary: "Link an account to a subject of the identity provider",
+    usage: &["[OPTIONS] NAME SUBJECT"],
+    options: &[&[KEEP_ACCESS, AS_JSON, CONFIG], bench::COMMON],
+    subcommands: &[],
+    notes: "Replacing another subject of the same issuer ends what that link has granted.",
+    misuse: 2,
+};
+
+pub(super) static UNLINK: Table = Table {
+    name: "syncnetctl user unlink",
+    summary: "Remove an account's link, and end what it has granted",
+    usage: &["[OPTIONS] NAME"],
+    options: &[&[KEEP_ACCESS, AS_JSON, CONFIG], bench::COMMON],
+    subcommands: &[],
+    notes: "",
+    misuse: 2,
+};
+
+pub(super) static EMERGENCY: Table = Table {
+    name: "syncnetctl user emergency",
+    summary: "Name an account that keeps its password when passwords are off",
+    usage: &["[OPTIONS] [NAME]"],
+    options: &[&[Opt::flag("remove", "Make it an ordinary account again"), AS_JSON, CONFIG], bench::COMMON],
+    subcommands: &[],
+    notes: "Without NAME, it lists the emergency accounts.\n\
+            To turn passwords off, run `syncnetctl config set chat.passwords false`.",
+    misuse: 2,
+};
+
+/// A command that needs feature level 9 or 10.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum IdentityCommand {
@@ -44,6 +79,9 @@ pub enum IdentityCommand {
     Link { name: String, subject: Option<String> },
     Links,
     Sync(SyncOptions),
+    LinkKeepingAccess { name: String, subject: Option<String> },
+    Emergency { name: String, is_emergency: bool },
+    EmergencyAccounts,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,6 +91,9 @@ pub struct SyncOptions {
     pub is_dry_run: bool,
     pub is_forced: bool,
     pub keeps_bots: bool,
+    pub is_strict: bool,
+    /// The accounts that need no link.
+    pub exceptions: Vec<String>,
 }
 
 /// Parses a subcommand of `user`. Returns `None` if it is another one.
@@ -61,16 +102,29 @@ pub(super) fn parse(
     matches: &Matches,
     mut word: impl FnMut(&str) -> Result<String, UsageError>,
 ) -> Result<Option<IdentityCommand>, UsageError> {
+    let link = |name, subject| {
+        if matches.flag("keep-access") {
+            IdentityCommand::LinkKeepingAccess { name, subject }
+        } else {
+            IdentityCommand::Link { name, subject }
+        }
+    };
     Ok(Some(match command {
         ("syncnetctl user", "pair") => IdentityCommand::Pair { name: word("NAME")? },
-        ("syncnetctl user", "link") => IdentityCommand::Link { name: word("NAME")?, subject: Some(word("SUBJECT")?) },
-        ("syncnetctl user", "unlink") => IdentityCommand::Link { name: word("NAME")?, subject: None },
+        ("syncnetctl user link", _) => link(word("NAME")?, Some(word("SUBJECT")?)),
+        ("syncnetctl user unlink", _) => link(word("NAME")?, None),
+        ("syncnetctl user emergency", _) => match (word("NAME"), matches.flag("remove")) {
+            (Err(_), false) => IdentityCommand::EmergencyAccounts,
+            (name, removes) => IdentityCommand::Emergency { name: name?, is_emergency: !removes },
+        },
         ("syncnetctl user", "links") => IdentityCommand::Links,
         ("syncnetctl user sync", _) => IdentityCommand::Sync(SyncOptions {
             file: word("FILE")?.into(),
             is_dry_run: matches.flag("dry-run"),
             is_forced: matches.flag("force"),
             keeps_bots: matches.flag("keep-bots"),
+            is_strict: matches.flag("strict"),
+            exceptions: matches.all("except").map(|name| SYNC.text("except", name)).collect::<Result<_, _>>()?,
         }),
         _ => return Ok(None),
     }))

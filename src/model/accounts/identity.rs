@@ -3,6 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::limits;
 use crate::model::SecretString;
 
 /// `name` is the name of an account. A `key` is a new login key in the form of a token, and `base` is the address of the web
@@ -23,7 +24,8 @@ pub enum IdentityRequest {
     UsePairing { name: String, code: SecretString, key: SecretString, label: String },
     /// The response is `QrCode`. Open to every login.
     QrCode { text: SecretString },
-    /// Links an account to a subject of the configured issuer, or unlinks it. Only for the operator channel.
+    /// Links an account to a subject of the configured issuer, or unlinks it. From feature level 10, that ends what an earlier
+    /// link to this issuer has granted. Only for the operator channel.
     Link { name: String, subject: Option<String> },
     /// Lists the linked accounts whose names follow `after`. The response is `Links`. Only for administrators.
     Links { after: String },
@@ -32,6 +34,22 @@ pub enum IdentityRequest {
     Sync { name: String, last_login: Option<u64>, action: SyncAction },
     /// Has this server try its configuration. The response is `Checks`. Only for administrators.
     TestProvider,
+    /// Like `SsoFinish`, but it links nothing: with `link`, the response is `LinkOffer`. This request and the rest need a server
+    /// that supports feature level 10.
+    SsoPreview(Box<SsoCallback>),
+    /// Creates the link of a `LinkOffer`, and logs in the key of its `SsoPreview`. The response is `LoggedIn`.
+    SsoConfirm { key: SecretString, label: String, offer: SecretString },
+    /// Like `Link`, but the account keeps what an earlier link has granted.
+    LinkKeepingAccess { name: String, subject: Option<String> },
+    /// Makes an account an emergency account, or an ordinary one. Only for the operator channel.
+    Emergency { name: String, is_emergency: bool },
+    /// The response is `Passwords`. It needs no authentication.
+    Passwords,
+    /// The response is `Policy`. Only for administrators.
+    Policy,
+    /// Logs out the login that has this key id, in hexadecimal. It needs no authentication, so a client can discard its key
+    /// before a logout succeeds.
+    EndLogin { key_id: SecretString },
 }
 
 /// What the provider's redirect has brought, with the `key`, the `base` and the name in `link` of the login's start.
@@ -61,14 +79,17 @@ pub enum SyncAction {
 
 impl IdentityRequest {
     pub(crate) fn is_change(&self) -> bool {
-        use IdentityRequest::{Link, Pair, SsoFinish, Sync, UsePairing};
-        matches!(self, SsoFinish(_) | Pair { .. } | UsePairing { .. } | Link { .. } | Sync { .. })
+        use IdentityRequest::{Links, Passwords, Policy, Provider, QrCode, SsoStart, TestProvider};
+        !matches!(self, Provider | SsoStart { .. } | QrCode { .. } | Links { .. } | TestProvider | Passwords | Policy)
     }
 
     /// Returns whether the request carries its own credentials, so that those of its connection do not matter.
     pub(crate) fn is_login(&self) -> bool {
-        use IdentityRequest::{SsoFinish, SsoStart, UsePairing};
-        matches!(self, SsoStart { .. } | SsoFinish(_) | UsePairing { .. })
+        use IdentityRequest::{EndLogin, SsoConfirm, SsoFinish, SsoPreview, SsoStart, UsePairing};
+        matches!(
+            self,
+            SsoStart { .. } | SsoFinish(_) | SsoPreview(_) | SsoConfirm { .. } | UsePairing { .. } | EndLogin { .. }
+        )
     }
 }
 
@@ -102,6 +123,47 @@ pub enum IdentityResponse {
         more: bool,
     },
     Checks(Vec<ProviderCheck>),
+    LinkOffer(Box<LinkOffer>),
+    /// Whether the setting `chat.passwords` lets the caller's account use a password, or without one, any account.
+    Passwords {
+        allowed: bool,
+    },
+    Policy(Box<SignOnPolicy>),
+}
+
+/// A link that the user has yet to confirm.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct LinkOffer {
+    pub account: String,
+    /// The user's name at the provider, or the subject if it has sent none.
+    pub user: String,
+    pub full_name: String,
+    pub subject: String,
+    /// The role that the account would get, if it is another than it has.
+    pub administrator: Option<bool>,
+    /// What `SsoConfirm` must repeat within ten minutes, at any server.
+    pub offer: String,
+}
+
+/// How users can log in at a server.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SignOnPolicy {
+    /// The issuer in `[oidc]`, if the server has that section.
+    pub issuer: Option<String>,
+    /// Whether it has an `admin` rule, with which each sign-on sets the account's role.
+    pub sets_roles: bool,
+    /// The setting `chat.passwords`.
+    pub passwords: bool,
+    pub emergency_accounts: Vec<String>,
+}
+
+/// Names the first few accounts, and counts the others.
+pub(crate) fn list_accounts(names: impl ExactSizeIterator<Item = impl AsRef<str>>) -> String {
+    let others = names.len().saturating_sub(limits::NAMED_ACCOUNTS_MAX);
+    let named = Vec::from_iter(names.take(limits::NAMED_ACCOUNTS_MAX).map(|name| name.as_ref().to_string())).join(", ");
+    if others == 0 { named } else { format!("{named} and {others} more") }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

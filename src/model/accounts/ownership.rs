@@ -70,12 +70,18 @@ pub enum OwnershipRequest {
         code: SecretString,
         password: SecretString,
     },
+    /// Like `Dependents`, but also lists the kinds that a native client of 0.4.0 cannot decode. Other clients always get those.
+    /// It needs a server that supports feature level 10.
+    AllDependents {
+        name: String,
+        change: PlannedChange,
+    },
 }
 
 impl OwnershipRequest {
     pub(crate) fn is_query(&self) -> bool {
-        use OwnershipRequest::{Departures, Dependents, Integrations};
-        matches!(self, Dependents { .. } | Integrations { .. } | Departures)
+        use OwnershipRequest::{AllDependents, Departures, Dependents, Integrations};
+        matches!(self, Dependents { .. } | AllDependents { .. } | Integrations { .. } | Departures)
     }
 }
 
@@ -118,7 +124,7 @@ pub enum OwnershipResponse {
 pub struct Dependent {
     pub kind: DependentKind,
     pub effect: DependentEffect,
-    /// The name of a bot, the id of a token, or the number of a destination. Otherwise empty.
+    /// The name of a bot or an account, the id of a token, or the number of a destination. Otherwise empty.
     pub id: String,
     /// Some of its rooms that the caller may read.
     pub rooms: Vec<String>,
@@ -158,6 +164,8 @@ pub enum DependentKind {
     Token,
     /// The user of the identity provider who can sign on to the account.
     IdentityLink,
+    /// Another account that it has created, invited, restored, promoted or given a password, as an administrator.
+    SponsoredAccount,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -168,7 +176,7 @@ pub enum DependentEffect {
     /// It stops until the account is restored.
     Disabled,
     Ended,
-    /// The token keeps posting, and should be rotated.
+    /// It keeps working, although another person may be able to use it. A token should be rotated.
     Exposed,
     Released,
     /// The duty stays, but the account loses its last destination.

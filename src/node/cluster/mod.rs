@@ -15,7 +15,7 @@ pub(super) use links::{LinkMonitor, deferral_note};
 pub(super) use members::{
     MemberRequests, check_member_change, list_members, request_member_change, write_member_metrics,
 };
-pub(super) use settings::{SettingsMonitor, check_setting, describe_settings};
+pub(super) use settings::{SettingsMonitor, check_setting, compare_sign_on_rules, decides_roles, describe_settings};
 pub(crate) use succession::{OtherMember, Situation};
 pub(super) use succession::{
     Succession, on_record as on_takeover_record, send_record as send_takeover_record, standing,

@@ -2,7 +2,7 @@
 
 mod provider;
 
-pub use provider::{Flow, ProviderError, ProviderJob, ProviderReport, ProviderUser};
+pub use provider::{Flow, ProviderError, ProviderJob, ProviderReport, ProviderUser, RefusedUser};
 
 use std::sync::Arc;
 

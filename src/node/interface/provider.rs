@@ -1,5 +1,7 @@
 //! What the node asks of the threads that call the identity provider, and what they report.
 
+use serde::{Deserialize, Serialize};
+
 use crate::model::{ErrorCode, ProviderCheck, SecretString};
 
 /// The values that tie the provider's response to one login.
@@ -11,6 +13,8 @@ pub struct Flow {
     pub nonce: String,
     /// The code verifier of PKCE.
     pub verifier: SecretString,
+    /// Whether the provider must ask who the user is, although the browser has a session there.
+    pub needs_fresh_login: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -30,14 +34,20 @@ pub enum ProviderJob {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum ProviderReport {
-    Redirect { url: String, state: String },
+    Redirect {
+        url: String,
+        state: String,
+    },
     User(ProviderUser),
     Checks(Vec<ProviderCheck>),
     Failed(ProviderError),
+    Refused(RefusedUser),
+    /// The ID token lacks a claim, and the UserInfo endpoint has not supplied it. A test cannot find this fault.
+    UserInfoFailed(ProviderError),
 }
 
 /// A user whom the provider has authenticated, and whom `allow` admits.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ProviderUser {
     pub issuer: String,
     pub subject: String,
@@ -48,6 +58,14 @@ pub struct ProviderUser {
     pub is_administrator: Option<bool>,
     /// Says so if that rule's claim is absent. Some providers leave out an empty list, but the rule may also be mistyped.
     pub missing_claim: Option<String>,
+}
+
+/// A user whom the provider has authenticated, but whom the rules do not admit.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct RefusedUser {
+    pub issuer: String,
+    pub subject: String,
+    pub cause: String,
 }
 
 /// The rejection of a login. Its text contains no credential.

@@ -125,7 +125,7 @@ impl Node {
         problems.extend(displacement_note(&self.view));
         problems.extend(self.delivery.problems(&self.view));
         problems.extend(crate::node::access::integration_problems(&self.view));
-        problems.extend(self.accounts.sso_problem(&self.view));
+        problems.extend(self.accounts.sso_problems(&self.view));
         problems.extend(crate::node::files::quota_problem(&self.view.state));
         problems
     }

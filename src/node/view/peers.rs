@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::config::Config;
+use crate::config::{Config, SignOnRules};
 use crate::consensus::Cluster;
 use crate::model::AuthMode;
 use crate::protocol::wire::peer::{ANNOUNCES_MAX_LEVEL, AnnouncedSettings};
@@ -19,6 +19,8 @@ pub(in crate::node) struct Announcements {
     /// The `auth` mode in each peer's file.
     pub auth: BTreeMap<ServerId, AuthMode>,
     pub settings: BTreeMap<ServerId, AnnouncedSettings>,
+    /// Missing for a peer whose version does not send them.
+    pub sign_on_rules: BTreeMap<ServerId, SignOnRules>,
 }
 
 impl Announcements {

@@ -40,6 +40,8 @@ pub(crate) const ANNOUNCES_MAX_LEVEL: u16 = 9;
 pub(crate) const SHARES_TAKEOVER: u16 = 10;
 /// The first version in which servers respond to [`PeerMessage::VerifyFiles`].
 pub(crate) const VERIFIES_FILES: u16 = 10;
+/// The first version in which servers send [`PeerMessage::SignOnRules`].
+pub(crate) const ANNOUNCES_SIGN_ON_RULES: u16 = 10;
 /// The magic number that starts a handshake.
 pub const MAGIC: u32 = u32::from_le_bytes(*b"SYNP");
 /// Replaces [`MAGIC`] in the handshake of a file link.
@@ -147,6 +149,9 @@ pub enum PeerMessage {
     VerifyFiles { token: u64 },
     /// The sender has verified its copies. As of the entry `applied`, the file table lists only intact ones. Requires version 10.
     FilesVerified { token: u64, applied: LogIndex },
+    /// The sender's values in `[oidc]` by key, without the files. Sent on every link of version 10 or later, and again when they
+    /// change.
+    SignOnRules(Vec<(String, String)>),
 }
 
 /// What a server tells the others about its cluster-wide settings.
@@ -195,6 +200,7 @@ pub fn encode_message(message: &PeerMessage, out: &mut Vec<u8>) {
             | PeerMessage::Takeover(_)
             | PeerMessage::VerifyFiles { .. }
             | PeerMessage::FilesVerified { .. }
+            | PeerMessage::SignOnRules(_)
             | PeerMessage::Typing { .. }
             | PeerMessage::Presence { .. } => false,
         };
@@ -329,6 +335,14 @@ mod tests {
         encode_message(&message, &mut out);
         assert_eq!(out[frame::LENGTH_BYTES..], [5, 2]);
         assert_eq!(decode_message(&[5, 2]), Ok(message));
+    }
+
+    #[test]
+    fn golden_bytes_of_sign_on_rules() {
+        let (message, mut out) = (PeerMessage::SignOnRules([("a".into(), "bc".into())].into()), Vec::new());
+        encode_message(&message, &mut out);
+        assert_eq!(out[frame::LENGTH_BYTES..], *b"\x13\x01\x01a\x02bc");
+        assert_eq!(decode_message(&out[frame::LENGTH_BYTES..]), Ok(message));
     }
 
     #[test]

@@ -125,6 +125,8 @@ function manage_account(chat, account, accounts, on_change) {
       action(administrator ? "Demote to member" : "Promote to administrator", { administrator: !administrator }),
       button(account.linked ? "Revoke all logins" : "Reset password", () => reset_password(chat, account, on_change)),
     ),
+    account.linked &&
+      make("p", { class: "small" }, "If the provider decides roles, the next sign-on replaces this one."),
     make(
       "p",
       { class: "buttons" },

@@ -34,7 +34,7 @@ export function reset_password(chat, { name, suspended, linked }, on_change) {
       on_change();
       return error;
     });
-    const note = make("p", {}, "Single sign-on keeps working, unless it is listed here or you suspend the account.");
+    const note = make("p", {}, "To end single sign-on too, suspend the account.");
     dialog(`Revoke the logins and tokens of ${name}`, note, confirmation);
     preview.show("revoke_all");
     return;

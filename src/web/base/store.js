@@ -40,8 +40,11 @@ export const here = {
   clear: () => Object.keys(sessionStorage).filter((key) => key.startsWith(NAMESPACE)).forEach((key) => sessionStorage.removeItem(key)),
 };
 
+/** @type {(bytes: Uint8Array) => string} */
+export const hexadecimal = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+
+/** @type {(digits: string) => number[]} */
+export const bytes_of = (digits) => (digits.match(/../g) ?? []).map((byte) => parseInt(byte, 16));
+
 /** So many random bytes, as hexadecimal digits. @param {number} count */
-export function random(count) {
-  const bytes = crypto.getRandomValues(new Uint8Array(count));
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
-}
+export const random = (count) => hexadecimal(crypto.getRandomValues(new Uint8Array(count)));

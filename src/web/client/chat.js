@@ -49,6 +49,7 @@ const LEVEL_9 = new Set("ownership identity members change_members unread earlie
 const LEVEL_10 = new Set(
   "paging_threshold take_limit rotation end_rotation override remove_override star threads".split(" "),
 );
+const IDENTITY_LEVEL_10 = new Set(["sso_preview", "sso_confirm", "passwords", "end_login"]);
 
 /** @typedef {import("./rooms/rooms.js").Item} Item */
 /** @typedef {import("./rooms/rooms.js").Room} Room */
@@ -235,7 +236,9 @@ export class Chat {
     const { resolved, take } = (request.type === "add_destination" && request.destination) || {};
     // An older server would ignore these fields.
     const has_new_field = request.take?.for_ms || request.emergency || resolved || take;
-    if (has_new_field || LEVEL_10.has(kind)) return this.#server_level >= 10;
+    const about = request.type === "identity" && request.request;
+    const has_new_kind = about && IDENTITY_LEVEL_10.has(typeof about === "string" ? about : Object.keys(about)[0]);
+    if (has_new_field || has_new_kind || LEVEL_10.has(kind)) return this.#server_level >= 10;
     if (has_new_change || has_substring || LEVEL_9.has(kind)) return this.#server_level >= 9;
     return LEVEL_8.has(kind) ? this.#server_level >= 8 : !this.continuity.is_server_outdated || RELEASED.has(kind);
   }

@@ -1,6 +1,7 @@
 // Logs in as a guest or with an account, and logs out.
 
-import { always, random } from "../base/store.js";
+import { always, bytes_of, hexadecimal, random } from "../base/store.js";
+import { sleep } from "../base/time.js";
 import { forget_destination } from "./push.js";
 
 /** @import { Refusal, ResponseTo } from "./protocol.js" */
@@ -8,6 +9,9 @@ import { forget_destination } from "./push.js";
 /** @typedef {import("./chat.js").Chat} Chat */
 
 const LOGOUT_TIMEOUT_MS = 3000;
+const LOGOUT_RETRY_MS = 2000;
+/** Stores the ids of the keys whose logout no server has confirmed. An id can only end its login. */
+const UNFINISHED = "unfinished_logouts";
 
 /**
  * @param {Chat} chat
@@ -70,16 +74,54 @@ export function adopt_login(chat, key, name) {
 export async function log_out(chat) {
   /** @type {Promise<Partial<Refusal>>} */
   const timeout = new Promise((done) => setTimeout(() => done({ type: "refused" }), LOGOUT_TIMEOUT_MS));
-  const { type, code } = await Promise.race([chat.request_change({ type: "logout" }), timeout]);
-  always.set("is_logout_incomplete", type === "refused" && code !== "login_needed");
+  // Even a server without a quorum gets the request, because it completes the logout if this browser is closed.
+  const { type, code } = await Promise.race([chat.ask({ type: "logout", once: 0 }), timeout]);
+  const has_failed = type === "refused" && code !== "login_needed";
+  const id = has_failed && (await key_id(chat.session.key));
+  const is_stored = id && always.set(UNFINISHED, [...always.get(UNFINISHED, []), id]);
+  always.set("is_logout_incomplete", has_failed && !is_stored);
   chat.forget_user();
+}
+
+/**
+ * @param {string} key
+ * @returns {Promise<string | undefined>} The hash under which the servers store a key. Only a secure context can compute it.
+ */
+async function key_id(key) {
+  const input = Uint8Array.of(...new TextEncoder().encode("syncnet key"), ...bytes_of(key));
+  const hash = await crypto.subtle?.digest("SHA-256", input);
+  return hash && hexadecimal(new Uint8Array(hash, 0, 16));
+}
+
+/**
+ * Repeats the logouts that no server has confirmed, until one does.
+ * @param {Chat} chat
+ * @param {() => void} on_done Called if there were any.
+ * @returns {Promise<void>}
+ */
+export async function complete_logouts(chat, on_done) {
+  /** @type {() => string[]} */
+  const unfinished = () => always.get(UNFINISHED, []);
+  if (!unfinished().length) return;
+  while (unfinished().length) {
+    const [key_id] = unfinished();
+    const { code } = await chat.request_change({ type: "identity", request: { end_login: { key_id } } });
+    if (code && code !== "no_such_key") {
+      await sleep(LOGOUT_RETRY_MS);
+    } else {
+      always.set(
+        UNFINISHED,
+        unfinished().filter((other) => other !== key_id),
+      );
+    }
+  }
+  on_done();
 }
 
 /** @returns {string} What the user has to know about the last logout, or an empty string. */
 export function logout_notice() {
+  const start = "This browser is cleared, but the servers could not record the logout.";
+  if (always.get(UNFINISHED, []).length) return `${start} This page completes it as soon as they are back.`;
   if (!always.get("is_logout_incomplete", false)) return "";
-  return (
-    "This browser is cleared, but the servers could not record the logout. When they are back, log in and revoke " +
-    "the earlier “browser” login in Settings, under Integrations and tokens."
-  );
+  return `${start} When they are back, log in and revoke the earlier “browser” login in Settings, under Integrations and tokens.`;
 }

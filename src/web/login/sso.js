@@ -12,6 +12,7 @@ import { finish_login_page, leave_login_page, show_login_page } from "./page.js"
 
 /** @import { Change, ResponseTo } from "../client/protocol.js" */
 /** @import { SsoCallback } from "../client/protocol/requests.js" */
+/** @import { LinkOffer } from "../client/protocol/responses.js" */
 
 /** @typedef {import("../client/chat.js").Chat} Chat */
 /**
@@ -77,8 +78,10 @@ async function start(chat, purpose, password = "") {
     () => {},
   );
   await Promise.race([worker, sleep(WORKER_TIMEOUT_MS)]);
+  const address = new URL(url);
   // The provider's session may be that of the wrong user.
-  return void location.assign(purpose.asks_again ? `${url}&max_age=0` : url);
+  if (purpose.asks_again) address.searchParams.set("prompt", "login");
+  return void location.assign(address);
 }
 
 /**
@@ -128,16 +131,31 @@ async function persist(chat, request, status) {
  * @returns {Promise<void>}
  */
 async function finish(chat, pending, callback) {
+  const { key, link, name, keeps_login } = pending;
+  const label = keeps_login ? `linking ${random(3)}` : "browser";
+  const fields = { ...callback, key: encode_token(key), label, base: BASE.href, link, name };
+  const request = identity(link ? { sso_preview: fields } : { sso_finish: fields });
+  await conclude(chat, { ...pending, label }, request);
+}
+
+/**
+ * Sends the request that ends a login, and acts on its response.
+ * @param {Chat} chat
+ * @param {Purpose & {key: string, label: string}} pending
+ * @param {ReturnType<typeof identity>} request
+ * @returns {Promise<void>}
+ */
+async function conclude(chat, pending, request) {
   const status = make("p", { role: "status" });
   show_login_page("Logging in…", status);
-  const { key, link, name, back, keeps_login } = pending;
-  const label = keeps_login ? `linking ${random(3)}` : "browser";
-  const request = identity({ sso_finish: { ...callback, key: encode_token(key), label, base: BASE.href, link, name } });
+  const { key, label, link, name, back, keeps_login } = pending;
   const response = await persist(chat, request, status);
   if (response.code === "sso_expired" && !link && !pending.is_retry) {
     // A server may have failed after it used the code, so get another.
     const error = await start(chat, { name, back, is_retry: true });
     if (error) fail(chat, pending, error);
+  } else if (response.link_offer) {
+    confirm_link(chat, response.link_offer, pending);
   } else if (response.name_needed) {
     ask_for_name(chat, response.name_needed, pending);
   } else if (!response.logged_in) {
@@ -151,6 +169,33 @@ async function finish(chat, pending, callback) {
     finish_login_page();
     adopt_login(chat, key, response.logged_in.name);
   }
+}
+
+/**
+ * Names both identities, because the provider may have answered for another user of this browser.
+ * @param {Chat} chat
+ * @param {LinkOffer} link
+ * @param {Purpose & {key: string, label: string}} pending
+ */
+function confirm_link(chat, { account, user, full_name, subject, administrator, offer }, pending) {
+  const request = identity({ sso_confirm: { key: encode_token(pending.key), label: pending.label, offer } });
+  const role = administrator === null ? "" : `, and becomes ${administrator ? "an administrator" : "a member"}`;
+  const details = [full_name, `subject ${subject}`].filter(Boolean).join(", ");
+  show_login_page(
+    `Link ${account} to ${user}?`,
+    make(
+      "p",
+      {},
+      "The provider has logged you in as ",
+      make("b", { dir: "auto" }, user),
+      " (",
+      make("bdi", {}, details),
+      ").",
+    ),
+    make("p", {}, `That person can then log in to the account ${account}, which loses its password${role}.`),
+    make("p", {}, "If that is not you, cancel, and log out at the provider."),
+    form([], `Link ${account} to ${user}`, async () => void conclude(chat, pending, request)),
+  );
 }
 
 /**

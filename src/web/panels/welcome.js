@@ -36,7 +36,11 @@ async function save_full_name(chat, name) {
 /** Offers single sign-on if the connected server has it. A server that has just been upgraded or reloaded may be the first. @param {Chat} chat */
 async function offer_sso(chat) {
   const host = chat.auth === "closed" && (await chat.ask(identity("provider"))).provider?.host;
-  if (host) document.querySelector(".welcome .sso:empty")?.append(sso_form(chat, `Log in with ${host}`), make("p", { class: "why" }, "Or use an account that has a password."));
+  if (!host) return;
+  const is_off = (await chat.ask(identity("passwords"))).passwords?.allowed === false;
+  const other = is_off ? "Or use an emergency account. Other passwords are turned off." : "Or use an account that has a password.";
+  document.querySelector(".welcome .sso:empty")?.append(sso_form(chat, `Log in with ${host}`), make("p", { class: "why" }, other));
+  if (is_off) document.querySelector(".welcome .needs-passwords")?.remove();
 }
 
 /** An installed app, or another address of the cluster, cannot open a link. @param {Chat} chat */
@@ -103,19 +107,20 @@ export function greet(chat, servers, fault) {
       ? "Set a password to use this name on other devices. Without one, it only works in this browser." : invited && `At least ${LIMITS.PASSWORD_BYTES.min} characters.`),
     naming, invitation, wrong, enter, offered);
   const entry = make("div", { class: "entrance" }, make("h1", {}, title), make("p", { class: "why" }, why),
-    logout_notice() && make("p", { class: "why", role: "status" }, make("b", {}, logout_notice())), !invited && make("div", { class: "sso" }), form);
+    logout_notice() && make("p", { class: "why", role: "status" }, make("b", { class: "logout-notice" }, logout_notice())), !invited && make("div", { class: "sso" }), form);
   const other = make("div", { class: "ways" },
     (is_open_to_all || invited) && make("h2", {}, "Already have an account?"),
     (is_open_to_all || invited) && make("p", {}, "Enter your username and password."),
     !invited && make("h2", {}, "Logged in on another device?"),
     !invited && make("p", {}, "There, open Settings, then Password and logins, and select Log in another device. Scan the code, or ", button("paste the link", () => paste_link(chat)), "."),
-    !invited && make("h2", {}, "Have an invitation?"),
-    !invited && make("p", {}, button("Enter the code", () => {
-      invitation.hidden = naming.hidden = false;
-      code.focus();
-    }), " or open the invite link."),
-    !invited && make("h2", {}, "Forgot your password?"),
-    !invited && make("p", {}, "Ask an administrator for a reset link."),
+    !invited && make("div", { class: "needs-passwords" },
+      make("h2", {}, "Have an invitation?"),
+      make("p", {}, button("Enter the code", () => {
+        invitation.hidden = naming.hidden = false;
+        code.focus();
+      }), " or open the invite link."),
+      make("h2", {}, "Forgot your password?"),
+      make("p", {}, "Ask an administrator for a reset link.")),
     ...(invited && location.hash.includes("&pin=") ? [make("h2", {}, "Did you see a certificate warning?"),
       make("p", {}, "Ask your administrator for browser-ca.crt and import it. Without it, this browser can’t fail over.")] : []));
   const mark = shape("svg", { class: "mark", viewBox: "0 0 24 24", "aria-hidden": "true" }, shape("path", { d: "M2 5h10M7 12h10M12 19h10" }));

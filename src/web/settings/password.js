@@ -75,14 +75,16 @@ export function password_section(chat) {
 }
 
 /**
- * Offers to link the account. If it is linked, says so and removes the password form.
+ * Offers to link the account. If it cannot have a password, says so and removes the password form.
  * @param {Chat} chat
  * @param {HTMLElement} password_form
  * @returns {HTMLElement}
  */
 function sso_part(chat, password_form) {
   const element = make("div");
-  chat.ask(identity("provider")).then(({ provider: { host, linked } = {} }) => {
+  const requests = [chat.ask(identity("provider")), chat.ask(identity("passwords"))];
+  Promise.all(requests).then(([{ provider: { host, linked } = {} }, { passwords }]) => {
+    if (!linked && passwords?.allowed === false) password_form.replaceWith(make("p", {}, "Passwords are turned off."));
     if (linked) {
       password_form.replaceWith(make("p", {}, "This account uses single sign-on, and has no password."));
     } else if (host) {

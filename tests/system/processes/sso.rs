@@ -1,6 +1,9 @@
 //! Tests single sign-on, pairing and the directory sync, with the real programs and a mock provider.
 
 mod accounts;
+mod directory;
+mod links;
+mod passwords;
 mod verification;
 
 use serde_json::{Value, json};
@@ -10,8 +13,8 @@ use super::delivery::{call, ctl, launch};
 use super::inbox_topic::websocket;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::provider::Provider;
-use crate::support::read_message;
 use crate::support::run::{RunOutput, run};
+use crate::support::{read_message, wait_until};
 
 struct Company {
     cluster: Cluster,
@@ -96,6 +99,29 @@ impl Company {
         let mut command = self.cluster.command(words[0], &words[1..]);
         command.env("SYNCNET_TOKEN", token);
         run(command, "")
+    }
+
+    fn inbox(&self, token: &str) -> String {
+        self.run_with(token, "syncnet tail --no-follow --inbox").code(0).stdout
+    }
+
+    fn await_inbox(&self, token: &str, text: &str) {
+        wait_until(text, || self.inbox(token).contains(text));
+    }
+
+    fn await_audit(&self, text: &str) {
+        wait_until(text, || self.ctl("audit").stdout.contains(text));
+    }
+
+    fn role_of(&self, name: &str) -> Value {
+        self.ctl("user list --json").json().into_iter().find(|it| it["name"] == name).unwrap()["rank"].clone()
+    }
+
+    /// Logs in with the password of all accounts, and returns the key as a token.
+    fn log_in(&self, name: &str) -> Result<String, String> {
+        let token = KeySecret(syncnet::client::key::random()).token();
+        let output = self.run_with(&token, &format!("syncnet login {name} --password-file password"));
+        if output.status.success() { Ok(token) } else { Err(output.stderr) }
     }
 
     /// Overrides responses, and restarts the single server, which empties its caches.

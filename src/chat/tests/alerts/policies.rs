@@ -141,6 +141,7 @@ fn missed_pages_run_each_step_with_a_new_user_and_then_the_fallback() {
     let (mut log, [ann, ..], room) = at_level_10();
     log.perform(ann, configure(room, AlertChange::OnCall(vec![name("cy")])));
     log.perform(ann, escalation(room, &[(HOUR_MS, "oncall"), (2 * HOUR_MS, "ann")]));
+    assert!(matches!(&log.notices_after(0)[..], [audit] if audit.starts_with("ann changed the room ops")));
     log.perform(ann, alert(room, "a", 5, ""));
     assert_eq!(log.notices_after(DEADLINE_MS).len(), 1);
     assert_eq!(log.texts_after(0), ["@ann the page for this alert has not reached cy: disk"]);

@@ -1,8 +1,9 @@
 //! Sends the requests of an administrator, each with its own timeout.
 
+use std::path::Path;
 use std::time::Duration;
 
-use super::dependents::Report;
+use super::dependents::{Report, dependents_request};
 use super::output::{KeyDetails, without_details};
 use super::{unexpected, with_details};
 use crate::chat::admission::fold_user;
@@ -12,9 +13,12 @@ use crate::cli::commands::render::sanitize;
 use crate::client::core::calls::{Event, Query};
 use crate::limits;
 use crate::model::{
-    AccountInfo, AccountRequest, AccountResponse, AdminRequest, ErrorCode, IdentityRequest, IdentityResponse,
-    IntegrationToken, LinkedAccount, OwnershipRequest, OwnershipResponse, PlannedChange, is_bot,
+    AccountChange, AccountInfo, AccountRequest, AccountResponse, AdminRequest, ErrorCode, IdentityRequest,
+    IdentityResponse, IntegrationToken, LinkedAccount, OwnershipRequest, OwnershipResponse, PlannedChange,
+    SignOnPolicy, is_bot,
 };
+use crate::types::FeatureLevel;
+use crate::util::text::shell;
 
 type Rejection = (ErrorCode, String);
 
@@ -40,7 +44,23 @@ fn explain(request: &AccountRequest, (code, mut text): Rejection) -> Failure {
     {
         text = ErrorCode::NoSuchIntegration.to_string();
     }
+    if let AccountRequest::Administer(AdminRequest::Change { name, change: AccountChange::PasswordAndRevoke(_) }) =
+        request
+    {
+        text += &revocation_hint(name, code).unwrap_or_default();
+    }
     failure((code, text))
+}
+
+/// Says how to revoke an account's keys after a new password for it was rejected with `code`.
+pub(super) fn revocation_hint(name: &str, code: ErrorCode) -> Option<String> {
+    let option = match code {
+        ErrorCode::LinkedAccount | ErrorCode::PasswordsOff => "",
+        ErrorCode::EmergencyAccount => " --password-file /dev/null",
+        _ => return None,
+    };
+    let name = shell::quote(Path::new(&sanitize(name)));
+    Some(format!(". Nothing was revoked; to do that, run `syncnetctl user password --revoke-keys{option} {name}`"))
 }
 
 pub(super) fn is_same_user(a: &str, b: &str) -> bool {
@@ -122,7 +142,53 @@ impl AdminConnection {
     }
 
     pub fn dependents(&mut self, name: &str, change: PlannedChange) -> Result<Report, Failure> {
-        Ok(Report::of(&self.ownership(OwnershipRequest::Dependents { name: name.to_string(), change })?))
+        let request = dependents_request(self.server_level()?, name, change);
+        Ok(Report::of(&self.ownership(request)?))
+    }
+
+    /// Returns the highest feature level whose requests the server knows.
+    pub fn server_level(&mut self) -> Result<FeatureLevel, Failure> {
+        Ok(match self.query(Query::Status)? {
+            Ok(Event::Status { row, .. }) => row.supports,
+            _ => FeatureLevel::RELEASED,
+        })
+    }
+
+    /// Returns `None` if the server is too old to tell.
+    pub fn policy(&mut self) -> Result<Option<SignOnPolicy>, Failure> {
+        if self.server_level()? < FeatureLevel::GUARDED_SIGN_ON {
+            return Ok(None);
+        }
+        let IdentityResponse::Policy(policy) = self.identity(IdentityRequest::Policy)? else {
+            return Err(unexpected());
+        };
+        Ok(Some(*policy))
+    }
+
+    pub fn identity(&mut self, request: IdentityRequest) -> Result<IdentityResponse, Failure> {
+        let AccountResponse::Identity(response) = self.send(AccountRequest::Identity(request))? else {
+            return Err(unexpected());
+        };
+        Ok(*response)
+    }
+
+    pub fn is_linked(&mut self, name: &str) -> Result<bool, Failure> {
+        Ok(self.server_level()? >= FeatureLevel::SINGLE_SIGN_ON
+            && self.linked_accounts()?.iter().any(|it| is_same_user(&it.name, name)))
+    }
+
+    /// Returns whether the setting `chat.passwords` keeps an account from having a password.
+    pub fn has_passwords_off(&mut self, name: &str) -> Result<bool, Failure> {
+        let is_ordinary = |policy: &SignOnPolicy| !policy.emergency_accounts.iter().any(|it| is_same_user(it, name));
+        Ok(self.policy()?.is_some_and(|policy| !policy.passwords && is_ordinary(&policy)))
+    }
+
+    /// Returns why an account cannot have a password, if it cannot.
+    pub fn obstacle_to_password(&mut self, name: &str) -> Result<Option<ErrorCode>, Failure> {
+        if self.is_linked(name)? {
+            return Ok(Some(ErrorCode::LinkedAccount));
+        }
+        Ok(self.has_passwords_off(name)?.then_some(ErrorCode::PasswordsOff))
     }
 
     pub fn is_caller(&mut self, name: &str) -> Result<bool, Failure> {
@@ -145,9 +211,8 @@ impl AdminConnection {
     pub fn linked_accounts(&mut self) -> Result<Vec<LinkedAccount>, Failure> {
         all_pages(|last: Option<&LinkedAccount>| {
             let after = last.map(|last| last.name.clone()).unwrap_or_default();
-            let request = AccountRequest::Identity(IdentityRequest::Links { after });
-            let AccountResponse::Identity(page) = self.send(request)? else { return Err(unexpected()) };
-            let IdentityResponse::Links { accounts, more } = *page else { return Err(unexpected()) };
+            let page = self.identity(IdentityRequest::Links { after })?;
+            let IdentityResponse::Links { accounts, more } = page else { return Err(unexpected()) };
             Ok((accounts, more))
         })
     }

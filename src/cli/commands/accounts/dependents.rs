@@ -32,10 +32,12 @@ impl Report {
     /// Asks what a request will do. If the cluster cannot tell, the report is empty, and the request is sent all the same.
     pub fn before(cluster: &mut Requester, request: &AccountRequest) -> Result<Report, Failure> {
         let Some((name, change)) = planned_change(request) else { return Ok(Report::default()) };
-        if !has_ownership(cluster)? {
-            return Ok(Report::default());
-        }
-        let query = AccountRequest::Ownership(OwnershipRequest::Dependents { name: name.to_string(), change });
+        let query = match cluster.try_query(Query::Status)? {
+            Ok(Event::Status { row, .. }) if row.level >= FeatureLevel::OWNERSHIP => {
+                AccountRequest::Ownership(dependents_request(row.supports, name, change))
+            }
+            _ => return Ok(Report::default()),
+        };
         let Ok(Event::Account { told, .. }) = cluster.try_query(Query::Account(query))? else {
             return Ok(Report::default());
         };
@@ -47,10 +49,11 @@ impl Report {
             }
             // The user has named that key.
             AccountRequest::RemoveKey { .. } if report.entries.len() == 1 => report.entries.clear(),
-            // A new password leaves duties alone, and ends the reset link.
+            // A new password leaves duties and other accounts alone, and ends the reset link.
             _ => report.entries.retain(|it| {
                 it.effect != DependentEffect::Kept
-                    || (it.kind >= DependentKind::Destination && it.kind != DependentKind::ResetLink)
+                    || (it.kind >= DependentKind::Destination
+                        && !matches!(it.kind, DependentKind::ResetLink | DependentKind::SponsoredAccount))
             }),
         }
         Ok(report)
@@ -84,11 +87,28 @@ impl Report {
         if !options.is_empty() {
             print_error(&format!("to hand over, run the command again with {}", options.join(" ")));
         }
-        if self.entries.iter().any(|it| it.effect == DependentEffect::Exposed) {
+        let is_exposed = |kind| self.entries.iter().any(|it| (it.kind, it.effect) == (kind, DependentEffect::Exposed));
+        if is_exposed(DependentKind::SponsoredAccount) {
+            print_error(
+                "this user may have a password or a login of those accounts: run `syncnetctl user suspend --revoke-keys NAME` for each \
+                 that no other person uses, and `syncnetctl user password --revoke-keys NAME` for the others",
+            );
+        }
+        if is_exposed(DependentKind::TeamToken) || is_exposed(DependentKind::Bot) {
             print_error(
                 "`syncnetctl check` warns until each team token is replaced with `syncnetctl integration rotate`",
             );
         }
+    }
+}
+
+/// Returns the most complete request that a server of this level knows.
+pub(super) fn dependents_request(server_level: FeatureLevel, name: &str, change: PlannedChange) -> OwnershipRequest {
+    let name = name.to_string();
+    if server_level >= FeatureLevel::SPONSORS {
+        OwnershipRequest::AllDependents { name, change }
+    } else {
+        OwnershipRequest::Dependents { name, change }
     }
 }
 

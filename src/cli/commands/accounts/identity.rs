@@ -1,12 +1,13 @@
-//! Runs the commands of `syncnetctl` for linked accounts and pairing.
+//! Runs the commands of `syncnetctl` for linked accounts, emergency accounts and pairing.
 
-use super::connection::AdminConnection;
+use super::connection::{AdminConnection, is_same_user};
 use super::output::{format_response, linked_accounts};
-use super::{pairing, sync};
+use super::{pairing, sync, unexpected};
 use crate::cli::args::identity::IdentityCommand;
 use crate::cli::commands::connection::Failure;
+use crate::cli::commands::print_error;
 use crate::cli::commands::render::sanitize;
-use crate::model::{AccountRequest, IdentityRequest};
+use crate::model::{AccountInfo, AccountRequest, AccountResponse, IdentityRequest};
 use crate::tls::trust::TlsConnector;
 use crate::types::FeatureLevel;
 
@@ -18,22 +19,72 @@ pub(super) fn run(
     json: bool,
 ) -> Result<Vec<String>, Failure> {
     cluster.requester.reset_timeout(cluster.timeout);
-    cluster
-        .requester
-        .require_level(FeatureLevel::SINGLE_SIGN_ON, "syncnetctl user pair, link, unlink, links or sync")?;
+    let (level, name) = match command {
+        IdentityCommand::LinkKeepingAccess { .. } => (FeatureLevel::GUARDED_SIGN_ON, "--keep-access"),
+        IdentityCommand::Emergency { .. } | IdentityCommand::EmergencyAccounts => {
+            (FeatureLevel::GUARDED_SIGN_ON, "syncnetctl user emergency")
+        }
+        _ => (FeatureLevel::SINGLE_SIGN_ON, "syncnetctl user pair, link, unlink, links or sync"),
+    };
+    cluster.requester.require_level(level, name)?;
     cluster.requester.reset_timeout(cluster.timeout);
     match command {
         IdentityCommand::Pair { name } => pairing::create(&mut cluster.requester, route, &name, json),
         IdentityCommand::Links => Ok(linked_accounts(&cluster.linked_accounts()?, json)),
         IdentityCommand::Sync(options) => sync::run(cluster, &options, json).map(|()| Vec::new()),
         IdentityCommand::Link { name, subject } => {
-            let state = match subject {
-                Some(_) => "uses single sign-on, and has no password",
-                None => "is not linked; `syncnetctl user password` gives it a password",
+            change_link(cluster, &name.clone(), IdentityRequest::Link { name, subject }, json)
+        }
+        IdentityCommand::LinkKeepingAccess { name, subject } => {
+            change_link(cluster, &name.clone(), IdentityRequest::LinkKeepingAccess { name, subject }, json)
+        }
+        IdentityCommand::Emergency { name, is_emergency } => {
+            let response = cluster
+                .send(AccountRequest::Identity(IdentityRequest::Emergency { name: name.clone(), is_emergency }))?;
+            let state = match is_emergency {
+                true if find(cluster, &name)?.is_some_and(|it| !it.has_password) => {
+                    "an emergency account; give it a password with `syncnetctl user password`"
+                }
+                true => "an emergency account",
+                false => "an ordinary account",
             };
-            let summary = format!("{} {state}; existing logins and tokens stay valid", sanitize(&name));
-            let response = cluster.send(AccountRequest::Identity(IdentityRequest::Link { name, subject }))?;
-            Ok(format_response(&response, &summary, json))
+            Ok(format_response(&response, &format!("{} is {state}", sanitize(&name)), json))
+        }
+        IdentityCommand::EmergencyAccounts => {
+            let names = cluster.policy()?.ok_or_else(unexpected)?.emergency_accounts;
+            let accounts = cluster.accounts()?.into_iter().filter(|it| names.contains(&it.name)).collect();
+            Ok(format_response(&AccountResponse::Accounts(accounts, false), "", json))
         }
     }
+}
+
+fn find(cluster: &mut AdminConnection, name: &str) -> Result<Option<AccountInfo>, Failure> {
+    Ok(cluster.accounts()?.into_iter().find(|it| is_same_user(&it.name, name)))
+}
+
+/// Sends a request that links or unlinks an account, and reports what the account has lost by that.
+fn change_link(
+    cluster: &mut AdminConnection,
+    name: &str,
+    request: IdentityRequest,
+    json: bool,
+) -> Result<Vec<String>, Failure> {
+    let state = match request {
+        IdentityRequest::Link { subject: None, .. } | IdentityRequest::LinkKeepingAccess { subject: None, .. } => {
+            "is not linked; `syncnetctl user password` gives it a password"
+        }
+        _ => "uses single sign-on, and has no password",
+    };
+    let (old_keys, old_role) = (cluster.keys(name)?, find(cluster, name)?.map(|it| it.rank));
+    let response = cluster.send(AccountRequest::Identity(request))?;
+    let (keys, role) = (cluster.keys(name)?, find(cluster, name)?.map(|it| it.rank));
+    let revoked = old_keys.iter().filter(|(old, _)| keys.iter().all(|(key, _)| key.id != old.id));
+    let mut losses =
+        Vec::from_iter(revoked.map(|(key, _)| format!("the key {} ({}): revoked", key.id, sanitize(&key.label))));
+    losses.extend((role < old_role).then(|| "the role administrator: removed".to_string()));
+    if !losses.is_empty() {
+        print_error(&format!("the old link had granted:\n  {}", losses.join("\n  ")));
+    }
+    let kept = if losses.is_empty() { "existing" } else { "earlier" };
+    Ok(format_response(&response, &format!("{} {state}; {kept} logins and tokens stay valid", sanitize(name)), json))
 }

@@ -288,12 +288,11 @@ fn read_password(file: Option<&Path>, prompt: &str, is_new: bool) -> Result<Secr
         let text = read_password_file(file)?;
         return Ok(SecretString(text.lines().next().unwrap_or_default().to_string()));
     }
-    if let Ok(password) = std::env::var("SYNCNET_PASSWORD")
-        && !password.is_empty()
-    {
-        return Ok(SecretString(password));
-    }
-    prompt_password(prompt, is_new)
+    password_from_environment().map_or_else(|| prompt_password(prompt, is_new), Ok)
+}
+
+fn password_from_environment() -> Option<SecretString> {
+    std::env::var("SYNCNET_PASSWORD").ok().filter(|password| !password.is_empty()).map(SecretString)
 }
 
 /// Prompts for a password, twice if it is a new one.

@@ -54,8 +54,8 @@ pub fn run_own(
         command,
         AccountCommand::Password { password: None } | AccountCommand::PasswordAndEndAccess { password: None }
     );
-    let is_linked = prompts && is_linked(&target, &trust).unwrap_or(false);
-    let (request, mut summary) = own_request(command, &target, account.clone(), is_linked)?;
+    let obstacle = prompts.then(|| obstacle_to_password(&target, &trust)).flatten();
+    let (request, mut summary) = own_request(command, &target, account.clone(), obstacle)?;
     let logs_in = match &request {
         AccountRequest::Login { name, .. } | AccountRequest::Register { name, .. } => Some(name),
         _ => account.as_ref(),
@@ -68,7 +68,7 @@ pub fn run_own(
     }
     let response = match logs_in {
         Some(name) => log_in(target, &trust, (name, &request), environment, timeout).map(|()| AccountResponse::Done)?,
-        _ if ends_access && !is_linked => {
+        _ if ends_access && obstacle.is_none() => {
             summary = format!("password changed; {ACCESS_ENDED}");
             change_password_and_end_access(&mut Requester::start(options(&target)?, trust, timeout)?, request)?
         }
@@ -78,17 +78,17 @@ pub fn run_own(
 }
 
 /// Returns the request for a command, and the text to print on success. `account` is that of a pairing link or of a
-/// kept key.
+/// kept key, and `obstacle` says why it cannot have a password.
 fn own_request(
     command: AccountCommand,
     target: &Target,
     account: Option<String>,
-    is_linked: bool,
+    obstacle: Option<ErrorCode>,
 ) -> Result<(AccountRequest, String), Failure> {
     let user = target.settings.user.as_deref().filter(|name| !name.is_empty());
     let machine = crate::util::machine::hostname();
     let logged_in = |name: &str| format!("logged in as {} on this machine", sanitize(name));
-    Ok(match (command, account, is_linked) {
+    Ok(match (command, account, obstacle) {
         (AccountCommand::Login { name: named, invitation, label, .. }, Some(name), _) => {
             pairing::confirm(target, &name, named.as_deref())?;
             let (code, key, label) = (SecretString(invitation), SecretString::default(), login_label(label, &machine));
@@ -96,24 +96,29 @@ fn own_request(
             (AccountRequest::Identity(IdentityRequest::UsePairing { name, code, key, label }), summary)
         }
         (AccountCommand::KeepKey, Some(name), _) => (AccountRequest::Whoami, logged_in(&name)),
-        (AccountCommand::Password { .. }, _, true) => {
-            return Err((EXIT_REJECTED, ErrorCode::LinkedAccount.to_string()));
-        }
-        (AccountCommand::PasswordAndEndAccess { .. }, _, true) => {
+        (AccountCommand::Password { .. }, _, Some(code)) => return Err((EXIT_REJECTED, code.to_string())),
+        (AccountCommand::PasswordAndEndAccess { .. }, _, Some(_)) => {
             (AccountRequest::Ownership(OwnershipRequest::EndOtherAccess), ACCESS_ENDED.to_string())
         }
         (command, ..) => request_for(command, KeySecret::default(), user, &machine, &at_cluster(target))?,
     })
 }
 
-/// Returns whether this machine's account uses single sign-on, if a server tells that soon.
-fn is_linked(target: &Target, trust: &TlsConnector) -> Option<bool> {
+/// Returns why this machine's account cannot have a password, if a server tells that soon.
+fn obstacle_to_password(target: &Target, trust: &TlsConnector) -> Option<ErrorCode> {
     let (key, timeout) = (target.existing_key().ok()??, Duration::from_micros(limits::LINK_LOOKUP_TIMEOUT.0));
     let mut cluster = Requester::start(target.options(key, "syncnet"), trust.clone(), Some(timeout)).ok()?;
-    cluster.require_level(FeatureLevel::SINGLE_SIGN_ON, "password").ok()??;
-    let response = cluster.query(Query::Account(AccountRequest::Identity(IdentityRequest::Provider))).ok()?;
-    let Event::Account { told: AccountResponse::Identity(response), .. } = response else { return None };
-    Some(matches!(*response, IdentityResponse::Provider { linked: true, .. }))
+    let level = cluster.require_level(FeatureLevel::SINGLE_SIGN_ON, "password").ok()??;
+    let mut ask = |request| match cluster.query(Query::Account(AccountRequest::Identity(request))) {
+        Ok(Event::Account { told: AccountResponse::Identity(response), .. }) => Some(*response),
+        _ => None,
+    };
+    if let IdentityResponse::Provider { linked: true, .. } = ask(IdentityRequest::Provider)? {
+        return Some(ErrorCode::LinkedAccount);
+    }
+    let is_off = level >= FeatureLevel::GUARDED_SIGN_ON
+        && ask(IdentityRequest::Passwords)? == IdentityResponse::Passwords { allowed: false };
+    is_off.then_some(ErrorCode::PasswordsOff)
 }
 
 /// Sends a request other than a login, and remembers what it has done to this machine's credentials.
@@ -133,7 +138,16 @@ fn send(
         warn_if_several(&mut cluster, which)?;
     }
     let report = Report::before(&mut cluster, &request)?;
-    let Event::Account { told: response, .. } = cluster.query(Query::Account(with_details(request.clone())))? else {
+    let explain = |(code, text)| match request {
+        AccountRequest::Logout if ![EXIT_AUTH, EXIT_REJECTED].contains(&code) => {
+            let next = "a server that has received the request completes the logout when the quorum returns";
+            (code, format!("{text}; {next}. To be sure, run `syncnet logout` again then"))
+        }
+        _ => (code, text),
+    };
+    let Event::Account { told: response, .. } =
+        cluster.query(Query::Account(with_details(request.clone()))).map_err(explain)?
+    else {
         return Err(unexpected());
     };
     report.print();

@@ -1,6 +1,6 @@
 //! Runs the commands of `syncnetctl` for team integrations, offboarding and reset links.
 
-use super::connection::{AdminConnection, is_same_user};
+use super::connection::{AdminConnection, revocation_hint};
 use super::dependents::Report;
 use super::offboarding::{adopt, offboard};
 use super::output::{format_response, integrations};
@@ -13,8 +13,8 @@ use crate::cli::commands::{EXIT_REJECTED, print_error};
 use crate::client::core::calls::{Event, Query};
 use crate::client::key;
 use crate::model::{
-    AccountChange, AccountRequest, AccountResponse, AdminRequest, ErrorCode, KeySecret, OwnershipRequest,
-    PlannedChange, SecretString, format_period,
+    AccountChange, AccountRequest, AccountResponse, AdminRequest, KeySecret, OwnershipRequest, PlannedChange,
+    SecretString, format_period,
 };
 use crate::types::FeatureLevel;
 use crate::util::text::percent::percent_encode;
@@ -88,8 +88,8 @@ fn reset_link(cluster: &mut AdminConnection, name: String, revokes_keys: bool) -
     }
     if revokes_keys {
         // The link would be rejected only after the revocation.
-        if cluster.linked_accounts()?.iter().any(|it| is_same_user(&it.name, &name)) {
-            return Err((EXIT_REJECTED, ErrorCode::LinkedAccount.to_string()));
+        if let Some(code) = cluster.obstacle_to_password(&name)? {
+            return Err((EXIT_REJECTED, code.to_string() + &revocation_hint(&name, code).unwrap_or_default()));
         }
         if cluster.is_caller(&name)? {
             return Err((
@@ -102,10 +102,9 @@ fn reset_link(cluster: &mut AdminConnection, name: String, revokes_keys: bool) -
     }
     let code = invitation_code();
     let link = format!("{}/#reset={code}&user={}", row.web_url.trim_end_matches('/'), percent_encode(&name));
-    cluster.send_reporting(AccountRequest::Ownership(OwnershipRequest::ResetLink {
-        name,
-        code: Some(SecretString(code)),
-    }))?;
+    let request = AccountRequest::Ownership(OwnershipRequest::ResetLink { name, code: Some(SecretString(code)) });
+    let done = if revokes_keys { "the password, logins and tokens have ended, but there is no link: " } else { "" };
+    cluster.send_reporting(request).map_err(|(code, text)| (code, format!("{done}{text}")))?;
     print_error("the link works once, for a day, at any server's address");
     Ok(link)
 }

@@ -6,7 +6,7 @@ use std::os::fd::AsFd;
 use std::path::Path;
 use std::time::UNIX_EPOCH;
 
-use super::connection::AdminConnection;
+use super::connection::{AdminConnection, is_same_user};
 use super::dependents::Report;
 use super::offboarding::{adopt_bots, plan};
 use super::sync_plan::Directory;
@@ -21,8 +21,8 @@ use crate::cli::commands::{EXIT_REJECTED, EXIT_USAGE, print_error};
 use crate::config::decode_utf8;
 use crate::limits;
 use crate::model::{
-    AccountRequest, AccountResponse, AccountRole, DependentKind, ErrorCode, IdentityRequest, LinkedAccount,
-    PlannedChange, SyncAction,
+    AccountRequest, AccountResponse, AccountRole, DependentKind, ErrorCode, IdentityRequest, IdentityResponse,
+    LinkedAccount, PlannedChange, SignOnPolicy, SyncAction, list_accounts,
 };
 
 pub(super) fn run(cluster: &mut AdminConnection, options: &SyncOptions, json: bool) -> Result<(), Failure> {
@@ -34,7 +34,22 @@ pub(super) fn run(cluster: &mut AdminConnection, options: &SyncOptions, json: bo
     let administrators = all.iter().filter(|it| it.rank == AccountRole::Administrator && !it.is_suspended).count();
     let plan =
         directory.plan(&linked, (administrators, &caller.name), exported_ms).map_err(|it| unchanged(EXIT_USAGE, it))?;
+    let policy = cluster.policy()?;
+    if linked.iter().all(|it| it.issuer != directory.issuer()) {
+        check_issuer(cluster, policy.as_ref(), directory.issuer())?.map_err(|cause| unchanged(EXIT_USAGE, cause))?;
+    }
     plan.notes.iter().for_each(|note| print_error(&sanitize(note)));
+    let expected = Vec::from_iter(options.exceptions.iter().chain(policy.iter().flat_map(|it| &it.emergency_accounts)));
+    let mut unjudged = directory.unjudged(&all, &linked);
+    unjudged.retain(|account| !expected.iter().any(|name| is_same_user(name, &account.name)));
+    // A run that changes nothing stays silent, because scripts rely on that.
+    if !unjudged.is_empty() && (options.is_dry_run || options.is_strict || !plan.steps.is_empty()) {
+        let lines = Vec::from_iter(unjudged.iter().map(|it| format!("{} ({})", sanitize(&it.name), it.rank.name())));
+        print_error(&format!(
+            "no sync suspends these accounts, because they are not linked to this issuer:\n  {}",
+            lines.join("\n  ")
+        ));
+    }
     if options.is_dry_run {
         let listed = Vec::from_iter(linked.iter().filter(|it| directory.lists(it)));
         print_error(&format!("the file lists {} of {} linked accounts", listed.len(), linked.len()));
@@ -58,7 +73,38 @@ pub(super) fn run(cluster: &mut AdminConnection, options: &SyncOptions, json: bo
             Err(cause) => failures.push(format!("{} was not changed: {cause}", account.name)),
         }
     }
+    if options.is_strict && !unjudged.is_empty() {
+        let names = list_accounts(unjudged.iter().map(|it| &it.name));
+        failures
+            .push(format!("link or suspend the accounts that are not linked, or accept them with --except: {names}"));
+    }
     if failures.is_empty() { Ok(()) } else { Err((EXIT_REJECTED, sanitize(&failures.join("; ")))) }
+}
+
+/// Checks an issuer that no link has against the server's. The inner error is the mismatch.
+fn check_issuer(
+    cluster: &mut AdminConnection,
+    policy: Option<&SignOnPolicy>,
+    issuer: &str,
+) -> Result<Result<(), String>, Failure> {
+    let (configured, is_same) = match policy {
+        Some(policy) => (policy.issuer.clone(), policy.issuer.as_deref() == Some(issuer)),
+        // An older server tells only the host.
+        None => {
+            let IdentityResponse::Provider { host, .. } = cluster.identity(IdentityRequest::Provider)? else {
+                return Err(unexpected());
+            };
+            let is_same = host.as_ref().is_some_and(|host| issuer.to_lowercase().contains(host));
+            (host, is_same)
+        }
+    };
+    Ok(match configured {
+        _ if is_same => Ok(()),
+        Some(own) => Err(format!("the file's issuer is {issuer:?}, but [oidc] has {own:?}")),
+        None => Err(format!(
+            "the file's issuer is {issuer:?}, but no account is linked to it, and the server has no [oidc] section"
+        )),
+    })
 }
 
 /// Returns the export, and when it was written, as Unix time in milliseconds. A pipe is taken to be current.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Deserialize;
 
 use crate::limits;
-use crate::model::{LinkedAccount, SyncAction};
+use crate::model::{AccountInfo, AccountRole, LinkedAccount, SyncAction};
 
 /// Unknown fields are errors, because one could mark a user as disabled, or point to a further page.
 #[derive(Deserialize)]
@@ -64,6 +64,18 @@ impl Directory {
             return Err("the file lists no users".to_string());
         }
         Ok(Directory { issuer: document.issuer.trim().to_string(), users })
+    }
+
+    pub(super) fn issuer(&self) -> &str {
+        &self.issuer
+    }
+
+    /// Returns the active accounts that are not linked to this issuer. Administrators come first.
+    pub(super) fn unjudged<'a>(&self, all: &'a [AccountInfo], linked: &[LinkedAccount]) -> Vec<&'a AccountInfo> {
+        let covered = BTreeSet::from_iter(linked.iter().filter(|it| it.issuer == self.issuer).map(|it| &it.name));
+        let mut others = Vec::from_iter(all.iter().filter(|it| !it.is_suspended && !covered.contains(&it.name)));
+        others.sort_by_key(|it| it.rank != AccountRole::Administrator);
+        others
     }
 
     pub(super) fn lists(&self, account: &LinkedAccount) -> bool {

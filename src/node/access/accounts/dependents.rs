@@ -4,6 +4,7 @@ use super::handlers::selected_keys;
 use super::listings::room_names;
 use crate::chat::accounts::Account;
 use crate::chat::accounts::identities::{IdentityLink, LinkTrust};
+use crate::chat::authorization::Permission;
 use crate::chat::ownership::dependents::{Cause, Dependents, Entry, Subject};
 use crate::limits;
 use crate::model::{
@@ -12,11 +13,13 @@ use crate::model::{
 use crate::node::View;
 use crate::types::ConnId;
 
+/// Without `has_all_kinds`, the list has only the kinds of feature level 9.
 pub(super) fn list(
     view: &View,
     conn: ConnId,
     account: &Account,
     change: PlannedChange,
+    has_all_kinds: bool,
 ) -> Result<OwnershipResponse, ErrorCode> {
     let (state, is_own) = (&view.state, view.account_on(conn) == Some(account.id));
     let cause = match change {
@@ -33,6 +36,11 @@ pub(super) fn list(
             Cause::Revoke(state.accounts().with_derived(account.id, selected_keys(view, account.id, &which)?))
         }
     };
+    let mut warnings = Vec::from_iter(missing_link(view, account, &cause));
+    // A former administrator need not learn what has become of those accounts.
+    if has_all_kinds && view.authorize(conn, Permission::Administer).is_ok() {
+        warnings.extend(sponsored_accounts(view, account, &cause));
+    }
     let all =
         Dependents::of((state.access(), state.message_tables(), state.alerts(), state.destinations()), account, cause)
             .entries;
@@ -51,10 +59,47 @@ pub(super) fn list(
         };
         Dependent { kind, effect, id, rooms, private_rooms, subject, consequence: consequence(kind, effect).into() }
     });
-    Ok(OwnershipResponse::Dependents {
-        omitted: all.len().saturating_sub(entries.len()) as u32,
-        entries: entries.collect(),
+    let total = all.len() + warnings.len();
+    let entries = Vec::from_iter(entries.chain(warnings).take(limits::OWNERSHIP_ENTRIES_MAX));
+    Ok(OwnershipResponse::Dependents { omitted: (total - entries.len()) as u32, entries })
+}
+
+fn without_rooms(
+    kind: DependentKind,
+    effect: DependentEffect,
+    id: String,
+    subject: String,
+    consequence: &str,
+) -> Dependent {
+    Dependent { kind, effect, id, rooms: Vec::new(), private_rooms: 0, subject, consequence: consequence.into() }
+}
+
+/// Warns that a suspension cannot recognize the user of an account that is not linked.
+fn missing_link(view: &View, account: &Account, cause: &Cause) -> Option<Dependent> {
+    let is_person = !account.is_integration() && !view.state.accounts().is_emergency(account.id);
+    let is_unknown = view.config.oidc().is_some() && view.state.accounts().identities().of(account.id).is_none();
+    (matches!(cause, Cause::Suspend { .. }) && is_person && is_unknown).then(|| {
+        let subject = "single sign-on under another name".to_string();
+        let consequence = "not blocked, because the account is not linked; remove the user at the provider too";
+        without_rooms(DependentKind::IdentityLink, DependentEffect::Exposed, String::new(), subject, consequence)
     })
+}
+
+/// Lists the accounts to which the user, or a thief of all their keys, may still have access.
+fn sponsored_accounts(view: &View, sponsor: &Account, cause: &Cause) -> Vec<Dependent> {
+    let (kind, accounts) = (DependentKind::SponsoredAccount, view.state.accounts());
+    let effect = match cause {
+        Cause::None => DependentEffect::Kept,
+        Cause::Suspend { .. } | Cause::Delete | Cause::RevokeAll => DependentEffect::Exposed,
+        Cause::RevokeOthers(_) | Cause::Revoke(_) => return Vec::new(),
+    };
+    let describe = |account: &Account| {
+        let (name, role) = (account.name.shown.to_string(), account.rank.name());
+        let link = if accounts.identities().of(account.id).is_some() { ", single sign-on" } else { "" };
+        let subject = format!("the account {name} ({role}{link}), to which {} has given access", sponsor.name.shown);
+        without_rooms(kind, effect, name, subject, consequence(kind, effect))
+    };
+    accounts.sponsored_by(sponsor.id).into_iter().map(describe).collect()
 }
 
 fn count(number: usize, noun: &str) -> String {
@@ -112,12 +157,14 @@ fn describe(
         DependentKind::TeamToken => format!("the token {id} of the team integration {bot}"),
         DependentKind::Token => format!("the token {id} ({label})"),
         DependentKind::IdentityLink => format!("single sign-on as the subject {id} ({label})"),
+        DependentKind::SponsoredAccount => count(entry.count, "account"),
     };
     (id, what)
 }
 
-fn describe_link(IdentityLink { id, trust, .. }: &IdentityLink) -> String {
+fn describe_link(IdentityLink { id, trust, details, .. }: &IdentityLink) -> String {
     match trust {
+        LinkTrust::Confirmed | LinkTrust::PasswordOnly if details.is_refused => format!("{}, refused", id.issuer),
         LinkTrust::Confirmed => id.issuer.to_string(),
         LinkTrust::PasswordOnly => format!("{}, unconfirmed", id.issuer),
         LinkTrust::Blocked => format!("{}, blocked", id.issuer),
@@ -141,6 +188,10 @@ fn consequence(kind: DependentKind, effect: DependentEffect) -> &'static str {
         (DependentEffect::Ended, Bot | TeamToken) => "revoked, so its posts are rejected",
         (DependentEffect::Ended, Logins | Token) => "revoked",
         (DependentEffect::Ended, _) => "ended",
+        (DependentEffect::Exposed, DependentKind::IdentityLink) => {
+            "keeps working; if that is another person's subject, an operator must run `syncnetctl user unlink`"
+        }
+        (DependentEffect::Exposed, DependentKind::SponsoredAccount) => "keeps working; check who uses it",
         (DependentEffect::Exposed, _) => "keeps posting, but its secret may have been copied; rotate it",
         (DependentEffect::Released, _) => "released",
         (DependentEffect::Unreachable, _) => "no destination is left to receive pages",

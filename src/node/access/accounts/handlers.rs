@@ -2,12 +2,13 @@
 
 use super::passwords::AfterHash;
 use super::validation::{check_password, new_key};
-use super::{AccountCaller, AccountService, bots, listings};
+use super::{AccountCaller, AccountService, Rejection, bots, listings};
 use crate::chat::accounts::bans::Ban;
 use crate::chat::accounts::{Account, AccountKey, Principal};
 use crate::chat::admission;
 use crate::chat::authorization::Permission;
 use crate::chat::command::{Actor, Change, KeyId};
+use crate::config::Setting;
 use crate::limits;
 use crate::model::{
     AccountChange, AccountInfo, AccountRequest, AccountResponse, AccountRole, AdminRequest, AuthMode, BanInfo,
@@ -202,6 +203,12 @@ impl AccountService {
                     cx.reply(conn, Response::Refused { id: requester.id, code: ErrorCode::NotPermitted, text })
                 }
             },
+            AdminRequest::Configure { key, .. }
+                if matches!(cx.config.find_setting(&key), Ok(Setting::Passwords(_)))
+                    && let Err(rejection) = require_operator(cx, conn) =>
+            {
+                rejection.send(cx, requester)
+            }
             AdminRequest::Configure { key, value, force } => match check_setting(cx, &key, &value, force) {
                 Ok(setting) => {
                     let (by, author) = author(cx, conn);
@@ -281,6 +288,9 @@ impl AccountService {
     ) -> Result<(), ErrorCode> {
         let name = admission::fold_user(name)?;
         self.count_attempt(cx, requester, None)?;
+        if !cx.state.env().has_passwords() {
+            return Err(ErrorCode::PasswordsOff);
+        }
         let invitation = (!invitation.0.trim().is_empty()).then(|| auth::invitation_id(&invitation.0));
         let invitation = check_invitation(cx, invitation)?;
         cx.confusables.check_account(&cx.state, &name, false)?;
@@ -371,6 +381,15 @@ pub(super) fn author(view: &View, conn: ConnId) -> (Actor, String) {
         }
         _ => (Actor::Anonymous, String::new()),
     }
+}
+
+pub(super) fn require_operator(view: &View, conn: ConnId) -> Result<(), Rejection> {
+    view.authorize(conn, Permission::GrantLogin).map_err(|code| match code {
+        ErrorCode::NotPermitted => {
+            Rejection(code, "only an operator can do that; run syncnetctl where it can read the cluster secret".into())
+        }
+        _ => code.into(),
+    })
 }
 
 pub(super) fn uses_token(view: &View, conn: ConnId) -> bool {

@@ -1,6 +1,6 @@
 //! Handles the requests about pairings and linked accounts, and passes those for the identity provider to `sso`.
 
-use super::handlers::{account_of, author, uses_token};
+use super::handlers::{account_of, author, require_operator, uses_token};
 use super::passwords::AfterHash;
 use super::sso_flow::{FlowStart, provider_of};
 use super::validation::{check_identity_size, hash_code, login_key};
@@ -10,10 +10,11 @@ use crate::chat::accounts::identities::ExternalId;
 use crate::chat::accounts::identity_change::IdentityChange;
 use crate::chat::admission::fold_user;
 use crate::chat::authorization::Permission;
-use crate::chat::command::{Actor, Change, NewKey};
+use crate::chat::command::{Actor, Change, KeyId, NewKey};
 use crate::limits;
 use crate::model::{
     AccountResponse, AccountRole, ErrorCode, IdentityRequest, IdentityResponse, LinkedAccount, SecretString,
+    SignOnPolicy,
 };
 use crate::node::interface::ProviderJob;
 use crate::node::{Context, View};
@@ -41,6 +42,12 @@ impl AccountService {
                     linked,
                 });
             }
+            IdentityRequest::Passwords => {
+                let (env, accounts) = (cx.state.env(), cx.state.accounts());
+                let allowed = cx.account_on(conn).map_or(env.has_passwords(), |own| accounts.allows_password(env, own));
+                return respond(IdentityResponse::Passwords { allowed });
+            }
+            IdentityRequest::Policy => return respond(IdentityResponse::Policy(policy(cx).into())),
             IdentityRequest::QrCode { text } => {
                 return respond(IdentityResponse::QrCode(qr::rows(&text.0).ok_or(ErrorCode::TextTooLong)?));
             }
@@ -58,27 +65,37 @@ impl AccountService {
                 self.count_attempt(cx, requester, Some(&name))?;
                 return Ok(self.start_hash_job(cx, requester, Some((&name, password)), None, next).map(|()| None)?);
             }
-            IdentityRequest::SsoFinish(callback) => return self.finish_sso(cx, requester, *callback),
+            IdentityRequest::SsoFinish(callback) => return self.finish_sso(cx, requester, *callback, false),
+            IdentityRequest::SsoPreview(callback) => return self.finish_sso(cx, requester, *callback, true),
+            IdentityRequest::SsoConfirm { key, label, offer } => {
+                return self.confirm_link(cx, requester, login_key(&key, &label)?, &offer.0);
+            }
+            IdentityRequest::EndLogin { key_id } => {
+                return Ok(self.end_login(cx, requester, &key_id.0).map(|()| None)?);
+            }
             IdentityRequest::UsePairing { name, code, key, label } => {
                 return Ok(self.use_pairing(cx, requester, (&name, &code), login_key(&key, &label)?)?);
             }
-            IdentityRequest::Pair { name, code } => {
-                let (account, code) =
-                    (account_of(cx, conn, &name)?, hash_code(&code, limits::PAIRING_CODE_LENGTH_MIN)?);
-                (account, IdentityChange::Pair { account: account.id, code })
-            }
-            IdentityRequest::Link { name, subject } => {
-                let (account, id) = (account_of(cx, conn, &name)?, subject.map(|it| external_id(cx, &it)).transpose()?);
-                (account, IdentityChange::Link { account: account.id, id })
-            }
-            IdentityRequest::Sync { name, last_login, action } => {
-                let account = account_of(cx, conn, &name)?;
-                (account, IdentityChange::Sync { account: account.id, login_ms: last_login, action })
-            }
+            request => change_for(cx, conn, request)?,
         };
         let (by, author) = author(cx, conn);
         self.propose_change(cx, requester, by, &author, &account.name.shown, Change::Identity(change))?;
         Ok(None)
+    }
+
+    fn end_login(&mut self, view: &View, requester: AccountCaller, key_id: &str) -> Result<(), ErrorCode> {
+        let (accounts, mut id) = (view.state.accounts(), KeyId::default());
+        hex::decode_to_slice(key_id, &mut id.0).map_err(|_| ErrorCode::BadText)?;
+        let login = accounts.key(&id).filter(|_| !accounts.is_token(&id));
+        let own = login.and_then(|key| accounts.get(key.account)).ok_or(ErrorCode::NoSuchKey)?;
+        self.propose_change(
+            view,
+            requester,
+            Actor::Key(id),
+            &own.name.shown,
+            &own.name.shown,
+            Change::LogOut { account: own.id },
+        )
     }
 
     fn use_pairing(
@@ -103,29 +120,64 @@ impl AccountService {
     }
 }
 
+/// Returns the change for a request that needs only the caller's permission, and the account that it concerns.
+fn change_for(view: &View, conn: ConnId, request: IdentityRequest) -> Result<(&Account, IdentityChange), Rejection> {
+    let id_of = |subject: Option<String>| subject.map(|it| external_id(view, &it)).transpose();
+    let named = |name: String| account_of(view, conn, &name);
+    Ok(match request {
+        IdentityRequest::Pair { name, code } => {
+            let (own, code) = (named(name)?, hash_code(&code, limits::PAIRING_CODE_LENGTH_MIN)?);
+            (own, IdentityChange::Pair { account: own.id, code })
+        }
+        IdentityRequest::Link { name, subject } => {
+            let own = named(name)?;
+            (own, IdentityChange::Link { account: own.id, id: id_of(subject)? })
+        }
+        IdentityRequest::LinkKeepingAccess { name, subject } => {
+            let own = named(name)?;
+            (own, IdentityChange::LinkKeepingAccess { account: own.id, id: id_of(subject)? })
+        }
+        IdentityRequest::Emergency { name, is_emergency } => {
+            named(name).map(|own| (own, IdentityChange::Emergency { account: own.id, is_emergency }))?
+        }
+        IdentityRequest::Sync { name, last_login, action } => {
+            named(name).map(|own| (own, IdentityChange::Sync { account: own.id, login_ms: last_login, action }))?
+        }
+        _ => return Err(ErrorCode::Malformed.into()),
+    })
+}
+
+fn policy(view: &View) -> SignOnPolicy {
+    SignOnPolicy {
+        issuer: view.config.oidc().map(|oidc| oidc.issuer.clone()),
+        sets_roles: view.config.oidc().is_some_and(|oidc| oidc.admin.is_some()),
+        passwords: view.state.env().has_passwords(),
+        emergency_accounts: view.state.accounts().emergency_accounts().map(|it| it.name.shown.to_string()).collect(),
+    }
+}
+
 /// Checks the caller's permission, and then the feature level.
 fn authorize(view: &View, conn: ConnId, request: &IdentityRequest) -> Result<(), Rejection> {
     let own = view.account_on(conn);
     let is_own = |name: &str| name.is_empty() || (own.is_some() && user_named(view, name).map(|it| it.id) == own);
-    let denied = |text: &str| Err(Rejection(ErrorCode::NotPermitted, text.to_string()));
     match request {
-        IdentityRequest::Provider => return Ok(()),
+        IdentityRequest::Provider | IdentityRequest::Passwords => return Ok(()),
+        IdentityRequest::Policy => return Ok(view.authorize(conn, Permission::Administer)?),
         // The other message names servers, which a closed cluster tells only its users.
         _ if request.is_login() => return require_level(view, FeatureLevel::SINGLE_SIGN_ON).map_err(|it| it.0.into()),
         IdentityRequest::QrCode { .. } => view.authorize(conn, Permission::ManageOwnAccount)?,
         IdentityRequest::Pair { name, .. } if is_own(name) => {
             view.authorize(conn, Permission::ManageOwnAccount)?;
             if uses_token(view, conn) {
-                return denied("a token cannot log in another device; use a login");
+                return Err(Rejection(
+                    ErrorCode::NotPermitted,
+                    "a token cannot log in another device; use a login".into(),
+                ));
             }
         }
-        IdentityRequest::Pair { .. } | IdentityRequest::Link { .. } => {
-            match view.authorize(conn, Permission::GrantLogin) {
-                Err(ErrorCode::NotPermitted) => {
-                    return denied("only an operator can do that; run syncnetctl where it can read the cluster secret");
-                }
-                result => result?,
-            }
+        IdentityRequest::Pair { .. } | IdentityRequest::Link { .. } => require_operator(view, conn)?,
+        IdentityRequest::LinkKeepingAccess { .. } | IdentityRequest::Emergency { .. } => {
+            return require_operator(view, conn).and_then(|()| require_level(view, FeatureLevel::GUARDED_SIGN_ON));
         }
         _ => view.authorize(conn, Permission::Administer)?,
     }

@@ -14,6 +14,7 @@ mod passwords;
 mod rate_limits;
 mod rejected_tokens;
 mod rooms;
+mod sign_on;
 mod sso;
 mod sso_flow;
 mod take_links;
@@ -77,7 +78,8 @@ pub(in crate::node) struct PendingChange {
     requester: AccountCaller,
     command: AccountCommand<'static>,
     retry_at: Tick,
-    expires_at: Tick,
+    /// When the client is told that the outcome is unknown. `None` for a logout for which no client waits anymore.
+    expires_at: Option<Tick>,
 }
 
 impl PendingChange {
@@ -89,9 +91,17 @@ impl PendingChange {
         self.command.by.is_anonymous().then_some((self.requester.conn, Caller::Key(key.id)))
     }
 
+    fn has_expired(&self, now: Tick) -> bool {
+        self.expires_at.is_some_and(|at| at <= now)
+    }
+
     pub fn respond(self, cx: &mut Context<'_>, result: Result<(), ErrorCode>) {
         let AccountCaller { conn, id, .. } = self.requester;
         match result {
+            _ if self.expires_at.is_none() => {}
+            _ if let Change::Identity(IdentityChange::Refuse { cause, .. }) = &self.command.change => {
+                sso::refusal(cause).send(cx, self.requester)
+            }
             _ if let Change::TakeAlert(take) = self.command.change => {
                 take_links::respond(cx, self.requester, take.link, result.is_ok())
             }
@@ -122,6 +132,7 @@ fn is_listing(request: &AccountRequest) -> bool {
             AccountRequest::Keys { .. }
                 | AccountRequest::KeyDetails { .. }
                 | AccountRequest::Destinations(DestinationRequest::List)
+                | AccountRequest::Identity(IdentityRequest::Policy)
                 | AccountRequest::Administer(Accounts { .. } | Invitations | InvitationDetails | Bans)
         )
 }
@@ -174,7 +185,7 @@ impl AccountService {
     pub fn deadline(&self) -> Option<Tick> {
         self.pending_changes
             .values()
-            .map(|pending| pending.retry_at.min(pending.expires_at))
+            .map(|pending| pending.expires_at.map_or(pending.retry_at, |at| at.min(pending.retry_at)))
             .chain(self.rejected_tokens.deadline())
             .min()
     }
@@ -192,7 +203,24 @@ impl AccountService {
     /// Drops the pending changes of a closed connection. The connection's hash jobs stay in the queue until they
     /// finish.
     pub fn forget(&mut self, conn: ConnId) {
-        self.pending_changes.retain(|_, pending| pending.requester.conn != conn);
+        let own = self.pending_changes.iter().filter(|(_, it)| it.requester.conn == conn && it.expires_at.is_some());
+        Vec::from_iter(own.map(|(number, _)| *number)).into_iter().for_each(|number| _ = self.abandon(number));
+    }
+
+    /// Drops a change for which its client no longer waits. A logout stays until it is applied, because its user may have left
+    /// the device for good. Returns whether this server will complete it.
+    fn abandon(&mut self, number: u64) -> bool {
+        let Some(pending) = self.pending_changes.remove(&number) else { return false };
+        if !matches!(pending.command.change, Change::LogOut { .. }) {
+            return false;
+        }
+        let abandoned = || self.pending_changes.values().filter(|other| other.expires_at.is_none());
+        if abandoned().any(|other| other.command.by == pending.command.by) {
+            return true;
+        }
+        let has_space = abandoned().count() < limits::ABANDONED_LOGOUTS_MAX;
+        self.pending_changes.extend(has_space.then_some((number, PendingChange { expires_at: None, ..pending })));
+        has_space
     }
 
     /// Handles a request, or returns it if it has to wait for an up-to-date state.
@@ -432,7 +460,12 @@ impl AccountService {
                 Actor::Anonymous | Actor::Network(_) | Actor::Invited,
                 Change::AddKey { account, .. }
                 | Change::Ownership(OwnershipChange::UseResetLink { account, .. })
-                | Change::Identity(IdentityChange::LogIn { account, .. } | IdentityChange::UsePairing { account, .. }),
+                | Change::Identity(
+                    IdentityChange::LogIn { account, .. }
+                    | IdentityChange::SignOn { account, .. }
+                    | IdentityChange::Refuse { account, .. }
+                    | IdentityChange::UsePairing { account, .. },
+                ),
             ) => Some(Budget::Logins(*account)),
             (Actor::Anonymous | Actor::Network(_) | Actor::Invited, change) => {
                 let is_invited = matches!(change, Change::Register { invitation: Some(_), .. });
@@ -443,7 +476,7 @@ impl AccountService {
             self.limits.change(now, view.config.servers.len(), budget)?;
         }
         self.proposals.push(command.clone());
-        let (retry_at, expires_at) = (now.after(RETRY_INTERVAL), now.after(limits::PROXY_TIMEOUT));
+        let (retry_at, expires_at) = (now.after(RETRY_INTERVAL), Some(now.after(limits::PROXY_TIMEOUT)));
         self.last_change += 1;
         self.pending_changes.insert(self.last_change, PendingChange { requester, command, retry_at, expires_at });
         Ok(())
@@ -453,13 +486,17 @@ impl AccountService {
     pub fn retry_changes(&mut self, cx: &mut Context<'_>) {
         let now = cx.now.tick;
         let due =
-            self.pending_changes.iter().filter(|(_, pending)| pending.retry_at <= now || pending.expires_at <= now);
+            self.pending_changes.iter().filter(|(_, pending)| pending.retry_at <= now || pending.has_expired(now));
         for number in due.map(|(number, _)| *number).collect::<Vec<_>>() {
             let Some(pending) = self.pending_changes.get_mut(&number) else { continue };
-            if pending.expires_at <= now {
+            if pending.has_expired(now) {
                 let AccountCaller { conn, id, .. } = pending.requester;
-                self.pending_changes.remove(&number);
-                let text = "no quorum: the change may or may not have been applied; retry the request".to_string();
+                let text = if self.abandon(number) {
+                    "no quorum: this server will complete the logout when the quorum returns, unless it restarts first"
+                } else {
+                    "no quorum: the change may or may not have been applied; retry the request"
+                }
+                .to_string();
                 cx.reply(conn, Response::Refused { id, code: ErrorCode::Busy, text });
                 continue;
             }

@@ -32,7 +32,9 @@ impl AccountService {
             OwnershipRequest::UseResetLink { name, code, password } => {
                 return Ok(self.use_reset_link(cx, requester, name, code, password).map(|()| None)?);
             }
-            OwnershipRequest::Dependents { name, .. } => account_of(cx, conn, name).map(drop)?,
+            OwnershipRequest::Dependents { name, .. } | OwnershipRequest::AllDependents { name, .. } => {
+                account_of(cx, conn, name).map(drop)?
+            }
             OwnershipRequest::Departures | OwnershipRequest::EndOtherAccess => {
                 cx.authorize(conn, Permission::ManageOwnAccount)?
             }
@@ -42,7 +44,10 @@ impl AccountService {
         require_level(cx, FeatureLevel::OWNERSHIP)?;
         let response = match request {
             OwnershipRequest::Dependents { name, change } => {
-                dependents::list(cx, conn, account_of(cx, conn, &name)?, change)?
+                dependents::list(cx, conn, account_of(cx, conn, &name)?, change, !cx.is_native(conn))?
+            }
+            OwnershipRequest::AllDependents { name, change } => {
+                dependents::list(cx, conn, account_of(cx, conn, &name)?, change, true)?
             }
             OwnershipRequest::Integrations { after } => integrations::list(cx, conn, after.as_deref())?,
             OwnershipRequest::Departures => list_departures(cx, account_of(cx, conn, "")?.id),
@@ -130,6 +135,7 @@ fn change_for(
             (account, OwnershipChange::ResetLink { account: account.id, code })
         }
         OwnershipRequest::Dependents { .. }
+        | OwnershipRequest::AllDependents { .. }
         | OwnershipRequest::Integrations { .. }
         | OwnershipRequest::Departures
         | OwnershipRequest::UseResetLink { .. } => return Err(ErrorCode::Malformed.into()),

@@ -4,31 +4,22 @@ use std::collections::BTreeMap;
 
 use super::identity::{account_of_login, logged_in, user_named};
 use super::passwords::VerifiedPassword;
-use super::sso_flow::{FlowStart, LinkTarget, provider_of};
+use super::sign_on::{Decision, PendingLogin, decide, linked_account};
+use super::sso_flow::{FlowStart, OfferedLink};
 use super::validation::login_key;
 use super::{AccountCaller, AccountService, Rejection};
-use crate::chat::accounts::identities::{ExternalId, LinkTrust};
 use crate::chat::accounts::identity_change::IdentityChange;
-use crate::chat::admission::{fold_user, full_name};
 use crate::chat::command::{Actor, Change, NewKey};
 use crate::chat::has_share;
 use crate::limits;
 use crate::model::{
-    AccountResponse, AccountRole, CheckResult, ErrorCode, IdentityResponse, Name, Problem, Response, Severity,
-    SsoCallback,
+    AccountResponse, AccountRole, CheckResult, ErrorCode, IdentityResponse, Problem, Response, Severity, SsoCallback,
+    list_accounts,
 };
-use crate::node::interface::{ProviderError, ProviderJob, ProviderReport, ProviderUser};
+use crate::node::cluster::compare_sign_on_rules;
+use crate::node::interface::{ProviderError, ProviderJob, ProviderReport, RefusedUser};
 use crate::node::{Context, Effect, View};
 use crate::types::LogLevel;
-use crate::util::text::truncate::shorten;
-
-/// A login whose code is being redeemed.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct PendingLogin {
-    key: NewKey,
-    link: LinkTarget,
-    chosen_name: Option<String>,
-}
 
 /// The jobs in flight, by a number that the server assigns.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -37,6 +28,8 @@ pub(super) struct ProviderJobs {
     pending: BTreeMap<u64, (AccountCaller, Option<PendingLogin>)>,
     /// Why no sign-on can succeed at this server. It stays until one does, or a test passes.
     misconfiguration: Option<String>,
+    /// The number of sign-ons in a row that have failed at UserInfo, and the latest cause.
+    user_info_failures: (u32, String),
 }
 
 impl ProviderJobs {
@@ -45,16 +38,40 @@ impl ProviderJobs {
     }
 
     fn observe(&mut self, report: &ProviderReport) {
-        self.misconfiguration = match report {
-            ProviderReport::Failed(ProviderError(ErrorCode::SsoMisconfigured, cause)) => Some(cause.clone()),
-            ProviderReport::User(_) => None,
+        match report {
+            ProviderReport::Failed(ProviderError(ErrorCode::SsoMisconfigured, cause)) => {
+                self.misconfiguration = Some(cause.clone())
+            }
+            ProviderReport::UserInfoFailed(ProviderError(_, cause)) => {
+                self.user_info_failures = (self.user_info_failures.0.saturating_add(1), cause.clone())
+            }
+            ProviderReport::User(_) => (self.misconfiguration, self.user_info_failures) = Default::default(),
             ProviderReport::Checks(checks)
                 if checks.iter().all(|it| it.is_address || !matches!(it.result, CheckResult::Failed(_))) =>
             {
-                None
+                self.misconfiguration = None
             }
-            _ => return,
+            _ => {}
+        }
+    }
+
+    fn problem(&self, view: &View) -> Option<Problem> {
+        view.config.oidc()?;
+        let (cause, remedy) = match (&self.misconfiguration, &self.user_info_failures) {
+            (Some(cause), _) => (cause, "correct that, reload the servers, and run `syncnetctl test-sso`"),
+            (None, (limits::USER_INFO_FAILURES_MAX.., cause)) => (
+                cause,
+                "repair that endpoint, or have the provider put the claim into the ID token; then sign on at that server",
+            ),
+            _ => return None,
         };
+        Some(Problem::new(
+            "sso_failing",
+            Severity::Warning,
+            [view.me],
+            format!("single sign-on fails: {cause}"),
+            remedy,
+        ))
     }
 
     pub fn start(
@@ -94,6 +111,7 @@ impl AccountService {
         cx: &mut Context<'_>,
         requester: AccountCaller,
         SsoCallback { key, label, base, link, name, code, state, iss }: SsoCallback,
+        is_preview: bool,
     ) -> Result<Option<AccountResponse>, Rejection> {
         let (start, key) = (FlowStart::new(cx, &key, base)?, login_key(&key, &label)?);
         if let Some(account) = account_of_login(cx, &key) {
@@ -104,13 +122,33 @@ impl AccountService {
         let link = link.map(|name| user_named(cx, &name).ok_or(ErrorCode::SsoExpired)).transpose()?;
         let link = link.map(|account| (account.id, account.generation));
         let job = ProviderJob::Redeem { flow: start.recognize(cx, link, &state)?, code, iss };
-        self.provider_jobs.start(cx, requester, job, Some(PendingLogin { key, link, chosen_name: name })).map(|()| None)
+        self.provider_jobs
+            .start(cx, requester, job, Some(PendingLogin { key, link, is_preview, chosen_name: name }))
+            .map(|()| None)
+    }
+
+    /// Creates a link that its user has confirmed. Returns the response, or `None` if it will be sent later.
+    pub(super) fn confirm_link(
+        &mut self,
+        cx: &mut Context<'_>,
+        requester: AccountCaller,
+        key: NewKey,
+        offer: &str,
+    ) -> Result<Option<AccountResponse>, Rejection> {
+        if let Some(account) = account_of_login(cx, &key) {
+            return Ok(Some(logged_in(&account.name.shown)));
+        }
+        self.count_attempt(cx, requester, None)?;
+        let OfferedLink { account, generation, user, .. } = OfferedLink::verify(cx, key.id, offer)?;
+        let login = PendingLogin { key, link: Some((account, generation)), is_preview: false, chosen_name: None };
+        let decision = decide(cx, user, login)?;
+        Ok(self.carry_out(cx, requester, decision)?.map(|response| AccountResponse::Identity(response.into())))
     }
 
     pub fn on_provider_report(&mut self, cx: &mut Context<'_>, job: u64, report: ProviderReport) {
         let Some((requester, login)) = self.provider_jobs.pending.remove(&job) else { return };
         self.provider_jobs.observe(&report);
-        let result = match (report, login) {
+        let decision = match (report, login) {
             (ProviderReport::User(user), Some(login)) => {
                 if let Some(text) = &user.missing_claim {
                     cx.output.log_event(
@@ -118,14 +156,22 @@ impl AccountService {
                         format!("the subject {:?} is not made an administrator: {text}", user.subject),
                     );
                 }
-                self.log_in_user(cx, requester, user, login)
+                decide(cx, user, login)
             }
             (ProviderReport::User(_), None) => Err(ErrorCode::SsoFailed.into()),
-            (ProviderReport::Redirect { url, state }, _) => Ok(Some(IdentityResponse::Redirect { url, state })),
-            (ProviderReport::Checks(checks), _) => Ok(Some(IdentityResponse::Checks(checks))),
-            (ProviderReport::Failed(ProviderError(code, text)), _) => Err(Rejection(code, text)),
+            (ProviderReport::Refused(user), _) => Ok(Decision::Refuse(user)),
+            (ProviderReport::Redirect { url, state }, _) => {
+                Ok(Decision::Respond(IdentityResponse::Redirect { url, state }))
+            }
+            (ProviderReport::Checks(mut checks), _) => {
+                checks.extend(compare_sign_on_rules(cx));
+                Ok(Decision::Respond(IdentityResponse::Checks(checks)))
+            }
+            (ProviderReport::Failed(error) | ProviderReport::UserInfoFailed(error), _) => {
+                Err(Rejection(error.0, error.1))
+            }
         };
-        match result {
+        match decision.and_then(|decision| self.carry_out(cx, requester, decision)) {
             Ok(Some(response)) => {
                 let told = AccountResponse::Identity(response.into());
                 cx.reply(requester.conn, Response::Account { id: requester.id, told });
@@ -135,71 +181,68 @@ impl AccountService {
         }
     }
 
-    pub fn sso_problem(&self, view: &View) -> Option<Problem> {
-        let cause = self.provider_jobs.misconfiguration.as_ref().filter(|_| view.config.oidc().is_some())?;
-        let remedy = "correct that, reload the servers, and run `syncnetctl test-sso`";
-        Some(Problem::new(
-            "sso_failing",
-            Severity::Warning,
-            [view.me],
-            format!("single sign-on fails: {cause}"),
-            remedy,
-        ))
+    /// Returns the response, or `None` if it will be sent later.
+    fn carry_out(
+        &mut self,
+        cx: &mut Context<'_>,
+        requester: AccountCaller,
+        decision: Decision,
+    ) -> Result<Option<IdentityResponse>, Rejection> {
+        let (name, change) = match decision {
+            Decision::Respond(response) => return Ok(Some(response)),
+            Decision::Propose(name, change) => (name, change),
+            Decision::Refuse(RefusedUser { issuer, subject, cause }) => {
+                let linked = linked_account(cx, &issuer, &subject).cloned();
+                let user = linked
+                    .as_ref()
+                    .map_or(format!("the subject {subject:?}"), |it| format!("the account {}", it.name.shown));
+                cx.output.log_event(LogLevel::Warn, format!("single sign-on has refused {user}: {cause}"));
+                let Some(own) = linked.filter(|it| !it.is_suspended && cx.state.env().guards_sign_on()) else {
+                    return Err(refusal(&cause));
+                };
+                let change =
+                    IdentityChange::Refuse { account: own.id, generation: own.generation, cause: cause.into() };
+                (own.name.shown.to_string(), change)
+            }
+        };
+        self.propose_change(cx, requester, Actor::Anonymous, &name, &name, Change::Identity(change))?;
+        Ok(None)
     }
 
-    /// Proposes the command that finds, links or creates the user's account.
-    fn log_in_user(
-        &mut self,
-        view: &View,
-        requester: AccountCaller,
-        user: ProviderUser,
-        PendingLogin { key, link, chosen_name }: PendingLogin,
-    ) -> Result<Option<IdentityResponse>, Rejection> {
-        // The configuration may have been reloaded.
-        if provider_of(view)?.issuer != user.issuer {
-            return Err(ErrorCode::SsoExpired.into());
-        }
-        let (accounts, id) =
-            (view.state.accounts(), ExternalId { issuer: user.issuer.into(), subject: user.subject.into() });
-        let rank = user.is_administrator.map(|it| if it { AccountRole::Administrator } else { AccountRole::Member });
-        let linked = accounts.identities().account(&id).and_then(|account| accounts.get(account));
-        let (name, change) = if let Some((account, generation)) = link.or(linked.map(|it| (it.id, it.generation))) {
-            let own = accounts.get(account).ok_or(ErrorCode::SsoExpired)?;
-            // The rule may be mistyped, or the user may have lost their last group, so neither role is safe to assume.
-            if let Some(text) = user.missing_claim.filter(|_| own.rank == AccountRole::Administrator) {
-                let text = format!("your role as administrator cannot be verified: {text}, or demote your account");
-                return Err(Rejection(ErrorCode::SsoFailed, text));
-            }
-            let has_name = user.name.is_ok_and(|name| user_named(view, &name) == Some(own));
-            let link = link.map(|_| (id, if has_name { LinkTrust::Confirmed } else { LinkTrust::PasswordOnly }));
-            (own.name.shown.clone(), IdentityChange::LogIn { account, generation, link, rank, key })
-        } else {
-            let claimed = user.name.map_err(|text| Rejection(ErrorCode::SsoFailed, text))?;
-            let or_chosen = |refusal| chosen_name.map_or(Err(refusal), |name| free_name(view, &name));
-            let name = match free_name(view, &claimed).or_else(or_chosen) {
-                Ok(name) => name,
-                Err(reason) => {
-                    let linkable = user_named(view, &claimed)
-                        .filter(|it| it.password.is_some())
-                        .map(|it| it.name.shown.to_string());
-                    return Ok(Some(IdentityResponse::NameNeeded { reason, linkable }));
-                }
-            };
-            let full_name = full_name(&user.full_name).unwrap_or_default().into();
-            (name.shown.clone(), IdentityChange::Register { id, name, full_name, rank, key })
-        };
-        self.propose_change(view, requester, Actor::Anonymous, &name, &name, Change::Identity(change))?;
-        Ok(None)
+    pub fn sso_problems(&self, view: &View) -> impl Iterator<Item = Problem> {
+        [self.provider_jobs.problem(view), refused_administrators(view), missing_emergency_account(view)]
+            .into_iter()
+            .flatten()
     }
 }
 
-/// Returns the name for a new account, or why it cannot be used.
-fn free_name(view: &View, text: &str) -> Result<Name, String> {
-    let refusal =
-        |cause: &str| format!("the name {} is unavailable: {cause}", shorten(text, 2 * limits::NAME_BYTES_MAX));
-    let name = fold_user(text).map_err(|code| refusal(code.message()))?;
-    if view.state.accounts().named(&name.folded).is_some() {
-        return Err(refusal("another account has it; if that is yours, an operator can link it"));
-    }
-    view.confusables.check_account(&view.state, &name, false).map(|()| name).map_err(|code| refusal(code.message()))
+/// Returns what a refused user is told.
+pub(super) fn refusal(cause: &str) -> Rejection {
+    Rejection(ErrorCode::SsoFailed, format!("you are not allowed to use this chat: {cause}"))
+}
+
+fn refused_administrators(view: &View) -> Option<Problem> {
+    let accounts = view.state.accounts();
+    let refused = accounts.identities().all().iter().filter(|(_, link)| link.details.is_refused);
+    let refused = refused.filter_map(|(id, _)| accounts.get(*id));
+    let names = Vec::from_iter(
+        refused.filter(|it| it.rank == AccountRole::Administrator && !it.is_suspended).map(|it| &*it.name.shown),
+    );
+    (!names.is_empty()).then(|| {
+        let cause = format!(
+            "single sign-on has refused an administrator whose logins still work: {}",
+            list_accounts(names.iter())
+        );
+        let remedy =
+            "suspend or demote them; if `syncnetctl audit` shows a wrong rule, correct it, and have them sign on again";
+        Problem::new("administrator_refused", Severity::Warning, [], cause, remedy)
+    })
+}
+
+fn missing_emergency_account(view: &View) -> Option<Problem> {
+    (!view.state.env().has_passwords() && !view.state.accounts().has_emergency_administrator()).then(|| {
+        let cause = "passwords are off, and no emergency account is an active administrator with a password";
+        let remedy = "name one with `syncnetctl user emergency NAME`, and set its password";
+        Problem::new("no_emergency_administrator", Severity::Warning, [], cause, remedy)
+    })
 }

@@ -106,8 +106,10 @@ pub(super) fn check_size(request: &OwnershipRequest) -> Result<(), ErrorCode> {
             return Err(ErrorCode::BadText);
         }
         OwnershipRequest::AddIntegration { bot, token, rooms } => rooms.iter().chain([bot, &token.0]).collect(),
-        OwnershipRequest::Dependents { name, change: PlannedChange::RevokeKey(key) } => vec![name, key],
+        OwnershipRequest::Dependents { name, change: PlannedChange::RevokeKey(key) }
+        | OwnershipRequest::AllDependents { name, change: PlannedChange::RevokeKey(key) } => vec![name, key],
         OwnershipRequest::Dependents { name: text, .. }
+        | OwnershipRequest::AllDependents { name: text, .. }
         | OwnershipRequest::Adopt { bot: text }
         | OwnershipRequest::Dismiss { key: text }
         | OwnershipRequest::RemoveDestination { name: text, .. } => vec![text],
@@ -123,22 +125,35 @@ pub(super) fn check_size(request: &OwnershipRequest) -> Result<(), ErrorCode> {
 
 pub(super) fn check_identity_size(request: &IdentityRequest) -> Result<(), ErrorCode> {
     let texts: Vec<&String> = match request {
-        IdentityRequest::Provider | IdentityRequest::TestProvider => Vec::new(),
+        IdentityRequest::Provider
+        | IdentityRequest::TestProvider
+        | IdentityRequest::Passwords
+        | IdentityRequest::Policy => Vec::new(),
         IdentityRequest::SsoStart { key, base, link } => {
             link.iter().flat_map(|(name, password)| [name, &password.0]).chain([&key.0, base]).collect()
         }
-        IdentityRequest::SsoFinish(it) if it.code.0.len() > limits::AUTHORIZATION_CODE_BYTES_MAX => {
+        IdentityRequest::SsoConfirm { offer, .. } if offer.0.len() > limits::AUTHORIZATION_CODE_BYTES_MAX => {
             return Err(ErrorCode::TextTooLong);
         }
-        IdentityRequest::SsoFinish(it) => [&it.link, &it.name, &it.iss]
+        IdentityRequest::SsoConfirm { key, label, .. } => vec![&key.0, label],
+        IdentityRequest::SsoFinish(it) | IdentityRequest::SsoPreview(it)
+            if it.code.0.len() > limits::AUTHORIZATION_CODE_BYTES_MAX =>
+        {
+            return Err(ErrorCode::TextTooLong);
+        }
+        IdentityRequest::SsoFinish(it) | IdentityRequest::SsoPreview(it) => [&it.link, &it.name, &it.iss]
             .into_iter()
             .flatten()
             .chain([&it.key.0, &it.label, &it.base, &it.state])
             .collect(),
         IdentityRequest::Pair { name, code } => vec![name, &code.0],
         IdentityRequest::UsePairing { name, code, key, label } => vec![name, &code.0, &key.0, label],
-        IdentityRequest::Link { name, subject } => subject.iter().chain([name]).collect(),
+        IdentityRequest::Link { name, subject } | IdentityRequest::LinkKeepingAccess { name, subject } => {
+            subject.iter().chain([name]).collect()
+        }
         IdentityRequest::QrCode { text: SecretString(text) }
+        | IdentityRequest::EndLogin { key_id: SecretString(text) }
+        | IdentityRequest::Emergency { name: text, .. }
         | IdentityRequest::Links { after: text }
         | IdentityRequest::Sync { name: text, .. } => vec![text],
     };

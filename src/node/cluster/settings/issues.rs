@@ -17,6 +17,7 @@ impl SettingsMonitor {
         // A joining server has yet to receive the entries with which the log takes over.
         let follows_files = view.follows_files() && view.cluster.membership_at_join().is_none();
         let mut issues = if follows_files { differences(view) } else { conflicts_with_log(view) };
+        issues.extend(super::sign_on::differences(view));
         if self.is_file_invalid {
             let text = "was rejected by the last reload, and is not in force: the server's log says why";
             issues.push(issue(ConfigIssueKind::Problem, "the configuration file", text));

@@ -6,17 +6,21 @@
 
 mod issues;
 mod requests;
+mod sign_on;
 
 pub(in crate::node) use requests::{check_setting, describe_settings};
+pub(in crate::node) use sign_on::{compare_sign_on_rules, decides_roles};
 
 use std::sync::Arc;
 
-use crate::config::{Config, Setting, SettingSet};
+use crate::config::{Config, Setting, SettingSet, SignOnRules};
 use crate::model::{ConfigIssue, ConfigIssueKind, Response};
 use crate::node::view::forget_removed;
 use crate::node::{Context, Effect, LogLevel, Node, View, context};
 use crate::protocol::Codec;
-use crate::protocol::wire::peer::{ANNOUNCES_AUTH, ANNOUNCES_SETTINGS, AnnouncedSettings, PeerMessage};
+use crate::protocol::wire::peer::{
+    ANNOUNCES_AUTH, ANNOUNCES_SETTINGS, ANNOUNCES_SIGN_ON_RULES, AnnouncedSettings, PeerMessage,
+};
 use crate::types::{LogIndex, ServerId};
 
 /// What this server knows about the configuration files of the cluster.
@@ -108,9 +112,14 @@ impl Node {
         if file.chat.auth != self.view.file.chat.auth {
             broadcast(context!(self), ANNOUNCES_AUTH, &PeerMessage::ConfiguredAuth(file.chat.auth));
         }
+        let old_rules = sign_on::own_rules(&self.view);
         self.view.file = Arc::new(file);
         self.settings.reloaded = Some(new);
         self.refresh_config();
+        let rules = sign_on::own_rules(&self.view);
+        if rules != old_rules {
+            broadcast(context!(self), ANNOUNCES_SIGN_ON_RULES, &PeerMessage::SignOnRules(rules.into_iter().collect()));
+        }
     }
 
     /// Passes a change of the effective configuration on to consensus, the clients and the server log.
@@ -145,6 +154,18 @@ impl Node {
         } else if self.view.peers.settings.remove(&server).is_some() {
             self.settings.invalidate();
         }
+        if version >= ANNOUNCES_SIGN_ON_RULES {
+            let rules = sign_on::own_rules(&self.view).into_iter().collect();
+            self.output.emit(Effect::Peer(server, PeerMessage::SignOnRules(rules)));
+        } else if self.view.peers.sign_on_rules.remove(&server).is_some() {
+            self.settings.invalidate();
+        }
+    }
+
+    pub(in crate::node) fn record_sign_on_rules(&mut self, server: ServerId, rules: SignOnRules) {
+        forget_removed(&mut self.view.peers.sign_on_rules, &self.view.config, &self.view.cluster);
+        self.view.peers.sign_on_rules.insert(server, rules);
+        self.settings.invalidate();
     }
 
     pub(in crate::node) fn record_peer_settings(&mut self, server: ServerId, settings: AnnouncedSettings) {

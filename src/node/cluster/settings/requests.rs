@@ -2,7 +2,7 @@
 
 use super::settings_of_members;
 use crate::config::{Config, Retention, Setting};
-use crate::model::{AuthMode, ErrorCode, SettingInfo};
+use crate::model::{AuthMode, ErrorCode, SettingInfo, list_accounts};
 use crate::node::proposer::trim_due;
 use crate::node::{AgePolicy, View};
 use crate::types::{FeatureLevel, Span};
@@ -34,7 +34,8 @@ pub(in crate::node) fn describe_settings(view: &View, key: &str) -> Result<Vec<S
     Ok(vec![describe(config.find_setting(key).map_err(|text| (ErrorCode::BadText, text))?)])
 }
 
-/// Parses a new value. Rejects one that would shut out remote clients or, unless forced, delete history or files at once.
+/// Parses a new value. Rejects one that would shut out remote clients or, unless forced, delete history or files at once, or
+/// end the use of an account's password.
 pub(in crate::node) fn check_setting(view: &View, key: &str, value: &str, force: bool) -> Result<Setting, Rejection> {
     let setting = logged_config(view).parse_setting(key, value).map_err(|text| (ErrorCode::BadText, text))?;
     if view.state.level() < setting.level() {
@@ -52,12 +53,35 @@ pub(in crate::node) fn check_setting(view: &View, key: &str, value: &str, force:
                  configure one or set plain explicitly",
         ));
     }
+    if setting == Setting::Passwords(false) && view.state.env().has_passwords() {
+        obstacle_to_ending_passwords(view, force).map_or(Ok(()), |cause| Err(rejection(&cause)))?;
+    }
     match deleted_at_once(view, setting).filter(|_| !force) {
         Some(data) => {
             Err(rejection(&format!("older {data} would be deleted at once, on all servers; to do that, add --force")))
         }
         None => Ok(setting),
     }
+}
+
+fn obstacle_to_ending_passwords(view: &View, force: bool) -> Option<String> {
+    let accounts = view.state.accounts();
+    if view.config.oidc().is_none() {
+        return Some("this server has no [oidc] section; set up single sign-on first".to_string());
+    }
+    if !accounts.has_emergency_administrator() {
+        return Some(ErrorCode::NoEmergencyAdministrator.to_string());
+    }
+    let affected =
+        accounts.after("").filter(|it| it.password.is_some() && !it.is_suspended && !accounts.is_emergency(it.id));
+    let names = Vec::from_iter(affected.map(|it| &*it.name.shown));
+    (!force && !names.is_empty()).then(|| {
+        format!(
+            "these accounts could no longer log in with their password: {}. Their logins and tokens would keep working, and \
+             they could still link their accounts; to do that, add --force",
+            list_accounts(names.iter())
+        )
+    })
 }
 
 /// Names the data that a new retention would delete at once, and that the one in force would keep.

@@ -7,7 +7,7 @@ use super::{failure, misconfigured, quote};
 use crate::chat::accounts::identities::ExternalId;
 use crate::config::{ClaimRule, OidcConfig};
 use crate::limits;
-use crate::node::interface::{ProviderError, ProviderUser};
+use crate::node::interface::{ProviderError, ProviderReport, ProviderUser, RefusedUser};
 
 #[derive(Deserialize)]
 pub(crate) struct Claims(Map<String, Value>);
@@ -27,6 +27,33 @@ impl Claims {
     fn values(&self, name: &str) -> Vec<String> {
         let listed = self.get(name).map(|it| it.as_array().map_or(std::slice::from_ref(it), Vec::as_slice));
         listed.unwrap_or_default().iter().map(|it| it.as_str().map_or_else(|| it.to_string(), str::to_string)).collect()
+    }
+
+    /// Like `values`, but an object has its keys as values, as in `{"staff": {...}}`, unless they are `false` or `null`.
+    fn memberships(&self, name: &str) -> Vec<String> {
+        let Some(Value::Object(fields)) = self.get(name) else { return self.values(name) };
+        let granted = fields.iter().filter(|(_, value)| !matches!(value, Value::Null | Value::Bool(false)));
+        granted.map(|(key, _)| key.clone()).collect()
+    }
+
+    /// Returns a claim that the configuration uses, and that is absent.
+    pub fn missing<'a>(&self, config: &'a OidcConfig) -> Option<&'a str> {
+        let of_rules = || config.admin.iter().chain([&config.allow]).map(|rule| &*rule.claim);
+        let verification = of_rules().any(|claim| claim == "email").then_some("email_verified");
+        of_rules()
+            .chain([&*config.subject_claim, &*config.name_claim])
+            .chain(verification)
+            .find(|it| self.get(it).is_none())
+    }
+
+    /// Checks that signed UserInfo was issued for this client.
+    pub fn check_signed_user_info(&self, config: &OidcConfig) -> Result<(), ProviderError> {
+        check_issuer(config, "UserInfo", self.text("iss"))?;
+        if self.values("aud").contains(&config.client_id) {
+            return Ok(());
+        }
+        let found = quote(&self.values("aud").join(", "));
+        Err(failure(format!("the UserInfo's aud is {found}, but client_id in [oidc] is {:?}", config.client_id)))
     }
 
     /// Checks that the token was issued for this client and this login, and is valid now.
@@ -86,13 +113,26 @@ impl Claims {
         Ok(())
     }
 
-    pub fn user(&self, config: &OidcConfig) -> Result<ProviderUser, ProviderError> {
+    /// Returns the report `User` or `Refused`.
+    pub fn judge(&self, config: &OidcConfig) -> Result<ProviderReport, ProviderError> {
         let subject = self.text(&config.subject_claim);
         if !(ExternalId { issuer: config.issuer.as_str().into(), subject: subject.into() }).is_valid() {
             return Err(failure(self.describe_missing(&config.subject_claim, "subject_claim")));
         }
+        Ok(match self.admit(config, subject) {
+            Ok(user) => ProviderReport::User(user),
+            Err(cause) => ProviderReport::Refused(RefusedUser {
+                issuer: config.issuer.clone(),
+                subject: subject.to_string(),
+                cause,
+            }),
+        })
+    }
+
+    /// The error is the cause of a refusal.
+    fn admit(&self, config: &OidcConfig, subject: &str) -> Result<ProviderUser, String> {
         if !self.matches(&config.allow)? {
-            return Err(failure(self.describe_denial(&config.allow.claim)));
+            return Err(self.describe_denial(&config.allow.claim));
         }
         // Of an email address, only the local part is a user name.
         let name = self.text(&config.name_claim).split('@').next().map(str::trim).filter(|name| !name.is_empty());
@@ -107,29 +147,28 @@ impl Claims {
         })
     }
 
-    fn matches(&self, ClaimRule { claim, values }: &ClaimRule) -> Result<bool, ProviderError> {
+    fn matches(&self, ClaimRule { claim, values }: &ClaimRule) -> Result<bool, String> {
         // Entra ID does this for a user with many groups, who must not be taken for one with none.
         if self.get(claim).is_none() && self.0.get("_claim_names").is_some_and(|names| names.get(claim).is_some()) {
             let remedy = "have it send only the groups of this application, or use roles";
-            return Err(failure(format!("the provider has left out the claim {claim:?} as too large; {remedy}")));
+            return Err(format!("the provider has left out the claim {claim:?} as too large; {remedy}"));
         }
-        let is_match = self.values(claim).iter().any(|value| values.contains(value));
+        let is_match = self.memberships(claim).iter().any(|value| values.contains(value));
         // At many providers, users can enter any address.
         if is_match && claim == "email" && self.values("email_verified") != ["true"] {
-            return Err(failure("a rule in [oidc] names this email, but the claim email_verified is not true"));
+            return Err("a rule in [oidc] names this email, but the claim email_verified is not true".to_string());
         }
         Ok(is_match)
     }
 
     fn describe_denial(&self, claim: &str) -> String {
-        let cause = match self.get(claim) {
+        match self.get(claim) {
             Some(_) => format!(
-                "your claim {claim:?} is {}, which allow in [oidc] does not list",
-                quote(&self.values(claim).join(", "))
+                "the claim {claim:?} is {}, which allow in [oidc] does not list",
+                quote(&self.memberships(claim).join(", "))
             ),
             None => self.describe_missing(claim, "allow"),
-        };
-        format!("you are not allowed to use this chat: {cause}")
+        }
     }
 
     fn describe_missing(&self, claim: &str, key: &str) -> String {

@@ -1,15 +1,12 @@
 //! Tries the configuration against the provider without a user, for `syncnetctl test-sso`. A check passes only on evidence.
 
 use super::JobClock;
-use super::provider::{Endpoints, Provider, rejects_client, token_error};
-use super::transport::{Call, OauthError, Reply};
+use super::provider::{Endpoints, PLACEHOLDER, Provider, TokenRequest, rejects_client, token_error};
+use super::transport::{Call, OauthError, Reply, check_https};
 use crate::limits;
 use crate::model::{CheckResult, ErrorCode, ProviderCheck, SecretString};
 use crate::node::interface::{Flow, ProviderError};
 use crate::types::Span;
-
-/// Stands for a code and for the other values of a login. It is long enough for PKCE.
-const PLACEHOLDER: &str = "syncnet-configuration-test-0000000000000000000000";
 
 pub(super) fn run(provider: &Provider, addresses: &[String], clock: JobClock) -> Vec<ProviderCheck> {
     let setting = |(name, result): (&str, _)| ProviderCheck { subject: name.to_string(), is_address: false, result };
@@ -24,6 +21,10 @@ pub(super) fn run(provider: &Provider, addresses: &[String], clock: JobClock) ->
                     .zip(check_client(provider, endpoints, address, clock))
                     .map(setting),
             );
+            // It needs the access token of a user.
+            let user_info = endpoints.userinfo_endpoint.as_ref().map(|url| check_https("UserInfo endpoint", url));
+            let result = |it: Result<(), _>| if it.is_ok() { CheckResult::Unknown } else { result_of(&it) };
+            checks.extend(user_info.map(|it| setting(("UserInfo", result(it)))));
         }
         (_, None) => {
             let text = "the web UI has none with HTTPS; set up [tls], or public_url in [http]".to_string();
@@ -46,14 +47,13 @@ fn result_of<T>(result: &Result<T, ProviderError>) -> CheckResult {
 
 fn placeholder_flow(address: &str) -> Flow {
     let [state, nonce, verifier] = [PLACEHOLDER; 3].map(str::to_string);
-    Flow { redirect: address.to_string(), state, nonce, verifier: SecretString(verifier) }
+    Flow { redirect: address.to_string(), state, nonce, verifier: SecretString(verifier), needs_fresh_login: false }
 }
 
 /// Redeems an invalid code, and returns what that shows about the secret and the clock.
 fn check_client(provider: &Provider, endpoints: &Endpoints, address: &str, clock: JobClock) -> [CheckResult; 2] {
     let flow = placeholder_flow(address);
-    let request = |secret: &[u8]| provider.request_tokens(endpoints, (&flow, PLACEHOLDER), secret);
-    let reply = match request(&provider.config.client_secret.0) {
+    let reply = match provider.request_tokens(endpoints, &flow, PLACEHOLDER) {
         Ok(reply) => reply,
         error => return [result_of(&error), CheckResult::Unknown],
     };
@@ -62,7 +62,10 @@ fn check_client(provider: &Provider, endpoints: &Endpoints, address: &str, clock
         return [CheckResult::Failed(token_error(&reply, &flow).1), time];
     }
     // A provider that checks the code first responds alike to a wrong secret.
-    let is_checked = request(PLACEHOLDER.as_bytes()).is_ok_and(|reply| rejects_client(&reply));
+    let is_checked = provider.client_auth_candidates(endpoints).first().is_some_and(|&method| {
+        let request = TokenRequest { flow: &flow, code: PLACEHOLDER, secret: PLACEHOLDER, method };
+        provider.request_tokens_with(endpoints, request).is_ok_and(|reply| rejects_client(&reply))
+    });
     [if is_checked { CheckResult::Passed } else { CheckResult::Unknown }, time]
 }
 

@@ -1,6 +1,7 @@
 //! The threads that call the identity provider. The first login spawns them, and nothing else contacts the provider.
 
 mod claims;
+mod client_auth;
 mod diagnosis;
 mod provider;
 pub(crate) mod signature;
@@ -96,7 +97,8 @@ impl ProviderWorkers {
 
     pub fn next_report(&mut self) -> Option<(u64, ProviderReport)> {
         let (id, report) = self.reports.1.try_recv().ok()?;
-        if let ProviderReport::Failed(ProviderError(_, text)) = &report
+        if let ProviderReport::Failed(ProviderError(_, text)) | ProviderReport::UserInfoFailed(ProviderError(_, text)) =
+            &report
             && self.logged.is_none_or(|at| at.elapsed() >= Duration::from_micros(limits::PROVIDER_LOG_INTERVAL.0))
         {
             self.logged = Some(Instant::now());
@@ -115,9 +117,7 @@ fn run(job: ProviderJob, provider: &Provider, clock: JobClock) -> Result<Provide
             let endpoints = provider.endpoints(limits::PROVIDER_REFRESH_INTERVAL)?;
             ProviderReport::Redirect { url: provider.authorization_url(&endpoints, &flow), state: flow.state }
         }
-        ProviderJob::Redeem { flow, code, iss } => {
-            ProviderReport::User(provider.redeem(&flow, (&code.0, iss.as_deref()), clock)?)
-        }
+        ProviderJob::Redeem { flow, code, iss } => provider.redeem(&flow, (&code.0, iss.as_deref()), clock)?,
         ProviderJob::Test(addresses) => ProviderReport::Checks(diagnosis::run(provider, &addresses, clock)),
     })
 }

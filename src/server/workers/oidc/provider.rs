@@ -4,20 +4,24 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use base64::Engine;
-use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
 
 use super::claims::{Claims, check_issuer};
+use super::client_auth::{Client, ClientAuth};
 use super::signature::KeySet;
 use super::transport::{Call, Reply, check_https};
 use super::{JobClock, failure, misconfigured, quote, unavailable};
 use crate::config::{Config, OidcConfig};
 use crate::limits;
 use crate::model::ErrorCode;
-use crate::node::interface::{Flow, ProviderError, ProviderUser};
+use crate::node::interface::{Flow, ProviderError, ProviderReport};
 use crate::server::workers::http_client::HttpClient;
 use crate::types::Span;
+
+/// Stands for a code and for the other values of a login. It is long enough for PKCE.
+pub(super) const PLACEHOLDER: &str = "syncnet-configuration-test-0000000000000000000000";
 
 /// The discovery document.
 #[derive(Deserialize)]
@@ -26,7 +30,7 @@ pub(super) struct Endpoints {
     authorization_endpoint: String,
     token_endpoint: String,
     jwks_uri: String,
-    userinfo_endpoint: Option<String>,
+    pub userinfo_endpoint: Option<String>,
     token_endpoint_auth_methods_supported: Option<Vec<String>>,
     authorization_response_iss_parameter_supported: Option<bool>,
 }
@@ -63,13 +67,21 @@ pub(super) struct Provider {
     pub http: HttpClient,
     endpoints: Cache<Endpoints>,
     keys: Cache<KeySet>,
+    /// The method with which the provider has last not rejected the client.
+    client_auth: Mutex<Option<ClientAuth>>,
 }
 
 impl Provider {
     pub fn of(config: &Config) -> Option<Provider> {
         let (proxy, config) = (config.delivery().proxy.clone(), config.oidc()?.clone());
         let http = HttpClient::new(proxy, config.ca_certificates.clone(), limits::PROVIDER_TIMEOUT);
-        Some(Provider { config, http, endpoints: Cache(None.into()), keys: Cache(None.into()) })
+        Some(Provider {
+            config,
+            http,
+            endpoints: Cache(None.into()),
+            keys: Cache(None.into()),
+            client_auth: None.into(),
+        })
     }
 
     pub fn endpoints(&self, max_age: Span) -> Fetched<Endpoints> {
@@ -105,61 +117,115 @@ impl Provider {
             ("code_challenge", &URL_SAFE_NO_PAD.encode(Sha256::digest(&flow.verifier.0))),
             ("code_challenge_method", "S256"),
         ]);
-        format!("{url}{}{query}", if url.contains('?') { '&' } else { '?' })
+        let prompt = if flow.needs_fresh_login { "&prompt=login" } else { "" };
+        format!("{url}{}{query}{prompt}", if url.contains('?') { '&' } else { '?' })
     }
 
-    /// Returns the user for whom the code was issued. `iss` is that parameter of the redirect (RFC 9207).
+    /// Reports the user for whom the code was issued. `iss` is that parameter of the redirect (RFC 9207).
     pub fn redeem(
         &self,
         flow: &Flow,
         (code, iss): (&str, Option<&str>),
         clock: JobClock,
-    ) -> Result<ProviderUser, ProviderError> {
+    ) -> Result<ProviderReport, ProviderError> {
         let endpoints = self.endpoints(limits::PROVIDER_CACHE_LIFETIME)?;
         if iss.is_some() || endpoints.authorization_response_iss_parameter_supported == Some(true) {
             check_issuer(&self.config, "redirect", iss.unwrap_or_default())?;
         }
-        let keys = self.keys(&endpoints, limits::PROVIDER_CACHE_LIFETIME)?;
-        let reply = self.request_tokens(&endpoints, (flow, code), &self.config.client_secret.0)?;
-        let tokens: Tokens = if reply.status == 200 { reply.json()? } else { return Err(token_error(&reply, flow)) };
-        // The provider may have a new key.
-        let with_current_keys = |_| self.keys(&endpoints, limits::PROVIDER_REFRESH_INTERVAL)?.verify(&tokens.id_token);
-        let mut claims: Claims = keys.verify(&tokens.id_token).or_else(with_current_keys)?;
-        claims.check_token(&self.config, &flow.nonce, clock.now_ms())?;
-        if let Some(url) = &endpoints.userinfo_endpoint {
-            let call = Call {
-                authorization: Some(format!("Bearer {}", tokens.access_token)),
-                ..Call::get("UserInfo endpoint", url)
-            };
-            // Groups may be only there, so going on without it could demote an administrator.
-            claims.add_user_info(call.send(&self.http)?.json().map_err(|error| unavailable(&error.1))?)?;
+        // The code must not be spent if its token could not be verified.
+        self.keys(&endpoints, limits::PROVIDER_CACHE_LIFETIME)?;
+        // Nor on a request whose method the provider rejects.
+        if self.known_client_auth().is_none() && self.client_auth_candidates(&endpoints).len() > 1 {
+            self.request_tokens(&endpoints, flow, PLACEHOLDER)?;
         }
-        claims.user(&self.config)
+        let reply = self.request_tokens(&endpoints, flow, code)?;
+        let tokens: Tokens = if reply.status == 200 { reply.json()? } else { return Err(token_error(&reply, flow)) };
+        let mut claims = self.verify(&endpoints, &tokens.id_token)?;
+        claims.check_token(&self.config, &flow.nonce, clock.now_ms())?;
+        if let Some((url, claim)) = endpoints.userinfo_endpoint.as_ref().zip(claims.missing(&self.config))
+            && let Err(ProviderError(code, text)) =
+                self.user_info(&endpoints, url, &tokens.access_token).and_then(|info| claims.add_user_info(info))
+        {
+            // Going on without the claim could demote an administrator.
+            let error = ProviderError(code, format!("{text}; the ID token lacks the claim {claim:?}"));
+            return Ok(ProviderReport::UserInfoFailed(error));
+        }
+        claims.judge(&self.config)
     }
 
-    pub fn request_tokens(
+    /// Returns the claims of a signed token.
+    fn verify(&self, endpoints: &Endpoints, token: &str) -> Result<Claims, ProviderError> {
+        let with_keys = |max_age| self.keys(endpoints, max_age)?.verify(token);
+        // The provider may have a new key.
+        with_keys(limits::PROVIDER_CACHE_LIFETIME).or_else(|_| with_keys(limits::PROVIDER_REFRESH_INTERVAL))
+    }
+
+    fn user_info(&self, endpoints: &Endpoints, url: &str, access_token: &str) -> Result<Claims, ProviderError> {
+        let call =
+            Call { authorization: Some(format!("Bearer {access_token}")), ..Call::get("UserInfo endpoint", url) };
+        let reply = call.send(&self.http)?;
+        let Some(token) = reply.jwt() else { return reply.json().map_err(|error| unavailable(&error.1)) };
+        let info = self
+            .verify(endpoints, token)
+            .map_err(|error| failure(format!("cannot verify the signed UserInfo like an ID token: {}", error.1)))?;
+        info.check_signed_user_info(&self.config).map(|()| info)
+    }
+
+    fn known_client_auth(&self) -> Option<ClientAuth> {
+        *self.client_auth.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns the methods to try, starting with the one that has worked last.
+    pub fn client_auth_candidates(&self, endpoints: &Endpoints) -> Vec<ClientAuth> {
+        let client =
+            Client { id: &self.config.client_id, secret: &String::from_utf8_lossy(&self.config.client_secret.0) };
+        let mut methods = ClientAuth::candidates(endpoints.token_endpoint_auth_methods_supported.as_deref(), client);
+        let known = self.known_client_auth();
+        methods.sort_by_key(|method| Some(*method) != known);
+        methods
+    }
+
+    /// Redeems a code with the first method for which the provider does not reject the client, and remembers that method.
+    pub fn request_tokens(&self, endpoints: &Endpoints, flow: &Flow, code: &str) -> Result<Reply, ProviderError> {
+        let secret = String::from_utf8_lossy(&self.config.client_secret.0);
+        let mut rejection = None;
+        for method in self.client_auth_candidates(endpoints) {
+            let reply = self.request_tokens_with(endpoints, TokenRequest { flow, code, secret: &secret, method })?;
+            if !rejects_client(&reply) {
+                *self.client_auth.lock().unwrap_or_else(PoisonError::into_inner) = Some(method);
+                return Ok(reply);
+            }
+            rejection.get_or_insert(reply);
+        }
+        rejection.ok_or_else(|| failure("the provider supports no method to send the client secret"))
+    }
+
+    pub fn request_tokens_with(
         &self,
         endpoints: &Endpoints,
-        (flow, code): (&Flow, &str),
-        secret: &[u8],
+        request: TokenRequest<'_>,
     ) -> Result<Reply, ProviderError> {
-        let (id, secret) = (&*self.config.client_id, &*String::from_utf8_lossy(secret));
+        let TokenRequest { flow, code, secret, method } = request;
         let mut form = vec![
             ("grant_type", "authorization_code"),
             ("code", code),
             ("redirect_uri", &flow.redirect),
             ("code_verifier", &flow.verifier.0),
         ];
-        let mut call = Call::get("token endpoint", &endpoints.token_endpoint);
-        let methods = endpoints.token_endpoint_auth_methods_supported.as_ref();
-        if methods.is_none_or(|methods| methods.iter().any(|it| it == "client_secret_basic")) {
-            let [id, secret] = [id, secret].map(|it| String::from_iter(form_urlencoded::byte_serialize(it.as_bytes())));
-            call.authorization = Some(format!("Basic {}", STANDARD.encode(format!("{id}:{secret}"))));
-        } else {
-            form.extend([("client_id", id), ("client_secret", secret)]);
+        let authorization = method.header(Client { id: &self.config.client_id, secret });
+        if authorization.is_none() {
+            form.extend([("client_id", &*self.config.client_id), ("client_secret", secret)]);
         }
-        Call { form: Some(encode_form(&form)), ..call }.send(&self.http)
+        Call { form: Some(encode_form(&form)), authorization, ..Call::get("token endpoint", &endpoints.token_endpoint) }
+            .send(&self.http)
     }
+}
+
+pub(super) struct TokenRequest<'a> {
+    pub flow: &'a Flow,
+    pub code: &'a str,
+    pub secret: &'a str,
+    pub method: ClientAuth,
 }
 
 fn encode_form(pairs: &[(&str, &str)]) -> String {
@@ -180,7 +246,8 @@ pub(super) fn token_error(reply: &Reply, flow: &Flow) -> ProviderError {
         ))
     } else if cause.contains("redirect") {
         failure(format!("the provider rejects the redirect address {} ({cause}); register it there", flow.redirect))
-    } else if error.error == "invalid_grant" {
+    } else if ["invalid_grant", "invalid_code"].contains(&&*error.error) {
+        // Glewlwyd uses the second.
         ProviderError(
             ErrorCode::SsoExpired,
             format!("the provider rejects the code as used or expired ({cause}); start again"),

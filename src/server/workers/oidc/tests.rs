@@ -5,6 +5,7 @@ use serde_json::{Value, from_value, json};
 use super::claims::{Claims, check_issuer};
 use super::signature::KeySet;
 use crate::config::OidcConfig;
+use crate::node::interface::ProviderReport;
 use crate::util::rng::Rng;
 
 fn config(lines: &str) -> OidcConfig {
@@ -42,6 +43,8 @@ fn a_rule_matches_whole_values_of_the_token_or_else_of_user_info() {
         ("hd = 'example.org'", json!({"hd": "example.org.test"}), json!({"hd": "example.org"}), false),
         ("'realm_access.roles' = ['a', 'b']", json!({}), json!({"realm_access": {"roles": ["c", "b"]}}), true),
         ("'https://example.org/roles' = 'a'", json!({"https://example.org/roles": ["a"]}), json!({}), true),
+        ("roles = 'staff'", json!({"roles": {"staff": {"1": "example.org"}}}), json!({}), true),
+        ("roles = 'staff'", json!({"roles": {"staff": false, "guest": {"staff": 1}}}), json!({}), false),
         ("staff = 'true'", json!({"staff": true}), json!({}), true),
         ("email = 'a@x'", json!({}), verified("a@x"), true),
         ("email = 'a@x'", json!({"email": "a@x"}), verified("a@x"), true),
@@ -51,7 +54,8 @@ fn a_rule_matches_whole_values_of_the_token_or_else_of_user_info() {
         (token["sub"], info["sub"]) = ("1".into(), "1".into());
         let mut claims: Claims = from_value(token.clone()).unwrap();
         claims.add_user_info(from_value(info.clone()).unwrap()).unwrap();
-        assert_eq!(claims.user(&config(&format!("allow = {{ {rule} }}"))).is_ok(), is_allowed, "{rule} {token} {info}");
+        let report = claims.judge(&config(&format!("allow = {{ {rule} }}"))).unwrap();
+        assert_eq!(matches!(report, ProviderReport::User(_)), is_allowed, "{rule} {token} {info}");
     }
 }
 
@@ -59,9 +63,11 @@ fn a_rule_matches_whole_values_of_the_token_or_else_of_user_info() {
 fn entra_ids_object_id_and_googles_second_issuer_are_accepted() {
     let config = config("allow = { roles = 'chat' }\nsubject_claim = 'oid'");
     let user = |oid: Value| {
-        from_value::<Claims>(json!({"sub": "pairwise", "oid": oid, "roles": ["chat"]})).unwrap().user(&config)
+        from_value::<Claims>(json!({"sub": "pairwise", "oid": oid, "roles": ["chat"]})).unwrap().judge(&config)
     };
-    assert_eq!(user("1".into()).map(|it| (it.subject, it.is_administrator)), Ok(("1".into(), None)));
+    assert!(
+        matches!(user("1".into()), Ok(ProviderReport::User(it)) if it.subject == "1" && it.is_administrator.is_none())
+    );
     assert!(user(Value::Null).unwrap_err().1.contains("subject_claim"));
     assert_eq!(["accounts.google.com", "google.com"].map(|iss| check_issuer(&config, "", iss).is_ok()), [true, false]);
 }

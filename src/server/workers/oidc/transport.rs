@@ -49,7 +49,7 @@ impl<'a> Call<'a> {
         let Call { name, url, authorization, form } = self;
         check_https(name, url)?;
         let headers = [
-            ("accept", Some("application/json".to_string())),
+            ("accept", Some("application/json, application/jwt;q=0.9".to_string())),
             ("authorization", authorization),
             ("content-type", form.as_ref().map(|_| "application/x-www-form-urlencoded".to_string())),
         ];
@@ -94,6 +94,13 @@ impl Reply {
             Err(_) => "is not the expected JSON".to_string(),
         };
         Err(failure(format!("the response of the provider's {} {problem}", self.name)))
+    }
+
+    /// Returns the body of a successful response that is a JSON Web Token.
+    pub fn jwt(&self) -> Option<&str> {
+        let media_type = self.header("content-type")?.split(';').next()?.trim();
+        let is_jwt = self.status == 200 && media_type.eq_ignore_ascii_case("application/jwt");
+        str::from_utf8(&self.body).ok().filter(|_| is_jwt).map(str::trim)
     }
 
     pub fn error(&self) -> OauthError {

@@ -44,7 +44,14 @@
  *   | { link: { name: string, subject?: string | null } }
  *   | { links: { after: string } }
  *   | { sync: { name: string, last_login?: number | null, action: SyncAction } }
- *   | "test_provider"} IdentityRequest
+ *   | "test_provider"
+ *   | { sso_preview: SsoCallback }
+ *   | { sso_confirm: { key: string, label: string, offer: string } }
+ *   | { link_keeping_access: { name: string, subject?: string | null } }
+ *   | { emergency: { name: string, is_emergency: boolean } }
+ *   | "passwords"
+ *   | "policy"
+ *   | { end_login: { key_id: string } }} IdentityRequest
  */
 
 /**
@@ -100,7 +107,8 @@
  *   | "end_other_access"
  *   | { remove_destination: { name: string, destination: number } }
  *   | { reset_link: { name: string, code?: string | null } }
- *   | { use_reset_link: { name: string, code: string, password: string } }} OwnershipRequest
+ *   | { use_reset_link: { name: string, code: string, password: string } }
+ *   | { all_dependents: { name: string, change: PlannedChange } }} OwnershipRequest
  */
 
 /**

@@ -102,7 +102,8 @@
  *   | "bot"
  *   | "team_token"
  *   | "token"
- *   | "identity_link"} DependentKind
+ *   | "identity_link"
+ *   | "sponsored_account"} DependentKind
  */
 
 /**
@@ -233,7 +234,11 @@
  *   | "take_link_revoked"
  *   | "already_taken"
  *   | "too_many_bad_links"
- *   | "too_many_stars"} ErrorName
+ *   | "too_many_stars"
+ *   | "passwords_off"
+ *   | "emergency_account"
+ *   | "no_emergency_administrator"
+ *   | "too_many_emergency_accounts"} ErrorName
  */
 
 /**
@@ -273,7 +278,10 @@
  *   | { name_needed: { reason: string, linkable: string | null } }
  *   | { qr_code: string[] }
  *   | { links: { accounts: LinkedAccount[], more: boolean } }
- *   | { checks: ProviderCheck[] }} IdentityResponse
+ *   | { checks: ProviderCheck[] }
+ *   | { link_offer: LinkOffer }
+ *   | { passwords: { allowed: boolean } }
+ *   | { policy: SignOnPolicy }} IdentityResponse
  */
 
 /**
@@ -308,6 +316,11 @@
 /**
  * @typedef {{ id: string, label: string, scope: string, rooms: string[], since: number, used: number,
  *       until: number, current: boolean, user?: string }} KeyJson
+ */
+
+/**
+ * @typedef {{ account: string, user: string, full_name: string, subject: string, administrator: boolean | null,
+ *       offer: string }} LinkOffer
  */
 
 /**
@@ -486,6 +499,10 @@
 
 /**
  * @typedef {{ start: number, end: number, users: string[], override: number | null }} ShiftInfo
+ */
+
+/**
+ * @typedef {{ issuer: string | null, sets_roles: boolean, passwords: boolean, emergency_accounts: string[] }} SignOnPolicy
  */
 
 /**

@@ -22,10 +22,12 @@ use super::model::{Context, Credential, Model, Permission, Room, RoomKind};
 use super::operations::{self, Actor};
 use super::requests::{Requests, SentText, Target, key_number};
 use super::timeline::{Author, Message, Timeline};
-use super::{credentials, denials, destinations, identities, integrations, monitors, names};
+use super::{credentials, denials, destinations, identities, integrations, links, monitors, names, passwords};
 use crate::sim::coverage::Coverage;
 
 pub const ROTATION_USER: &str = "on-call rotation";
+/// The log entries within which a leader must post an announcement.
+const ANNOUNCEMENT_ENTRIES_MAX: u64 = 200;
 
 pub struct Checker {
     pub requests: Requests,
@@ -51,6 +53,8 @@ pub struct Checker {
     done_operations: BTreeSet<(SessionId, ClientSeq)>,
     done_tickets: BTreeSet<u64>,
     denied_operations: BTreeSet<(SessionId, ClientSeq)>,
+    /// What the administrators have yet to be told, with the log position of its cause.
+    unannounced: Vec<(LogIndex, String)>,
 }
 
 impl Checker {
@@ -74,6 +78,7 @@ impl Checker {
             done_operations: BTreeSet::new(),
             done_tickets: BTreeSet::new(),
             denied_operations: BTreeSet::new(),
+            unannounced: Vec::new(),
         }
     }
 
@@ -110,6 +115,9 @@ impl Checker {
             }
             self.model.has_level_10 = self.replica.level() >= FeatureLevel(10);
             names::pin_tokens(&mut self.model);
+            links::observe(&mut self.model, entry.index, stamp.time_ms);
+            let overdue = self.unannounced.first().filter(|(at, _)| at.0 + ANNOUNCEMENT_ENTRIES_MAX < entry.index.0);
+            ensure!(overdue.is_none(), "the administrators were not told of {overdue:?}");
             let [invitations, links] = self.model.end_grants();
             let valid = self.model.invitations.iter().filter(|(_, it)| stamp.time_ms < it.expires_ms);
             self.requests.invitation_valid_at.extend(valid.map(|(code, _)| (code.clone(), entry.index)));
@@ -192,6 +200,12 @@ impl Checker {
                 }
                 let room = self.model.rooms.get(&item.room).ok_or("a monitor posted in a missing room")?;
                 ensure!(!room.is_archived, "a monitor posted in an archived room");
+                let is_for_administrators = room.kind == RoomKind::Audit && notice.text.starts_with("@all");
+                let told =
+                    self.unannounced.iter().position(|(_, text)| is_for_administrators && notice.text.contains(text));
+                if let Some(at) = told {
+                    self.unannounced.remove(at);
+                }
                 let mut message = Message::new(item, Author::Other(Credential::Operator), &notice.key, self.index);
                 message.pingers = monitors::named_senders(&self.model, notice)?;
                 let kind =
@@ -252,6 +266,11 @@ impl Checker {
     ) -> Result<&'static str, String> {
         let before = self.model.clone();
         let mut kind = credentials::apply(&mut self.model, &self.requests, change, (self.index, stamp.time_ms))?;
+        passwords::check_change(&before, &self.model, change)?;
+        if let Some(text) = passwords::expected_announcement(&before, &self.model, change) {
+            self.unannounced.push((self.index, text));
+            kind = if matches!(change.change, Change::AddKey { .. }) { "emergency logins" } else { kind };
+        }
         if let Change::Identity(IdentityChange::Pair { account, .. }) = &change.change {
             self.pairing_codes.push((change.name.to_string(), self.model.pairings[account].0.clone()));
         }
@@ -267,6 +286,9 @@ impl Checker {
             let is_unchanged = self.model.accounts == before.accounts
                 && (&self.model.keys, self.model.auth) == (&before.keys, before.auth)
                 && self.model.destinations == before.destinations
+                && (&self.model.emergency_accounts, self.model.has_passwords_off)
+                    == (&before.emergency_accounts, before.has_passwords_off)
+                && (self.model.rooms.len() == before.rooms.len() || !before.has_level_10)
                 && (&self.model.identities, &self.model.pairings) == (&before.identities, &before.pairings)
                 && self.model.reset_links.iter().all(|(account, link)| before.reset_links.get(account) == Some(link));
             ensure!(is_unchanged, "an account change has no audit entry");
@@ -301,7 +323,10 @@ impl Checker {
             )
             | Change::Identity(
                 IdentityChange::Link { account, .. }
+                | IdentityChange::LinkKeepingAccess { account, .. }
+                | IdentityChange::Emergency { account, .. }
                 | IdentityChange::LogIn { account, link: Some(_), .. }
+                | IdentityChange::SignOn { account, link: Some(_), .. }
                 | IdentityChange::UsePairing { account, .. },
             ) => Some(account),
             _ if self.model.last_destination > before.last_destination => before.level_9_at.and(own),

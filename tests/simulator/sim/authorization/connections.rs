@@ -159,6 +159,7 @@ impl World {
         let reads = client.receive(bytes, (since, applied), time_ms, heard_auth);
         self.coverage.add(counter, reads.len() as u64);
         self.authorization().checker.requests.flows.extend(reads.iter().filter_map(super::identities::started_flow));
+        self.authorization().checker.requests.offers.extend(reads.iter().filter_map(super::identities::offered_link));
         self.authorization().reads.extend(reads.into_iter().map(|read| (id, read)));
         Some(())
     }

@@ -3,6 +3,7 @@
 use syncnet::chat::RoomAction;
 use syncnet::chat::command::{AccountCommand, Actor, Change, KeyId, NewKey, PasswordHash};
 use syncnet::config::Setting;
+use syncnet::internals::IdentityRequest;
 use syncnet::model::{
     AccountChange, AccountRequest, AccountRole, AdminRequest, AuthMode, KeySpec, RoomRequest, Scope, SecretString,
 };
@@ -30,7 +31,8 @@ pub fn apply(
     };
     let mut error = None;
     for (sender, request) in requests.accounts.iter().rev() {
-        if sender.credentials.contains(&credential) && is_request_for(model, request, &command.change) {
+        let has_credential = sender.credentials.contains(&credential) || identities::names_key(request, command.by);
+        if has_credential && is_request_for(model, request, &command.change) {
             // A server's own file decides when the request arrives. After that, only the replicated mode counts.
             let was_invited = matches!(request, AccountRequest::Register { invitation, .. }
                 if requests.invitation_valid_at.get(&invitation.0).is_some_and(|at| sender.applied <= *at));
@@ -41,10 +43,28 @@ pub fn apply(
                     (requests, sender),
                     operations::Actor::new(model, credential, context),
                     request,
+                    &command.change,
                 ),
+                _ if matches!(command.change, Change::Configure(Setting::Passwords(_))) => {
+                    ensure!(
+                        sender.credentials.contains(&Credential::SecretProof),
+                        "{credential:?} may not set chat.passwords"
+                    );
+                    model.require(credential, Permission::Administer, context)
+                }
                 _ => authorize(model, request, (credential, context), &command.change, sender.applied),
             });
             match checked {
+                Ok(())
+                    if let (AccountRequest::Identity(request), Change::Identity(change)) =
+                        (request, &command.change) =>
+                {
+                    let (actor, callback) = (
+                        operations::Actor::new(model, credential, context),
+                        identities::callback_of(requests, request),
+                    );
+                    return identities::execute(model, actor, (request, callback), change, index);
+                }
                 Ok(()) => return execute(model, request, (credential, context), &command.change, index),
                 Err(text) => error = error.or(Some(text)),
             }
@@ -83,7 +103,10 @@ fn is_request_for(model: &Model, request: &AccountRequest, change: &Change) -> b
         (AccountRequest::Identity(request), Change::Identity(change)) => {
             identities::is_request_for(model, request, change)
         }
-        (AccountRequest::Logout, Change::LogOut { .. }) => true,
+        (
+            AccountRequest::Logout | AccountRequest::Identity(IdentityRequest::EndLogin { .. }),
+            Change::LogOut { .. },
+        ) => true,
         (
             AccountRequest::RemoveKey { which, .. },
             Change::RemoveKeys { keys, .. } | Change::RevokeKeys { keys, .. },
@@ -252,6 +275,8 @@ fn execute(
         }
         (AccountRequest::Administer(AdminRequest::Add { name, password, rank }), _) => {
             model.accounts.insert(AccountId(index.0), new_account(name, password, *rank));
+            let administrator = model.key(credential, context).map(|key| key.account).filter(|_| model.has_level_10);
+            model.added_by.extend(administrator.map(|it| (AccountId(index.0), it)));
             "accounts added"
         }
         (AccountRequest::Login { key, .. } | AccountRequest::AddKey(key), Change::AddKey { account, .. }) => {
@@ -275,7 +300,7 @@ fn execute(
         (_, Change::LogOut { account }) => {
             let Credential::Key(number) = credential else { return Err("a logout without a key".to_string()) };
             model.remove_key(*account, number, true);
-            "keys revoked"
+            if *request == AccountRequest::Logout { "keys revoked" } else { "logins ended by their id" }
         }
         (
             AccountRequest::Password { new, .. }
@@ -291,11 +316,18 @@ fn execute(
         ) => {
             model.set_password(*account, &new.0);
             model.revoke_all(*account);
+            model.added_by.remove(account);
             "passwords changed"
         }
         (_, Change::Rank { account, rank }) => {
             if model.accounts.get(account).is_some_and(|it| it.rank > *rank) {
                 model.demoted_at.insert(*account, index);
+            }
+            if model.accounts.get(account).is_some_and(|it| it.rank < *rank)
+                && model.has_level_10
+                && model.identities.contains_key(account)
+            {
+                model.link_starts.entry(*account).or_default().has_own_role = true;
             }
             model.accounts.entry(*account).and_modify(|account| account.rank = *rank);
             "account roles changed"
@@ -337,8 +369,9 @@ fn execute(
         (AccountRequest::Ownership(request), Change::Ownership(change)) => {
             ownership::execute(model, operations::Actor::new(model, credential, context), request, change, index)?
         }
-        (AccountRequest::Identity(request), Change::Identity(change)) => {
-            identities::execute(model, operations::Actor::new(model, credential, context), request, change, index)?
+        (_, Change::Configure(Setting::Passwords(is_on))) => {
+            model.has_passwords_off = !is_on;
+            if *is_on { "passwords turned on" } else { "passwords turned off" }
         }
         (_, Change::Configure(_)) => "other settings changed",
         (_, Change::Room(room, RoomAction::Delete)) => {

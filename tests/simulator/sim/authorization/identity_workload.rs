@@ -1,8 +1,8 @@
 //! Generates the requests of the identity mix. Any client may finish a login or use a pairing that another has started.
 
 use serde_json::{from_value, json};
-use syncnet::internals::{IdentityRequest, SyncAction};
-use syncnet::model::{AccountRequest, KeySecret, SecretString};
+use syncnet::internals::{IdentityRequest, OwnershipRequest, PlannedChange, SyncAction};
+use syncnet::model::{AccountRequest, AdminRequest, KeySecret, SecretString};
 use syncnet::protocol::wire::auth::key_id;
 
 use super::identities::BASE;
@@ -22,6 +22,12 @@ pub fn send(workload: &mut Workload<'_>) {
         let request = administration_request(workload);
         ask(workload, AccountRequest::Identity(request));
     }
+    if workload.checker.model.has_level_10
+        && workload.rng.chance(if workload.permits(Permission::Administer) { 25 } else { 2 })
+    {
+        let request = policy_request(workload);
+        ask(workload, request);
+    }
     // Each login needs a key that was never used, and only a revocation adds one to the pool.
     let model = &workload.checker.model;
     if model.keys.len() + 6 > KEYS.into() && model.revoked.len() < 150 && workload.rng.chance(50) {
@@ -38,20 +44,16 @@ fn login_request(workload: &mut Workload<'_>) -> Option<IdentityRequest> {
             let link = workload.rng.chance(70).then(|| (workload.pick(USERS).to_string(), workload.password()));
             IdentityRequest::SsoStart { key, base: BASE.into(), link }
         }
-        3..6 => {
-            let flow = workload.checker.requests.flows.iter().rev().nth(workload.rng.below(3) as usize)?.clone();
-            let code = format!(
-                "{} {} {}",
-                flow.state,
-                workload.pick(SUBJECTS),
-                workload.pick(&["-", "member", "administrator"])
-            );
-            let other = workload.rng.chance(80).then(|| user(workload));
-            let link = workload.prefer(&[flow.link.map(|(name, _)| name)], std::slice::from_ref(&other));
-            let key = workload.prefer(&[flow.key], &[key]);
-            let callback = json!({"key": key, "label": label, "base": BASE, "link": link, "name": other, "code": code, "state": flow.state});
-            IdentityRequest::SsoFinish(from_value(callback).expect("a callback"))
+        3..6 => finish(workload, key, label)?,
+        10 | 11 => {
+            let offer = workload.checker.requests.offers.iter().rev().nth(workload.rng.below(2) as usize)?.clone();
+            let key = workload.prefer(&[offer.callback.key], &[key]);
+            offer.names_person.then_some(IdentityRequest::SsoConfirm { key, label, offer: SecretString(offer.text) })?
         }
+        12 if workload.rng.chance(25) => {
+            IdentityRequest::EndLogin { key_id: SecretString(hex::encode(key_id(&[workload.key(true); 32]).0)) }
+        }
+        12 => IdentityRequest::Passwords,
         6 => pair(workload, String::new()),
         7 | 8 => {
             let recent = workload.checker.pairing_codes.iter().rev().nth(workload.rng.below(4) as usize)?.clone();
@@ -65,6 +67,46 @@ fn login_request(workload: &mut Workload<'_>) -> Option<IdentityRequest> {
         }
         9 => IdentityRequest::Provider,
         _ => return None,
+    })
+}
+
+/// Finishes a login in a browser in which another person may have a session at the provider.
+fn finish(workload: &mut Workload<'_>, key: SecretString, label: String) -> Option<IdentityRequest> {
+    let flow = workload.checker.requests.flows.iter().rev().nth(workload.rng.below(3) as usize)?.clone();
+    let (person, session) = (workload.pick(SUBJECTS), workload.pick(SUBJECTS));
+    let is_preview = workload.rng.chance(60);
+    // Only a client that previews a link is safe from a provider that ignores the request for a fresh login.
+    let asks_again = flow.is_fresh && !(is_preview && workload.rng.chance(30));
+    let group = workload.pick(&["-", "-", "member", "member", "administrator", "administrator", "visitor"]);
+    let code = format!("{} {} {group} {person}", flow.state, if asks_again { person } else { session });
+    let other = workload.rng.chance(80).then(|| user(workload));
+    let link = workload.prefer(&[flow.link.map(|(name, _)| name)], std::slice::from_ref(&other));
+    let key = workload.prefer(&[flow.key], &[key]);
+    let callback = json!({"key": key, "label": label, "base": BASE, "link": link, "name": other, "code": code, "state": flow.state});
+    let request = if is_preview { IdentityRequest::SsoPreview } else { IdentityRequest::SsoFinish };
+    Some(request(from_value(callback).expect("a callback")))
+}
+
+fn policy_request(workload: &mut Workload<'_>) -> AccountRequest {
+    let name = user(workload);
+    AccountRequest::Identity(match workload.rng.below(12) {
+        ..4 => {
+            let value = workload.rng.chance(50).to_string();
+            return AccountRequest::Administer(AdminRequest::Configure {
+                key: "chat.passwords".into(),
+                value,
+                force: true,
+            });
+        }
+        4 | 5 => {
+            return AccountRequest::Ownership(OwnershipRequest::AllDependents { name, change: PlannedChange::Suspend });
+        }
+        6 => IdentityRequest::Policy,
+        7 => IdentityRequest::LinkKeepingAccess {
+            name,
+            subject: workload.rng.chance(30).then(|| workload.pick(SUBJECTS).into()),
+        },
+        _ => IdentityRequest::Emergency { name, is_emergency: workload.rng.chance(55) },
     })
 }
 

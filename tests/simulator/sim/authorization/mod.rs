@@ -6,7 +6,9 @@
 //! | `checker`, `credentials`, `operations` | check each successful command at its log position |
 //! | `reads`, `members`, `notifications` | check each response at the serving server's applied position |
 //! | `ownership`, `integrations`, `monitors`, `ownership_reads` | the same for offboarding, reset links, team integrations and monitors |
-//! | `identities` | the same for single sign-on, links and pairings |
+//! | `identities` | the same for single sign-on, syncs and pairings |
+//! | `links` | what a link grants, and what undoing it ends |
+//! | `passwords` | the setting that turns passwords off, and emergency accounts |
 //! | `denials` | checks that no permitted request is denied |
 //! | `destinations` | checks the changes to destinations, what is sent to them, and their take links |
 //! | `files` | checks the commands and responses about files, in the file access mix |
@@ -29,6 +31,7 @@ mod files;
 pub mod identities;
 mod identity_workload;
 mod integrations;
+mod links;
 mod members;
 mod model;
 mod monitors;
@@ -39,6 +42,7 @@ mod operations;
 mod ownership;
 mod ownership_reads;
 mod ownership_workload;
+mod passwords;
 mod reads;
 mod requests;
 mod selections;

@@ -11,6 +11,7 @@ use syncnet::types::{AccountId, FileId, LogIndex, RoomId};
 
 use super::destinations::Destination;
 use super::files::File;
+use super::links::LinkStart;
 use super::monitors::Monitor;
 
 /// Identifies a key in the workload's key pool. The key's secret is this byte repeated 32 times.
@@ -202,6 +203,18 @@ pub struct Model {
     pub identities: BTreeMap<AccountId, (String, Option<u64>)>,
     /// The accounts that a user of another name has linked with their password, and whether a revocation has followed.
     pub unconfirmed_links: BTreeMap<AccountId, bool>,
+    /// What each account had when it got its link at feature level 10.
+    pub link_starts: BTreeMap<AccountId, LinkStart>,
+    /// When each key was added, as Unix time in milliseconds.
+    pub key_times: BTreeMap<KeyNumber, u64>,
+    /// When each suspended account was suspended.
+    pub suspended_at: BTreeMap<AccountId, LogIndex>,
+    /// The linked accounts whose latest sign-on was refused.
+    pub refused: BTreeSet<AccountId>,
+    pub has_passwords_off: bool,
+    pub emergency_accounts: BTreeSet<AccountId>,
+    /// The administrator who has added each account and may know its password.
+    pub added_by: BTreeMap<AccountId, AccountId>,
     /// The accounts that are team integrations, each with its first token, which identifies it as an author.
     pub integrations: BTreeMap<AccountId, Credential>,
     pub rooms: BTreeMap<RoomId, Room>,
@@ -285,6 +298,10 @@ impl Model {
     pub fn account_named(&self, name: &str) -> Option<AccountId> {
         let name = name.to_lowercase();
         self.accounts.iter().find(|(_, account)| account.name == name).map(|(id, _)| *id)
+    }
+
+    pub fn is_active_administrator(&self, id: AccountId) -> bool {
+        self.accounts.get(&id).is_some_and(|it| it.rank == AccountRole::Administrator && !it.is_suspended)
     }
 
     /// Returns whether a login of the account could read the room.
@@ -406,6 +423,7 @@ impl Model {
         self.accounts.remove(&account);
         self.integrations.remove(&account);
         self.identities.remove(&account);
+        self.emergency_accounts.remove(&account);
         self.destinations.retain(|_, it| it.account != account);
         (0..=KeyNumber::MAX).for_each(|number| self.remove_key(account, number, false));
         self.private_names.retain(|(owner, _), _| *owner != account);

@@ -60,7 +60,7 @@ pub fn permits(model: &Model, actor: Actor, request: &Request) -> bool {
     let is_token = model.key(actor.credential, actor.context).is_some_and(|key| key.is_token);
     match request {
         Request::Dependents { name, .. } if name.is_empty() => is_unrestricted,
-        Request::Dependents { name, .. } => {
+        Request::Dependents { name, .. } | Request::AllDependents { name, .. } => {
             administers || (is_unrestricted && model.account_named(name) == actor.account)
         }
         Request::Departures => is_unrestricted,

@@ -18,6 +18,11 @@ pub fn counter(response: &OwnershipResponse) -> &'static str {
         OwnershipResponse::Dependents { entries, .. } if entries.iter().any(|it| it.private_rooms > 0) => {
             "dependents with hidden rooms read"
         }
+        OwnershipResponse::Dependents { entries, .. }
+            if entries.iter().any(|it| it.kind == DependentKind::SponsoredAccount) =>
+        {
+            "sponsored accounts read"
+        }
         OwnershipResponse::Integrations { tokens, .. } if tokens.iter().any(|it| it.private_rooms > 0) => {
             "integrations with hidden rooms read"
         }
@@ -48,6 +53,22 @@ fn answers(model: &Model, actor: Actor, request: &OwnershipRequest, response: &O
                     && destinations::of(model, account)
                         .iter()
                         .all(|id| is_listed(DependentKind::Destination, &id.to_string())))
+        }
+        (OwnershipRequest::AllDependents { name, .. }, OwnershipResponse::Dependents { entries, .. }) => {
+            let listed = Vec::from_iter(
+                entries
+                    .iter()
+                    .filter(|it| it.kind == DependentKind::SponsoredAccount)
+                    .map(|it| model.account_named(&it.id)),
+            );
+            let added = model.added_by.iter().filter(|(_, by)| Some(**by) == model.account_named(name));
+            let mut active =
+                added.map(|(id, _)| *id).filter(|id| model.accounts.get(id).is_some_and(|it| !it.is_suspended));
+            if actor.has(model, Permission::Administer) {
+                active.all(|id| listed.contains(&Some(id)))
+            } else {
+                listed.is_empty()
+            }
         }
         (OwnershipRequest::Integrations { .. }, OwnershipResponse::Integrations { tokens, more }) => {
             more.is_some() || has_working_tokens(model, actor, tokens)

@@ -9,7 +9,7 @@ use syncnet::protocol::wire::auth::key_id;
 use syncnet::types::{LogIndex, RoomId};
 
 use super::destinations::Link;
-use super::identities::Flow;
+use super::identities::{Flow, Offer};
 use super::model::{Credential, KeyNumber};
 
 /// The size of the key pool. Numbers start at 1, because a secret of zeros means "no key".
@@ -53,6 +53,7 @@ pub struct Requests {
     pub includes_identities: bool,
     /// The logins at the identity provider that clients have started.
     pub flows: Vec<Flow>,
+    pub offers: Vec<Offer>,
     pub accounts: Vec<(Sender, AccountRequest)>,
     /// For each invitation's code, the last entry after which it was valid.
     pub invitation_valid_at: BTreeMap<String, LogIndex>,

@@ -16,14 +16,6 @@ use crate::support::provider::Provider;
 use crate::support::terminal::Terminal;
 use crate::support::wait_until;
 
-fn inbox(company: &Company, token: &str) -> String {
-    company.run_with(token, "syncnet tail --no-follow --inbox").code(0).stdout
-}
-
-fn await_inbox(company: &Company, token: &str, text: &str) {
-    wait_until(text, || inbox(company, token).contains(text));
-}
-
 #[test]
 fn an_account_follows_its_subject_and_never_gets_a_password() {
     let company = Company::start(true);
@@ -40,7 +32,7 @@ fn an_account_follows_its_subject_and_never_gets_a_password() {
     assert!(company.ctl("user link bob id-ada").code(1).stderr.contains("linked to another account"));
     company.ctl("user link bob id-bob").code(0);
     let bob = company.sign_on("bob", "");
-    await_inbox(&company, &bob, "linked bob to the subject");
+    company.await_inbox(&bob, "linked bob to the subject");
     let renamed = json!({"sub": "id-bob", "preferred_username": "ada", "groups": "staff"});
     assert_eq!(company.try_sign_on(renamed)["logged_in"]["name"], "bob");
 
@@ -79,7 +71,7 @@ fn a_pairing_link_logs_in_one_terminal_without_the_provider() {
     assert_eq!(terminal.wait_for_exit(), Some(0));
     laptop.run("syncnet send lobby paired").code(0);
     assert_eq!(laptop.run("syncnet tail --no-follow --json lobby").texts("user"), ["bob"]);
-    await_inbox(&company, &bob, "logged in another device by pairing");
+    company.await_inbox(&bob, "logged in another device by pairing");
     assert!(Laptop::new().run(&format!("{command} bob")).stderr.contains("was used"));
 
     let redeem = |link: &str| Laptop::new().run(&format!("syncnet login --invitation {} Bob", link.trim()));
@@ -90,7 +82,7 @@ fn a_pairing_link_logs_in_one_terminal_without_the_provider() {
     assert!(pair(token.trim()).code(1).stderr.contains("a token cannot"));
     assert!(company.run_with(&ada, "syncnetctl user pair bob").code(1).stderr.contains("only an operator"));
     redeem(&company.ctl("user pair bob").code(0).stdout).code(0);
-    await_inbox(&company, &bob, "created a pairing link for bob");
+    company.await_inbox(&bob, "created a pairing link for bob");
     assert!(company.ctl("audit").stdout.contains("operator of server1"));
 }
 
@@ -125,8 +117,8 @@ fn a_sync_suspends_only_those_who_have_left_and_reports_their_integrations() {
     assert!([&ada, &bob, &cy, &dan].iter().all(|key| company.accepts(key)));
 
     assert!(sync(&without_bob, "").code(0).stdout.contains("ci [bot]: disabled"));
-    await_inbox(&company, &ada, "These have stopped: ci [bot].");
-    assert!(!inbox(&company, &dan).contains("stopped"));
+    company.await_inbox(&ada, "These have stopped: ci [bot].");
+    assert!(!company.inbox(&dan).contains("stopped"));
     assert_eq!(sync(&without_bob, "").code(0).stdout, "");
     assert!(sync(&export(&[("dan", None)]), " --keep-bots").code(1).stderr.contains("ada keeps their access"));
     assert_eq!([stopped, adopted].map(|token| call(&company.cluster, token.trim(), "POST /lobby", "x").0), [403, 200]);

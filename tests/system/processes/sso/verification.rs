@@ -49,6 +49,11 @@ fn wrong_logins() -> Vec<(Value, &'static str)> {
         (json!({"userinfo": {"sub": null}}), "another sub"),
         (json!({"userinfo": {"status": 503}}), "unavailable"),
         (json!({"userinfo": {"status": 401}}), "unavailable"),
+        (json!({"signed_userinfo": {"signer": 9}}), "signature"),
+        (json!({"signed_userinfo": {"iss": other}}), "UserInfo's iss"),
+        (json!({"signed_userinfo": {"aud": "wiki"}}), "UserInfo's aud"),
+        (json!({"signed_userinfo": {"aud": null}}), "UserInfo's aud"),
+        (json!({"signed_userinfo": {"sub": "id-other"}}), "another sub"),
         (json!({"userinfo": oversized()}), "larger than 256 KiB"),
         (json!({"token": oversized()}), "larger than 256 KiB"),
         (json!({"token": {"id_token": null}}), "id_token"),
@@ -66,15 +71,21 @@ fn wrong_logins() -> Vec<(Value, &'static str)> {
 fn no_wrong_response_creates_a_key_or_changes_a_role() {
     let company = Company::start(true);
     company.sign_on("ann", "admins");
-    let snapshot = || ["token list --all", "user list", "audit"].map(|line| company.ctl(line).code(0).stdout);
+    let snapshot = || ["token list --all", "user list"].map(|line| company.ctl(line).code(0).stdout);
     let before = snapshot();
     for (overrides, cause) in wrong_logins() {
         company.provider.state().overrides = overrides;
         ["ann", "new"].iter().for_each(|name| assert_rejected(&company.try_sign_on(employee(name, "none")), cause));
     }
     company.provider.state().overrides = json!({"userinfo": {"preferred_username": null}});
-    assert_rejected(&company.try_sign_on(employee("new", "none")), "name_claim");
+    assert!(
+        company.try_sign_on(employee("new", "none"))["name_needed"]["reason"].as_str().unwrap().contains("name_claim")
+    );
     assert_eq!(snapshot(), before);
+    let audit = company.ctl("audit").stdout;
+    let refusals = audit.lines().skip(1).filter(|line| !line.contains("@all"));
+    assert_eq!(Vec::from_iter(refusals.map(|line| line.contains("was refused"))), [true; 3], "{audit}");
+    company.ctl("user add root --admin --password-file password").code(0);
     let log = company.cluster.log("server1");
     assert!(log.contains("ID token's iss") && !log.contains(CLIENT_SECRET) && !log.contains("code-"), "{log}");
 
@@ -83,7 +94,7 @@ fn no_wrong_response_creates_a_key_or_changes_a_role() {
     wait_until("a new key of the provider is accepted", || {
         company.try_sign_on(employee("ann", "none"))["type"] == "identity"
     });
-    assert_eq!(company.ctl("user list --json").texts("rank"), ["member"]);
+    assert_eq!(company.role_of("ann"), "member");
 }
 
 #[test]
@@ -123,7 +134,9 @@ fn a_wrong_discovery_document_or_key_set_creates_no_account() {
         assert_rejected(&company.try_sign_on(employee("ann", "")), cause);
     }
     assert_eq!(company.ctl("user list --json").code(0).stdout, "");
-    company.restart_with(json!({"discovery": {"token_endpoint_auth_methods_supported": ["client_secret_post"]}}));
+    company.restart_with(
+        json!({"discovery": {"token_endpoint_auth_methods_supported": ["client_secret_post"]}, "client_auth": "post"}),
+    );
     company.sign_on("ann", "");
 
     let file = company.cluster.path("cluster.toml");
@@ -138,7 +151,8 @@ fn the_configuration_test_names_what_is_wrong_and_lists_the_addresses() {
     let address = format!("http://{}/", company.cluster.http("server1"));
     let unknown_scope = format!("{address}?error=invalid_scope");
     for (overrides, code, line) in [
-        (Value::Null, 0, "server1: client secret: ok\nserver1: clock: ok"),
+        (Value::Null, 0, "server1: client secret: ok\nserver1: clock: ok\nserver1: UserInfo: not verified"),
+        (json!({"client_auth": "unencoded"}), 0, "client secret: ok"),
         (Value::Null, 0, "/  registered"),
         (json!({"token": {"status": 400, "error": "invalid_grant"}}), 0, "client secret: not verified"),
         (json!({"authorize": {"location": "/error"}}), 0, "/  not verified"),
@@ -199,4 +213,39 @@ fn a_fault_of_the_configuration_is_a_problem_until_a_sign_on_or_a_test_passes() 
 fn an_office_behind_one_address_signs_on_at_once() {
     let company = Company::start(false);
     (0..50).for_each(|number| drop(company.sign_on(&format!("user{number}"), "")));
+}
+
+#[test]
+fn the_first_sign_on_works_with_each_way_to_send_the_secret() {
+    let mut company = Company::start(true);
+    let both = json!({"token_endpoint_auth_methods_supported": ["client_secret_basic", "client_secret_post"]});
+    for overrides in [
+        json!({"client_auth": "post", "discovery": both}),
+        json!({"client_auth": "unencoded", "discovery": both}),
+        json!({"client_auth": "unencoded"}),
+    ] {
+        company.restart_with(overrides);
+        company.sign_on("ann", "");
+    }
+}
+
+#[test]
+fn user_info_is_needed_only_for_missing_claims_and_its_failure_is_a_problem() {
+    let company = Company::start(true);
+    let is_reported = || company.ctl("status --json").stdout.contains("sso_failing");
+    company.provider.state().overrides = json!({"userinfo": {"status": 401}});
+    for is_due in [false, false, true] {
+        assert_rejected(&company.try_sign_on(employee("ann", "")), "the ID token lacks the claim \"groups\"");
+        assert_eq!(is_reported(), is_due);
+    }
+    company.ctl("test-sso").code(0);
+    assert!(is_reported(), "the test cannot verify that endpoint");
+    company.provider.state().overrides["claims"] = employee("ann", "");
+    company.sign_on("ann", "");
+    assert!(!is_reported());
+    company.provider.state().overrides = json!({"signed_userinfo": {}});
+    company.sign_on("bob", "");
+
+    company.provider.state().overrides = json!({"callback": {"name": "cy"}});
+    assert_eq!(company.try_sign_on(json!({"sub": "nameless", "groups": {"staff": {}}}))["logged_in"]["name"], "cy");
 }
