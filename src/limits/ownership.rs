@@ -15,7 +15,7 @@ pub(crate) const RESET_CODE_LENGTH_MIN: usize = 16;
 pub(crate) const ANNOUNCEMENTS_PER_ROOM_MAX: usize = 16;
 /// The same for the audit log, in which none may be lost. The rate limit of changes keeps far fewer than this waiting.
 pub(crate) const AUDIT_ANNOUNCEMENTS_MAX: usize = 4096;
-/// The administrators who have last given access to an account. Each takes 8 bytes.
+/// The administrators who have last given access to an account. Each takes less than 64 bytes.
 pub(crate) const SPONSORS_PER_ACCOUNT_MAX: usize = 8;
 pub(crate) const ANNOUNCEMENT_BYTES_MAX: usize = 1024;
 /// The entries of one response about dependents or integrations, each of less than 1.5 KB.

@@ -14,7 +14,7 @@ mod invitations;
 pub(super) mod keys;
 pub(super) mod single_use_links;
 mod snapshot;
-mod sponsors;
+pub(super) mod sponsors;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -283,9 +283,9 @@ impl Accounts {
             self.by_name.remove(&account.name.folded);
             self.owners.release(id);
             self.full_names.remove(&id);
+            self.sponsors.forget(&account, self.identities.of(id).map(|link| &link.id));
             self.identities.remove(id);
             self.emergency.remove(&id);
-            self.sponsors.forget(id);
             self.former_owners.remove(&id);
             let keys: Vec<KeyId> = self.keys_of(id).map(|(key, _)| *key).collect();
             keys.iter().for_each(|key| self.remove_key(key));

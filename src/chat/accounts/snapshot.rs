@@ -2,6 +2,7 @@
 
 use super::grants::waiting_name;
 use super::identities::{IdentityLink, LinkDetails};
+use super::sponsors::Sponsor;
 use super::{Account, AccountKey, Accounts};
 use crate::chat::actor::KeyId;
 use crate::chat::env::Env;
@@ -128,9 +129,13 @@ impl Accounts {
                 (!self.is_integration(account) && self.set_emergency(account, true) == Ok(true)).then_some(())
             }
             Record::Sponsors(account, sponsors) => {
-                let exist = sponsors.iter().chain([&account]).all(|id| self.get(*id).is_some());
-                (exist && !self.sponsors.all().contains_key(&account)).then_some(())?;
-                sponsors.iter().for_each(|sponsor| self.sponsors.add(account, *sponsor));
+                let is_valid = |sponsor: &Sponsor| match sponsor {
+                    Sponsor::Account(id) => self.get(*id).is_some(),
+                    Sponsor::Deleted { name, .. } => name.len() <= limits::NAME_BYTES_MAX,
+                };
+                self.get(account)
+                    .filter(|_| sponsors.iter().all(is_valid) && !self.sponsors.all().contains_key(&account))?;
+                sponsors.iter().for_each(|sponsor| self.sponsors.add(account, sponsor.clone()));
                 (self.sponsors.all().get(&account) == Some(&sponsors)).then_some(())
             }
             _ => None,

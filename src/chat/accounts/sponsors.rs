@@ -2,23 +2,44 @@
 //! promoted the account, or has set its password. A sponsor may be able to log in to it, also after leaving.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+use super::identities::ExternalId;
 use super::{Account, Accounts};
 use crate::limits;
 use crate::model::AccountRole;
 use crate::types::AccountId;
 
+/// The order of variants and fields is part of the checkpoint format.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub(in crate::chat) enum Sponsor {
+    Account(AccountId),
+    /// The case-folded name of a deleted account, and the hash of its linked identity. Its user may return with either.
+    Deleted {
+        name: Arc<str>,
+        identity: Option<[u8; 8]>,
+    },
+}
+
+fn hash_of(ExternalId { issuer, subject }: &ExternalId) -> [u8; 8] {
+    let hash = Sha256::digest(format!("{issuer}\n{subject}"));
+    std::array::from_fn(|index| hash[index])
+}
+
 /// The latest sponsors of each account that has any, oldest first.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(in crate::chat) struct Sponsors(BTreeMap<AccountId, Vec<AccountId>>);
+pub(in crate::chat) struct Sponsors(BTreeMap<AccountId, Vec<Sponsor>>);
 
 impl Sponsors {
-    pub fn all(&self) -> &BTreeMap<AccountId, Vec<AccountId>> {
+    pub fn all(&self) -> &BTreeMap<AccountId, Vec<Sponsor>> {
         &self.0
     }
 
-    pub fn add(&mut self, account: AccountId, sponsor: AccountId) {
-        if account == sponsor {
+    pub fn add(&mut self, account: AccountId, sponsor: Sponsor) {
+        if sponsor == Sponsor::Account(account) {
             return;
         }
         let sponsors = self.0.entry(account).or_default();
@@ -32,16 +53,20 @@ impl Sponsors {
     /// Removes an account's sponsors. The accounts that it has sponsored inherit them, because they may have used it for that.
     pub fn clear(&mut self, account: AccountId) {
         let inherited = self.0.remove(&account).unwrap_or_default();
-        let sponsored = self.0.iter().filter(|(_, sponsors)| sponsors.contains(&account));
+        let sponsored = self.0.iter().filter(|(_, sponsors)| sponsors.contains(&Sponsor::Account(account)));
         for other in Vec::from_iter(sponsored.map(|(other, _)| *other)) {
-            inherited.iter().for_each(|sponsor| self.add(other, *sponsor));
+            inherited.iter().for_each(|sponsor| self.add(other, sponsor.clone()));
         }
     }
 
-    pub(super) fn forget(&mut self, deleted: AccountId) {
-        self.clear(deleted);
-        self.0.values_mut().for_each(|sponsors| sponsors.retain(|sponsor| *sponsor != deleted));
-        self.0.retain(|_, sponsors| !sponsors.is_empty());
+    /// Replaces an account that is being deleted, so that deleting it hides nothing.
+    pub(super) fn forget(&mut self, account: &Account, identity: Option<&ExternalId>) {
+        self.clear(account.id);
+        let deleted = Sponsor::Deleted { name: account.name.folded.clone(), identity: identity.map(hash_of) };
+        for sponsors in self.0.values_mut().filter(|sponsors| sponsors.contains(&Sponsor::Account(account.id))) {
+            sponsors.retain(|other| *other != deleted && *other != Sponsor::Account(account.id));
+            sponsors.push(deleted.clone());
+        }
     }
 }
 
@@ -50,19 +75,35 @@ impl Accounts {
         &mut self.sponsors
     }
 
-    /// Returns the active accounts that a user has sponsored, directly or through other accounts. Administrators come first.
-    pub(crate) fn sponsored_by(&self, user: AccountId) -> Vec<&Account> {
-        let mut by_sponsor = BTreeMap::<AccountId, Vec<AccountId>>::new();
-        for (account, sponsors) in self.sponsors.all() {
-            sponsors.iter().for_each(|sponsor| by_sponsor.entry(*sponsor).or_default().push(*account));
+    /// Returns the accounts that the user with this case-folded name has sponsored, directly or through other accounts. That
+    /// includes the user's deleted accounts. Administrators come first.
+    pub(crate) fn sponsored_by(&self, folded: &str) -> Vec<&Account> {
+        let user = self.named(folded).map(|account| account.id);
+        let own_identity = user.and_then(|id| self.identities.of(id)).map(|link| hash_of(&link.id));
+        // The key `None` stands for the user.
+        let mut by_sponsor = BTreeMap::<Option<AccountId>, Vec<AccountId>>::new();
+        for (account, sponsor) in self.sponsors.all().iter().flat_map(|(id, all)| all.iter().map(move |it| (*id, it))) {
+            let key = match sponsor {
+                Sponsor::Account(id) => Some(*id).filter(|id| Some(*id) != user),
+                Sponsor::Deleted { name, identity }
+                    if **name == *folded || (identity.is_some() && *identity == own_identity) =>
+                {
+                    None
+                }
+                Sponsor::Deleted { .. } => continue,
+            };
+            by_sponsor.entry(key).or_default().push(account);
         }
-        let (mut found, mut pending) = (BTreeSet::new(), vec![user]);
+        let (mut found, mut pending) = (BTreeSet::new(), vec![None]);
         while let Some(sponsor) = pending.pop() {
-            pending.extend(by_sponsor.remove(&sponsor).into_iter().flatten().filter(|account| found.insert(*account)));
+            pending.extend(by_sponsor.remove(&sponsor).into_iter().flatten().filter(|id| found.insert(*id)).map(Some));
         }
-        let others = found.into_iter().filter(|id| *id != user).filter_map(|id| self.get(id));
-        let mut active = Vec::from_iter(others.filter(|account| !account.is_suspended));
-        active.sort_by_key(|account| account.rank != AccountRole::Administrator);
-        active
+        // A suspended account counts if restoring it would bring a credential back.
+        let is_usable =
+            |it: &&Account| !it.is_suspended || it.password.is_some() || self.keys_of(it.id).next().is_some();
+        let others = found.into_iter().filter(|id| Some(*id) != user).filter_map(|id| self.get(id));
+        let mut accounts = Vec::from_iter(others.filter(is_usable));
+        accounts.sort_by_key(|account| account.rank != AccountRole::Administrator);
+        accounts
     }
 }

@@ -71,8 +71,11 @@ impl Transfer<'_> {
             _ => None,
         });
         let (stopped, name) = (Vec::from_iter(stopped).join(", "), &account.name.shown);
-        let sponsored =
-            if self.env.level >= FeatureLevel::SPONSORS { self.accounts.sponsored_by(account.id) } else { Vec::new() };
+        let sponsored = if self.env.level >= FeatureLevel::SPONSORS {
+            self.accounts.sponsored_by(&account.name.folded)
+        } else {
+            Vec::new()
+        };
         let sponsored = list_accounts(sponsored.iter().map(|account| &*account.name.shown));
         let news = [
             (!sponsored.is_empty())

@@ -9,6 +9,7 @@ use crate::chat::accounts::grants::Grant;
 use crate::chat::accounts::identities::{IdentityLink, LinkDetails};
 use crate::chat::accounts::integrations::TeamToken;
 use crate::chat::accounts::single_use_links::SingleUseLink;
+use crate::chat::accounts::sponsors::Sponsor;
 use crate::chat::accounts::{FormerKey, Issuer};
 use crate::chat::actor::KeyId;
 use crate::chat::alerts::announcements::Announcement;
@@ -138,7 +139,7 @@ pub(in crate::chat) enum Record {
     Rotation(RoomId, Box<Rotation>),
     LinkDetails(AccountId, Box<LinkDetails>),
     EmergencyAccount(AccountId),
-    Sponsors(AccountId, Vec<AccountId>),
+    Sponsors(AccountId, Vec<Sponsor>),
 }
 
 /// The part of the state that writes and validates a record.

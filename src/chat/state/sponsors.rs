@@ -1,6 +1,7 @@
 //! Decides which account changes make an administrator the sponsor of an account.
 
 use crate::chat::access::Access;
+use crate::chat::accounts::sponsors::Sponsor;
 use crate::chat::accounts::{Accounts, Issuer};
 use crate::chat::command::{AccountCommand, Change};
 use crate::chat::env::Env;
@@ -45,6 +46,6 @@ pub(super) fn record_sponsor(
         _ => None,
     };
     if let Some((account, sponsor)) = account.zip(sponsor.filter(|sponsor| accounts.get(*sponsor).is_some())) {
-        accounts.sponsors_mut().add(account, sponsor);
+        accounts.sponsors_mut().add(account, Sponsor::Account(sponsor));
     }
 }

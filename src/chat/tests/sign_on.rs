@@ -105,10 +105,8 @@ fn an_administrator_cannot_hide_an_account_behind_another() {
         log.change(Actor::Key(key(by)), "cy", change).0.unwrap();
         assert!(super::snapshot::build(log.state.rows()).unwrap() == log.state);
     };
-    let sponsored = |log: &TestLog| {
-        Vec::from_iter(
-            log.state.accounts().sponsored_by(log.account("cy").id).iter().map(|it| it.name.shown.to_string()),
-        )
+    let sponsored = |log: &TestLog, user| {
+        Vec::from_iter(log.state.accounts().sponsored_by(user).iter().map(|it| it.name.shown.to_string()))
     };
     let register = |user, rank, number, invitation| Change::Register {
         name: name(user),
@@ -130,10 +128,21 @@ fn an_administrator_cannot_hide_an_account_behind_another() {
     )
     .0
     .unwrap();
-    assert_eq!(sponsored(&log), ["first", "second", "bob", "third"]);
+    assert_eq!(sponsored(&log, "cy"), ["first", "second", "bob", "third"]);
 
     let [first, second] = ["first", "second"].map(|user| log.account(user).id);
     apply(&mut log, 22, Change::Delete { account: first });
     log.change(Actor::Operator, "second", Change::PasswordAndRevoke { account: second, hash: None }).0.unwrap();
-    assert_eq!(sponsored(&log), ["bob", "third"]);
+    assert_eq!(sponsored(&log, "cy"), ["bob", "third"]);
+
+    // Neither suspending those accounts nor returning with a new one helps.
+    let [cy, third] = ["cy", "third"].map(|user| log.account(user).id);
+    apply(&mut log, 3, Change::Suspend { account: third, is_suspended: true });
+    change(&mut log, Actor::Operator, Link { account: cy, id: id("cy") }).unwrap();
+    apply(&mut log, 3, Change::Delete { account: cy });
+    let (id, key) = (id("cy").unwrap(), new_key(24));
+    change(&mut log, Actor::Anonymous, Register { id, name: name("cy2"), full_name: "".into(), rank: None, key })
+        .unwrap();
+    assert_eq!(["cy", "cy2"].map(|user| sponsored(&log, user)), [["bob", "third"]; 2]);
+    assert!(sponsored(&log, "ann").is_empty());
 }

@@ -92,7 +92,7 @@ fn a_setting_changes_on_all_servers_at_once_is_audited_and_survives_restarts() {
     cluster.await_healthy();
     assert!(IDS.iter().all(|id| !accepts(&cluster, id, 1) && publish(&cluster, id, "", 1) != "200"));
     let source = |line: &str| {
-        if ["chat.explicit_rooms", "chat.edit_window", "limits.", "delivery.paused"]
+        if ["chat.explicit_rooms", "chat.edit_window", "chat.passwords", "limits.", "delivery.paused"]
             .iter()
             .any(|key| line.starts_with(key))
         {

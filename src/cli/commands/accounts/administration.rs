@@ -102,7 +102,7 @@ fn passwordless_request(
         AdminCommand::PasswordAndRevoke { name, password: PasswordSource::Asked }
             if connect()?.obstacle_to_password(name)?.is_some() =>
         {
-            let summary = format!("all logins and tokens of {} are revoked", sanitize(name));
+            let summary = format!("{} has no password; all logins and tokens are revoked", sanitize(name));
             (AdminRequest::Change { name: name.clone(), change: AccountChange::PasswordAndRevoke(password) }, summary)
         }
         AdminCommand::Add { name, rank, password: PasswordSource::Asked }

@@ -1,13 +1,14 @@
 //! Runs the commands of `syncnetctl` for linked accounts, emergency accounts and pairing.
 
 use super::connection::{AdminConnection, is_same_user};
+use super::dependents::Report;
 use super::output::{format_response, linked_accounts};
 use super::{pairing, sync, unexpected};
 use crate::cli::args::identity::IdentityCommand;
 use crate::cli::commands::connection::Failure;
 use crate::cli::commands::print_error;
 use crate::cli::commands::render::sanitize;
-use crate::model::{AccountInfo, AccountRequest, AccountResponse, IdentityRequest};
+use crate::model::{AccountInfo, AccountRequest, AccountResponse, DependentKind, IdentityRequest, PlannedChange};
 use crate::tls::trust::TlsConnector;
 use crate::types::FeatureLevel;
 
@@ -71,7 +72,7 @@ fn change_link(
 ) -> Result<Vec<String>, Failure> {
     let state = match request {
         IdentityRequest::Link { subject: None, .. } | IdentityRequest::LinkKeepingAccess { subject: None, .. } => {
-            "is not linked; `syncnetctl user password` gives it a password"
+            "is not linked, and has no password"
         }
         _ => "uses single sign-on, and has no password",
     };
@@ -79,11 +80,21 @@ fn change_link(
     let response = cluster.send(AccountRequest::Identity(request))?;
     let (keys, role) = (cluster.keys(name)?, find(cluster, name)?.map(|it| it.rank));
     let revoked = old_keys.iter().filter(|(old, _)| keys.iter().all(|(key, _)| key.id != old.id));
-    let mut losses =
-        Vec::from_iter(revoked.map(|(key, _)| format!("the key {} ({}): revoked", key.id, sanitize(&key.label))));
+    let mut losses = Vec::from_iter(
+        revoked.map(|(key, _)| format!("the login or token {} ({}): revoked", key.id, sanitize(&key.label))),
+    );
     losses.extend((role < old_role).then(|| "the role administrator: removed".to_string()));
     if !losses.is_empty() {
         print_error(&format!("the old link had granted:\n  {}", losses.join("\n  ")));
+    }
+    if role < old_role {
+        let next = "follow \"Offboard an administrator\" in docs/offboarding.md from step 3";
+        let entries = cluster.dependents(name, PlannedChange::None)?.entries.into_iter();
+        let left = entries.filter(|it| matches!(it.kind, DependentKind::SponsoredAccount | DependentKind::TeamToken));
+        let lines = Report { entries: left.collect(), omitted: 0 }.lines();
+        if !lines.is_empty() {
+            print_error(&format!("these keep working; to end them, {next}:\n  {}", lines.join("\n  ")));
+        }
     }
     let kept = if losses.is_empty() { "existing" } else { "earlier" };
     Ok(format_response(&response, &format!("{} {state}; {kept} logins and tokens stay valid", sanitize(name)), json))

@@ -122,7 +122,9 @@ fn send_login(
     result.map(|_| key).map_err(|(code, mut text)| {
         // The server does not reveal whether the account exists.
         if code == ErrorCode::WrongPassword {
-            text += &sanitize(&format!(". If you have no account yet, run `syncnet login --new {name}`"));
+            text += &sanitize(&format!(
+                ". If you have no account yet, run `syncnet login --new {name}`, or use an invitation"
+            ));
         }
         (rejection_code(code), text)
     })

@@ -39,6 +39,9 @@ pub(super) fn run(cluster: &mut AdminConnection, options: &SyncOptions, json: bo
         check_issuer(cluster, policy.as_ref(), directory.issuer())?.map_err(|cause| unchanged(EXIT_USAGE, cause))?;
     }
     plan.notes.iter().for_each(|note| print_error(&sanitize(note)));
+    for name in options.exceptions.iter().filter(|name| !all.iter().any(|it| is_same_user(name, &it.name))) {
+        print_error(&format!("warning: --except {} has no effect, because there is no such account", sanitize(name)));
+    }
     let expected = Vec::from_iter(options.exceptions.iter().chain(policy.iter().flat_map(|it| &it.emergency_accounts)));
     let mut unjudged = directory.unjudged(&all, &linked);
     unjudged.retain(|account| !expected.iter().any(|name| is_same_user(name, &account.name)));
@@ -52,7 +55,12 @@ pub(super) fn run(cluster: &mut AdminConnection, options: &SyncOptions, json: bo
     }
     if options.is_dry_run {
         let listed = Vec::from_iter(linked.iter().filter(|it| directory.lists(it)));
-        print_error(&format!("the file lists {} of {} linked accounts", listed.len(), linked.len()));
+        let active = |accounts: &[&LinkedAccount]| accounts.iter().filter(|it| !it.suspended).count();
+        print_error(&format!(
+            "the file lists {} of {} active linked accounts",
+            active(&listed),
+            active(&Vec::from_iter(&linked))
+        ));
         for account in listed.iter().filter(|it| it.suspended) {
             print_error(&format!("{} is listed, but stays suspended until it is restored", sanitize(&account.name)));
         }

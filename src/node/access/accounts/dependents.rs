@@ -1,14 +1,17 @@
 //! Describes an account's dependents. It names only the rooms that the caller may read, and a recipient only to its owner.
 
+use super::Rejection;
 use super::handlers::selected_keys;
 use super::listings::room_names;
 use crate::chat::accounts::Account;
 use crate::chat::accounts::identities::{IdentityLink, LinkTrust};
+use crate::chat::admission::fold_user;
 use crate::chat::authorization::Permission;
 use crate::chat::ownership::dependents::{Cause, Dependents, Entry, Subject};
 use crate::limits;
 use crate::model::{
     Dependent, DependentEffect, DependentKind, ErrorCode, NTFY_APP, OwnershipResponse, PlannedChange, Target,
+    list_accounts,
 };
 use crate::node::View;
 use crate::types::ConnId;
@@ -64,6 +67,17 @@ pub(super) fn list(
     Ok(OwnershipResponse::Dependents { omitted: (total - entries.len()) as u32, entries })
 }
 
+/// Explains why an account cannot be listed. An administrator is told what a deleted account of that name has left behind.
+pub(super) fn explain_missing(view: &View, name: &str, code: ErrorCode) -> Rejection {
+    let folded = fold_user(name).ok().filter(|_| code == ErrorCode::NoSuchAccount);
+    let sponsored = folded.map(|name| view.state.accounts().sponsored_by(&name.folded)).unwrap_or_default();
+    if sponsored.is_empty() {
+        return code.into();
+    }
+    let names = list_accounts(sponsored.iter().map(|account| &*account.name.shown));
+    Rejection(code, format!("{code}; a deleted account of that name has given access to these accounts: {names}"))
+}
+
 fn without_rooms(
     kind: DependentKind,
     effect: DependentEffect,
@@ -96,10 +110,19 @@ fn sponsored_accounts(view: &View, sponsor: &Account, cause: &Cause) -> Vec<Depe
     let describe = |account: &Account| {
         let (name, role) = (account.name.shown.to_string(), account.rank.name());
         let link = if accounts.identities().of(account.id).is_some() { ", single sign-on" } else { "" };
-        let subject = format!("the account {name} ({role}{link}), to which {} has given access", sponsor.name.shown);
-        without_rooms(kind, effect, name, subject, consequence(kind, effect))
+        let state = if account.is_suspended { ", suspended" } else { "" };
+        let subject =
+            format!("the account {name} ({role}{link}{state}), to which {} has given access", sponsor.name.shown);
+        let is_dormant = account.is_suspended && effect != DependentEffect::Kept;
+        without_rooms(
+            kind,
+            effect,
+            name,
+            subject,
+            if is_dormant { "works again if it is restored" } else { consequence(kind, effect) },
+        )
     };
-    accounts.sponsored_by(sponsor.id).into_iter().map(describe).collect()
+    accounts.sponsored_by(&sponsor.name.folded).into_iter().map(describe).collect()
 }
 
 fn count(number: usize, noun: &str) -> String {

@@ -33,7 +33,7 @@ impl AccountService {
                 return Ok(self.use_reset_link(cx, requester, name, code, password).map(|()| None)?);
             }
             OwnershipRequest::Dependents { name, .. } | OwnershipRequest::AllDependents { name, .. } => {
-                account_of(cx, conn, name).map(drop)?
+                account_of(cx, conn, name).map(drop).map_err(|code| dependents::explain_missing(cx, name, code))?
             }
             OwnershipRequest::Departures | OwnershipRequest::EndOtherAccess => {
                 cx.authorize(conn, Permission::ManageOwnAccount)?

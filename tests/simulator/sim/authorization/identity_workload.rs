@@ -106,7 +106,13 @@ fn policy_request(workload: &mut Workload<'_>) -> AccountRequest {
             name,
             subject: workload.rng.chance(30).then(|| workload.pick(SUBJECTS).into()),
         },
-        _ => IdentityRequest::Emergency { name, is_emergency: workload.rng.chance(55) },
+        _ => {
+            let model = &workload.checker.model;
+            let fit =
+                model.accounts.iter().filter(|(id, it)| model.is_active_administrator(**id) && !it.password.is_empty());
+            let name = workload.prefer(&Vec::from_iter(fit.map(|(_, it)| it.name.clone())), &[name]);
+            IdentityRequest::Emergency { name, is_emergency: workload.rng.chance(70) }
+        }
     })
 }
 

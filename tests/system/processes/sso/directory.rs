@@ -48,6 +48,8 @@ fn a_refused_administrator_and_the_accounts_that_she_has_created_are_reported() 
     company.ctl("user suspend helpdesk").code(0);
     assert_eq!(sync(issuer, " --strict --except contractor").code(0).stderr, "");
     assert!(!company.ctl("check").stdout.contains("refused"));
+    company.ctl("user delete ada").code(0);
+    assert!(company.ctl("user show ada").code(1).stderr.contains("has given access to these accounts: helpdesk"));
 }
 
 #[test]

@@ -54,10 +54,13 @@ fn correcting_a_link_ends_the_logins_the_tokens_and_the_role_that_it_has_granted
     assert_eq!(company.finish(&callback)["logged_in"]["name"], "bob");
     let cy = callback["key"].as_str().unwrap();
     let token = company.run_with(cy, "syncnet token new --scope all script").code(0).stdout;
-    company.run_with(cy, "syncnetctl invite new").code(0);
+    for line in ["syncnetctl invite new", "syncnetctl user add spare --password-file password"] {
+        company.run_with(cy, line).code(0);
+    }
 
     let report = company.ctl("user link bob id-bob").code(0).stderr;
     assert!(report.contains("(script): revoked") && report.contains("administrator: removed"), "{report}");
+    assert!(report.contains("the account spare (member)"), "{report}");
     assert_eq!([&own, cy, token.trim()].map(|key| company.accepts(key)), [true, false, false]);
     assert_eq!((company.role_of("bob"), company.ctl("invite list --json").stdout), (json!("member"), String::new()));
     company.await_audit("no longer an administrator");
