@@ -75,28 +75,36 @@ impl Accounts {
         &mut self.sponsors
     }
 
-    /// Returns the accounts that the user with this case-folded name has sponsored, directly or through other accounts. That
-    /// includes the user's deleted accounts. Administrators come first.
+    /// Returns the accounts that the user with this case-folded name has sponsored, directly or through other accounts. The user
+    /// may have deleted their account and signed on again, so any account with the same identity counts as theirs, and is
+    /// included. Administrators come first.
     pub(crate) fn sponsored_by(&self, folded: &str) -> Vec<&Account> {
         let user = self.named(folded).map(|account| account.id);
-        let own_identity = user.and_then(|id| self.identities.of(id)).map(|link| hash_of(&link.id));
-        // The key `None` stands for the user.
-        let mut by_sponsor = BTreeMap::<Option<AccountId>, Vec<AccountId>>::new();
-        for (account, sponsor) in self.sponsors.all().iter().flat_map(|(id, all)| all.iter().map(move |it| (*id, it))) {
-            let key = match sponsor {
-                Sponsor::Account(id) => Some(*id).filter(|id| Some(*id) != user),
-                Sponsor::Deleted { name, identity }
-                    if **name == *folded || (identity.is_some() && *identity == own_identity) =>
-                {
-                    None
+        let pairs = || self.sponsors.all().iter().flat_map(|(id, all)| all.iter().map(move |sponsor| (*id, sponsor)));
+        let mut identities = BTreeSet::from_iter(pairs().filter_map(|(_, sponsor)| match sponsor {
+            Sponsor::Deleted { name, identity } if **name == *folded => *identity,
+            _ => None,
+        }));
+        let links = self
+            .identities
+            .all()
+            .iter()
+            .filter(|(_, link)| !identities.is_empty() && identities.contains(&hash_of(&link.id)));
+        let mut found = BTreeSet::from_iter(links.map(|(id, _)| *id).chain(user));
+        identities.extend(user.and_then(|id| self.identities.of(id)).map(|link| hash_of(&link.id)));
+        let mut by_sponsor = BTreeMap::<AccountId, Vec<AccountId>>::new();
+        for (account, sponsor) in pairs() {
+            match sponsor {
+                Sponsor::Account(id) => by_sponsor.entry(*id).or_default().push(account),
+                Sponsor::Deleted { name, identity } => {
+                    let is_user = **name == *folded || identity.is_some_and(|hash| identities.contains(&hash));
+                    found.extend(is_user.then_some(account));
                 }
-                Sponsor::Deleted { .. } => continue,
-            };
-            by_sponsor.entry(key).or_default().push(account);
+            }
         }
-        let (mut found, mut pending) = (BTreeSet::new(), vec![None]);
+        let mut pending = Vec::from_iter(found.iter().copied());
         while let Some(sponsor) = pending.pop() {
-            pending.extend(by_sponsor.remove(&sponsor).into_iter().flatten().filter(|id| found.insert(*id)).map(Some));
+            pending.extend(by_sponsor.remove(&sponsor).into_iter().flatten().filter(|id| found.insert(*id)));
         }
         // A suspended account counts if restoring it would bring a credential back.
         let is_usable =

@@ -143,6 +143,11 @@ fn an_administrator_cannot_hide_an_account_behind_another() {
     let (id, key) = (id("cy").unwrap(), new_key(24));
     change(&mut log, Actor::Anonymous, Register { id, name: name("cy2"), full_name: "".into(), rank: None, key })
         .unwrap();
-    assert_eq!(["cy", "cy2"].map(|user| sponsored(&log, user)), [["bob", "third"]; 2]);
+    assert_eq!(sponsored(&log, "cy2"), ["bob", "third"]);
+    let account = log.account("cy2").id;
+    log.change(Actor::Operator, "cy2", Change::Rank { account, rank: AccountRole::Administrator }).0.unwrap();
+    let account = log.account("bob").id;
+    apply(&mut log, 24, Change::PasswordAndRevoke { account, hash: Some(PasswordHash("other".into())) });
+    assert_eq!(sponsored(&log, "cy"), ["cy2", "bob", "third"]);
     assert!(sponsored(&log, "ann").is_empty());
 }

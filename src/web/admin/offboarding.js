@@ -44,7 +44,7 @@ export async function offboard(chat, { name, suspended }, { deletes, accounts, o
   const pass = checkbox("Pass on the rooms that only they own", "A private room stays among its members.", true);
   const revoke = checkbox(
     "Revoke all their logins and tokens",
-    "For a compromised account. Tools that they connected stop until you give them new tokens.",
+    "For an administrator, or a compromised account. Tools that they connected stop until you give them new tokens.",
   );
   const confirmation = input({ placeholder: `Type ${name} to confirm` });
   /** @type {() => Plan} */
@@ -65,6 +65,12 @@ export async function offboard(chat, { name, suspended }, { deletes, accounts, o
   const choices = make(
     "div",
     { class: "stack", onchange: update },
+    accounts.some((it) => it.name === name && it.administrator) &&
+      make(
+        "p",
+        { class: "warn" },
+        "This does not end all of an administrator’s access. See “Offboard an administrator” in the manual.",
+      ),
     bots.length > 0 && keep.element,
     typeof listed === "string" && !is_outdated && make("p", { class: "warn" }, `Their bots can’t be kept: ${listed}`),
     ...(can_hand_over ? [labeled("Successor", successor), pass.element, revoke.element] : []),

@@ -74,7 +74,8 @@ pub(super) fn explain_missing(view: &View, name: &str, code: ErrorCode) -> Rejec
     if sponsored.is_empty() {
         return code.into();
     }
-    let names = list_accounts(sponsored.iter().map(|account| &*account.name.shown));
+    let names =
+        list_accounts(sponsored.iter().map(|account| format!("{} ({})", account.name.shown, account.rank.name())));
     Rejection(code, format!("{code}; a deleted account of that name has given access to these accounts: {names}"))
 }
 
@@ -111,8 +112,7 @@ fn sponsored_accounts(view: &View, sponsor: &Account, cause: &Cause) -> Vec<Depe
         let (name, role) = (account.name.shown.to_string(), account.rank.name());
         let link = if accounts.identities().of(account.id).is_some() { ", single sign-on" } else { "" };
         let state = if account.is_suspended { ", suspended" } else { "" };
-        let subject =
-            format!("the account {name} ({role}{link}{state}), to which {} has given access", sponsor.name.shown);
+        let subject = format!("access given to {name} ({role}{link}{state})");
         let is_dormant = account.is_suspended && effect != DependentEffect::Kept;
         without_rooms(
             kind,
@@ -214,7 +214,7 @@ fn consequence(kind: DependentKind, effect: DependentEffect) -> &'static str {
         (DependentEffect::Exposed, DependentKind::IdentityLink) => {
             "keeps working; if that is another person's subject, an operator must run `syncnetctl user unlink`"
         }
-        (DependentEffect::Exposed, DependentKind::SponsoredAccount) => "keeps working; check who uses it",
+        (DependentEffect::Exposed, DependentKind::SponsoredAccount) => "keeps working",
         (DependentEffect::Exposed, _) => "keeps posting, but its secret may have been copied; rotate it",
         (DependentEffect::Released, _) => "released",
         (DependentEffect::Unreachable, _) => "no destination is left to receive pages",

@@ -265,6 +265,27 @@ fn golden_bytes_of_changes_from_level_8() {
 }
 
 #[test]
+fn golden_bytes_of_sign_on_changes() {
+    use crate::chat::accounts::identity_change::IdentityChange::{Emergency, LinkKeepingAccess, Refuse, SignOn};
+    let account = AccountId(9);
+    let key = NewKey { id: KeyId([1; 16]), label: "a".into(), reach: Default::default(), expires_ms: 0 };
+    let sign_on = SignOn { account, generation: 2, link: None, rank: None, key, full_name: "b".into() };
+    for (change, end) in [
+        (Change::Identity(sign_on), &*format!("15 06 09 02 00 00 {} 0161 0200 00 0162", "01".repeat(16))),
+        (Change::Identity(Refuse { account, generation: 2, cause: "c".into() }), "15 07 09 02 0163"),
+        (Change::Identity(LinkKeepingAccess { account, id: None }), "15 08 09 00"),
+        (Change::Identity(Emergency { account, is_emergency: true }), "15 09 09 01"),
+        (Change::Configure(crate::config::Setting::Passwords(false)), "0d 15 00"),
+    ] {
+        let command = account_command(change);
+        let bytes = hex::encode(&*encode(&command));
+        assert!(bytes.ends_with(&end.replace(' ', "")), "{bytes}");
+        assert!(matches!(&command, Command::Account(it) if it.level() == crate::types::FeatureLevel(10)));
+        assert_eq!(decode(&encode(&command)), Ok(command));
+    }
+}
+
+#[test]
 fn golden_bytes_of_files() {
     use crate::chat::{LeaderFileCommand, ServerFileCommand};
     use crate::model::{FileContent, FileHash, FileLimits};

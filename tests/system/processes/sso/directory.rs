@@ -38,9 +38,7 @@ fn a_refused_administrator_and_the_accounts_that_she_has_created_are_reported() 
     company.ctl("user add contractor --password-file password").code(0);
     company.run_with(&ada, "syncnetctl user add helpdesk --admin --password-file password").code(0);
     assert!(sync(issuer, " --dry-run").code(0).stderr.contains("\n  helpdesk (administrator)\n  contractor (member)"));
-    assert!(
-        sync(issuer, "").code(0).stdout.contains("the account helpdesk (administrator), to which ada has given access")
-    );
+    assert!(sync(issuer, "").code(0).stdout.contains("access given to helpdesk (administrator)"));
     company.await_inbox(&ben, "check who uses each: helpdesk.");
     let silent = sync(issuer, "").code(0);
     assert_eq!(silent.stdout + &silent.stderr, "");

@@ -60,7 +60,7 @@ fn correcting_a_link_ends_the_logins_the_tokens_and_the_role_that_it_has_granted
 
     let report = company.ctl("user link bob id-bob").code(0).stderr;
     assert!(report.contains("(script): revoked") && report.contains("administrator: removed"), "{report}");
-    assert!(report.contains("the account spare (member)"), "{report}");
+    assert!(report.contains("access given to spare (member)"), "{report}");
     assert_eq!([&own, cy, token.trim()].map(|key| company.accepts(key)), [true, false, false]);
     assert_eq!((company.role_of("bob"), company.ctl("invite list --json").stdout), (json!("member"), String::new()));
     company.await_audit("no longer an administrator");
