@@ -189,6 +189,11 @@ impl Checker {
                 self.monitors[job].announce(self.replica.clock().age_ms)?;
                 counts.increment("schedules announced");
             }
+            // The audit log repeats changes of a room's policy and a moderator's amendments, which must notify no one.
+            (Command::Leader(LeaderCommand::Notice(notice)), ..) if notice.user == "account changes" => {
+                let is_audit_entry = ["changed the room", "as a moderator"].iter().any(|it| notice.text.contains(it));
+                ensure!(is_audit_entry, "{notice:?} has no cause");
+            }
             (Command::Leader(LeaderCommand::Notice(notice)), _, _, Some(event)) if notice.key.is_empty() => {
                 let number = notice.text.split_once(LINK_PREFIX).and_then(|(_, number)| number.parse().ok());
                 let number: usize = number.ok_or("a warning has lost its link")?;

@@ -40,11 +40,11 @@ fn login_request(workload: &mut Workload<'_>) -> Option<IdentityRequest> {
     let number = workload.key(false);
     let (key, label) = (SecretString(KeySecret([number; 32]).token()), workload.offer(number).label);
     Some(match workload.rng.below(20) {
-        ..3 => {
+        ..3 | 13 | 14 => {
             let link = workload.rng.chance(70).then(|| (workload.pick(USERS).to_string(), workload.password()));
             IdentityRequest::SsoStart { key, base: BASE.into(), link }
         }
-        3..6 => finish(workload, key, label)?,
+        3..6 | 15..18 => finish(workload, key, label)?,
         10 | 11 => {
             let offer = workload.checker.requests.offers.iter().rev().nth(workload.rng.below(2) as usize)?.clone();
             let key = workload.prefer(&[offer.callback.key], &[key]);
@@ -74,7 +74,7 @@ fn login_request(workload: &mut Workload<'_>) -> Option<IdentityRequest> {
 fn finish(workload: &mut Workload<'_>, key: SecretString, label: String) -> Option<IdentityRequest> {
     let flow = workload.checker.requests.flows.iter().rev().nth(workload.rng.below(3) as usize)?.clone();
     let (person, session) = (workload.pick(SUBJECTS), workload.pick(SUBJECTS));
-    let is_preview = workload.rng.chance(60);
+    let is_preview = workload.rng.chance(45);
     // Only a client that previews a link is safe from a provider that ignores the request for a fresh login.
     let asks_again = flow.is_fresh && !(is_preview && workload.rng.chance(30));
     let group = workload.pick(&["-", "-", "member", "member", "administrator", "administrator", "visitor"]);
@@ -125,7 +125,7 @@ fn administration_request(workload: &mut Workload<'_>) -> IdentityRequest {
     match workload.rng.below(16) {
         ..3 => pair(workload, name),
         3..10 => {
-            IdentityRequest::Link { name, subject: workload.rng.chance(30).then(|| workload.pick(SUBJECTS).into()) }
+            IdentityRequest::Link { name, subject: workload.rng.chance(40).then(|| workload.pick(SUBJECTS).into()) }
         }
         10 => IdentityRequest::Links { after: String::new() },
         11 => IdentityRequest::TestProvider,
