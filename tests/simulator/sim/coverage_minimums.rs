@@ -600,7 +600,7 @@ const AGING: &[(&str, u64)] = &[
 const IDENTITY: &[(&str, u64)] = &[
     ("accounts created by sign-on", 1_000),
     ("accounts linked by the operator", 300),
-    ("accounts linked by their users", 600),
+    ("accounts linked by their users", 450),
     ("accounts synced", 3_000),
     ("bad_pairing", 80),
     ("devices paired", 1_800),
