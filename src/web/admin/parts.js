@@ -3,6 +3,7 @@
 import { LIMITS } from "../base/definitions.js";
 import { input } from "../base/dialog.js";
 import { confirming, copier, make } from "../base/dom.js";
+import { bytes_of } from "../base/store.js";
 import { BASE } from "../base/site.js";
 
 /** @import { Change } from "../client/protocol.js" */
@@ -61,7 +62,7 @@ export const date = (time) => new Date(time).toLocaleDateString("en-GB", { dateS
  * @returns {string}
  */
 export function encode_token(key) {
-  const base64 = btoa(key.replace(/../g, (byte) => String.fromCharCode(parseInt(byte, 16))));
+  const base64 = btoa(String.fromCharCode(...bytes_of(key)));
   return `syncnet_${base64.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "")}`;
 }
 

@@ -196,7 +196,11 @@ impl AdminConnection {
     }
 
     pub fn is_active_user(&mut self, name: &str) -> Result<bool, Failure> {
-        Ok(self.accounts()?.iter().any(|it| is_same_user(&it.name, name) && !it.is_suspended))
+        Ok(self.account(name)?.is_some_and(|it| !it.is_suspended))
+    }
+
+    pub fn account(&mut self, name: &str) -> Result<Option<AccountInfo>, Failure> {
+        Ok(self.accounts()?.into_iter().find(|it| is_same_user(&it.name, name)))
     }
 
     pub fn accounts(&mut self) -> Result<Vec<AccountInfo>, Failure> {

@@ -1,6 +1,6 @@
 //! Runs the commands of `syncnetctl` for linked accounts, emergency accounts and pairing.
 
-use super::connection::{AdminConnection, is_same_user};
+use super::connection::AdminConnection;
 use super::dependents::Report;
 use super::output::{format_response, linked_accounts};
 use super::{pairing, sync, unexpected};
@@ -8,7 +8,7 @@ use crate::cli::args::identity::IdentityCommand;
 use crate::cli::commands::connection::Failure;
 use crate::cli::commands::print_error;
 use crate::cli::commands::render::sanitize;
-use crate::model::{AccountInfo, AccountRequest, AccountResponse, DependentKind, IdentityRequest, PlannedChange};
+use crate::model::{AccountRequest, AccountResponse, DependentKind, IdentityRequest, PlannedChange};
 use crate::tls::trust::TlsConnector;
 use crate::types::FeatureLevel;
 
@@ -43,7 +43,7 @@ pub(super) fn run(
             let response = cluster
                 .send(AccountRequest::Identity(IdentityRequest::Emergency { name: name.clone(), is_emergency }))?;
             let state = match is_emergency {
-                true if find(cluster, &name)?.is_some_and(|it| !it.has_password) => {
+                true if cluster.account(&name)?.is_some_and(|it| !it.has_password) => {
                     "an emergency account; give it a password with `syncnetctl user password`"
                 }
                 true => "an emergency account",
@@ -59,10 +59,6 @@ pub(super) fn run(
     }
 }
 
-fn find(cluster: &mut AdminConnection, name: &str) -> Result<Option<AccountInfo>, Failure> {
-    Ok(cluster.accounts()?.into_iter().find(|it| is_same_user(&it.name, name)))
-}
-
 /// Sends a request that links or unlinks an account, and reports what the account has lost by that.
 fn change_link(
     cluster: &mut AdminConnection,
@@ -76,9 +72,9 @@ fn change_link(
         }
         _ => "uses single sign-on, and has no password",
     };
-    let (old_keys, old_role) = (cluster.keys(name)?, find(cluster, name)?.map(|it| it.rank));
+    let (old_keys, old_role) = (cluster.keys(name)?, cluster.account(name)?.map(|it| it.rank));
     let response = cluster.send(AccountRequest::Identity(request))?;
-    let (keys, role) = (cluster.keys(name)?, find(cluster, name)?.map(|it| it.rank));
+    let (keys, role) = (cluster.keys(name)?, cluster.account(name)?.map(|it| it.rank));
     let revoked = old_keys.iter().filter(|(old, _)| keys.iter().all(|(key, _)| key.id != old.id));
     let mut losses = Vec::from_iter(
         revoked.map(|(key, _)| format!("the login or token {} ({}): revoked", key.id, sanitize(&key.label))),
