@@ -17,6 +17,8 @@ pub(crate) const ANNOUNCEMENTS_PER_ROOM_MAX: usize = 16;
 pub(crate) const AUDIT_ANNOUNCEMENTS_MAX: usize = 4096;
 /// The administrators who have last given access to an account. Each takes less than 64 bytes.
 pub(crate) const SPONSORS_PER_ACCOUNT_MAX: usize = 8;
+/// The linked accounts that were last deleted, whose names still lead to their users' later accounts. Each takes less than 96 bytes.
+pub(crate) const DELETED_LINKS_MAX: usize = 4096;
 pub(crate) const ANNOUNCEMENT_BYTES_MAX: usize = 1024;
 /// The entries of one response about dependents or integrations, each of less than 1.5 KB.
 pub(crate) const OWNERSHIP_ENTRIES_MAX: usize = 160;

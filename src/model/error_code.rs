@@ -359,7 +359,7 @@ error_codes! {
         "passwords and invitations are turned off, except for emergency accounts; use single sign-on or a pairing link";
     /// The change would let another user than an operator take over an emergency account.
     EmergencyAccount = 109, "emergency_account",
-        "that is an emergency account: it cannot be linked, and only its user or an operator can set its password";
+        "that is an emergency account: it cannot be linked, and only its user or an operator can set its password or delete it";
     NoEmergencyAdministrator = 110, "no_emergency_administrator",
         "no emergency account is an active administrator with a password; name one with `syncnetctl user emergency NAME`";
     TooManyEmergencyAccounts = 111, "too_many_emergency_accounts",

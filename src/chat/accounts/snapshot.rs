@@ -42,6 +42,7 @@ impl Accounts {
         out.records(detailed.map(|(account, link)| Record::LinkDetails(*account, link.details.clone().into())));
         out.records(self.emergency.iter().copied().map(Record::EmergencyAccount));
         out.map(self.sponsors.all(), Record::Sponsors);
+        out.records(self.sponsors.deleted_links().iter().cloned().map(Record::DeletedLink));
     }
 
     pub(in crate::chat) fn restore_row(&mut self, env: &Env, row: SnapshotRow) -> Result<(), SnapshotError> {
@@ -137,6 +138,11 @@ impl Accounts {
                     .filter(|_| sponsors.iter().all(is_valid) && !self.sponsors.all().contains_key(&account))?;
                 sponsors.iter().for_each(|sponsor| self.sponsors.add(account, sponsor.clone()));
                 (self.sponsors.all().get(&account) == Some(&sponsors)).then_some(())
+            }
+            Record::DeletedLink(link) => {
+                let (count, fits) = (self.sponsors.deleted_links().len(), link.name.len() <= limits::NAME_BYTES_MAX);
+                self.sponsors.add_deleted_link(link);
+                (fits && self.sponsors.deleted_links().len() > count).then_some(())
             }
             _ => None,
         }

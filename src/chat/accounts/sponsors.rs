@@ -1,7 +1,7 @@
 //! Records who has given access to each account. A *sponsor* is an administrator who has created, invited, restored or
 //! promoted the account, or has set its password. A sponsor may be able to log in to it, also after leaving.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -9,9 +9,10 @@ use sha2::{Digest, Sha256};
 
 use super::identities::ExternalId;
 use super::{Account, Accounts};
+use crate::chat::env::Env;
 use crate::limits;
 use crate::model::AccountRole;
-use crate::types::AccountId;
+use crate::types::{AccountId, FeatureLevel};
 
 /// The order of variants and fields is part of the checkpoint format.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -20,29 +21,57 @@ pub(in crate::chat) enum Sponsor {
     /// The case-folded name of a deleted account, and the hash of its linked identity. Its user may return with either.
     Deleted {
         name: Arc<str>,
-        identity: Option<[u8; 8]>,
+        identity: Option<IdentityHash>,
     },
 }
 
-fn hash_of(ExternalId { issuer, subject }: &ExternalId) -> [u8; 8] {
+/// Recognizes an identity without keeping its subject.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub(in crate::chat) struct IdentityHash([u8; 8]);
+
+fn hash_of(ExternalId { issuer, subject }: &ExternalId) -> IdentityHash {
     let hash = Sha256::digest(format!("{issuer}\n{subject}"));
-    std::array::from_fn(|index| hash[index])
+    IdentityHash(std::array::from_fn(|index| hash[index]))
 }
 
-/// The latest sponsors of each account that has any, oldest first.
+/// Leads from the case-folded name of a deleted account to the accounts with which its user has returned. The order of fields is
+/// part of the checkpoint format.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(in crate::chat) struct DeletedLink {
+    pub name: Arc<str>,
+    identity: IdentityHash,
+}
+
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(in crate::chat) struct Sponsors(BTreeMap<AccountId, Vec<Sponsor>>);
+pub(in crate::chat) struct Sponsors {
+    /// The latest sponsors of each account that has any, oldest first.
+    by_account: BTreeMap<AccountId, Vec<Sponsor>>,
+    /// Oldest first.
+    deleted_links: VecDeque<DeletedLink>,
+}
 
 impl Sponsors {
     pub fn all(&self) -> &BTreeMap<AccountId, Vec<Sponsor>> {
-        &self.0
+        &self.by_account
+    }
+
+    pub fn deleted_links(&self) -> &VecDeque<DeletedLink> {
+        &self.deleted_links
+    }
+
+    pub fn add_deleted_link(&mut self, link: DeletedLink) {
+        self.deleted_links.retain(|other| *other != link);
+        self.deleted_links.push_back(link);
+        if self.deleted_links.len() > limits::DELETED_LINKS_MAX {
+            self.deleted_links.pop_front();
+        }
     }
 
     pub fn add(&mut self, account: AccountId, sponsor: Sponsor) {
         if sponsor == Sponsor::Account(account) {
             return;
         }
-        let sponsors = self.0.entry(account).or_default();
+        let sponsors = self.by_account.entry(account).or_default();
         sponsors.retain(|other| *other != sponsor);
         sponsors.push(sponsor);
         if sponsors.len() > limits::SPONSORS_PER_ACCOUNT_MAX {
@@ -52,8 +81,8 @@ impl Sponsors {
 
     /// Removes an account's sponsors. The accounts that it has sponsored inherit them, because they may have used it for that.
     pub fn clear(&mut self, account: AccountId) {
-        let inherited = self.0.remove(&account).unwrap_or_default();
-        let sponsored = self.0.iter().filter(|(_, sponsors)| sponsors.contains(&Sponsor::Account(account)));
+        let inherited = self.by_account.remove(&account).unwrap_or_default();
+        let sponsored = self.by_account.iter().filter(|(_, sponsors)| sponsors.contains(&Sponsor::Account(account)));
         for other in Vec::from_iter(sponsored.map(|(other, _)| *other)) {
             inherited.iter().for_each(|sponsor| self.add(other, sponsor.clone()));
         }
@@ -63,7 +92,8 @@ impl Sponsors {
     pub(super) fn forget(&mut self, account: &Account, identity: Option<&ExternalId>) {
         self.clear(account.id);
         let deleted = Sponsor::Deleted { name: account.name.folded.clone(), identity: identity.map(hash_of) };
-        for sponsors in self.0.values_mut().filter(|sponsors| sponsors.contains(&Sponsor::Account(account.id))) {
+        for sponsors in self.by_account.values_mut().filter(|sponsors| sponsors.contains(&Sponsor::Account(account.id)))
+        {
             sponsors.retain(|other| *other != deleted && *other != Sponsor::Account(account.id));
             sponsors.push(deleted.clone());
         }
@@ -75,16 +105,24 @@ impl Accounts {
         &mut self.sponsors
     }
 
+    /// Records the link of an account that is about to be deleted.
+    pub(in crate::chat) fn remember_link(&mut self, env: &Env, id: AccountId) {
+        if let Some((account, link)) = self.get(id).zip(self.identities.of(id))
+            && env.level >= FeatureLevel::SPONSORS
+        {
+            let link = DeletedLink { name: account.name.folded.clone(), identity: hash_of(&link.id) };
+            self.sponsors.add_deleted_link(link);
+        }
+    }
+
     /// Returns the accounts that the user with this case-folded name has sponsored, directly or through other accounts. The user
     /// may have deleted their account and signed on again, so any account with the same identity counts as theirs, and is
     /// included. Administrators come first.
     pub(crate) fn sponsored_by(&self, folded: &str) -> Vec<&Account> {
         let user = self.named(folded).map(|account| account.id);
-        let pairs = || self.sponsors.all().iter().flat_map(|(id, all)| all.iter().map(move |sponsor| (*id, sponsor)));
-        let mut identities = BTreeSet::from_iter(pairs().filter_map(|(_, sponsor)| match sponsor {
-            Sponsor::Deleted { name, identity } if **name == *folded => *identity,
-            _ => None,
-        }));
+        let pairs = self.sponsors.all().iter().flat_map(|(id, all)| all.iter().map(move |sponsor| (*id, sponsor)));
+        let deleted = self.sponsors.deleted_links.iter().filter(|link| *link.name == *folded);
+        let mut identities = BTreeSet::from_iter(deleted.map(|link| link.identity));
         let links = self
             .identities
             .all()
@@ -93,7 +131,7 @@ impl Accounts {
         let mut found = BTreeSet::from_iter(links.map(|(id, _)| *id).chain(user));
         identities.extend(user.and_then(|id| self.identities.of(id)).map(|link| hash_of(&link.id)));
         let mut by_sponsor = BTreeMap::<AccountId, Vec<AccountId>>::new();
-        for (account, sponsor) in pairs() {
+        for (account, sponsor) in pairs {
             match sponsor {
                 Sponsor::Account(id) => by_sponsor.entry(*id).or_default().push(account),
                 Sponsor::Deleted { name, identity } => {

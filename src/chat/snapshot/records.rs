@@ -9,7 +9,7 @@ use crate::chat::accounts::grants::Grant;
 use crate::chat::accounts::identities::{IdentityLink, LinkDetails};
 use crate::chat::accounts::integrations::TeamToken;
 use crate::chat::accounts::single_use_links::SingleUseLink;
-use crate::chat::accounts::sponsors::Sponsor;
+use crate::chat::accounts::sponsors::{DeletedLink, Sponsor};
 use crate::chat::accounts::{FormerKey, Issuer};
 use crate::chat::actor::KeyId;
 use crate::chat::alerts::announcements::Announcement;
@@ -140,6 +140,7 @@ pub(in crate::chat) enum Record {
     LinkDetails(AccountId, Box<LinkDetails>),
     EmergencyAccount(AccountId),
     Sponsors(AccountId, Vec<Sponsor>),
+    DeletedLink(DeletedLink),
 }
 
 /// The part of the state that writes and validates a record.
@@ -236,7 +237,9 @@ impl Record {
             Record::FailedBackup(..) => (62, Part::Cluster),
             Record::FirstNewRoom(..) | Record::PagingPolicy(..) => (63, Part::Alerts),
             Record::Rotation(..) => (64, Part::Alerts),
-            Record::LinkDetails(..) | Record::EmergencyAccount(..) | Record::Sponsors(..) => (65, Part::Accounts),
+            Record::LinkDetails(..) | Record::EmergencyAccount(..) | Record::Sponsors(..) | Record::DeletedLink(..) => {
+                (65, Part::Accounts)
+            }
         }
     }
 }

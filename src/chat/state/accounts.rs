@@ -229,6 +229,7 @@ impl State {
         self.unread.forget_account(id);
         self.messages.forget_account(id);
         self.leave_private_rooms(id, events);
+        self.accounts.remember_link(&self.env, id);
         self.accounts.remove(id);
         self.destinations.retain(page_inputs!(self), id, |_| false);
         self.messages.free_name(&self.env, id, &name);

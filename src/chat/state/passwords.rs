@@ -36,21 +36,29 @@ pub(super) fn check_passwords(access: Access<'_>, command: &AccountCommand<'_>) 
             | IdentityChange::Link { account, id: Some(_) }
             | IdentityChange::LinkKeepingAccess { account, id: Some(_) },
         ) if accounts.is_emergency(account) => Err(ErrorCode::EmergencyAccount),
+        // An administrator could otherwise replace it with an account of the same name.
+        Change::Delete { account } if is_other_users_emergency_account(access, command.by, account) => {
+            Err(ErrorCode::EmergencyAccount)
+        }
         _ => Ok(()),
     }
 }
 
+fn is_other_users_emergency_account(Access { env, accounts, .. }: Access<'_>, by: Actor, account: AccountId) -> bool {
+    accounts.is_emergency(account)
+        && accounts.principal_of_actor(env, by).account_id().is_some_and(|own| own != account)
+}
+
 fn check_new_password(
-    Access { env, accounts, .. }: Access<'_>,
+    access @ Access { env, accounts, .. }: Access<'_>,
     by: Actor,
     account: AccountId,
 ) -> Result<(), ErrorCode> {
-    let is_by_other_user = accounts.principal_of_actor(env, by).account_id().is_some_and(|own| own != account);
     if accounts.identities().of(account).is_some() {
         Err(ErrorCode::LinkedAccount)
     } else if !accounts.allows_password(env, account) {
         Err(ErrorCode::PasswordsOff)
-    } else if accounts.is_emergency(account) && is_by_other_user {
+    } else if is_other_users_emergency_account(access, by, account) {
         Err(ErrorCode::EmergencyAccount)
     } else {
         Ok(())

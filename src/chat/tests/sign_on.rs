@@ -151,3 +151,30 @@ fn an_administrator_cannot_hide_an_account_behind_another() {
     assert_eq!(sponsored(&log, "cy"), ["cy2", "bob", "third"]);
     assert!(sponsored(&log, "ann").is_empty());
 }
+
+#[test]
+fn a_deleted_name_leads_to_what_its_user_has_done_under_later_names() {
+    let (mut log, _) = team();
+    upgrade(&mut log);
+    let cy = log.account("cy").id;
+    change(&mut log, Actor::Operator, Link { account: cy, id: id("cy") }).unwrap();
+    for (old, new, number) in [("cy", "middle", 21), ("middle", "last", 22)] {
+        let account = log.account(old).id;
+        log.change(Actor::Operator, old, Change::Delete { account }).0.unwrap();
+        let (id, key, rank) = (id("cy").unwrap(), new_key(number), Some(AccountRole::Administrator));
+        change(&mut log, Actor::Anonymous, Register { id, name: name(new), full_name: "".into(), rank, key }).unwrap();
+    }
+    let (account, hash) = (log.account("bob").id, Some(PasswordHash("known".into())));
+    log.change(Actor::Key(key(22)), "bob", Change::PasswordAndRevoke { account, hash }).0.unwrap();
+    let account = log.account("last").id;
+    log.change(Actor::Operator, "last", Change::Delete { account }).0.unwrap();
+
+    let restored = super::snapshot::build(log.state.rows()).unwrap();
+    assert!(restored == log.state);
+    for user in ["cy", "middle", "last"] {
+        assert_eq!(
+            Vec::from_iter(restored.accounts().sponsored_by(user).iter().map(|it| it.id)),
+            [log.account("bob").id]
+        );
+    }
+}

@@ -95,7 +95,7 @@ impl Report {
         }
         if is_exposed(DependentKind::TeamToken) || is_exposed(DependentKind::Bot) {
             print_error(
-                "`syncnetctl check` warns until each team token is replaced with `syncnetctl integration rotate`",
+                "`syncnetctl check` warns while an exposed team token can post; replace it with `syncnetctl integration rotate`",
             );
         }
     }

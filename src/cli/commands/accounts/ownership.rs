@@ -29,7 +29,13 @@ pub(super) fn run(
     let show = |report: Report| if json { report.entries.iter().map(to_json).collect() } else { report.lines() };
     let token = SecretString(KeySecret(key::random()).token());
     let summary = match command {
-        OwnershipCommand::Show { name } => return cluster.dependents(&name, PlannedChange::None).map(show),
+        OwnershipCommand::Show { name } => {
+            let report = cluster.dependents(&name, PlannedChange::None)?;
+            if report.entries.is_empty() && !json {
+                print_error(&format!("nothing depends on {}", sanitize(&name)));
+            }
+            return Ok(show(report));
+        }
         OwnershipCommand::Integrations => return Ok(integrations(&cluster.integrations()?, json)),
         OwnershipCommand::Offboard { name, deletes, handover } => {
             let report = offboard(cluster, &name, deletes, &handover)?;

@@ -11,7 +11,7 @@ use crate::chat::ownership::dependents::{Cause, Dependents, Entry, Subject};
 use crate::limits;
 use crate::model::{
     Dependent, DependentEffect, DependentKind, ErrorCode, NTFY_APP, OwnershipResponse, PlannedChange, Target,
-    list_accounts,
+    TokenState, list_accounts,
 };
 use crate::node::View;
 use crate::types::ConnId;
@@ -60,7 +60,13 @@ pub(super) fn list(
             [only] => format!("{what} {link} {only}"),
             [first @ .., last] => format!("{what} {link} {} and {last}", first.join(", ")),
         };
-        Dependent { kind, effect, id, rooms, private_rooms, subject, consequence: consequence(kind, effect).into() }
+        let is_suspended = |key| state.accounts().token_state(key, view.now.wall_ms) == TokenState::Suspended;
+        let consequence = if effect == DependentEffect::Exposed && entry.keys.iter().any(is_suspended) {
+            "works again if it is restored, and its secret may have been copied; revoke it"
+        } else {
+            consequence(kind, effect)
+        };
+        Dependent { kind, effect, id, rooms, private_rooms, subject, consequence: consequence.into() }
     });
     let total = all.len() + warnings.len();
     let entries = Vec::from_iter(entries.chain(warnings).take(limits::OWNERSHIP_ENTRIES_MAX));

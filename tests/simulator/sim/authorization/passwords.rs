@@ -35,6 +35,9 @@ pub fn check_change(before: &Model, after: &Model, command: &AccountCommand<'_>)
         Change::AddKey { account, .. } if command.by == Actor::Anonymous => {
             ensure!(may_have(account), "a password has logged in while passwords are off");
         }
+        Change::Delete { account } if is_emergency(account) => {
+            ensure!(own.is_none_or(|own| own == *account), "another user has deleted an emergency account");
+        }
         Change::Invite { .. } => {
             ensure!(!before.has_passwords_off, "an invitation was created while passwords are off");
         }

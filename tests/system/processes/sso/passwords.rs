@@ -32,6 +32,7 @@ fn with_passwords_off_only_emergency_accounts_use_one_and_each_such_login_is_ann
         ("user password bob --link", "turned off"),
         ("invite new", "turned off"),
         ("user password rescue --password-file password", "emergency account"),
+        ("user delete rescue", "emergency account"),
         ("user emergency bob", "only an operator"),
         ("config set passwords true", "only an operator"),
     ] {
