@@ -188,9 +188,19 @@ async function replies_and_pins(mara, jonas, { program, post }) {
   await jonas.shows("#panel .text", /thanks\nit is clean$/);
   const guest = await person("eve", new URL(jonas.page.url()).origin, { room: "ops" });
   await guest.shows("#log .quoted", /mara \/etc is full$/);
+  // A pin can be removed before its reactions and state have loaded.
+  await guest.page.evaluate(() => {
+    const { send } = WebSocket.prototype;
+    const released = new Promise((done) => (globalThis.release_history = done));
+    WebSocket.prototype.send = function (frame) {
+      if (String(frame).includes('"at":{"message"')) released.then(() => send.call(this, frame));
+      else send.call(this, frame);
+    };
+  });
   await guest.says("/pins");
   await guest.shows("#panel .text", /^\/etc is full$/);
   await act(guest.page.locator("#panel-list > li"), "Unpin");
+  await guest.page.evaluate(() => globalThis.release_history());
   await guest.shows("#panel-status", /^No pinned messages/);
   await guest.says("/since 1 hour ago");
   await guest.shows("#log .found", /created the room/);

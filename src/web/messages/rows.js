@@ -239,7 +239,7 @@ export class Rows {
       !handling.is_alert && assignment(chat, handling),
       !handling.is_alert && handling.is_waiting && waiting_label(chat),
       this.#is_panel && item.reply_to && !item.thread_only && "Also in the room",
-      item.pin && `Pinned by ${item.pin.user}`,
+      item.pin?.user && `Pinned by ${item.pin.user}`,
       handling.has_reminder && `${item.reminder?.user} set a reminder`,
     ].flatMap((fact) => (fact ? [" · ", fact] : []));
     return facts.length ? [...parts, make("span", { class: "small", dir: "auto" }, ...facts.slice(1))] : parts;

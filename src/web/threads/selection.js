@@ -85,6 +85,8 @@ export class Selection {
       const { room, root } = this;
       this.#is_outdated = false;
       const result = await lookup.select(room.id, root === null ? "pinned" : { thread: root });
+      // Until its state has loaded, a pinned message would otherwise offer Pin instead of Unpin.
+      if (root === null) for (const item of result.items) item.pin = { seq: item.first_seq ?? item.seq };
       this.result = result.error && this.result ? { ...this.result, error: result.error } : result;
       // The user has opened a later version of the first message, or a reply.
       if (result.thread && result.thread.root !== root) [this.root, this.#is_outdated] = [result.thread.root, true];

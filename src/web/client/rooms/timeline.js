@@ -17,7 +17,7 @@
  * @typedef {{first_seq?: number, state?: "none" | "firing" | "done" | "resolved" | "archived", last_position?: number,
  *   is_alert?: boolean,
  *   assignee?: string, edited?: number, editor?: string, reactions?: Map<string, Set<string>>, changed?: number,
- *   times?: number, is_disputed?: boolean, pin?: {user: string, seq: number},
+ *   times?: number, is_disputed?: boolean, pin?: {user?: string, seq: number},
  *   reminder?: Reminder, replies?: Item[], listed_versions?: number[]}} Amended
  */
 
