@@ -115,7 +115,7 @@ async function positions_and_search(mara) {
   await page.click("#find");
   await page.keyboard.type("777");
   await is_at(mara, "/?search=777#history");
-  await page.reload();
+  await keeps_position(mara, () => page.reload());
   await shows("#hits", /line 777/);
   await keeps_position(mara, async () => {
     await page.click(".hit");
