@@ -1,12 +1,13 @@
 //! Decides which account changes make an administrator the sponsor of an account.
 
 use crate::chat::access::Access;
+use crate::chat::accounts::identity_change::IdentityChange;
 use crate::chat::accounts::sponsors::Sponsor;
 use crate::chat::accounts::{Accounts, Issuer};
 use crate::chat::command::{AccountCommand, Change};
 use crate::chat::env::Env;
 use crate::chat::ownership::OwnershipChange;
-use crate::model::AccountRole;
+use crate::model::{AccountRole, SyncAction};
 use crate::types::{AccountId, FeatureLevel};
 
 /// Returns the user who is behind a command. It must not have been applied yet, because that uses up its invitation or link.
@@ -42,6 +43,7 @@ pub(super) fn record_sponsor(
         | Change::PasswordAndRevoke { account, hash: Some(_) }
         | Change::Ownership(OwnershipChange::UseResetLink { account, .. })
         | Change::Rank { account, rank: AccountRole::Administrator }
+        | Change::Identity(IdentityChange::Sync { account, action: SyncAction::Promote, .. })
         | Change::Suspend { account, is_suspended: false } => Some(account).filter(|it| !accounts.is_integration(*it)),
         _ => None,
     };

@@ -153,6 +153,16 @@ fn an_administrator_cannot_hide_an_account_behind_another() {
 }
 
 #[test]
+fn an_administrator_who_promotes_an_account_in_a_sync_is_its_sponsor() {
+    let (mut log, _) = team();
+    upgrade(&mut log);
+    let account = log.account("ann").id;
+    change(&mut log, Actor::Operator, Link { account, id: id("ann") }).unwrap();
+    change(&mut log, Actor::Key(key(3)), Sync { account, login_ms: None, action: SyncAction::Promote }).unwrap();
+    assert_eq!(Vec::from_iter(log.state.accounts().sponsored_by("cy").iter().map(|it| it.id)), [account]);
+}
+
+#[test]
 fn a_deleted_name_leads_to_what_its_user_has_done_under_later_names() {
     let (mut log, _) = team();
     upgrade(&mut log);

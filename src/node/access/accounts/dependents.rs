@@ -221,7 +221,7 @@ fn consequence(kind: DependentKind, effect: DependentEffect) -> &'static str {
             "keeps working; if that is another person's subject, an operator must run `syncnetctl user unlink`"
         }
         (DependentEffect::Exposed, DependentKind::SponsoredAccount) => "keeps working",
-        (DependentEffect::Exposed, _) => "keeps posting, but its secret may have been copied; rotate it",
+        (DependentEffect::Exposed, _) => "keeps posting, but its secret may have been copied; rotate or revoke it",
         (DependentEffect::Released, _) => "released",
         (DependentEffect::Unreachable, _) => "no destination is left to receive pages",
     }

@@ -89,7 +89,8 @@ pub(in crate::node) fn integration_problems(view: &View) -> impl Iterator<Item =
     let exposed =
         accounts.team_tokens().any(|(id, _)| accounts.token_state(id, view.now.wall_ms) == TokenState::Exposed);
     let cause = "a team integration's token is known to a user who has left, or to a revoked login";
-    let problem =
-        || Problem::new("token_exposed", Severity::Warning, [], cause, format!("{LIST}; then rotate the token"));
+    let problem = || {
+        Problem::new("token_exposed", Severity::Warning, [], cause, format!("{LIST}; then rotate or revoke the token"))
+    };
     rejected.into_iter().chain(exposed.then(problem))
 }
