@@ -25,8 +25,7 @@ pub(super) fn offboard(
     // Adopting first rejects no post in between.
     let failures = if handover.keeps_bots { adopt_bots(cluster, name, handover.is_dry_run)? } else { Vec::new() };
     let end = if deletes { PlannedChange::Delete } else { PlannedChange::Suspend };
-    let mut report =
-        cluster.dependents(name, if handover.revokes_keys { PlannedChange::SuspendAndRevoke } else { end.clone() })?;
+    let mut report = preview(cluster, name, &end, handover.revokes_keys)?;
     if let Some(successor) = handover.successor.as_deref().map(|it| it.trim_prefix('@'))
         && report.entries.iter().any(|it| matches!(it.kind, DependentKind::OnCall | DependentKind::Escalation))
         && cluster
@@ -60,10 +59,32 @@ pub(super) fn offboard(
     }
     report.entries.sort_by_key(|entry| entry.kind);
     if deletes {
-        cluster.send(AccountRequest::Administer(AdminRequest::Change {
-            name: name.to_string(),
-            change: AccountChange::Deleted,
-        }))?;
+        let deletion = AdminRequest::Change { name: name.to_string(), change: AccountChange::Deleted };
+        cluster.send(AccountRequest::Administer(deletion)).map_err(|(code, text)| {
+            (code, format!("{} is suspended, but cannot be deleted: {text}", sanitize(name)))
+        })?;
+    }
+    Ok(report)
+}
+
+/// Returns the effects of a suspension or deletion before any handover.
+fn preview(
+    cluster: &mut AdminConnection,
+    name: &str,
+    end: &PlannedChange,
+    revokes_keys: bool,
+) -> Result<Report, Failure> {
+    if !revokes_keys {
+        return cluster.dependents(name, end.clone());
+    }
+    let mut report = cluster.dependents(name, PlannedChange::SuspendAndRevoke)?;
+    if *end == PlannedChange::Delete {
+        // A deletion ends all that the revocation ends, except for the team's tokens.
+        let deletion = cluster.dependents(name, PlannedChange::Delete)?;
+        report.entries.retain(|it| it.kind == DependentKind::TeamToken);
+        report.entries.extend(deletion.entries.into_iter().filter(|it| it.kind != DependentKind::TeamToken));
+        report.entries.sort_by_key(|entry| entry.kind);
+        report.omitted = report.omitted.max(deletion.omitted);
     }
     Ok(report)
 }

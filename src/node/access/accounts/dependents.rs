@@ -216,6 +216,9 @@ fn consequence(kind: DependentKind, effect: DependentEffect) -> &'static str {
         (DependentEffect::Ended, OnCall | Escalation | Destination) => "removed",
         (DependentEffect::Ended, Bot | TeamToken) => "revoked, so its posts are rejected",
         (DependentEffect::Ended, Logins | Token) => "revoked",
+        (DependentEffect::Ended, DependentKind::IdentityLink) => {
+            "ended, but that user can get a new account until you remove them at the provider"
+        }
         (DependentEffect::Ended, _) => "ended",
         (DependentEffect::Exposed, DependentKind::IdentityLink) => {
             "keeps working; if that is another person's subject, an operator must run `syncnetctl user unlink`"

@@ -85,6 +85,8 @@ fn revoking_the_keys_of_a_linked_account_asks_for_no_password_and_shows_the_link
     assert!(report.contains("as the subject id-bob") && report.contains("user unlink"), "{report}");
     assert!(!company.accepts(&bob));
     assert!(company.ctl("user promote bob").code(0).stderr.contains("next sign-on"));
+    let report = company.ctl("user delete --revoke-keys bob").code(0).stderr;
+    assert!(report.contains("as the subject id-bob") && report.contains("remove them at the provider"), "{report}");
 }
 
 #[test]
