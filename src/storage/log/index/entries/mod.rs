@@ -124,11 +124,14 @@ impl EntryIndex {
     /// # Panics
     /// If the entry would leave a gap after the group's last entry.
     pub fn mark_lost(&mut self, group: GroupId, index: LogIndex) {
+        let log_start = self.obsolete_before;
         let entries = self.entries(group, index);
         if index >= entries.next() {
-            // Add a placeholder position, so that the next entry does not leave a gap.
-            let lsn = entries.positions.last().map_or(Lsn(0), |position| Lsn(position * ALIGNMENT));
-            entries.put(index, lsn);
+            // Add a placeholder position, so that the next entry does not leave a gap. It must not be in an obsolete or
+            // an indexed segment, because the removal of that segment would take the entry with it.
+            let previous = entries.positions.last().map_or(Lsn(0), |position| Lsn(position * ALIGNMENT));
+            let indexed_end = entries.indexed.last().map_or(Lsn(0), |indexed| indexed.segment.end());
+            entries.put(index, previous.max(indexed_end).max(log_start));
         }
         self.change(group, index, None);
     }

@@ -169,6 +169,25 @@ fn removed_entries_are_not_found() {
 }
 
 #[test]
+fn entries_repaired_at_the_start_of_a_segment_outlive_the_segment_before() {
+    for is_obsolete in [false, true] {
+        let mut index = EntryIndex::default();
+        index.put_indexed(segment_with(0, 1, 100), 0);
+        index.put_segment(segment(1));
+        if is_obsolete {
+            index.restart(ROOT, LogIndex(100));
+            index.set_log_start(segment(1).base);
+        }
+        index.mark_lost(ROOT, LogIndex(101));
+        index.put(ROOT, LogIndex(102), Lsn(10_160));
+        index.fill(ROOT, LogIndex(101), Lsn(10_240));
+        index.remove_before(segment(1).base);
+        assert_eq!(index.first(ROOT), LogIndex(101));
+        assert_eq!(lookup(&index, 101, 9), Lookup::Places(vec![Lsn(10_240), Lsn(10_160)]));
+    }
+}
+
+#[test]
 fn restart_after_checkpoint_drops_earlier_entries() {
     let mut index = three_segments();
     index.put_indexed(segment_with(0, 1, 100), 0);
