@@ -72,6 +72,9 @@ pub(super) struct Following {
     /// Pre-votes that were rejected because we had a leader, with each candidate's term and last entry. They are
     /// re-evaluated as soon as the leader is lost, without a second request.
     pub(super) rejected_pre_votes: BTreeMap<ServerId, (Term, LogPosition)>,
+    /// The same for votes. A leader that steps down for its stalled disk grants pre-votes but cannot vote, so the candidate
+    /// needs ours.
+    pub(super) rejected_votes: BTreeMap<ServerId, (Term, LogPosition)>,
     /// A ring token that arrived while we still had a leader. It is forwarded if that leader is lost.
     pub(super) token: Option<RingToken>,
     /// Whether we have logged that our log diverges from the leader's. If so, we reject this leader's entries.
@@ -249,16 +252,20 @@ impl Cluster {
         self.reads.leader_changed();
     }
 
-    /// Handles the loss of the leader we were following. Re-evaluates the pre-votes that we rejected while we had a
-    /// leader, and campaigns if we are the nominee.
+    /// Handles the loss of the leader we were following. Re-evaluates the votes and pre-votes that we rejected while we
+    /// had a leader, and campaigns if we are the nominee.
     pub(super) fn lose_leader(&mut self, reason: &str) {
         let RoleState::Following(following) = &mut self.role else {
             return;
         };
         let (leader, token) = (following.leader, following.token.take());
         let rejected_pre_votes = std::mem::take(&mut following.rejected_pre_votes);
+        let rejected_votes = std::mem::take(&mut following.rejected_votes);
         self.log_event(LogLevel::Warn, format!("lost leader {leader}: {reason}"));
         self.become_leaderless(true);
+        for (candidate, (term, last)) in rejected_votes {
+            self.on_vote(candidate, term, last, false);
+        }
         for (requester, (term, last)) in rejected_pre_votes {
             self.on_pre_vote(requester, term, last);
         }
@@ -316,6 +323,7 @@ impl Cluster {
             last_response: None,
             undecided: None,
             rejected_pre_votes: BTreeMap::new(),
+            rejected_votes: BTreeMap::new(),
             token: None,
             is_divergence_reported: false,
         });
@@ -423,6 +431,7 @@ impl Cluster {
             }
             RoleState::Following(following) => {
                 following.rejected_pre_votes.remove(&server);
+                following.rejected_votes.remove(&server);
                 if following.leader == server {
                     self.lose_leader(reason);
                 }

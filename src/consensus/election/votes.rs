@@ -59,6 +59,11 @@ impl Cluster {
         let candidate = (from, directory);
         let has_leader = self.has_active_leader() && !transfer;
         if term < self.hard_state.term || (term > self.hard_state.term && has_leader) {
+            if let RoleState::Following(following) = &mut self.role
+                && term > self.hard_state.term
+            {
+                following.rejected_votes.insert(from, (term, last));
+            }
             self.reject_vote(from);
             return;
         }

@@ -191,8 +191,19 @@ fn leader_steps_down_only_for_its_own_stalled_disk() {
     world.stall(id(3), Span::from_ms(5000));
     world.propose(id(3), "slower");
     world.run_ms(2000);
-    assert_eq!(world.leader(), Some(id(2)));
+    assert_eq!(world.leader(), Some(id(2)), "{:#?}", world.recent_events());
     assert!(world.logged("its disk has been stalled"));
+}
+
+#[test]
+fn a_stalled_leader_is_replaced_at_once_whichever_follower_notices_first() {
+    for seed in 0..scaled(40) {
+        let mut world = World::settled(3, Election::Highest, LeaderMode::Sticky, seed);
+        world.stall(id(3), Span::from_ms(5000));
+        world.propose(id(3), "slow");
+        world.run_until(1000, |world| world.leader().is_none());
+        world.run_until(250, |world| world.leader() == Some(id(2)));
+    }
 }
 
 #[test]
