@@ -24,6 +24,8 @@ use crate::node::{JoinEvent, Node, Setup};
 pub use crate::protocol::wire::clocks::ClockMessage;
 use crate::protocol::wire::links::Slot;
 use crate::server::workers::delivery::Reply;
+use crate::storage::files::{FileJob, FileReport, FileStore};
+use crate::storage::log::disk::Disk;
 use crate::storage::log::{FoundEvent, FoundTarget, FoundThread};
 use crate::types::{AccountId, Blob, ConnId, FeatureLevel, LogIndex, Now, RoomId, Seq, ServerId, Span, Tick};
 
@@ -508,4 +510,11 @@ pub fn backup_report(host: &str, failure: Option<&str>) -> OperatorReport {
 
 pub fn host_of_backup(result: &BackupResult) -> &str {
     &result.job.host
+}
+
+/// Runs jobs as the file thread does when they are all waiting.
+pub fn run_file_jobs<D: Disk>(store: &mut FileStore<D>, jobs: Vec<FileJob>) -> Vec<FileReport> {
+    let mut reports = Vec::new();
+    store.run_batch(jobs, |new| reports.extend(new));
+    reports
 }

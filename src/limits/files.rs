@@ -58,16 +58,18 @@ pub(crate) const FILE_WINDOW_BYTES: u64 = 8 * FILE_PIECE_BYTES;
 pub(crate) const FILE_WRITES_MAX: usize = 64;
 /// Maximum bytes of all files that wait for the disk. It is reached only with many uploads and a slow disk.
 pub(crate) const FILE_QUEUE_BYTES_MAX: u64 = FILE_UPLOADS_MAX as u64 * FILE_WINDOW_BYTES;
-/// Maximum posted files that a server starts to fetch at the same time.
+/// Maximum large posted files that a server starts to fetch at the same time. It can fetch this many beside any uploads.
 pub(crate) const FILE_REPAIRS_MAX: usize = 4;
+/// A server fetches more files at once, in the places that uploads leave free, while their windows add up to fewer bytes.
+pub(crate) const FILE_REPAIR_BYTES_MAX: u64 = FILE_REPAIRS_MAX as u64 * FILE_WINDOW_BYTES;
 /// Maximum incomplete copies on a server, each with an open file.
 pub(crate) const FILE_TRANSFERS_MAX: usize = FILE_UPLOADS_MAX + FILE_REPAIRS_MAX;
 /// Maximum reads of one client that a server works on. Their responses fill `OUTPUT_BYTES_MAX`.
 pub(crate) const FILE_READS_PER_CLIENT_MAX: usize = 2;
 /// Maximum pieces that a server reads for clients at the same time. Further clients wait their turn.
 pub(crate) const FILE_CLIENT_READS_MAX: usize = 16;
-/// Maximum pieces that a server requests from other servers at the same time for its own copies. Their responses may
-/// wait in the sender's memory.
+/// Maximum pieces that a server requests from other servers at the same time for its own copies, unless it has more copies
+/// than that. Their responses may wait in the sender's memory.
 pub(crate) const FILE_FETCHES_MAX: usize = 32;
 /// Maximum pieces that a server reads for other servers at the same time. Further requests are dropped and repeated.
 pub(crate) const FILE_PEER_READS_MAX: usize = 256;

@@ -242,9 +242,12 @@ impl FileService {
         if !is_published || !missing.is_empty() {
             self.inventory.is_swept = false;
         }
-        // While the log is being replayed, the table lists files that were removed long ago.
-        let is_current = view.apply_progress.is_caught_up();
-        missing.retain(|file| is_current && self.transfers.get(*file).is_none());
+        // Files must not take bandwidth from the log, which this server needs in order to vote. They need not wait until it
+        // is applied, although the table may then list files that were removed long ago, and that no server has.
+        let progress = &view.apply_progress;
+        let has_log =
+            progress.is_caught_up() || progress.catch_up_index.is_some_and(|end| view.cluster.durable() >= end);
+        missing.retain(|file| has_log && self.transfers.get(*file).is_none());
         self.transfers.set_wanted(missing, |file| view.state.files().get(file).is_some());
     }
 

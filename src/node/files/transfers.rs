@@ -148,6 +148,26 @@ impl Transfers {
         self.active.iter().map(|(file, it)| (*file, it)).filter(|(file, _)| !is_upload(view, *file))
     }
 
+    /// Starts to fetch as many of the wanted files as fit. Small ones are fetched many at a time, so that they share round
+    /// trips and syncs.
+    fn start_repairs(&mut self, cx: &mut Context<'_>, is_stored: impl Fn(FileId) -> bool) {
+        if self.wanted.is_empty() || cx.now.tick < self.paused_until {
+            return;
+        }
+        let mut repairs = self.repairs(cx).count();
+        let mut bytes: u64 = self.repairs(cx).map(|(file, _)| window_of(cx, file)).sum();
+        // Files whose fetch has failed recently start no repair, and there can be any number of them.
+        for _ in 0..limits::FILE_SWEEP_STEP {
+            let has_space = self.active.len() < limits::FILE_UPLOADS_MAX && bytes < limits::FILE_REPAIR_BYTES_MAX;
+            let Some(file) = self.wanted.pop_if(|_| repairs < limits::FILE_REPAIRS_MAX || has_space) else { return };
+            if self.get(file).is_none() && !is_stored(file) {
+                self.start_fetch(cx, file);
+                repairs += usize::from(self.get(file).is_some());
+                bytes += self.get(file).map_or(0, |_| window_of(cx, file));
+            }
+        }
+    }
+
     /// Appends the bytes that a copy lacks, unless they start beyond its end.
     pub fn write(&mut self, cx: &mut Context<'_>, file: FileId, offset: u64, bytes: Blob, hash: Option<FileHash>) {
         let end = offset + bytes.len() as u64;
@@ -235,17 +255,7 @@ impl FileService {
 
     /// Starts repairs, writes the pieces that have arrived, and requests more.
     pub(super) fn advance_transfers(&mut self, cx: &mut Context<'_>) {
-        // Files whose fetch has failed recently start no repair, and there can be any number of them.
-        let postponed = self.transfers.wanted.len().saturating_sub(limits::FILE_SWEEP_STEP);
-        while cx.now.tick >= self.transfers.paused_until
-            && self.transfers.wanted.len() > postponed
-            && self.transfers.repairs(cx).count() < limits::FILE_REPAIRS_MAX
-            && let Some(file) = self.transfers.wanted.pop()
-        {
-            if self.inventory.content(file).is_none() {
-                self.transfers.start_fetch(cx, file);
-            }
-        }
+        self.transfers.start_repairs(cx, |file| self.inventory.content(file).is_some());
         for file in self.transfers.files().collect::<Vec<_>>() {
             while let Some(transfer) = self.transfers.active.get_mut(&file)
                 && let Some(first) = transfer.early.first_entry()
@@ -294,4 +304,10 @@ impl FileService {
 
 fn is_upload(view: &View, file: FileId) -> bool {
     view.state.files().get(file).is_some_and(|record| record.reservation().is_some())
+}
+
+/// Returns how many bytes of a posted file can be in memory while it is fetched.
+fn window_of(view: &View, file: FileId) -> u64 {
+    let content = view.state.files().get(file).and_then(|record| record.content.as_ref());
+    content.map_or(0, |content| content.size.min(limits::FILE_WINDOW_BYTES))
 }

@@ -24,7 +24,7 @@ pub(in crate::server) struct FileWorker {
 }
 
 impl FileWorker {
-    /// Spawns the thread, which starts with a scan. It calls `notify` whenever a job is done.
+    /// Spawns the thread, which starts with a scan. It calls `notify` whenever there are reports.
     pub fn spawn<D: Disk>(mut store: FileStore<D>, notify: impl Fn() + Send + 'static) -> io::Result<FileWorker> {
         let (jobs, jobs_in) = mailbox::bounded(limits::FILE_JOBS_MAX);
         let (reports_out, reports) = crossbeam_channel::bounded(limits::FILE_JOBS_MAX);
@@ -33,13 +33,16 @@ impl FileWorker {
         std::thread::Builder::new().name("files".to_owned()).spawn(move || {
             // Hashing can occupy a whole core, and messages must not wait for that.
             machine::lower_thread_priority();
-            for job in [FileJob::Scan].into_iter().chain(std::iter::from_fn(|| jobs_in.recv())) {
-                if should_stop.load(Ordering::Relaxed)
-                    || store.run(job).into_iter().any(|report| reports_out.send(report).is_err())
-                {
-                    return;
-                }
-                notify();
+            let is_running = || !should_stop.load(Ordering::Relaxed);
+            let firsts = [FileJob::Scan].into_iter().chain(std::iter::from_fn(|| jobs_in.recv()));
+            for first in firsts.take_while(|_| is_running()) {
+                let waiting = std::iter::from_fn(|| jobs_in.try_recv().ok()).take(limits::FILE_JOBS_MAX);
+                store.run_batch([first].into_iter().chain(waiting).take_while(|_| is_running()), |reports| {
+                    // Once the event loop is gone, the channel of jobs is closed too.
+                    if reports.into_iter().filter_map(|report| reports_out.send(report).ok()).count() > 0 {
+                        notify();
+                    }
+                });
             }
         })?;
         Ok(FileWorker { jobs, waiting: VecDeque::new(), reports, is_stopping })

@@ -139,7 +139,14 @@ impl<F: DiskFile> CopyWriter<F> {
     }
 
     /// Writes the hashes and the footer, and syncs the file. The caller must still sync its directory.
-    pub fn finish(mut self, expected: Option<FileHash>) -> Result<FileContent, StoreError> {
+    pub fn finish(self, expected: Option<FileHash>) -> Result<FileContent, StoreError> {
+        let FinishedCopy { file, content } = self.write_trailer(expected)?;
+        file.sync_data()?;
+        Ok(content)
+    }
+
+    /// Like [`CopyWriter::finish`], without the sync.
+    pub(super) fn write_trailer(mut self, expected: Option<FileHash>) -> Result<FinishedCopy<F>, StoreError> {
         if !self.length.is_multiple_of(FILE_PIECE_BYTES) {
             self.hashes.push(finish_hash(self.piece));
         }
@@ -154,9 +161,15 @@ impl<F: DiskFile> CopyWriter<F> {
         let content = FileContent { size: self.length, hash, media_type: media_type.to_owned(), dimensions };
         encode_footer(self.id, &content, &mut trailer);
         self.file.write_at(&trailer, self.length)?;
-        self.file.sync_data()?;
-        Ok(content)
+        Ok(FinishedCopy { file: self.file, content })
     }
+}
+
+/// A copy that is completely written, but not synced.
+#[derive(Debug)]
+pub(super) struct FinishedCopy<F> {
+    pub file: F,
+    pub content: FileContent,
 }
 
 /// Reads a complete copy.

@@ -7,6 +7,7 @@
 pub(crate) mod copy;
 mod jobs;
 mod media;
+mod publish;
 mod store;
 #[cfg(test)]
 mod tests;

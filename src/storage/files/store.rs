@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 
 use super::copy::{CopyReader, CopyWriter, is_piece};
+use super::publish::{Published, Unpublished, publish};
 use super::{CopyKind, FILES_DIR, FileJob, FileReport, StoreError};
 use crate::limits;
 use crate::model::{FileContent, FileHash};
@@ -21,6 +22,10 @@ pub struct FileStore<D: Disk> {
     /// The complete and corrupt copies that have been reported.
     known: BTreeMap<FileId, CopyKind>,
     partial: BTreeMap<FileId, PartialCopy<D::File>>,
+    /// Empty between batches.
+    unpublished: Vec<Unpublished<D::File>>,
+    /// Whether the directory has been durably created since the last scan.
+    has_directory: bool,
     buffer: Vec<u8>,
     reports: Vec<FileReport>,
 }
@@ -42,12 +47,47 @@ impl<D: Disk> FileStore<D> {
     /// Creates the store of a data directory, without touching the disk.
     #[must_use]
     pub fn new(disk: D, segment_size: u64) -> FileStore<D> {
-        let (known, partial, buffer, reports) = Default::default();
-        FileStore { disk, segment_size, known, partial, buffer, reports }
+        let (known, partial, unpublished, buffer, reports) = Default::default();
+        FileStore { disk, segment_size, known, partial, unpublished, has_directory: false, buffer, reports }
     }
 
     /// Runs a job, and returns its reports in order.
     pub fn run(&mut self, job: FileJob) -> Vec<FileReport> {
+        let mut reports = Vec::new();
+        self.run_batch([job], |new| reports.extend(new));
+        reports
+    }
+
+    /// Runs jobs, and passes on their reports as they arise. The copies that they finish are published together, so those
+    /// reports may follow the reports about other files.
+    pub(crate) fn run_batch(
+        &mut self,
+        jobs: impl IntoIterator<Item = FileJob>,
+        mut report: impl FnMut(Vec<FileReport>),
+    ) {
+        for job in jobs {
+            if !self.may_precede_publication(&job) {
+                self.publish();
+            }
+            self.start(job);
+            report(std::mem::take(&mut self.reports));
+        }
+        if !self.unpublished.is_empty() {
+            self.publish();
+            report(std::mem::take(&mut self.reports));
+        }
+    }
+
+    /// Returns whether a job is one of the three that copy a small file, and is about none of the unpublished copies.
+    fn may_precede_publication(&self, job: &FileJob) -> bool {
+        let (FileJob::Begin { file, .. } | FileJob::Write { file, offset: 0, .. } | FileJob::Finish { file, .. }) = job
+        else {
+            return false;
+        };
+        self.unpublished.iter().all(|copy| copy.file != *file)
+    }
+
+    fn start(&mut self, job: FileJob) {
         match job {
             FileJob::Scan => self.scan(),
             FileJob::Begin { file, token, size } => {
@@ -65,8 +105,8 @@ impl<D: Disk> FileStore<D> {
             }
             FileJob::Finish { file, expected } => {
                 if let Some(PartialCopy { token, writer, .. }) = self.partial.remove(&file) {
-                    match writer.finish(expected).and_then(|content| Ok(self.publish(file).map(|()| content)?)) {
-                        Ok(content) => self.reports.push(FileReport::Finished { file, content }),
+                    match writer.write_trailer(expected) {
+                        Ok(copy) => self.unpublished.push(Unpublished { file, token, copy }),
                         Err(error) => self.fail(file, token, error),
                     }
                 }
@@ -84,10 +124,10 @@ impl<D: Disk> FileStore<D> {
                 self.reports.push(FileReport::Removed { file });
             }
         }
-        std::mem::take(&mut self.reports)
     }
 
     fn scan(&mut self) {
+        self.has_directory = false;
         let (mut found, mut missing) = (Vec::new(), Vec::new());
         let mut unreadable = None;
         if let Ok(listed) = self.list().map_err(|error| unreadable = Some(error)) {
@@ -147,9 +187,17 @@ impl<D: Disk> FileStore<D> {
 
     fn begin(&mut self, file: FileId, token: u64, size: u64) -> Result<(), StoreError> {
         self.check_space(size)?;
-        // This also syncs the data directory, in case a killed process has created the folder.
-        self.disk.create_folder(FILES_DIR)?;
-        let writer = CopyWriter::new(file, self.disk.create(&CopyKind::Partial.path(file))?);
+        let path = CopyKind::Partial.path(file);
+        let created = match self.has_directory.then(|| self.disk.create(&path)) {
+            Some(created) if !created.as_ref().is_err_and(|error| error.kind() == ErrorKind::NotFound) => created,
+            _ => {
+                // This also syncs the data directory, in case a killed process has created the folder.
+                let result = self.disk.create_folder(FILES_DIR);
+                self.has_directory = result.is_ok();
+                result.and_then(|()| self.disk.create(&path))
+            }
+        };
+        let writer = CopyWriter::new(file, created?);
         self.partial.insert(file, PartialCopy { token, size, writer });
         Ok(())
     }
@@ -180,15 +228,18 @@ impl<D: Disk> FileStore<D> {
         }
     }
 
-    /// Durably gives a finished copy its name.
-    fn publish(&mut self, file: FileId) -> io::Result<()> {
-        let path = CopyKind::Complete.path(file);
-        self.disk.rename(&CopyKind::Partial.path(file), &path)?;
-        self.disk.sync_dir(FILES_DIR).inspect_err(|_| drop(self.disk.remove(&path)))?;
-        if self.known.insert(file, CopyKind::Complete) == Some(CopyKind::Corrupt) {
-            let _ = self.disk.remove(&CopyKind::Corrupt.path(file));
+    fn publish(&mut self) {
+        for Published { file, token, result } in publish(&self.disk, std::mem::take(&mut self.unpublished)) {
+            match result {
+                Ok(content) => {
+                    if self.known.insert(file, CopyKind::Complete) == Some(CopyKind::Corrupt) {
+                        let _ = self.disk.remove(&CopyKind::Corrupt.path(file));
+                    }
+                    self.reports.push(FileReport::Finished { file, content });
+                }
+                Err(error) => self.fail(file, token, error),
+            }
         }
-        Ok(())
     }
 
     fn abort(&mut self, file: FileId) {

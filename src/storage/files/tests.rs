@@ -396,3 +396,48 @@ fn a_modified_footer_is_rejected_or_describes_the_file() {
     }
     assert!((100..2000).contains(&accepted), "{accepted}");
 }
+
+/// Returns the jobs that copy these small files, each of which contains its id.
+fn small_copies(files: impl Iterator<Item = u64> + Clone) -> Vec<FileJob> {
+    let begin = |id| FileJob::Begin { file: FileId(id), token: id, size: 8 };
+    let write =
+        |id: u64| FileJob::Write { file: FileId(id), offset: 0, bytes: Blob::new(&id.to_le_bytes()), hash: None };
+    let rest = |id| [write(id), FileJob::Finish { file: FileId(id), expected: None }];
+    files.clone().map(begin).chain(files.flat_map(rest)).collect()
+}
+
+#[test]
+fn every_copy_of_a_batch_is_durable_when_it_is_reported_wherever_the_disk_fails() {
+    let mut finished = Vec::new();
+    for operations in 0.. {
+        let TestStore { disk, mut store, .. } = TestStore::new();
+        disk.stop_after(operations);
+        finished.clear();
+        store.run_batch(small_copies(1..=5), |reports| {
+            for report in reports {
+                let FileReport::Finished { file, .. } = report else { continue };
+                let path = CopyKind::Complete.path(file);
+                assert!(
+                    disk.is_durable(&path, disk.size_of(&path).unwrap()),
+                    "file {file} after {operations} operations"
+                );
+                finished.push(file.0);
+            }
+        });
+        if finished.len() == 5 {
+            assert_eq!(disk.syncs(), 5 + 1, "one sync for each copy, and one for the directory");
+            break;
+        }
+    }
+}
+
+#[test]
+fn a_later_job_of_a_batch_sees_the_copies_before_it() {
+    let (mut store, mut reports) = (TestStore::new(), Vec::new());
+    let piece = PieceRequest { file: FileId(1), index: 0, content: None, is_verified: true };
+    let jobs =
+        small_copies(1..=2).into_iter().chain([FileJob::Read { token: 1, piece }, FileJob::Remove { file: FileId(2) }]);
+    store.store.run_batch(jobs, |new| reports.extend(new));
+    assert!(reports.iter().any(|report| matches!(report, FileReport::Piece { piece: Some(_), .. })));
+    assert_eq!(store.disk.list("files").unwrap(), ["1"]);
+}

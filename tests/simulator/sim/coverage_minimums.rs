@@ -442,6 +442,7 @@ const MEMBERSHIP: &[(&str, u64)] = &[
 ];
 
 const FILES: &[(&str, u64)] = &[
+    ("batches that finish several copies", 900),
     ("bits flipped in copies", 550),
     ("copies deleted", 55),
     ("copies finished", 28_000),

@@ -201,6 +201,13 @@ pub(crate) fn release_cache<F: DiskFile>(file: &F, from: u64, to: u64) {
     }
 }
 
+/// Has the OS start to write a real file's unsynced pages, without waiting for them. It drops the others from its cache.
+pub(crate) fn start_writeback<F: DiskFile>(file: &F) {
+    if let Some(file) = (file as &dyn Any).downcast_ref::<File>() {
+        let _ = fadvise(file, 0, None, Advice::DontNeed);
+    }
+}
+
 /// Wraps a sync error so that it is never mistaken for a retryable disk-full error.
 pub(super) fn sync_error(error: io::Error) -> io::Error {
     if is_full(&error) { io::Error::other(error) } else { error }

@@ -71,18 +71,19 @@ impl World {
         })
     }
 
-    /// Records the copies that a job may have completed. `finished` is set for such a job even if it has crashed.
+    /// Records the copies that a batch of jobs may have completed. `finished` lists them even if it has crashed.
     pub(super) fn observe_copies(
         &mut self,
         at: usize,
-        finished: Option<FileId>,
+        finished: &[FileId],
         reports: &[FileReport],
     ) -> Result<(), String> {
         if self.oracle.files.limits.is_none() {
             return Ok(());
         }
-        if let Some(file) = finished {
-            let has_succeeded = reports.iter().any(|report| matches!(report, FileReport::Finished { .. }));
+        for &file in finished {
+            let has_succeeded =
+                reports.iter().any(|it| matches!(it, FileReport::Finished { file: done, .. } if *done == file));
             if has_succeeded || !self.files.copies.ever_damaged.contains(&file) {
                 self.check_new_copy(at, file)?;
             }
@@ -92,7 +93,7 @@ impl World {
             _ => &[],
         });
         let (server, copies) = (&self.servers[at], &mut self.files.copies);
-        for file in scanned.map(|(file, _)| *file).chain(finished) {
+        for file in scanned.map(|(file, _)| *file).chain(finished.iter().copied()) {
             let Some(copy) = durable_contents(&server.disk.disk, &path(file)) else { continue };
             let mut images = copies.images.range((file, [0; HASH_BYTES])..=(file, [u8::MAX; HASH_BYTES]));
             if let Some(((_, hash), _)) = images.find(|(_, image)| **image == copy) {

@@ -1,8 +1,9 @@
-//! A server's file thread, simulated as scheduled events. It runs the real file store, one job at a time.
+//! A server's file thread, simulated as scheduled events. It runs the real file store, one batch of jobs at a time.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use syncnet::internals::run_file_jobs;
 use syncnet::node::Input;
 use syncnet::storage::files::{FileJob, FileReport, FileStore, StoreError};
 use syncnet::storage::log::disk::Disk;
@@ -65,19 +66,27 @@ impl World {
         let server = &mut self.servers[at];
         let Some(process) = server.process.as_mut().filter(|_| server.incarnation == incarnation) else { return };
         let Some(job) = process.files.jobs.pop_front() else { return };
+        // A removal is checked against the other servers' disks, so it runs alone.
+        let copies =
+            |job: &FileJob| matches!(job, FileJob::Begin { .. } | FileJob::Write { .. } | FileJob::Finish { .. });
+        let waiting = process.files.jobs.iter().take_while(|job| copies(job)).count();
+        let batched = if copies(&job) && !self.plan.seed.is_multiple_of(3) { waiting } else { 0 };
+        let jobs: Vec<_> = [job].into_iter().chain(process.files.jobs.drain(..batched)).collect();
         let (disk, used) = (server.disk.disk.clone(), server.disk.disk.used());
-        let is_write = matches!(job, FileJob::Write { .. });
-        let finished = if let FileJob::Finish { file, .. } = job { Some(file) } else { None };
-        let removed = if let FileJob::Remove { file } = job { Some(file) } else { None };
+        let is_write = jobs.iter().any(|job| matches!(job, FileJob::Write { .. }));
+        let finishes = |job: &FileJob| if let FileJob::Finish { file, .. } = job { Some(*file) } else { None };
+        let finished: Vec<_> = jobs.iter().filter_map(finishes).collect();
+        let removed = if let FileJob::Remove { file } = jobs[0] { Some(file) } else { None };
         // Most crashes wait for the job with the most steps.
-        let may_crash = self.faults_active && (finished.is_some() || removed.is_some() || is_write);
-        let is_due = may_crash && (finished.is_some() || self.files.rng.chance(20));
+        let may_crash = self.faults_active && (!finished.is_empty() || removed.is_some() || is_write);
+        let is_due = may_crash && (!finished.is_empty() || self.files.rng.chance(20));
         let mut crash = if is_due { self.files.crashes.remove(&at) } else { None };
         if let Some(rng) = &mut crash {
-            disk.stop_after(rng.below(if finished.is_some() { 5 } else { 2 }));
+            disk.stop_after(rng.below(2 * jobs.len() as u64 + 3 * finished.len() as u64));
         }
-        let reports = process.files.store.run(job);
-        let result = self.observe_copies(at, finished, &reports);
+        let reports = run_file_jobs(&mut process.files.store, jobs);
+        self.coverage.add("batches that finish several copies", u64::from(finished.len() > 1));
+        let result = self.observe_copies(at, &finished, &reports);
         self.check(result);
         if let Some(file) = removed {
             self.check_majority(file, "after a server has removed its copy");
