@@ -10,15 +10,17 @@ use crate::chat::unread::following;
 use crate::chat::unread::inbox::Audience;
 use crate::cli::args;
 use crate::cli::commands::chat::paste::PasteFilter;
+use crate::client::core::calls::room_name;
 use crate::client::core::proxy_pool::ProxyPool;
 use crate::config::Endpoint;
-use crate::consensus::{JoinPlan, JoinStage};
+use crate::consensus::{Cluster, JoinPlan, JoinStage};
 use crate::limits;
 use crate::model::messages::presentation::{Button, ExternalFile, Presentation};
 use crate::model::proxy::{NewFile, ProxyMessage, ProxyOperation, Submission, UploadStep};
 use crate::model::{
-    AuthMode, BackupJob, BackupJobKind, Extensions, FailedReply, FailureKind, InboxItem, Membership, MessagePage,
-    Operation, OperationExtras, ReportContent, RoomEvent, SecretString,
+    AuthMode, BackupJob, BackupJobKind, Extensions, FailedReply, FailureKind, FirstPostRequest, InboxItem, Membership,
+    MessagePage, Operation, OperationExtras, OperationHeader, ReportContent, Request, RoomEvent, SecretString,
+    SequencedOperation,
 };
 use crate::node::{JoinEvent, Node, Setup};
 pub use crate::protocol::wire::clocks::ClockMessage;
@@ -512,9 +514,31 @@ pub fn host_of_backup(result: &BackupResult) -> &str {
     &result.job.host
 }
 
+/// Returns the post as one that accompanies the opening of a session. The client core declines it with `NotYet` if it cannot.
+pub fn first_post(room: &str, text: String) -> Operation<'static> {
+    let post = Operation::Post { room: RoomId::BY_NAME, text: text.into(), dedup: None };
+    post.wrap(OperationExtras { room_name: Some(room_name(room)), ..OperationExtras::default() })
+}
+
+/// Returns the request that brings such a post to a server, for a session that is opened with `name` and `secret`.
+pub fn first_post_request(
+    id: u64,
+    (name, is_guess): (&str, bool),
+    secret: [u8; 16],
+    post: Operation<'static>,
+) -> Request {
+    let operation = SequencedOperation { head: OperationHeader::default(), user: name.to_string().into(), act: post };
+    Request::FirstPost { id, post: FirstPostRequest { secret, is_guess, requires_account: false, operation }.into() }
+}
+
 /// Runs jobs as the file thread does when they are all waiting.
 pub fn run_file_jobs<D: Disk>(store: &mut FileStore<D>, jobs: Vec<FileJob>) -> Vec<FileReport> {
     let mut reports = Vec::new();
     store.run_batch(jobs, |new| reports.extend(new));
     reports
+}
+
+/// Treats the current link to a peer as one of version 10 or later.
+pub fn enable_follower_commit(cluster: &mut Cluster, server: ServerId) {
+    cluster.enable_follower_commit(server);
 }

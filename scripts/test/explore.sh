@@ -1,16 +1,16 @@
 #!/bin/sh
 #
 # Runs the model checker on three servers in the profile `checked`. It explores every order of frame deliveries, syncs,
-# timeouts, link failures and crashes.
+# timeouts, link failures, crashes and reads.
 #
 #   scripts/test/explore.sh [--depth N] [--election highest|lcr] [--root NAME] [--bounds LIST] [--states N] [--seconds N]
 #
 #   --depth N      Number of steps from each initial state [default: 20]
 #   --election E   Check only this election mode
-#   --root NAME    Start only from this initial state: gathered, settled, committed, divergent, figure8,
-#                  onevoter, growing or shrinking
+#   --root NAME    Start only from this initial state: gathered, settled, committed, announced, orphaned,
+#                  divergent, figure8, onevoter, growing or shrinking
 #   --bounds LIST  Maximum count of each event, such as crashes=2,timeouts=1. The other events are resets, timers,
-#                  proposals, stops, changes and heartbeats. Unlisted events never occur. [default: the bounds of `cargo test`]
+#                  proposals, reads, stops, changes and heartbeats. Unlisted events never occur. [default: the bounds of `cargo test`]
 #   --states N     Stop a search after N states [default: 40000000, which needs about 6 GB]
 #   --seconds N    Stop a search after N seconds [default: no limit]
 #

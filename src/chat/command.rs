@@ -418,6 +418,15 @@ impl<'a> Command<'a> {
         }
     }
 
+    pub(crate) fn operation_mut(&mut self) -> Option<&mut SequencedOperation<'a>> {
+        match self {
+            Command::Act(operation) => Some(operation),
+            Command::Mentioning(mentioning) => Some(&mut mentioning.0),
+            Command::Recalled(recalled) => Some(&mut recalled.0),
+            Command::Open(_) | Command::Server(_) | Command::Leader(_) | Command::Account(_) => None,
+        }
+    }
+
     /// Returns the operation alone, without its wrappers and facts.
     pub(crate) fn act(&self) -> Option<&Operation<'_>> {
         self.view().map(|operation| operation.act)

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use crossbeam_channel::{Receiver, SendTimeoutError, Sender, TryRecvError, TrySendError, bounded};
 use mio::{Events, Poll, Token, Waker};
@@ -71,7 +71,7 @@ impl Client {
     pub(crate) fn start_with(
         options: Options,
         connector: TlsConnector,
-        configure: fn(&mut ClientCore),
+        configure: impl FnOnce(&mut ClientCore),
     ) -> io::Result<(Client, Receiver<Event>)> {
         let poll = Poll::new()?;
         let waker = Arc::new(Waker::new(poll.registry(), WAKE)?);
@@ -91,6 +91,7 @@ impl Client {
             allowance: Arc::clone(&allowance),
             poll,
             start,
+            start_time: SystemTime::now(),
             operations: operations_in,
             calls: calls_in,
             expirations: expirations_in,
@@ -289,6 +290,8 @@ struct ClientThread {
     allowance: Arc<AtomicU64>,
     poll: Poll,
     start: Instant,
+    /// Unlike `start`, this clock advances while the machine is suspended.
+    start_time: SystemTime,
     operations: Receiver<Call>,
     calls: Receiver<Call>,
     expirations: Receiver<Ticket>,
@@ -305,6 +308,10 @@ impl ClientThread {
         loop {
             if self.wait(&mut ready).is_err() {
                 return;
+            }
+            let suspended = self.start_time.elapsed().unwrap_or_default().saturating_sub(self.start.elapsed());
+            if suspended > Duration::from_micros(limits::FIRST_POST_RETRY_WINDOW.0) {
+                self.core.on_long_suspend();
             }
             // Read input before checking deadlines. If this process was suspended, deadlines may have passed even
             // though the response has already arrived.

@@ -227,6 +227,9 @@ pub enum ClusterMessage {
         /// The member's address in that entry, if it has one.
         address: Option<Box<MemberAddress>>,
     },
+    /// Sent by the leader after a sync, to each follower that forms a quorum with it. The follower can then commit the
+    /// entries up to `index` as soon as they are durable on its own disk. Requires version 10.
+    LeaderDurable { group: GroupId, term: Term, index: LogIndex },
 }
 
 /// The reason why a pre-vote was rejected.

@@ -341,6 +341,7 @@ impl Cluster {
             ClusterMessage::AppendAnswer { term, round, result, .. } => {
                 self.on_append_response(from, term, round, result)
             }
+            ClusterMessage::LeaderDurable { term, index, .. } => self.on_leader_durable(from, term, index),
             ClusterMessage::TransferNow { term, .. } => self.on_transfer(from, term, false),
             ClusterMessage::TransferChosen { term, .. } => self.on_transfer(from, term, true),
             ClusterMessage::ReadIndex { id, .. } => self.on_read_index(from, id),
@@ -443,6 +444,7 @@ impl Cluster {
         self.flush_repair();
         self.flush_read_requests();
         self.flush_response();
+        self.commit_with_leader();
         let announced = self.leader().map(|leader| (leader, self.hard_state.term));
         if announced != self.announced {
             self.announced = announced;
@@ -594,6 +596,7 @@ fn group_of(message: &ClusterMessage) -> Option<GroupId> {
         | ClusterMessage::VoteAnswer { group, .. }
         | ClusterMessage::Append { group, .. }
         | ClusterMessage::AppendAnswer { group, .. }
+        | ClusterMessage::LeaderDurable { group, .. }
         | ClusterMessage::TransferNow { group, .. }
         | ClusterMessage::TransferChosen { group, .. }
         | ClusterMessage::Fetch { group, .. }

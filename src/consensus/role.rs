@@ -62,6 +62,8 @@ pub(super) struct Following {
     pub(super) round: u64,
     /// The highest index up to which our log is known to match the leader's.
     pub(super) matched: LogIndex,
+    /// The highest index that the leader has announced as durable on its own disk.
+    pub(super) leader_durable: LogIndex,
     /// Whether a response to the leader may be due at the end of the iteration.
     pub(super) is_response_due: bool,
     /// The last `Matched` response.
@@ -132,8 +134,8 @@ pub(super) struct Leader {
     pub(super) proposed_at: Tick,
     /// Whether the last two proposals arrived in quick succession.
     pub(super) is_busy: bool,
-    /// When the commit index advanced without all followers having been told. `None` once the new index has been sent
-    /// to all of them.
+    /// When the commit index or our durable index advanced without all followers having been told. `None` once no
+    /// follower needs a notice.
     pub(super) commit_unsent_since: Option<Tick>,
     pub(super) transfer: Option<LeaderTransfer>,
     /// The preferred transfer target, and the time at which it became able to take over.
@@ -151,6 +153,8 @@ pub(super) struct ReadIndexRequest {
     pub(super) round: u64,
     /// The commit index when the request arrived.
     pub(super) commit: LogIndex,
+    /// The highest durable index that had been announced to any follower when the request arrived.
+    pub(super) announced: LogIndex,
 }
 
 /// A leadership transfer in progress.
@@ -172,8 +176,9 @@ impl Leader {
         }
     }
 
-    /// Returns when followers must be notified of a new commit index. This is normally immediate. Under load the
-    /// notification is delayed briefly, because the next append will probably carry the commit index anyway.
+    /// Returns when followers must be notified of a new commit index or durable index. This is normally immediate.
+    /// Under load the notification is delayed briefly, because the next append will probably carry the commit
+    /// index anyway.
     pub(super) fn commit_notice_at(&self) -> Option<Tick> {
         let hold = if self.is_busy { limits::COMMIT_HOLD } else { Span(0) };
         self.commit_unsent_since.map(|since| since.after(hold))
@@ -319,6 +324,7 @@ impl Cluster {
             heartbeat_at: self.now.tick,
             round: 0,
             matched: LogIndex(0),
+            leader_durable: LogIndex(0),
             is_response_due: false,
             last_response: None,
             undecided: None,

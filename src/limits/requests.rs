@@ -78,3 +78,13 @@ pub(crate) const UPLOAD_TIMEOUT: Span = Span::from_ms(300_000);
 pub(crate) const UPLOAD_LINGER_TIMEOUT: Span = Span::from_ms(30_000);
 /// Maximum rooms that a request for changed rooms can name. They are sorted, and searched once per room in the cluster.
 pub(crate) const INCLUDED_ROOMS_MAX: usize = 256;
+/// Maximum size of a post that accompanies the opening of its session, in bytes. A declined one is sent a second time, and
+/// for a larger one that would cost more than the commit that it could save.
+pub(crate) const FIRST_POST_BYTES_MAX: usize = 16 * 1024;
+/// How long after such a post a client takes a session without operations as proof that the post was not applied. The client
+/// allows for a suspension of the same length.
+pub(crate) const FIRST_POST_RETRY_WINDOW: Span = Span::from_ms(3_600_000);
+/// The shortest `chat.session_expiry` with which servers accept such posts, so that no session expires within that window.
+pub(crate) const FIRST_POST_SESSION_EXPIRY_MIN: Span = FIRST_POST_RETRY_WINDOW.times(3);
+/// How long `send` waits for its first line before it goes on without it. It connects in the meantime.
+pub(crate) const FIRST_LINE_WAIT: Span = Span::from_ms(100);

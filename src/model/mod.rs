@@ -118,6 +118,7 @@ pub use operation::{IdempotencyKey, Operation, OperationHeader, SequencedOperati
 pub(crate) use operation::{OperationKind, RoomUse, Weight};
 pub(crate) use proxy::{NewFile, ProxyMessage, ProxyOperation, Submission, UploadStep};
 pub(crate) use reply::with_reply_tag;
+pub(crate) use request::FirstPostRequest;
 pub use request::{Request, StartAt, StopAt};
 pub(crate) use response::{ACCESS_CHANGED, OwnMessages};
 pub use response::{Ack, Outcome, Response, Role, RoomInfo, ServerAddress, StatusRow, Watched};

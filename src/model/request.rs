@@ -120,6 +120,30 @@ pub enum Request {
     /// Lists the threads that the caller's account follows. `before` is the `more` of the previous page. The response is
     /// `Threads`. Requires feature level 10.
     Threads { id: u64, before: Option<Lamport> },
+    /// Offers a post for the session that the next `Open` requests, so that both share a commit. It follows `Identify`. If
+    /// the post is applied, `Opened` has `last` 1 and is followed by `Acks`. If `last` is 0, the post is never applied while
+    /// the session exists. A server that declines it at once responds with `Refused`. Requires feature level 10.
+    FirstPost { id: u64, post: Box<FirstPostRequest> },
+}
+
+/// The content of [`Request::FirstPost`]. Only this crate's client creates it.
+#[derive(Clone, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct FirstPostRequest {
+    /// As in `Open`.
+    pub(crate) secret: [u8; 16],
+    /// As in `Open`.
+    pub(crate) is_guess: bool,
+    /// Whether to decline the post if the connection's key belongs to no account.
+    pub(crate) requires_account: bool,
+    /// A post with its room's name. Its user and its Lamport time are those of `Open`, and its ids are ignored.
+    pub(crate) operation: SequencedOperation<'static>,
+}
+
+impl std::fmt::Debug for FirstPostRequest {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("FirstPostRequest").field("operation", &self.operation).finish_non_exhaustive()
+    }
 }
 
 /// Where a subscription starts.

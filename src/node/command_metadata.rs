@@ -1,6 +1,6 @@
 //! What the leader needs to know about an encoded command in order to stamp and batch it.
 
-use crate::chat::command::{Change, Command, ServerCommand};
+use crate::chat::command::{Change, Command, OpenCommand, ServerCommand};
 use crate::chat::{ServerHomeCommand, State};
 use crate::limits;
 use crate::model::Operation;
@@ -19,6 +19,8 @@ pub(super) struct CommandMetadata {
     pub resets_time: bool,
     /// Whether the command may wait for others to share its commit.
     pub is_deferrable: bool,
+    /// Whether these are the opening of a session and its first post, which lacks the session's id.
+    pub has_first_post: bool,
     /// The number of commands.
     pub count: u8,
 }
@@ -47,8 +49,14 @@ impl CommandMetadata {
             creates_room,
             resets_time: matches!(command, Command::Account(it) if matches!(it.change, Change::ResetTime { .. })),
             is_deferrable: matches!(act, Some(Operation::Ping { ping, .. }) if !ping.is_failure()),
+            has_first_post: false,
             count: 1,
         }
+    }
+
+    /// Returns the metadata of this command with its session's first post after it.
+    pub fn of_first_post(open: &OpenCommand) -> CommandMetadata {
+        CommandMetadata { has_first_post: true, count: 2, ..CommandMetadata::of(&Command::Open(open.clone())) }
     }
 
     /// Returns whether the command was already applied, and can be skipped. The server that the client is connected to

@@ -33,7 +33,8 @@ impl Housekeeping {
         let is_replication = match input {
             Input::Persisted(_) | Input::Heard(_) | Input::Timer => true,
             Input::Peer(_, PeerMessage::Cluster(message)) => {
-                matches!(message, ClusterMessage::Append { .. } | ClusterMessage::AppendAnswer { .. })
+                use ClusterMessage::{Append, AppendAnswer, LeaderDurable};
+                matches!(message, Append { .. } | AppendAnswer { .. } | LeaderDurable { .. })
             }
             Input::Peer(_, message) => matches!(message, PeerMessage::Forward { .. }),
             _ => false,

@@ -55,14 +55,15 @@ pub(crate) use output::CredentialKind;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+use crate::chat::command::SecretHash;
 use crate::chat::operation::OperationDraft;
 use crate::consensus::message::{ClusterMessage, Datagram, Record};
 use crate::consensus::{Cluster, ClusterOutput, JoinPlan, ReplicaIdentity, ReplicaRole};
 use crate::limits;
 use crate::model::{Ack, AuthMode, ErrorCode, Membership, Response, SequencedOperation, StopAt};
-use crate::protocol::wire::peer::{OBSOLETE_SINCE, PeerMessage};
+use crate::protocol::wire::peer::{FOLLOWER_COMMIT_SINCE, OBSOLETE_SINCE, PeerMessage};
 use crate::storage::log::{EventRef, LinkResult, ReadRequest, ReadResponse};
-use crate::types::{ConnId, GroupId, LogIndex, Now, ServerId, Tick};
+use crate::types::{ConnId, GroupId, LogIndex, Now, ServerId, SessionId, Tick};
 use command_metadata::CommandMetadata;
 use context::{Context, context};
 use output::{Output, PendingRead};
@@ -211,6 +212,9 @@ impl Node {
                 }
                 cluster::Clocks::probe(context!(self), server);
                 self.view.cluster.link_up(now, server, directory, boot);
+                if version >= FOLLOWER_COMMIT_SINCE {
+                    self.view.cluster.enable_follower_commit(server);
+                }
                 self.presence.send_all(context!(self), server);
                 self.members.on_link_changed(context!(self), server);
                 self.homes.on_link_changed(context!(self), server);
@@ -678,6 +682,8 @@ struct Iteration {
     applied: usize,
     /// What those commands cost beyond ordinary messages.
     extra_cost: usize,
+    /// The result of the `Open` command in the entry that is being applied.
+    opened: Option<(SecretHash, Result<SessionId, ErrorCode>)>,
 }
 
 #[cfg(test)]

@@ -254,6 +254,8 @@ impl FeatureLevel {
     pub(crate) const SPONSORS: FeatureLevel = FeatureLevel(10);
     /// The audit log includes privileged and destructive operations on rooms.
     pub(crate) const ROOM_AUDIT: FeatureLevel = FeatureLevel(10);
+    /// A leader accepts a post together with the opening of its session.
+    pub(crate) const FIRST_POSTS: FeatureLevel = FeatureLevel(10);
     /// The highest level that this program supports.
     pub(crate) const SUPPORTED: FeatureLevel = FeatureLevel(10);
 
@@ -314,6 +316,8 @@ impl Origin {
 impl RoomId {
     /// The lobby, a room that always exists. Its id is 1, the log index of the initial membership entry.
     pub const LOBBY: RoomId = RoomId(1);
+    /// Stands for the room of a first post, which the server finds by its name. No room has this id.
+    pub(crate) const BY_NAME: RoomId = RoomId(0);
 }
 
 /// The severity of a log line.

@@ -184,6 +184,12 @@ fn requests() -> Vec<Vec<u8>> {
         Request::Hello { agent: "syncnet".to_owned() },
         Request::Open { name: "Ann".to_owned(), key: [1; 32], secret: [2; 16], lamport: Lamport(300), is_guess: false },
         Request::Attach { session: SessionId(7), secret: [2; 16] },
+        syncnet::internals::first_post_request(
+            9,
+            ("ann", true),
+            [2; 16],
+            syncnet::internals::first_post("ops", "hi".into()),
+        ),
         match commands().remove(0) {
             Command::Act(operation) => Request::Act(operation),
             other => panic!("not an operation: {other:?}"),
@@ -462,6 +468,7 @@ fn messages() -> Vec<Vec<u8>> {
         ClusterMessage::Fetched { group, from: LogIndex(2), entries: vec![log_entry(2)] },
         ClusterMessage::Checkpoint { group, term, id, offset: 1, bytes: Blob::new(b"piece") },
         ClusterMessage::Obsolete { directory: DirectoryId(7), at: position(2, 9), address: None },
+        ClusterMessage::LeaderDurable { group: GroupId::ROOT, term: Term(2), index: LogIndex(9) },
     ];
     let mut messages: Vec<PeerMessage> = of_cluster.into_iter().map(PeerMessage::Cluster).collect();
     messages.push(PeerMessage::Forward { group, term, commands: commands().iter().map(command::encode).collect() });

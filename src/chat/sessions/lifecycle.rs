@@ -42,7 +42,7 @@ impl Sessions {
         accounts: &Accounts,
         open: &OpenCommand,
     ) -> Result<(SessionId, bool), ErrorCode> {
-        let OpenCommand { name, key, secret, is_guess, origin, .. } = open;
+        let OpenCommand { key, secret, origin, .. } = open;
         let principal = accounts.principal(key, env.clock.time_ms);
         authorize(env.auth, principal, Permission::OpenSession)?;
         if accounts.is_revoked_or_expired_token(key, env.clock.time_ms) {
@@ -62,16 +62,7 @@ impl Sessions {
         if !Quota::SESSIONS.allows(*origin, own, self.count_from(*origin), self.len()) {
             return Err(ErrorCode::TooManySessions);
         }
-        let name = match principal {
-            // Unless the authentication mode is open, an account must use its own name.
-            Principal::Account(account, _) if *is_guess || env.auth != AuthMode::Open => &account.name,
-            _ => accounts.bot(key).unwrap_or(name),
-        };
-        // All sessions that hold a name spell it the same way, so a new session adopts the existing spelling.
-        let name = match self.names.named(&name.folded) {
-            Some(held) => held,
-            None => Name::new(&name.shown, &name.folded),
-        };
+        let name = self.name_for(env, accounts, open);
         let holder = accounts.holder(&name.folded, *key).ok_or(ErrorCode::NameOwned)?;
         if !self.names.acquire(&name, holder) {
             return Err(ErrorCode::NameTaken);
@@ -82,6 +73,17 @@ impl Sessions {
             self.owners.charge(id, owner);
         }
         Ok((id, true))
+    }
+
+    /// Returns the name that a new session would get.
+    pub(crate) fn name_for(&self, env: &Env, accounts: &Accounts, open: &OpenCommand) -> Name {
+        let name = match accounts.principal(&open.key, env.clock.time_ms) {
+            // Unless the authentication mode is open, an account must use its own name.
+            Principal::Account(account, _) if open.is_guess || env.auth != AuthMode::Open => &account.name,
+            _ => accounts.bot(&open.key).unwrap_or(&open.name),
+        };
+        // All sessions that hold a name spell it the same way, so a new session adopts the existing spelling.
+        self.names.named(&name.folded).unwrap_or_else(|| Name::new(&name.shown, &name.folded))
     }
 
     /// Records activity on a session, reacquiring its name if possible. Returns whether the session holds its name.

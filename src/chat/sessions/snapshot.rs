@@ -85,9 +85,9 @@ impl Sessions {
         if self.last().is_some_and(|last| last >= session.id) {
             return Err(SnapshotError::Order("sessions"));
         }
-        // A session's operations come after the entry that opened it, which bounds how many it can have.
+        // All of a session's operations but the first come after the entry that opened it, which bounds how many it can have.
         let entries = env.new_id().checked_sub(session.id.0);
-        if entries.is_none_or(|entries| session.last.0 > commands_max(entries))
+        if entries.is_none_or(|entries| session.last.0.saturating_sub(1) > commands_max(entries))
             || session.last_active_ms > env.clock.age_ms
         {
             return Err(SnapshotError::Contradiction("session is ahead of the log"));

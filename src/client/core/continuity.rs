@@ -269,7 +269,7 @@ impl ClientCore {
         self.end_outdated_transfers();
         let unsent = self.outbox.drop_unsent();
         // Even if the session still exists, it may be behind this client.
-        if self.session.id().is_some() {
+        if self.first_post.abandon() || self.session.id().is_some() {
             self.expire();
         } else if self.session.is_rejected() {
             // The rejection came from the other history.

@@ -6,6 +6,7 @@ pub mod calls;
 pub mod continuity;
 pub(crate) mod dialing;
 pub mod files;
+mod first_post;
 pub(crate) mod keepalive;
 pub mod notifications;
 pub mod outbox;
@@ -33,6 +34,7 @@ use calls::{Call, DeliveryStatus, Event, Input, Options, Output, Ticket};
 use continuity::Continuity;
 use files::TransferError;
 use files::transfers::Transfers;
+use first_post::FirstPost;
 use keepalive::{Expectation, Keepalive, Liveness};
 use notifications::NotificationEvent;
 use outbox::Outbox;
@@ -97,6 +99,7 @@ pub struct ClientCore {
     session: ClientSession,
     outbox: Outbox,
     pipelining: Pipelining,
+    first_post: FirstPost,
     resends: ResendTimers,
     subscriptions: Subscriptions,
     /// The read markers that have not been sent yet, and the time at which to send them.
@@ -133,6 +136,7 @@ impl ClientCore {
             session: ClientSession::new(options.name, options.is_guess, options.key, options.secret),
             outbox: Outbox::default(),
             pipelining: Pipelining::default(),
+            first_post: FirstPost::default(),
             resends: ResendTimers::default(),
             subscriptions: Subscriptions::default(),
             read_markers: Default::default(),
@@ -236,6 +240,9 @@ impl ClientCore {
     fn on_call(&mut self, now: Tick, call: Call) {
         self.keepalive.on_request(now, self.expectation());
         match call {
+            Call::Submit { ticket, act, deadline } if act.is_first_post() => {
+                self.submit_first_post(ticket, act, deadline)
+            }
             Call::Submit { ticket, act, .. } if act.room_id().is_some_and(|room| !self.continuity.is_current(room)) => {
                 self.reject_outdated(ticket);
             }
@@ -296,7 +303,7 @@ impl ClientCore {
         self.closing = Some(now.after(limits::CLIENT_CLOSE_TIMEOUT).after(self.timing.allowance()));
         self.read_markers.1 = now;
         let opened = self.session.id().is_some() || self.session.is_requested();
-        if opened || (self.session.pending() && !self.outbox.is_empty()) {
+        if !self.first_post.keeps_session && (opened || (self.session.pending() && !self.outbox.is_empty())) {
             self.outbox.push(INTERNAL_TICKET, Operation::Close, None);
         } else {
             self.shut_down();
@@ -314,6 +321,9 @@ impl ClientCore {
 
     fn on_response(&mut self, now: Tick, response: Response) {
         self.keepalive.on_received(now);
+        if matches!(response, Response::Refused { id, .. } if self.first_post.has_request(id)) {
+            return self.on_first_post_rejected();
+        }
         let expected = match self.link {
             LinkStage::Handshaking(_) => matches!(response, Response::Welcome { .. } | Response::Fatal { .. }),
             LinkStage::Up { .. } => !matches!(response, Response::Welcome { .. }),
@@ -387,6 +397,9 @@ impl ClientCore {
             Response::Cluster(info) => self.on_cluster_info(now, info),
             Response::HistoryChecked { id, result } => self.on_history_checked(now, id, result),
             Response::Refused { id: 0, code: ErrorCode::Malformed, .. } if self.continuity.on_unknown_request() => {}
+            Response::Refused { id: 0, code: ErrorCode::Malformed, .. } if self.first_post.is_sent() => {
+                self.on_first_post_rejected();
+            }
             Response::Refused { id, .. } if self.continuity.on_rejected(now, id) => {}
             Response::Refused { id, code: ErrorCode::HistoryChanged, .. } if self.subscriptions.is_continuation(id) => {
                 self.on_history_changed(now);
@@ -506,7 +519,9 @@ impl ClientCore {
             self.session.renamed(name);
         }
         let name = self.session.name().to_string();
-        self.outbox.rewind();
+        if !self.decide_first_post(now, last) {
+            self.outbox.rewind();
+        }
         self.resends = ResendTimers::default();
         self.resends.resend_at = self.resend_deadline(now);
         self.emit(Event::Opened { session, name, new });
@@ -520,6 +535,7 @@ impl ClientCore {
             // This is about the previous session, whose end an acknowledgment has already reported.
             ErrorCode::NoSuchSession => self.session.retry_later(now),
             _ => {
+                self.on_first_post_rejected();
                 self.session.reject(code == ErrorCode::Suspended);
                 self.emit(Event::OpenRefused { code, text });
             }
@@ -655,6 +671,7 @@ impl ClientCore {
     fn reset_connection(&mut self, now: Tick) {
         self.timing.forget_ping();
         self.quorum_search.next_round = None;
+        self.first_post.on_connection_lost();
         self.session.rewind();
         self.outbox.rewind();
         self.resends = ResendTimers::default();

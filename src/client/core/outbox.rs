@@ -206,6 +206,19 @@ impl Outbox {
         self.sent.iter().all(|sent| sent.submission.ticket != ticket)
     }
 
+    /// Returns whether this is the ticket of the next command to be sent, and none has been sent before it.
+    pub(super) fn is_next(&self, ticket: Ticket) -> bool {
+        self.sent.is_empty() && self.waiting.front().is_some_and(|first| first.ticket == ticket)
+    }
+
+    /// Removes a session's first command, which has not been applied, and frees its number. Returns false if it is gone.
+    pub(super) fn remove_first(&mut self, ticket: Ticket) -> bool {
+        if self.is_next(ticket) {
+            return self.withdraw(ticket);
+        }
+        self.ticket_of(ClientSeq(1)) == Some(ticket) && !self.forget_session().is_empty()
+    }
+
     /// Gives the command with this ticket another one.
     pub(super) fn reassign(&mut self, ticket: Ticket, new: Ticket) {
         let submissions = self.sent.iter_mut().map(|sent| &mut sent.submission).chain(&mut self.waiting);

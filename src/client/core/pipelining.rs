@@ -38,6 +38,7 @@ impl ClientCore {
             self.last_id += 1;
             self.send(request);
         }
+        self.send_first_post(now, &open);
         self.send(open);
     }
 

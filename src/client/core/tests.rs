@@ -2,6 +2,7 @@
 
 mod continuity;
 mod files;
+mod first_post;
 mod notifications;
 mod slow_links;
 
@@ -117,6 +118,7 @@ fn summarize(request: &Request) -> String {
     match request {
         Request::Hello { .. } => "hello".into(),
         Request::Open { .. } => "open".into(),
+        Request::FirstPost { .. } => "first post".into(),
         Request::Attach { .. } => "attach".into(),
         Request::Act(SequencedOperation { head, user, act: operation }) => match operation {
             Operation::Post { .. } => format!("post {} {user}", numbers(head)),

@@ -38,6 +38,7 @@ impl Cluster {
             is_busy: true,
             hello: None,
             pacer: Pacer::default(),
+            supports_follower_commit: false,
             obsolete_round: None,
         });
         peer.reset_at = None;

@@ -54,6 +54,8 @@ pub(in crate::consensus) struct PeerLink {
     pub(in crate::consensus) is_busy: bool,
     pub(in crate::consensus) hello: Option<PeerHello>,
     pub(in crate::consensus) pacer: Pacer,
+    /// Whether the peer understands `ClusterMessage::LeaderDurable`.
+    pub(in crate::consensus) supports_follower_commit: bool,
     /// The term and round in which this server, as the leader, first saw that the link's directory is obsolete.
     pub(super) obsolete_round: Option<(Term, u64)>,
 }

@@ -53,7 +53,12 @@ impl Cluster {
             RoleState::Following(following) if has_advanced && following.matched.0 > 0 => {
                 following.is_response_due = true
             }
-            RoleState::Leader(_) => self.advance_commit(),
+            RoleState::Leader(leader) => {
+                if has_advanced {
+                    leader.commit_unsent_since.get_or_insert(self.now.tick);
+                }
+                self.advance_commit();
+            }
             _ => {}
         }
         self.commit_first_entry();

@@ -2,8 +2,9 @@
 //! the outputs are drained, so all proposals from one iteration reach a follower in a single message.
 
 use crate::consensus::message::{AppendResult, ClusterMessage, Entry, EntryKind};
+use crate::consensus::replication::follower_commit::Notice;
 use crate::consensus::replication::memory_log::entry_bytes;
-use crate::consensus::replication::progress::{FollowerProgress, SendMode};
+use crate::consensus::replication::progress::SendMode;
 use crate::consensus::role::RoleState;
 use crate::consensus::{Cluster, ClusterOutput, ReadPurpose};
 use crate::limits;
@@ -57,7 +58,7 @@ impl Cluster {
     }
 
     /// Records that a follower forwarded a command. A client of that follower is waiting for the result, so the
-    /// follower will be notified as soon as the commit index advances.
+    /// follower will be notified as soon as it can commit more.
     pub fn forwarded(&mut self, now: Now, server: ServerId) {
         self.advance_clock(now);
         if let RoleState::Leader(leader) = &mut self.role
@@ -74,30 +75,46 @@ impl Cluster {
         };
         leader.is_round_open = false;
         let servers: Vec<_> = leader.progress.keys().copied().collect();
+        let mut is_notice_held = false;
         for server in servers {
             if self.is_linked(server) {
                 self.flush_appends_to(server);
+                is_notice_held |= self.flush_notice_to(server);
             }
         }
-        let commit = self.commit;
-        if let RoleState::Leader(leader) = &mut self.role {
-            let is_notified =
-                |progress: &FollowerProgress| progress.mode != SendMode::Replicate || progress.commit_sent >= commit;
-            if leader.progress.values().all(is_notified) {
-                leader.commit_unsent_since = None;
-            }
+        if let RoleState::Leader(leader) = &mut self.role
+            && !is_notice_held
+        {
+            leader.commit_unsent_since = None;
         }
+    }
+
+    /// Tells a follower what it can commit, unless the appends have done so. Returns true if the notice is held back.
+    fn flush_notice_to(&mut self, server: ServerId) -> bool {
+        let (Some(notice), Some(leader)) = (self.due_notice(server), self.leader_state()) else {
+            return false;
+        };
+        let now = self.now.tick;
+        let forwarded_at = leader.progress.get(&server).and_then(|progress| progress.forwarded_at);
+        let client_is_waiting = forwarded_at.is_some_and(|at| now.since(at) < self.config.timing.heartbeat_interval);
+        if !client_is_waiting && leader.commit_notice_at().is_some_and(|at| now < at) {
+            return true;
+        }
+        match notice {
+            Notice::Commit => self.send_append(server, Vec::new()),
+            Notice::Durable(index) => self.announce_durable(server, index),
+        }
+        false
     }
 
     fn flush_appends_to(&mut self, server: ServerId) {
         let (start, last) = (self.log.start().index, self.log.last().index);
         let (first, now) = (self.log.first(), self.now.tick);
-        let forward_window = self.config.timing.heartbeat_interval;
         loop {
             let RoleState::Leader(leader) = &mut self.role else {
                 return;
             };
-            let (round, notify_at) = (leader.round, leader.commit_notice_at());
+            let round = leader.round;
             let Some(progress) = leader.progress.get_mut(&server) else {
                 return;
             };
@@ -131,11 +148,7 @@ impl Cluster {
             // If a probe falls before the entries in memory, skip the disk read. An empty append is enough to find
             // where the logs match.
             let probes = progress.mode == SendMode::Probe { in_flight: false };
-            let client_is_waiting = progress.forwarded_at.is_some_and(|at| now.since(at) < forward_window);
-            let commit_notice_due = client_is_waiting || notify_at.is_none_or(|at| now >= at);
-            let sends_commit =
-                commit_notice_due && progress.mode == SendMode::Replicate && progress.commit_sent < self.commit;
-            if probes || sends_commit || progress.is_heartbeat_due || progress.round_sent < round {
+            if probes || progress.is_heartbeat_due || progress.round_sent < round {
                 self.send_append(server, Vec::new());
             }
             if mode == SendMode::Checkpoint {
@@ -291,6 +304,7 @@ impl Cluster {
                 progress.matched(received, durable);
                 if counts {
                     progress.counted = progress.counted.max(durable);
+                    progress.matched_round = progress.matched_round.max(round.min(leader.round));
                     self.advance_commit();
                 }
             }

@@ -56,14 +56,31 @@ pub(in crate::consensus) struct FollowerProgress {
     pub(in crate::consensus) last_response_at: Tick,
     /// The highest round that the follower has acknowledged with the listed data directory.
     pub(in crate::consensus) round: u64,
+    /// Like `round`, but only for `Matched` responses.
+    pub(in crate::consensus) matched_round: u64,
     /// The highest round sent to the follower.
     pub(in crate::consensus) round_sent: u64,
     /// When the follower last forwarded a command from one of its clients.
     pub(in crate::consensus) forwarded_at: Option<Tick>,
     /// The last commit index sent to the follower.
     pub(in crate::consensus) commit_sent: LogIndex,
+    pub(in crate::consensus) announcements: Announcements,
     /// Whether an append is due, even if it is empty.
     pub(in crate::consensus) is_heartbeat_due: bool,
+}
+
+/// The highest durable indexes that the leader has announced to a follower in this term.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(in crate::consensus) struct Announcements {
+    pub(super) on_link: LogIndex,
+    /// The follower may have committed up to this index, and its acknowledgment may have been lost with the link.
+    on_lost_links: LogIndex,
+}
+
+impl Announcements {
+    pub(super) fn highest(self) -> LogIndex {
+        self.on_link.max(self.on_lost_links)
+    }
 }
 
 /// The state of a checkpoint transfer to a follower.
@@ -122,9 +139,11 @@ impl FollowerProgress {
             retry_read_at: now,
             last_response_at: now,
             round: 0,
+            matched_round: 0,
             round_sent: 0,
             forwarded_at: None,
             commit_sent: LogIndex(0),
+            announcements: Announcements::default(),
             is_heartbeat_due: true,
         }
     }
@@ -141,6 +160,7 @@ impl FollowerProgress {
             round: self.round,
             acknowledged: self.acknowledged,
             lost_data: self.lost_data,
+            announcements: Announcements { on_link: LogIndex(0), on_lost_links: self.announcements.highest() },
             sending: self.sending.as_ref().map(|sending| sending.resumed(now)),
             ..fresh
         };
@@ -152,7 +172,12 @@ impl FollowerProgress {
         self.disconnect(next, now);
         if self.directory.is_some_and(|before| before != directory) {
             let fresh = FollowerProgress::new(next, now);
-            *self = FollowerProgress { last_response_at: self.last_response_at, ..fresh };
+            // What the old directory has committed stays committed.
+            *self = FollowerProgress {
+                last_response_at: self.last_response_at,
+                announcements: self.announcements,
+                ..fresh
+            };
         }
         self.directory = Some(directory);
         self.verify_round = (self.acknowledged.0 > 0).then_some(round);
@@ -223,6 +248,14 @@ impl FollowerProgress {
         if matches!(self.mode, SendMode::Probe { .. }) && self.received.next() >= self.next {
             self.mode = SendMode::Replicate;
         }
+    }
+
+    /// Returns the highest index that the follower may have committed by itself before `round` started. A follower
+    /// acknowledges an entry before it commits it, so on one link the acknowledgment precedes its response to that
+    /// round.
+    pub(super) fn commit_bound(&self, round: u64) -> LogIndex {
+        let Announcements { on_link, on_lost_links } = self.announcements;
+        on_lost_links.max(if self.matched_round >= round { on_link.min(self.acknowledged) } else { on_link })
     }
 
     /// Returns whether a rejection carries new information. Pipelined appends are all rejected for the same reason, and

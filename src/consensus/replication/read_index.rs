@@ -1,8 +1,11 @@
 //! Linearizable reads (Ongaro's thesis, 2014, §6.4). Before serving a read, a server asks the leader for a read index
-//! and then waits until it has applied the log up to that index. The leader responds when both of these hold:
-//! 1. an entry from its own term is committed, and
+//! and then waits until it has applied the log up to that index. The leader responds when all of these hold:
+//! 1. an entry from its own term is committed,
 //! 2. a quorum has responded to an append sent after the request arrived. Otherwise a leader that was paused could
 //!    serve stale state.
+//! 3. it has committed every entry that a follower may have committed before the request arrived (see
+//!    `follower_commit`). The read index covers those entries. If it were sent before they are committed, a new leader
+//!    could remove them, and the reader would wait for an index that the log may never reach.
 
 use std::collections::VecDeque;
 
@@ -106,7 +109,10 @@ impl Cluster {
                     leader.is_round_open = true;
                     leader.round += 1;
                 }
-                leader.read_requests.push_back(ReadIndexRequest { from, id, since, round: leader.round, commit });
+                let announced = leader.progress.values().map(|progress| progress.announcements.highest()).max();
+                let announced = announced.unwrap_or_default();
+                let request = ReadIndexRequest { from, id, since, round: leader.round, commit, announced };
+                leader.read_requests.push_back(request);
             }
             _ => self.send_read_index(from, id, None),
         }
@@ -128,8 +134,14 @@ impl Cluster {
         let confirmed = self.roster.quorum_value(rounds);
         let mut done = Vec::new();
         while let Some(request) = leader.read_requests.front().filter(|request| request.round <= confirmed) {
+            // The responses lower the bound, so that reads continue while no follower can write to its disk.
+            let bound = leader.progress.values().map(|progress| progress.commit_bound(request.round)).max();
+            let at_followers = request.announced.min(bound.unwrap_or_default());
+            if at_followers > self.commit {
+                break;
+            }
             // Everything committed by earlier leaders precedes the first entry of our term.
-            done.push((request.from, request.id, request.commit.max(leader.term_start)));
+            done.push((request.from, request.id, request.commit.max(at_followers).max(leader.term_start)));
             leader.read_requests.pop_front();
         }
         for (from, id, index) in done {

@@ -55,6 +55,7 @@ pub fn message(rng: &mut Rng) -> ClusterMessage {
             let result = AppendResult::Mismatch { refused: LogIndex(number(rng)), hint: last };
             ClusterMessage::AppendAnswer { group, term, round: number(rng), result }
         }
+        8 if rng.chance(50) => ClusterMessage::LeaderDurable { group, term, index: LogIndex(rng.below(12)) },
         8 if rng.chance(50) => ClusterMessage::TransferChosen { group, term },
         8 => ClusterMessage::TransferNow { group, term },
         11 => ClusterMessage::AppendAnswer {

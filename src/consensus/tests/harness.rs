@@ -444,7 +444,10 @@ impl World {
                 self.links.insert(pair(a, b), self.counter);
                 for (at, other) in [(a, b), (b, a)] {
                     let (directory, boot) = (self.servers[&other].directory, self.servers[&other].boot);
-                    self.with_cluster(at, |cluster, now| cluster.link_up(now, other, directory, boot));
+                    self.with_cluster(at, |cluster, now| {
+                        cluster.link_up(now, other, directory, boot);
+                        cluster.enable_follower_commit(other);
+                    });
                 }
             }
             SimEvent::LinkDown { at, other, epoch } => {

@@ -4,6 +4,7 @@ mod admission;
 mod arbitrary;
 mod changes;
 mod disk;
+mod follower_commit;
 mod harness;
 mod invariants;
 mod outputs;

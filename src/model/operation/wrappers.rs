@@ -8,6 +8,7 @@ use super::extensions::Extensions;
 use super::{Operation, OperationKind};
 use crate::model::messages::presentation::Presentation;
 use crate::model::{Name, ThreadPlace};
+use crate::types::RoomId;
 
 /// The pattern of all wrappers, for a match that must be exhaustive although its operation has none.
 macro_rules! wrapper {
@@ -80,6 +81,11 @@ impl<'a> Operation<'a> {
 
     pub(crate) fn unwrapped(&self) -> &Operation<'a> {
         if let Operation::Presented { post, .. } = self.unnamed() { post } else { self.unnamed() }
+    }
+
+    /// Returns whether this is a post that leaves it to the server to find its room, as only a session's first post can.
+    pub(crate) fn is_first_post(&self) -> bool {
+        self.wrapped_name().is_some() && self.room_id() == Some(RoomId::BY_NAME)
     }
 
     pub(crate) fn wrapped_name(&self) -> Option<&Name> {

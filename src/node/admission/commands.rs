@@ -1,5 +1,6 @@
 //! Validates and queues commands from this server's clients.
 
+use super::first_post::{self, FirstPost};
 use super::mentions::resolve_mentions;
 use super::recalls::{NotAdmitted, TargetRead};
 use super::room_changes::explain_room_change;
@@ -7,11 +8,13 @@ use crate::chat::admission;
 use crate::chat::command::{Change, Command, ServerCommand};
 use crate::chat::operation::OperationDraft;
 use crate::limits;
-use crate::model::{Ack, Amendment, ErrorCode, Operation, OperationHeader, Outcome, PersonalChange, Report, Response};
+use crate::model::{
+    Ack, Amendment, ErrorCode, FirstPostRequest, Operation, OperationHeader, Outcome, PersonalChange, Report, Response,
+};
 use crate::node::files::{bind_uploads, explain_file_limit};
 use crate::node::homes::explain_abort;
 use crate::node::view::SequenceCheck;
-use crate::node::{Node, View, context};
+use crate::node::{CommandMetadata, Node, View, context};
 use crate::protocol::wire::command;
 use crate::storage::log::LinkResult;
 use crate::types::{Blob, ClientSeq, ConnId, FeatureLevel, Lamport, SessionId};
@@ -52,6 +55,21 @@ impl Node {
                 }
             }
         }
+    }
+
+    /// Queues the opening of a session together with its first post. Returns `None` if it declines both.
+    pub(in crate::node) fn propose_first_post(&mut self, conn: ConnId, request: FirstPostRequest) -> Option<()> {
+        let FirstPost { open, mut post } = first_post::prepare(&self.view, conn, request)?;
+        self.admit(conn, &mut post).ok()?;
+        let Ok(None) = self.recalls.resolve(&self.view, &mut post, false, None) else { return None };
+        let mentions = resolve_mentions(context!(self), &self.presence, conn, &post.view());
+        // If this is lost, only the opening is repeated.
+        self.view.connections.begin_opening(self.view.now.tick, conn, open.clone());
+        self.output.queue_command(CommandMetadata::of_first_post(&open), |out| {
+            command::encode_into(&Command::Open(open), out);
+            command::encode_into(&Command::admitted(post, mentions, None), out);
+        });
+        Some(())
     }
 
     /// Continues with the operations that have waited for a log read.

@@ -10,7 +10,7 @@ use crate::model::{Operation, Privacy, Response};
 use crate::node::reads::{Presence, departure_from};
 use crate::node::{Context, View};
 use crate::protocol::Codec;
-use crate::types::{AccountId, ConnId};
+use crate::types::{AccountId, ConnId, SessionId};
 
 /// Returns the mentions of an operation, or `None` if it cannot have any. Tells the sender about mentioned users who cannot
 /// read the room, about mentions that reach no one, and about a direct message that has no reader.
@@ -40,7 +40,12 @@ pub(super) fn resolve_mentions(
         unmatched.extend(found.unknown);
     }
 
-    let principal = accounts.principal(&cx.state.session(operation.head.session)?.key, cx.now.wall_ms);
+    // A first post has no session yet.
+    let key = match operation.head.session {
+        SessionId(0) => cx.key_of(conn)?,
+        session => cx.state.session(session)?.key,
+    };
+    let principal = accounts.principal(&key, cx.now.wall_ms);
     let writable = room.filter(|room| authorize(cx.auth(), principal, Permission::Post((*room).into())).is_ok());
     let writer = principal.account_id();
     let named = names.iter().filter_map(|name| accounts.named(name));

@@ -2,6 +2,7 @@
 //! `reads`, `files` and `homes`, and redirects clients through the node. Start at `commands`.
 
 mod commands;
+mod first_post;
 mod mentions;
 mod read_markers;
 mod recalls;

@@ -109,6 +109,11 @@ impl Node {
             Request::Open { name, key, secret, lamport, is_guess } => {
                 self.handle_open(conn, &name, key, secret, lamport, is_guess)
             }
+            Request::FirstPost { id, post } => {
+                if self.queries.is_identifying(conn) || self.propose_first_post(conn, *post).is_none() {
+                    self.reject(conn, id, ErrorCode::NotYet);
+                }
+            }
             Request::Attach { session, secret } => {
                 if !self.redirect(conn) && !self.attach(conn, session, secret, false) {
                     return Some(FreshQuery::Attach { session, secret });

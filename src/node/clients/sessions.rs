@@ -1,18 +1,17 @@
 //! Opens, attaches and ends the sessions of clients, and asks them to resend what may have been lost.
 
-use crate::chat::accounts::Principal;
 use crate::chat::admission;
 use crate::chat::authorization::Permission;
-use crate::chat::command::{Command, KeyId, OpenCommand, ServerCommand};
+use crate::chat::command::{Command, KeyId, OpenCommand, SecretHash, ServerCommand};
 use crate::config::Routing;
 use crate::consensus::ReplicaRole;
 use crate::limits;
-use crate::model::{AuthMode, ErrorCode, Response};
+use crate::model::{Ack, ErrorCode, Response};
 use crate::node::reads::{FreshQuery, ROOMS_PER_PAGE};
 use crate::node::{CredentialKind, Node};
 use crate::protocol::Codec;
 use crate::protocol::wire::auth;
-use crate::types::{ConnId, FeatureLevel, Lamport, Origin, SessionId};
+use crate::types::{ClientSeq, ConnId, FeatureLevel, Lamport, Origin, SessionId};
 
 impl Node {
     pub(in crate::node) fn request_resend_from_all(&mut self) {
@@ -55,7 +54,9 @@ impl Node {
                 let open = OpenCommand { name, key, secret, lamport, is_guess, origin };
                 // A server that has not applied the feature level yet would open the session without its origin.
                 let knows_level = knows_accounts || !self.view.is_catching_up();
-                if knows_level && self.view.authorize_session(conn, &open.key).is_ok() {
+                if self.view.connections.get(conn).is_some_and(|it| it.opening() == Some(&open)) {
+                    // The request that has brought the first post has proposed this command.
+                } else if knows_level && self.view.authorize_session(conn, &open.key).is_ok() {
                     self.open_session(conn, open);
                 } else {
                     self.start_fresh_query(conn, FreshQuery::Open(open.into()));
@@ -104,11 +105,7 @@ impl Node {
         if let Some(session) = found.filter(|session| session.named && session.key == opening.key) {
             return self.bind(conn, session.id);
         }
-        let keeps_name = match self.view.state.accounts().principal(&opening.key, self.view.now.wall_ms) {
-            Principal::Account(..) => !opening.is_guess && self.view.state.auth() == AuthMode::Open,
-            principal => principal == Principal::Guest,
-        };
-        if keeps_name && let Err(code) = self.view.confusables.check_user(&self.view.state, &opening.name) {
+        if let Err(code) = self.view.check_session_name(&opening) {
             self.view.connections.end_opening(conn);
             return self.reject_session(conn, code);
         }
@@ -171,6 +168,29 @@ impl Node {
             self.reject_session(conn, if is_known { ErrorCode::WrongSecret } else { ErrorCode::NoSuchSession });
         }
         true
+    }
+
+    /// Responds to the client that waits for this `Open` command. `has_post` says whether its entry had a first post.
+    pub(in crate::node) fn on_opened(
+        &mut self,
+        secret: &SecretHash,
+        result: Result<SessionId, ErrorCode>,
+        has_post: bool,
+    ) {
+        let Some(conn) = self.view.connections.conn_of_secret(secret) else { return };
+        match result {
+            Ok(session) => {
+                self.bind(conn, session);
+                let seq = ClientSeq(1);
+                if let Some(outcome) = self.view.state.outcome(session, seq).filter(|_| has_post) {
+                    self.acks.entry(conn).or_default().push(Ack { seq, outcome: outcome.clone() });
+                }
+            }
+            Err(code) => {
+                self.view.connections.end_opening(conn);
+                self.reject_session(conn, code);
+            }
+        }
     }
 
     /// Binds the session to this connection.

@@ -3,6 +3,7 @@
 //! only the leader issues: name releases, session expiries, settings changes, retention trims and feature level
 //! increases. On other servers the queue is empty.
 
+mod first_post;
 mod group_commit;
 
 use std::collections::VecDeque;
@@ -19,7 +20,7 @@ use crate::limits;
 use crate::model::FileLimits;
 use crate::protocol::wire::{command, entry};
 use crate::storage::maintenance::{RetainedCheckpoint, RetentionStatus};
-use crate::types::{Blob, BlobBuilder, FeatureLevel, Lamport, LogIndex, Now, ServerId, Span, Term, Tick};
+use crate::types::{Blob, BlobBuilder, FeatureLevel, Lamport, LogIndex, Now, ServerId, SessionId, Span, Term, Tick};
 use group_commit::GroupCommit;
 
 /// The maximum number of name releases and session expiries proposed at once.
@@ -100,10 +101,10 @@ impl Proposer {
             Ok(Command::Server(ServerCommand::TokenRejected(_))) if level < FeatureLevel::OWNERSHIP => return,
             Ok(Command::Server(ServerCommand::BackupResult(_))) if level < FeatureLevel::BACKUP_RESULTS => return,
             Ok(Command::Account(command)) if command.level() > level => return,
-            Ok(Command::Leader(_) | Command::Server(ServerCommand::Delivery(DeliveryCommand::Rewind(_)))) | Err(_) => {
-                return;
-            }
+            Ok(Command::Leader(_) | Command::Server(ServerCommand::Delivery(DeliveryCommand::Rewind(_)))) => return,
             Ok(command) => CommandMetadata::of(&command),
+            Err(_) if let Some(metadata) = first_post::validate(&command, level) => metadata,
+            Err(_) => return,
         };
         self.enqueue_from(from, command, metadata, level);
     }
@@ -170,15 +171,21 @@ impl Proposer {
         // Stamp as many commands as fit into one buffer, with many commands per entry.
         let (capacity, mut used) = (cluster.proposal_budget(), 0);
         let mut open = OpenEntry::default();
+        let mut last_index = cluster.last().index;
         let bytes_max = entry_bytes_max(config);
         while used < capacity
             && !waits
             && !stamper.awaits_time_reset
-            && let Some((bytes, metadata)) = self.queue.pop_front()
+            && let Some((mut bytes, metadata)) = self.queue.pop_front()
         {
             self.queued_bytes -= bytes.len();
             if metadata.is_applied(state) {
                 continue;
+            }
+            if metadata.has_first_post {
+                let session = SessionId(state.env().id_at(last_index.next()));
+                let Some(assigned) = first_post::assign_session(&bytes, session) else { continue };
+                bytes = assigned;
             }
             let follows = stamper.stamp(now, metadata.seen);
             if metadata.is_batchable && follows && open.fits(metadata.count, bytes.len(), bytes_max) {
@@ -187,6 +194,7 @@ impl Proposer {
                 self.stamped.push_with(|out| entry::payload_into(&stamper.stamp, &bytes, out));
                 used += entry::STAMP_BYTES + limits::ENTRY_OVERHEAD_BYTES;
                 open = OpenEntry::default();
+                last_index = last_index.next();
             }
             used += bytes.len();
             stamper.awaits_time_reset = metadata.resets_time;

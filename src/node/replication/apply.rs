@@ -153,6 +153,10 @@ impl Node {
             self.apply_command((index, Part(part)), stamp, command, iteration);
             iteration.applied += 1;
         }
+        // The response tells the client whether its first post was applied, so it has to wait for the end of the entry.
+        if let Some((secret, result)) = iteration.opened.take() {
+            self.on_opened(&secret, result, commands.len() > 1);
+        }
         Ok(())
     }
 
@@ -236,11 +240,11 @@ impl Node {
         self.watchers.record_read_replies(&self.view, command, reply_count);
         self.watchers.record_paging(command);
         self.watchers.record_unread(&self.view, command, &applied.items);
-        self.handle_reply(index, command, applied.result);
+        self.handle_reply(index, command, applied.result, iteration);
     }
 
     /// Passes the result of an applied command to the client that waits for it, if it is connected to this server.
-    fn handle_reply(&mut self, index: LogIndex, command: &Command<'_>, reply: Reply) {
+    fn handle_reply(&mut self, index: LogIndex, command: &Command<'_>, reply: Reply, iteration: &mut Iteration) {
         match reply {
             Reply::None
                 if let Command::Server(ServerCommand::Seen { marks } | ServerCommand::SeenInTimeline { marks }) =
@@ -276,17 +280,7 @@ impl Node {
                     change.respond(context!(self), result);
                 }
             }
-            Reply::Opened { secret, result } => {
-                if let Some(conn) = self.view.connections.conn_of_secret(&secret) {
-                    match result {
-                        Ok(session) => self.bind(conn, session),
-                        Err(code) => {
-                            self.view.connections.end_opening(conn);
-                            self.reject_session(conn, code);
-                        }
-                    }
-                }
-            }
+            Reply::Opened { secret, result } => iteration.opened = Some((secret, result)),
             Reply::Act { session, seq, fate } => {
                 let Some(conn) = self.view.connections.conn_of_session(session) else {
                     return;

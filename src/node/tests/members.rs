@@ -32,7 +32,9 @@ fn server(n: u16) -> ServerConfig {
 
 fn setup(me: u16, servers: std::ops::RangeInclusive<u16>) -> Setup {
     let (secrets, servers) = (vec![Secret(vec![7; 32])], servers.map(server).collect());
-    let config = Config { secrets, servers, leader: LeaderMode::Sticky, ..config(Retention::Forever) }.into();
+    let mut config = Config { secrets, servers, leader: LeaderMode::Sticky, ..config(Retention::Forever) };
+    config.chat.session_expiry = limits::SESSION_EXPIRY_DEFAULT;
+    let config = config.into();
     let (directory, recovered, state) = (DirectoryId(me.into()), Recovered::default(), State::new());
     Setup { config, me: id(me), directory, boot: Boot(1), recovered, state, replaced: false, seed: me.into() }
 }

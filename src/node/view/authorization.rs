@@ -4,7 +4,7 @@ use super::View;
 use crate::chat::Room;
 use crate::chat::accounts::Principal;
 use crate::chat::authorization::{Permission, RoomRef, authorize};
-use crate::chat::command::KeyId;
+use crate::chat::command::{KeyId, OpenCommand};
 use crate::model::{AuthMode, ErrorCode, Operation, Privacy, direct_participants, is_direct_name};
 use crate::node::view::connections::Caller;
 use crate::protocol::Codec;
@@ -68,6 +68,15 @@ impl View {
     pub fn authorize_session(&self, conn: ConnId, key: &KeyId) -> Result<(), ErrorCode> {
         let principal = self.state.accounts().principal(key, self.now.wall_ms);
         authorize(self.auth_on(conn, principal), principal, Permission::OpenSession)
+    }
+
+    /// Checks that a session which would get the requested name does not imitate another user with it.
+    pub fn check_session_name(&self, open: &OpenCommand) -> Result<(), ErrorCode> {
+        let keeps_name = match self.state.accounts().principal(&open.key, self.now.wall_ms) {
+            Principal::Account(..) => !open.is_guess && self.state.auth() == AuthMode::Open,
+            principal => principal == Principal::Guest,
+        };
+        if keeps_name { self.confusables.check_user(&self.state, &open.name) } else { Ok(()) }
     }
 
     /// Returns the network that a connection comes from.

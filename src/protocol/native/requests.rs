@@ -5,7 +5,9 @@ use super::fields::{FieldReader, FieldWriter};
 use super::frame_types::frame_types;
 use super::{MAGIC, RECORDS_VERSION, VERSIONS};
 use crate::limits;
-use crate::model::{BackupRequest, Request, Search, Selection, SequencedOperation, StartAt, StopAt};
+use crate::model::{
+    BackupRequest, FirstPostRequest, Operation, Request, Search, Selection, SequencedOperation, StartAt, StopAt,
+};
 use crate::protocol::wire::{Error, command, common_version, frame, varint};
 use crate::types::Blob;
 
@@ -59,6 +61,7 @@ frame_types! {
     EARLIER_INBOX = 46 since 2 => EarlierInbox { id, filter };
     REPORT = 47 since 2 => Report { id, report };
     THREADS = 48 since 2 => Threads { id, before };
+    FIRST_POST = 49 since 2;
 }
 
 /// A decoded client frame.
@@ -86,10 +89,10 @@ pub fn encode_request(request: &Request, out: &mut Vec<u8>) {
             Request::Open { name, key, secret, lamport, is_guess } => {
                 out.field(if *is_guess { OPEN_GUESS } else { OPEN }).field((name, key, secret, lamport))
             }
-            Request::Act(operation) => {
-                let mut bytes = Vec::with_capacity(128);
-                command::encode_operation(operation, &mut bytes);
-                out.field(OPERATION).field(Blob::new(&bytes))
+            Request::Act(operation) => out.field(OPERATION).field(operation_bytes(operation)),
+            Request::FirstPost { id, post } => {
+                let operation = operation_bytes(&post.operation);
+                out.field(FIRST_POST).field((id, post.secret, post.is_guess, post.requires_account, operation))
             }
             Request::ChangedRooms { id, after, within_ms, include } => {
                 out.field(CHANGED_ROOMS).field((id, after, within_ms, include))
@@ -132,6 +135,26 @@ pub fn encode_request(request: &Request, out: &mut Vec<u8>) {
     });
 }
 
+fn operation_bytes(operation: &SequencedOperation<'_>) -> Blob {
+    let mut bytes = Vec::with_capacity(128);
+    command::encode_operation(operation, &mut bytes);
+    Blob::new(&bytes)
+}
+
+fn owned_post(
+    SequencedOperation { head, user, mut act }: SequencedOperation<'_>,
+) -> Result<SequencedOperation<'static>, Error> {
+    let extras = act.take_extras();
+    let post = match act {
+        Operation::Post { room, text, dedup } => Operation::Post { room, text: text.into_owned().into(), dedup },
+        Operation::Notify { room, notice, dedup } => {
+            Operation::Notify { room, notice: notice.into_owned().into(), dedup }
+        }
+        _ => return Err(Error::Malformed { what: "first post", why: "not a post".to_string() }),
+    };
+    Ok(SequencedOperation { head, user: user.into_owned().into(), act: post.wrap(extras) })
+}
+
 /// Decodes the body of a request frame. `version` is the connection's protocol version.
 ///
 /// # Errors
@@ -158,6 +181,11 @@ pub fn decode_request(version: u16, body: &[u8]) -> Result<RequestFrame<'_>, Err
         OPEN | OPEN_GUESS => {
             let (name, key, secret, lamport) = fields.field()?;
             Request::Open { name, key, secret, lamport, is_guess: kind == OPEN_GUESS }
+        }
+        FIRST_POST => {
+            let (id, secret, is_guess, requires_account, bytes): (_, _, _, _, Blob) = fields.field()?;
+            let operation = owned_post(command::decode_operation(&bytes)?)?;
+            Request::FirstPost { id, post: FirstPostRequest { secret, is_guess, requires_account, operation }.into() }
         }
         CHANGED_ROOMS => {
             let (id, after, within_ms, include) = fields.field()?;

@@ -505,6 +505,7 @@ fn golden_bytes_of_alert_chunks_own_files_and_typing() {
         UnreadThread,
     };
     let (file, room_id, seq) = (crate::types::FileId(7), RoomId(1), Seq(2));
+    let first_post = crate::internals::first_post("o", "t".into());
     for (request, golden) in [
         (Request::AlertChunks { id: 5, after: (room_id, seq), known: vec![9], watch: true }, "2305 0102 0109 01"),
         (Request::OwnFiles { id: 5, after: Some((3, file)) }, "2405 010307"),
@@ -525,6 +526,10 @@ fn golden_bytes_of_alert_chunks_own_files_and_typing() {
         ),
         (Request::Report { id: 5, report: crate::internals::backup_report("h", None).into() }, "2f05 01 00 0168 00"),
         (Request::Threads { id: 5, before: Some(Lamport(9)) }, "3005 0109"),
+        (
+            crate::internals::first_post_request(5, ("u", true), [2; 16], first_post),
+            "3105 02020202020202020202020202020202 0100 1f1b00010017000000016f016f12010001000a00000000000000000175017400",
+        ),
     ] {
         let mut out = Vec::new();
         encode_request(&request, &mut out);

@@ -347,6 +347,12 @@ pub fn decode_operation(bytes: &[u8]) -> Result<SequencedOperation<'_>, Error> {
     parse_operation(kind, body)?.ok_or_else(|| Error::Malformed { what: "operation", why: why() })
 }
 
+/// Splits consecutive commands into the first and the rest, without decoding them.
+pub(crate) fn split_first(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+    let &[_, _, _, _, length @ ..] = bytes.first_chunk::<ENVELOPE_BYTES>()?;
+    bytes.split_at_checked(ENVELOPE_BYTES.checked_add(u32::from_le_bytes(length) as usize)?)
+}
+
 /// Splits a command into its kind and body.
 fn split_envelope(bytes: &[u8]) -> Result<(u16, &[u8]), Error> {
     let malformed = |why| Error::Malformed { what: "command", why };

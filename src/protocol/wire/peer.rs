@@ -42,6 +42,8 @@ pub(crate) const SHARES_TAKEOVER: u16 = 10;
 pub(crate) const VERIFIES_FILES: u16 = 10;
 /// The first version in which servers send [`PeerMessage::SignOnRules`].
 pub(crate) const ANNOUNCES_SIGN_ON_RULES: u16 = 10;
+/// The first version in which servers send [`ClusterMessage::LeaderDurable`].
+pub(crate) const FOLLOWER_COMMIT_SINCE: u16 = 10;
 /// The magic number that starts a handshake.
 pub const MAGIC: u32 = u32::from_le_bytes(*b"SYNP");
 /// Replaces [`MAGIC`] in the handshake of a file link.
@@ -283,6 +285,7 @@ mod tests {
                 },
                 "001407020300",
             ),
+            (ClusterMessage::LeaderDurable { group, term, index: LogIndex(9) }, "0015000209"),
         ];
         for (message, golden) in messages {
             let mut out = Vec::new();

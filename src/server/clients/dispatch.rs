@@ -9,7 +9,7 @@ use super::outcome::Dispatch;
 use super::proxied::RequestGate;
 use super::rate_limit::{ClientRateLimiter, too_fast, weight, weight_of_text};
 use crate::limits;
-use crate::model::Response;
+use crate::model::{Request, Response};
 use crate::node::Input;
 use crate::protocol::{self, ClientMessage, ClientProtocol};
 use crate::server::clients::connection::Connection;
@@ -94,7 +94,16 @@ pub(super) fn dispatch_next(
         ClientMessage::Ask(_) if !has_query_budget => return Dispatch::OverBudget,
         // A distant client sends its reads ahead. The response to an earlier one resumes the connection.
         ClientMessage::Ask(request) if is_native && node.is_read_ahead(id, &request) => return Dispatch::Backpressure,
+        ClientMessage::Ask(Request::FirstPost { .. }) if !node.accepts_commands(id, quota.commands) => {
+            return Dispatch::Held;
+        }
         ClientMessage::Ask(request) => {
+            if let Request::FirstPost { .. } = request
+                && let Err(at) =
+                    rate_limiter.charge_write(now.tick, (id, origin, node.account_on(id)), weight_of_text(consumed))
+            {
+                return Dispatch::RateLimited(at);
+            }
             let cost = node.query_cost(&request);
             node.step(now, Input::Client(id, request));
             cost

@@ -1,12 +1,15 @@
 //! Bounded model checking of the real `Cluster` with three servers. A breadth-first search explores every order of
-//! frame deliveries, syncs, timeouts, link failures, crashes and membership changes up to a given depth, for both election modes. These
-//! invariants are checked after every step:
+//! frame deliveries, syncs, timeouts, link failures, crashes, reads and membership changes up to a given depth, for both
+//! election modes. These invariants are checked after every step:
 //!
 //! - figure 3 of the Raft paper (Ongaro and Ousterhout, 2014): election safety, leader append-only, log matching,
 //!   leader completeness, state machine safety;
 //! - a vote is durable before it is granted, a leader's own vote before it leads, and both survive a crash;
 //! - a follower's received and durable indexes are true, and durable entries survive a crash;
-//! - committed entries are durable on a majority of the voters, for a membership entry of both the old and the new ones, and no server logs an error or panics.
+//! - an entry that a leader or a follower commits is durable on a majority of the voters, for a membership entry of both
+//!   the old and the new ones;
+//! - a read index is committed, and covers every entry that any server had committed when the read started;
+//! - no server logs an error or panics.
 //!
 //! The simulator explores a few event orders over long runs, whereas this test explores all event orders, but only for
 //! a few steps. To reach interesting states, searches start from several prepared states (see `roots`). `Bounds` limits
@@ -68,8 +71,17 @@ struct Search {
     depth: usize,
 }
 
-const ZERO_BOUNDS: Bounds =
-    Bounds { crashes: 0, resets: 0, timeouts: 0, timers: 0, proposals: 0, stops: 0, changes: 0, heartbeats: 0 };
+const ZERO_BOUNDS: Bounds = Bounds {
+    crashes: 0,
+    resets: 0,
+    timeouts: 0,
+    timers: 0,
+    proposals: 0,
+    reads: 0,
+    stops: 0,
+    changes: 0,
+    heartbeats: 0,
+};
 
 /// The number of levels that a short run omits from each search.
 const LEVELS_OMITTED: usize = 4;
@@ -85,6 +97,10 @@ const SEARCHES: &[Search] = &[
         depth: 10,
     },
     Search { root: Root::Committed, bounds: Bounds { crashes: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 16 },
+    Search { root: Root::Announced, bounds: Bounds { reads: 1, crashes: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 11 },
+    Search { root: Root::Announced, bounds: Bounds { reads: 1, resets: 1, proposals: 1, ..ZERO_BOUNDS }, depth: 13 },
+    Search { root: Root::Announced, bounds: Bounds { reads: 1, changes: 1, crashes: 1, ..ZERO_BOUNDS }, depth: 10 },
+    Search { root: Root::Orphaned, bounds: Bounds { reads: 1, crashes: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 13 },
     Search { root: Root::Divergent, bounds: Bounds { crashes: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 12 },
     Search { root: Root::Figure8, bounds: Bounds { resets: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 14 },
     Search { root: Root::Settled, bounds: Bounds { changes: 2, crashes: 1, ..ZERO_BOUNDS }, depth: 12 },
@@ -145,6 +161,8 @@ fn assert_invariants_hold(election: Election) {
         ("leaders elected", all.elected, 3_000),
         ("leaders elected after a commit", all.elected_after_commit, 300),
         ("entries committed", all.committed, 20_000),
+        ("entries committed by a follower", all.committed_by_follower, 140_000),
+        ("reads ahead of the leader", all.reads_ahead_of_leader, 2_000),
         ("logs truncated", all.truncated, 1_000),
         ("unsynced records lost", all.lost, 4_500),
         ("votes rejected", all.rejected_votes, 160),
@@ -252,7 +270,7 @@ fn deeper() {
     }
     assert!(
         roots > 0,
-        "unknown root: expected gathered, settled, committed, divergent, figure8, onevoter, growing or shrinking"
+        "unknown root: expected gathered, settled, committed, announced, orphaned, divergent, figure8, onevoter, growing or shrinking"
     );
     assert!(traces.is_empty(), "{} searches found a violation", traces.len());
 }

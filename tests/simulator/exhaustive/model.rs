@@ -14,7 +14,7 @@ use syncnet::consensus::message::{AppendResult, ClusterMessage, Datagram, Entry,
 use syncnet::types::{LogIndex, Term};
 
 use super::membership::{CHANGES, change, required_voters};
-use super::server::{Disk, Input, SERVERS, Server, StepOutput, id};
+use super::server::{Disk, Input, ReadStart, SERVERS, ServedRead, Server, StepOutput, id};
 use super::state::{
     Action, Bounds, DIRECTIONS, Facts, History, PAIRS, Sabotage, State, Step, StepCoverage, direction_index, forge,
     pair,
@@ -156,6 +156,9 @@ impl Model {
             if facts.leads.is_some() && used.proposals < bounds.proposals {
                 actions.push(Action::Propose(server));
             }
+            if used.reads < bounds.reads {
+                actions.push(Action::Read(server));
+            }
             if facts.leads.is_some() && used.changes < bounds.changes {
                 actions.extend((0..CHANGES).map(|number| Action::Change(server, number)));
             }
@@ -202,6 +205,12 @@ impl Model {
             Action::Propose(at) => {
                 used.proposals += 1;
                 self.step(&mut next, at.into(), (3, 0, 0), Input::Propose, &mut coverage)?
+            }
+            Action::Read(at) => {
+                used.reads += 1;
+                let start = self.read_start(state);
+                let key = (12, start.committed, u8::from(start.is_ahead_of_leader));
+                self.step(&mut next, at.into(), key, Input::Read(start), &mut coverage)?
             }
             Action::Stop(at) => {
                 used.stops += 1;
@@ -250,6 +259,13 @@ impl Model {
             next.heartbeats = [0; 6];
         }
         Ok((next != *state).then_some((next, coverage)))
+    }
+
+    fn read_start(&self, state: &State) -> ReadStart {
+        let committed = self.histories.get(state.history).committed.len();
+        let is_behind = |facts: &Facts| facts.leads.is_some() && facts.commit < committed;
+        let is_ahead_of_leader = (0..SERVERS).any(|at| is_behind(self.facts_of(state, at)));
+        ReadStart { committed: committed as u8, is_ahead_of_leader }
     }
 
     /// Handles a crash. Messages addressed to the crashed process are lost, but messages that it already sent may still
@@ -388,6 +404,10 @@ impl Model {
             }
         }
         self.check_invariants(state, at, before, coverage)?;
+        for read in &step.reads {
+            self.check_read(state, at, read)?;
+            coverage.read_ahead_of_leader |= read.start.is_ahead_of_leader;
+        }
         Ok(true)
     }
 
@@ -414,12 +434,13 @@ impl Model {
         if after.cluster.is_none() && !lies {
             after.check_crash()?;
         }
-        let StepOutput { sends, heartbeat, tokens, truncated: is_cut, has_lost, .. } = output;
+        let StepOutput { sends, heartbeat, tokens, reads, truncated: is_cut, has_lost, .. } = output;
         Ok(Some(Step {
             server: self.put_server(after),
             sends: sends.into_iter().map(|(to, message)| (to as u8, self.messages.intern(message).0)).collect(),
             heartbeat: heartbeat.map(|heartbeat| self.datagrams.intern(heartbeat).0),
             tokens: tokens.into_iter().map(|(to, token)| (to as u8, self.datagrams.intern(token).0)).collect(),
+            reads,
             truncated: is_cut,
             has_lost,
         }))
@@ -445,6 +466,18 @@ impl Model {
             return Err(format!(
                 "{at} falsely reported to {to} entries received up to {received} and durable up to {durable}"
             ));
+        }
+        Ok(())
+    }
+
+    /// Checks that a read sees all that was committed before it started, and waits only for committed entries.
+    fn check_read(&self, state: &State, at: usize, read: &ServedRead) -> Result<(), String> {
+        let (me, index, before) = (id(at), read.index, read.start.committed);
+        if index.0 < u64::from(before) {
+            return Err(format!("stale read: {me} got the read index {index} after entry {before} was committed"));
+        }
+        if index.0 as usize > self.histories.get(state.history).committed.len() {
+            return Err(format!("{me} got the read index {index}, which is not committed"));
         }
         Ok(())
     }
@@ -499,6 +532,7 @@ impl Model {
                     let changed = changed.get_or_insert_with(|| (*history).clone());
                     changed.committed.push((entry, facts.term));
                     coverage.committed = true;
+                    coverage.committed_by_follower |= facts.leads.is_none() && !is_membership(&entry);
                     coverage.changed |= is_membership(&entry);
                 }
             }

@@ -22,6 +22,11 @@ pub enum Root {
     Settled,
     /// Continues from `Settled`: an entry is committed, but `s2` does not have it because its link to `s3` is broken.
     Committed,
+    /// Continues from `Settled`: `s3` has synced a new entry and announced that. The append and the announcement have
+    /// reached `s1`, which commits the entry with its next sync. They are in flight to `s2`.
+    Announced,
+    /// Continues from `Announced`: `s1` has committed the entry, and `s3` has crashed without knowing. `s2` lacks the entry.
+    Orphaned,
     /// `s3` crashed as leader with an unreplicated entry. `s2` now leads and has a different unreplicated entry at that
     /// index. `s3` has restarted.
     Divergent,
@@ -177,6 +182,7 @@ pub fn build(model: &mut Model, root: Root) -> State {
         timeouts: many,
         timers: many,
         proposals: many,
+        reads: 0,
         stops: 0,
         changes: many,
         heartbeats: many,
@@ -209,6 +215,15 @@ pub fn build(model: &mut Model, root: Root) -> State {
         script.must_apply(Action::Persist(2));
         script.replicate_to(0);
         script.replicate_to(1);
+    }
+    if matches!(root, Root::Announced | Root::Orphaned) {
+        script.must_apply(Action::Propose(2));
+        script.must_apply(Action::Persist(2));
+        while script.try_apply(Action::Deliver(direction_index(2, 0) as u8)) {}
+    }
+    if root == Root::Orphaned {
+        script.must_apply(Action::Persist(0));
+        script.crash(2);
     }
     if root == Root::Committed {
         script.cut(1, 2);

@@ -53,6 +53,8 @@ pub struct Report {
     pub elected: u64,
     pub elected_after_commit: u64,
     pub committed: u64,
+    pub committed_by_follower: u64,
+    pub reads_ahead_of_leader: u64,
     pub truncated: u64,
     pub lost: u64,
     pub rejected_votes: u64,
@@ -67,6 +69,8 @@ impl Report {
         self.elected += u64::from(coverage.elected);
         self.elected_after_commit += u64::from(coverage.elected_after_commit);
         self.committed += u64::from(coverage.committed);
+        self.committed_by_follower += u64::from(coverage.committed_by_follower);
+        self.reads_ahead_of_leader += u64::from(coverage.read_ahead_of_leader);
         self.truncated += u64::from(coverage.truncated);
         self.lost += u64::from(coverage.lost);
         self.rejected_votes += u64::from(coverage.rejected_vote);
@@ -79,12 +83,15 @@ impl Report {
     /// Formats the coverage counters.
     pub fn format_coverage(&self) -> String {
         format!(
-            "leaders elected {}, after a commit {}; entries committed {}, logs truncated {}, unsynced records lost {}, \
+            "leaders elected {}, after a commit {}; entries committed {}, by a follower {}; reads ahead of the leader {}, \
+             logs truncated {}, unsynced records lost {}, \
              votes rejected {}, log mismatches {}, leadership transfers {}, membership changes {}, \
              leaders elected during one {}",
             self.elected,
             self.elected_after_commit,
             self.committed,
+            self.committed_by_follower,
+            self.reads_ahead_of_leader,
             self.truncated,
             self.lost,
             self.rejected_votes,
@@ -102,6 +109,8 @@ impl Report {
         self.elected += other.elected;
         self.elected_after_commit += other.elected_after_commit;
         self.committed += other.committed;
+        self.committed_by_follower += other.committed_by_follower;
+        self.reads_ahead_of_leader += other.reads_ahead_of_leader;
         self.truncated += other.truncated;
         self.lost += other.lost;
         self.rejected_votes += other.rejected_votes;

@@ -1,7 +1,7 @@
 //! One server of the model: the real `Cluster`, a disk, its unsynced writes and a local clock. A step is a pure
 //! function of the server and the input. Single-server invariants are checked here after every step.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use syncnet::config::Config;
@@ -12,6 +12,7 @@ use syncnet::consensus::message::{
     Record, Recovered,
 };
 use syncnet::consensus::{Cluster, ClusterOutput, ReplicaIdentity, ReplicaRole};
+use syncnet::internals::enable_follower_commit;
 use syncnet::types::{
     AppendId, Blob, Boot, ClusterId, DirectoryId, LogIndex, LogLevel, Now, RingPosition, ServerId, Span, Term, Tick,
 };
@@ -131,6 +132,24 @@ pub struct Server {
     last_vote: Option<(Term, ServerId)>,
     /// The last entry reported as durable, with the leader's term. Only a later leader may replace it.
     acknowledged: (Term, LogIndex),
+    /// The pending reads by token.
+    reads: BTreeMap<u64, ReadStart>,
+}
+
+/// What the whole cluster had committed when a read started.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct ReadStart {
+    /// The number of entries that any server had committed, and may have acknowledged to a client.
+    pub committed: u8,
+    /// Whether a leader had yet to commit some of them.
+    pub is_ahead_of_leader: bool,
+}
+
+/// A read that has received its read index.
+#[derive(Clone, Copy, Debug)]
+pub struct ServedRead {
+    pub start: ReadStart,
+    pub index: LogIndex,
 }
 
 /// An input to one server.
@@ -151,6 +170,7 @@ pub enum Input<'a> {
     /// The clock advances to the next deadline, usually a heartbeat.
     Timer,
     Propose,
+    Read(ReadStart),
     /// A graceful stop. A leader transfers leadership.
     Stop,
     /// A leader is asked for the membership change with this number.
@@ -175,6 +195,7 @@ pub struct StepOutput {
     pub sends: Vec<(usize, ClusterMessage)>,
     pub heartbeat: Option<Datagram>,
     pub tokens: Vec<(usize, Datagram)>,
+    pub reads: Vec<ServedRead>,
     /// Whether the log was truncated.
     pub truncated: bool,
     /// Whether a crash lost unsynced records.
@@ -196,6 +217,7 @@ impl Server {
             next_append: AppendId(0),
             last_vote: None,
             acknowledged: (Term(0), LogIndex(0)),
+            reads: BTreeMap::new(),
         }
     }
 
@@ -258,8 +280,12 @@ impl Server {
                             return Ok(None);
                         }
                     }
+                    Input::Read(start) => server.reads.extend(cluster.read(now).map(|token| (token, start))),
                     Input::Stop => cluster.stop(now),
-                    Input::LinkUp { other, boot } => cluster.link_up(now, id(other), directory(other), boot),
+                    Input::LinkUp { other, boot } => {
+                        cluster.link_up(now, id(other), directory(other), boot);
+                        enable_follower_commit(cluster, id(other));
+                    }
                     Input::LinkDown { other } => cluster.link_down(now, id(other)),
                     Input::Timer => server.timer(),
                     _ => {}
@@ -290,6 +316,7 @@ impl Server {
 
     fn crash(&mut self, keep: usize, loses_last_sync: bool, step_output: &mut StepOutput) -> Result<(), String> {
         self.cluster = None;
+        self.reads.clear();
         step_output.has_lost = keep < self.waiting();
         if loses_last_sync && let Some(earlier) = self.earlier.take() {
             self.disk = *earlier;
@@ -381,7 +408,11 @@ impl Server {
                     | ClusterOutput::Renounce(_) => {
                         return Err(format!("{} unexpectedly needs a checkpoint or a new data directory", id(self.at)));
                     }
-                    ClusterOutput::ReadDone { .. } | ClusterOutput::LeaderChanged => {}
+                    ClusterOutput::ReadDone { token, index } => {
+                        let served = self.reads.remove(&token).zip(index);
+                        step_output.reads.extend(served.map(|(start, index)| ServedRead { start, index }));
+                    }
+                    ClusterOutput::LeaderChanged => {}
                     ClusterOutput::Event { level, text } => {
                         if level == LogLevel::Error {
                             return Err(format!("{} logged an error: {text}", id(self.at)));

@@ -4,7 +4,7 @@ use syncnet::consensus::message::{AppendResult, ClusterMessage, PreVoteRejection
 use syncnet::types::{Boot, LogIndex, Term};
 use syncnet::util::rng::mix;
 
-use super::server::SERVERS;
+use super::server::{SERVERS, ServedRead};
 
 /// The ordered pairs of servers: (from, to).
 pub const DIRECTIONS: [(usize, usize); 6] = [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)];
@@ -28,6 +28,7 @@ pub struct Bounds {
     /// The number of individual timer expirations, such as those for heartbeats and token retransmissions.
     pub timers: u8,
     pub proposals: u8,
+    pub reads: u8,
     pub stops: u8,
     /// The number of membership changes.
     pub changes: u8,
@@ -48,6 +49,7 @@ impl Bounds {
                 "timeouts" => &mut bounds.timeouts,
                 "timers" => &mut bounds.timers,
                 "proposals" => &mut bounds.proposals,
+                "reads" => &mut bounds.reads,
                 "stops" => &mut bounds.stops,
                 "changes" => &mut bounds.changes,
                 "heartbeats" => &mut bounds.heartbeats,
@@ -66,6 +68,8 @@ pub enum Action {
     Timeout(u8),
     Timer(u8),
     Propose(u8),
+    /// A client of a server starts a read.
+    Read(u8),
     Stop(u8),
     /// A leader is asked for the change with the given number (see `membership::change`).
     Change(u8, u8),
@@ -130,7 +134,7 @@ impl State {
         let words = self.servers.iter().chain(&self.queues).chain(&self.heartbeats).chain(&self.tokens);
         let rest = [
             self.history,
-            bits(&self.links) << 8 | bits(&self.believed_up),
+            u32::from(used.reads) << 16 | bits(&self.links) << 8 | bits(&self.believed_up),
             u32::from_le_bytes([used.crashes, used.resets, used.timeouts, used.timers]),
             u32::from_le_bytes([used.proposals, used.stops, used.heartbeats, used.changes]),
         ];
@@ -150,6 +154,10 @@ pub struct StepCoverage {
     /// A leader was elected after a proposed entry had been committed.
     pub elected_after_commit: bool,
     pub committed: bool,
+    /// A follower was the first to commit an entry.
+    pub committed_by_follower: bool,
+    /// A read was served that had started while a follower was ahead of the leader's commit index.
+    pub read_ahead_of_leader: bool,
     pub truncated: bool,
     pub lost: bool,
     pub rejected_vote: bool,
@@ -166,7 +174,7 @@ pub struct StepCoverage {
 pub struct History {
     /// The leader of each term, with its boot number.
     pub leaders: Vec<(Term, usize, Boot)>,
-    /// Every committed entry, with the term of the leader that committed it.
+    /// Every committed entry, with the term in which it was committed.
     pub committed: Vec<(u32, Term)>,
 }
 
@@ -189,6 +197,7 @@ pub struct Step {
     pub sends: Vec<(u8, u32)>,
     pub heartbeat: Option<u32>,
     pub tokens: Vec<(u8, u32)>,
+    pub reads: Vec<ServedRead>,
     pub truncated: bool,
     pub has_lost: bool,
 }

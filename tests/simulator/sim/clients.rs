@@ -9,7 +9,7 @@ use syncnet::client::core::ClientCore;
 use syncnet::client::core::calls::{Call, Event, Input, Options, Output, Ticket};
 use syncnet::model::{AdminRequest, ErrorCode, IdempotencyKey, Outcome, Request, Response, RoomEvent, StartAt};
 use syncnet::protocol::native::encode_request;
-use syncnet::types::{Lamport, Position, RoomId, Seq, ServerId, Tick};
+use syncnet::types::{Lamport, Position, RoomId, Seq, ServerId, Span, Tick};
 use syncnet::util::rng::Rng;
 
 use super::plan::{server_id, server_index};
@@ -75,6 +75,11 @@ pub(super) enum PendingRequest {
         keyed: bool,
         /// Whether it is a notice. Notices are rejected while any server is too old to support them.
         is_notice: bool,
+    },
+    /// A message that accompanies the opening of the session. It is posted again in `room` if it is declined.
+    FirstPost {
+        room: RoomId,
+        text: String,
     },
     /// The creation of the named room.
     Room(String),
@@ -143,20 +148,28 @@ pub struct SimClient {
     pub(super) login_scheduled: bool,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ClientKind {
+    Scripted,
+    Random,
+    /// Starts with a first post, like `syncnet send`.
+    Sender,
+}
+
 impl SimClient {
-    fn new_core(rng: &mut Rng, name: &str, key: [u8; 32], servers: &[usize], scripted: bool) -> ClientCore {
+    fn new_core(rng: &mut Rng, name: &str, key: [u8; 32], servers: &[usize], kind: ClientKind) -> ClientCore {
         let address = |&at: &usize| format!("{}:8000", server_id(at));
         let mut secret = [0; 16];
         secret[..8].copy_from_slice(&rng.draw().to_le_bytes());
         secret[8..].copy_from_slice(&rng.draw().to_le_bytes());
         let options = Options {
             servers: servers.iter().map(address).collect(),
-            in_order: scripted || rng.chance(50),
+            in_order: kind == ClientKind::Scripted || rng.chance(50),
             only: false,
             name: name.to_string(),
             is_guess: false,
             key,
-            shows_key: name == "operator",
+            shows_key: name == "operator" || kind == ClientKind::Sender,
             secret,
             agent: "simulated".to_string(),
         };
@@ -237,7 +250,8 @@ impl World {
         mut rng: Rng,
         at: usize,
     ) -> usize {
-        let core = SimClient::new_core(&mut rng, name, key, servers, scripted);
+        let kind = if scripted { ClientKind::Scripted } else { ClientKind::Random };
+        let core = SimClient::new_core(&mut rng, name, key, servers, kind);
         self.clients.push(SimClient {
             at,
             incarnation: 1,
@@ -282,7 +296,19 @@ impl World {
         let all = self.in_service();
         let mut rng = self.clients[at].rng.child();
         let (name, key, scripted) = (self.clients[at].name.clone(), self.clients[at].key, self.clients[at].scripted);
-        let core = SimClient::new_core(&mut rng, &name, key, &all, scripted);
+        let kind = match scripted {
+            true => ClientKind::Scripted,
+            false
+                if self.faults_active
+                    && self.plan.workload.count > at
+                    && !self.is_first_release(at)
+                    && rng.chance(70) =>
+            {
+                ClientKind::Sender
+            }
+            false => ClientKind::Random,
+        };
+        let core = SimClient::new_core(&mut rng, &name, key, &all, kind);
         let client = &mut self.clients[at];
         client.core = core;
         client.known_servers = all;
@@ -293,6 +319,9 @@ impl World {
         client.closed = false;
         client.closing = false;
         client.login_scheduled = false;
+        if kind == ClientKind::Sender {
+            self.submit_first_post(at);
+        }
         self.step_client(at, Input::Timer);
     }
 
@@ -350,11 +379,33 @@ impl World {
                     if self.sabotage == Some(Sabotage::RenumberedRetries) {
                         append_renumbered(&request, &mut bytes);
                     }
+                    if let Request::FirstPost { .. } = request {
+                        self.maybe_delay_first_post(at, conn);
+                    }
                     self.put_on_stream(conn, true, Some(bytes));
                 }
                 Output::Disconnect => self.disconnect(at),
                 Output::Event(event) => self.on_client_event(at, event),
             }
+        }
+    }
+
+    /// Holds up the request or its response, often until the client has posted at another server and has closed.
+    fn maybe_delay_first_post(&mut self, at: usize, conn: u64) {
+        let rng = &mut self.clients[at].rng;
+        if let Some(conn) = self.conns.get_mut(&conn).filter(|_| rng.chance(40)) {
+            let last = &mut conn.last[rng.below(2) as usize];
+            *last = self.now.after(Span(rng.below(5_000_000))).max(*last);
+            self.coverage.increment("first posts delayed");
+        }
+    }
+
+    /// Closes the session soon after a first post, as `syncnet send` does, so that another first post follows.
+    fn maybe_close_after_first_post(&mut self, at: usize) {
+        let client = &mut self.clients[at];
+        if client.rng.chance(70) {
+            client.closing = true;
+            client.call(Call::Close);
         }
     }
 
@@ -550,6 +601,20 @@ impl World {
                     return self.oracle.acknowledged_by_key(&text, outcome);
                 }
                 self.oracle.acknowledged(&text, seen, session, seq, outcome)
+            }
+            // The oracle fails if the text is then stored twice.
+            (PendingRequest::FirstPost { room, text }, Outcome::Refused(_)) => {
+                self.coverage.increment("first posts declined");
+                if !self.clients[at].closing {
+                    self.post_in(at, room, text, None);
+                    self.maybe_close_after_first_post(at);
+                }
+                Ok(())
+            }
+            (PendingRequest::FirstPost { text, .. }, _) => {
+                self.coverage.increment("first posts");
+                self.maybe_close_after_first_post(at);
+                self.oracle.acknowledged(&text, Lamport(0), session, seq, outcome)
             }
             (PendingRequest::File(transfer), _) => self.on_direct_outcome(transfer, outcome),
             (PendingRequest::Private, Outcome::Room { room, .. }) => {

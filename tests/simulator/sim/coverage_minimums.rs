@@ -81,6 +81,10 @@ const REPAIRS: &[(&str, u64)] = &[
 ];
 
 const STANDARD: &[(&str, u64)] = &[
+    ("commits by a follower", 200_000),
+    ("first posts", 500),
+    ("first posts declined", 2_000),
+    ("first posts delayed", 1_000),
     ("notices posted", 1),
     ("interrupted admissions", 240),
     ("batches torn at their first page", 95),

@@ -166,6 +166,7 @@ impl Quorum<'_> {
 #[derive(Debug, Default)]
 struct ServerView {
     directory: DirectoryId,
+    term: Term,
     commit: LogIndex,
     /// Whether its log has unreadable entries.
     has_holes: bool,
@@ -222,6 +223,7 @@ impl QuorumChecker {
         self.directories.insert(directory, found);
         self.servers[at] = ServerView {
             directory,
+            term: recovered.state.term,
             commit: recovered.state.commit,
             has_holes: !recovered.holes.is_empty(),
             ..ServerView::default()
@@ -352,12 +354,13 @@ impl QuorumChecker {
                 coverage.increment("elections while a log has holes");
             }
         }
-        if cluster.role() == ReplicaRole::Leader {
+        // The first entry is committed without a quorum.
+        if cluster.role() == ReplicaRole::Leader || commit > LogIndex(1) {
             self.check_commit(at, cluster, coverage)?;
         }
         let holes = cluster.holes() > 0;
         let view = &mut self.servers[at];
-        (view.commit, view.has_holes) = (commit, holes);
+        (view.term, view.commit, view.has_holes) = (term, commit, holes);
         view.recent_links.clear();
         view.recent_links.extend(view.links.iter().map(|(&server, &directory)| (server, directory)));
         self.committed = self.committed.max(commit);
@@ -392,7 +395,7 @@ impl QuorumChecker {
         Ok(())
     }
 
-    /// Checks a leader that may have advanced the global commit index. The entry must be from the leader's term and
+    /// Checks a leader or follower that may have advanced the global commit index. The entry must be from its term and
     /// durable on a majority. While a membership change is pending, that takes a majority of both memberships.
     fn check_commit(&mut self, at: usize, cluster: &Cluster, coverage: &mut Coverage) -> Result<(), String> {
         let (me, term, commit) = (server_id(at), cluster.term(), cluster.commit());
@@ -402,11 +405,14 @@ impl QuorumChecker {
         let Some(&last) = directory.log.get(&commit) else {
             return Err(format!("{me} committed entry {commit}, which is not in its log"));
         };
-        if last != term {
+        // A server that does not lead may have left the entry's term later in this iteration.
+        let first_term = if cluster.role() == ReplicaRole::Leader { term } else { self.servers[at].term };
+        if !(first_term..=term).contains(&last) {
             return Err(format!(
-                "{me} leads term {term}, but committed entry {commit} of term {last} by counting replicas"
+                "{me} is in term {term}, but committed entry {commit} of term {last} by counting replicas"
             ));
         }
+        coverage.add("commits by a follower", u64::from(cluster.role() == ReplicaRole::Follower));
         let changes = directory.members.range(self.committed.next()..commit).map(|(&index, _)| index);
         for index in changes.chain([commit]) {
             let of = directory.log.get(&index).copied().unwrap_or_default();

@@ -2,6 +2,7 @@
 //! names, close sessions and reconnect.
 
 use syncnet::client::core::calls::{Call, Input, Query, room_name, user_name};
+use syncnet::internals::first_post;
 use syncnet::model::{ErrorCode, IdempotencyKey, Notice, Operation, StartAt, StopAt};
 use syncnet::types::{Position, RoomId, Seq, Span};
 
@@ -71,6 +72,15 @@ impl World {
             return self.post_with_key(at, room, text);
         }
         self.post_in(at, room, text, None);
+    }
+
+    /// Submits the message with which a restarted client opens its session.
+    pub(super) fn submit_first_post(&mut self, at: usize) {
+        let (name, room) = self.random_room(at);
+        let client = &mut self.clients[at];
+        client.messages += 1;
+        let text = format!("{at}/{}/{} first", client.incarnation, client.messages);
+        self.submit(at, PendingRequest::FirstPost { room, text: text.clone() }, first_post(&name, text));
     }
 
     /// Posts a new message with an idempotency key, or resends an earlier message whether or not it succeeded.

@@ -23,6 +23,7 @@ mod files_ops;
 mod files_server;
 mod files_websocket;
 mod finding_servers;
+mod first_line;
 mod health;
 mod history_pages;
 mod homes;

@@ -4,6 +4,7 @@
 
 mod fallback;
 mod file;
+mod first_line;
 mod input;
 mod job;
 mod job_report;

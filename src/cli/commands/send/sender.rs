@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, at, never, select};
 
+use super::first_line::{self, FirstLine, RoomCheck};
 use super::input::{Content, Input, Item};
 use super::options::{POSTED_ELSEWHERE, SendOptions};
 use super::resolution;
@@ -13,14 +14,14 @@ use super::token_check::TokenCheck;
 use crate::cli::args::message::MessageOptions;
 use crate::cli::commands::{self, ConnectionStatus, Output, OutputError, json, print_error, render};
 use crate::client::core::ClientCore;
-use crate::client::core::calls::{DeliveryStatus, Event, Options, Query, Ticket};
+use crate::client::core::calls::{DeliveryStatus, Event, Options, Query, Ticket, room_name};
 use crate::client::core::notifications::NotificationEvent;
 use crate::client::key::idempotency_key;
 use crate::client::link::{Client, ClientStopped};
 use crate::limits;
-use crate::model::{ErrorCode, Notice, Operation, Outcome};
+use crate::model::{ErrorCode, Notice, Operation, OperationExtras, Outcome};
 use crate::tls::trust::TlsConnector;
-use crate::types::RoomId;
+use crate::types::{RoomId, SessionId};
 use crate::util::plain_text::{InvalidText, PlainText, SEQUENCES_REMOVED};
 
 /// Words that users try as subcommands of `syncnet`, which takes them for rooms.
@@ -56,6 +57,9 @@ pub(super) struct LineSender<'a> {
     message: MessageOptions,
     input: &'a Input,
     client: Client,
+    /// `None` once the token is proved, or if there is none.
+    token_check: Option<TokenCheck>,
+    first_line: FirstLine,
     room: RoomLookup,
     /// Whether the room comes from the early lookup, which does not check the permission to post, and no line is done yet.
     is_permission_unknown: bool,
@@ -106,7 +110,13 @@ impl LineSender<'_> {
     ) -> SendResult {
         // Without the key, a lookup would find a public room instead of a private one with the same name.
         options.shows_key |= checks_token || send.can_look_up_first();
-        let (client, events) = match Client::start_with(options, trust, ClientCore::close_early) {
+        let configure = |core: &mut ClientCore| {
+            core.close_early();
+            if checks_token {
+                core.require_account_for_first_post();
+            }
+        };
+        let (client, events) = match Client::start_with(options, trust, configure) {
             Ok(started) => started,
             Err(error) => {
                 return SendResult {
@@ -120,6 +130,8 @@ impl LineSender<'_> {
             message,
             input,
             client,
+            token_check: checks_token.then(TokenCheck::default),
+            first_line: FirstLine::None,
             room: RoomLookup::NotRequested,
             is_permission_unknown: false,
             has_input: false,
@@ -137,10 +149,7 @@ impl LineSender<'_> {
             unmatched: Vec::new(),
             out: Some(Output::default()),
         };
-        let result = sender
-            .start()
-            .and_then(|()| if checks_token { sender.check_token(&events, interrupts) } else { Ok(()) })
-            .and_then(|()| sender.event_loop(&events, interrupts));
+        let result = sender.start(&events).and_then(|()| sender.event_loop(&events, interrupts));
         sender.flush();
         let code = result.err().unwrap_or(sender.exit_code);
         // Whether the input ends or the missing room is reported first is a race, so both get this hint.
@@ -166,18 +175,70 @@ impl LineSender<'_> {
 
     /// Opens the session and resolves the room without waiting for input, so that a rejection of either fails at once.
     /// A missing room is not created until there is a line to post.
-    fn start(&mut self) -> Result<(), u8> {
+    fn start(&mut self, events: &Receiver<Event>) -> Result<(), u8> {
         self.client.open().map_err(client_ended)?;
         if !self.send.create {
             self.resolve_room()?;
         } else if self.send.can_look_up_first() {
             self.room = RoomLookup::Early(self.look_up_room().map_err(client_ended)?);
         }
+        self.token_check.iter_mut().try_for_each(|check| check.request(&self.client)).map_err(client_ended)?;
+        let is_simple = self.send.replace.is_none() && self.message.parent.is_none() && self.message.ping.is_none();
+        if is_simple
+            && self.send.can_look_up_first()
+            && let Some(item) = first_line::take_early(self.input, events)
+        {
+            self.submit_first_line(item).map_err(client_ended)?;
+        }
         Ok(())
     }
 
-    fn check_token(&mut self, events: &Receiver<Event>, interrupts: &Receiver<()>) -> Result<(), u8> {
-        let mut check = TokenCheck::default();
+    fn submit_first_line(&mut self, item: Item) -> Result<(), ClientStopped> {
+        self.has_input = true;
+        let text = if let Content::Text(Ok(plain)) = &item.content { Some(plain.clone()) } else { None };
+        let Some(notice) = text.and_then(|plain| self.notice(plain).ok()) else {
+            self.first_line = FirstLine::Declined(item, Instant::now());
+            return Ok(());
+        };
+        let room = match self.send.id {
+            Some(_) => {
+                RoomCheck::Requested(self.client.query(Query::Lookup { name: self.send.room.clone(), fresh: false })?)
+            }
+            None => RoomCheck::Unneeded,
+        };
+        let extras = OperationExtras { room_name: Some(room_name(&self.send.room)), ..OperationExtras::default() };
+        let ticket = self.client.submit(self.post(RoomId::BY_NAME, notice, &item).wrap(extras), None)?;
+        self.pending.push_back(PendingLine::InFlight(ticket, item, Instant::now()));
+        self.first_line = FirstLine::Submitted { ticket, room };
+        Ok(())
+    }
+
+    fn on_first_line_done(&mut self, ticket: Ticket, outcome: &Outcome) {
+        if let Some(room) = std::mem::take(&mut self.first_line).posted_in(outcome) {
+            (self.token_check, self.room) = (None, RoomLookup::Resolved(room));
+            self.on_done(ticket, outcome);
+        } else if let Some(PendingLine::InFlight(_, item, since)) = self.pending.pop_front() {
+            self.first_line = FirstLine::Declined(item, since);
+        }
+    }
+
+    /// Catches up on what has waited for the first line's outcome.
+    fn continue_after_first_line(&mut self, events: &Receiver<Event>, interrupts: &Receiver<()>) -> Result<(), u8> {
+        if let Some(check) = self.token_check.take() {
+            self.check_token(check, events, interrupts)?;
+        }
+        match std::mem::take(&mut self.first_line) {
+            FirstLine::Declined(item, since) => self.submit_line(item, since),
+            _ => Ok(()),
+        }
+    }
+
+    fn check_token(
+        &mut self,
+        mut check: TokenCheck,
+        events: &Receiver<Event>,
+        interrupts: &Receiver<()>,
+    ) -> Result<(), u8> {
         let result = self.input.persist(self.send.timeout, |timeout| {
             commands::accounts::retry_token_check(|| {
                 check.wait((&self.client, &mut self.connection), (events, interrupts), timeout)
@@ -195,13 +256,17 @@ impl LineSender<'_> {
     /// Runs until every line is acknowledged or a fatal error occurs.
     fn event_loop(&mut self, events: &Receiver<Event>, interrupts: &Receiver<()>) -> Result<(), u8> {
         let (no_items, no_end, input) = (never(), never(), self.input);
-        let (mut open, mut has_ended, mut lines_read) = (true, false, 0_u64);
+        let (mut open, mut has_ended, mut lines_read) = (true, false, u64::from(self.has_input));
         while open || self.waiting() > 0 {
+            let awaits_first_line = self.first_line.ticket().is_some();
+            if !awaits_first_line {
+                self.continue_after_first_line(events, interrupts)?;
+            }
             // Stop taking input while the outbox is full. Every pending operation eventually completes and wakes this
             // loop.
             let is_free = self.pending.len() < limits::SESSION_RESULTS_MAX && self.client.room_in_outbox();
             self.awaits_returns &= !self.pending.is_empty();
-            let ready = self.waiting_line.is_none() && is_free && !self.awaits_returns;
+            let ready = self.waiting_line.is_none() && is_free && !self.awaits_returns && !awaits_first_line;
             if ready && let Some((_, line)) = self.returned.pop_first() {
                 self.submit_line(line, Instant::now())?;
                 continue;
@@ -235,6 +300,7 @@ impl LineSender<'_> {
                 recv(interrupts) -> _ => return Err(self.interrupted()),
             }
             while self.waiting_line.is_none()
+                && !self.first_line.is_declined()
                 && let Ok(event) = events.try_recv()
             {
                 self.handle_event(event)?;
@@ -267,12 +333,14 @@ impl LineSender<'_> {
             // Only the client knows whether the line has left it.
             (Some(_), Some(ticket)) if self.expired.replace(ticket) != Some(ticket) => self.client.expire(ticket),
             (Some(_), Some(_)) => {}
-            (Some(_), None) => {
-                let (code, cause) = self.connection.failure();
-                return Err(commands::report((code, format!("{cause}; {} not sent", self.describe_waiting()))));
-            }
+            (Some(_), None) => return Err(self.not_sent()),
         }
         Ok(None)
+    }
+
+    fn not_sent(&self) -> u8 {
+        let (code, cause) = self.connection.failure();
+        commands::report((code, format!("{cause}; {} not sent", self.describe_waiting())))
     }
 
     /// Handles a completed request. Reports the end of an outage if the input is still open, or if the timeout had passed.
@@ -337,11 +405,15 @@ impl LineSender<'_> {
                 ping.signal = signal.clone();
                 Operation::Ping { room, ping: ping.into() }
             }
-            _ => Operation::posting(room, notice, self.send.id.as_deref().map(|id| idempotency_key(id, item.number))),
+            _ => self.post(room, notice, &item),
         };
         let ticket = self.client.submit(operation, None).map_err(client_ended)?;
         self.pending.push_back(PendingLine::InFlight(ticket, item, since));
         Ok(())
+    }
+
+    fn post(&self, room: RoomId, notice: Notice<'static>, item: &Item) -> Operation<'static> {
+        Operation::posting(room, notice, self.send.id.as_deref().map(|id| idempotency_key(id, item.number)))
     }
 
     fn notice(&mut self, plain: PlainText) -> Result<Notice<'static>, InvalidText> {
@@ -363,7 +435,7 @@ impl LineSender<'_> {
 
     /// Uses the result of the early lookup if there is a line for it. By the time of a later line, it could be outdated.
     fn on_early_lookup(&mut self, room: Option<RoomId>) -> Result<(), u8> {
-        let room = room.filter(|_| self.waiting_line.is_some() || !self.input.items.is_empty());
+        let room = room.filter(|_| self.waiting() > 0 || !self.input.items.is_empty());
         self.is_permission_unknown = room.is_some();
         self.resume_waiting_line(room.map_or(RoomLookup::NotRequested, RoomLookup::Resolved))
     }
@@ -378,9 +450,12 @@ impl LineSender<'_> {
     fn handle_event(&mut self, event: Event) -> Result<(), u8> {
         self.connection.watch(&event).map_err(commands::report)?;
         self.is_in_outage |= self.connection.servers.is_outage() || event == Event::NoQuorum;
-        if matches!(event, Event::Done { .. } | Event::Room { fresh: true, .. }) {
+        // A first line that is declined without a session shows nothing about the cluster.
+        if matches!(event, Event::Done { session: SessionId(1..), .. } | Event::Room { fresh: true, .. }) {
             self.on_progress();
         }
+        self.token_check.take_if(|check| check.is_proved_by(&event));
+        self.first_line.on_event(&event);
         self.act_on(event)
     }
 
@@ -390,7 +465,13 @@ impl LineSender<'_> {
             RoomLookup::Requested(ticket) => Some(ticket),
             _ => None,
         };
+        let first = self.first_line.ticket();
         match event {
+            Event::Done { ticket, outcome, .. } if first == Some(ticket) => {
+                self.on_first_line_done(ticket, &outcome);
+                Ok(())
+            }
+            Event::TimedOut { fate, .. } if first.is_some() && fate != DeliveryStatus::Unknown => Err(self.not_sent()),
             Event::Room { ticket, room, fresh } if early == Some(ticket) => {
                 self.on_early_lookup(room.filter(|_| fresh).map(|info| info.room))
             }
@@ -428,6 +509,9 @@ impl LineSender<'_> {
                 self.resume_waiting_line(RoomLookup::NotRequested)
             }
             Event::Unknown { ticket } => {
+                if first == Some(ticket) {
+                    self.first_line = FirstLine::None;
+                }
                 self.on_unknown(ticket);
                 Ok(())
             }
@@ -604,7 +688,8 @@ impl LineSender<'_> {
     }
 
     fn waiting(&self) -> u64 {
-        (self.pending.len() + self.returned.len() + usize::from(self.waiting_line.is_some())) as u64
+        let held = usize::from(self.waiting_line.is_some()) + usize::from(self.first_line.is_declined());
+        (self.pending.len() + self.returned.len() + held) as u64
     }
 
     /// Names what has been read and not acknowledged.

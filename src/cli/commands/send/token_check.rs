@@ -1,5 +1,6 @@
 //! Checks a token on the connection that will post, while its session opens. An open cluster would take an unknown token for
-//! a guest's key, so nothing may be created or posted before this check.
+//! a guest's key, so nothing may be created or posted before this check. The first line is the exception,
+//! because the server checks the token for it.
 
 use std::mem::discriminant;
 use std::time::Duration;
@@ -10,7 +11,7 @@ use crate::cli::commands::connection::Failure;
 use crate::cli::commands::render::sanitize;
 use crate::cli::commands::{ConnectionStatus, EXIT_INTERRUPTED, cannot_start, rejection_code};
 use crate::client::core::calls::{Event, Query, Ticket};
-use crate::client::link::Client;
+use crate::client::link::{Client, ClientStopped};
 use crate::model::AccountRequest;
 
 #[derive(Default)]
@@ -22,6 +23,20 @@ pub(super) struct TokenCheck {
 }
 
 impl TokenCheck {
+    /// Sends the request, unless it is outstanding.
+    pub fn request(&mut self, client: &Client) -> Result<(), ClientStopped> {
+        if self.ticket.is_none() {
+            self.ticket = Some(client.query(Query::Account(AccountRequest::Whoami))?);
+        }
+        Ok(())
+    }
+
+    /// Handles an event that arrives before the wait. Returns whether it proves the token. A rejection is requested again.
+    pub fn is_proved_by(&mut self, event: &Event) -> bool {
+        self.ticket.take_if(|own| matches!(event, Event::AskRefused { ticket, .. } if ticket == own));
+        matches!(event, Event::Account { .. })
+    }
+
     /// Waits until a server has accepted or rejected the token.
     pub fn wait(
         &mut self,
@@ -29,10 +44,7 @@ impl TokenCheck {
         (events, interrupts): (&Receiver<Event>, &Receiver<()>),
         timeout: Option<Duration>,
     ) -> Result<(), Failure> {
-        if self.ticket.is_none() {
-            self.ticket =
-                Some(client.query(Query::Account(AccountRequest::Whoami)).map_err(|error| cannot_start(&error))?);
-        }
+        self.request(client).map_err(|error| cannot_start(&error))?;
         let timer = timeout.map_or_else(never, after);
         loop {
             let event = select! {

@@ -47,7 +47,7 @@ fn a_new_login_is_valid_at_a_lagging_server() {
     }
 }
 
-fn closed(me: u16) -> Setup {
+pub(super) fn closed(me: u16) -> Setup {
     let mut setup = setup(me, 1..=3);
     Arc::make_mut(&mut setup.config).chat.auth = AuthMode::Closed;
     setup

@@ -1,11 +1,12 @@
 //! Counts the round trips of posts. Every message between two machines takes one hop, and nothing else takes time.
 
-use super::lagging::{closed_with_unnoticed_login, key};
+use super::lagging::{closed, closed_with_unnoticed_login, key};
 use super::*;
 use crate::client::core::ClientCore;
 use crate::client::core::calls::{self, Call, Event, Options, Query, Ticket};
 use crate::client::core::proxy_pool::ProxyPool;
 use crate::client::core::proxy_session::{ProxyAction, ProxyMessage};
+use crate::internals::{first_post, first_post_request};
 use crate::model::{AccountRequest, Notice, RoomChange, SecretString};
 use crate::protocol::wire::auth::secret_hash;
 use crate::server::proxy_sessions;
@@ -78,6 +79,10 @@ impl Sites {
         }
     }
 
+    fn messages(&self) -> Seq {
+        self.servers.node(self.at).state().room(RoomId::LOBBY).unwrap().seq
+    }
+
     fn input(&mut self, input: Input) {
         self.servers.inputs.push_back((id(self.at), input));
     }
@@ -121,6 +126,8 @@ impl Sites {
         core.close_early();
         let queries = [Query::Lookup { name: "lobby".into(), fresh: true }, Query::Account(AccountRequest::Whoami)];
         let first = queries.map(|question| Call::Ask { ticket: Ticket(1), question }).into_iter().chain([Call::Open]);
+        let first =
+            first.chain([Call::Submit { ticket: Ticket(3), act: first_post("lobby", "x".into()), deadline: None }]);
         let (mut inputs, mut answers) = (VecDeque::from_iter(first.map(calls::Input::Call)), 0);
         loop {
             let mut sent = Vec::new();
@@ -151,13 +158,15 @@ impl Sites {
     }
 }
 
-/// Posts once both queries are answered, and closes after the acknowledgment.
+/// Posts once both queries are answered and the first post is declined, and closes after the acknowledgment.
 fn next_call(event: &Event, answers: &mut usize) -> Option<Call> {
     match event {
-        Event::Room { room: Some(_), fresh: true, .. } | Event::Account { .. } => {
+        Event::Room { room: Some(_), fresh: true, .. }
+        | Event::Account { .. }
+        | Event::Done { outcome: Outcome::Refused(ErrorCode::NotYet), .. } => {
             *answers += 1;
             let act = Operation::Post { room: RoomId::LOBBY, text: "x".into(), dedup: None };
-            (*answers == 2).then_some(Call::Submit { ticket: Ticket(2), act, deadline: None })
+            (*answers == 3).then_some(Call::Submit { ticket: Ticket(2), act, deadline: None })
         }
         Event::Done { outcome: Outcome::Posted { .. }, .. } => Some(Call::Close),
         Event::AskRefused { .. } | Event::OpenRefused { .. } => panic!("{event:?}"),
@@ -167,9 +176,14 @@ fn next_call(event: &Event, answers: &mut usize) -> Option<Call> {
 
 #[test]
 fn an_http_post_takes_one_commit_from_level_9_on() {
-    for (at, level, expected) in
-        [(LEADER, 9, [2, 1, 2, 1]), (FOLLOWER, 9, [4, 2, 4, 2]), (LEADER, 8, [3, 2, 2, 2]), (FOLLOWER, 8, [6, 4, 4, 4])]
-    {
+    for (at, level, expected) in [
+        (LEADER, 10, [2, 1, 2, 1]),
+        (FOLLOWER, 10, [2, 1, 2, 1]),
+        (LEADER, 9, [2, 1, 2, 1]),
+        (FOLLOWER, 9, [4, 2, 4, 2]),
+        (LEADER, 8, [3, 2, 2, 2]),
+        (FOLLOWER, 8, [6, 4, 4, 4]),
+    ] {
         let mut sites = Sites::new(at, level);
         assert_eq!(
             ["lobby", "lobby", "new", "new"].map(|room| sites.post(room).1),
@@ -204,14 +218,16 @@ fn an_http_post_at_a_lagging_server_reaches_the_private_room_that_has_taken_the_
 }
 
 #[test]
-fn send_takes_three_exchanges_and_two_commits_and_leaves_no_session() {
-    for (at, commit) in [(LEADER, 1), (FOLLOWER, 2)] {
-        let mut sites = Sites::of(closed_with_unnoticed_login(), at);
+fn send_takes_two_exchanges_and_one_commit_from_level_10_on_and_leaves_no_session() {
+    for (at, level, expected) in [(LEADER, 10, 3), (FOLLOWER, 10, 3), (LEADER, 9, 5), (FOLLOWER, 9, 7)] {
+        let mut sites = Sites::new(at, level);
+        sites.servers.inputs.extend((1..=3).map(|n| (id(n), Input::Reload(Some(closed(n).config)))));
         sites.servers.run(1_000);
-        assert_eq!(sites.send(), 3 + 2 * commit);
+        assert_eq!(sites.send(), expected, "server{at} at level {level}");
+        assert_eq!(sites.messages(), Seq(1));
         let has_session =
-            |sites: &Sites| sites.servers.node(LEADER).state().session_by_secret(&secret_hash(&[4; 16])).is_some();
-        assert!(has_session(&sites));
+            |sites: &Sites| sites.servers.node(at).state().session_by_secret(&secret_hash(&[4; 16])).is_some();
+        assert!(has_session(&sites), "server{at} at level {level}");
         sites.servers.run(100);
         assert!(!has_session(&sites));
     }
@@ -220,5 +236,44 @@ fn send_takes_three_exchanges_and_two_commits_and_leaves_no_session() {
 #[test]
 fn pipelined_requests_are_repeated_if_the_server_had_to_look_up_the_key() {
     let mut sites = Sites::of(closed_with_unnoticed_login(), FOLLOWER);
-    assert!(sites.send() > 7);
+    assert!(sites.send() > 5);
+    assert_eq!(sites.messages(), Seq(1));
+}
+
+#[test]
+fn a_first_post_has_no_effect_once_its_session_has_been_opened_elsewhere() {
+    let (mut sites, secret) = (Sites::new(LEADER, 10), [4; 16]);
+    let servers = &mut sites.servers;
+    servers.send(
+        LEADER,
+        ANN,
+        Request::Open { name: "ann".into(), key: KEY.0, secret, lamport: Lamport(0), is_guess: false },
+    );
+    assert!(matches!(servers.response(), Response::Opened { last: ClientSeq(0), .. }));
+    servers.send(FOLLOWER, ANN, Request::Identify { key: KEY });
+    servers.send(FOLLOWER, ANN, first_post_request(1, ("ann", false), secret, first_post("lobby", "late".into())));
+    assert!(matches!(servers.response(), Response::Opened { last: ClientSeq(0), .. }));
+    servers.run(100);
+    assert_eq!(sites.messages(), Seq(0));
+}
+
+#[test]
+fn a_first_post_is_declined_for_an_unknown_token_and_for_a_missing_room() {
+    let servers = &mut Servers::new(3, 10);
+    servers.send(FOLLOWER, ANN, Request::Identify { key: KEY });
+    for (room, requires_account, is_declined) in
+        [("lobby", true, true), ("missing", false, true), ("lobby", false, false)]
+    {
+        let mut request = first_post_request(1, ("ann", false), [4; 16], first_post(room, "x".into()));
+        if let Request::FirstPost { post, .. } = &mut request {
+            post.requires_account = requires_account;
+        }
+        servers.send(FOLLOWER, ANN, request);
+        let response = servers.response();
+        assert_eq!(
+            matches!(response, Response::Refused { id: 1, code: ErrorCode::NotYet, .. }),
+            is_declined,
+            "{response:?}"
+        );
+    }
 }

@@ -3,7 +3,7 @@
 
 use syncnet::internals::{
     AlertChange, CronSchedule, HistoryAnchor, HistoryRange, InboxFilter, MonitorChange, PersonalChange, Ping,
-    PingSignal, RunId, UnreadQuery,
+    PingSignal, RunId, UnreadQuery, first_post, first_post_request,
 };
 use syncnet::model::{
     AccountChange, AccountRequest, AccountRole, AdminRequest, AlertGroup, Amendment, EventMark, GroupMember,
@@ -15,7 +15,7 @@ use syncnet::types::{Lamport, LogIndex, Position, RoomId, Seq};
 use syncnet::util::rng::Rng;
 
 use super::checker::Checker;
-use super::client::Client;
+use super::client::{Client, Protocol};
 use super::codecs::UPGRADE_HEADERS;
 use super::model::{Context, Credential, KeyNumber, Permission, RoomKind};
 use super::requests::{KEYS, SentText, Target};
@@ -24,6 +24,8 @@ use super::timeline::Message;
 pub const CLUSTER_TOKEN: &str = "the-token-of-the-simulated-cluster";
 pub const ROOM_PREFIX: &str = "pay";
 pub const USERS: &[&str] = &["ann", "ann", "bob", "bob", "eve", "eve", "dan", "Ann", "\u{430}nn"];
+/// No other request has this id.
+const FIRST_POST_ID: u64 = 200_009;
 const NEWCOMERS: &[&str] = &["kim", "lee", "max", "pat", "sam", "uma"];
 const GUESTS: &[&str] = &["gus", "gus", "dan", "web"];
 const PASSWORDS: &[&str] = &["password-1", "password-2", "password-3"];
@@ -153,7 +155,21 @@ impl Workload<'_> {
             self.client.is_identified = true;
         }
         let (name, is_guess) = (self.prefer(GUESTS, USERS).to_string(), self.rng.chance(85));
+        // This draws no random number, so that the other steps of a seed do not depend on it.
+        if self.client.is_identified && self.client.protocol == Protocol::Native && secret[0].is_multiple_of(2) {
+            self.send_first_post(&name, is_guess);
+        }
         self.client.send(&Request::Open { name, key, secret, lamport: Lamport(0), is_guess });
+    }
+
+    /// Offers a post to any existing room with the session that is about to be requested.
+    fn send_first_post(&mut self, user: &str, is_guess: bool) {
+        let (rooms, secret) = (&self.checker.model.rooms, self.client.secret);
+        let Some(room) = rooms.values().nth(usize::from(secret[0] / 2) % rooms.len().max(1)) else { return };
+        let (name, text) = (room.name.clone(), format!("first {}.", self.checker.requests.texts.len()));
+        self.client.send(&first_post_request(FIRST_POST_ID, (user, is_guess), secret, first_post(&name, text.clone())));
+        let (sender, target) = (self.client.sender.clone(), Target::Name(name, self.checker.index));
+        self.checker.requests.texts.insert(text, SentText { sender, target, replacement_key: String::new() });
     }
 
     /// Sends a few native or WebSocket requests in one write.
