@@ -2,6 +2,7 @@
 //! binary of their own, which Cargo never runs at the same time as the other tests.
 
 mod power_cuts;
+mod read_probe;
 #[path = "../support/mod.rs"]
 mod support;
 #[path = "../../src/util/test_length.rs"]

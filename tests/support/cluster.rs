@@ -5,6 +5,7 @@ use std::io::{Read, Write};
 use std::net::{Ipv4Addr, Shutdown, SocketAddrV4, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process};
@@ -244,6 +245,15 @@ impl Cluster {
             Ok(wrapper) => self.launch_under(id, &[&wrapper]),
             Err(_) => self.launch_as(id, self.server_command(id)),
         }
+    }
+
+    /// Runs every other server with the release whose programs are in the directory `SYNCNET_MIXED_WITH`, if that is set. It
+    /// gets the odd servers and the even ones in turns, so that it leads and follows.
+    pub fn mix_with_requested_release(&mut self) {
+        static CLUSTERS: AtomicUsize = AtomicUsize::new(0);
+        let Some(release) = std::env::var_os("SYNCNET_MIXED_WITH") else { return };
+        let old = self.servers.iter().skip(CLUSTERS.fetch_add(1, Ordering::Relaxed) % 2).step_by(2);
+        self.server_programs = old.map(|server| (server.id.clone(), PathBuf::from(&release))).collect();
     }
 
     pub fn server_mut(&mut self, id: &str) -> &mut Server {

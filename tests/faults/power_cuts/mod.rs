@@ -7,7 +7,7 @@
 //! that survived. Two writers run throughout, and one of them is killed and rerun with the same `--id`. Every
 //! acknowledged message must be readable on every server, exactly once and in order. No server may exit or report
 //! corruption. A third client uploads files. Every server must serve each acknowledged one, and must end up with a copy
-//! of each and with no other copy.
+//! of each and with no other copy. Every read that starts after an acknowledgment must see it (see `read_probe`).
 //!
 //! `cargo test` runs a few cuts, and `scripts/test/power_cuts.sh` runs any number. The seed decides where a cut hits and
 //! what is lost, but process scheduling is not deterministic, so a failing seed does not always fail again.
@@ -66,6 +66,7 @@ fn power_cuts_lose_no_acknowledged_message() {
             coverage.killed,
             coverage.failed_syncs,
             coverage.mid_upload,
+            coverage.reads,
         ];
         assert!(counts.iter().all(|&count| count > 0), "{coverage}");
     }

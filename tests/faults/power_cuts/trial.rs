@@ -11,6 +11,7 @@ use super::machine::{Fault, OperationKind, ScheduledCut};
 use super::rig::{FAST_TIMING, IDS, Rig};
 use super::uploader::Uploader;
 use super::writers::Writer;
+use crate::read_probe::ReadProbe;
 
 /// Counts the situations that the power cuts covered.
 #[derive(Default)]
@@ -35,6 +36,8 @@ pub struct Coverage {
     pub failed_syncs: u64,
     pub acknowledged: u64,
     files: u64,
+    /// Reads that have started after an acknowledgment, and have seen it.
+    pub reads: u64,
     stats: LossStats,
 }
 
@@ -54,6 +57,7 @@ impl Coverage {
             ("cuts in the middle of a batch", self.mid_batch),
             ("cuts during a recovery", self.during_recovery),
             ("cuts while idle", self.idle),
+            ("reads after an acknowledgment", self.reads),
             ("kills", self.killed),
             ("failed syncs", self.failed_syncs),
             ("pages kept", stats.pages_kept),
@@ -80,13 +84,14 @@ impl fmt::Display for Coverage {
         let stats = &self.stats;
         writeln!(
             f,
-            "{} power cuts: {} of one server, {} of two, {} of all; {} acknowledged messages and {} files",
+            "{} power cuts: {} of one server, {} of two, {} of all; {} acknowledged messages and {} files, {} reads after one",
             self.cuts(),
             self.one,
             self.two,
             self.all,
             self.acknowledged,
-            self.files
+            self.files,
+            self.reads
         )?;
         writeln!(
             f,
@@ -132,6 +137,7 @@ fn run(mut rig: Rig, seed: u64, cuts: u64, coverage: &mut Coverage) {
     // The amount of unsynced data varies between runs. Use a separate generator for data loss, so that this variation
     // does not change the schedule of cuts.
     let mut losses = rng.child();
+    rig.cluster.mix_with_requested_release();
     rig.cluster.launch_all();
     // Half of the clusters lose power while they form.
     let mut settled = rng.chance(50);
@@ -140,6 +146,7 @@ fn run(mut rig: Rig, seed: u64, cuts: u64, coverage: &mut Coverage) {
     }
     let writers = [Writer::stream("stream", rig.sender()), Writer::keyed("keyed", rig.sender())];
     let mut uploader = Uploader::start(&rig);
+    let mut reads = ReadProbe::start(&rig.cluster, || ());
     for _ in 0..cuts {
         let drive = if settled { prepare(&mut rig, &mut rng, coverage) } else { None };
         if rng.chance(20) {
@@ -171,6 +178,7 @@ fn run(mut rig: Rig, seed: u64, cuts: u64, coverage: &mut Coverage) {
         }
     }
     rig.await_healthy();
+    coverage.reads += reads.finish();
     rig.check(&writers, true);
     coverage.acknowledged += writers.iter().map(Writer::acknowledged).sum::<u64>();
     writers.into_iter().for_each(Writer::finish);

@@ -1,7 +1,7 @@
 //! Runs real processes under real faults: clusters of three or five servers, each in a network namespace that the test
 //! creates and removes. Clients write and read through `syncnet` throughout. At the end, every server must have each
 //! acknowledged message exactly once and in order, and `syncnetctl status` must never have shown two leaders in one
-//! term.
+//! term. Every read that starts after an acknowledgment must see that message (see `read_probe`).
 //!
 //! Each test injects a few kinds of faults. `scripts/test/torture.sh` runs all kinds for a chosen time and reports the
 //! downtime that each caused. The tests need root, `ip`, `nft`, `nsenter` and loop devices. Without the necessary

@@ -3,7 +3,6 @@
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -12,8 +11,9 @@ use syncnet::util::rng::Rng;
 
 use super::disk::Disks;
 use super::faults::Fault;
-use super::rig::{Rig, skip_reason};
+use super::rig::{Rig, enter_namespace, skip_reason};
 use super::table::FaultRecord;
+use crate::read_probe::ReadProbe;
 use crate::support::checker::check;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::load::{Load, ROOM};
@@ -70,6 +70,7 @@ impl Mode {
 /// A running trial. Fields are dropped in declaration order, so do not reorder them.
 pub struct Trial {
     pub load: Load,
+    reads: ReadProbe,
     pub watch: StatusMonitor,
     pub cluster: Cluster,
     pub disks: Disks,
@@ -97,18 +98,15 @@ impl Trial {
         for id in &ids {
             symlink(disks.data(id), cluster.path(id)).expect("a writable directory");
         }
-        if let Some(release) = std::env::var_os("SYNCNET_MIXED_WITH") {
-            // The release runs on the odd servers and on the even ones in turns, so it leads and follows.
-            static TRIALS: AtomicUsize = AtomicUsize::new(0);
-            let old = ids.iter().skip(TRIALS.fetch_add(1, Ordering::Relaxed) % 2).step_by(2);
-            cluster.server_programs = old.map(|id| (id.clone(), PathBuf::from(&release))).collect();
-        }
+        cluster.mix_with_requested_release();
         cluster.launch_all();
         cluster.await_leader(&format!("server{servers}"));
         let load = Load::start(&cluster, 2, 2);
         let watch = StatusMonitor::start(&cluster);
+        let clients = rig.clients();
         let trial = Trial {
             load,
+            reads: ReadProbe::start(&cluster, move || enter_namespace(&clients)),
             watch,
             cluster,
             disks,
@@ -228,6 +226,7 @@ impl Trial {
     /// Stops the load and checks the histories.
     pub fn finish(mut self) {
         self.await_healthy();
+        assert!(self.reads.finish() > 0, "no read after an acknowledgment was checked");
         let (cluster, ids) = (&self.cluster, self.ids());
         let histories = || ids.iter().map(|id| (id.clone(), cluster.history(id, ROOM))).collect();
         let violations = check(&mut self.load, histories);
