@@ -5,7 +5,7 @@
 //! would to a guest. Such responses are dropped, and their requests are repeated after the welcome.
 
 use super::ClientCore;
-use crate::model::{AuthMode, Response};
+use crate::model::{AuthMode, ErrorCode, Response};
 use crate::types::Tick;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -53,6 +53,10 @@ impl ClientCore {
             Response::Cluster(_) | Response::Refused { id: 0, .. } => {
                 self.pipelining.has_watched = false;
                 self.queries.rewind();
+                // The first post is the newest of these requests, so a server that does not know one has not taken it.
+                if matches!(response, Response::Refused { code: ErrorCode::Malformed, .. }) {
+                    self.on_first_post_rejected();
+                }
             }
             Response::Room { .. } | Response::Account { .. } | Response::Refused { .. } => self.queries.rewind(),
             _ => {}

@@ -6,8 +6,8 @@ use super::*;
 const FIRST: Ticket = Ticket(1);
 
 impl ClientFixture {
-    /// Returns a client that has sent a first post to its first server.
-    fn with_first_post() -> ClientFixture {
+    /// Returns a client that has a first post, and no connection yet.
+    fn before_first_post() -> ClientFixture {
         let mut client = ClientFixture::new(&["a:1", "b:1"]);
         client.core.always_identify = true;
         client.call(Call::Submit {
@@ -15,6 +15,12 @@ impl ClientFixture {
             act: crate::internals::first_post("ops", "hi".into()),
             deadline: None,
         });
+        client
+    }
+
+    /// Returns a client that has sent a first post to its first server.
+    fn with_first_post() -> ClientFixture {
+        let mut client = ClientFixture::before_first_post();
         assert_eq!(client.identify()[2..], ["first post", "open"]);
         client
     }
@@ -67,6 +73,17 @@ fn a_declined_post_frees_its_number() {
         assert!(!client.events.iter().any(|event| matches!(event, Event::Remark(_))));
         assert_eq!(client.post(2), ["post 1/1 ann"]);
         assert_eq!(client.call(Call::Close), ["close 2/1"]);
+    }
+}
+
+#[test]
+fn a_rejection_counts_while_the_server_looks_up_the_key() {
+    let own_id = ClientFixture::with_first_post().core.last_id;
+    for (id, code) in [(own_id, ErrorCode::NotYet), (0, ErrorCode::Malformed)] {
+        let mut client = ClientFixture::before_first_post();
+        assert_eq!(client.handshake()[2..], ["first post", "open"]);
+        client.receive(Response::Refused { id, code, text: String::new() });
+        assert!(client.is_declined(), "{code:?}");
     }
 }
 
