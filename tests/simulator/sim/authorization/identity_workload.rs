@@ -28,6 +28,12 @@ pub fn send(workload: &mut Workload<'_>) {
         let request = policy_request(workload);
         ask(workload, request);
     }
+    if workload.checker.model.has_passwords_off
+        && workload.rng.chance(30)
+        && let Some(request) = correct_password_login(workload)
+    {
+        ask(workload, request);
+    }
     // Each login needs a key that was never used, and only a revocation adds one to the pool.
     let model = &workload.checker.model;
     if model.keys.len() + 6 > KEYS.into() && model.revoked.len() < 150 && workload.rng.chance(50) {
@@ -68,6 +74,15 @@ fn login_request(workload: &mut Workload<'_>) -> Option<IdentityRequest> {
         9 => IdentityRequest::Provider,
         _ => return None,
     })
+}
+
+/// Returns a login that nothing but the policy for passwords should prevent.
+fn correct_password_login(workload: &mut Workload<'_>) -> Option<AccountRequest> {
+    let number = workload.key(false);
+    let accounts: Vec<_> = workload.checker.model.accounts.values().filter(|it| !it.password.is_empty()).collect();
+    let account = accounts.get(workload.rng.below(accounts.len().max(1) as u64) as usize)?;
+    let (name, password) = (account.name.clone(), SecretString(account.password.clone()));
+    Some(AccountRequest::Login { name, password, key: workload.offer(number) })
 }
 
 /// Finishes a login in a browser in which another person may have a session at the provider.
