@@ -80,7 +80,7 @@ fn login_request(workload: &mut Workload<'_>) -> Option<IdentityRequest> {
 fn correct_password_login(workload: &mut Workload<'_>) -> Option<AccountRequest> {
     let number = workload.key(false);
     let accounts: Vec<_> = workload.checker.model.accounts.values().filter(|it| !it.password.is_empty()).collect();
-    let account = accounts.get(workload.rng.below(accounts.len().max(1) as u64) as usize)?;
+    let account = workload.rng.pick(&accounts)?;
     let (name, password) = (account.name.clone(), SecretString(account.password.clone()));
     Some(AccountRequest::Login { name, password, key: workload.offer(number) })
 }
