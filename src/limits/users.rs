@@ -132,6 +132,9 @@ pub(crate) const NETWORK_DIVISOR: usize = 2;
 pub(crate) const KEYS_RESERVED: usize = 8;
 /// Maximum revoked keys that are tracked to distinguish them from guest keys, at about 200 bytes each.
 pub(crate) const REVOKED_KEYS_MAX: usize = 16_384;
+/// Maximum sessions that the cluster has ended and whose secrets it remembers, so that none repeats a first post, at about 200
+/// bytes each.
+pub(crate) const ENDED_SESSIONS_MAX: usize = 16_384;
 /// Maximum tracked former names of public rooms, at about 300 bytes each.
 pub(crate) const VACATED_NAMES_MAX: usize = 16_384;
 /// Maximum unopened invitations that are listed before an account's other rooms. A client gets only one page of the

@@ -112,6 +112,10 @@ impl<K: Ord + Copy> Ledger<K> {
         self.counts.iter()
     }
 
+    pub fn owner_of(&self, key: K) -> Option<Owner> {
+        self.owners.get(&key).copied()
+    }
+
     pub fn charge(&mut self, key: K, owner: Owner) {
         self.release(key);
         self.owners.insert(key, owner);

@@ -54,6 +54,9 @@ impl Sessions {
             }
             return if self.touch(env, accounts, id) { Ok((id, false)) } else { Err(ErrorCode::NameTaken) };
         }
+        if !self.first_posts.can_reopen(secret) {
+            return Err(ErrorCode::WrongSecret);
+        }
         if self.len() >= limits::SESSIONS_MAX {
             return Err(ErrorCode::SessionsFull);
         }

@@ -1,5 +1,6 @@
 //! Client sessions: their identity, the outcomes of their recent operations, and their last activity.
 
+mod first_posts;
 pub(crate) mod lifecycle;
 pub(crate) mod names;
 mod presence;
@@ -7,6 +8,7 @@ pub(super) mod snapshot;
 
 use std::collections::BTreeMap;
 
+use self::first_posts::FirstPosts;
 use self::names::Names;
 use crate::chat::actor::{KeyId, SecretHash};
 use crate::chat::applied::OperationStatus;
@@ -127,6 +129,7 @@ pub struct Sessions {
     /// The user whose quota each session counts against. Maintained from feature level 6 on.
     owners: Ledger<SessionId>,
     names: Names,
+    first_posts: FirstPosts,
     /// The total number of outcomes stored for all sessions.
     stored_outcomes: usize,
 }
@@ -245,6 +248,7 @@ impl Sessions {
     pub fn remove(&mut self, id: SessionId) -> Option<Session> {
         let session = self.sessions.remove(&id)?;
         self.owners.release(id);
+        self.first_posts.sessions.remove(&id);
         self.by_secret.remove(&(secret_prefix(&session.secret), id));
         self.idle_index(session.named).remove(&(session.last_active_ms, id));
         if let Some(count) = self.by_origin.get_mut(&session.origin) {

@@ -12,7 +12,7 @@ use crate::chat::snapshot::writer::{SnapshotWriter, chunks};
 use crate::chat::snapshot::{SnapshotError, SnapshotRow, StoredOutcome};
 use crate::limits;
 use crate::model::{Name, Outcome};
-use crate::types::{Origin, RoomId, SessionId};
+use crate::types::{FeatureLevel, Origin, RoomId, SessionId};
 use crate::util::small_list::SmallQueue;
 
 /// What the restoring of sessions remembers between rows.
@@ -37,6 +37,8 @@ impl Sessions {
         out.rows(chunks(origins, limits::SNAPSHOT_ORIGINS_MAX).map(SnapshotRow::Origins));
         out.rows(chunks(self.names.all(), limits::SNAPSHOT_NAMES_MAX).map(SnapshotRow::Names));
         out.pairs(self.owners.iter(), Record::SessionOwner);
+        out.records(self.first_posts.sessions.keys().copied().map(Record::FirstPostSession));
+        out.pairs(self.first_posts.ended.iter(), Record::EndedSession);
     }
 
     pub(in crate::chat) fn restore_row(
@@ -61,9 +63,14 @@ impl Sessions {
     }
 
     /// Returns `None` if the record is invalid.
-    pub(in crate::chat) fn restore_record(&mut self, record: Record) -> Option<()> {
+    pub(in crate::chat) fn restore_record(&mut self, env: &Env, record: Record) -> Option<()> {
+        let has_first_posts = env.level >= FeatureLevel::FIRST_POSTS;
         match record {
             Record::SessionOwner(id, owner) => self.sessions.get(&id).is_some().then(|| self.owners.charge(id, owner)),
+            Record::FirstPostSession(id) => (has_first_posts && self.sessions.contains_key(&id))
+                .then(|| _ = self.first_posts.sessions.insert(id, ())),
+            Record::EndedSession(secret, entry) => has_first_posts
+                .then(|| self.first_posts.ended.insert_evicting(secret, entry, limits::ENDED_SESSIONS_MAX)),
             _ => None,
         }
     }

@@ -11,7 +11,7 @@ use crate::chat::accounts::integrations::TeamToken;
 use crate::chat::accounts::single_use_links::SingleUseLink;
 use crate::chat::accounts::sponsors::{DeletedLink, Sponsor};
 use crate::chat::accounts::{FormerKey, Issuer};
-use crate::chat::actor::KeyId;
+use crate::chat::actor::{KeyId, SecretHash};
 use crate::chat::alerts::announcements::Announcement;
 use crate::chat::alerts::arrivals::Arrivals;
 use crate::chat::alerts::escalations::EscalationPolicy;
@@ -141,6 +141,9 @@ pub(in crate::chat) enum Record {
     EmergencyAccount(AccountId),
     Sponsors(AccountId, Vec<Sponsor>),
     DeletedLink(DeletedLink),
+    FirstPostSession(SessionId),
+    /// With whether the session began with a first post.
+    EndedSession(SecretHash, Entry<bool>),
 }
 
 /// The part of the state that writes and validates a record.
@@ -240,6 +243,8 @@ impl Record {
             Record::LinkDetails(..) | Record::EmergencyAccount(..) | Record::Sponsors(..) | Record::DeletedLink(..) => {
                 (65, Part::Accounts)
             }
+            Record::FirstPostSession(..) => (66, Part::Sessions),
+            Record::EndedSession(..) => (67, Part::Sessions),
         }
     }
 }

@@ -337,6 +337,7 @@ impl State {
     ) {
         let matching = self.sessions.all().filter(|session| is_match(session)).map(|session| session.id);
         for id in matching.collect::<Vec<_>>() {
+            self.sessions.record_end(&self.env, id);
             self.sessions.close(&mut self.rooms, id, events.as_deref_mut());
             self.files.remove_uploads_of(id);
         }

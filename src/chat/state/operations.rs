@@ -9,6 +9,7 @@ use crate::chat::messages::replies::{ThreadReply, named_thread};
 use crate::chat::operation::{Author, OperationContext, OperationView, Recall};
 use crate::chat::unread::following::implied_followers;
 use crate::model::{AlertChange, ErrorCode, Operation, OperationHeader, Outcome, PersonalChange, wrapper};
+use crate::types::ClientSeq;
 
 impl State {
     pub(super) fn apply_operation(
@@ -40,6 +41,10 @@ impl State {
         self.sessions.touch(&self.env, &self.accounts, id);
         if let Some(status) = self.sessions.check_sequence(head) {
             return status;
+        }
+        let is_first_post = head.seq == ClientSeq(1) && id.0 == self.env.new_id();
+        if is_first_post && !self.sessions.begin_first_post(&self.env, id) {
+            return OperationStatus::Forgotten;
         }
         let Some(session) = self.sessions.get(id) else { return OperationStatus::Forgotten };
         let principal = self.accounts.principal(&session.key, self.env.clock.time_ms);

@@ -190,7 +190,7 @@ impl SnapshotBuilder {
             Part::Cluster => state.cluster.restore_record(&state.env, record),
             Part::Accounts => state.accounts.restore_record(&state.env, record),
             Part::Rooms => state.rooms.restore_record(&state.env, record),
-            Part::Sessions => state.sessions.restore_record(record),
+            Part::Sessions => state.sessions.restore_record(&state.env, record),
             Part::Messages => state.messages.restore_record(access!(state), record),
             Part::Files => state.files.restore_record(access!(state), record),
             Part::Homes => state.homes.restore_record(access!(state), record),

@@ -52,6 +52,7 @@ impl State {
             &self.messages.cache_usage()[..],
             &self.rooms.cache_usage(),
             &self.accounts.cache_usage(),
+            &self.sessions.cache_usage(),
             &self.alerts.cache_usage(),
             &self.unread.cache_usage(),
         ]

@@ -6,6 +6,7 @@ mod audit;
 mod capacities;
 mod file_removal;
 mod files;
+mod first_posts;
 mod homes;
 mod identities;
 mod integrations;

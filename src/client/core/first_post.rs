@@ -2,7 +2,8 @@
 //!
 //! The post names its room, and the server fills in the ids of the room and the session. The cluster applies it in the log
 //! entry that creates the session, or never. So the first `Opened` on any server decides: either the session has applied one
-//! operation, or the post is declined with `NotYet`, and the application submits it in the ordinary way.
+//! operation, or the post is declined with `NotYet`, and the application submits it in the ordinary way. If
+//! the cluster has ended that session in the meantime, it rejects the secret, and the outcome is unknown.
 
 use super::ClientCore;
 use super::calls::{Event, Ticket};
@@ -105,6 +106,23 @@ impl ClientCore {
         {
             self.emit(declined(ticket));
         }
+    }
+
+    /// Reports an unknown outcome if the cluster may have applied the post, and rejects the session that would tell. Returns
+    /// whether it did. The next session then has a new secret.
+    pub(super) fn give_up_first_post(&mut self, rejection: ErrorCode) -> bool {
+        let may_be_applied = |(_, stage): &mut (Ticket, PostStage)| match stage {
+            PostStage::Unsent => false,
+            // The cluster has ended the session that began with this post.
+            PostStage::Sent { .. } => rejection == ErrorCode::WrongSecret,
+            PostStage::InDoubt { .. } => true,
+        };
+        let Some((ticket, _)) = self.first_post.pending.take_if(may_be_applied) else { return false };
+        self.session.forget();
+        if self.outbox.remove_first(ticket) {
+            self.emit(Event::Unknown { ticket });
+        }
+        true
     }
 
     /// Decides the post once the session is open and has applied the operations up to `last`. Returns true if the server

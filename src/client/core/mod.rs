@@ -528,7 +528,10 @@ impl ClientCore {
     }
 
     fn on_open_rejected(&mut self, now: Tick, code: ErrorCode, text: String) {
+        let is_final = !matches!(code, ErrorCode::Busy | ErrorCode::NoSuchSession);
+        let has_new_secret = is_final && self.give_up_first_post(code);
         match code {
+            ErrorCode::WrongSecret if has_new_secret => {}
             ErrorCode::Busy => self.session.retry_later(now),
             ErrorCode::NoSuchSession | ErrorCode::WrongSecret if self.session.id().is_some() => self.expire(),
             _ if self.closing.is_some() => self.shut_down(),

@@ -14,7 +14,7 @@ use syncnet::model::{
 use syncnet::protocol::wire::auth::{key_id, operator_key};
 use syncnet::types::{AccountId, Position, RoomId, Seq, Span, Tick};
 
-use super::clients::PendingRequest;
+use super::clients::{PendingRequest, SimClient};
 use super::world::{SimEvent, World};
 
 /// The minimum and maximum pause between operator actions or login attempts, in microseconds.
@@ -64,7 +64,10 @@ impl World {
             None if !self.faults_active => return,
             None => {
                 let client = self.clients[at].rng.below(self.plan.workload.count as u64) as usize;
-                suspend(client, true)
+                // A suspension ends the session that would tell a sender the outcome of its first post.
+                let sender = self.clients.iter().position(SimClient::awaits_first_post);
+                self.coverage.add("suspensions during a first post", u64::from(sender.is_some()));
+                suspend(sender.unwrap_or(client), true)
             }
         };
         let pending = PendingRequest::Admin(request.clone());

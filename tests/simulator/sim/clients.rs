@@ -202,6 +202,10 @@ impl SimClient {
         Ticket(self.tickets)
     }
 
+    pub fn awaits_first_post(&self) -> bool {
+        self.pending_requests.values().any(|pending| matches!(pending, PendingRequest::FirstPost { .. }))
+    }
+
     /// Returns true if the client has no pending request.
     pub fn is_idle(&self) -> bool {
         self.closed

@@ -122,6 +122,24 @@ fn the_outcome_is_unknown_if_the_session_may_have_expired_meanwhile() {
 }
 
 #[test]
+fn the_outcome_is_unknown_if_the_next_server_rejects_the_session() {
+    for code in [ErrorCode::WrongSecret, ErrorCode::Suspended] {
+        let mut client = ClientFixture::with_first_post();
+        client.fail_over();
+        let sent = client.receive(Response::OpenRefused { code, text: String::new() });
+        assert!(client.events.contains(&Event::Unknown { ticket: FIRST }), "{code:?}");
+        let is_reported = client.events.iter().any(|event| matches!(event, Event::OpenRefused { .. }));
+        if code == ErrorCode::WrongSecret {
+            assert_eq!((sent, is_reported), (vec!["open".to_string()], false));
+        } else {
+            assert_eq!((client.post(2), is_reported), (vec!["open".to_string()], true));
+        }
+        client.opened_at(0);
+        assert!(!client.is_declined(), "{code:?}");
+    }
+}
+
+#[test]
 fn a_timeout_is_unknown_once_the_post_has_left() {
     let mut client = ClientFixture::with_first_post();
     client.core.set_deadline(FIRST, client.now);
