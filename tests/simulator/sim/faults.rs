@@ -297,8 +297,7 @@ impl World {
         // Speed up slow readers. Otherwise they would need as long to catch up as the run has taken so far.
         self.plan.workload.window = self.plan.workload.window.max(1 << 17);
         self.net.multicast_dead = false;
-        self.net.routes = Default::default();
-        self.net.jitter = 1;
+        self.net.end_delays();
         for from in 0..self.servers.len() {
             for to in (0..self.servers.len()).filter(|&to| to != from) {
                 self.uncut(from, to);
@@ -327,6 +326,9 @@ impl World {
 
     /// Returns why the system has not converged yet, or `None` if it has.
     pub fn convergence_blocker(&self) -> Option<String> {
+        if self.now < self.net.delayed_until {
+            return Some("a link is still held up by delayed data".to_string());
+        }
         let leaders = self.leaders();
         let &[leader] = leaders.as_slice() else {
             return Some(format!("{} leaders", leaders.len()));

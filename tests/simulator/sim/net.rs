@@ -70,6 +70,8 @@ pub struct Net {
     pub multicast_dead: bool,
     /// The maximum factor applied to delays between servers.
     pub jitter: u64,
+    /// When the last data arrives that was sent before all faults were healed. It holds up everything behind it.
+    pub delayed_until: Tick,
     pub routes: Routes,
     /// A sample of earlier datagrams, for replay.
     pub old: Vec<(usize, Vec<u8>)>,
@@ -96,11 +98,19 @@ impl Net {
             seen: BTreeSet::new(),
             multicast_dead: false,
             jitter: 1,
+            delayed_until: Tick(0),
             routes: Routes::default(),
             old: Vec::new(),
             sent: 0,
             clients_cut: BTreeSet::new(),
         }
+    }
+
+    /// Gives new data the normal delays again.
+    pub fn end_delays(&mut self) {
+        self.routes = Routes::default();
+        self.jitter = 1;
+        self.delayed_until = self.last.iter().copied().max().unwrap_or_default();
     }
 
     fn pair(&self, from: usize, to: usize) -> usize {
