@@ -8,7 +8,7 @@ use crate::consensus::message::{ClusterMessage, LogPosition};
 use crate::consensus::role::RoleState;
 use crate::consensus::{Cluster, ClusterOutput};
 use crate::model::{MemberAddress, MemberRole};
-use crate::types::{DirectoryId, ServerId};
+use crate::types::{DirectoryId, ServerId, Term};
 
 impl Cluster {
     /// Returns the members that are connected with a data directory that the cluster has replaced.
@@ -19,6 +19,16 @@ impl Cluster {
                 && self.member(server).is_some_and(|it| it.role != MemberRole::Leaving && it.directory != directory)
         };
         self.links().filter(|&server| self.link_directory(server).is_some_and(|it| is_replaced(server, it))).collect()
+    }
+
+    /// Returns whether a member reports that `server` leads `term`. A leader that has restarted no longer knows which
+    /// directories are obsolete, and may admit one again. A server that is catching up can have the entry that replaced the
+    /// directory, and still need the one that admitted it, from that very directory.
+    pub(in crate::consensus) fn is_followed_by_member(&self, server: ServerId, term: Term) -> bool {
+        self.links().filter(|&other| other != server && self.is_link_member(other)).any(|member| {
+            let heartbeat = self.peer(member).and_then(|peer| peer.last_heartbeat.as_ref());
+            heartbeat.is_some_and(|it| it.term == term && it.leader == Some(server))
+        })
     }
 
     /// On the leader, starts a round for each of the [`obsolete_peers`](Cluster::obsolete_peers), and notifies those

@@ -25,7 +25,7 @@ impl Cluster {
         round: u64,
         entries: Vec<Entry>,
     ) {
-        if !self.accepts_as_leader(from) {
+        if !self.accepts_as_leader(from) && !self.is_followed_by_member(from, term) {
             return;
         }
         if term < self.hard_state.term {

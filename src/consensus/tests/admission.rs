@@ -2,6 +2,7 @@
 
 use super::harness::{World, id};
 use super::repair::{propose_many, settled};
+use crate::config::{Election, LeaderMode};
 use crate::consensus::ReplicaRole;
 use crate::types::Span;
 
@@ -36,6 +37,32 @@ fn server_with_replaced_disk_catches_up_and_regains_its_vote() {
             world.check_same_logs();
         }
     }
+}
+
+#[test]
+fn leader_with_an_obsolete_directory_is_accepted_only_while_a_member_follows_it() {
+    let mut world = World::settled(3, Election::Highest, LeaderMode::Preferred, 1);
+    let (lagging, witness, leader) = (id(1), id(2), id(3));
+    let former = world.servers[&leader].directory;
+    world.kill(leader);
+    world.replace_disk(leader);
+    world.start(leader);
+    world.run_until(20_000, |world| world.leader() == Some(leader));
+    world.run_ms(500);
+    // This is the view of a server that has the replacement of the leader's directory, and lacks its second admission.
+    world.with_cluster(lagging, |cluster, _| {
+        cluster.peers.get_mut(&leader).and_then(|peer| peer.link.as_mut()).expect("a link").directory = former;
+        assert!(!cluster.accepts_as_leader(leader));
+    });
+    let index = world.propose(leader, "with a witness").unwrap();
+    world.run_ms(100);
+    assert!(world.cluster(lagging).durable() >= index, "the follower should have the entry");
+
+    world.kill(witness);
+    world.run_ms(50);
+    let index = world.propose(leader, "without a witness").unwrap();
+    world.run_ms(100);
+    assert!(world.cluster(lagging).durable() < index);
 }
 
 #[test]
