@@ -256,6 +256,8 @@ impl FeatureLevel {
     pub(crate) const ROOM_AUDIT: FeatureLevel = FeatureLevel(10);
     /// A leader accepts a post together with the opening of its session.
     pub(crate) const FIRST_POSTS: FeatureLevel = FeatureLevel(10);
+    /// Starting at this level, ending a user's other logins also ends what a login has issued whose key is now another user's.
+    pub(crate) const REUSED_KEYS: FeatureLevel = FeatureLevel(10);
     /// The highest level that this program supports.
     pub(crate) const SUPPORTED: FeatureLevel = FeatureLevel(10);
 

@@ -39,6 +39,20 @@ impl Accounts {
         }
     }
 
+    /// Ends the invitations and reset links that an account has created with any key but `spared`. Revoking its keys is not
+    /// enough, because a key that has logged out may belong to another account by now.
+    pub(in crate::chat) fn end_issued_by(&mut self, env: &Env, account: AccountId, spared: Option<KeyId>) {
+        if env.level < FeatureLevel::REUSED_KEYS {
+            return;
+        }
+        let has_ended = |issuer| matches!(issuer, Issuer::Account(by, key) if by == account && Some(key) != spared);
+        let codes = self.invitations().map(|(code, _)| *code);
+        for code in codes.filter(|code| self.issuer(code).is_some_and(has_ended)).collect::<Vec<_>>() {
+            self.uninvite(&code);
+        }
+        self.reset_links.retain(|_, link| !has_ended(link.issuer));
+    }
+
     /// Returns the issuer of an invitation or a single-use link, and its expiry, which is no later than that of the issuer's key.
     pub(super) fn issue(&self, by: Actor, expires_ms: u64) -> (Issuer, u64) {
         match by {

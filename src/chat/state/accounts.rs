@@ -311,6 +311,7 @@ impl State {
         events: &mut EventLocations,
     ) -> Result<(), ErrorCode> {
         self.accounts.revoke_logged_out(account);
+        self.accounts.end_issued_by(&self.env, account, spared);
         self.accounts.end_pairing(account);
         self.accounts.block_unconfirmed_link(account);
         self.destinations

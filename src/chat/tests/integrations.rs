@@ -104,6 +104,29 @@ fn invitations_end_with_the_right_of_their_issuer() {
 }
 
 #[test]
+fn ending_other_logins_ends_the_invitation_of_a_key_that_has_moved_to_another_account() {
+    let (of_moved_key, of_own_key) = (21, 22);
+    for (level, left) in [(9, vec![of_moved_key, of_own_key]), (10, vec![of_own_key])] {
+        let (mut log, _) = hardened();
+        log.raise(level);
+        let account = log.account("ann").id;
+        log.change(Actor::Operator, "ann", Change::Rank { account, rank: AccountRole::Administrator }).0.unwrap();
+        log.change(Actor::Operator, "ann", Change::AddKey { account, generation: 0, key: new_key(9) }).0.unwrap();
+        log.invite(Actor::Key(key(9)), of_moved_key);
+        log.invite(Actor::Key(key(1)), of_own_key);
+        log.change(Actor::Key(key(9)), "ann", Change::LogOut { account }).0.unwrap();
+        log.register(Actor::Anonymous, "uma", 9).unwrap();
+        log.change(Actor::Key(key(1)), "ann", Change::Ownership(OwnershipChange::EndOtherAccess { account }))
+            .0
+            .unwrap();
+        assert!(
+            log.state.accounts().invitations().map(|(code, _)| *code).eq(left.into_iter().map(key)),
+            "level {level}"
+        );
+    }
+}
+
+#[test]
 fn the_notice_of_a_password_reset_cannot_be_removed() {
     let (mut log, [ann, ..]) = hardened();
     log.raise(8);

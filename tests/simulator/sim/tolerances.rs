@@ -72,6 +72,11 @@ tolerances! {
     ResetSurvivesDemotion, PercentOfSeeds(1),
         "Below feature level 9, an administrator's reset of their own password succeeds even if they are demoted while \
          it is pending.";
+    KeyOfDeletedName, PercentOfSeeds(1),
+        "Below feature level 9, a guest can no longer replace their earlier messages once an account of the same name is deleted.";
+    InvitationOfMovedKey, PercentOfSeeds(1),
+        "Below feature level 10, ending a user's other logins misses an invitation or a reset link whose key has logged out and \
+         now belongs to another user.";
     KeySwitchesAccount, PercentOfSeeds(1),
         "Below feature level 10, a pending password change or token request is treated as an administrator's if its key \
          logs in to an administrator's account meanwhile.";

@@ -403,7 +403,9 @@ impl Checker {
                     Operation::Report { notice, report, .. } if matches!(**report, Report::Alerts(_)) => &notice.key,
                     _ => sent.map_or("", |sent| &sent.replacement_key),
                 };
-                let message = Message::new(item, actor.into(), key, self.index);
+                let mut message = Message::new(item, actor.into(), key, self.index);
+                message.has_reused_name =
+                    self.model.level_9_at.is_none() && self.model.deleted_names.contains(&item.user.to_lowercase());
                 let kind = self.timelines.entry(item.room).or_default().post(message)?;
                 match operation {
                     Operation::Report { .. } => Ok("reports posted"),

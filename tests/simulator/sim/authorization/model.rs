@@ -13,6 +13,7 @@ use super::destinations::Destination;
 use super::files::File;
 use super::links::LinkStart;
 use super::monitors::Monitor;
+use crate::sim::tolerances::{Tolerance, tolerate};
 
 /// Identifies a key in the workload's key pool. The key's secret is this byte repeated 32 times.
 pub type KeyNumber = u8;
@@ -182,6 +183,8 @@ pub struct Model {
     pub edit_window_ms: u64,
     pub accounts: BTreeMap<AccountId, Account>,
     pub last_account_deletion: LogIndex,
+    /// The names of deleted accounts, in lowercase.
+    pub deleted_names: BTreeSet<String>,
     /// When each former administrator last lost the role.
     pub demoted_at: BTreeMap<AccountId, LogIndex>,
     pub level_9_at: Option<LogIndex>,
@@ -383,7 +386,14 @@ impl Model {
 
     /// Revokes the account's current and former keys other than `kept`, with all that they have created.
     pub fn revoke_others(&mut self, account: AccountId, kept: Option<KeyNumber>) {
-        let remains = |it: &Invitation| it.issuer.is_none_or(|(issuer, key)| issuer != account || Some(key) == kept);
+        let owner_of = |key| self.keys.get(&key).map(|it| it.account).or(self.former_logins.get(&key).map(|it| it.0));
+        let is_missed = |key| {
+            let has_moved = owner_of(key).is_some_and(|owner| owner != account);
+            !self.has_level_10 && kept.is_some() && has_moved && tolerate(Tolerance::InvitationOfMovedKey)
+        };
+        let remains = |it: &Invitation| {
+            it.issuer.is_none_or(|(issuer, key)| issuer != account || Some(key) == kept || is_missed(key))
+        };
         self.destinations.retain(|_, it| it.account != account || (kept.is_some() && it.key == kept));
         self.invitations.retain(|_, invitation| remains(invitation));
         self.reset_links.retain(|_, (_, link)| remains(link));
@@ -420,7 +430,7 @@ impl Model {
     }
 
     pub fn delete_account(&mut self, account: AccountId) {
-        self.accounts.remove(&account);
+        self.deleted_names.extend(self.accounts.remove(&account).map(|it| it.name.to_lowercase()));
         self.integrations.remove(&account);
         self.identities.remove(&account);
         self.emergency_accounts.remove(&account);

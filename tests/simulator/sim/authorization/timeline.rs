@@ -80,6 +80,10 @@ pub struct Message {
     /// The log index from which the message may be hidden. It can precede `deleted_at` if a version connected through a
     /// `Link::Possible` was deleted.
     pub maybe_deleted_at: Option<LogIndex>,
+    /// Whether the message was posted below feature level 9 under the name of a deleted account.
+    pub has_reused_name: bool,
+    /// Whether such a message has failed to replace this one, which no later one will.
+    is_key_lost: bool,
 }
 
 impl Message {
@@ -105,6 +109,8 @@ impl Message {
             is_expired: false,
             deleted_at: None,
             maybe_deleted_at: None,
+            has_reused_name: false,
+            is_key_lost: false,
         }
     }
 
@@ -177,7 +183,9 @@ impl Timeline {
             } else if is_addressed && !is_own {
                 kind = "replacements of another author's message prevented";
             } else if is_addressed && earlier.maybe_deleted_at.is_none() && !earlier.is_trimmed {
-                return Err(format!("the key {} did not replace {earlier:?}", message.key));
+                earlier.is_key_lost |= message.has_reused_name && !earlier.has_reused_name;
+                let is_tolerated = earlier.is_key_lost && tolerate(Tolerance::KeyOfDeletedName);
+                ensure!(is_tolerated, "the key {} did not replace {earlier:?}", message.key);
             }
         }
         let (seq, position) = (message.item.seq, message.item.position);
