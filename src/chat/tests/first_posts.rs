@@ -20,20 +20,18 @@ impl TestLog {
         session
     }
 
-    /// Suspends ann and lifts the suspension. The state passes through a snapshot before each step, and at the end.
+    /// Suspends ann and lifts the suspension. Checks the snapshot before each step, and at the end.
     fn end_sessions(&mut self) {
         let account = self.account("ann").id;
         for is_suspended in [true, false] {
-            self.reload();
+            self.assert_snapshot_is_complete();
             assert_eq!(self.change(Actor::Operator, "ann", Change::Suspend { account, is_suspended }).0, Ok(()));
         }
-        self.reload();
+        self.assert_snapshot_is_complete();
     }
 
-    fn reload(&mut self) {
-        let restored = snapshot::build(self.state.rows()).expect("rows should be valid");
-        assert_eq!(restored, self.state);
-        self.state = restored;
+    fn assert_snapshot_is_complete(&self) {
+        assert_eq!(snapshot::build(self.state.rows()).as_ref(), Ok(&self.state));
     }
 
     fn lobby_messages(&self) -> u64 {
@@ -77,6 +75,6 @@ fn a_session_that_its_client_closes_leaves_no_record() {
     let mut log = TestLog::with_ann();
     let session = log.post_first();
     log.close(session);
-    log.reload();
+    log.assert_snapshot_is_complete();
     assert_eq!(log.state.sessions().cache_usage()[0].1, 0);
 }

@@ -108,8 +108,8 @@ impl ClientCore {
         }
     }
 
-    /// Reports an unknown outcome if the cluster may have applied the post, and rejects the session that would tell. Returns
-    /// whether it did. The next session then has a new secret.
+    /// Handles a rejected session whose first post the cluster may have applied: reports an unknown outcome, and chooses a new
+    /// secret for the next session. Returns false, and does nothing, if there is no such post.
     pub(super) fn give_up_first_post(&mut self, rejection: ErrorCode) -> bool {
         let may_be_applied = |(_, stage): &mut (Ticket, PostStage)| match stage {
             PostStage::Unsent => false,
