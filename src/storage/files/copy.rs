@@ -23,6 +23,11 @@ const FOOTER_BYTES: usize = 64 + MEDIA_TYPE_BYTES_MAX + 4;
 
 const _: () = assert!(FOOTER_BYTES == 164, "the size of the footer is part of the format");
 
+/// Returns the size of a complete copy with `size` bytes of content, which includes the hashes of its pieces and its footer.
+pub(super) fn stored_size(size: u64) -> u64 {
+    size.saturating_add(size.div_ceil(FILE_PIECE_BYTES) * HASH_BYTES + FOOTER_BYTES as u64)
+}
+
 fn start_hash(numbers: &[u64]) -> Context {
     let mut context = Context::new(&SHA256);
     numbers.iter().for_each(|number| context.update(&number.to_le_bytes()));
@@ -186,11 +191,11 @@ impl<F: DiskFile> CopyReader<F> {
     /// `InvalidData` if the footer is invalid or belongs to another file, or if the file has the wrong length.
     pub fn open(id: FileId, file: F) -> io::Result<CopyReader<F>> {
         let invalid = || io::Error::new(io::ErrorKind::InvalidData, "its footer is invalid");
-        let footer_offset = file.size()?.checked_sub(FOOTER_BYTES as u64).ok_or_else(invalid)?;
+        let length = file.size()?;
+        let footer_offset = length.checked_sub(FOOTER_BYTES as u64).ok_or_else(invalid)?;
         let mut footer = [0; FOOTER_BYTES];
         file.read_at(&mut footer, footer_offset)?;
-        let fits =
-            |content: &FileContent| content.size.checked_add(content.pieces() * HASH_BYTES) == Some(footer_offset);
+        let fits = |content: &FileContent| stored_size(content.size) == length;
         Ok(CopyReader { content: decode_footer(id, &footer).filter(fits).ok_or_else(invalid)?, file })
     }
 

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 
-use super::copy::{CopyReader, CopyWriter, is_piece};
+use super::copy::{CopyReader, CopyWriter, is_piece, stored_size};
 use super::publish::{Published, Unpublished, publish};
 use super::{CopyKind, FILES_DIR, FileJob, FileReport, StoreError};
 use crate::limits;
 use crate::model::{FileContent, FileHash};
 use crate::protocol::wire::files::PieceRequest;
-use crate::storage::log::disk::{Disk, is_unreadable};
+use crate::storage::log::disk::{Disk, DiskFile, is_unreadable};
 use crate::types::{Blob, FileId};
 
 /// A server's copies of files.
@@ -33,9 +33,16 @@ pub struct FileStore<D: Disk> {
 #[derive(Debug)]
 struct PartialCopy<F> {
     token: u64,
-    /// The size for which disk space is set aside.
+    /// The announced size of the content. An upload of unknown size grows beyond it.
     size: u64,
     writer: CopyWriter<F>,
+}
+
+impl<F: DiskFile> PartialCopy<F> {
+    /// Returns the size that the complete copy will have on disk, as far as it is known.
+    fn final_size(&self) -> u64 {
+        stored_size(self.size.max(self.writer.length()))
+    }
 }
 
 /// Returns whether a failed read shows that the copy is bad, rather than that the process lacks a resource.
@@ -186,7 +193,7 @@ impl<D: Disk> FileStore<D> {
     }
 
     fn begin(&mut self, file: FileId, token: u64, size: u64) -> Result<(), StoreError> {
-        self.check_space(size)?;
+        self.check_space(stored_size(size))?;
         let path = CopyKind::Partial.path(file);
         let created = match self.has_directory.then(|| self.disk.create(&path)) {
             Some(created) if !created.as_ref().is_err_and(|error| error.kind() == ErrorKind::NotFound) => created,
@@ -205,7 +212,7 @@ impl<D: Disk> FileStore<D> {
     /// Checks that `more` bytes fit beside the log's reserve and the rest of all incomplete copies.
     fn check_space(&self, more: u64) -> Result<(), StoreError> {
         let space = self.disk.space()?;
-        let promised: u64 = self.partial.values().map(|copy| copy.size.saturating_sub(copy.writer.length())).sum();
+        let promised: u64 = self.partial.values().map(|copy| copy.final_size() - copy.writer.length()).sum();
         let reserve = limits::file_disk_reserve(space.all, self.segment_size);
         match space.free.checked_sub(reserve.saturating_add(promised)) {
             Some(available) if available >= more => Ok(()),
@@ -218,7 +225,7 @@ impl<D: Disk> FileStore<D> {
         let (length, end) = (copy.writer.length(), offset.saturating_add(bytes.len() as u64));
         let skipped = length.checked_sub(offset).ok_or(StoreError::Mismatch)?;
         // The log and other programs use the disk too, so what was set aside may be gone.
-        self.check_space(end.saturating_sub(copy.size.max(length)))?;
+        self.check_space(stored_size(end).saturating_sub(copy.final_size()))?;
         let Some(PartialCopy { writer, .. }) = self.partial.get_mut(&file) else { return Ok(()) };
         writer.append(bytes.get(skipped as usize..).unwrap_or_default())?;
         // A short last piece is verified with the hash of the whole file.

@@ -303,16 +303,34 @@ fn a_scan_reports_deleted_copies_and_ignores_foreign_names() {
     assert_eq!(store.names(), foreign);
 }
 
+/// The space that files leave to the log: four segments and twice the margin.
+const RESERVE: u64 = 20 << 20;
+
+#[test]
+fn the_hashes_and_the_footer_of_a_copy_leave_the_reserve_too() {
+    for size in [0, 1, PIECE, PIECE + 1] {
+        let (mut unlimited, bytes) = (TestStore::new(), sample(1, size));
+        unlimited.store(FILE, &bytes).unwrap();
+        let needed = unlimited.disk.open(PATH).unwrap().size().unwrap();
+        for space in [needed - 1, needed] {
+            let mut store = TestStore::new();
+            store.disk.set_space(Some(RESERVE + space));
+            // The size is not announced, so that each write has to check the space.
+            let result = store.begin(FILE, 0).and_then(|()| store.write(FILE, 0, &bytes));
+            assert_eq!(result.is_ok(), space == needed, "{size} bytes in {space}");
+        }
+    }
+}
+
 #[test]
 fn files_leave_the_reserve_for_the_log() {
-    // Four segments and twice the margin.
-    const RESERVE: u64 = 20 << 20;
     let (mut store, bytes) = (TestStore::new(), sample(1, PIECE));
-    let full = |pieces: usize| Err(StoreError::Full { available: (pieces * PIECE) as u64 });
-    store.disk.set_space(Some(RESERVE + 4 * FILE_PIECE_BYTES));
-    assert_eq!(store.begin(FILE, 4 * PIECE + 1), full(4));
+    let full = |available| Err(StoreError::Full { available });
+    let [one_piece, three_pieces] = [1, 3].map(|pieces| pieces * (FILE_PIECE_BYTES + 32) + 164);
+    store.disk.set_space(Some(RESERVE + three_pieces + one_piece));
+    assert_eq!(store.begin(FILE, 5 * PIECE), full(three_pieces + one_piece));
     store.begin(FILE, 3 * PIECE).unwrap();
-    assert_eq!(store.begin(FileId(8), PIECE + 1), full(1), "the space of the first copy is set aside");
+    assert_eq!(store.begin(FileId(8), PIECE + 1), full(one_piece), "the space of the first copy is set aside");
 
     // A copy of unknown size fails when it gets there.
     store.begin(FileId(8), 0).unwrap();
@@ -322,7 +340,7 @@ fn files_leave_the_reserve_for_the_log() {
 
     // The log takes what was set aside.
     store.write(FILE, 0, &bytes).unwrap();
-    store.disk.create("segment").unwrap().set_size(FILE_PIECE_BYTES + 1).unwrap();
+    store.disk.create("segment").unwrap().set_size(one_piece + 1).unwrap();
     assert_eq!(store.write(FILE, PIECE, &bytes), full(0));
     assert!(store.names().is_empty());
     assert_eq!(limits::file_disk_reserve(5 << 30, SEGMENT), 512 << 20);
