@@ -328,7 +328,8 @@ fn files_leave_the_reserve_for_the_log() {
     let full = |available| Err(StoreError::Full { available });
     let [one_piece, three_pieces] = [1, 3].map(|pieces| pieces * (FILE_PIECE_BYTES + 32) + 164);
     store.disk.set_space(Some(RESERVE + three_pieces + one_piece));
-    assert_eq!(store.begin(FILE, 5 * PIECE), full(three_pieces + one_piece));
+    // A fifth piece can use the second footer's space, less its own hash.
+    assert_eq!(store.begin(FILE, 4 * PIECE + 164 - 32 + 1), full(three_pieces + one_piece));
     store.begin(FILE, 3 * PIECE).unwrap();
     assert_eq!(store.begin(FileId(8), PIECE + 1), full(one_piece), "the space of the first copy is set aside");
 
