@@ -606,7 +606,7 @@ impl LineSender<'_> {
     fn on_unknown(&mut self, ticket: Ticket) {
         let Some(Item { number: line, .. }) = self.take_pending(ticket) else { return };
         self.exit_code = commands::EXIT_UNKNOWN;
-        let message = "the session expired; this line may or may not have been posted";
+        let message = "the session has ended; this line may or may not have been posted";
         self.report_rejected(line, "unknown", message);
         self.report_invalid();
     }
