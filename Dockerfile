@@ -1,4 +1,4 @@
-# The SyncNet image: one executable for the three programs and its libraries, without a shell. See docs/docker.md.
+# The SyncNet image: one executable for the three programs and its libraries, without a shell. See docs/install/docker.md.
 
 # Any glibc-based image with a Rust toolchain and a C compiler.
 ARG SYNCNET_BUILDER=docker.io/library/rust:1-slim-bookworm

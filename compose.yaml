@@ -1,4 +1,4 @@
-# Three SyncNet servers on this machine: `docker compose up --build`. See docs/docker.md.
+# Three SyncNet servers on this machine: `docker compose up --build`. See docs/install/docker.md.
 
 name: syncnet
 
@@ -44,7 +44,7 @@ services:
     ports: ["127.0.0.1:8002:8002", "127.0.0.1:8012:8012"]
     volumes: ["server3:/var/lib/syncnet", "secret:/run/syncnet:ro"]
 
-  # Hourly backups: `docker compose --profile backup up`. See docs/backup.md.
+  # Hourly backups: `docker compose --profile backup up`. See docs/operate/backup.md.
   backup:
     <<: *server
     profiles: [backup]

@@ -199,7 +199,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its {{ $labels.of }}"
-          description: From 75%, requests from users above their fair share are rejected. At 100%, requests from all users are rejected. docs/limits.md names the setting that raises the limit, or what frees the table.
+          description: From 75%, requests from users above their fair share are rejected. At 100%, requests from all users are rejected. docs/reference/limits.md names the setting that raises the limit, or what frees the table.
       - alert: SyncNetAlertsUntracked
         expr: max(syncnet_alerts_untracked{job="syncnet"}) > 0
         labels: {severity: warning}

@@ -4,7 +4,7 @@
 //! $ cargo run --example websocket_bot -- 127.0.0.1:8010 lobby
 //! ```
 //!
-//! It runs as a guest and exits when its server fails. `docs/websocket-api.md` explains authentication and reconnecting.
+//! It runs as a guest and exits when its server fails. `docs/reference/websocket-api.md` explains authentication and reconnecting.
 
 use std::error::Error;
 use std::net::TcpStream;

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 #
-# Builds the reference deployment by running the commands of docs/three-sites.md, and runs drills on it.
+# Builds the reference deployment by running the commands of docs/install/three-sites.md, and runs drills on it.
 #
 #   sudo scripts/deployment.sh drills [DRILL...]   Run these drills, or all, on new deployments
 #   sudo scripts/deployment.sh up                  Keep a deployment running until Ctrl-C or `down`

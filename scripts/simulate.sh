@@ -7,7 +7,7 @@
 #   scripts/simulate.sh [--mix MIX|both|all] [--seeds N] [--from SEED] [--jobs N]
 #   scripts/simulate.sh --mix MIX --shrink SEED     # minimizes the faults of a failing seed
 #
-# docs/test-models.md lists the mixes. `both` is standard and swarm. --seeds applies to each mix.
+# docs/internals/test-models.md lists the mixes. `both` is standard and swarm. --seeds applies to each mix.
 
 set -eu
 cd "$(dirname "$(readlink -f "$0")")/.."

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 #
-# Follows "Install on three machines" in docs/installation.md literally, on Debian hosts that boot systemd, and then
+# Follows "Install on three machines" in docs/install/three-machines.md literally, on Debian hosts that boot systemd, and then
 # uses and maintains the cluster. The hosts are containers on a private network that has no route to the outside.
 #
 #   sudo scripts/test_install.sh PACKAGE.deb [NEWER.deb]
 #
-# With NEWER.deb, follows docs/upgrading.md instead of maintaining the cluster: upgrades, goes back, and finalizes.
+# With NEWER.deb, follows docs/operate/upgrading.md instead of maintaining the cluster: upgrades, goes back, and finalizes.
 #
 # Requires debootstrap, systemd-container and curl. The first run downloads a Debian system to target/install-test, from
 # this machine's apt mirror or from MIRROR. Unoptimized programs can hash passwords too slowly for the default timeouts.
@@ -43,7 +43,7 @@ documented_commands() {
                 host[++hosts] = substr(rest, RSTART, RLENGTH)
         }
         inside && sub(/^ *\$ /, "") { if (!hosts) exit 1; command[++count] = $0 }
-    ' "$root/docs/installation.md"
+    ' "$root/docs/install/three-machines.md"
 }
 
 follow_the_guide() {
@@ -122,7 +122,7 @@ check_newcomer() {
     echo "ok: a newcomer joins with a link, and a host that lost power rejoins at boot"
 }
 
-# Follows "Reset a lost password" in docs/security.md and "Change a server's address" in docs/membership.md.
+# Follows "Reset a lost password" in docs/operate/accounts.md and "Change a server's address" in docs/operate/membership.md.
 check_maintenance() {
     local host moved=10.0.0.22
     password='another good password'
@@ -190,7 +190,7 @@ check_port_443() {
     echo "ok: port 443 is served with one capability, also after a boot"
 }
 
-# follow_section HEADING: runs each block of commands in a section of docs/upgrading.md on one server after another, and
+# follow_section HEADING: runs each block of commands in a section of docs/operate/upgrading.md on one server after another, and
 # posts a message after each server.
 follow_section() {
     local blocks block host
@@ -198,8 +198,8 @@ follow_section() {
         /^#/ { inside = $0 == heading }
         inside && sub(/^ *\$ /, "") { sub(/ +#.*/, ""); block = block (block ? " && " : "") $0 }
         /^ *```$/ && block { print block; block = "" }
-    ' "$root/docs/upgrading.md")
-    ((${#blocks[@]} > 0)) || fail "docs/upgrading.md has no commands in the section $1"
+    ' "$root/docs/operate/upgrading.md")
+    ((${#blocks[@]} > 0)) || fail "docs/operate/upgrading.md has no commands in the section $1"
     for block in "${blocks[@]}"; do
         for host in "${servers[@]}"; do
             type_on "$host" "$block"

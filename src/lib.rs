@@ -20,7 +20,7 @@
 //! idempotency key to a message. The `examples` directory has complete programs.
 //!
 //! The items on this page are the public API. The crate also contains the server and the command-line programs. Their
-//! modules are hidden from this documentation and are described in `docs/architecture.md`.
+//! modules are hidden from this documentation and are described in `docs/internals/architecture.md`.
 
 #[macro_use]
 mod compat;
@@ -65,7 +65,7 @@ pub use client::api::{Attachment, Client, ClientBuilder, Error, Event, Message, 
 
 released_paths!();
 
-/// Compiles the examples in `docs/library.md` as doctests.
+/// Compiles the examples in `docs/connect/rust-library.md` as doctests.
 #[cfg(doctest)]
-#[doc = include_str!("../docs/library.md")]
+#[doc = include_str!("../docs/connect/rust-library.md")]
 struct ManualExamples;

@@ -1,5 +1,5 @@
 //! The driver of `scripts/bench/age.sh`. It fills a cluster with years of history, compares sampled messages with its own record,
-//! and times reads. It panics at the first refusal. `docs/benchmarks.md` describes the method.
+//! and times reads. It panics at the first refusal. `docs/internals/benchmarks.md` describes the method.
 
 mod connection;
 mod generator;

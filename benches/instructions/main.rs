@@ -1,5 +1,5 @@
 //! Counts the instructions that three servers execute per message, and compares them with `baseline.txt`. The count does
-//! not depend on the machine's load. `docs/benchmarks.md` describes the method.
+//! not depend on the machine's load. `docs/internals/benchmarks.md` describes the method.
 //!
 //! The program runs itself under callgrind, once for each workload. With `--record`, it rewrites the baseline. The
 //! profiles stay in `target/tmp`, for `callgrind_annotate`.

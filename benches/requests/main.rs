@@ -1,5 +1,5 @@
 //! Measures the event loop's CPU time for each type of request, at its typical size, at ten times that size, and at its
-//! limit. `docs/benchmarks.md` describes the method.
+//! limit. `docs/internals/benchmarks.md` describes the method.
 
 mod native;
 mod server;

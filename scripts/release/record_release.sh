@@ -5,7 +5,7 @@
 #   scripts/release/record_release.sh COMMIT [api | data]
 #
 # `api` writes its Rust paths and signatures to tests/system/compat, and needs Node.js. `data` writes its data directories,
-# backup and responses to tests/system/release. The default is both. docs/testing.md describes the files and the next steps.
+# backup and responses to tests/system/release. The default is both. docs/internals/testing.md describes the files and the next steps.
 
 set -euo pipefail
 script=$(readlink -f "${BASH_SOURCE[0]}")

@@ -9,7 +9,7 @@
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../.."
 
-# docs/ntfy.md lists the differences from this version.
+# docs/reference/ntfy.md lists the differences from this version.
 version=2.21.0
 prefix=$PWD/target/foreign/ntfy
 

@@ -199,7 +199,7 @@ fn scope_and_count_are_checked_before_the_users_on_call_are_read() {
 fn every_websocket_request_stays_within_the_budget() {
     Budget::enforce(CLIENT_FRAME_BYTES_MAX, |budget| {
         let read = |request: &str| requests::read(request.as_bytes(), &WebSocketState::default());
-        let manual = include_str!("../../docs/websocket-api.md").lines().filter(|line| read(line).is_ok());
+        let manual = include_str!("../../docs/reference/websocket-api.md").lines().filter(|line| read(line).is_ok());
         let examples = Vec::from_iter(manual);
         // The error for an unknown name lists all known ones.
         for (request, before) in [(r#"{"type":"?"}"#, r#""type":"#), (r#"{"type":"act","act":{"?":{}}}"#, r#""act":"#)]
@@ -209,7 +209,7 @@ fn every_websocket_request_stays_within_the_budget() {
             assert!(names.len() > 20, "{error}");
             names
                 .retain(|name| !examples.iter().any(|it| it.replace('{', "").contains(&format!("{before}\"{name}\""))));
-            assert!(names.is_empty(), "docs/websocket-api.md has no example of {names:?}");
+            assert!(names.is_empty(), "docs/reference/websocket-api.md has no example of {names:?}");
         }
         for example in examples {
             inflate(&serde_json::from_str(example).unwrap(), CLIENT_FRAME_BYTES_MAX, |request| {

@@ -204,7 +204,7 @@ drill_expiry() {
 
 # runbook HOST COMMAND: runs a command of the runbook for the loss of two sites.
 runbook() {
-    verify "the runbook has $2" grep -qF "\$ $2" <<<"$(section "$root/docs/recovery.md" 'Lose two of three sites')"
+    verify "the runbook has $2" grep -qF "\$ $2" <<<"$(section "$root/docs/operate/take-over.md" 'Lose two of three sites')"
     type_on "$1" "$2"
 }
 

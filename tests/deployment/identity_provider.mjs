@@ -1,4 +1,4 @@
-// Runs the OpenID provider of docs/single-sign-on.md.
+// Runs the OpenID provider of docs/install/single-sign-on.md.
 //
 //   node identity_provider.mjs NODE_MODULES KEY_FILE CERTIFICATE_FILE SECRET_FILE
 

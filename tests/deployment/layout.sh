@@ -1,12 +1,12 @@
 # shellcheck shell=bash disable=SC2034  # the other files use the variables
 #
-# The hosts and files of the reference deployment. Names and addresses are those of docs/three-sites.md.
+# The hosts and files of the reference deployment. Names and addresses are those of docs/install/three-sites.md.
 
 # shellcheck source=scripts/test/containers.sh
 source "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../../scripts/test/containers.sh"
 
 parts=$root/tests/deployment
-manual=$root/docs/three-sites.md
+manual=$root/docs/install/three-sites.md
 cache=$root/target/deployment
 image=$cache/image
 # The logs and screenshots of this instance, which outlast it.

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 #
-# Follows docs/three-sites.md. The first line of a numbered step names its hosts, and its code blocks run on each:
+# Follows docs/install/three-sites.md. The first line of a numbered step names its hosts, and its code blocks run on each:
 #
 #   console   Commands, typed into a terminal
 #   text      Lines for the terminal chat

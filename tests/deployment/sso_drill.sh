@@ -6,7 +6,7 @@
 # shellcheck source=tests/deployment/offboarding_drill.sh
 source "$(dirname "${BASH_SOURCE[0]}")/offboarding_drill.sh"
 
-sso_manual=$root/docs/single-sign-on.md
+sso_manual=$root/docs/install/single-sign-on.md
 
 # Starts the provider, whose process id is then in /run/oidc.pid, and gives each server's user the client secret.
 start_identity_provider() {

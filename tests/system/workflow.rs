@@ -95,7 +95,7 @@ fn the_workflow_of_the_readme_works_as_printed() {
 #[test]
 fn the_failover_test_of_the_manual_works_as_printed() {
     let Some(mut shell) = Shell::open() else { return };
-    let lines = commands("docs/operations.md", "Test a failover");
+    let lines = commands("docs/operate/monitoring.md", "Test a failover");
     let output: String = lines.iter().map(|line| shell.run(line, 0, &[])).collect();
     assert_eq!(output.matches("server3 started").count(), 3, "{output}");
     assert!(output.contains("\nall 100 messages, once and in order"), "{output}");
@@ -107,7 +107,7 @@ fn the_crontab_line_of_the_manual_works_under_cron_through_a_leader_kill() {
         return;
     }
     let Some(mut shell) = Shell::with_cluster() else { return };
-    let page = fs::read_to_string(package_dir().join("docs/monitors.md")).unwrap();
+    let page = fs::read_to_string(package_dir().join("docs/connect/job-monitors.md")).unwrap();
     let line = page.lines().find_map(|line| line.strip_circumfix("30 2 * * * ", "backup.sh")).expect("a crontab line");
     let cron = |command: &str| format!(r#": | env -i HOME="$HOME" LOGNAME=ann PATH="$PATH" {line} {command}"#);
     // The leader posts a monitor's alert after the ping was acknowledged.

@@ -84,7 +84,7 @@ impl State {
         };
         let keys: Vec<_> = Capacity::ALL.into_iter().filter(is_near).map(Capacity::key).collect();
         let remedy = format!(
-            "raise it with `syncnetctl config set {} NUMBER`, or remove entries; see docs/limits.md",
+            "raise it with `syncnetctl config set {} NUMBER`, or remove entries; see docs/reference/limits.md",
             keys.first()?
         );
         let cause = format!("at least {percent}% of the quota from {} is used", keys.join(" and "));

@@ -154,7 +154,7 @@ fn describe_old_data(own: &OwnServer, old: &Path, comparison: &Comparison) -> St
     }
     format!(
         "{text}Repeat any revocations, which its audit log lists. To read the old data, restore it as a temporary cluster; see \
-         \"Read what was set aside\" in docs/recovery.md:\n  syncnetctl init --out old --port 9000 127.0.0.1\n  {} restore \
+         \"Read what was set aside\" in docs/operate/take-over.md:\n  syncnetctl init --out old --port 9000 127.0.0.1\n  {} restore \
          --from {} --keep-credentials --config old/cluster.toml --data-dir old/data\n",
         own.syncnetctl(),
         quote(old)

@@ -59,7 +59,7 @@ pub(super) fn report(directory: &Path, cluster: &NewCluster) -> Report {
     step("Create the first administrator, and log in", &[add, login]);
     text += &format!(
         "\nBrowsers and phones must import {}. Without it, they cannot fail over.\n\
-         For certificates from a public CA, follow docs/three-sites.md instead of these steps.\n",
+         For certificates from a public CA, follow docs/install/three-sites.md instead of these steps.\n",
         path(BROWSER_AUTHORITY)
     );
     Report { text, warnings: even_count_warning(servers.len()).into_iter().collect() }

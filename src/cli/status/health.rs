@@ -161,7 +161,7 @@ impl Assessment {
 fn no_leader(rows: &[ServerRow], cause: String, rejection: impl Fn(&ServerRow) -> Option<String>) -> Problem {
     let offline = problems::silent_servers(rows, &rejection);
     let (cause, remedy) = match voters::lost_majority(rows) {
-        Some(lost) => (format!("{cause}; {lost}"), "restore the cluster; see docs/recovery.md".to_string()),
+        Some(lost) => (format!("{cause}; {lost}"), "restore the cluster; see docs/operate/recovery.md".to_string()),
         None if offline.is_empty() && rows.iter().any(|row| problems::has_rejected(row, &rejection)) => {
             (cause, "do not take over: the other servers run, and may have a quorum".to_string())
         }
@@ -417,7 +417,7 @@ mod tests {
         change(&mut rows, 5, |row| row.role = Role::Learner);
         let reason = "No server knows a leader; the data of server3, server4, server5 is lost, so the quorum cannot \
             return: stop all servers and run `syncnetctl restore --from DATA_DIR` on server1, which has the most recent \
-            log (term 3, index 70); see docs/recovery.md";
+            log (term 3, index 70); see docs/operate/recovery.md";
         expect(&rows, Health::NoQuorum, reason);
         // A cluster that is still forming has lost nothing.
         (1..=2).for_each(|n| change(&mut rows, n, |row| row.last_log = 1));

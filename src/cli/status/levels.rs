@@ -77,7 +77,8 @@ pub(super) fn capable_servers(rows: &[ServerRow]) -> usize {
 }
 
 pub(super) fn problems(rows: &[ServerRow]) -> Vec<Problem> {
-    let remedy = "install the newest version that the cluster has run, and keep the data; see docs/upgrading.md";
+    let remedy =
+        "install the newest version that the cluster has run, and keep the data; see docs/operate/upgrading.md";
     let mut problems = Vec::new();
     if capable_servers(rows) == 0 {
         let cause = "no server can apply the log, so all writes fail";

@@ -166,7 +166,8 @@ impl ProblemList<'_> {
     /// Adds the members that do not have their final role yet.
     pub fn add_roles(&mut self) {
         let rows = self.rows;
-        let remedy = "wait for the repair, and keep the other servers running; see docs/troubleshooting.md if it lasts";
+        let remedy =
+            "wait for the repair, and keep the other servers running; see docs/operate/troubleshooting.md if it lasts";
         self.add(
             "repairing",
             self.select(|row| row.repairing && !cannot_apply(rows, row)),

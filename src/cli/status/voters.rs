@@ -94,7 +94,7 @@ fn advise(rows: &[ServerRow], command: &str) -> Option<String> {
         term => format!("term {term}, "),
     };
     Some(format!(
-        "{command} on {}, which has the most recent log{among} ({term}index {}); see docs/recovery.md",
+        "{command} on {}, which has the most recent log{among} ({term}index {}); see docs/operate/recovery.md",
         best.id, best.last_log
     ))
 }

@@ -119,7 +119,7 @@ impl Cluster {
         let mut hellos = self.peers.values().filter_map(|peer| peer.link.as_ref()?.hello);
         let remedy = if self.replaced {
             "start the other members, whose leader then sends it the data; if most of them have lost theirs, see \
-             docs/recovery.md"
+             docs/operate/recovery.md"
         } else if hellos.any(|hello| hello.cluster.0 != 0) {
             "a cluster exists already: to add this server, start it with --join and a member's address; if it is a member, \
              check that the others have a leader"

@@ -6,7 +6,7 @@ use crate::model::{Problem, Severity};
 use crate::types::{FileId, ServerId};
 
 const LOST: &str = "copy the lost files from a backup into a server's data directory, or delete their messages; \
-    `syncnetctl log verify DATA_DIR` on a server shows their names; see docs/recovery.md";
+    `syncnetctl log verify DATA_DIR` on a server shows their names; see docs/operate/lost-file.md";
 const REJECTED: &str = "free disk space or check the disk on that server, or lower files.total_quota";
 const INCOMPLETE: &str = "wait while the servers fetch the missing copies from each other; until then, start any offline \
     server, and do not wipe or remove one";

@@ -55,7 +55,7 @@ impl Problem {
     }
 
     pub fn config(servers: Vec<ServerId>, cause: String) -> Problem {
-        let remedy = "correct cluster.toml, and reload or restart the server, or use `syncnetctl config set`; see docs/configuration.md";
+        let remedy = "correct cluster.toml, and reload or restart the server, or use `syncnetctl config set`; see docs/operate/configuration.md";
         Problem::new("config", Severity::Warning, servers, cause, remedy)
     }
 }

@@ -106,7 +106,8 @@ impl MemberHealth {
             }
             Condition::Corrupt => (
                 format!("the log of {id} has unreadable entries"),
-                "start all servers, which repair each other; if none has the entries, see docs/recovery.md".to_string(),
+                "start all servers, which repair each other; if none has the entries, see docs/operate/recovery.md"
+                    .to_string(),
             ),
         };
         Some(Problem::new(self.condition.name(), Severity::Warning, [id], cause, remedy))

@@ -13,7 +13,7 @@ pub(crate) const AWAITS_MEMBERS: &str = "awaits_members";
 /// What to do about two clusters with the same clients.
 pub(crate) const CHOOSE_A_CLUSTER: &str = "choose the cluster that goes on, and run `syncnetctl retire` and then \
     `syncnetctl rejoin` on each server of the other; `syncnetctl rejoin --dry-run` counts what a server would set aside; \
-    see docs/recovery.md";
+    see docs/operate/recovery.md";
 
 /// The last entry that the survivor had of the former cluster's log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -107,7 +107,7 @@ fn lost_majority(view: &View) -> Option<Problem> {
     let lost: Vec<_> = membership.voters().filter(is_lost).map(|voter| voter.id).collect();
     let cause = format!("the data of {} is lost, so the quorum cannot return", ServerId::list(&lost));
     let remedy = "put the data directories back, or stop all servers and run `syncnetctl restore --from DATA_DIR` on the \
-                  one with the most recent log; see docs/recovery.md";
+                  one with the most recent log; see docs/operate/recovery.md";
     (2 * lost.len() >= membership.voters().count())
         .then(|| Problem::new("majority_lost", Severity::Critical, lost, cause, remedy))
 }

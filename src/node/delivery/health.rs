@@ -103,7 +103,7 @@ fn missed_pages(view: &View) -> Option<Problem> {
     } else {
         Severity::Note
     };
-    let remedy = "take the alerts that /alerts marks as not paged, and have the users on call run /destinations; see docs/paging.md";
+    let remedy = "take the alerts that /alerts marks as not paged, and have the users on call run /destinations; see docs/use/paging.md";
     Some(Problem::new(PAGE_MISSED, severity, [], cause, remedy))
 }
 
@@ -141,8 +141,7 @@ fn destination_problems(view: &View) -> Vec<Problem> {
     let mut problems = Vec::new();
     if !failing.is_empty() {
         let cause = format!("the last notification has failed for {}", failing.join(" and "));
-        let remedy =
-            "check the service, its settings and the servers' uplinks, and then send a test; see docs/paging.md";
+        let remedy = "check the service, its settings and the servers' uplinks, and then send a test; see docs/install/paging-services.md";
         problems.push(Problem::new("delivery_failing", Severity::Warning, [], cause, remedy));
     }
     if !partial.is_empty() {

@@ -109,7 +109,7 @@ fn describe(view: &View, change: &MemberChange, wait: Wait) -> Problem {
                 .map(|(verb, servers)| format!("{verb} {}, or ", ServerId::list(servers)))
                 .collect();
             let remedy = format!(
-                "{start}recover the files as in docs/recovery.md; to give them up, run `syncnetctl member {} \
+                "{start}recover the files as in docs/operate/lost-file.md; to give them up, run `syncnetctl member {} \
                  --accept-file-loss`",
                 command_of(change)
             );

@@ -33,7 +33,6 @@ pub(in crate::node) fn problem(view: &View) -> Option<Problem> {
         format!("the scheduled {what} on {} has failed: {}", job.host, failure.cause)
     });
     let cause = Vec::from_iter(failed).join("; ");
-    let remedy =
-        "correct that, and run the job again, as with `sudo systemctl start syncnet-backup`; see docs/backup.md";
+    let remedy = "correct that, and run the job again, as with `sudo systemctl start syncnet-backup`; see docs/operate/backup.md";
     (!cause.is_empty()).then(|| Problem::new("backup_failed", Severity::Warning, [], cause, remedy))
 }

@@ -136,7 +136,7 @@ impl View {
             Problem::new(LEVEL_HOLD_LATE, Severity::Warning, servers, cause, remedy)
         } else {
             let cause = format!("the feature level is held at {hold}");
-            let mut remedy = release_hold(&held) + "; to go back, see docs/upgrading.md";
+            let mut remedy = release_hold(&held) + "; to go back, see docs/operate/upgrading.md";
             let keys = Vec::from_iter(self.config.delivery().unreleased_keys()).join(", ");
             if !keys.is_empty() && hold < FeatureLevel::SUPPORTED {
                 remedy += &format!(", and first remove {keys} from [[endpoint]]");

@@ -23,10 +23,10 @@ curl 'HOST:PORT/ROOM/json?poll=1&since=10m'   fetch the messages of the last ten
 curl HOST:PORT/api/v1/alerts                  list the open alerts
 curl -X POST HOST:PORT/api/v1/alerts/ROOM/N/take take an alert (also release and done)
 curl 'HOST:PORT/api/v1/ping/ROOM/JOB?every=24h' report that a job has run
-curl -u :TOKEN HOST:PORT/INBOX_TOPIC/json     subscribe to your inbox: see docs/paging.md
+curl -u :TOKEN HOST:PORT/INBOX_TOPIC/json     subscribe to your inbox: see docs/use/paging.md
 /hooks/alertmanager/ROOM                      webhooks (also grafana, github, gitlab, slack)
 /livez /readyz /healthz /metrics              health checks and metrics
-/api/v1/chat                                  WebSocket protocol for bots: see docs/websocket-api.md
+/api/v1/chat                                  WebSocket protocol for bots: see docs/reference/websocket-api.md
 /api/openapi.json                             OpenAPI description of all endpoints";
 
 /// The endpoint that a request addresses.

@@ -1,4 +1,4 @@
-//! Secures a three-machine cluster as `docs/security.md` describes. Tests rate limits, bans, and what information is
+//! Secures a three-machine cluster as `docs/operate/accounts.md` describes. Tests rate limits, bans, and what information is
 //! exposed to unauthenticated clients.
 
 use std::process::Command;

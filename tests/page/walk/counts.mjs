@@ -3,7 +3,7 @@
 /** @typedef {import("./model.mjs").Model} Model */
 /** @typedef {[name: string, actual: unknown, expected: unknown]} Count */
 
-/** Beyond this many in one room, docs/limits.md allows the count of unread inbox items to be too low. */
+/** Beyond this many in one room, docs/reference/limits.md allows the count of unread inbox items to be too low. */
 const INBOX_ITEMS_COUNTED = 200;
 
 /** @type {(text: string | undefined, unit?: string) => number} */

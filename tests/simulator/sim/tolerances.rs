@@ -1,5 +1,5 @@
 //! The known limitations of the servers that the models accept. A model calls [`tolerate`] whenever it needs one, so each is
-//! counted, and a long run fails if one has become more frequent. The list in `docs/test-models.md` is generated from this file.
+//! counted, and a long run fails if one has become more frequent. The list in `docs/internals/test-models.md` is generated from this file.
 
 use std::cell::RefCell;
 use std::fmt;

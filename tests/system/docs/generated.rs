@@ -22,8 +22,8 @@ fn generated_lists_are_current() {
     }
     check("man/syncnet.1", "chat-commands", &chat_commands());
     check("man/syncnet-protocol.7", "error-codes", &error_codes());
-    check("docs/limits.md", "limits", &main_limits());
-    check("docs/test-models.md", "tolerances", &tolerances());
+    check("docs/reference/limits.md", "limits", &main_limits());
+    check("docs/internals/test-models.md", "tolerances", &tolerances());
 }
 
 fn check(path: &str, name: &str, expected: &str) {

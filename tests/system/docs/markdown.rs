@@ -10,7 +10,7 @@ use syncnet::protocol::websocket::{self, WebSocketState};
 use super::{check_call, man_pages, package_dir, read};
 
 const README: &str = "README.md";
-const LIMITS: &str = "docs/limits.md";
+const LIMITS: &str = "docs/reference/limits.md";
 /// If a page mentions a path in one of these directories, the path must exist. Other directories are created at run
 /// time.
 const SOURCE_DIRECTORIES: &[&str] =
@@ -90,7 +90,7 @@ fn all_texts() -> impl Iterator<Item = (String, String)> {
 #[test]
 fn releases_are_named_by_version() {
     let is_commit = |span: &str| span.len() == 7 && span.bytes().all(|byte| byte.is_ascii_hexdigit());
-    let page = read("docs/compatibility.md");
+    let page = read("docs/reference/compatibility.md");
     let releases = section(&page, "Releases");
     let commits = Vec::from_iter(spans(releases).into_iter().filter(|span| is_commit(span)));
     assert!(commits.len() >= 4, "{commits:?}");
@@ -227,7 +227,7 @@ fn section<'t>(text: &'t str, heading: &str) -> &'t str {
 
 #[test]
 fn the_path_of_a_message_names_functions_that_exist() {
-    let page = read("docs/architecture.md");
+    let page = read("docs/internals/architecture.md");
     let mut steps = 0;
     for row in rows(section(&page, "The path of a message")) {
         let [_, file, functions] = row[..] else { continue };
@@ -243,11 +243,11 @@ fn the_path_of_a_message_names_functions_that_exist() {
 
 #[test]
 fn the_results_in_the_readme_come_from_the_benchmarks_page() {
-    let (readme, benchmarks) = (read(README), read("docs/benchmarks.md"));
+    let (readme, benchmarks) = (read(README), read("docs/internals/benchmarks.md"));
     let rows = rows(section(&readme, "Performance"));
     assert!(rows.len() > 2);
     for figure in rows[1..].iter().filter_map(|row| row.last()).flat_map(|result| result.split(", ")) {
-        assert!(benchmarks.contains(figure), "docs/benchmarks.md does not contain \"{figure}\"");
+        assert!(benchmarks.contains(figure), "docs/internals/benchmarks.md does not contain \"{figure}\"");
     }
 }
 
@@ -258,7 +258,7 @@ fn limits_in_the_manual_match_the_code() {
     let phrases = [
         (README, "one to nine servers".to_string()),
         (LIMITS, "one to nine servers".to_string()),
-        ("docs/operations.md", format!("four segments ({retention_min} MiB)")),
+        ("docs/operate/monitoring.md", format!("four segments ({retention_min} MiB)")),
     ];
     for (page, phrase) in phrases {
         assert!(read(page).contains(&phrase), "{page} does not contain \"{phrase}\"");
@@ -267,7 +267,7 @@ fn limits_in_the_manual_match_the_code() {
 
 #[test]
 fn the_server_accepts_every_example_of_a_websocket_request() {
-    let examples = code_blocks(&read("docs/websocket-api.md"), "json request");
+    let examples = code_blocks(&read("docs/reference/websocket-api.md"), "json request");
     let lines: Vec<&str> = examples.iter().flat_map(|block| block.lines()).filter(|line| !line.is_empty()).collect();
     assert!(lines.len() > 30, "only {} requests were found", lines.len());
     for line in lines {

@@ -40,7 +40,7 @@ fn start_server(url: &str) -> Cluster {
         fs::write(&file, format!("\u{FEFF}{credential}\r\n")).unwrap();
         fs::set_permissions(file, fs::Permissions::from_mode(0o600)).unwrap();
     }
-    let manual = fs::read_to_string(package_dir().join("docs/paging.md")).unwrap();
+    let manual = fs::read_to_string(package_dir().join("docs/install/paging-services.md")).unwrap();
     let blocks =
         manual.split("```").filter_map(|block| block.strip_prefix("toml")).filter(|it| it.contains("preset ="));
     launch(

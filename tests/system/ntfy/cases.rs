@@ -8,7 +8,7 @@
 //! STREAM /$T/json          a subscription that stays open until the end of the case
 //! AWAIT disk full          reads the subscription until it has received this text
 //! SHOW fields              records the types of the last response's JSON fields, or else the named header
-//! DIFFERS Action buttons   the row of docs/ntfy.md that explains why the results differ
+//! DIFFERS Action buttons   the row of docs/reference/ntfy.md that explains why the results differ
 //! = 200                    one line of SyncNet's result, for a case that differs
 //! ```
 //!

@@ -1,5 +1,5 @@
 //! A differential test: sends the same requests to SyncNet and to a real ntfy server, and compares the statuses and the
-//! resulting messages. The requests are in `tests/system/ntfy/*.txt`, and every difference must be listed in `docs/ntfy.md`.
+//! resulting messages. The requests are in `tests/system/ntfy/*.txt`, and every difference must be listed in `docs/reference/ntfy.md`.
 //!
 //! ntfy must be in `target/foreign` (see `scripts/test/install_ntfy.sh`) or on the `PATH`. Without it, only SyncNet's side of
 //! the listed differences is checked.
@@ -68,14 +68,14 @@ fn a_closed_server_differs_from_ntfy_only_as_listed() {
 
 #[test]
 fn the_manual_lists_exactly_the_differences_that_the_cases_show() {
-    let page = fs::read_to_string(package_dir().join("docs/ntfy.md")).unwrap();
+    let page = fs::read_to_string(package_dir().join("docs/reference/ntfy.md")).unwrap();
     let (_, section) = page.split_once("\n## Differences from ntfy\n").expect("the section exists");
     let rows = section.split("\n## ").next().unwrap().lines().filter_map(|line| line.strip_prefix("| **"));
     let listed: BTreeSet<&str> = rows.map(|row| row.split("**").next().unwrap()).collect();
     let cases: Vec<Case> = FILES.iter().flat_map(|(file, _)| cases::read(file)).collect();
     let shown: BTreeSet<&str> = cases.iter().filter_map(|case| case.difference.as_deref()).collect();
     let unmatched: Vec<_> = listed.symmetric_difference(&shown).collect();
-    assert!(unmatched.is_empty(), "in only one of docs/ntfy.md and the cases: {unmatched:?}");
+    assert!(unmatched.is_empty(), "in only one of docs/reference/ntfy.md and the cases: {unmatched:?}");
     assert!(cases.iter().filter(|case| case.difference.is_none()).count() >= 100);
 }
 

@@ -1,4 +1,4 @@
-//! Runs the recovery procedures of `docs/recovery.md` as they are printed, on a closed TLS cluster. Each machine has its
+//! Runs the recovery procedures of `docs/operate/recovery.md` as they are printed, on a closed TLS cluster. Each machine has its
 //! own network, processes and system directories. Only `sudo` and `systemctl` are replaced.
 
 use std::fs;
@@ -225,7 +225,7 @@ impl Site {
 
     /// Runs the numbered steps of a section, each on the machines that its first line names.
     fn follow(&mut self, heading: &str) {
-        let page = fs::read_to_string(package_dir().join("docs/recovery.md")).unwrap().replace("\\\n", "");
+        let page = fs::read_to_string(package_dir().join("docs/operate/recovery.md")).unwrap().replace("\\\n", "");
         let (_, section) = page.split_once(&format!("\n## {heading}\n")).expect("the section exists");
         let steps: Vec<&str> = section.split("\n## ").next().unwrap().split(". On `").skip(1).collect();
         assert!(!steps.is_empty(), "{heading} has no steps");

@@ -1,4 +1,4 @@
-//! Runs the commands of `docs/scripting.md` and `docs/monitors.md` as they are printed, in the environment of a cron job.
+//! Runs the commands of `docs/connect/scripts.md` and `docs/connect/job-monitors.md` as they are printed, in the environment of a cron job.
 
 use std::fs;
 
@@ -83,7 +83,7 @@ fn prepare() -> Cluster {
 #[test]
 fn the_scripting_page_works_under_cron() {
     let cluster = prepare();
-    let scripts = scripts("docs/scripting.md");
+    let scripts = scripts("docs/connect/scripts.md");
     assert!(scripts.len() > 30, "{scripts:?}");
     for script in &scripts {
         cron(&cluster, script);
@@ -104,7 +104,7 @@ fn the_monitors_page_works_under_cron() {
         return;
     }
     cron(&cluster, "syncnet token new --scope post --room ops cron > syncnet.token");
-    let scripts = scripts("docs/monitors.md");
+    let scripts = scripts("docs/connect/job-monitors.md");
     assert!(scripts.len() > 8, "{scripts:?}");
     let (reports, changes): (Vec<_>, Vec<_>) = scripts.iter().partition(|script| !script.contains("syncnetctl"));
     for script in &reports {

@@ -1,4 +1,4 @@
-//! Checks this build against each release that `scripts/release/record_release.sh` has recorded. `docs/testing.md` lists the files
+//! Checks this build against each release that `scripts/release/record_release.sh` has recorded. `docs/internals/testing.md` lists the files
 //! of a recording.
 
 use std::fs;

@@ -90,7 +90,7 @@ impl Report {
         let is_exposed = |kind| self.entries.iter().any(|it| (it.kind, it.effect) == (kind, DependentEffect::Exposed));
         if is_exposed(DependentKind::SponsoredAccount) {
             print_error(
-                "this user may have a password or a login of the listed accounts; see \"Offboard an administrator\" in docs/offboarding.md",
+                "this user may have a password or a login of the listed accounts; see \"Offboard an administrator\" in docs/operate/offboarding.md",
             );
         }
         if is_exposed(DependentKind::TeamToken) || is_exposed(DependentKind::Bot) {

@@ -84,7 +84,7 @@ fn change_link(
         print_error(&format!("the old link had granted:\n  {}", losses.join("\n  ")));
     }
     if role < old_role {
-        let next = "follow \"Offboard an administrator\" in docs/offboarding.md from step 4";
+        let next = "follow \"Offboard an administrator\" in docs/operate/offboarding.md from step 4";
         let entries = cluster.dependents(name, PlannedChange::None)?.entries.into_iter();
         let left = entries.filter(|it| matches!(it.kind, DependentKind::SponsoredAccount | DependentKind::TeamToken));
         let lines = Report { entries: left.collect(), omitted: 0 }.lines();

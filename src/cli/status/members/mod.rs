@@ -46,7 +46,7 @@ pub fn run(
     let needed: Vec<ServerId> = change.ids().1.iter().copied().filter(is_needed).collect();
     for id in &needed {
         progress(&format!(
-            "warning: if `syncnetctl status` names lost files, copy them from {id}; see docs/recovery.md"
+            "warning: if `syncnetctl status` names lost files, copy them from {id}; see docs/operate/lost-file.md"
         ));
     }
     let is_changed = !change.is_complete(&before) || !dismissed.is_empty();

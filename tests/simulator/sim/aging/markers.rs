@@ -1,4 +1,4 @@
-//! The model of read markers and unread counts, with the eviction that `docs/limits.md` describes.
+//! The model of read markers and unread counts, with the eviction that `docs/reference/limits.md` describes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
