@@ -13,6 +13,7 @@ pub mod data;
 pub mod environment;
 pub mod load;
 pub mod namespace;
+pub mod options;
 pub mod ports;
 pub mod provider;
 pub mod receiver;

@@ -4,7 +4,6 @@
 mod client_link;
 mod compat;
 mod data_directory;
-mod docs;
 mod examples;
 mod foreign;
 mod library;
