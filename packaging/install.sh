@@ -42,6 +42,8 @@ fi
 umask 022
 install -D -m 755 -t "$prefix/bin" bin/*
 install -D -m 755 -t "$prefix/libexec/syncnet" libexec/syncnet/*
+# Pages that only an earlier version had would otherwise stay, and look current.
+rm -rf "$prefix/share/doc/syncnet/docs" "$prefix/share/doc/syncnet/html"
 find lib share -type f | while read -r file; do install -D -m 644 "$file" "$prefix/$file"; done
 getent group syncnet >/dev/null || groupadd --system syncnet
 getent passwd syncnet >/dev/null ||

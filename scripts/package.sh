@@ -5,7 +5,7 @@
 #   scripts/package.sh [--profile PROFILE] [-- CARGO_DEB_OPTIONS...]
 #
 # The default profile is dist. Set SYNCNET_BIN to a directory with prebuilt binaries to package those instead, and
-# SYNCNET_PACKAGES to another output directory. If cargo-deb is missing, it is installed in target/tools.
+# SYNCNET_PACKAGES to another output directory. If cargo-deb or mdBook is missing, it is installed in target/tools.
 
 set -euo pipefail
 # shellcheck source=common.sh
@@ -47,7 +47,8 @@ stage_files() {
         mkdir -p "$stage/share/man/man${page##*.}"
         gzip -9n <"$page" >"$stage/share/man/man${page##*.}/${page##*/}.gz"
     done
-    cp -r "$root"/{README.md,SECURITY.md,docs} "$stage/share/doc/syncnet"
+    cp -r "$root"/{LICENSE,README.md,SECURITY.md,docs} "$stage/share/doc/syncnet"
+    "$root/scripts/manual.sh" "$stage/share/doc/syncnet/html" >/dev/null
     # The secrets of a local cluster are in the same directory.
     cp "$root"/conf/*.{cfg,conf,json,service,timer,toml,yml} "$stage/share/doc/syncnet/examples"
     mv "$stage"/share/doc/syncnet/examples/*.{service,timer} "$stage/lib/systemd/system"

@@ -2,6 +2,7 @@
 #
 # Installs SyncNet from the Debian package, the tarball, the output of `cargo package` and a git URL, and runs the demo
 # of each outside the checkout. Also checks that upgrading restarts only a running server, and that removing keeps the data.
+# The installed manual must be complete, in Markdown and in HTML, and have no dead link. That check needs Node.js.
 #
 #   sudo scripts/release/test_packages.sh
 #
@@ -73,6 +74,7 @@ check_files() {
         bash-completion/completions/syncnet fish/vendor_completions.d/syncnetd.fish "zsh/$2/_syncnetctl"; do
         [[ -s $1/share/$file ]] || fail "$1/share/$file is missing"
     done
+    "$node" "$root/scripts/release/check_manual.mjs" "$1/share/doc/syncnet"
     grep -q "^ExecStart=$1/bin/syncnetd " "$1/lib/systemd/system/syncnetd.service" || fail "the unit runs another program"
     grep -q "^ExecStart=$1/bin/syncnetctl " "$1/lib/systemd/system/syncnet-backup.service" || fail "backups run another program"
     [[ -s $1/lib/systemd/system/syncnet-backup.timer ]] || fail "the backup timer is missing"
@@ -145,6 +147,7 @@ if [[ ${1:-} == --inside ]]; then
     # Mounting over /usr outside a private mount namespace would affect the machine.
     [[ $$ -eq 1 ]] || fail "--inside is for this script's own use"
     commit=$3
+    node=$(command -v node)
     isolate
     "test_$2"
     exit 0
@@ -154,6 +157,7 @@ elif [[ $# -gt 0 ]]; then
     exit 2
 fi
 unshare --mount --net true || fail "cannot create namespaces: run this script as root"
+command -v node >/dev/null || fail "cannot check the manual's links: install Node.js"
 
 commit=$(git -C "$root" rev-parse HEAD | cut -c 1-7)
 unset SYNCNET_COMMIT
