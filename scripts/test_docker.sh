@@ -214,7 +214,7 @@ has_backup() { ! lacks_backup && is_healthy "$name-1"; }
 has_three_voters() { [[ $(docker exec "$name-1" syncnetctl member list) == *'3 voters'* ]]; }
 has_retired() { [[ $(docker logs "$1" 2>&1) == *'this server has retired'* ]]; }
 
-# Follows "Take over with Docker" in docs/operate/recovery.md. Only the second server is running.
+# Follows "Take over with Docker" in docs/operate/take-over.md. Only the second server is running.
 test_takeover() {
     local n
     expect "a dry run works in the running container" \

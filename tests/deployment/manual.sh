@@ -2,8 +2,8 @@
 #
 # Follows docs/install/three-sites.md. The first line of a numbered step names its hosts, and its code blocks run on each:
 #
-#   console   Commands, typed into a terminal
-#   text      Lines for the terminal chat
+#   console   Commands after "$ ", typed into a terminal. Their output is ignored.
+#   chat      Lines after "ROOM> ", typed into the terminal chat
 #   crontab   Lines for the user's crontab
 #   others    A file, whose first line is "# PATH", or "# Add to PATH" to append
 
@@ -53,7 +53,7 @@ run_block() {
     block=$(adapt_to_release <<<"$3")
     case $2 in
     console) run_commands "$1" "$block" ;;
-    text) while read -r line; do type_in_terminal "$line" </dev/null; done <<<"$block" ;;
+    chat) while read -r line; do type_in_terminal "$line" </dev/null; done <<<"$(sed -n 's/^[a-z]*> //p' <<<"$block")" ;;
     crontab) on "$1" crontab - <<<"$block" ;;
     *) write_file "$1" "$block" ;;
     esac

@@ -1,5 +1,5 @@
-//! Secures a three-machine cluster as `docs/operate/accounts.md` describes. Tests rate limits, bans, and what information is
-//! exposed to unauthenticated clients.
+//! Secures a three-machine cluster as `docs/operate/authentication.md` describes. Tests rate limits, bans, and what
+//! information is exposed to unauthenticated clients.
 
 use std::process::Command;
 
