@@ -3,7 +3,7 @@
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use tempfile::TempDir;
@@ -35,6 +35,19 @@ const FILES: [&str; 6] = [
 const ENTER: &str =
     r#"ip link set lo up && { [ ! -d /etc/syncnet ] || mount -t tmpfs none /etc/syncnet; } && exec "$@""#;
 
+/// Copies what the scripts need of a checkout, and adds the substitute for Cargo in `tools`.
+pub fn copy_checkout(root: &Path) {
+    for name in ["scripts", "conf", "tools"] {
+        fs::create_dir_all(root.join(name)).expect("a writable directory");
+    }
+    // The scripts find the checkout by resolving their own path, so they must be copies.
+    for file in FILES {
+        fs::copy(package_dir().join(file), root.join(file)).expect("a writable directory");
+    }
+    fs::write(root.join("tools/cargo"), CARGO).expect("a writable directory");
+    fs::set_permissions(root.join("tools/cargo"), fs::Permissions::from_mode(0o755)).expect("our own file");
+}
+
 pub struct Checkout {
     /// A path that needs quoting.
     pub root: PathBuf,
@@ -46,15 +59,10 @@ impl Checkout {
     pub fn create() -> Option<Checkout> {
         let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a directory");
         let root = directory.path().join("ann's checkout");
-        for name in ["scripts", "conf", "tools", "home", "tmp"] {
-            fs::create_dir_all(root.join(name)).expect("a writable directory");
+        copy_checkout(&root);
+        for name in ["home", "tmp"] {
+            fs::create_dir(root.join(name)).expect("a writable directory");
         }
-        // The scripts find the checkout by resolving their own path, so they must be copies.
-        for file in FILES {
-            fs::copy(package_dir().join(file), root.join(file)).expect("a writable directory");
-        }
-        fs::write(root.join("tools/cargo"), CARGO).expect("a writable directory");
-        fs::set_permissions(root.join("tools/cargo"), fs::Permissions::from_mode(0o755)).expect("our own file");
         let checkout = Checkout { root, _directory: directory };
         if !checkout.command(&["true"]).output().is_ok_and(|output| output.status.success()) {
             skip(Skip::NoNamespaces);

@@ -162,6 +162,10 @@ impl Running {
         text(&self.stderr)
     }
 
+    pub fn id(&self) -> u32 {
+        self.child.id()
+    }
+
     pub fn signal(&self, signal: Signal) {
         kill_process(Pid::from_child(&self.child), signal).expect("a valid child process");
     }
