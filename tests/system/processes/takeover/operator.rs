@@ -20,7 +20,7 @@ use crate::support::run::{RunOutput, run};
 use crate::support::{TIMEOUT, data, print_uncaptured, read_message, wait_until};
 use crate::test_length::is_full;
 
-/// For how many seconds two clusters may both acknowledge writes without both being critical. docs/operate/recovery.md states it.
+/// For how many seconds two clusters may both acknowledge writes without both being critical. docs/operate/take-over.md states it.
 const OVERLAP_MAX: u64 = 10;
 /// Longer than the old servers may accept messages and still retire by themselves.
 const LONG_PAUSE: Duration = Duration::from_secs(11);
