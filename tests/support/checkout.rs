@@ -104,15 +104,3 @@ impl Checkout {
         command
     }
 }
-
-/// Returns the text under a second-level heading of a page.
-pub fn section(page: &str, heading: &str) -> String {
-    let text = fs::read_to_string(package_dir().join(page)).expect("a page of the manual");
-    let (_, rest) = text.split_once(&format!("\n## {heading}\n")).unwrap_or_else(|| panic!("{page} lacks {heading}"));
-    rest.split("\n## ").next().unwrap_or(rest).to_string()
-}
-
-/// Returns the commands that follow a prompt in that section.
-pub fn commands(page: &str, heading: &str) -> Vec<String> {
-    section(page, heading).lines().filter_map(|line| line.strip_prefix("$ ")).map(str::to_string).collect()
-}

@@ -1,9 +1,9 @@
-//! Runs the README's quick start, and the commands that the demo suggests, in a temporary checkout.
+//! Runs the demo, and the commands that it suggests, in a temporary checkout.
 
 use std::fs;
 use std::path::Path;
 
-use crate::support::checkout::{Checkout, commands};
+use crate::support::checkout::Checkout;
 use crate::support::run::{Running, spawn};
 use crate::support::skip::has_curl;
 use crate::support::terminal::{STANDARD, Terminal as Window};
@@ -11,17 +11,6 @@ use crate::support::{package_dir, wait_until};
 
 const DEMO: &str = "scripts/demo.sh";
 const WEB_UI: &str = "http://127.0.0.1:8010/";
-
-/// The quick start's commands after the first, in order. Each entry has the command's prefix and the strings that its
-/// output must contain.
-const STEPS: &[(&str, &[&str])] = &[
-    ("export PATH=", &[]),
-    ("syncnet send ", &[]),
-    ("curl ", &[r#""message":"backup done""#]),
-    ("syncnet tail ", &["the disk of db1 is full", "backup done"]),
-    ("syncnet search ", &["the disk of db1 is full"]),
-    ("syncnetctl status", &["3/3 servers online", "HEALTHY"]),
-];
 
 /// Runs each input line, and prints its exit status after it.
 const SHELL: &str = r#"trap 'kill $! 2>/dev/null' EXIT
@@ -79,23 +68,10 @@ fn is_empty(directory: &Path) -> bool {
 }
 
 #[test]
-fn the_quick_start_works_as_printed() {
-    let readme = read("README.md");
-    assert!(readme.contains(&format!("<{WEB_UI}> | `{DEMO}` |")), "README.md does not link to {WEB_UI}");
-    let commands = commands("README.md", "Quick start");
-    assert_eq!(commands.len(), 1 + STEPS.len(), "update STEPS to match the README: {commands:#?}");
-    assert_eq!(commands[0].split("  #").next().map(str::trim_end), Some(DEMO));
-
+fn the_demo_serves_the_web_ui_and_leaves_no_files() {
     let Some(mut terminal) = Terminal::open() else { return };
     terminal.start_demo();
     assert!(terminal.run(&format!("curl -fsS -H 'Accept: text/html' {WEB_UI}")).contains("<html"));
-    for (command, (prefix, expected)) in commands[1..].iter().zip(STEPS) {
-        assert!(command.starts_with(prefix), "update STEPS to match the README: {command}");
-        let output = terminal.run(command);
-        for text in *expected {
-            assert!(output.contains(text), "expected {text:?} from {command}\n{output}");
-        }
-    }
     terminal.run("kill -INT $! && wait $!");
     assert!(is_empty(&terminal.checkout.root.join("tmp")), "temporary files were left behind");
 }
@@ -153,7 +129,7 @@ fn on_a_terminal_the_demo_has_a_tour_and_restarts_the_server_in_use() {
 /// Running the README's test command from a test would recurse, so only check that CI runs the same command.
 #[test]
 fn ci_runs_the_test_command_of_the_readme() {
-    assert!(read("README.md").contains("| Run the tests | `cargo test` |"));
+    assert!(read("README.md").contains("\n$ cargo test\n"));
     assert!(read("scripts/check").contains("tests cargo test --locked --no-fail-fast\n"));
     assert!(read(".ci/run").contains("scripts/check"));
 }

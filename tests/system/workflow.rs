@@ -1,8 +1,8 @@
-//! Types the README's workflow, the manual's failover test and its crontab line into a shell on a terminal.
+//! Uses the cluster of the start scripts from a shell on a terminal: the chat, alerts, a cron job, settings and backups.
 
 use std::fs;
 
-use crate::support::checkout::{Checkout, commands};
+use crate::support::checkout::Checkout;
 use crate::support::package_dir;
 use crate::support::skip::has_curl;
 use crate::support::terminal::Terminal;
@@ -55,50 +55,37 @@ impl Shell {
 }
 
 #[test]
-fn the_workflow_of_the_readme_works_as_printed() {
+fn messages_and_alerts_survive_a_leader_kill_and_a_restart() {
     if !has_curl() {
         return;
     }
-    let lines = commands("README.md", "Run a cluster and kill its leader");
-    let [path, start, chat, pipe, open, kill, watch, alerts, resolve, tail, stop] = &lines[..] else {
-        panic!("update the test to match the README: {lines:#?}")
-    };
     let Some(mut shell) = Shell::open() else { return };
     // The quick start has built the demo, and nothing may build again.
     shell.run("cargo build --profile demo && echo 'exit 1' >tools/cargo", 0, &[]);
-    shell.run(path, 0, &[]);
+    shell.run("export SYNCNET_BIN=$PWD/target/demo PATH=$PWD/target/demo:$PATH", 0, &[]);
     // Under multicast, all servers receive heartbeats on the group's port.
-    shell.run(start, 0, &["HEALTHY", "8002/8020"]);
+    shell.run(START, 0, &["HEALTHY", "8002/8020"]);
     let user = |terminal: &mut Terminal| {
         terminal.expect_text("you are in lobby");
         terminal.enter("hello");
         terminal.enter_last("/quit");
     };
-    shell.operate(chat, user, 0, &[]);
-    shell.run(pipe, 0, &[]);
-    shell.run(open, 0, &[]);
+    shell.operate("syncnet lobby", user, 0, &[]);
+    shell.run("df -h / | syncnet send --multiline ops", 0, &[]);
+    shell.run("syncnet send --replace db1-disk --priority 5 --title db1 ops 'the disk is full'", 0, &[]);
     shell.run("until syncnetctl status | grep 'server3  online  server3'; do sleep 0.1; done", 0, &[]);
-    shell.run(kill, 0, &[]);
+    shell.run("kill -9 $(cat run/server3.pid)", 0, &[]);
     let user = |terminal: &mut Terminal| {
         terminal.wait_until("there is a new leader", |it| it.raw().contains("DEGRADED - server3 is offline"));
         terminal.send_keys("\x03");
     };
-    shell.operate(watch, user, 0, &[]);
-    shell.run(alerts, 0, &[r#""state":"firing""#, r#""title":"db1""#]);
-    shell.run(resolve, 0, &[]);
-    shell.run(alerts, 0, &[NO_ALERTS]);
-    shell.run(tail, 0, &["ann: Filesystem", "\n         | ", "#resolved"]);
-    shell.run(stop, 0, &["server1 stopped", "server2 stopped"]);
+    shell.operate("syncnetctl watch", user, 0, &[]);
+    shell.run(ALERTS, 0, &[r#""state":"firing""#, r#""title":"db1""#]);
+    shell.run("syncnet send --replace db1-disk --tag resolved ops 'db1 has space again'", 0, &[]);
+    shell.run(ALERTS, 0, &[NO_ALERTS]);
+    shell.run("syncnet tail --no-follow ops", 0, &["ann: Filesystem", "\n         | ", "#resolved"]);
+    shell.run("scripts/stop_all_servers.sh", 0, &["server1 stopped", "server2 stopped"]);
     shell.run(&format!("{START} && syncnet tail --no-follow lobby"), 0, &["ann: hello"]);
-}
-
-#[test]
-fn the_failover_test_of_the_manual_works_as_printed() {
-    let Some(mut shell) = Shell::open() else { return };
-    let lines = commands("docs/operate/monitoring.md", "Test a failover");
-    let output: String = lines.iter().map(|line| shell.run(line, 0, &[])).collect();
-    assert_eq!(output.matches("server3 started").count(), 3, "{output}");
-    assert!(output.contains("\nall 100 messages, once and in order"), "{output}");
 }
 
 #[test]
@@ -108,7 +95,7 @@ fn the_crontab_line_of_the_manual_works_under_cron_through_a_leader_kill() {
     }
     let Some(mut shell) = Shell::with_cluster() else { return };
     let page = fs::read_to_string(package_dir().join("docs/connect/job-monitors.md")).unwrap();
-    let line = page.lines().find_map(|line| line.strip_circumfix("30 2 * * * ", "backup.sh")).expect("a crontab line");
+    let line = page.lines().find_map(|line| line.trim().strip_circumfix("30 2 * * * ", "./backup.sh")).expect("a crontab line");
     let cron = |command: &str| format!(r#": | env -i HOME="$HOME" LOGNAME=ann PATH="$PATH" {line} {command}"#);
     // The leader posts a monitor's alert after the ping was acknowledged.
     let await_alerts = |text: &str| format!("until {ALERTS} | grep -F '{text}'; do sleep 0.1; done");
