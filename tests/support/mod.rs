@@ -11,6 +11,7 @@ pub mod cluster;
 pub mod copies;
 pub mod data;
 pub mod environment;
+pub mod generated;
 pub mod load;
 pub mod namespace;
 pub mod options;
