@@ -95,7 +95,10 @@ fn the_crontab_line_of_the_manual_works_under_cron_through_a_leader_kill() {
     }
     let Some(mut shell) = Shell::with_cluster() else { return };
     let page = fs::read_to_string(package_dir().join("docs/connect/job-monitors.md")).unwrap();
-    let line = page.lines().find_map(|line| line.trim().strip_circumfix("30 2 * * * ", "./backup.sh")).expect("a crontab line");
+    let line = page
+        .lines()
+        .find_map(|line| line.trim().strip_circumfix("30 2 * * * ", "./backup.sh"))
+        .expect("a crontab line");
     let cron = |command: &str| format!(r#": | env -i HOME="$HOME" LOGNAME=ann PATH="$PATH" {line} {command}"#);
     // The leader posts a monitor's alert after the ping was acknowledged.
     let await_alerts = |text: &str| format!("until {ALERTS} | grep -F '{text}'; do sleep 0.1; done");
