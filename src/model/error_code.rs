@@ -121,7 +121,7 @@ error_codes! {
         "authentication required: you are not logged in, or your key was revoked or has expired; run `syncnet login`";
     /// The account or key lacks the required permission.
     NotPermitted = 21, "not_permitted",
-        "permission denied for this account or key; log in if you use a limited token, or contact a cluster administrator";
+        "permission denied for this account or key; check a token's scope and rooms, or contact a cluster administrator";
     /// An administrator has suspended the account.
     Suspended = 22, "suspended", "this account is suspended; contact a cluster administrator";
     /// The account does not exist or the password is wrong.

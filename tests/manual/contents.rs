@@ -62,7 +62,8 @@ fn every_path_exists() {
         for word in commands.iter().flat_map(|command| command.split([' ', '\n', '"', ';', '='])) {
             let is_path = word.contains('/') && word.chars().all(|c| c.is_ascii_alphanumeric() || "._-/".contains(c));
             let is_source = SOURCE_DIRECTORIES.iter().any(|directory| word.split('/').next() == Some(directory));
-            if is_path && (is_source || word.ends_with(".rs")) {
+            // A page can create a secret, which no checkout has.
+            if is_path && !word.ends_with(".secret") && (is_source || word.ends_with(".rs")) {
                 let exists =
                     [word.to_string(), resolve(page, word)].iter().any(|path| package_dir().join(path).exists());
                 assert!(exists, "{page}: {word} does not exist");
@@ -109,7 +110,9 @@ fn check_words(page: &str, words: &[&str]) -> bool {
                 let mut options = table.all_options();
                 options.any(|known| option.strip_prefix("--") == Some(known.long))
             });
-            assert!(known, "{page}: no program has an option {option}");
+            // An option of another program, such as curl, must occur in an example.
+            let is_shown = || pages().iter().flat_map(|page| blocks(&read(page))).any(|it| it.text().contains(option));
+            assert!(known || is_shown(), "{page}: no program has an option {option}");
         }
         _ => return false,
     }
@@ -120,13 +123,20 @@ fn check_words(page: &str, words: &[&str]) -> bool {
 fn every_configuration_example_is_valid() {
     let server = "[cluster]\nname = \"x\"\n[[server]]\nid = \"a\"\nring_position = 0\nhost = \"127.0.0.1\"\n\
                   client_port = 1\nhttp_port = 2\nheartbeat_port = 3\npeer_port = 4\n";
-    let examples: Vec<String> = pages().iter().flat_map(|page| code_blocks(&read(page), "toml")).collect();
-    assert!(!examples.is_empty());
-    for example in examples {
-        let closed = if example.contains("[oidc]") { "[chat]\nauth = \"closed\"\n" } else { "" };
-        let parsed = syncnet::config::parse(&format!("{server}{closed}{example}"), Path::new("example"));
-        assert!(parsed.is_ok(), "{example}\n{parsed:?}");
+    let mut count = 0;
+    for page in pages() {
+        let examples = code_blocks(&read(&page), "toml");
+        // An example can refer to the endpoint that an earlier one defines.
+        let endpoint = examples.iter().find(|example| example.contains("[[endpoint]]")).cloned().unwrap_or_default();
+        for example in &examples {
+            let closed = if example.contains("[oidc]") { "[chat]\nauth = \"closed\"\n" } else { "" };
+            let endpoint = if example.contains("[[endpoint]]") { "" } else { &endpoint };
+            let parsed = syncnet::config::parse(&format!("{server}{closed}{example}{endpoint}"), Path::new("example"));
+            assert!(parsed.is_ok(), "{page}\n{example}\n{parsed:?}");
+            count += 1;
+        }
     }
+    assert!(count > 10, "only {count} examples were found");
 }
 
 /// Returns the rows of all tables, split into cells.

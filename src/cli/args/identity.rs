@@ -17,7 +17,7 @@ pub(super) static TEST_SSO: Table = Table {
 
 pub(super) static SYNC: Table = Table {
     name: "syncnetctl user sync",
-    summary: "Suspend the linked accounts that a directory export lacks",
+    summary: "Suspend the sign-on accounts that a list of users lacks",
     usage: &["[OPTIONS] FILE"],
     options: &[
         &[
@@ -42,7 +42,7 @@ const KEEP_ACCESS: Opt = Opt::flag("keep-access", "Keep the logins, tokens and r
 
 pub(super) static LINK: Table = Table {
     name: "syncnetctl user link",
-    summary: "Link an account to a subject of the identity provider",
+    summary: "Link an account to a user ID at the sign-on provider",
     usage: &["[OPTIONS] NAME SUBJECT"],
     options: &[&[KEEP_ACCESS, AS_JSON, CONFIG], bench::COMMON],
     subcommands: &[],

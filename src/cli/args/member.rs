@@ -33,7 +33,7 @@ pub(super) static MEMBER: Table = Table {
         ("list", "Show the role, address and lag of each server"),
         ("remove", "Remove servers, and wait until it is safe to switch them off"),
         ("replace", "Promote NEW and remove the voter OLD in one step"),
-        ("promote", "Make learners or replicas voters, once they have caught up"),
+        ("promote", "Let new servers or replicas vote, once they have the data"),
         ("set-address", "Change the address of a server"),
     ],
     notes: "To add a server, start it with `syncnetd --join HOST:PORT`.\n\

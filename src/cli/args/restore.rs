@@ -14,7 +14,7 @@ pub static RESTORE: Table = Table {
         Opt::value("from", "DIR", "The backup or data directory to read"),
         Opt::flag("take-over", "Go on with this server alone; what only the others have stored is lost"),
         Opt::flag("dry-run", "Print what would be lost and undone, and change nothing"),
-        Opt::flag("force", "Take over although another cluster, or a majority without the secret, responds"),
+        Opt::flag("force", "Take over even if other servers still seem to be running"),
         Opt::flag("skip-history", "Take over without the oldest messages if a second copy of the log does not fit"),
         Opt::flag("keep-credentials", "Keep all keys, tokens, passwords and invitations of the source"),
         Opt::flag("revoke-credentials", "Revoke all keys, tokens, passwords and invitations"),

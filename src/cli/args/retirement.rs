@@ -12,7 +12,7 @@ const OWN_SERVER: &[Opt] = &[
 
 pub(super) static RETIRE: Table = Table {
     name: "syncnetctl retire",
-    summary: "Stop this machine's server for good, because a second cluster goes on",
+    summary: "Keep this server stopped, because another cluster replaces its own",
     usage: &["[--undo] [OPTIONS]"],
     options: &[
         &[

@@ -16,7 +16,7 @@ pub static ROOM: Table = Table {
     usage: &["list [OPTIONS]", "move [OPTIONS] ROOM SERVER", "delete [OPTIONS] ROOM"],
     options: OPTIONS,
     subcommands: &[
-        ("list", "Show the home of each room, and the server that orders it now"),
+        ("list", "Show which server orders the messages of each room"),
         ("move", "Make another server the home of a room"),
         ("delete", "Delete a room with all its messages and files"),
     ],
@@ -27,7 +27,7 @@ pub static ROOM: Table = Table {
 /// `syncnetctl room list`.
 pub static LIST: Table = Table {
     name: "syncnetctl room list",
-    summary: "Show the home of each room, and the server that orders it now",
+    summary: "Show which server orders the messages of each room",
     usage: &["[OPTIONS]"],
     subcommands: &[],
     ..ROOM

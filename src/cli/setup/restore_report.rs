@@ -32,7 +32,7 @@ pub(super) fn warnings(plan: &Plan<'_>, restored: &Restored, config: &Config) ->
             if plan.revokes_credentials { "" } else { ", and revoke again any key, token or password that had leaked" }
         ),
         match restored.is_from_backup {
-            true => format!("messages that were posted after the backup {are} lost"),
+            true => format!("messages that were posted after {time} {are} lost"),
             false => format!(
                 "messages that only other servers held may be lost, even if they were acknowledged; this server has none \
                  from after {time}, which was {} ago",

@@ -49,8 +49,7 @@ pub(super) fn describe(
         None => format!("The newcomer runs:\n\n    {command}\n"),
     };
     if is_pinned && web_url.is_some() {
-        instructions +=
-            "\nA browser must first import browser-ca.crt from `syncnetctl cert`, or it cannot fail over.\n";
+        instructions += "\nA browser must first import the cluster's browser-ca.crt, or it cannot fail over.\n";
     }
     if !has_trust {
         instructions += NO_PIN;

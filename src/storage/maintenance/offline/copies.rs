@@ -51,7 +51,11 @@ impl Table {
             return String::new();
         };
         let room = self.state.room(record.room).map_or("", |room| &*room.name.shown);
-        let outlook = if self.is_held_elsewhere(record) { "another server has it" } else { "no other server has it" };
+        let outlook = if self.is_held_elsewhere(record) {
+            "the log lists a copy on another server"
+        } else {
+            "the log lists no other copy"
+        };
         format!("; the file is {name:?} of message {seq} in room {room:?}, and {outlook}")
     }
 }
