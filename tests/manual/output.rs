@@ -21,13 +21,14 @@ static MASKS: LazyLock<Vec<Mask>> = LazyLock::new(|| {
         |pattern: &str, replacement| Mask { pattern: Regex::new(pattern).expect("a valid pattern"), replacement };
     vec![
         mask(&format!(r"\b{moment}(?: ?{moment})*"), "<time>"),
+        // An id such as 487d9d4d would also pass for a duration.
+        mask(r"\b[0-9a-f]{8,}\b", "<id>"),
         mask(&format!(r"\b{duration}(?: ?{duration})*\b"), "<duration>"),
         mask(r"\b\d[\d.,]* ?(?:B|[KMGT]iB|bytes)\b", "<size>"),
         mask(r#"(^|[ ("_])0\.\d+\.\d+\b(?: \([0-9a-f]{7,}[^)]*\))?"#, "${1}<version>"),
         // A row of `status` counts the connections, which come and go, and the log's entries.
         mask(r"<duration> \d+ \d+ (\d+/\d+)", "<duration> <number> <number> $1"),
         mask(r"operator of server\d", "operator of <server>"),
-        mask(r"\b[0-9a-f]{8,}\b", "<id>"),
         mask(r"\b(term|index|pid|PID) \d+", "$1 <number>"),
     ]
 });
@@ -83,6 +84,7 @@ fn times_ids_and_spacing_are_ignored() {
     for (shown, actual) in [
         ("ops 2  2027-01-04 09:24:16\nfiring", "ops 2 2031-11-30 23:00:01 firing"),
         (r#"{"id":"038976468011","time":1799054656}"#, r#"{"id":"938976468012","time":1899054657}"#),
+        ("key 487d9d4d", "key b391ffc9"),
         ("up 3s, 12 KiB", "up 1m 2s, 1.5 MiB"),
         ("key sha256:4f1a… of ann", "key sha256:99b0aa of ann"),
         ("Restored … as … server1.", "Restored /a as a cluster with server1."),

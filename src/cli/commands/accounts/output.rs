@@ -111,7 +111,10 @@ fn keys(infos: &[KeyDetails], json: bool) -> Vec<String> {
     if json {
         return infos.iter().map(|info| key_json(None, info)).collect();
     }
-    table(["ID", "LABEL", "SCOPE", "ROOMS", "USED", "EXPIRES"], infos.iter().map(key_row))
+    // The server lists keys in the order of their hashes.
+    let mut oldest_first = Vec::from_iter(infos);
+    oldest_first.sort_by_key(|(info, _)| info.since_ms);
+    table(["ID", "LABEL", "SCOPE", "ROOMS", "USED", "EXPIRES"], oldest_first.into_iter().map(key_row))
 }
 
 /// Formats keys with the name of their account and their creation time.
