@@ -247,7 +247,7 @@ pub static USER: Table = Table {
     options: &[&[AS_JSON, CONFIG], bench::COMMON],
     subcommands: &[
         ("list", "List all accounts"),
-        ("show", "List what acts for an account or depends on it"),
+        ("show", "List an account's logins, tokens, bots and duties"),
         ("add", "Create an account"),
         ("suspend", "Block an account until it is restored"),
         ("restore", "Lift a suspension"),
@@ -259,7 +259,7 @@ pub static USER: Table = Table {
         ("pair", "Print a single-use link that logs in a user's device"),
         ("link", "Link an account to a user ID at the sign-on provider"),
         ("unlink", "Remove an account's sign-on link, and end its access"),
-        ("links", "List the linked accounts"),
+        ("links", "List the accounts that use single sign-on"),
         ("sync", "Suspend the sign-on accounts that a list of users lacks"),
         ("emergency", "Name an account that keeps its password when passwords are off"),
     ],

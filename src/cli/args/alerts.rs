@@ -30,8 +30,8 @@ pub(super) static ALERT: Table = Table {
     ],
     subcommands: &[
         ("list", "List the open alerts of one room, or of all that you can read"),
-        ("take", "Take an alert, which stops its escalation"),
-        ("release", "Make an alert untaken again"),
+        ("take", "Acknowledge an alert, which stops its escalation"),
+        ("release", "Give a taken alert back, so that it pages people again"),
         ("done", "Mark an alert as done"),
         ("paging", "Show or set the priority from which alerts ring, and how long a take lasts"),
     ],
@@ -59,10 +59,10 @@ pub(super) static MONITOR: Table = Table {
     subcommands: &[
         ("list", "List the monitors of one room, or of all that you can read"),
         ("set", "Create a monitor, or change its schedule"),
-        ("pause", "Expect no ping until the next one arrives"),
-        ("resume", "Expect a ping again"),
+        ("pause", "Open no alert until the job reports again"),
+        ("resume", "End a pause, so that a silent job opens an alert again"),
         ("remove", "Remove a monitor"),
-        ("senders", "Accept pings only from these users and bots, or from all"),
+        ("senders", "Choose which users and bots may report the job's result"),
     ],
     ..ALERT
 };

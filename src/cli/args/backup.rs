@@ -7,7 +7,7 @@ use crate::config::parse_duration;
 use crate::types::Span;
 
 const JSON: Opt = Opt::flag("json", "Print the result as a JSON object");
-const SCHEDULED: Opt = Opt::flag("scheduled", "Make a failure a health problem of the cluster, until a run succeeds");
+const SCHEDULED: Opt = Opt::flag("scheduled", "Report a failed backup in the cluster's status, until one succeeds");
 
 /// The shortest interval for `--every`. Each run adds an entry to the cluster's log.
 const INTERVAL_MIN: Span = Span::from_ms(1_000);

@@ -5,7 +5,7 @@ use super::{CONFIG, Matches, Table, UsageError};
 
 pub(super) static TEST_ENDPOINT: Table = Table {
     name: "syncnetctl test-endpoint",
-    summary: "Send a test to an endpoint from every server",
+    summary: "Send a test to a paging service from every server",
     usage: &["[OPTIONS] [ENDPOINT [RECIPIENT]]"],
     options: &[&[CONFIG], COMMON],
     subcommands: &[],

@@ -23,9 +23,9 @@ pub(super) static SYNC: Table = Table {
         &[
             Opt::flag("dry-run", "Only list what would change"),
             Opt::flag("force", "Suspend more than two accounts and 10% of the linked ones"),
-            Opt::flag("strict", "Also fail while an active account is not linked"),
-            Opt::value("except", "NAME", "Do not report this unlinked account (repeatable)"),
-            Opt::flag("keep-bots", "Adopt their bots for the team, so that they keep posting"),
+            Opt::flag("strict", "Also fail while an active account does not use single sign-on"),
+            Opt::value("except", "NAME", "Do not report this account for lacking single sign-on (repeatable)"),
+            Opt::flag("keep-bots", "Hand suspended users' bots to the team, so that they keep posting"),
             AS_JSON,
             CONFIG,
         ],
@@ -38,7 +38,7 @@ pub(super) static SYNC: Table = Table {
     misuse: 2,
 };
 
-const KEEP_ACCESS: Opt = Opt::flag("keep-access", "Keep the logins, tokens and role that the old link has granted");
+const KEEP_ACCESS: Opt = Opt::flag("keep-access", "Keep the logins, tokens and role from the earlier single sign-on");
 
 pub(super) static LINK: Table = Table {
     name: "syncnetctl user link",
@@ -64,7 +64,10 @@ pub(super) static EMERGENCY: Table = Table {
     name: "syncnetctl user emergency",
     summary: "Name an account that keeps its password when passwords are off",
     usage: &["[OPTIONS] [NAME]"],
-    options: &[&[Opt::flag("remove", "Make it an ordinary account again"), AS_JSON, CONFIG], bench::COMMON],
+    options: &[
+        &[Opt::flag("remove", "Make the emergency account an ordinary account again"), AS_JSON, CONFIG],
+        bench::COMMON,
+    ],
     subcommands: &[],
     notes: "Without NAME, it lists the emergency accounts.\n\
             To turn passwords off, run `syncnetctl config set chat.passwords false`.",

@@ -32,7 +32,7 @@ pub(super) static MEMBER: Table = Table {
     subcommands: &[
         ("list", "Show the role, address and lag of each server"),
         ("remove", "Remove servers, and wait until it is safe to switch them off"),
-        ("replace", "Promote NEW and remove the voter OLD in one step"),
+        ("replace", "Replace the server OLD with the server NEW in one step"),
         ("promote", "Let new servers or replicas vote, once they have the data"),
         ("set-address", "Change the address of a server"),
     ],

@@ -7,7 +7,7 @@ use super::{Matches, Opt, SERVER_ID, Table, UsageError};
 const OWN_SERVER: &[Opt] = &[
     Opt::value("config", "FILE", "Configuration of this server [default: as for syncnetd]"),
     SERVER_ID,
-    Opt::value("data-dir", "DIR", "Its data directory [default: as for syncnetd]"),
+    Opt::value("data-dir", "DIR", "The server's data directory [default: as for syncnetd]"),
 ];
 
 pub(super) static RETIRE: Table = Table {
@@ -17,7 +17,7 @@ pub(super) static RETIRE: Table = Table {
     options: &[
         &[
             Opt::flag("undo", "Let the server run again; stop the other cluster first"),
-            Opt::flag("force", "Retire although the other cluster has no quorum, or undo although it has one"),
+            Opt::flag("force", "Act even if that could leave two working clusters, or none"),
         ],
         OWN_SERVER,
     ],

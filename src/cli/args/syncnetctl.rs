@@ -34,7 +34,7 @@ pub static MAIN: Table = Table {
         ("alert", "List, take, release or close open alerts"),
         ("monitor", "List or change job monitors"),
         ("oncall", "Show or change who is on call"),
-        ("test-endpoint", "Send a test to an endpoint from every server"),
+        ("test-endpoint", "Send a test to a paging service from every server"),
         ("test-sso", "Test single sign-on, and list the addresses to register"),
         ("user", "Manage user accounts"),
         ("invite", "Manage invitations for new accounts"),
@@ -329,7 +329,7 @@ pub enum Command {
     },
     /// List or change alerts, monitors or the users on call.
     Alerts(AlertCommand),
-    /// Send a test to an endpoint from every server.
+    /// Send a test to a paging service from every server.
     TestEndpoint(EndpointTest),
     /// Try the identity provider from every server.
     TestSso,
