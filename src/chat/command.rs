@@ -184,6 +184,16 @@ pub enum Change {
     TakeAlert(LinkedTake),
 }
 
+impl Change {
+    /// Returns the name of the user account that this change would create.
+    pub(crate) fn new_account_name(&self) -> Option<&Name> {
+        match self {
+            Change::Register { name, .. } | Change::Identity(IdentityChange::Register { name, .. }) => Some(name),
+            _ => None,
+        }
+    }
+}
+
 impl AccountCommand<'_> {
     /// Returns the feature level below which a leader must not accept the command from another server.
     pub(crate) fn level(&self) -> FeatureLevel {

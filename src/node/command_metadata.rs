@@ -16,6 +16,7 @@ pub(super) struct CommandMetadata {
     /// Whether the command can share a log entry with other commands.
     pub is_batchable: bool,
     pub creates_room: bool,
+    pub creates_account: bool,
     pub resets_time: bool,
     /// Whether the command may wait for others to share its commit.
     pub is_deferrable: bool,
@@ -47,6 +48,7 @@ impl CommandMetadata {
             seen,
             is_batchable,
             creates_room,
+            creates_account: matches!(command, Command::Account(it) if it.change.new_account_name().is_some()),
             resets_time: matches!(command, Command::Account(it) if matches!(it.change, Change::ResetTime { .. })),
             is_deferrable: matches!(act, Some(Operation::Ping { ping, .. }) if !ping.is_failure()),
             has_first_post: false,

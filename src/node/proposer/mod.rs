@@ -5,6 +5,7 @@
 
 mod first_post;
 mod group_commit;
+mod new_names;
 
 use std::collections::VecDeque;
 
@@ -22,6 +23,7 @@ use crate::protocol::wire::{command, entry};
 use crate::storage::maintenance::{RetainedCheckpoint, RetentionStatus};
 use crate::types::{Blob, BlobBuilder, FeatureLevel, Lamport, LogIndex, Now, ServerId, SessionId, Span, Term, Tick};
 use group_commit::GroupCommit;
+use new_names::NewNames;
 
 /// The maximum number of name releases and session expiries proposed at once.
 const DUE_MAX: usize = 256;
@@ -62,6 +64,7 @@ struct Stamper {
     deferred_until: Option<Tick>,
     /// The file limits that are in force, or that this leader has proposed.
     file_limits: FileLimits,
+    new_names: NewNames,
 }
 
 impl Proposer {
@@ -142,6 +145,7 @@ impl Proposer {
             awaits_time_reset: false,
             deferred_until: None,
             file_limits: state.files().limits(),
+            new_names: NewNames::default(),
         });
         if stamper.awaits_time_reset {
             if state.applied() < stamper.proposed {
@@ -180,6 +184,10 @@ impl Proposer {
         {
             self.queued_bytes -= bytes.len();
             if metadata.is_applied(state) {
+                continue;
+            }
+            if metadata.creates_account && !stamper.new_names.admit(state, &view.confusables, &bytes, last_index.next())
+            {
                 continue;
             }
             if metadata.has_first_post {

@@ -87,6 +87,7 @@ fn idle_leader_wakes_to_advance_the_log_age() {
         awaits_time_reset: false,
         deferred_until: None,
         file_limits: FileLimits::default(),
+        new_names: NewNames::default(),
         stamp: Stamp { age_ms: 60_900, ..Stamp::default() },
         aged_at: Tick::from_ms(5_000),
         proposed: LogIndex(0),

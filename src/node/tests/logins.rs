@@ -225,6 +225,36 @@ fn confusable_and_reserved_names_are_rejected() {
 }
 
 #[test]
+fn concurrent_requests_cannot_create_accounts_that_look_alike() {
+    for is_same_batch in [false, true] {
+        let mut server = server_with_ann();
+        server.hello(EVE);
+        let requests = [register("dan", "password", 2), register("d\u{430}n", "password", 3)];
+        server.effects.clear();
+        for (id, request) in (1..).zip(requests.clone()) {
+            server.step(Input::Client(EVE, Request::Account { id, once: 0, ask: request.into() }));
+        }
+        server.run(0);
+        for effect in std::mem::take(&mut server.effects) {
+            let Effect::Hash(job, _) = effect else { continue };
+            let hashed = Input::Hashed(job, HashResult { is_right: true, made: Some(PasswordHash("password".into())) });
+            if is_same_batch {
+                let now = server.now();
+                server.node.step(now, hashed);
+            } else {
+                server.step(hashed);
+            }
+        }
+        server.run(2_000);
+        assert!(server.has_key(2) && !server.has_key(3));
+        let is_told_to_retry =
+            |it: &Effect| matches!(it, Effect::Reply(EVE, Response::Refused { id: 2, code: ErrorCode::Busy, .. }));
+        assert!(server.effects.iter().any(is_told_to_retry), "{:?}", server.effects);
+        assert_eq!(server.pipeline(EVE, 0, requests[1..].to_vec()), [Err(ErrorCode::ConfusableName)]);
+    }
+}
+
+#[test]
 fn read_marker_that_cannot_be_stored_is_not_proposed_forever() {
     let mut server = server_with_ann();
     let audit = server.node.state().room_named(None, crate::chat::authorization::AUDIT_ROOM).unwrap().id;

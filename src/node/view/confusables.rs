@@ -1,5 +1,6 @@
 //! Rejects new names that look like existing ones (UTS #39). Names are checked against a local index before they are
-//! proposed. The replicated state machine cannot do this check, because the Unicode tables differ between releases.
+//! proposed. The replicated state machine cannot do this check, because the Unicode tables differ between releases. The
+//! leader repeats it for new accounts, in `proposer::new_names`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,7 +13,7 @@ use crate::protocol::webhooks::WebhookSender;
 use crate::types::{AccountId, RoomId};
 
 /// Returns the UTS #39 skeletons of a name's display form and case-folded form. Names that look alike share a skeleton.
-fn skeletons(name: &Name) -> BTreeSet<String> {
+pub(in crate::node) fn skeletons(name: &Name) -> BTreeSet<String> {
     let skeleton = |text: &str| {
         let skeleton = unicode_security::skeleton(text).collect::<String>().to_lowercase();
         // Clients display these characters around names, and the server appends `+` if a proxy session's name is taken.

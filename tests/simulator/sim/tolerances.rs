@@ -68,7 +68,6 @@ tolerances! {
         "Timestamps can follow the fastest clock if several clocks are wrong, or if there are not three voters to \
          compare them.";
 
-    LookAlikeAccounts, PercentOfSeeds(15), "Two concurrent requests can create accounts whose names look alike.";
     ResetSurvivesDemotion, PercentOfSeeds(1),
         "Below feature level 9, an administrator's reset of their own password succeeds even if they are demoted while \
          it is pending.";

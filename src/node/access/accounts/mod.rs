@@ -500,6 +500,16 @@ impl AccountService {
                 cx.reply(conn, Response::Refused { id, code: ErrorCode::Busy, text });
                 continue;
             }
+            // The leader drops this command. The outcome is not final, because the leader may know of a later deletion.
+            if let Some(name) = pending.command.change.new_account_name()
+                && cx.confusables.check_user(&cx.state, name).is_err()
+            {
+                let AccountCaller { conn, id, .. } = pending.requester;
+                self.pending_changes.remove(&number);
+                let text = "an account with a similar name was created at the same time; retry the request".to_string();
+                cx.reply(conn, Response::Refused { id, code: ErrorCode::Busy, text });
+                continue;
+            }
             pending.retry_at = now.after(RETRY_INTERVAL);
             let command = pending.command.clone();
             self.proposals.push(command);

@@ -163,14 +163,7 @@ fn authorize(
     sent_at: LogIndex,
 ) -> Result<(), String> {
     let require = |permission| model.require(credential, permission, context);
-    // Servers check for confusable names before a request enters the log, so the check can miss concurrent account
-    // changes. Compare only with accounts that the server knew when the request was sent.
-    let is_free = |name: &str| {
-        let was_known = |id: &AccountId| id.0 <= sent_at.0 && model.last_account_deletion <= sent_at;
-        let mut similar = model.accounts.iter().filter(|(_, account)| are_confusable(&account.name, name));
-        model.account_named(name).is_none()
-            && similar.all(|(id, _)| !was_known(id) && tolerate(Tolerance::LookAlikeAccounts))
-    };
+    let is_free = |name: &str| model.accounts.values().all(|account| !are_confusable(&account.name, name));
     let has_switched_to_administrator = |account: &AccountId| {
         !model.has_level_10
             && model.key(credential, context).is_some_and(|key| key.account != *account)
@@ -338,7 +331,6 @@ fn execute(
         }
         (_, Change::Delete { account }) => {
             model.delete_account(*account);
-            model.last_account_deletion = index;
             "accounts deleted"
         }
         (&AccountRequest::Administer(AdminRequest::Invite { ref code, uses, expires_ms }), _) => {

@@ -182,7 +182,6 @@ pub struct Model {
     pub has_explicit_rooms: bool,
     pub edit_window_ms: u64,
     pub accounts: BTreeMap<AccountId, Account>,
-    pub last_account_deletion: LogIndex,
     /// The names of deleted accounts, in lowercase.
     pub deleted_names: BTreeSet<String>,
     /// When each former administrator last lost the role.
