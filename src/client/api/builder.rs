@@ -1,6 +1,7 @@
 //! Configures and connects a [`Client`].
 
 use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use super::client::Client;
@@ -92,7 +93,8 @@ impl ClientBuilder {
             (_, Some(problem)) => return Err(Error::Config(format!("{problem}; set a key file or a token"))),
         };
         let options = target.options(key, "syncnet library");
-        Client::connect(Connector { options, trust, timeout }, target.settings.token.is_some())
+        let login = target.remembered_entry().map(|entry| Arc::new(Mutex::new(entry)));
+        Client::connect(Connector { options, trust, timeout, login }, target.settings.token.is_some())
     }
 
     fn target(self) -> Result<Target, Error> {

@@ -1,5 +1,6 @@
 //! Turns the event stream of a [`link::Client`] into blocking calls.
 
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError};
@@ -10,6 +11,7 @@ use crate::client::core::subscriptions::ResumePoint;
 use crate::client::key;
 use crate::client::link::{self, ClientStopped};
 use crate::client::reachability::Reachability;
+use crate::client::target::RememberedEntry;
 use crate::model::{Operation, Outcome, StartAt, StopAt};
 use crate::tls::trust::TlsConnector;
 use crate::types::RoomId;
@@ -20,6 +22,8 @@ pub(super) struct Connector {
     pub options: Options,
     pub trust: TlsConnector,
     pub timeout: Duration,
+    /// The remembered login that this client uses. All its connections share it.
+    pub login: Option<Arc<Mutex<RememberedEntry>>>,
 }
 
 impl Connector {
@@ -35,6 +39,7 @@ impl Connector {
             has_session: false,
             has_new_history: false,
             servers: Reachability::default(),
+            login: self.login.clone(),
         })
     }
 
@@ -53,6 +58,7 @@ pub(super) struct Connection {
     /// Set when the history changes, which voids all room ids.
     pub has_new_history: bool,
     servers: Reachability,
+    login: Option<Arc<Mutex<RememberedEntry>>>,
 }
 
 impl Connection {
@@ -127,6 +133,14 @@ impl Connection {
             Event::Connected { address, .. } => {
                 self.is_connected = true;
                 self.servers.on_connected(address);
+            }
+            // Otherwise the program's next run would reject the servers once they have rotated their key.
+            Event::Cluster(info) => {
+                if let Some((login, pins)) = self.login.as_ref().zip(info.pins)
+                    && let Ok(mut login) = login.lock()
+                {
+                    login.follow_pins(pins);
+                }
             }
             Event::Opened { .. } => self.has_session = true,
             Event::Expired => self.has_session = false,

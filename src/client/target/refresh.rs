@@ -14,6 +14,7 @@ use crate::tls::trust::{TlsConnector, TlsMode};
 use crate::types::ClusterId;
 
 /// The entry of the cluster that a command talks to.
+#[derive(Debug)]
 pub(crate) struct RememberedEntry {
     state: StateDirectory,
     cluster: RememberedCluster,

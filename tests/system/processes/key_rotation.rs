@@ -2,11 +2,14 @@
 
 use std::fs;
 
+use syncnet::Client;
+
 use super::accounts::operator;
 use super::remembered::{Laptop, configure_secure, launch_with_ann};
 use crate::support::RENEWAL_WARNING;
 use crate::support::cluster::Cluster;
-use crate::support::run::spawn;
+use crate::support::environment::in_own_process;
+use crate::support::run::{run, spawn};
 use crate::support::wait_until;
 
 const IDS: [&str; 3] = ["server1", "server2", "server3"];
@@ -58,6 +61,34 @@ fn clients_learn_the_next_pin_and_then_reject_the_old_key() {
     cluster.launch("server1");
     cluster.await_serving("server1");
     assert!(active.run(&format!("syncnet send -s {first} --only lobby never")).code(3).stderr.contains("pinned key"));
+}
+
+#[test]
+fn the_library_remembers_the_next_pin_for_its_next_run() {
+    in_own_process(|| {
+        let cluster = configure_secure(false);
+        let pin = operator(&cluster, &["cert", "--json"]).code(0).texts("pin").remove(0);
+        let (cluster, home) = (launch_with_ann(cluster), std::env::var("HOME").unwrap());
+        let mut login =
+            Laptop::new().command(&format!("syncnet login ann -s {} --tls {pin}", cluster.address("server1")));
+        login.env("HOME", &home).current_dir(&home);
+        run(login, "").code(0);
+        let run_program = || Client::builder().connect().unwrap().send("lobby", "hello").unwrap();
+        let remembered = || fs::read_to_string(format!("{home}/.local/state/syncnet/clusters.toml")).unwrap();
+
+        operator(&cluster, &["cert", "--next-key"]).code(0);
+        await_reloads(&cluster, 1);
+        wait_until("the library has stored the next pin", || {
+            run_program();
+            remembered().contains("next_pin")
+        });
+        operator(&cluster, &["cert", "--rotate-key"]).code(0);
+        await_reloads(&cluster, 2);
+        wait_until("the library no longer trusts the old key", || {
+            run_program();
+            !remembered().contains(&pin)
+        });
+    });
 }
 
 #[test]
