@@ -108,6 +108,12 @@ impl Target {
         self.clusters.iter().find(|it| self.has_credential_of(it)).filter(|it| !self.replaces(login, it))
     }
 
+    /// Returns the keys of the earlier logins that this one replaces on this machine.
+    pub(crate) fn replaced_keys(&self, login: &Login) -> Vec<Key> {
+        let files = self.clusters.iter().filter(|old| self.replaces(login, old)).map(|old| old.login_key_file());
+        files.filter(|file| file.is_file()).filter_map(|file| key::existing(Some(file))).collect()
+    }
+
     /// Returns the entry for a login, with only its addresses filled in.
     fn addresses_of(&self, login: &Login) -> RememberedCluster {
         let servers = match (&self.named, &self.cluster) {

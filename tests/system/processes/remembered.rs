@@ -128,6 +128,25 @@ fn a_changed_key_is_rejected_until_the_user_logs_in_with_it() {
 }
 
 #[test]
+fn a_login_with_another_tls_setting_names_the_earlier_login_that_stays_valid() {
+    let cluster = configure_secure(true);
+    let pin = operator(&cluster, &["cert", "--json"]).code(0).texts("pin").remove(0);
+    let (cluster, laptop) = (launch_with_ann(cluster), Laptop::new());
+    let keys = || laptop.run("syncnet token list --json").code(0).texts("id");
+    laptop.log_in(&cluster);
+    let earlier = keys().remove(0);
+    let login = format!("syncnet login ann --tls {pin}");
+    let advice = format!("syncnet token revoke {earlier}");
+    let output = laptop.run(&login).code(0);
+    assert!(output.stderr.contains(&advice), "{output:?}");
+    laptop.run(&advice).code(0);
+    assert_eq!(keys().len(), 1);
+    assert!(!laptop.run(&login).code(0).stderr.contains("still valid"));
+    laptop.run("syncnet logout").code(0);
+    assert!(!laptop.log_in(&cluster).stderr.contains("still valid"));
+}
+
+#[test]
 fn a_corrupt_or_unwritable_file_gives_a_warning_and_a_login_repairs_it() {
     let (cluster, laptop) = (launch_with_ann(configure_secure(true)), Laptop::new());
     fs::create_dir_all(laptop.state("clusters.lock")).unwrap();

@@ -12,6 +12,7 @@ use crate::client::key::Key;
 use crate::client::settings::{Environment, ExplicitSettings};
 use crate::client::target::{Login, LoginKey, Target};
 use crate::model::{AccountRequest, AccountResponse, ErrorCode, IdentityRequest, KeySecret};
+use crate::protocol::wire::auth::key_id;
 use crate::tls::trust::TlsConnector;
 
 /// Finds the cluster to log in to, and reduces `text`, the value of `--invitation`, to its code. Also returns the account of a
@@ -67,6 +68,7 @@ pub(super) fn log_in(
             (login.cluster, login.id, login.pins) = (sanitize(&name), cluster.info().id, cluster.info().pins);
             login.advertised = servers.into_iter().map(|server| server.address).collect();
             login.verify(&target, trust, key);
+            warn_of_replaced_logins(&mut cluster, target.replaced_keys(&login), key);
         }
         _ => print_error("cannot list the cluster's other servers; log in again to remember them"),
     }
@@ -74,6 +76,23 @@ pub(super) fn log_in(
         &target.remember_login(&login).err().unwrap_or_else(|| describe(&target, &login, environment)),
     ));
     Ok(())
+}
+
+/// Warns if a replaced login is still valid. That happens with another TLS setting, under which its key must not be sent. The
+/// key is not revoked, because a running program may still use it.
+fn warn_of_replaced_logins(cluster: &mut Requester, replaced: Vec<Key>, current: Key) {
+    let ids = Vec::from_iter(replaced.iter().filter(|key| **key != current).map(|key| key_id(key).short()));
+    if !ids.is_empty()
+        && let Ok(Event::Account { told: AccountResponse::Keys(valid), .. }) =
+            cluster.query(Query::Account(AccountRequest::Keys { name: String::new() }))
+    {
+        for id in ids.iter().filter(|id| valid.iter().any(|key| key.id == **id)) {
+            print_error(&format!(
+                "warning: your earlier login on this machine is still valid; once no running program uses it, end it with \
+                 `syncnet token revoke {id}`"
+            ));
+        }
+    }
 }
 
 /// Names the cluster, and says which commands will use it.
