@@ -69,6 +69,8 @@ pub struct Target {
     /// Whether the certificate in that configuration is from a public CA, so that the other servers may have other keys.
     has_public_ca: bool,
     operator: Option<Arc<OperatorSecrets>>,
+    /// The cluster configuration that `syncnetctl` has taken the servers from, unless it is the installed one.
+    config_file: Option<PathBuf>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -145,6 +147,7 @@ impl Target {
             local_pins: None,
             has_public_ca: false,
             operator: None,
+            config_file: None,
             settings,
         };
         target.read_key_file();
@@ -323,6 +326,12 @@ impl Target {
                 "by default, ports 8000 to 8002 of this machine are used; start those servers, name another with \
                  -s HOST:PORT, or start a trial cluster with `syncnetctl demo`"
                     .to_string()
+            }
+            None if let Some(file) = &self.config_file => {
+                format!(
+                    "the addresses come from {}; start its servers, or name others with -s HOST:PORT",
+                    file.display()
+                )
             }
             None => {
                 format!("the addresses come from {SYSTEM_CONFIG}; check `systemctl status syncnetd` on the servers")

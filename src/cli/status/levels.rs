@@ -35,7 +35,7 @@ pub(super) fn upgrade_progress(rows: &[ServerRow]) -> Option<String> {
         }
         ("", "") => "the leader is about to raise it".to_string(),
         ("", absent) if online(rows).all(|row| row.last_log == 0) => {
-            format!("a new cluster forms once all servers have started; waiting for {absent}")
+            return Some(format!("A new cluster forms once all servers have started; waiting for {absent}"));
         }
         ("", absent) => format!("waiting for offline servers, which may hold it: {absent}"),
         (older, _) => format!("still to upgrade: {older}"),

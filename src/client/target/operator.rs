@@ -11,7 +11,7 @@ use crate::client::key::Key;
 use crate::client::local_cluster::LocalCluster;
 use crate::client::operator_channel::{ChannelError, OperatorChannel};
 use crate::client::settings::{Environment, ExplicitSettings, SettingsError};
-use crate::config::{Secret, add_secret_hint, find_trusted_config};
+use crate::config::{SYSTEM_CONFIG, Secret, add_secret_hint, find_trusted_config};
 use crate::tls::trust::{OperatorSecrets, TlsConnector, TlsMode};
 
 /// The cluster that `syncnetctl` talks to. The cluster configuration is used only if it describes that cluster. If it
@@ -103,6 +103,7 @@ impl Operator {
         }
         if target.named.is_empty() {
             target.set_servers(local.verifiable_addresses());
+            target.config_file = (config != Path::new(SYSTEM_CONFIG)).then(|| config.to_path_buf());
             if is_given {
                 // The user's login is needed if the secret is unreadable.
                 target.cluster =

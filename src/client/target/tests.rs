@@ -243,3 +243,12 @@ fn a_cluster_that_advertises_the_configured_addresses_gets_no_operator_key() {
     assert_ne!(operator.key(), Ok(Some(key)));
     assert_eq!(sorted(&operator.target), [CONFIGURED[0]]);
 }
+
+#[test]
+fn the_advice_for_unreachable_servers_names_the_configuration_in_use() {
+    let machine = Machine::new();
+    let config = machine.configure_cluster();
+    let operator = Operator::resolve_with(&given(&[], None), &machine.environment, config.clone(), false).unwrap();
+    let advice = operator.target.advice_if_unreachable();
+    assert!(advice.contains(config.to_str().unwrap()) && !advice.contains("systemctl"), "{advice}");
+}

@@ -228,7 +228,7 @@ fn send_pings_through_a_failover() {
         cluster.syncnet(&[&["send", "--monitor", "backup"], args, &["ops"]].concat(), stdin)
     };
     cluster.syncnet(&["send", "ops", "hello"], "").code(0);
-    assert!(send(&cluster, &[], "").code(1).stderr.contains("add --every"));
+    assert!(send(&cluster, &[], "").code(1).stderr.contains("add --every or --schedule"));
     for misuse in [&["--every", "5"][..], &["--every", "1s"], &["--exit-code", "256"], &["--title", "x"]] {
         send(&cluster, misuse, "").code(2);
     }

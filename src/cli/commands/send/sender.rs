@@ -643,6 +643,9 @@ impl LineSender<'_> {
             ErrorCode::NoSuchRoom if lacks_period => {
                 "no such room; check its name, or add --every to create the room and the monitor".to_string()
             }
+            ErrorCode::NoSuchMonitor if lacks_period => {
+                "no such monitor in that room; check the name, or add --every or --schedule to create it".to_string()
+            }
             _ => self.send.explain(code),
         };
         self.report_rejected(line, code.name(), &message);

@@ -646,7 +646,8 @@ DEGRADED - server1 is offline
         );
         let mut new = with([(3, 4); 3], [true, false, false]);
         new.survey.rows[0].answer.as_mut().unwrap().last_log = 0;
-        assert!(new.upgrade().unwrap().ends_with("all servers have started; waiting for server2, server3"));
+        let forming = "A new cluster forms once all servers have started; waiting for server2, server3";
+        assert_eq!(new.upgrade().unwrap(), forming);
         assert_eq!(with([(3, 4); 3], [true; 3]).upgrade(), behind("the leader is about to raise it"));
         // One follower has not yet learned of the new level.
         let done = with([(4, 4), (3, 4), (4, 4)], [true; 3]);

@@ -521,6 +521,11 @@ impl ChatModel {
                     Operation::Change { room, change: RoomChange::Deleted },
                 );
             }
+            Some((_, current)) if !name.is_empty() => self.note(&format!(
+                "you are in {}, and /delete deletes only the current room; /join another room to delete it, or use /undo \
+                 to delete a message",
+                render::sanitize(&current)
+            )),
             Some((_, current)) => {
                 let current = render::sanitize(&current);
                 self.note(&format!(

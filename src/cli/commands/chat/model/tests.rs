@@ -163,6 +163,15 @@ fn a_lagging_server_does_not_undo_a_rename() {
 }
 
 #[test]
+fn deleting_another_room_does_not_suggest_deleting_the_current_one() {
+    let mut chat = Harness::in_lobby();
+    let calls = chat.calls.len();
+    chat.typed("/delete releases");
+    assert!(chat.printed("/join another room") && !chat.printed("/delete lobby"));
+    assert_eq!(chat.calls.len(), calls);
+}
+
+#[test]
 fn an_aborted_deletion_does_not_blame_a_busy_server() {
     let mut chat = Harness::in_lobby();
     chat.typed("/delete lobby");
