@@ -12,6 +12,7 @@ use crate::client::settings::{Environment, ExplicitSettings, SettingsError, host
 use crate::config::SYSTEM_CONFIG;
 use crate::limits;
 use crate::model::KeyPins;
+use crate::protocol::wire::auth::key_id;
 use crate::tls::trust::{TlsConnector, TlsMode};
 use crate::types::ClusterId;
 
@@ -108,10 +109,11 @@ impl Target {
         self.clusters.iter().find(|it| self.has_credential_of(it)).filter(|it| !self.replaces(login, it))
     }
 
-    /// Returns the keys of the earlier logins that this one replaces on this machine.
-    pub(crate) fn replaced_keys(&self, login: &Login) -> Vec<Key> {
+    /// Returns the short ids of the keys that a login with the key `current` replaces on this machine.
+    pub(crate) fn replaced_key_ids(&self, login: &Login, current: Key) -> Vec<String> {
         let files = self.clusters.iter().filter(|old| self.replaces(login, old)).map(|old| old.login_key_file());
-        files.filter(|file| file.is_file()).filter_map(|file| key::existing(Some(file))).collect()
+        let keys = files.filter(|file| file.is_file()).filter_map(|file| key::existing(Some(file)));
+        keys.filter(|key| *key != current).map(|key| key_id(&key).short()).collect()
     }
 
     /// Returns the entry for a login, with only its addresses filled in.

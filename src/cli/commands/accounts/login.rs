@@ -12,7 +12,6 @@ use crate::client::key::Key;
 use crate::client::settings::{Environment, ExplicitSettings};
 use crate::client::target::{Login, LoginKey, Target};
 use crate::model::{AccountRequest, AccountResponse, ErrorCode, IdentityRequest, KeySecret};
-use crate::protocol::wire::auth::key_id;
 use crate::tls::trust::TlsConnector;
 
 /// Finds the cluster to log in to, and reduces `text`, the value of `--invitation`, to its code. Also returns the account of a
@@ -68,7 +67,7 @@ pub(super) fn log_in(
             (login.cluster, login.id, login.pins) = (sanitize(&name), cluster.info().id, cluster.info().pins);
             login.advertised = servers.into_iter().map(|server| server.address).collect();
             login.verify(&target, trust, key);
-            warn_of_replaced_logins(&mut cluster, target.replaced_keys(&login), key);
+            warn_of_replaced_logins(&mut cluster, &target.replaced_key_ids(&login, key));
         }
         _ => print_error("cannot list the cluster's other servers; log in again to remember them"),
     }
@@ -80,8 +79,7 @@ pub(super) fn log_in(
 
 /// Warns if a replaced login is still valid. That happens with another TLS setting, under which its key must not be sent. The
 /// key is not revoked, because a running program may still use it.
-fn warn_of_replaced_logins(cluster: &mut Requester, replaced: Vec<Key>, current: Key) {
-    let ids = Vec::from_iter(replaced.iter().filter(|key| **key != current).map(|key| key_id(key).short()));
+fn warn_of_replaced_logins(cluster: &mut Requester, ids: &[String]) {
     if !ids.is_empty()
         && let Ok(Event::Account { told: AccountResponse::Keys(valid), .. }) =
             cluster.query(Query::Account(AccountRequest::Keys { name: String::new() }))
