@@ -77,7 +77,7 @@ export default async function screenshot() {
     await maria.page.goto(`http://127.0.0.1:${http[0]}/?view=settings&section=notifications`);
     await maria.shows("#settings-content", /3 of 3/);
     await picture(maria, "web-ui-settings");
-    const phone = { viewport: { width: 390, height: 844 }, deviceScaleFactor: 2, isMobile: true, hasTouch: true };
+    const phone = { viewport: { width: 390, height: 844 }, deviceScaleFactor: 1, isMobile: true, hasTouch: true };
     const on_phone = await person("maria", http[1], { ...options, ...phone });
     await on_phone.shows("#log", /Firing for/);
     await picture(on_phone, "web-ui-phone");
