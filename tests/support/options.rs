@@ -13,7 +13,7 @@ pub fn check_call(place: &str, call: &[&str]) {
     let is_match = |table: &&Table| table.name.split(' ').eq(call.iter().copied().take(table.name.split(' ').count()));
     let table = tables().filter(is_match).max_by_key(|table| table.name.len());
     let table = table.unwrap_or_else(|| panic!("{place}: {call:?}"));
-    for word in call.iter().filter(|word| word.starts_with('-') && !["-", "--"].contains(word)) {
+    for word in call.iter().take_while(|word| **word != "--").filter(|word| word.starts_with('-') && **word != "-") {
         let known = table.all_options().any(|option| match word.strip_prefix("--") {
             Some(long) => long == option.long,
             None => word.chars().nth(1) == option.short,
