@@ -48,6 +48,8 @@ stage_files() {
         gzip -9n <"$page" >"$stage/share/man/man${page##*.}/${page##*/}.gz"
     done
     cp -r "$root"/{LICENSE,README.md,SECURITY.md,docs} "$stage/share/doc/syncnet"
+    # A comment holds a command for the transcript test, which a reader of the plain text could mistake for an instruction.
+    find "$stage/share/doc/syncnet" -name '*.md' -exec perl -0pi -e 's/^ *<!--.*?-->\n+//gms' {} +
     "$root/scripts/manual.sh" "$stage/share/doc/syncnet/html" >/dev/null
     # The secrets of a local cluster are in the same directory.
     cp "$root"/conf/*.{cfg,conf,json,service,timer,toml,yml} "$stage/share/doc/syncnet/examples"

@@ -33,7 +33,7 @@ pub(super) static ALERT: Table = Table {
         ("take", "Acknowledge an alert, which stops its escalation"),
         ("release", "Give a taken alert back, so that it pages people again"),
         ("done", "Mark an alert as done"),
-        ("paging", "Show or set the priority from which alerts ring, and how long a take lasts"),
+        ("paging", "Show or set which alerts ring phones, and how long a taken one is quiet"),
     ],
     notes: "The command uses your login or token, as syncnet does, and has its exit codes.",
     misuse: 2,

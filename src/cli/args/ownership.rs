@@ -7,7 +7,7 @@ use crate::util::quantity::{DAY_MS, duration_ms};
 pub(super) const AS_JSON: Opt = Opt::flag("json", "Print one JSON object per line");
 const HANDOVER: &[Opt] = &[
     Opt::flag("keep-bots", "Adopt the account's bots for the team, so that they keep posting"),
-    Opt::value("successor", "NAME", "Give NAME the account's duties (implies --pass-rooms)"),
+    Opt::value("successor", "NAME", "Give NAME the account's on-call duties (implies --pass-rooms)"),
     Opt::flag("pass-rooms", "Pass the rooms that only this account owns to another member"),
     Opt::flag("revoke-keys", "Revoke the account's logins and tokens, and team tokens that it has received"),
     Opt::flag("dry-run", "Only list what would stop or be handed over"),

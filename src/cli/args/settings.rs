@@ -32,7 +32,7 @@ pub static GET: Table = Table {
 /// `syncnetctl config set`.
 pub static SET: Table = Table {
     name: "syncnetctl config set",
-    summary: "Change a setting on all servers; from then on, the log overrides their files",
+    summary: "Change a setting on all servers, which then overrides their configuration files",
     usage: &["[OPTIONS] KEY VALUE"],
     options: &[&[Opt::flag("force", "Allow a retention that deletes history at once"), AS_JSON, CONFIG_FILE], COMMON],
     subcommands: &[],

@@ -132,7 +132,9 @@ impl Survivor<'_> {
             return Some("it has retired; run `syncnetctl rejoin`, or `syncnetctl retire --undo` first".to_string());
         }
         if self.membership.voters().all(|voter| voter.id == me) {
-            return Some("it is the only voter of its cluster, so it needs no other server; just start it".to_string());
+            return Some(
+                "it is the only voter of its cluster, so it needs no takeover; start it if it is stopped".to_string(),
+            );
         }
         let deadline = Instant::now() + Duration::from_micros(limits::RESTORED_PROBE_TIMEOUT.0);
         let mut released = survey.replies.iter().filter(|(_, reply)| *reply == StandingReply::OlderRelease);

@@ -92,7 +92,10 @@ fn a_replica_serves_clients_without_counting_toward_the_quorum() {
     assert_eq!(promoted, "server4 is now a voter\n4 voters (quorum 3, tolerates 0 failures)\n", "server1 is offline");
     cluster.kill("server2");
     let status = await_status(&cluster, "NO QUORUM - Only 2 of 4 servers online, 3 are needed").code(2);
-    assert_has(&status.stdout, "If the offline servers are lost for good, run `syncnetctl restore --take-over`");
+    assert_has(
+        &status.stdout,
+        "If the offline servers are lost, or you cannot wait, run `syncnetctl restore --take-over`",
+    );
     wait_until("the list says that there is no leader", || {
         operate(&cluster, "member list").code(0).stdout.contains("No leader is known")
     });

@@ -50,13 +50,13 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
     command("users", "", "List the users who have an account").in_web_ui("", "List all users"),
     command("who", "[ROOM]", "List the users in a room"),
     command("whereami", "", "Show your name, room and server"),
-    command("history", "[N|#N]", "Show the last N or those around #N; also: more, newer")
+    command("history", "[N|#N]", "Show N messages, or those near #N; /history more goes back")
         .in_web_ui("[N|#N]", "Go back N messages (default: 20), or to number N"),
     command("since", "[TIME]", "Show unread messages, or all since TIME (10m, 4:00)")
         .in_web_ui("[TIME]", "Go to the first unread message, or to a time such as 10m or 4:00"),
     command("search", "WORDS", "Search; filter by from:ann in:ops after:10m before:02:10")
         .in_web_ui("WORDS", "Search all rooms"),
-    command("msg", "NAME [TEXT]", "Message ann or ann,bob; without TEXT, open the chat")
+    command("msg", "NAME [TEXT]", "Send a direct message; without TEXT, open the conversation")
         .in_web_ui("NAME[,NAME] [TEXT]", "Send a direct message; without TEXT, open the conversation"),
     command("me", "TEXT", "Say what you are doing, as in /me restarts db1"),
     command("edit", "TEXT", "Edit your last message"),
@@ -83,12 +83,12 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
     command("take", "[N|WORDS]", "Take an alert or a message; /take 1 8h snoozes an alert")
         .in_web_ui("[N|WORDS] [TIME]", "Take an alert or a message; with a TIME such as 8h, snooze an alert"),
     command("ack", "[N|WORDS]", "Same as /take").in_web_ui("[N|WORDS] [TIME]", "Same as /take"),
-    command("release", "[N|WORDS]", "Release an alert, so that it is untaken again"),
+    command("release", "[N|WORDS]", "Give back an alert that you took, so that it pages again"),
     command("done", "[N|WORDS]", "Mark an alert or a message as done"),
     command("settle", "[N|WORDS]", "Same as /done"),
     command("done-all", "ROOM", "Mark all open alerts of a room as done"),
     command("inbox", "", "Show your latest mentions, direct messages and alerts").in_web_ui("", "Open your inbox"),
-    command("notify", "[LEVEL]", "Show or set the level: all, mentions, left, muted, default")
+    command("notify", "[LEVEL]", "Choose what notifies: all, mentions, left, muted, default")
         .in_web_ui("[all|mentions|muted|left|default]", "Show or set the room’s notification level"),
     command("mute", "", "Silence the room, and hide it while you are elsewhere").in_web_ui("", "Same as /notify muted"),
     command("unmute", "", "Undo /mute; same as /notify default").in_web_ui("", "Same as /notify default"),
@@ -104,17 +104,17 @@ pub(crate) const COMMANDS: &[SlashCommand] = &[
         "NAME... on DAY|NAME... [from TIME] to TIME|remove N",
         "Put users on call for a while in place of the rotation: bob on sat",
     ),
-    command("paging", "[ACTION]", "Show or set how alerts page: threshold N; take TIME|off").in_web_ui(
+    command("paging", "[ACTION]", "Show or set which alerts ring, and when taken ones repeat").in_web_ui(
         "[threshold N|take TIME|take off]",
-        "Show or set the priority from which alerts ring, and how long a take lasts",
+        "Show or set which alerts ring phones, and how long a taken one is quiet",
     ),
     command("destinations", "", "List where your inbox is sent, with the last results"),
-    command("destination", "ACTION", "Add, test or remove one; type it alone to see the options").in_web_ui(
+    command("destination", "ACTION", "Add, test or remove a phone; type it alone for the options").in_web_ui(
         "add ENDPOINT [RECIPIENT] [duty] [take] [resolved] [priority N]|test N [emergency]|remove N",
         "Change or test a destination",
     ),
     command("monitors", "", "List the job monitors of all rooms"),
-    command("monitor", "NAME ACTION", "Expect a job by TIME or CRON; or pause, resume, remove").in_web_ui(
+    command("monitor", "NAME ACTION", "Watch a job: give its period, or pause, resume or remove").in_web_ui(
         "NAME EVERY [GRACE]|CRON [ZONE] [GRACE]|pause|resume|remove|senders USER...",
         "Create or change a job monitor, as in /monitor backup 24h or /monitor backup 0 3 * * 1-5",
     ),

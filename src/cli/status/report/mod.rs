@@ -99,7 +99,7 @@ impl ClusterReport {
         text += &format!("\n{}\n", sanitize(&self.verdict.to_string()));
         if let Some(advice) = self.outage_advice() {
             text += "If the offline servers will return, wait: nothing is lost.\n";
-            text += &format!("If the offline servers are lost for good, {advice}\n");
+            text += &format!("If the offline servers are lost, or you cannot wait, {advice}\n");
             text += "A takeover loses what only they have stored, so run it with --dry-run first.\n";
         }
         text.extend(self.notes(&problems).iter().map(|note| format!("Note: {}\n", sanitize(note))));
