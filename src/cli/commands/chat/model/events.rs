@@ -396,6 +396,9 @@ impl ChatModel {
             (pending_request, Outcome::Refused(code)) => {
                 self.note(&match &pending_request {
                     PendingRequest::Explained(explained, text) if *explained == code => render::sanitize(text),
+                    PendingRequest::Name(_) if code == ErrorCode::NotPermitted => {
+                        "an account cannot change its name; the web UI's settings can change your full name".to_string()
+                    }
                     PendingRequest::OpenDirect(users) => direct_message_rejection(code, users),
                     PendingRequest::Role(user) => commands::account_rejection(code, std::slice::from_ref(user)),
                     PendingRequest::Configure(_, _, change) => render::sanitize(&change.rejection(code)),

@@ -172,6 +172,15 @@ fn deleting_another_room_does_not_suggest_deleting_the_current_one() {
 }
 
 #[test]
+fn renaming_an_account_does_not_blame_a_token() {
+    let mut chat = Harness::in_lobby();
+    chat.typed("/name anna");
+    let ticket = chat.last_ticket();
+    chat.done(ticket, Outcome::Refused(ErrorCode::NotPermitted));
+    assert!(chat.printed("an account cannot change its name") && !chat.printed("token"));
+}
+
+#[test]
 fn an_aborted_deletion_does_not_blame_a_busy_server() {
     let mut chat = Harness::in_lobby();
     chat.typed("/delete lobby");
